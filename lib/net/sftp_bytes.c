@@ -126,27 +126,6 @@ int sftp_bytes_read(struct sftp *s, const char *path, uint64_t from,
 	return sftp_wire_close_handle(s, &f.h, path, rc, e);
 }
 
-/* Returns how many bytes it had left. */
-static ssize_t send_piece(struct flow *f, int fd, uint64_t at, struct err *e)
-{
-	struct piece *p = find_free(f);
-	char data[PIECE];
-	ssize_t n = file_read_at(fd, data, sizeof(data), at);
-
-	if (n < 0)
-		return err_sys(e, "cannot read what is to be copied");
-	if (n == 0)
-		return 0;
-	*p = (struct piece){
-		.id = sftp_wire_begin_at(f->s, SFTP_WRITE, &f->h), .at = at,
-		.len = (uint32_t)n,
-	};
-	f->n++;
-	sftp_wire_u64(&f->s->w, at);
-	sftp_wire_text(&f->s->w, data, (size_t)n);
-	return sftp_wire_send(&f->s->w, e) < 0 ? -1 : n;
-}
-
 static int receive_written(struct flow *f, struct err *e)
 {
 	struct sftp_answer a;
@@ -162,30 +141,61 @@ static int receive_written(struct flow *f, struct err *e)
 	       : err_hint(e, "its disk may be full: SFTP does not tell");
 }
 
+static int send_piece(struct flow *f, uint64_t at, const char *data, size_t len,
+                      struct err *e)
+{
+	if (f->n == AT_A_TIME && receive_written(f, e) < 0)
+		return -1;
+	*find_free(f) = (struct piece){
+		.id = sftp_wire_begin_at(f->s, SFTP_WRITE, &f->h), .at = at,
+		.len = (uint32_t)len,
+	};
+	f->n++;
+	sftp_wire_u64(&f->s->w, at);
+	sftp_wire_text(&f->s->w, data, len);
+	return sftp_wire_send(&f->s->w, e);
+}
+
+/* All pieces are sent, or `rc` says that one could not be. */
+static int end_writing(struct flow *f, int rc, struct err *e)
+{
+	while (rc == 0 && f->n > 0)
+		rc = receive_written(f, e);
+	drain(f);
+	if (rc == 0)
+		rc = sftp_wire_sync_handle(f->s, &f->h, f->path, e);
+	return sftp_wire_close_handle(f->s, &f->h, f->path, rc, e);
+}
+
 int sftp_bytes_write(struct sftp *s, const char *path, int fd, struct err *e)
 {
 	struct flow f = { .s = s, .path = path };
 	int rc = sftp_wire_open_path(s, path,
 	                             SFTP_FOR_WRITE | SFTP_CREATE | SFTP_NEW,
 	                             &f.h, e);
-	uint64_t at = 0;
-	ssize_t n = 1;
+	char data[PIECE];
+	ssize_t n;
 
 	if (rc < 0)
 		return -1;
-	while (rc == 0 && (n > 0 || f.n > 0)) {
-		if (n == 0 || f.n == AT_A_TIME) {
-			rc = receive_written(&f, e);
-			continue;
-		}
-		n = send_piece(&f, fd, at, e);
-		if (n < 0)
-			rc = -1;
-		else
-			at += (uint64_t)n;
-	}
-	drain(&f);
-	if (rc == 0)
-		rc = sftp_wire_sync_handle(s, &f.h, path, e);
-	return sftp_wire_close_handle(s, &f.h, path, rc, e);
+	for (uint64_t at = 0; rc == 0 &&
+	     (n = file_read_at(fd, data, sizeof(data), at)) != 0;
+	     at += (uint64_t)n)
+		rc = n < 0 ? err_sys(e, "cannot read what is to be copied")
+		     : send_piece(&f, at, data, (size_t)n, e);
+	return end_writing(&f, rc, e);
+}
+
+int sftp_bytes_append(struct sftp *s, const char *path, uint64_t at,
+                      const void *data, size_t len, struct err *e)
+{
+	struct flow f = { .s = s, .path = path };
+	int rc = sftp_wire_open_path(s, path, SFTP_FOR_WRITE, &f.h, e);
+
+	if (rc < 0)
+		return -1;
+	for (size_t done = 0; rc == 0 && done < len; done += PIECE)
+		rc = send_piece(&f, at + done, (const char *)data + done,
+		                len - done < PIECE ? len - done : PIECE, e);
+	return end_writing(&f, rc, e);
 }

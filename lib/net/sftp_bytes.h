@@ -16,5 +16,8 @@ int sftp_bytes_read(struct sftp *s, const char *path, uint64_t from,
 /* Write all of the open file `fd` to a new one there, and to its disk. */
 int sftp_bytes_write(struct sftp *s, const char *path, int fd,
                      struct err *e) MUST_USE;
+/* Write these bytes to a file that is there, from `at` on, and to its disk. */
+int sftp_bytes_append(struct sftp *s, const char *path, uint64_t at,
+                      const void *data, size_t len, struct err *e) MUST_USE;
 
 #endif

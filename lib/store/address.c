@@ -29,7 +29,12 @@ static const char *behind_ssh(const char *text)
 
 _Bool address_is_remote(const char *text)
 {
-	return behind(text, S3) != NULL || behind_ssh(text) != NULL;
+	return address_is_bucket(text) || behind_ssh(text) != NULL;
+}
+
+_Bool address_is_bucket(const char *text)
+{
+	return behind(text, S3) != NULL;
 }
 
 static const char *or_variables(const char *text, const char *first,
@@ -38,6 +43,18 @@ static const char *or_variables(const char *text, const char *first,
 	if (text == NULL || text[0] == '\0')
 		text = env_get(first);
 	return text == NULL ? env_get(second) : text;
+}
+
+static const char *find_endpoint(const char *given)
+{
+	return or_variables(given, "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL");
+}
+
+_Bool address_lacks_tls(const char *text, const char *endpoint)
+{
+	endpoint = find_endpoint(endpoint);
+	return address_is_bucket(text) && endpoint != NULL &&
+	       behind(endpoint, "http://") != NULL;
 }
 
 static int open_bucket(struct store **out, const struct address *a,
@@ -49,9 +66,7 @@ static int open_bucket(struct store **out, const struct address *a,
 	char bucket[200];
 	struct bucket_options o = {
 		.s3 = {
-			.endpoint = or_variables(a->endpoint,
-			                         "AWS_ENDPOINT_URL_S3",
-			                         "AWS_ENDPOINT_URL"),
+			.endpoint = find_endpoint(a->endpoint),
 			.region = or_variables(a->region, "AWS_REGION",
 			                       "AWS_DEFAULT_REGION"),
 			.bucket = bucket, .ca_file = a->ca_file, .stop = stop,

@@ -23,6 +23,9 @@ struct address {
 
 /* Is that far away, and not a file or folder here? */
 _Bool address_is_remote(const char *text);
+_Bool address_is_bucket(const char *text);
+/* Is it a bucket that is reached by plain HTTP?  `endpoint` may be NULL. */
+_Bool address_lacks_tls(const char *text, const char *endpoint);
 /* ERR_USAGE when it cannot be one. */
 int address_check(const char *text, struct err *e) MUST_USE;
 /* As address_check(), and no connection is made either.  `stop` may be NULL. */

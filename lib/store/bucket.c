@@ -9,9 +9,10 @@
 #include "store/remote.h"
 #include "store/s3_get.h"
 #include "store/s3_list.h"
+#include "store/s3_pieces.h"
 #include "store/s3_put.h"
 
-enum { PREFIX_MAX = 512, KEY_MAX = PREFIX_MAX + STORE_NAME_MAX + 8 };
+enum { PREFIX_MAX = 512, KEY_MAX = S3_PIECES_KEY };
 
 struct bucket {
 	struct store s;                 /* first: a store is one of these */
@@ -34,6 +35,29 @@ static void set_key(const struct store *s, const char *name, char out[KEY_MAX])
 static void set_pin(const struct store *s, const char *name, char out[KEY_MAX])
 {
 	(void)snprintf(out, KEY_MAX, "%s.%s.pin", of(s)->prefix, name);
+}
+
+static struct s3_pieces pieces(const struct store *s, const char *name)
+{
+	return (struct s3_pieces){ of(s)->s3, of(s)->prefix, name };
+}
+
+/* No object has that name, as `e` says: it may lie there in pieces.  1 when it
+ * does, 0 when `e` still holds. */
+static int try_pieces(const struct store *s, const char *name,
+                      const struct tempfile *to, struct store_item *out,
+                      struct err *e)
+{
+	const struct s3_pieces p = pieces(s, name);
+	struct err why = ERR_INIT;
+
+	if (e->kind != ERR_MISSING || name[0] == '.')
+		return 0;
+	if (s3_pieces_get(&p, to, out, &why) == 0)
+		return 1;
+	if (why.kind != ERR_MISSING)
+		*e = why;
+	return 0;
 }
 
 /* ---- listing ---- */
@@ -66,6 +90,7 @@ static int list(struct store *s, struct store_list *out, struct err *e)
 
 	if (s3_list(of(s)->s3, of(s)->prefix, add_item, &l, e) < 0)
 		return -1;
+	s3_pieces_name(out);
 	remote_mark_pinned(out);
 	return 0;
 }
@@ -79,7 +104,7 @@ static int item(struct store *s, const char *name, struct store_item *out,
 
 	set_key(s, name, key);
 	if (s3_get_head(of(s)->s3, key, &h, e) < 0)
-		return -1;
+		return try_pieces(s, name, NULL, out, e) ? 0 : -1;
 	set_pin(s, name, key);
 	*out = (struct store_item){
 		.type = STORE_FILE, .size = h.size, .mtime = h.mtime,
@@ -93,16 +118,34 @@ static int item(struct store *s, const char *name, struct store_item *out,
 
 /* ---- reading ---- */
 
+/* Pieces go when the whole file has come, which may be just now. */
+static int fetch(const struct store *s, const char *name,
+                 const struct tempfile *to, struct err *e)
+{
+	struct err none = ERR_INIT;
+	struct store_item ignored;
+	struct s3_get_head h;
+	char key[KEY_MAX];
+	int rc;
+
+	set_key(s, name, key);
+	if (s3_get_all(of(s)->s3, key, to, e) == 0)
+		return 0;
+	if (e->kind != ERR_MISSING || name[0] == '.')
+		return -1;
+	rc = try_pieces(s, name, to, &ignored, e) ? 0 : -1;
+	return s3_get_head(of(s)->s3, key, &h, &none) < 0 ? rc
+	       : s3_get_all(of(s)->s3, key, to, e);
+}
+
 static int open_file(struct store *s, const char *name, int *out_fd,
                      struct err *e)
 {
 	struct tempfile t;
-	char key[KEY_MAX];
 	int rc = tempfile_open(&t, tempfile_folder(), e);
 
-	set_key(s, name, key);
 	if (rc == 0)
-		rc = s3_get_all(of(s)->s3, key, &t, e);
+		rc = fetch(s, name, &t, e);
 	return tempfile_keep(&t, rc, out_fd, e);
 }
 
@@ -115,10 +158,23 @@ static int range(struct store *s, const char *name, uint64_t from, uint64_t to,
 	return s3_get_range(of(s)->s3, key, from, to, out, e);
 }
 
+static int range_of_first(struct store *s, const char *name, uint64_t from,
+                          uint64_t to, const struct tempfile *out,
+                          struct err *e)
+{
+	const struct s3_pieces p = pieces(s, name);
+	char key[KEY_MAX];
+
+	s3_pieces_first(&p, key);
+	return s3_get_range(of(s)->s3, key, from, to, out, e) == 0 ? 0
+	       : e->kind == ERR_MISSING ? range(s, name, from, to, out, e) : -1;
+}
+
 static int glance(struct store *s, const struct store_item *i, size_t end,
                   int *out_fd, struct err *e)
 {
-	return remote_glance(s, i, end, range, out_fd, e);
+	return remote_glance(s, i, end, i->in_pieces ? range_of_first : range,
+	                     out_fd, e);
 }
 
 /* ---- changing ---- */
@@ -135,6 +191,23 @@ static int put(struct store *s, const char *name, int fd, struct err *e)
 	return s3_put_file(b->s3, key, fd, b->notes, e);
 }
 
+static int append(struct store *s, const char *name,
+                  const struct store_bytes *b, struct err *e)
+{
+	const struct s3_pieces p = pieces(s, name);
+
+	return s3_pieces_put(&p, b, e);
+}
+
+static int join(struct store *s, const char *name, int fd, _Bool tidy,
+                struct err *e)
+{
+	const struct s3_pieces p = pieces(s, name);
+
+	return put(s, name, fd, e) < 0 ? -1
+	       : tidy ? s3_pieces_remove(&p, e) : 0;
+}
+
 static int delete(const struct store *s, const char *key, struct err *e)
 {
 	struct s3_call c = { .method = "DELETE", .key = key };
@@ -144,9 +217,10 @@ static int delete(const struct store *s, const char *key, struct err *e)
 
 static int drop(struct store *s, const char *name, struct err *e)
 {
+	const struct s3_pieces p = pieces(s, name);
 	char key[KEY_MAX];
 
-	if (remote_check_remove(s, name, e) < 0)
+	if (remote_check_remove(s, name, e) < 0 || s3_pieces_remove(&p, e) < 0)
 		return -1;
 	set_key(s, name, key);
 	return delete(s, key, e);
@@ -190,8 +264,8 @@ static void release(struct store *s)
 
 static const struct store_ops ops = {
 	.list = list, .stat = item, .open = open_file, .glance = glance,
-	.put = put, .remove = drop, .pin = pin, .note = note,
-	.close = release,
+	.put = put, .append = append, .join = join, .remove = drop, .pin = pin,
+	.note = note, .close = release,
 };
 
 /* However people write a folder: "a/b", "/a/b/". */

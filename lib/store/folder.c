@@ -216,6 +216,28 @@ static int put(struct store *s, const char *name, int fd, struct err *e)
 	return rc;
 }
 
+static int append(struct store *s, const char *name,
+                  const struct store_bytes *b, struct err *e)
+{
+	int fd = openat(fd_of(s), name, O_WRONLY | O_NONBLOCK | O_NOFOLLOW |
+	                O_NOCTTY | O_CLOEXEC), rc = 0;
+	struct stat st;
+
+	if (fd < 0)
+		return errno != ENOENT ? err_sys(e, "cannot open '%s'", name)
+		       : err_set(e, ERR_MISSING, "there is no '%s'", name);
+	if (fstat(fd, &st) < 0)
+		rc = err_sys(e, "cannot look at '%s'", name);
+	else if (!S_ISREG(st.st_mode) || (uint64_t)st.st_size < b->at)
+		rc = err_set(e, ERR_MISSING, "'%s' has lost its end", name);
+	else if (file_write_at(fd, b->data, b->len, b->at) < 0)
+		rc = err_sys(e, "cannot write '%s'", name);
+	else if (fdatasync(fd) < 0)
+		rc = err_sys(e, "cannot sync '%s'", name);
+	(void)close(fd);
+	return rc;
+}
+
 /* ---- removing and pinning ---- */
 
 static int drop(struct store *s, const char *name, struct err *e)
@@ -313,8 +335,8 @@ static void release(struct store *s)
 
 static const struct store_ops ops = {
 	.list = list, .stat = item, .open = open_file, .glance = glance,
-	.put = put, .remove = drop, .pin = set_pin, .note = note,
-	.close = release,
+	.put = put, .append = append, .remove = drop, .pin = set_pin,
+	.note = note, .close = release,
 };
 
 int folder_open(struct store **out, const char *path, struct err *e)

@@ -265,6 +265,15 @@ static int put(struct store *s, const char *name, int fd, struct err *e)
 	return rc;
 }
 
+static int append(struct store *s, const char *name,
+                  const struct store_bytes *b, struct err *e)
+{
+	char path[PATH_ROOM];
+
+	set_path(s, name, path);
+	return sftp_bytes_append(of(s)->sftp, path, b->at, b->data, b->len, e);
+}
+
 static int drop(struct store *s, const char *name, struct err *e)
 {
 	char path[PATH_ROOM];
@@ -358,8 +367,8 @@ static void release(struct store *s)
 
 static const struct store_ops ops = {
 	.list = list, .stat = item, .open = open_file, .glance = glance,
-	.put = put, .remove = drop, .pin = pin, .note = note,
-	.close = release,
+	.put = put, .append = append, .remove = drop, .pin = pin,
+	.note = note, .close = release,
 };
 
 static int set_up(struct ssh_folder *f, const struct ssh_folder_options *o,

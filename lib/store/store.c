@@ -8,6 +8,7 @@
 #include "base/ends.h"
 #include "base/grow.h"
 #include "files/file.h"
+#include "files/tempfile.h"
 
 #define REMARK ".remark"
 
@@ -129,6 +130,41 @@ int store_glance(struct store *s, const struct store_item *i, size_t end,
 int store_put(struct store *s, const char *name, int fd, struct err *e)
 {
 	return check(name, e) < 0 ? -1 : s->ops->put(s, name, fd, e);
+}
+
+/* A file has its name only with a whole beginning, by which it is known. */
+static int begin(struct store *s, const char *name, const struct store_bytes *b,
+                 struct err *e)
+{
+	struct tempfile t = TEMPFILE_INIT;
+	int rc = tempfile_open(&t, NULL, e);
+
+	if (rc == 0)
+		rc = tempfile_write(&t, 0, b->data, b->len, e);
+	if (rc == 0)
+		rc = s->ops->put(s, name, t.fd, e);
+	tempfile_close(&t);
+	return rc;
+}
+
+int store_append(struct store *s, const char *name, const struct store_bytes *b,
+                 struct err *e)
+{
+	if (check(name, e) < 0)
+		return -1;
+	return b->at == 0 && !store_keeps_pieces(s)
+	       ? begin(s, name, b, e) : s->ops->append(s, name, b, e);
+}
+
+_Bool store_keeps_pieces(const struct store *s)
+{
+	return s->ops->join != NULL;
+}
+
+int store_join(struct store *s, const char *name, int fd, _Bool tidy,
+               struct err *e)
+{
+	return check(name, e) < 0 ? -1 : s->ops->join(s, name, fd, tidy, e);
 }
 
 int store_remove(struct store *s, const char *name, struct err *e)

@@ -12,7 +12,10 @@
 
 #include "base/buf.h"
 
-enum { STORE_NAME_MAX = 255, STORE_ITEMS_MAX = 100000 };
+enum {
+	STORE_NAME_MAX = 255, STORE_ITEMS_MAX = 100000,
+	STORE_BYTES_MAX = 1 << 20,
+};
 
 enum store_type {
 	STORE_FILE,             /* the only one that can be opened */
@@ -28,6 +31,9 @@ struct store_item {
 	int64_t mtime;          /* seconds since 1970 */
 	_Bool pinned;
 	uint64_t remark_size;   /* 0: it has none */
+	/* It lies there in pieces (store_append): a list has the size of the
+	 * first one alone. */
+	_Bool in_pieces;
 };
 
 struct store_list {
@@ -35,6 +41,13 @@ struct store_list {
 	size_t count, room;
 };
 #define STORE_LIST_INIT { .items = NULL }
+
+/* Some bytes of a file, and where in it they belong. */
+struct store_bytes {
+	uint64_t at;
+	const void *data;
+	size_t len;                     /* 1 to STORE_BYTES_MAX */
+};
 
 struct store;
 struct store_ops {
@@ -46,6 +59,11 @@ struct store_ops {
 	int (*glance)(struct store *s, const struct store_item *i, size_t end,
 	              int *out_fd, struct err *e);
 	int (*put)(struct store *s, const char *name, int fd, struct err *e);
+	int (*append)(struct store *s, const char *name,
+	              const struct store_bytes *b, struct err *e);
+	/* NULL where what is appended becomes part of the file at once. */
+	int (*join)(struct store *s, const char *name, int fd, _Bool tidy,
+	            struct err *e);
 	int (*remove)(struct store *s, const char *name, struct err *e);
 	int (*pin)(struct store *s, const char *name, _Bool on, struct err *e);
 	/* Write a small file whole, in place of the old; NULL removes it. */
@@ -79,6 +97,18 @@ int store_glance(struct store *s, const struct store_item *i, size_t end,
  * ERR_REFUSED when another one has that name. */
 int store_put(struct store *s, const char *name, int fd,
               struct err *e) MUST_USE;
+/* Write the next bytes of a file that grows, durably; those at 0 make it.  What
+ * it has may be written again, as it is.  After a crash the bytes of the last
+ * call may be there in part, or be wrong.  ERR_MISSING when it lacks earlier
+ * ones, as far as the store can tell. */
+int store_append(struct store *s, const char *name, const struct store_bytes *b,
+                 struct err *e) MUST_USE;
+/* Does each of these calls leave a piece of its own, as in a bucket? */
+_Bool store_keeps_pieces(const struct store *s);
+/* Then: the file grows no more, and `fd` has all of it.  Put it there whole;
+ * with `tidy` its pieces are removed. */
+int store_join(struct store *s, const char *name, int fd, _Bool tidy,
+               struct err *e) MUST_USE;
 /* Remove a file or what a dead run left of one, durably, and then its remark.
  * ERR_REFUSED when it is pinned or cannot be a snapshot. */
 int store_remove(struct store *s, const char *name, struct err *e) MUST_USE;
