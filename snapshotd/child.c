@@ -4,12 +4,12 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/priority.h"
-#include "base/wait.h"
 #include "settings.h"
 
 /* The daemon reads signals from a descriptor; here they have to come. */
@@ -89,17 +89,33 @@ void child_stop(struct child *c)
 {
 	struct wait w = wait_begin(WAIT_END);
 
+	child_stop_by(c, &w);
+}
+
+void child_stop_by(struct child *c, struct wait *w)
+{
 	if (c->pid == 0)
 		return;
 	(void)kill(c->pid, SIGTERM);
 	do
 		if (waitpid(c->pid, NULL, WNOHANG) == c->pid)
 			goto gone;
-	while (wait_more(&w));
+	while (wait_more(w));
 	(void)kill(c->pid, SIGKILL);
 	while (waitpid(c->pid, NULL, 0) < 0 && errno == EINTR)
 		continue;
 gone:
 	(void)close(c->pipe);
 	*c = (struct child)CHILD_INIT;
+}
+
+void *child_share(size_t size, struct err *e)
+{
+	void *p = mmap(NULL, size, PROT_READ | PROT_WRITE,
+	               MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+
+	if (p != MAP_FAILED)
+		return p;
+	(void)err_sys(e, "cannot share memory");
+	return NULL;
 }

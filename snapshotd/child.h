@@ -10,6 +10,7 @@
 #include <sys/types.h>
 
 #include "base/err.h"
+#include "base/wait.h"
 
 struct child {
 	pid_t pid;                      /* 0: none runs */
@@ -37,5 +38,10 @@ int child_finish(struct child *c, void *out, size_t size,
                  struct err *e) MUST_USE;
 /* Ask it to end, and kill it when it does not. */
 void child_stop(struct child *c);
+/* As child_stop(), with only so much patience. */
+void child_stop_by(struct child *c, struct wait *w);
+/* Memory, zeroed, that children share with this process; or NULL.  It goes by
+ * munmap(). */
+void *child_share(size_t size, struct err *e);
 
 #endif

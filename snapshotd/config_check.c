@@ -336,6 +336,7 @@ static int tell(const struct settings *s, struct texts *warnings, struct err *e)
 	    schedule_next(&schedule, &state, &next, e) < 0)
 		return -1;
 	warn_of_folder(s, warnings);
+	places_warn(s, s->places.list, s->places.count, warnings);
 	if (ask_etcd(s, warnings, e) < 0 || texts_check(warnings, e) < 0)
 		return -1;
 	schedule_print(&schedule, &when);

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/wait.h"
 #include "folder_work.h"
+#include "old_changes.h"
 #include "store/folder.h"
 
 enum { SISTERS_S = 300, GIVEN_UP_S = 24 * 3600 };
@@ -364,6 +365,25 @@ static int remove_leftovers(const struct work *w, struct err *e)
 	return 0;
 }
 
+/* By the snapshots of this cluster alone, whoever shares the place. */
+static int remove_old_changes(struct work *w, struct err *e)
+{
+	const struct old_changes old = {
+		.settings = w->s, .store = w->to, .list = &w->there,
+		.here = &w->here,
+	};
+	uint64_t history = catalog_history(&w->here), removed = 0;
+
+	for (size_t i = 0; i < w->plan.count; i++) {
+		struct retain_entry *r = &w->plan.entries[i];
+		const struct catalog_entry *en = find(&w->there, r->name);
+
+		r->foreign |= en != NULL && en->history != history &&
+		              find(&w->here, r->name) == NULL;
+	}
+	return old_changes_remove(&old, &w->plan, &removed, e);
+}
+
 void copy_all(const struct settings *s, const struct place *p,
               struct copy_result *out)
 {
@@ -385,7 +405,9 @@ void copy_all(const struct settings *s, const struct place *p,
 	if (rc == 0)
 		rc = pass_on_all(&w, &e);
 	/* Nothing goes before what takes its place is there. */
-	if (rc == 0 && !p->append_only)
-		rc = remove_old(&w, &e) < 0 ? -1 : remove_leftovers(&w, &e);
+	if (rc == 0 && !p->append_only &&
+	    (remove_old(&w, &e) < 0 || remove_leftovers(&w, &e) < 0 ||
+	     remove_old_changes(&w, &e) < 0))
+		rc = -1;
 	finish(&w, rc, &e);
 }

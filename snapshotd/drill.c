@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -14,6 +15,7 @@
 #include "base/proc.h"
 #include "base/progress.h"
 #include "base/wait.h"
+#include "changes/moments.h"
 #include "etcd/etcd_content.h"
 #include "files/stagedir.h"
 #include "commands.h"
@@ -37,6 +39,7 @@
 enum {
 	LOOK_MS = 20,                   /* whether a program has ended */
 	LEAST_PRIORITY = 19,
+	COPIES = 3,                     /* unpacked, replayed, and built */
 };
 
 struct work {
@@ -44,6 +47,7 @@ struct work {
 	char folder[PATH_MAX];          /* of the snapshots */
 	char file[PATH_MAX];            /* the snapshot */
 	char identity[PATH_MAX + 16];   /* "--identity=FILE" */
+	char revision[40];              /* "--revision=N"; 0: the snapshot's */
 	struct stagedir dir;
 	struct proc proc;
 	struct etcd_content want, is;
@@ -128,7 +132,7 @@ static int build(struct work *w, struct err *e)
 	char program[PATH_MAX];
 	const char *const argv[] = {
 		program, "data-dir", w->file, "--json", "--data-dir=data",
-		"--name=drill", CLUSTER, ADVERTISE,
+		"--name=drill", CLUSTER, ADVERTISE, w->revision,
 		w->identity[0] != '\0' ? w->identity : NULL, NULL,
 	};
 	int64_t begun = clock_monotonic_ms();
@@ -218,7 +222,9 @@ static int start(struct work *w, struct err *e)
 	return etcd_content_compare(&w->is, &w->want, e);
 }
 
-static int try(struct work *w, const struct catalog_entry *en, struct err *e)
+/* As of `revision`, unless that is 0. */
+static int try(struct work *w, const struct catalog_entry *en,
+               uint64_t revision, struct err *e)
 {
 	int home = open(".", O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc;
 	char path[PATH_MAX];
@@ -229,10 +235,15 @@ static int try(struct work *w, const struct catalog_entry *en, struct err *e)
 	(void)snprintf(w->file, sizeof(w->file), "%.3800s/%s", w->folder,
 	               en->name);
 	(void)snprintf(path, sizeof(path), "%.3800s/" FOLDER, w->folder);
+	(void)snprintf(w->revision, sizeof(w->revision), "--revision=%" PRIu64,
+	               revision);
 	rc = home < 0 ? err_sys(e, "cannot open the working folder")
 	     : stagedir_open(&w->dir, path, e);
 	if (rc == 0 && fchdir(w->dir.dir) < 0)
 		rc = err_sys(e, "cannot enter '%s'", path);
+	/* The room for a replay was looked for here. */
+	if (rc == 0 && setenv("TMPDIR", ".", 1) < 0)
+		rc = err_nomem(e);
 	if (rc == 0)
 		rc = build(w, e);
 	if (rc == 0)
@@ -263,8 +274,46 @@ static _Bool is_blamed(const struct err *e)
 	       e->kind == ERR_REMOTE;
 }
 
-static int try_all(struct work *w, const struct catalog *list, const char *name,
-                   struct err *e)
+static _Bool has_room(const struct work *w, const struct catalog_entry *en)
+{
+	struct statvfs fs;
+
+	return statvfs(w->folder, &fs) == 0 &&
+	       (uint64_t)fs.f_bavail * fs.f_frsize >=
+	       COPIES * en->image_bytes + w->s->reserve_bytes;
+}
+
+/* Try the snapshot with all that changed after it: 1 when an etcd came up.  Why
+ * none did goes to out->changes, as the snapshot may be good all the same. */
+static _Bool try_newest(struct work *w, struct store *store,
+                        const struct catalog *list,
+                        const struct catalog_entry *en)
+{
+	const struct moments_wish wish = {
+		.from = en->revision, .cluster_id = en->cluster_id,
+	};
+	struct moments m = MOMENTS_INIT;
+	struct moments_way way = { .chain = NULL };
+	struct err why = ERR_INIT, *lost = &w->out->changes;
+	_Bool ok = 0;
+
+	if (moments_read(&m, store, list, &why) < 0 ||
+	    moments_find(&m, &wish, &way, &why) < 0) {
+		*lost = why;
+	} else if (way.chain != NULL && moments_is_base(en, way.chain) &&
+	           way.to > en->revision && has_room(w, en)) {
+		ok = try(w, en, way.to, &why) == 0;
+		*lost = ok ? m.damage : why;
+		w->out->replayed = ok ? way.to - en->revision : 0;
+	} else {
+		*lost = m.damage;
+	}
+	moments_clear(&m);
+	return ok;
+}
+
+static int try_all(struct work *w, struct store *store,
+                   const struct catalog *list, const char *name, struct err *e)
 {
 	struct drill_result *out = w->out;
 	const struct catalog_entry *en;
@@ -272,7 +321,14 @@ static int try_all(struct work *w, const struct catalog *list, const char *name,
 
 	if (choose(w->s, list, name, &en, e) < 0)
 		return -1;
-	while (en != NULL && try(w, en, &why) < 0) {
+	if ((name == NULL || strcmp(name, CATALOG_LATEST) == 0) &&
+	    try_newest(w, store, list, en))
+		return 0;
+	if (out->changes.kind == ERR_STOPPED) {
+		*e = out->changes;
+		return -1;
+	}
+	while (en != NULL && try(w, en, 0, &why) < 0) {
 		struct drill_bad *bad = &out->bad[out->bad_count];
 
 		if (out->bad_count == 0)
@@ -340,7 +396,7 @@ void drill_try(const struct settings *s, const char *name, struct progress *bar,
 	clear_environment();
 	out->ok = folder_work_open(s, &store, &list, &out->err) == 0 &&
 	          find_files(&w, &out->err) == 0 &&
-	          try_all(&w, &list, name, &out->err) == 0;
+	          try_all(&w, store, &list, name, &out->err) == 0;
 	if (store != NULL)
 		remember(&w, store);
 	catalog_clear(&list);
@@ -361,6 +417,7 @@ static int print_json(const struct drill_result *r, struct err *e)
 	jsonout_str(&o, "file", r->name);
 	jsonout_str(&o, "version", r->version);
 	jsonout_u64(&o, "revision", r->revision);
+	jsonout_u64(&o, "replayed", r->replayed);
 	jsonout_u64(&o, "keys", r->keys);
 	jsonout_i64(&o, "buildMs", r->build_ms);
 	jsonout_i64(&o, "startMs", r->start_ms);
@@ -378,12 +435,18 @@ static int print_json(const struct drill_result *r, struct err *e)
 
 static void print(const struct drill_result *r)
 {
+	char more[60] = "";
+
+	if (r->replayed > 0)
+		(void)snprintf(more, sizeof(more), " and %" PRIu64 " revision%s"
+		               " after it", r->replayed,
+		               r->replayed == 1 ? "" : "s");
 	for (size_t i = 0; i < r->bad_count; i++)
 		(void)printf("no etcd comes up on %s: %s\n", r->bad[i].name,
 		             r->bad[i].why);
-	(void)printf("etcd %s starts from %s: %" PRIu64 " keys at revision "
+	(void)printf("etcd %s starts from %s%s: %" PRIu64 " keys at revision "
 	             "%" PRIu64 ", as the snapshot has them; data built in "
-	             "%.1f s, etcd up in %.1f s\n", r->version, r->name,
+	             "%.1f s, etcd up in %.1f s\n", r->version, r->name, more,
 	             r->keys, r->revision, (double)r->build_ms / 1000,
 	             (double)r->start_ms / 1000);
 }
@@ -420,6 +483,11 @@ int drill_run(void *config, int argc, char **argv)
 		print(&r);
 	else if (s->json && print_json(&r, &e) < 0)
 		return settings_fail(&e);
+	if (r.bad_count == 0 && r.changes.kind != ERR_NONE) {
+		(void)err_wrap(&r.changes, "the snapshot is good, but not what "
+		               "changed after it");
+		return settings_fail(&r.changes);
+	}
 	if (r.bad_count == 0)
 		return 0;
 	(void)err_set(&e, ERR_CORRUPT, "no etcd comes up on the newest "

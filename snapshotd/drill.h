@@ -24,15 +24,18 @@ struct drill_result {
 	char name[STORE_NAME_MAX + 1];  /* of the snapshot */
 	char version[32];               /* of etcd */
 	uint64_t keys, revision;
+	uint64_t replayed;              /* revisions after the snapshot */
+	struct err changes;             /* why not all of them */
 	int64_t build_ms, start_ms;     /* its data, and its start */
 };
 
 /* Build data from that snapshot of the folder, or with NULL from the newest
- * verified one, start the etcd of the settings on it, on sockets that only we
- * reach, and compare all keys.  When that fails, those before it are tried, as
- * one that is good is what matters; and the bad ones are remembered as damaged
- * (remark.h).  Nothing else stays.  `bar` counts what is written, unless it is
- * NULL.  Changes the priority and the environment of this process. */
+ * verified one and all that changed after it, start the etcd of the settings on
+ * it, on sockets that only we reach, and compare all keys.  When that fails,
+ * those before it are tried, as one that is good is what matters; and the bad
+ * ones are remembered as damaged (remark.h).  Nothing else stays.  `bar` counts
+ * what is written, unless it is NULL.  Changes the priority and the environment
+ * of this process. */
 void drill_try(const struct settings *s, const char *name, struct progress *bar,
                struct drill_result *out);
 

@@ -90,7 +90,9 @@ static void log_result(const struct drill_result *r, int64_t ms)
 	for (size_t i = 0; r->ok && i < r->bad_count; i++)
 		log_failed(r->bad[i].name, err_word(ERR_CORRUPT),
 		           r->bad[i].why);
-	if (r->ok)
+	if (r->ok && r->bad_count == 0 && r->changes.kind != ERR_NONE)
+		log_failed(r->name, err_word(r->changes.kind), r->changes.text);
+	else if (r->ok)
 		log_say(LOG_INFO_LINE, "drill", LOG_TEXT("name", r->name),
 		        LOG_TEXT("etcd", r->version), LOG_U64("keys", r->keys),
 		        LOG_U64("rev", r->revision), LOG_MS(NULL, ms));
@@ -105,11 +107,12 @@ static void end(struct drills *d, const struct drill_result *r)
 {
 	struct metrics_drill *m = &d->metrics->drill;
 	const char *why = r->ok && r->bad_count > 0 ? r->bad[0].why
-	                  : r->err.text;
+	                  : r->ok ? r->changes.text : r->err.text;
 
 	*m = (struct metrics_drill){
 		.at = clock_wall_ns() / CLOCK_NS,
-		.ok = r->ok && r->bad_count == 0,
+		.ok = r->ok && r->bad_count == 0 &&
+		      r->changes.kind == ERR_NONE,
 		.took_ms = r->build_ms + r->start_ms,
 	};
 	if (!m->ok)

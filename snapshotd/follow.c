@@ -6,11 +6,8 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/cut.h"
-#include "base/log.h"
 
 enum {
-	PAUSE_MS = 1000,                /* twice as long after each failure */
 	PAUSE_MAX_MS = 15000,
 	BEGIN_MS = 5000,                /* then a snapshot waits no longer */
 	SHARE = 20,                     /* of the time goes into snapshots */
@@ -21,12 +18,11 @@ int follow_open(struct follow *f, const struct settings *s, struct metrics *m,
 {
 	f->settings = s;
 	f->metrics = m;
-	f->state = mmap(NULL, sizeof(*f->state), PROT_READ | PROT_WRITE,
-	                MAP_SHARED | MAP_ANONYMOUS, -1, 0);
-	if (f->state == MAP_FAILED) {
-		f->state = NULL;
-		return err_sys(e, "cannot share memory");
-	}
+	f->process.pause_max_ms = PAUSE_MAX_MS;
+	f->process.event = "follow-failed";
+	f->state = child_share(sizeof(*f->state), e);
+	if (f->state == NULL)
+		return -1;
 	f->event = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (f->event < 0)
 		return err_sys(e, "cannot make an event");
@@ -37,7 +33,7 @@ int follow_open(struct follow *f, const struct settings *s, struct metrics *m,
 
 void follow_close(struct follow *f)
 {
-	child_stop(&f->child);
+	lasting_stop(&f->process);
 	if (f->state != NULL)
 		(void)munmap(f->state, sizeof(*f->state));
 	if (f->event >= 0)
@@ -57,26 +53,6 @@ static void work(const void *task, void *result)
 	follower_run(task, result);
 }
 
-static void fail(struct follow *f, const struct err *e)
-{
-	struct metrics_changes *m = &f->metrics->changes;
-	int64_t pause = PAUSE_MS;
-
-	for (unsigned i = 0; i < f->failures && pause < PAUSE_MAX_MS; i++)
-		pause *= 2;
-	f->due_ms = clock_monotonic_ms() +
-	            (pause < PAUSE_MAX_MS ? pause : PAUSE_MAX_MS);
-	f->failures++;
-	f->endpoint++;
-	/* The same again and again would fill the log. */
-	if (strncmp(m->why, e->text, sizeof(m->why) - 1) == 0)
-		return;
-	cut_copy(m->why, sizeof(m->why), e->text, strlen(e->text));
-	log_say(LOG_WARN_LINE, "follow-failed",
-	        LOG_TEXT("cause", err_word(e->kind)),
-	        LOG_TEXT("error", e->text));
-}
-
 int64_t follow_start(struct follow *f, int64_t ms, void (*forget)(void *owner),
                      void *owner)
 {
@@ -88,40 +64,29 @@ int64_t follow_start(struct follow *f, int64_t ms, void (*forget)(void *owner),
 	};
 	const struct child_work w = {
 		.forget = forget, .owner = owner, .run = work, .task = &task,
-		.size = sizeof(struct follower_result),
 	};
-	int64_t left = f->due_ms - clock_monotonic_ms();
-	struct err e = ERR_INIT;
 
-	_Static_assert(sizeof(struct follower_result) <= CHILD_RESULT_MAX,
-	               "fits");
-	if (f->child.pid != 0 || follow_is_off(f->settings) != NULL)
-		return ms;
-	if (left > 0)
-		return left < ms ? left : ms;
-	f->started_ms = clock_monotonic_ms();
-	if (child_start(&f->child, &w, &e) < 0)
-		fail(f, &e);
-	return ms;
+	return follow_is_off(f->settings) != NULL ? ms
+	       : lasting_start(&f->process, ms, w);
 }
 
 void follow_finish(struct follow *f)
 {
-	struct follower_result r = { .err = ERR_INIT };
-
-	if (f->state->safe_ms > f->started_ms)
-		f->failures = 0;
-	if (child_finish(&f->child, &r, sizeof(r), &r.err) < 0)
-		r.stopped = 0;
-	if (!r.stopped)
-		fail(f, &r.err);
+	lasting_note(&f->process, f->state->safe_ms);
+	lasting_finish(&f->process);
+	f->endpoint++;
 }
 
 void follow_stop(struct follow *f)
 {
-	child_stop(&f->child);
-	f->failures = 0;
-	f->due_ms = 0;
+	lasting_stop(&f->process);
+}
+
+void follow_anew(struct follow *f)
+{
+	lasting_stop(&f->process);
+	f->state->anew = 1;
+	f->endpoint++;
 }
 
 void follow_hear(struct follow *f)
@@ -157,7 +122,7 @@ int64_t follow_beginning(const struct follow *f)
 {
 	int64_t left = f->begun_ms + BEGIN_MS - clock_monotonic_ms();
 
-	return f->child.pid != 0 && f->failures == 0 &&
+	return f->process.child.pid != 0 && f->process.failures == 0 &&
 	       f->state->revision == 0 && left > 0 ? left : 0;
 }
 
@@ -187,6 +152,12 @@ void follow_refresh(struct follow *f)
 	m->at_risk_ms = clock_monotonic_ms() - f->state->safe_ms;
 	m->revision = f->state->revision;
 	m->holes = f->state->holes;
-	if (f->state->safe_ms > f->started_ms)
-		m->why[0] = '\0';
+	lasting_note(&f->process, f->state->safe_ms);
+	(void)memcpy(m->why, f->process.why, sizeof(m->why));
+	/* The newest moments have come since the folder was read. */
+	if (m->on && m->spans.goes_on && f->state->revision != 0)
+		moments_add(&m->spans, (struct moments_span){
+			m->spans.list[m->spans.count - 1].from_ms,
+			clock_wall_ns() / CLOCK_MS - m->at_risk_ms,
+		});
 }

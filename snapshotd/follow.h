@@ -3,8 +3,8 @@
 #ifndef SNAPSHOTD_FOLLOW_H
 #define SNAPSHOTD_FOLLOW_H
 
-#include "child.h"
 #include "follower.h"
+#include "lasting.h"
 #include "metrics.h"
 #include "snapshot/catalog.h"
 #include "settings.h"
@@ -12,18 +12,16 @@
 struct follow {
 	const struct settings *settings;
 	struct metrics *metrics;
-	struct child child;
+	struct lasting process;
 	struct follower_state *state;   /* shared with the child */
 	int event;                      /* readable: it has begun; -1: none */
 	size_t endpoint;
-	unsigned failures;              /* in a row */
-	int64_t begun_ms, started_ms;   /* the daemon, and the last child */
-	int64_t due_ms;                 /* the next child */
+	int64_t begun_ms;               /* the daemon */
 	int64_t taken_ms;               /* the last snapshot */
 	uint64_t cluster_id, revision;  /* of the newest verified one */
 	unsigned chains;                /* that have their snapshot */
 };
-#define FOLLOW_INIT { .child = CHILD_INIT, .event = -1 }
+#define FOLLOW_INIT { .process.child = CHILD_INIT, .event = -1 }
 
 int follow_open(struct follow *f, const struct settings *s, struct metrics *m,
                 struct err *e) MUST_USE;
@@ -40,6 +38,9 @@ void follow_finish(struct follow *f);
 void follow_hear(struct follow *f);
 /* Stop it; follow_start() begins again, by new settings. */
 void follow_stop(struct follow *f);
+/* What it has written is not to be trusted: begin a new chain, with another
+ * member. */
+void follow_anew(struct follow *f);
 /* Milliseconds until a snapshot should be taken for the sake of the changes,
  * which are of use only behind one; -1: none is wanted. */
 int64_t follow_wants(struct follow *f);

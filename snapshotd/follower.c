@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/crc32c.h"
 #include "base/cut.h"
 #include "base/digest.h"
 #include "base/log.h"
@@ -32,7 +33,7 @@ enum {
 	LIFE_MS = 60000,                /* a section without changes */
 	ARRIVE_MS = 200,                /* what was asked for comes after it */
 	LEASES_MS = 200,                /* for questions, in each round */
-	FILE_MS = 3600000,
+	FILE_MS = FOLLOWER_FILE_S * 1000,
 	FILE_BYTES = 64 << 20,
 	NAME_ROOM = NAME_MAX_LEN + sizeof(NAME_CHANGES),
 };
@@ -59,28 +60,72 @@ struct follower {
 
 static int64_t wall_ms(void)
 {
-	return clock_wall_ns() / 1000000;
+	return clock_wall_ns() / CLOCK_MS;
+}
+
+uint64_t follower_mark(const char *name)
+{
+	return UINT64_C(1) << 32 | crc32c_update(0, name, strlen(name));
+}
+
+_Bool follower_is_own(const char *node, const char *name)
+{
+	char stem[NAME_MAX_LEN + 1];
+	struct name own, n;
+
+	if (!name_parse_changes(name, &n))
+		return 0;
+	name_make(stem, 0, node, 0);
+	return name_parse(stem, &own) && strcmp(n.node, own.node) == 0;
 }
 
 /* ---- where the last file ended ---- */
+
+static _Bool measure(const struct follower *f, const char *name,
+                     struct changes_in_extent *out)
+{
+	struct err e = ERR_INIT;
+	int rc, fd = openat(f->dir, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK |
+	                    O_CLOEXEC);
+
+	if (fd < 0)
+		return 0;
+	rc = changes_in_measure(fd, out, &e);
+	(void)close(fd);
+	return rc == 0;
+}
 
 /* Names of one node sort by time. */
 static int find_last(const struct follower *f, char out[NAME_ROOM],
                      struct err *e)
 {
-	char stem[NAME_MAX_LEN + 1];
-	struct name own, n;
 	struct listing all;
 	const char *name;
 
 	out[0] = '\0';
-	name_make(stem, 0, f->o.node, 0);
-	if (!name_parse(stem, &own) || listing_open(&all, f->dir, e) < 0)
+	if (listing_open(&all, f->dir, e) < 0)
 		return -1;
 	while ((name = listing_next(&all)) != NULL)
-		if (name_parse_changes(name, &n) && strcmp(name, out) > 0 &&
-		    strcmp(n.node, own.node) == 0)
+		if (follower_is_own(f->o.node, name) && strcmp(name, out) > 0)
 			cut_copy(out, NAME_ROOM, name, strlen(name));
+	return listing_close(&all, 0, e);
+}
+
+/* After the clock was set back, the chain has gone on under earlier names. */
+static int find_later(const struct follower *f, struct changes_in_extent *last,
+                      struct err *e)
+{
+	struct changes_in_extent x;
+	struct listing all;
+	const char *name;
+	struct name n;
+
+	if (listing_open(&all, f->dir, e) < 0)
+		return -1;
+	while ((name = listing_next(&all)) != NULL)
+		if (name_parse_changes(name, &n) && n.revision > last->last &&
+		    measure(f, name, &x) && x.head.chain == last->head.chain)
+			*last = x;
 	return listing_close(&all, 0, e);
 }
 
@@ -89,17 +134,10 @@ static _Bool read_last(const struct follower *f, struct changes_in_extent *out)
 {
 	struct err e = ERR_INIT;
 	char name[NAME_ROOM];
-	int fd, rc;
 
-	if (find_last(f, name, &e) < 0 || name[0] == '\0')
-		return 0;
-	fd = openat(f->dir, name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK |
-	            O_CLOEXEC);
-	if (fd < 0)
-		return 0;
-	rc = changes_in_measure(fd, out, &e);
-	(void)close(fd);
-	return rc == 0 && out->last_crc != 0;
+	return !f->task->state->anew && find_last(f, name, &e) == 0 &&
+	       name[0] != '\0' && measure(f, name, out) &&
+	       find_later(f, out, &e) == 0 && out->last_crc != 0;
 }
 
 /* ---- beginning ---- */
@@ -108,8 +146,10 @@ static int begin_file(struct follower *f, uint64_t after, struct err *e)
 {
 	struct changes_out *next;
 
+	f->task->state->file = 0;
 	if (changes_out_new(&next, &f->o, after, wall_ms(), e) < 0)
 		return -1;
+	f->task->state->file = follower_mark(changes_out_name(next));
 	changes_out_free(f->out);
 	f->out = next;
 	f->file_ms = f->section_ms = clock_monotonic_ms();
@@ -194,6 +234,7 @@ static int begin_chain(struct follower *f, struct err *e)
 	state->since = revision;
 	state->cluster_id = f->o.cluster_id;
 	state->chains++;
+	state->anew = 0;
 	return 0;
 }
 
@@ -386,7 +427,7 @@ static int open_all(struct follower *f, struct buf *password, char node[256],
 	return 0;
 }
 
-void follower_run(const struct follower_task *task, struct follower_result *out)
+void follower_run(const struct follower_task *task, struct lasting_result *out)
 {
 	struct follower *f = calloc(1, sizeof(*f));
 	struct buf password = BUF_INIT(BUF_MAX_LINE);

@@ -9,8 +9,10 @@
 #include <stdatomic.h>
 #include <stdint.h>
 
-#include "base/err.h"
+#include "lasting.h"
 #include "settings.h"
+
+enum { FOLLOWER_FILE_S = 3600 };        /* then the next one begins */
 
 /* How it is, in memory that it shares with the daemon. */
 struct follower_state {
@@ -24,6 +26,9 @@ struct follower_state {
 	/* All that etcd had confirmed by then is on the disk (monotonic clock);
 	 * 0: nothing yet. */
 	_Atomic int64_t safe_ms;
+	/* follower_mark() of the one file that still grows; 0: not known. */
+	_Atomic uint64_t file;
+	_Atomic _Bool anew;             /* the last file must not go on */
 };
 
 struct follower_task {
@@ -34,13 +39,11 @@ struct follower_task {
 	int event;                      /* eventfd: it has begun */
 };
 
-struct follower_result {
-	_Bool stopped;                  /* as asked; else `err` says why */
-	struct err err;
-};
-
 /* Follow until something fails or the process is stopped. */
-void follower_run(const struct follower_task *task,
-                  struct follower_result *out);
+void follower_run(const struct follower_task *task, struct lasting_result *out);
+/* A number for the name of a file; never 0. */
+uint64_t follower_mark(const char *name);
+/* Is that the name of a file of changes that the node has written? */
+_Bool follower_is_own(const char *node, const char *name);
 
 #endif

@@ -106,6 +106,24 @@ static void check_changes(const struct metrics *m, struct health *h)
 	               (int)strcspn(c->why, "\n"), c->why);
 }
 
+/* A place may be away as long as for copies of snapshots. */
+static void check_shipped(const struct metrics *m, struct health *h)
+{
+	char t[UNITS_TEXT];
+
+	for (size_t i = 0; h->ok && i < m->place_count; i++) {
+		const struct metrics_shipped *c = &m->places[i].changes;
+
+		if (!c->on || c->at_risk_ms < c->every_ms + m->grace_s * 1000)
+			continue;
+		h->ok = 0;
+		(void)snprintf(h->why, sizeof(h->why), "what changed in etcd "
+		               "in the last %s is not in the place '%s'",
+		               span(c->at_risk_ms / 1000, t),
+		               m->places[i].name);
+	}
+}
+
 void health_judge(const struct metrics *m, struct health *out)
 {
 	size_t n;
@@ -117,6 +135,12 @@ void health_judge(const struct metrics *m, struct health *out)
 		check_age(m, out);
 	check_places(m, out);
 	check_changes(m, out);
+	check_shipped(m, out);
+	if (out->ok && m->changes.on && m->changes.proof == MANIFEST_FAILED) {
+		out->ok = 0;
+		(void)snprintf(out->why, sizeof(out->why), "%s",
+		               m->changes.proof_note);
+	}
 	if (m->refused[0] != '\0') {
 		out->ok = 0;
 		(void)snprintf(out->why, sizeof(out->why), "snapshots are "
@@ -143,6 +167,27 @@ unsigned health_print(const struct metrics *m, struct buf *b)
 	return h.ok ? 200 : 503;
 }
 
+static void print_changes(const struct metrics *m, struct jsonout *o)
+{
+	jsonout_object(o, "changes");
+	jsonout_i64(o, "at_risk_ms", m->changes.at_risk_ms);
+	jsonout_u64(o, "revision", m->changes.revision);
+	jsonout_u64(o, "holes", m->changes.holes);
+	jsonout_str(o, "proof", manifest_result_word(m->changes.proof));
+	jsonout_list(o, "places");
+	for (size_t i = 0; i < m->place_count; i++) {
+		if (!m->places[i].changes.on)
+			continue;
+		jsonout_object(o, NULL);
+		jsonout_str(o, "name", m->places[i].name);
+		jsonout_i64(o, "at_risk_ms", m->places[i].changes.at_risk_ms);
+		jsonout_str(o, "why", m->places[i].changes.why);
+		jsonout_end(o);
+	}
+	jsonout_end(o);
+	jsonout_end(o);
+}
+
 unsigned health_print_json(const struct metrics *m, struct buf *b)
 {
 	struct jsonout o = JSONOUT_INIT(b, 1);
@@ -164,13 +209,9 @@ unsigned health_print_json(const struct metrics *m, struct buf *b)
 	jsonout_i64(&o, "max_age_s", metrics_max_age(m));
 	jsonout_i64(&o, "next_run", m->next_at);
 	jsonout_u64(&o, "failures_in_row", m->failures_in_row);
-	if (m->changes.on) {
-		jsonout_object(&o, "changes");
-		jsonout_i64(&o, "at_risk_ms", m->changes.at_risk_ms);
-		jsonout_u64(&o, "revision", m->changes.revision);
-		jsonout_u64(&o, "holes", m->changes.holes);
-		jsonout_end(&o);
-	}
+	if (m->changes.on)
+		print_changes(m, &o);
+	moments_print_json(&m->changes.spans, "moments", &o);
 	jsonout_end(&o);
 	return h.ok ? 200 : 503;
 }

@@ -4,7 +4,7 @@
  * last one is older than the schedule allows, or when there is none after a
  * time of grace; the same for each place, and when no etcd came up on one.  It
  * fails at once when snapshots are refused, and after a minute in which changes
- * between them were not kept. */
+ * between them were not kept, or when these did not lead to the last one. */
 #ifndef SNAPSHOTD_HEALTH_H
 #define SNAPSHOTD_HEALTH_H
 

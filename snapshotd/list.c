@@ -7,9 +7,9 @@
 #include "base/colour.h"
 #include "base/escape.h"
 #include "base/units.h"
+#include "changes/moments.h"
 #include "copy.h"
 #include "formats/jsonout.h"
-#include "moments.h"
 #include "settings.h"
 
 static const char *state_of(const struct catalog_entry *en)
@@ -162,10 +162,16 @@ static int print_moments(struct store *store, const struct catalog *list,
                          struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	int rc = moments_print(&text, store, list, e);
+	struct moments m = MOMENTS_INIT;
+	struct moments_spans spans = { .count = 0 };
+	int rc = moments_read(&m, store, list, e);
 
-	if (rc == 0 && text.len > 0)
+	if (rc == 0)
+		moments_spans(&m, &spans);
+	moments_print(&spans, &text);
+	if (text.len > 0)
 		(void)printf("any moment %s\n", text.data);
+	moments_clear(&m);
 	buf_close(&text);
 	return rc;
 }

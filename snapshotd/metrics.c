@@ -277,6 +277,26 @@ static void print_places(const struct metrics *m, struct buf *b)
 	             offsetof(struct metrics_place, failures));
 }
 
+static void print_shipped(const struct metrics *m, struct buf *b)
+{
+	const char *name = "lifeboat_place_changes_at_risk_seconds";
+	_Bool any = 0;
+
+	for (size_t i = 0; i < m->place_count; i++) {
+		const struct metrics_place *p = &m->places[i];
+
+		if (!p->changes.on)
+			continue;
+		if (!any)
+			family(b, name, "gauge", "Changes of etcd of so many "
+			       "seconds may not be in a place.");
+		any = 1;
+		buf_printf(b, "%s{place=", name);
+		quote(b, p->name);
+		buf_printf(b, "} %.3f\n", (double)p->changes.at_risk_ms / 1000);
+	}
+}
+
 static void print_changes(const struct metrics *m, struct buf *b)
 {
 	const struct metrics_changes *c = &m->changes;
@@ -292,6 +312,19 @@ static void print_changes(const struct metrics *m, struct buf *b)
 	        c->revision);
 	counter(b, "lifeboat_changes_holes_total",
 	        "Times that changes were missed, since the start.", c->holes);
+	if (c->spans.count > 0) {
+		gauge(b, "lifeboat_moments_first_timestamp_seconds",
+		      "The oldest moment that can be had.",
+		      c->spans.list[0].from_ms / 1000);
+		gauge(b, "lifeboat_moments_unbroken_timestamp_seconds",
+		      "Since then no moment is missing.",
+		      c->spans.list[c->spans.count - 1].from_ms / 1000);
+	}
+	if (c->proof != MANIFEST_SKIPPED)
+		gauge(b, "lifeboat_changes_proof_ok",
+		      "1 if the changes led to the last snapshot.",
+		      c->proof == MANIFEST_OK);
+	print_shipped(m, b);
 }
 
 void metrics_print(const struct metrics *m, struct buf *b)

@@ -10,6 +10,8 @@
 
 #include "base/buf.h"
 #include "base/err.h"
+#include "changes/moments.h"
+#include "lasting.h"
 #include "net/httpd.h"
 #include "schedule.h"
 #include "snapshot/retain.h"
@@ -23,6 +25,14 @@ enum {
 	METRICS_MOMENTS = 500,          /* the last ones */
 };
 
+/* The changes in another place. */
+struct metrics_shipped {
+	_Bool on;
+	int64_t every_ms;       /* it gets them so often */
+	int64_t at_risk_ms;     /* so far back some may not be there */
+	char why[LASTING_WHY];
+};
+
 /* Copies of the snapshots in another place. */
 struct metrics_place {
 	char name[100];
@@ -30,6 +40,7 @@ struct metrics_place {
 	uint64_t revision;
 	uint64_t copied, removed;
 	uint64_t failures;      /* in a row */
+	struct metrics_shipped changes;
 };
 
 /* The last one; drill.h tells what that is. */
@@ -46,7 +57,11 @@ struct metrics_changes {
 	int64_t at_risk_ms;     /* so far back some may not be on the disk */
 	uint64_t revision;      /* the last one that is */
 	uint64_t holes;         /* times that some were missed */
-	char why[240];          /* the last failure; "": it is over */
+	char why[LASTING_WHY];  /* the last failure; "": it is over */
+	struct moments_spans spans;     /* that can be had from the folder */
+	/* Did they lead to the last snapshot?  Skipped: not tried yet. */
+	enum manifest_result proof;
+	char proof_note[240];
 };
 
 /* When a snapshot was taken, for the timeline. */

@@ -172,7 +172,7 @@ static const struct cli_opt opts[] = {
 	{ .name = "identity", .letter = 'i', .type = CLI_PATH,
 	  .offset = AT(identity), .arg = "FILE", .help = "decrypt the snapshot "
 	  "with the secret keys in this file, as age-keygen writes it",
-	  .cmds = DRILL },
+	  .cmds = DRILL | VERIFY },
 
 	{ .name = "listen", .type = CLI_TEXT, .offset = AT(listen),
 	  .dflt = "127.0.0.1:9420", .arg = "ADDRESS",

@@ -111,3 +111,18 @@ int places_check_keys(const struct settings *s, struct err *e)
 	}
 	return rc;
 }
+
+void places_warn(const struct settings *s, const struct place *all, size_t n,
+                 struct texts *out)
+{
+	if (n == 0 || (s->recipients != NULL && s->recipients[0] != '\0'))
+		return;
+	texts_add(out, "whoever reads a copy can take over the cluster: "
+	          "snapshots have its Secrets and keys; 'recipients' encrypts "
+	          "them");
+	for (size_t i = 0; i < n; i++)
+		if (address_lacks_tls(all[i].at, all[i].endpoint))
+			texts_add(out, "they go to '%s' WITHOUT TLS: anybody "
+			          "on the way reads them, too",
+			          place_name(&all[i]));
+}

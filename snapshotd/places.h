@@ -2,6 +2,7 @@
 #ifndef SNAPSHOTD_PLACES_H
 #define SNAPSHOTD_PLACES_H
 
+#include "base/texts.h"
 #include "metrics.h"
 #include "settings.h"
 
@@ -21,6 +22,9 @@ const struct retain_rules *places_keep(const struct settings *s,
                                        const struct place *p);
 /* Can all of them be places, under names of their own? */
 int places_check(const struct settings *s, struct err *e) MUST_USE;
+/* Add what has to be known of copies to these places that are not encrypted. */
+void places_warn(const struct settings *s, const struct place *all, size_t n,
+                 struct texts *out);
 /* Are the files of keys that they name such as an object store's keys are read
  * from? */
 int places_check_keys(const struct settings *s, struct err *e) MUST_USE;

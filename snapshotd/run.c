@@ -22,14 +22,18 @@
 #include "net/httpd.h"
 #include "proofs.h"
 #include "quiet.h"
+#include "replays.h"
 #include "settings.h"
+#include "shipping.h"
 #include "uploads.h"
 #include "watch.h"
 
 enum {
 	LOOK_MS = 60000,                /* at the clock, at least so often */
 	GRACE_S = 900,                  /* for the first snapshot */
-	FIRST_PLACE = 7,                /* among what the loop waits for */
+	/* Among what the loop waits for. */
+	UPLOADS = 8, SHIPPING = UPLOADS + PLACES_MAX,
+	WAITED_FOR = SHIPPING + PLACES_MAX,
 };
 
 struct run {
@@ -49,6 +53,8 @@ struct run {
 	struct proofs proofs;
 	struct quiet quiet;
 	struct follow follow;
+	struct shipping shipping;
+	struct replays replays;
 	_Bool full;                     /* members are to be read whole */
 	int signals;                    /* signalfd */
 	_Bool now;                      /* a snapshot was asked for */
@@ -73,6 +79,7 @@ static int read_folder(struct run *r, struct err *e)
 	if (folder_work_open(r->s, &store, &list, e) < 0)
 		return -1;
 	watch_folder(&r->metrics, &list);
+	watch_moments(&r->metrics, store, &list);
 	follow_know(&r->follow, catalog_newest(&list, CATALOG_VERIFIED, NULL));
 	if (r->state.good.wall == 0)
 		r->state.good.wall = watch_newest(&list);
@@ -96,6 +103,7 @@ static int prune(struct run *r, struct err *e)
 	struct store *store = NULL;
 	struct catalog list = CATALOG_INIT;
 	struct folder_work_plan plan = { .count = 0 };
+	struct old_changes old = { .settings = r->s, .list = &list };
 	uint64_t removed = 0;
 	int rc = -1;
 
@@ -111,9 +119,8 @@ static int prune(struct run *r, struct err *e)
 			          LOG_TEXT("reason", plan.entries[i].reason));
 	if (rc == 0) {
 		r->metrics.pruned += plan.sum.deleted;
-		rc = old_changes_remove(store, &list, old_changes_end(
-		                        &plan, watch_now().wall,
-		                        r->s->changes_ms / 1000), &removed, e);
+		old.store = store;
+		rc = old_changes_remove(&old, &plan, &removed, e);
 	}
 	if (removed > 0)
 		log_say(LOG_INFO_LINE, "changes-pruned",
@@ -230,6 +237,7 @@ static void tend_folder(struct run *r, _Bool proven, _Bool changed)
 
 	if (proven && prune(r, &e) < 0)
 		log_err(LOG_WARN_LINE, "prune-failed", &e);
+	r->replays.due |= proven;
 	if (changed)
 		uploads_wake(&r->uploads);
 	look_again(r);
@@ -263,16 +271,24 @@ static void end_proofs(struct run *r)
 
 /* ---- signals ---- */
 
+/* Places get what the follower writes last. */
+static void stop_helpers(struct run *r)
+{
+	follow_stop(&r->follow);
+	shipping_stop(&r->shipping);
+	uploads_stop(&r->uploads);
+	child_stop(&r->drills.child);
+	child_stop(&r->proofs.child);
+	child_stop(&r->replays.child);
+}
+
 static void reload(struct run *r)
 {
 	struct schedule schedule;
 	struct err e = ERR_INIT;
 
 	(void)notify_reloading(&r->notify, &e);
-	uploads_stop(&r->uploads);
-	child_stop(&r->drills.child);
-	child_stop(&r->proofs.child);
-	follow_stop(&r->follow);
+	stop_helpers(r);
 	if (settings_reload(r->s, &schedule, &e) < 0 ||
 	    quiet_init(&r->quiet, r->s, &e) < 0) {
 		log_err(LOG_ERROR_LINE, "reload-failed", &e);
@@ -289,6 +305,7 @@ static void reload(struct run *r)
 		log_say(LOG_INFO_LINE, "reloaded", LOG_TEXT("dir", r->s->dir));
 	}
 	uploads_init(&r->uploads, r->s, &r->metrics);
+	shipping_init(&r->shipping);
 	drills_init(&r->drills, r->s, &r->metrics);
 	(void)notify_ready(&r->notify, NULL, &e);
 }
@@ -315,7 +332,8 @@ static void handle_signal(struct run *r)
 
 /* ---- the loop ---- */
 
-static int wait_ms(struct run *r)
+/* Returns the milliseconds until the next thing is due. */
+static int start_due(struct run *r)
 {
 	int64_t ms = LOOK_MS;
 	int httpd = r->httpd != NULL ? httpd_timeout_ms(r->httpd) : -1;
@@ -332,6 +350,8 @@ static int wait_ms(struct run *r)
 			ms = due;
 	}
 	ms = uploads_start(&r->uploads, ms, in_child, r);
+	ms = shipping_start(&r->shipping, ms, in_child, r);
+	ms = replays_start(&r->replays, ms, in_child, r);
 	ms = drills_start(&r->drills, ms, in_child, r);
 	ms = proofs_start(&r->proofs, ms, in_child, r);
 	if (r->notify.watchdog_ms > 0 && r->notify.watchdog_ms / 2 < ms)
@@ -341,44 +361,58 @@ static int wait_ms(struct run *r)
 	return (int)ms;
 }
 
+static void hear_children(struct run *r, const struct pollfd *fds)
+{
+	if (fds[1].revents != 0)
+		end_snapshot(r);
+	if (fds[3].revents != 0) {
+		drills_finish(&r->drills);
+		look_again(r);
+	}
+	if (fds[4].revents != 0)
+		end_proofs(r);
+	if (fds[5].revents != 0)
+		follow_finish(&r->follow);
+	if (fds[6].revents != 0) {
+		follow_hear(&r->follow);
+		look_again(r);
+	}
+	if (fds[7].revents != 0)
+		replays_finish(&r->replays);
+	uploads_finish(&r->uploads, fds + UPLOADS);
+	shipping_finish(&r->shipping, fds + SHIPPING);
+}
+
 static void loop(struct run *r)
 {
 	while (!r->end) {
-		int ms = wait_ms(r);
-		struct pollfd fds[FIRST_PLACE + PLACES_MAX] = {
+		int ms = start_due(r);
+		struct pollfd fds[WAITED_FOR] = {
 			{ .fd = r->signals, .events = POLLIN },
 			{ .fd = r->job.pipe, .events = POLLIN },
 			{ .fd = r->httpd != NULL ? httpd_fd(r->httpd) : -1,
 			  .events = POLLIN },
 			{ .fd = r->drills.child.pipe, .events = POLLIN },
 			{ .fd = r->proofs.child.pipe, .events = POLLIN },
-			{ .fd = r->follow.child.pipe, .events = POLLIN },
+			{ .fd = r->follow.process.child.pipe,
+			  .events = POLLIN },
 			{ .fd = r->follow.event, .events = POLLIN },
+			{ .fd = r->replays.child.pipe, .events = POLLIN },
 		};
 
-		uploads_poll(&r->uploads, fds + FIRST_PLACE);
-		if (poll(fds, FIRST_PLACE + PLACES_MAX, ms) < 0 &&
-		    errno != EINTR)
+		uploads_poll(&r->uploads, fds + UPLOADS);
+		shipping_poll(&r->shipping, fds + SHIPPING);
+		if (poll(fds, WAITED_FOR, ms) < 0 && errno != EINTR)
 			return;
 		(void)notify_watchdog(&r->notify, &(struct err)ERR_INIT);
+		hear_children(r, fds);
+		/* Last, as it may stop those that were waited for. */
 		if (fds[0].revents != 0)
 			handle_signal(r);
-		if (fds[1].revents != 0)
-			end_snapshot(r);
-		if (fds[3].revents != 0) {
-			drills_finish(&r->drills);
-			look_again(r);
-		}
-		if (fds[4].revents != 0)
-			end_proofs(r);
-		if (fds[5].revents != 0)
-			follow_finish(&r->follow);
-		if (fds[6].revents != 0)
-			follow_hear(&r->follow);
-		uploads_finish(&r->uploads, fds + FIRST_PLACE);
 		if (r->httpd != NULL) {
 			watch_refresh(&r->metrics);
 			follow_refresh(&r->follow);
+			shipping_refresh(&r->shipping);
 			httpd_run(r->httpd);
 		}
 	}
@@ -448,8 +482,11 @@ static int start(struct run *r, struct err *e)
 	drills_init(&r->drills, r->s, &r->metrics);
 	r->proofs.settings = r->s;
 	r->proofs.metrics = &r->metrics;
-	return follow_open(&r->follow, r->s, &r->metrics, e) < 0
-	       ? -1 : read_folder(r, e);
+	r->replays.follow = &r->follow;
+	if (follow_open(&r->follow, r->s, &r->metrics, e) < 0 ||
+	    shipping_open(&r->shipping, &r->follow, e) < 0)
+		return -1;
+	return read_folder(r, e);
 }
 
 int run_run(void *config, int argc, char **argv)
@@ -458,6 +495,7 @@ int run_run(void *config, int argc, char **argv)
 		.s = config, .lock = LOCK_INIT, .notify = NOTIFY_INIT,
 		.job = CHILD_INIT, .drills = DRILLS_INIT,
 		.proofs = PROOFS_INIT, .signals = -1, .follow = FOLLOW_INIT,
+		.replays = REPLAYS_INIT,
 		.state = { .good = SCHEDULE_NEVER, .attempt = SCHEDULE_NEVER },
 	};
 	struct err e = ERR_INIT;
@@ -473,12 +511,10 @@ int run_run(void *config, int argc, char **argv)
 		loop(&r);
 		(void)notify_stopping(&r.notify, &e);
 		child_stop(&r.job);
-		uploads_stop(&r.uploads);
-		child_stop(&r.drills.child);
-		child_stop(&r.proofs.child);
-		follow_stop(&r.follow);
+		stop_helpers(&r);
 		log_say(LOG_INFO_LINE, "ended", LOG_I64("pid", getpid()));
 	}
+	shipping_close(&r.shipping);
 	follow_close(&r.follow);
 	httpd_close(r.httpd);
 	notify_close(&r.notify);

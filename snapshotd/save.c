@@ -84,6 +84,23 @@ static int copy_to_places(const struct settings *s, const char *name,
 	return rc;
 }
 
+static void warn_of_copies(const struct settings *s)
+{
+	struct place places[PLACES_MAX];
+	struct texts all = TEXTS_INIT;
+	struct err ignored = ERR_INIT;  /* the settings were checked */
+	char text[ESCAPE_MAX], *words;
+	size_t count;
+
+	if (places_choose(s, places, &count, &words, &ignored) == 0)
+		places_warn(s, places, count, &all);
+	for (size_t i = 0; i < all.count; i++)
+		(void)fprintf(stderr, "lifeboat-snapshotd: warning: %s\n",
+		              escape_name(all.list[i], text));
+	texts_clear(&all);
+	free(words);
+}
+
 /* ---- the snapshot ---- */
 
 static void on_progress(void *arg, uint64_t done, uint64_t total)
@@ -205,6 +222,7 @@ int save_run(void *config, int argc, char **argv)
 		rc = save(s, password.data, &r, &e);
 	if (rc == 0) {
 		report_warnings(&r.manifest);
+		warn_of_copies(s);
 		if (s->json)
 			rc = prove(s, &r, &e) < 0 ? -1 : report_json(&r, &e);
 		else

@@ -13,7 +13,6 @@
 #include "commands.h"
 #include "folder_work.h"
 #include "health.h"
-#include "moments.h"
 #include "net/http.h"
 #include "watch.h"
 
@@ -140,6 +139,28 @@ static void print_changes(const struct metrics *m, const struct lines *l)
 		               " times since the start", c->holes);
 	line(l, "changes", "kept until %s ago, revision %" PRIu64 "%s%s%s", ago,
 	     c->revision, holes, c->why[0] != '\0' ? "; " : "", c->why);
+	for (size_t i = 0; i < m->place_count; i++) {
+		const struct metrics_shipped *p = &m->places[i].changes;
+
+		units_format_ms(p->at_risk_ms, ago);
+		if (p->on)
+			line(l, "changes", "%s: there until %s ago%s%s",
+			     m->places[i].name, ago,
+			     p->why[0] != '\0' ? "; " : "", p->why);
+	}
+	if (c->proof != MANIFEST_SKIPPED)
+		line(l, "proof", "%s%s", c->proof == MANIFEST_OK
+		     ? "the snapshot before the last: " : "", c->proof_note);
+}
+
+static void print_moments(const struct metrics *m, const struct lines *l)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+
+	moments_print(&m->changes.spans, &text);
+	if (text.len > 0)
+		line(l, "moments", "any %s", text.data);
+	buf_close(&text);
 }
 
 static void print_all(const struct metrics *m, const struct lines *l)
@@ -151,6 +172,7 @@ static void print_all(const struct metrics *m, const struct lines *l)
 	print_snapshots(m, l);
 	print_folder(m, l);
 	print_changes(m, l);
+	print_moments(m, l);
 	print_places(m, l);
 	print_drill(m, l);
 }
@@ -327,6 +349,7 @@ static int look(const struct settings *s, struct err *e)
 		                         e);
 	if (rc == 0) {
 		watch_folder(&m, &list);
+		watch_moments(&m, store, &list);
 		if (s->json)
 			(void)health_print_json(&m, &text);
 		else
@@ -340,23 +363,6 @@ static int look(const struct settings *s, struct err *e)
 	return rc;
 }
 
-/* Which moments can be had the folder tells better than the daemon, which does
- * not look there all the time.  Without one there is nothing to tell. */
-static void tell_moments(const struct settings *s)
-{
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct store *store = NULL;
-	struct catalog list = CATALOG_INIT;
-	struct err e = ERR_INIT;
-
-	if (!s->json && folder_work_open(s, &store, &list, &e) == 0 &&
-	    moments_print(&text, store, &list, &e) == 0 && text.len > 0)
-		(void)printf("%-10s any %s\n", "moments", text.data);
-	buf_close(&text);
-	catalog_clear(&list);
-	store_close(store);
-}
-
 int status_run(void *config, int argc, char **argv)
 {
 	const struct settings *s = config;
@@ -365,15 +371,12 @@ int status_run(void *config, int argc, char **argv)
 
 	(void)argc;
 	(void)argv;
-	if (ask(s, &healthy, &why) == 1) {
-		tell_moments(s);
+	if (ask(s, &healthy, &why) == 1)
 		return healthy ? 0 : err_exit_code(ERR_REMOTE);
-	}
 	if (!s->json)
 		(void)printf("%-10s does not answer: %s\n", "daemon", why.text);
 	if (look(s, &e) < 0)
 		return settings_fail(&e);
-	tell_moments(s);
 	(void)err_set(&e, ERR_REMOTE, "the daemon does not answer");
 	(void)err_hint(&e, "'systemctl status lifeboat-snapshotd' tells why; "
 	               "where 'lifeboat-provision up' runs it, 'docker logs "

@@ -8,8 +8,10 @@
 #include <unistd.h>
 
 #include "base/progress.h"
+#include "changes/changes_proof.h"
 #include "folder_work.h"
 #include "settings.h"
+#include "snapshot/snapshot_file.h"
 #include "snapshot/verify_print.h"
 
 /* A file of the folder first, then a path, then what the name may stand for. */
@@ -38,6 +40,8 @@ struct batch {
 	const struct settings *s;
 	struct store *store;
 	struct catalog list;
+	struct age_keys own;            /* of --identity */
+	struct moments moments;         /* read when they are first wanted */
 	struct jsonout *out;
 	enum err_kind worst;
 };
@@ -83,22 +87,47 @@ static void remember(const struct batch *b, const struct catalog_entry *en,
 		              "will not know of this: %s\n", e.text);
 }
 
+/* Those that lead on from it, up to the next snapshot. */
+static int check_changes(struct batch *b, const struct catalog_entry *en,
+                         const struct rows *rows, struct verify_report *r,
+                         struct err *e)
+{
+	struct changes_proof p;
+
+	if (b->moments.snapshots == NULL &&
+	    moments_read(&b->moments, b->store, &b->list, e) < 0)
+		return -1;
+	b->moments.changes.own = &b->own;
+	if (changes_proof_run(&b->moments, en, r->has_database ? rows : NULL,
+	                      &p, e) < 0)
+		return err_wrap(e, "the changes after it");
+	r->changes.result = p.result;
+	(void)snprintf(r->changes.note, sizeof(r->changes.note), "%s", p.note);
+	if (p.result == MANIFEST_FAILED)
+		note(b, ERR_CORRUPT);
+	return 0;
+}
+
 static void check_one(struct batch *b, const char *name)
 {
 	const struct catalog_entry *en = NULL;
 	struct verify_report r = VERIFY_REPORT_INIT;
+	struct rows rows = ROWS_INIT;
 	const struct verify_options o = {
-		.spill_dir = "/tmp", .stop = &settings_stop,
+		.spill_dir = "/tmp", .stop = &settings_stop, .rows = &rows,
 	};
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
 	int fd = open_file(b->s, b->store, &b->list, name, &en, &e);
-	int rc = fd < 0 ? -1 : verify_print_progress(fd, &o, &r, &e);
+	int rc = fd < 0 || snapshot_file_decrypt(&fd, b->s->identity, &e) < 0
+	         ? -1 : verify_print_progress(fd, &o, &r, &e);
 
 	remember(b, en, damage(&r, rc, &e), rc == 0 && r.ok);
 	/* Members may have been compared since it was written. */
-	if (rc == 0 && r.ok && en != NULL && en->ours)
+	if (rc == 0 && r.ok && en != NULL && en->ours) {
 		r.verdict = en->compared;
+		rc = check_changes(b, en, &rows, &r, &e);
+	}
 	if (rc < 0) {
 		if (e.kind != ERR_STOPPED)
 			(void)err_wrap(&e, "verify '%s'", name);
@@ -106,7 +135,8 @@ static void check_one(struct batch *b, const char *name)
 		note(b, e.kind);
 	} else if (b->s->json) {
 		verify_print_json(b->out, name, &r);
-	} else if (!r.ok || !b->s->quiet) {
+	} else if (!r.ok || r.changes.result == MANIFEST_FAILED ||
+	           !b->s->quiet) {
 		verify_print(&text, name, &r);
 		(void)printf("%s", text.data == NULL ? "" : text.data);
 		buf_close(&text);
@@ -114,6 +144,7 @@ static void check_one(struct batch *b, const char *name)
 	if (rc == 0 && !r.ok)
 		note(b, verify_print_kind(&r));
 	verify_clear(&r);
+	rows_close(&rows);
 	if (fd >= 0)
 		(void)close(fd);
 }
@@ -131,14 +162,24 @@ int verify_run(void *config, int argc, char **argv)
 {
 	struct buf text = BUF_INIT((size_t)64 << 20);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
-	struct batch b = { .s = config, .list = CATALOG_INIT, .out = &o };
+	struct batch b = {
+		.s = config, .list = CATALOG_INIT, .own = AGE_KEYS_INIT,
+		.moments = MOMENTS_INIT, .out = &o,
+	};
 	struct err e = ERR_INIT;
 
 	if (b.s->quiet)
 		progress_never();
-	/* A path needs no folder; a name does, and is missed below then. */
-	if (folder_work_open(b.s, &b.store, &b.list, &e) < 0 && argc == 0)
+	if (b.s->identity != NULL &&
+	    age_key_read(&b.own, b.s->identity, &e) < 0) {
+		age_key_clear(&b.own);
 		return settings_fail(&e);
+	}
+	/* A path needs no folder; a name does, and is missed below then. */
+	if (folder_work_open(b.s, &b.store, &b.list, &e) < 0 && argc == 0) {
+		age_key_clear(&b.own);
+		return settings_fail(&e);
+	}
 	jsonout_list(&o, NULL);
 	for (int i = 0; i < argc && settings_stop == 0; i++)
 		check_one(&b, argv[i]);
@@ -148,6 +189,8 @@ int verify_run(void *config, int argc, char **argv)
 	if (b.s->json && text.data != NULL)
 		(void)printf("%s\n", text.data);
 	buf_close(&text);
+	moments_clear(&b.moments);
+	age_key_clear(&b.own);
 	catalog_clear(&b.list);
 	store_close(b.store);
 	return err_exit_code(b.worst);

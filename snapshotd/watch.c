@@ -88,6 +88,17 @@ void watch_folder(struct metrics *m, const struct catalog *list)
 		note_newest(m, newest);
 }
 
+void watch_moments(struct metrics *m, struct store *store,
+                   const struct catalog *list)
+{
+	struct moments all = MOMENTS_INIT;
+	struct err ignored = ERR_INIT;  /* `list` was read from there just now */
+
+	if (moments_read(&all, store, list, &ignored) == 0)
+		moments_spans(&all, &m->changes.spans);
+	moments_clear(&all);
+}
+
 /* An etcd that is away comes back, and a run ends.  Anything else stays until
  * somebody sees to it. */
 static _Bool is_refused(const struct job_result *r)

@@ -7,6 +7,7 @@
 #include "base/err.h"
 
 #define CLOCK_NS INT64_C(1000000000)    /* in a second */
+#define CLOCK_MS INT64_C(1000000)       /* nanoseconds in a millisecond */
 enum { CLOCK_TEXT = 32 };               /* room for a time as text */
 
 /* Nanoseconds since 1970; may jump when somebody sets the clock. */

@@ -60,6 +60,7 @@
 	X(SAVE_LOCK, 1800000)   /* another, large snapshot is being written */ \
 	X(REMARK_LOCK, 60000)   /* many snapshots are being deleted */ \
 	X(SAME_COPY, 5000)      /* another host ends a copy of that name */ \
+	X(LAST_CHANGES, 2000)   /* to places, at the end; or at the start */ \
 	X(END, 20000)           /* a process cleans up; then it is killed */ \
 	X(PORTS, 600000)        /* hosts listen until all have tried */
 

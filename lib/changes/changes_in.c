@@ -100,40 +100,76 @@ static int read_payload(const struct place *p,
 	return 0;
 }
 
+static int tell_extent(const struct changes_file_head *head,
+                       const struct place *p, struct changes_in_extent *out,
+                       struct err *e)
+{
+	struct stat st;
+
+	if (fstat(p->fd, &st) < 0)
+		return err_sys(e, "cannot read the changes");
+	*out = (struct changes_in_extent){
+		.head = *head,
+		.last = p->last,
+		.last_crc = p->last_crc,
+		.end_ms = p->time_ms,
+		.unpacked = p->unpacked,
+		.size = p->at,
+		.rest = (uint64_t)st.st_size > p->at ?
+		        (uint64_t)st.st_size - p->at : 0,
+	};
+	return 0;
+}
+
 int changes_in_measure(int fd, struct changes_in_extent *out, struct err *e)
 {
 	struct changes_file_section s = { .len = 0 }, next;
 	struct buf payload = BUF_INIT(CHANGES_FILE_PAYLOAD_MAX);
 	struct changes_file_head head;
 	struct place p, before;
-	struct stat st;
 	_Bool whole;
 	int rc;
 
 	if (open_head(&head, &p, fd, e) < 0)
 		return -1;
-	if (fstat(fd, &st) < 0)
-		return err_sys(e, "cannot read the changes");
 	for (before = p; read_header(&p, &next); pass(&p, &s)) {
 		before = p;
 		s = next;
 	}
 	rc = read_payload(&before, &s, &payload, &whole, e);
 	buf_close(&payload);
-	if (rc < 0)
+	return rc < 0 ? -1 : tell_extent(&head, whole ? &p : &before, out, e);
+}
+
+int changes_in_check(int fd, struct changes_in_extent *out, struct err *e)
+{
+	struct buf payload = BUF_INIT(CHANGES_FILE_PAYLOAD_MAX);
+	struct changes_file_section s;
+	struct changes_file_head head;
+	struct place p;
+	_Bool whole = 0;
+	int rc = open_head(&head, &p, fd, e);
+
+	while (rc == 0 && read_header(&p, &s) &&
+	       (rc = read_payload(&p, &s, &payload, &whole, e)) == 0 && whole)
+		pass(&p, &s);
+	buf_close(&payload);
+	return rc < 0 ? -1 : tell_extent(&head, &p, out, e);
+}
+
+int changes_in_around(int fd, int64_t time_ms, uint64_t out[2], struct err *e)
+{
+	struct changes_file_section s;
+	struct changes_file_head head;
+	struct place p;
+	_Bool more;
+
+	if (open_head(&head, &p, fd, e) < 0)
 		return -1;
-	if (!whole)
-		p = before;
-	*out = (struct changes_in_extent){
-		.head = head,
-		.last = p.last,
-		.last_crc = p.last_crc,
-		.end_ms = p.time_ms,
-		.unpacked = p.unpacked,
-		.size = p.at,
-		.rest = (uint64_t)st.st_size > p.at ?
-		        (uint64_t)st.st_size - p.at : 0,
-	};
+	while ((more = read_header(&p, &s)) && s.time_ms <= time_ms)
+		pass(&p, &s);
+	out[0] = p.last;
+	out[1] = more ? s.last : p.last;
 	return 0;
 }
 

@@ -40,6 +40,14 @@ struct changes_in_item {
 int changes_in_measure(int fd, struct changes_in_extent *out,
                        struct err *e) MUST_USE;
 
+/* Read all of it, as far as it is as it was written.  No key either. */
+int changes_in_check(int fd, struct changes_in_extent *out,
+                     struct err *e) MUST_USE;
+/* By the headers alone: the last revision that came by `time_ms` is one of
+ * out[0] to out[1]. */
+int changes_in_around(int fd, int64_t time_ms, uint64_t out[2],
+                      struct err *e) MUST_USE;
+
 /* `fd` stays the caller's; `own` opens what is encrypted, or is NULL.  On
  * success end with changes_in_free(). */
 int changes_in_new(struct changes_in **out, int fd, const struct age_keys *own,

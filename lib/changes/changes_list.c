@@ -1,5 +1,6 @@
 #include "changes/changes_list.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,23 +11,34 @@
 
 /* ---- files ---- */
 
+int changes_list_head(struct store *s, const struct store_item *i,
+                      struct changes_file_head *out, struct err *e)
+{
+	unsigned char head[CHANGES_FILE_HEAD];
+	/* No more of it may lie in its first piece. */
+	struct store_item begin = *i;
+	int fd, rc;
+
+	if (begin.size > sizeof(head))
+		begin.size = sizeof(head);
+	if (store_glance(s, &begin, sizeof(head), &fd, e) < 0)
+		return -1;
+	rc = file_read_at(fd, head, sizeof(head), 0) == sizeof(head)
+	     ? changes_file_get_head(out, head, e)
+	     : err_set(e, ERR_CORRUPT, "'%s' ends within its head", i->name);
+	(void)close(fd);
+	return rc;
+}
+
 static int add_file(struct changes_list *l, const struct store_item *i,
                     struct err *e)
 {
 	struct changes_list_file f = { .fd = -1 }, *list;
-	unsigned char head[CHANGES_FILE_HEAD];
 	struct err ignored = ERR_INIT;
 	struct name n;
-	int fd;
-	_Bool good;
 
 	if (i->type != STORE_FILE || !name_parse_changes(i->name, &n) ||
-	    store_glance(l->store, i, CHANGES_FILE_HEAD, &fd, &ignored) < 0)
-		return 0;
-	good = file_read_at(fd, head, sizeof(head), 0) == sizeof(head) &&
-	       changes_file_get_head(&f.head, head, &ignored) == 0;
-	(void)close(fd);
-	if (!good)
+	    changes_list_head(l->store, i, &f.head, &ignored) < 0)
 		return 0;
 	list = grow_list(l->files, l->n_files, &l->files_room, sizeof(f));
 	if (list == NULL)
@@ -71,7 +83,19 @@ static int open_file(struct changes_list *l, size_t i, struct err *e)
 static _Bool goes_on(const struct changes_list_file *a,
                      const struct changes_list_file *b)
 {
-	return strcmp(a->node, b->node) == 0 && a->head.chain == b->head.chain;
+	return strcmp(a->node, b->node) == 0 &&
+	       a->head.chain == b->head.chain && !a->broken;
+}
+
+static int measure(struct changes_list *l, size_t i,
+                   struct changes_in_extent *out, struct err *e)
+{
+	if (l->files[i].checked) {
+		*out = l->files[i].sound;
+		return 0;
+	}
+	return open_file(l, i, e) < 0 ? -1
+	       : changes_in_measure(l->files[i].fd, out, e);
 }
 
 /* How far the last file reaches only all of it can tell. */
@@ -83,8 +107,9 @@ static int add_chain(struct changes_list *l, size_t first, size_t count,
 	struct changes_list_chain *list;
 	struct err ignored = ERR_INIT;
 
-	if (open_file(l, first + count - 1, &ignored) < 0 ||
-	    changes_in_measure(f[count - 1].fd, &x, &ignored) < 0)
+	while (count > 0 && measure(l, first + count - 1, &x, &ignored) < 0)
+		count--;
+	if (count == 0)
 		return 0;
 	list = grow_list(l->chains, l->count, &l->room, sizeof(*list));
 	if (list == NULL)
@@ -106,6 +131,21 @@ static int newest_first(const void *a, const void *b)
 	return (x->until_ms < y->until_ms) - (x->until_ms > y->until_ms);
 }
 
+static int find_chains(struct changes_list *l, struct err *e)
+{
+	l->count = 0;
+	for (size_t i = 0, n; i < l->n_files; i += n) {
+		for (n = 1; i + n < l->n_files &&
+		     goes_on(&l->files[i + n - 1], &l->files[i + n]); n++)
+			;
+		if (add_chain(l, i, n, e) < 0)
+			return -1;
+	}
+	if (l->count > 0)
+		qsort(l->chains, l->count, sizeof(*l->chains), newest_first);
+	return 0;
+}
+
 int changes_list_read(struct changes_list *l, struct store *s, struct err *e)
 {
 	struct store_list all = STORE_LIST_INIT;
@@ -119,15 +159,7 @@ int changes_list_read(struct changes_list *l, struct store *s, struct err *e)
 	store_list_clear(&all);
 	if (l->n_files > 0)
 		qsort(l->files, l->n_files, sizeof(*l->files), by_chain);
-	for (size_t i = 0, n; rc == 0 && i < l->n_files; i += n) {
-		for (n = 1; i + n < l->n_files &&
-		     goes_on(&l->files[i], &l->files[i + n]); n++)
-			;
-		rc = add_chain(l, i, n, e);
-	}
-	if (l->count > 0)
-		qsort(l->chains, l->count, sizeof(*l->chains), newest_first);
-	return rc;
+	return rc < 0 ? -1 : find_chains(l, e);
 }
 
 void changes_list_clear(struct changes_list *l)
@@ -213,19 +245,87 @@ int changes_list_find(struct changes_list *l,
 	return search_from(l, c, i - 1, time_ms, revision, out, e);
 }
 
+int changes_list_around(struct changes_list *l,
+                        const struct changes_list_chain *c, int64_t time_ms,
+                        uint64_t out[2], struct err *e)
+{
+	size_t i = choose_file(l, c, time_ms, UINT64_MAX);
+
+	return open_file(l, i, e) < 0 ? -1
+	       : changes_in_around(l->files[i].fd, time_ms, out, e);
+}
+
+/* ---- from one revision to another ---- */
+
+static _Bool ends_by(const struct changes_list *l,
+                     const struct changes_list_chain *c, size_t i,
+                     uint64_t revision)
+{
+	return i + 1 < c->first + c->count &&
+	       l->files[i + 1].head.after <= revision;
+}
+
+/* The one in which `from` lies is needed even when nothing follows. */
+_Bool changes_list_needs(const struct changes_list *l,
+                         const struct changes_list_chain *c, size_t i,
+                         uint64_t from, uint64_t to)
+{
+	return !ends_by(l, c, i, from) &&
+	       (l->files[i].head.after < to || i == c->first ||
+	        ends_by(l, c, i - 1, from));
+}
+
+/* Does it reach as far as the chain has it? */
+static int check_file(struct changes_list *l,
+                      const struct changes_list_chain *c, size_t i,
+                      struct err *e)
+{
+	struct changes_list_file *f = &l->files[i];
+	_Bool last = i + 1 == c->first + c->count;
+
+	if (f->checked)
+		return 0;
+	if (open_file(l, i, e) < 0 || changes_in_check(f->fd, &f->sound, e) < 0)
+		return -1;
+	f->checked = 1;
+	f->broken = last ? f->sound.last < c->last
+	            : f->sound.last != f[1].head.after;
+	if (!f->broken)
+		return 0;
+	return err_set(e, ERR_CORRUPT, "the changes behind revision %" PRIu64
+	               " are %s: '%s' ends there", f->sound.last,
+	               f->sound.rest > 0 ? "damaged" : "missing", f->name);
+}
+
+int changes_list_check(struct changes_list *l,
+                       const struct changes_list_chain *c, uint64_t from,
+                       uint64_t to, struct err *e)
+{
+	for (size_t i = c->first; i < c->first + c->count; i++) {
+		if (!changes_list_needs(l, c, i, from, to) ||
+		    check_file(l, c, i, e) == 0)
+			continue;
+		if (l->files[i].broken)
+			(void)!find_chains(l, e);
+		else if (e->kind == ERR_CORRUPT)
+			e->kind = ERR_REMOTE;   /* on its way here */
+		return -1;
+	}
+	return 0;
+}
+
 int changes_list_open(struct changes_list *l,
                       const struct changes_list_chain *c, uint64_t from,
                       uint64_t to, int **out_fds, size_t *out_n,
                       struct err *e)
 {
 	int *fds = calloc(c->count, sizeof(*fds));
-	size_t end = c->first + c->count, n = 0;
+	size_t n = 0;
 
 	if (fds == NULL)
 		return err_nomem(e);
-	for (size_t i = c->first; i < end; i++) {
-		if ((i + 1 < end && l->files[i + 1].head.after <= from) ||
-		    (n > 0 && l->files[i].head.after >= to))
+	for (size_t i = c->first; i < c->first + c->count; i++) {
+		if (!changes_list_needs(l, c, i, from, to))
 			continue;
 		if (open_file(l, i, e) < 0) {
 			free(fds);

@@ -14,6 +14,10 @@ struct changes_list_file {
 	char node[NAME_NODE_MAX + 1];
 	struct changes_file_head head;
 	int fd;                         /* once it was wanted, else -1 */
+	/* Once it is `checked`: how far it is sound, and whether changes are
+	 * missing behind that. */
+	struct changes_in_extent sound;
+	_Bool checked, broken;
 };
 
 struct changes_list_chain {
@@ -47,6 +51,9 @@ struct changes_list_point {
 };
 #define CHANGES_LIST_POINT_INIT { .record = BUF_INIT(CHANGES_FILE_VALUE_MAX) }
 
+/* Read the head of one file there. */
+int changes_list_head(struct store *s, const struct store_item *i,
+                      struct changes_file_head *out, struct err *e) MUST_USE;
 /* Look at what `s` has; it must outlive the list.  Files that cannot be read
  * are left out.  End with changes_list_clear(), success or not. */
 int changes_list_read(struct changes_list *l, struct store *s,
@@ -58,6 +65,21 @@ int changes_list_find(struct changes_list *l,
                       const struct changes_list_chain *c, int64_t time_ms,
                       uint64_t revision, struct changes_list_point *out,
                       struct err *e) MUST_USE;
+/* Without a key: that revision is one of out[0] to out[1], when it is asked for
+ * by time. */
+int changes_list_around(struct changes_list *l,
+                        const struct changes_list_chain *c, int64_t time_ms,
+                        uint64_t out[2], struct err *e) MUST_USE;
+/* Is file `i` of the list one of those of the chain that lead from behind
+ * revision `from` up to `to`? */
+_Bool changes_list_needs(const struct changes_list *l,
+                         const struct changes_list_chain *c, size_t i,
+                         uint64_t from, uint64_t to);
+/* Read those files whole.  ERR_CORRUPT when one is damaged, or the next is
+ * missing: then its chain is cut in two there, and all `chains` are new. */
+int changes_list_check(struct changes_list *l,
+                       const struct changes_list_chain *c, uint64_t from,
+                       uint64_t to, struct err *e) MUST_USE;
 /* Open the files that lead from behind revision `from` up to `to`; the caller
  * frees the list, not the descriptors. */
 int changes_list_open(struct changes_list *l,

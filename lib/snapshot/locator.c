@@ -6,6 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/cut.h"
+#include "base/ends.h"
 #include "base/env.h"
 #include "base/suggest.h"
 #include "files/file.h"
@@ -58,8 +60,8 @@ static void find_folder(char out[PATH_MAX])
 	yaml_free(file);
 }
 
-/* A bare name that is no file here may be that of a snapshot.  1: `out` is its
- * path, 0: there is none. */
+/* A bare name that is no file here may be that of a snapshot, and so may
+ * FOLDER/latest.  1: `out` is its path, 0: there is none. */
 static int find_snapshot(const char *text, char out[PATH_MAX], struct err *e)
 {
 	char dir[PATH_MAX];
@@ -68,10 +70,17 @@ static int find_snapshot(const char *text, char out[PATH_MAX], struct err *e)
 	const struct catalog_entry *en = NULL;
 	int rc;
 
-	if (text[0] == '\0' || strchr(text, '/') != NULL ||
-	    access(text, F_OK) == 0)
+	if (text[0] == '\0' || access(text, F_OK) == 0)
 		return 0;
-	find_folder(dir);
+	if (ends_with(text, "/" CATALOG_LATEST)) {
+		cut_copy(dir, sizeof(dir), text,
+		         strlen(text) - strlen("/" CATALOG_LATEST));
+		text = CATALOG_LATEST;
+	} else if (strchr(text, '/') == NULL) {
+		find_folder(dir);
+	} else {
+		return 0;
+	}
 	if (access(dir, R_OK | X_OK) < 0)
 		return 0;
 	rc = folder_open(&s, dir, e);

@@ -38,6 +38,13 @@ const struct cli_opt place_options[] = {
 	  .yaml = "addressing", .choices = addressings },
 	{ .name = "append-only", .type = CLI_FLAG, .offset = OF(append_only),
 	  .help = "never delete anything there", .yaml = "append_only" },
+	{ .name = "changes-every", .type = CLI_SPAN, .offset = OF(changes_ms),
+	  .dflt = "0", .help = "how often it gets what has changed in etcd; "
+	  "0: a bucket every 10s, others at once", .yaml = "changes_every",
+	  .max = 3600000 },
+	{ .name = "snapshots-only", .type = CLI_FLAG,
+	  .offset = OF(snapshots_only), .help = "it gets no changes",
+	  .yaml = "snapshots_only" },
 #define X(type, field, key, option, dflt, help, name) \
 	RETAIN_OPTION(type, key, OF(keep.field), NULL, 0, key, help)
 	RETAIN_RULES(X)

@@ -15,7 +15,8 @@ struct place {
 	char *endpoint, *region, *ca, *keys;
 	int addressing;
 	struct retain_rules keep;       /* none: those of the folder */
-	_Bool append_only, machine_role;
+	int64_t changes_ms;             /* 0: as suits its kind */
+	_Bool append_only, snapshots_only, machine_role;
 };
 
 /* The keys of a place. */

@@ -420,6 +420,10 @@ int verify_file(int fd, const struct verify_options *o,
 		conclude(&v);
 	else if (e->kind == ERR_FORM || e->kind == ERR_LIMIT)
 		rc = not_checked(&v, e);
+	if (rc == 0 && out->ok && o->rows != NULL) {
+		*o->rows = v.image.rows;
+		v.image.rows = (struct rows)ROWS_INIT;
+	}
 	/* The words about the damage outlive the image. */
 	out->findings = v.image.findings;
 	v.image.findings = (struct findings)FINDINGS_INIT;

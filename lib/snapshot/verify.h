@@ -46,6 +46,9 @@ struct verify_report {
 	struct image_summary sum;       /* of the database */
 	uint64_t image_bytes;
 	uint32_t hash_kv;               /* at sum.revision */
+	/* Of the changes that lead on from it, by whoever has looked at them;
+	 * they are no part of the verdict. */
+	struct verify_result changes;
 	struct findings findings;       /* damage of the database, in words */
 	enum verdict verdict;           /* of all checks together */
 	_Bool ok;                       /* nothing failed, and there was a
@@ -59,6 +62,8 @@ struct verify_options {
 	void (*progress)(void *arg, uint64_t done, uint64_t total);
 	void *arg;
 	const volatile sig_atomic_t *stop;
+	struct rows *rows;              /* gets those of a sound database; or
+	                                 * NULL */
 };
 
 /* Verify the open regular file `fd`.  Fails only when it cannot be read, is

@@ -33,6 +33,17 @@ static const char *const words[] = {
 	[MANIFEST_FAILED] = "FAILED",
 };
 
+static void print_check(struct buf *out, const char *name,
+                        const struct verify_result *r)
+{
+	enum colour is = r->result == MANIFEST_FAILED ? COLOUR_BAD
+	                 : COLOUR_NONE;
+
+	buf_printf(out, "  %-9s %s%-8s%s%s%s\n", name, colour_begin(is),
+	           words[r->result], colour_end(is),
+	           r->note[0] == '\0' ? "" : " ", r->note);
+}
+
 void verify_print(struct buf *out, const char *name,
                   const struct verify_report *r)
 {
@@ -44,15 +55,10 @@ void verify_print(struct buf *out, const char *name,
 	           file_type_text(r->form), colour_begin(is),
 	           verdict_word(r->verdict), colour_end(is),
 	           verdict_text(r->verdict));
-	for (enum verify_check c = 0; c < VERIFY_N; c++) {
-		enum manifest_result result = r->checks[c].result;
-
-		is = result == MANIFEST_FAILED ? COLOUR_BAD : COLOUR_NONE;
-		buf_printf(out, "  %-9s %s%-8s%s%s%s\n", verify_name(c),
-		           colour_begin(is), words[result], colour_end(is),
-		           r->checks[c].note[0] == '\0' ? "" : " ",
-		           r->checks[c].note);
-	}
+	for (enum verify_check c = 0; c < VERIFY_N; c++)
+		print_check(out, verify_name(c), &r->checks[c]);
+	if (r->changes.result != MANIFEST_SKIPPED)
+		print_check(out, "changes", &r->changes);
 	if (r->findings.count > 1)
 		buf_printf(out, "  all that was found (%llu):\n%s",
 		             (unsigned long long)r->findings.count,
@@ -68,6 +74,16 @@ void verify_print(struct buf *out, const char *name,
 		           guide_path(path));
 }
 
+static void print_check_json(struct jsonout *o, const char *key,
+                             const char *name, const struct verify_result *r)
+{
+	jsonout_object(o, key);
+	jsonout_str(o, "name", name);
+	jsonout_str(o, "result", manifest_result_word(r->result));
+	jsonout_str(o, "note", r->note);
+	jsonout_end(o);
+}
+
 void verify_print_json(struct jsonout *o, const char *name,
                        const struct verify_report *r)
 {
@@ -77,15 +93,11 @@ void verify_print_json(struct jsonout *o, const char *name,
 	jsonout_bool(o, "ok", r->ok);
 	jsonout_str(o, "verdict", verdict_word(r->verdict));
 	jsonout_list(o, "checks");
-	for (enum verify_check c = 0; c < VERIFY_N; c++) {
-		jsonout_object(o, NULL);
-		jsonout_str(o, "name", verify_name(c));
-		jsonout_str(o, "result",
-		            manifest_result_word(r->checks[c].result));
-		jsonout_str(o, "note", r->checks[c].note);
-		jsonout_end(o);
-	}
+	for (enum verify_check c = 0; c < VERIFY_N; c++)
+		print_check_json(o, NULL, verify_name(c), &r->checks[c]);
 	jsonout_end(o);
+	if (r->changes.result != MANIFEST_SKIPPED)
+		print_check_json(o, "changes", "changes", &r->changes);
 	jsonout_u64(o, "revision", r->sum.revision);
 	jsonout_u64(o, "liveKeys", r->sum.rows.live_keys);
 	jsonout_fmt(o, "hash", "%08x", r->sum.status_hash);

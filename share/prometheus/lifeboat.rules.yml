@@ -119,6 +119,23 @@ groups:
           summary: "What changes in etcd is not kept on {{ $labels.instance }}"
           description: "Since {{ $value | humanizeDuration }} only snapshots are. `lifeboat-snapshotd status` there tells why."
 
+      - alert: LifeboatChangesNotCopied
+        expr: lifeboat_place_changes_at_risk_seconds > 900
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "What changes in etcd does not reach {{ $labels.place }} from {{ $labels.instance }}"
+          description: "The last {{ $value | humanizeDuration }} would be lost with that host. `lifeboat-snapshotd status` there tells why."
+
+      - alert: LifeboatChangesWrong
+        expr: lifeboat_changes_proof_ok == 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "The changes on {{ $labels.instance }} do not lead to its last snapshot"
+          description: "Take moments before that snapshot from another host. `lifeboat-snapshotd verify` there tells which."
+
       - alert: LifeboatFolderLow
         # Less than ten percent, or less than three snapshots like the last one.
         expr: >-

@@ -11,23 +11,6 @@ setup() {
 	export AWS_SHARED_CREDENTIALS_FILE=$D/none
 }
 
-# Start an object store with one bucket -> $store, its address.
-start_store() { # [PORT]
-	local bin said=$D/store.log
-
-	bin=$("$etcd_root/scripts/object-store" --list) ||
-		skip "there is no object store; see scripts/object-store"
-	mkdir -p "$D/store/bucket"
-	RCLONE_CONFIG=$D/rclone.conf "$bin/rclone" serve s3 \
-		--addr "127.0.0.1:${1:-0}" --auth-key known,secret "$D/store" \
-		>"$said" 2>&1 </dev/null 3>&- &
-	snap_note store $!
-	disown $!
-	until_true grep -q 'Starting s3 server on' "$said"
-	store=$(sed -n 's|.*server on \[\(http://[^/]*\)/.*|\1|p' "$said")
-	export AWS_ENDPOINT_URL=$store
-}
-
 # The same bytes are there under the same names.
 same_files() { # FOLDER
 	(cd "$folder" && sha256sum -- *.tar.zst) >"$D/own"
@@ -38,7 +21,7 @@ same_files() { # FOLDER
 snapshotd() { run --separate-stderr "$snapshotd" "$@"; echo "$output$stderr"; }
 
 @test "save copies to a folder and to a bucket, and both are read" {
-	start_store
+	snap_store
 	mkdir "$D/nas"
 	save --to "$D/nas,s3://bucket/a/b/"
 	[ "$status" -eq 0 ]
@@ -68,7 +51,7 @@ verdict() { # PLACE
 }
 
 @test "a copy is judged by its own bytes, and what is found is kept there" {
-	start_store
+	snap_store
 	mkdir "$D/nas"
 	save --name a --to "$D/nas,s3://bucket/a"
 	spoil "$D/store/bucket/a/a.tar.zst"
@@ -114,7 +97,7 @@ verdict() { # PLACE
 }
 
 @test "snapshots are read where they lie" {
-	start_store
+	snap_store
 	etcd_ctl_at one put /one 1 >/dev/null
 	save --to s3://bucket/a
 	name=$(basename "$folder"/*.tar.zst)
@@ -155,7 +138,7 @@ verdict() { # PLACE
 
 @test "the keys of a cluster come back from a bucket" {
 	provision=$etcd_root/build/lifeboat-provision
-	start_store
+	snap_store
 	mkdir "$D/lost" "$D/new"
 	cd "$D/lost" || return 1
 	echo 'nodes: [{address: 10.0.0.1, user: root, role: [etcd, controlplane]}]' |
@@ -169,7 +152,7 @@ verdict() { # PLACE
 
 @test "a large snapshot is sent in parts" {
 	for i in {1..20}; do etcd_put_noise one "noise-$i" 1000000; done
-	start_store
+	snap_store
 	save --to s3://bucket
 	[ "$status" -eq 0 ]
 	[ "$(stat -c %s "$folder"/*.tar.zst)" -gt 16777216 ]
@@ -179,7 +162,7 @@ verdict() { # PLACE
 @test "more files than a store lists at a time" {
 	mkdir -p "$D/store/bucket"
 	(cd "$D/store/bucket" && touch f{1..1200})
-	start_store
+	snap_store
 	save --name one --to s3://bucket
 	run -0 "$snapshotd" list --place s3://bucket --json
 	[ "$(jq length <<<"$output")" -eq 1201 ]
@@ -187,7 +170,7 @@ verdict() { # PLACE
 }
 
 @test "each place has its own result, and the snapshot stays" {
-	start_store
+	snap_store
 	save --to "$D/away,s3://bucket"
 	[ "$status" -eq 6 ]
 	[[ $stderr == *"cannot open folder '$D/away'"* ]]
@@ -198,7 +181,7 @@ verdict() { # PLACE
 ended() { ! proc_start "$1" >/dev/null; }
 
 @test "a signal ends a copy that does not come on" {
-	start_store
+	snap_store
 	etcd_pause store
 	"$snapshotd" save --dir "$folder" "${to[@]}" --to s3://bucket \
 		>"$D/said" 2>&1 3>&- &
@@ -215,7 +198,7 @@ ended() { ! proc_start "$1" >/dev/null; }
 }
 
 @test "what is wrong with a store is told by its name" {
-	start_store
+	snap_store
 	for each in "AWS_SECRET_ACCESS_KEY=x|the secret key is not that of" \
 		"AWS_ACCESS_KEY_ID=x|does not know the access key" \
 		"AWS_ACCESS_KEY_ID=|no keys for the object store: looked in" \
@@ -252,7 +235,7 @@ ended() { ! proc_start "$1" >/dev/null; }
 }
 
 @test "a place is pruned by its own rules, and only of our cluster" {
-	start_store
+	snap_store
 	echo other >"$D/store/bucket/other.txt"
 	for i in 1 2 3 4; do
 		save --name "s$i" --to s3://bucket
@@ -276,7 +259,7 @@ ended() { ! proc_start "$1" >/dev/null; }
 copied() { [ "$(find "$1" -name '*.tar.zst' | wc -l)" -ge "$2" ]; }
 
 @test "the daemon makes up for copies that a place missed, and keeps its rules" {
-	start_store
+	snap_store
 	cat >"$D/snapshotd.yml" <<-END
 	places:
 	  - {at: s3://bucket/prod, name: store, endpoint: "$store"}
@@ -291,7 +274,7 @@ copied() { [ "$(find "$1" -name '*.tar.zst' | wc -l)" -ge "$2" ]; }
 		--retries 0 --listen off
 	until_true logged 'copy-failed.*place=store.*cannot connect'
 	until_true logged 'copied.*removed=1'
-	start_store "${store##*:}"
+	snap_store "${store##*:}"
 	until_true copied "$D/store/bucket/prod" 4
 	kill -TERM "$daemon"
 	snap_wait

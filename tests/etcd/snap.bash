@@ -135,3 +135,21 @@ snap_wait() {
 	wait "$daemon" || status=$?
 	cat "$log"
 }
+
+# Start an object store with one bucket -> $store, its address.
+snap_store() { # [PORT]
+	local bin said=$BATS_TEST_TMPDIR/store.log
+
+	bin=$("$etcd_root/scripts/object-store" --list) ||
+		skip "there is no object store; see scripts/object-store"
+	mkdir -p "$BATS_TEST_TMPDIR/store/bucket"
+	export AWS_ACCESS_KEY_ID=known AWS_SECRET_ACCESS_KEY=secret
+	RCLONE_CONFIG=$BATS_TEST_TMPDIR/rclone.conf "$bin/rclone" serve s3 \
+		--addr "127.0.0.1:${1:-0}" --auth-key known,secret \
+		"$BATS_TEST_TMPDIR/store" >"$said" 2>&1 </dev/null 3>&- &
+	snap_note store $!
+	disown $!
+	until_true grep -q 'Starting s3 server on' "$said"
+	store=$(sed -n 's|.*server on \[\(http://[^/]*\)/.*|\1|p' "$said")
+	export AWS_ENDPOINT_URL=$store
+}

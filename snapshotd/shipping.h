@@ -1,0 +1,35 @@
+/* shipping.h - keep a process going for each place that gets the changes
+ * (shipper.h), and know how they are. */
+#ifndef SNAPSHOTD_SHIPPING_H
+#define SNAPSHOTD_SHIPPING_H
+
+#include <poll.h>
+
+#include "follow.h"
+#include "places.h"
+#include "shipper.h"
+
+struct shipping {
+	const struct follow *follow;
+	struct shipper_state *states;   /* shared with the children */
+	struct lasting all[PLACES_MAX]; /* of the settings' places */
+	size_t count;
+};
+
+int shipping_open(struct shipping *s, const struct follow *f,
+                  struct err *e) MUST_USE;
+void shipping_close(struct shipping *s);
+/* Begin with all places of the settings, old or changed; none may run. */
+void shipping_init(struct shipping *s);
+/* As follow_start(). */
+int64_t shipping_start(struct shipping *s, int64_t ms,
+                       void (*forget)(void *owner), void *owner);
+/* What to wait for, one for each place; and what came of it. */
+void shipping_poll(const struct shipping *s, struct pollfd out[PLACES_MAX]);
+void shipping_finish(struct shipping *s, const struct pollfd ended[PLACES_MAX]);
+/* They send what is left, if their places take it at once. */
+void shipping_stop(struct shipping *s);
+/* Write to the metrics how they are. */
+void shipping_refresh(struct shipping *s);
+
+#endif

@@ -1,0 +1,320 @@
+#!/usr/bin/env bats
+# Changes reach other places, are proven by each snapshot, and tried in drills.
+# Set by run, lib.sh and snap.bash; each test is a shell of its own.
+# shellcheck disable=SC2154,SC1091,SC2030,SC2031
+
+setup() {
+	bats_require_minimum_version 1.5.0
+	source "$BATS_TEST_DIRNAME/lib.sh"
+	source "$BATS_TEST_DIRNAME/snap.bash"
+	etcd_setup
+	snap_setup
+	log=
+	D=$BATS_TEST_TMPDIR
+	version=$(etcd_versions | tail -n 1)
+	etcd=$(etcd_bin "$version")/etcd
+	etcd_start m "$version" "$etcd_dir/m" --unsafe-no-fsync
+	snap_to m
+	mkdir "$D/nas"
+	export LIFEBOAT_PLACES=$D/c.yml AWS_SHARED_CREDENTIALS_FILE=$D/none
+	places
+}
+
+teardown() {
+	etcd_teardown
+	[ -z "$log" ] || cat "$log"
+}
+
+places() { # PLACE...: as YAML maps
+	local IFS=,
+
+	printf 'dir: %s\nplaces: [%s]\n' "$folder" "$*" >"$D/c.yml"
+}
+
+daemon() { # ARG...
+	snap_run daemon --config "$D/c.yml" --creation 12h --jitter 0s \
+		--node m --listen 127.0.0.1:0 "$@"
+	until_true logged following
+}
+
+end_daemon() {
+	kill -TERM "$daemon"
+	wait "$daemon"
+}
+
+probe() { "$probe" "${to[@]}" "$@"; }
+put() { probe put "$@" | cut -d = -f 2; }      # KEY VALUE -> its revision
+metric() { curl -s "$(metrics_url)/metrics" | sed -n "s/^lifeboat_$1 //p"; }
+is_kept() { [ "$(metric changes_revision)" -ge "$1" ]; } # REVISION
+has() { "$restore" ls "$1" "${@:3}" 2>/dev/null | grep -qw "$2"; } # FILE KEY
+taken() { [ "$(grep -c verdict=verified "$log")" -ge "$1" ]; } # COUNT
+newest() { find "${1:-$folder}" -name '*.changes' | sort | tail -n 1; }
+
+snapshot() {
+	local n
+
+	n=$(grep -c verdict=verified "$log" || true)
+	kill -USR1 "$daemon"
+	until_true taken $((n + 1))
+}
+
+# The last payload but one is no longer what it was.
+spoil() { # FILE
+	python3 - "$1" <<-'END'
+	import struct, sys
+	with open(sys.argv[1], "r+b") as f:
+	    b = f.read()
+	    at, all = 64 + struct.unpack_from("<I", b, 40)[0], []
+	    while at < len(b):
+	        n = struct.unpack_from("<I", b, at + 4)[0]
+	        all += [at + 48] * (n > 0)
+	        at += 48 + n
+	    f.seek(all[-2])
+	    f.write(bytes([b[all[-2]] ^ 1]))
+	END
+}
+
+# ---- places
+
+@test "a folder and a bucket give back all, when the host is lost" {
+	snap_store
+	places "{at: $D/nas, name: nas}" \
+		"{at: 's3://bucket/a', name: s3, changes_every: 300ms}"
+	daemon
+	until_true taken 1
+	for key in one two three; do
+		n=$(put $key 1)
+		until_true has nas:latest $key
+		until_true has s3:latest $key
+	done
+	[ "$(find "$D/store/bucket/a/.pieces" -type f | wc -l)" -ge 2 ]
+	curl -s "$(metrics_url)/healthz.json" | jq -e '(.moments | length) == 1 and
+		[.changes.places[].name] == ["nas", "s3"]'
+	[ -n "$(metric 'place_changes_at_risk_seconds{place="s3"}')" ]
+	[[ $(curl -s "$(metrics_url)/status") == *"nas: there until "* ]]
+	etcd_kill daemon
+	etcd_kill m
+	rm -r "$folder"
+	has "$D/nas/latest" three
+	run -0 "$restore" log "$D/nas"
+	[ ${#lines[@]} -eq 3 ]
+	run -0 "$restore" log s3://bucket/a
+	[ ${#lines[@]} -eq 3 ]
+	for place in nas s3; do
+		has $place:latest two --revision $((n - 1))
+		run ! has $place:latest three --revision $((n - 1))
+		run -0 "$snapshotd" list --config "$D/c.yml" --place $place
+		[[ ${lines[-2]} == "1 snapshot, "* && ${lines[-1]} == "any moment "* ]]
+		[ ${#lines[@]} -eq 4 ]
+		run -0 "$restore" log $place:
+		[[ ${lines[-1]} == *" $n  create "*three ]]
+	done
+}
+
+joined() { cmp -s "$1" "$2/${1##*/}"; } # FILE PLACE
+tidy() { [ -z "$(find "$1" -type f -path "*${2##*/}?*")" ]; } # PLACE FILE
+
+@test "the pieces of a file that has ended become one, or stay where nothing may go" {
+	snap_store
+	places "{at: 's3://bucket/a', name: a, changes_every: 300ms}" \
+		"{at: 's3://bucket/b', changes_every: 1h, append_only: true}" \
+		"{at: $D/nas, snapshots_only: true}"
+	daemon
+	until_true taken 1
+	put one 1
+	until_true has a:latest one
+	# What came last is sent at the end, however rarely else.
+	until_true is_kept "$(put two 1)"
+	end_daemon
+	has s3://bucket/b/latest two
+	first=$(newest)
+	daemon
+	until_true joined "$first" "$D/store/bucket/a"
+	until_true tidy "$D/store/bucket/a" "$first"
+	end_daemon
+	daemon
+	until_true joined "$first" "$D/store/bucket/b"
+	run ! tidy "$D/store/bucket/b" "$first"
+	put three 1
+	until_true has a:latest three
+	has a:latest one
+	[ -z "$(newest "$D/nas")" ]
+}
+
+@test "a place that is away holds up no other, and gets what it has missed" {
+	mkdir "$D/other"
+	places "{at: $D/nas, name: nas}" "{at: $D/other, name: other}"
+	daemon
+	put one 1
+	until_true has nas:latest one
+	until_true has other:latest one
+	end_daemon
+	# Its power failed within a write.
+	first=$(newest)
+	head -c 20 /dev/zero | dd of="$(newest "$D/nas")" conv=notrunc bs=1 \
+		seek=$(($(stat -c %s "$first") - 20))
+	mv "$D/nas" "$D/away"
+	daemon
+	until_true logged 'ship-failed place=nas'
+	put two 1
+	until_true has other:latest two
+	curl -s "$(metrics_url)/healthz.json" | jq -e '.changes.places[0].why != ""'
+	mv "$D/away" "$D/nas"
+	until_true has nas:latest two
+	joined "$first" "$D/nas"
+	[ "$(grep -c ship-failed "$log")" -eq 1 ]
+}
+
+@test "another's file of the same name is not written to" {
+	daemon
+	until_true is_kept "$(put one 1)"
+	end_daemon
+	own=$(newest)
+	daemon
+	end_daemon
+	cp "$(newest)" "$D/nas/${own##*/}"
+	sums "$D/nas" >"$D/before"
+	places "{at: $D/nas}"
+	daemon
+	until_true logged 'ship-failed.*it has another file of that name'
+	sums "$D/nas" | grep changes | cmp - "$D/before"
+}
+
+@test "old changes go from a place, but not those of other clusters" {
+	folder=$D/nas snap_run stranger --creation 12h --listen off
+	until_true logged following
+	end_daemon
+	old=20200101T000000Z-x-r000000000002.changes
+	mv "$(newest "$D/nas")" "$D/nas/$old"
+	etcd_start m2 "$version" "$etcd_dir/m2"
+	snap_to m2
+	places "{at: $D/nas}"
+	daemon --changes 1s
+	until_true logged 'copied place'
+	cp "$(newest)" "$D/nas/${old/x/y}"
+	touch -d '2 days ago' "$D/nas"/2020*
+	snapshot
+	until_true test ! -e "$D/nas/${old/x/y}"
+	[ -e "$D/nas/$old" ]
+}
+
+# ---- proofs
+
+@test "each snapshot proves the changes before it, and verify does again" {
+	daemon
+	until_true taken 1
+	for round in 1 2; do
+		probe fill 300 100
+		probe delete fill/00000007
+		n=$(put a 1)
+		put a 2
+		etcd_ctl_at m del fill/0000001 fill/0000002
+		[ $round -eq 1 ] || probe compact "$n"
+		snapshot
+		until_true eval "[ \$(grep -c changes-proven '$log') -eq $round ]"
+	done
+	[ "$(metric changes_proof_ok)" = 1 ]
+	until_true is_kept "$(put b 1)"
+	end_daemon
+	run -0 "$snapshotd" verify --dir "$folder"
+	[ "$(grep -c 'changes  *ok .* on it has the hash of 2' <<<"$output")" -eq 2 ]
+	[[ $output == *"1 revision after it: whole"* ]]
+}
+
+@test "changes that lead elsewhere are found out, and a new chain begins" {
+	daemon
+	until_true taken 1
+	put a 1
+	until_true is_kept "$(put a 2)"
+	end_daemon
+	# The same cluster and last revision, after other data.
+	etcd_kill m
+	rm -r "$(etcd_home m)/data"
+	etcd_relaunch m
+	etcd_wait m
+	put a other
+	put a 2
+	daemon
+	logged 'following.*after=3'
+	put a other
+	run ! logged changes-missed
+	snapshot
+	until_true logged 'changes-wrong.*lead to other data than'
+	[ "$(metric changes_proof_ok)" = 0 ]
+	[[ $(curl -s "$(metrics_url)/healthz") == "failing: the changes of m lead"* ]]
+	until_true eval "[ \$(grep -c following '$log') -eq 2 ]"
+	end_daemon
+	run -3 "$snapshotd" verify --dir "$folder" --json
+	jq -e '.[0] | .verdict == "verified" and .changes.result == "failed"' \
+		<<<"$output"
+}
+
+@test "encrypted changes are proven by who has the key" {
+	age-keygen -o "$D/key" 2>/dev/null
+	places "{at: $D/nas, name: nas}"
+	daemon --recipients "$(age-keygen -y "$D/key")"
+	until_true taken 1
+	put one 1
+	snapshot
+	until_true logged changes-read
+	put two 1
+	until_true has nas:latest two --identity "$D/key"
+	run -0 "$snapshotd" verify --dir "$folder"
+	[[ $output == *"encrypted and not compared"* ]]
+	run -0 "$snapshotd" verify --dir "$folder" --identity "$D/key"
+	[[ $output == *"on it has the hash of"* ]]
+}
+
+# ---- damage, and drills
+
+@test "damage ends a node's changes, and those of another are taken" {
+	places "{at: $D/nas, name: nas}"
+	mkdir "$D/second"
+	folder=$D/second snap_run second --config "$D/c.yml" --creation 12h \
+		--node n --listen off
+	until_true taken 1
+	daemon
+	until_true taken 1
+	for key in one two three; do
+		until_true is_kept "$(put $key 1)"
+		until_true has "$D"/second/*.zst $key --revision "$(metric changes_revision)"
+	done
+	run -0 "$snapshotd" drill --dir "$folder" --etcd "$etcd"
+	[[ $output == *" and 3 revisions after it: 3 keys at revision 4"* ]]
+	end_daemon
+	until_true joined "$(newest "$D/second")" "$D/nas"
+	etcd_kill second
+	spoil "$(newest)"
+	run -0 --separate-stderr "$restore" ls latest
+	[[ $output == *one* && $output != *two* ]]
+	[[ $stderr == *"warning: the changes behind revision 2 are damaged"* ]]
+	run -6 "$restore" ls latest --revision 4
+	run -3 "$snapshotd" verify --dir "$folder"
+	run -3 "$snapshotd" drill --dir "$folder" --etcd "$etcd"
+	[[ $output == *"the snapshot is good, but not what changed after it"* ]]
+	[[ $("$snapshotd" list --dir "$folder") == *" verified "* ]]
+	for node in m n; do
+		cp -r "$D/nas" "$D/whole"
+		spoil "$D/nas"/*-$node-*.changes
+		has nas:latest three
+		has nas:latest two --revision 3
+		rm -r "$D/nas"
+		mv "$D/whole" "$D/nas"
+	done
+}
+
+@test "a clock that is set back leaves no hole" {
+	daemon
+	until_true taken 1
+	for key in one two three; do
+		until_true is_kept "$(put $key 1)"
+		end_daemon
+		# The first was named by a clock that was years ahead.
+		f=$(basename "$(newest)")
+		[ $key != one ] || mv "$folder/$f" "$folder/2099${f:4}"
+		daemon
+	done
+	run ! logged changes-missed
+	until_true is_kept "$(put four 1)"
+	has latest four
+}
