@@ -11,6 +11,7 @@
 #include "ports.h"
 #include "remark.h"
 #include "swap.h"
+#include "way.h"
 
 int main(int argc, char **argv)
 {
@@ -22,7 +23,7 @@ int main(int argc, char **argv)
 		{ "hold", hold_run }, { "install", install_run },
 		{ "listen", ports_listen }, { "look", look_run },
 		{ "reach", ports_reach }, { "remark", remark_run },
-		{ "swap", swap_run },
+		{ "swap", swap_run }, { "way", way_run },
 	};
 	struct err e = ERR_INIT;
 

@@ -73,6 +73,39 @@ static void print_member(const struct fleet_host *h,
 
 /* ---- as text: all of it ---- */
 
+static void print_at_risk(const struct status_look *l, size_t i)
+{
+	const struct json *changes = status_look_changes(&l->hosts[i]), *places;
+	char text[ESCAPE_MAX];
+
+	if (changes == NULL)
+		return;
+	(void)printf("changes at risk   %s: %.1f s", l->on.c.nodes[i].address,
+	             (double)status_look_at_risk(changes) / 1000);
+	places = json_member(changes, "places");
+	for (size_t k = 0; k < json_count(places); k++) {
+		const struct json *p = json_item(places, k);
+		const char *name = json_text(json_member(p, "name"));
+
+		(void)printf("; in %s %.1f s",
+		             escape_name(name != NULL ? name : "?", text),
+		             (double)status_look_at_risk(p) / 1000);
+	}
+	(void)printf("\n");
+}
+
+static void print_moments(const struct status_look *l)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+
+	moments_print(&l->moments, &text);
+	if (text.len > 0)
+		(void)printf("any moment        %s\n", text.data);
+	buf_close(&text);
+	for (size_t i = 0; i < l->on.fleet.count; i++)
+		print_at_risk(l, i);
+}
+
 static void print_kept(const struct status_look *l)
 {
 	char day[CLOCK_TEXT], age[UNITS_TEXT], name[ESCAPE_MAX];
@@ -89,6 +122,7 @@ static void print_kept(const struct status_look *l)
 		             l->has_newest, config_count(&l->on.c,
 		                                         CONFIG_ETCD));
 	}
+	print_moments(l);
 	if (balancer_wanted(&l->on.c)) {
 		balancer_address(&l->on.c, at);
 		(void)printf("load balancer     %s, %s\n", at,
@@ -146,6 +180,28 @@ static void append_err(struct jsonout *o, const struct err *e)
 		jsonout_str(o, "error", e->text);
 }
 
+static void append_changes(const struct json *changes, struct jsonout *o)
+{
+	const struct json *places;
+
+	if (changes == NULL)
+		return;
+	places = json_member(changes, "places");
+	jsonout_object(o, "changes");
+	jsonout_i64(o, "atRiskMs", status_look_at_risk(changes));
+	jsonout_list(o, "places");
+	for (size_t k = 0; k < json_count(places); k++) {
+		const struct json *p = json_item(places, k);
+
+		jsonout_object(o, NULL);
+		jsonout_str(o, "name", json_text(json_member(p, "name")));
+		jsonout_i64(o, "atRiskMs", status_look_at_risk(p));
+		jsonout_end(o);
+	}
+	jsonout_end(o);
+	jsonout_end(o);
+}
+
 static void append_host(const struct status_look *l, size_t i,
                         struct jsonout *o)
 {
@@ -169,6 +225,7 @@ static void append_host(const struct status_look *l, size_t i,
 		jsonout_str(o, own->containers[k].name,
 		            drift_word(own->containers[k].verdict));
 	jsonout_end(o);
+	append_changes(status_look_changes(own), o);
 	jsonout_end(o);
 }
 
@@ -230,6 +287,7 @@ static void append_all(const struct status_look *l,
 			append_member(&f->hosts[i], &l->etcd[i], o);
 	jsonout_end(o);
 	append_snapshot(l, o);
+	moments_print_json(&l->moments, "moments", o);
 	if (balancer_wanted(&l->on.c)) {
 		balancer_address(&l->on.c, at);
 		jsonout_object(o, "loadBalancer");

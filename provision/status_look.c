@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "certs/pki.h"
 #include "config/balancer.h"
+#include "hosts/helper.h"
 #include "kube/system_pods.h"
 #include "rollout/balance.h"
 #include "rollout/deploy.h"
@@ -49,6 +50,20 @@ size_t status_look_off(const struct status_host *h)
 	return n;
 }
 
+const struct json *status_look_changes(const struct status_host *h)
+{
+	return h->daemon == NULL ? NULL : json_find(h->daemon, "changes");
+}
+
+int64_t status_look_at_risk(const struct json *changes)
+{
+	struct err ignored = ERR_INIT;
+	int64_t ms = 0;
+
+	(void)!json_opt_i64(changes, "at_risk_ms", &ms, &ignored);
+	return ms;
+}
+
 /* ---- what they say together ---- */
 
 static void look_nodes(struct status_look *l)
@@ -57,6 +72,38 @@ static void look_nodes(struct status_look *l)
 	             system_pods_missing(&l->on, &l->no_pods, &l->no_api) == 0;
 	for (size_t i = 0; i < l->on.c.count; i++)
 		l->hosts[i].node = nodes_of(&l->nodes, &l->on.c.nodes[i]);
+}
+
+/* It answers also when it is not well, or does not run: then by its folder. */
+static int ask_daemon(struct fleet_host *h, void *arg, struct err *e)
+{
+	static const char *const args[] = {
+		"status", "--json", "--dir=" SNAPSHOTS_FOLDER, NULL,
+	};
+	const struct helper o = {
+		.program = "lifeboat-snapshotd", .args = args,
+		.folder = SNAPSHOTS_FOLDER,
+	};
+	struct status_look *l = arg;
+	struct buf said = BUF_INIT(BUF_MAX_TEXT);
+	int rc = helper_run(h, &o, &said, e);
+
+	if (said.len > 0)
+		rc = json_parse(&l->hosts[h->number].daemon, said.data,
+		                said.len, said.max, e);
+	buf_close(&said);
+	return rc;
+}
+
+static int look_changes(struct status_look *l, struct err *e)
+{
+	(void)fleet_each(&l->on.fleet, CONFIG_ETCD, ask_daemon, l);
+	for (size_t i = 0; i < l->on.fleet.count; i++)
+		if (l->hosts[i].daemon != NULL &&
+		    moments_parse(&l->moments, json_member(l->hosts[i].daemon,
+		                                           "moments"), e) < 0)
+			return -1;
+	return 0;
 }
 
 static int look_snapshots(struct status_look *l, struct err *e)
@@ -113,11 +160,14 @@ int status_look(struct status_look *l, struct err *e)
 		(void)!balance_check(&l->on, &l->no_balancer);
 	peers_read(&l->on, l->etcd, &l->members);
 	(void)fleet_each(&l->on.fleet, ~0U, look_host, l);
-	return look_certs(l, e) < 0 ? -1 : look_snapshots(l, e);
+	return look_certs(l, e) < 0 || look_snapshots(l, e) < 0 ? -1
+	       : look_changes(l, e);
 }
 
 void status_look_clear(struct status_look *l)
 {
+	for (size_t i = 0; l->hosts != NULL && i < l->on.fleet.count; i++)
+		json_free(l->hosts[i].daemon);
 	free(l->hosts);
 	free(l->etcd);
 	etcd_cluster_clear(&l->members);

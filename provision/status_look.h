@@ -2,6 +2,7 @@
 #ifndef PROVISION_STATUS_LOOK_H
 #define PROVISION_STATUS_LOOK_H
 
+#include "changes/moments.h"
 #include "etcd/etcd_cluster.h"
 #include "kube/nodes.h"
 #include "members/peers.h"
@@ -16,6 +17,7 @@ struct status_container {
 struct status_host {
 	struct status_container containers[DESIRED_MAX];
 	size_t count;
+	struct json *daemon;            /* its /healthz.json; or NULL */
 	const struct nodes_one *node;   /* NULL: the cluster has none of it */
 };
 
@@ -32,6 +34,7 @@ struct status_look {
 	struct snapshots snapshots;
 	const struct snapshots_one *newest;     /* verified; or NULL */
 	size_t has_newest;              /* hosts that have one as new */
+	struct moments_spans moments;   /* of all hosts together */
 	/* The certificate that ends first, and how many `up` would make. */
 	char first_cert[STATE_NAME];
 	int64_t first_end;
@@ -49,6 +52,10 @@ void status_look_clear(struct status_look *l);
 
 /* How many of its containers are not as the cluster.yml has them? */
 size_t status_look_off(const struct status_host *h);
+/* What its daemon says of the changes, and its "places"; NULL: it keeps none.
+ * Of either: how many milliseconds of them may not be there. */
+const struct json *status_look_changes(const struct status_host *h);
+int64_t status_look_at_risk(const struct json *changes);
 /* List what is wrong with the cluster, a line each. */
 void status_troubles(const struct status_look *l, struct texts *out);
 

@@ -6,7 +6,10 @@
 #include "members/quorum.h"
 #include "status_look.h"
 
-enum { SOON_S = 30 * 86400 };
+enum {
+	SOON_S = 30 * 86400,
+	KEPT_MS = 60000, SHIPPED_MS = 900000,   /* as for /healthz */
+};
 
 /* Add the first line of an error; its hints are for the command that fails. */
 static void add_err(struct texts *out, const char *where, const char *what,
@@ -126,6 +129,33 @@ static void check_snapshots(const struct status_look *l, struct texts *out)
 		texts_add(out, "the newest verified snapshot is %s old", age);
 }
 
+static void check_changes(const struct status_look *l, size_t i,
+                          struct texts *out)
+{
+	const struct json *changes = status_look_changes(&l->hosts[i]), *places;
+	const char *host = l->on.c.nodes[i].address, *proof;
+
+	if (changes == NULL)
+		return;
+	proof = json_text(json_member(changes, "proof"));
+	places = json_member(changes, "places");
+	if (status_look_at_risk(changes) > KEPT_MS ||
+	    (proof != NULL && strcmp(proof, "failed") == 0)) {
+		texts_add(out, "%s: what changes in etcd is not kept well: "
+		          "'docker logs etcd-rolling-snapshots' tells why",
+		          host);
+		return;
+	}
+	for (size_t k = 0; k < json_count(places); k++) {
+		const struct json *p = json_item(places, k);
+		const char *why = json_text(json_member(p, "why"));
+
+		if (status_look_at_risk(p) > SHIPPED_MS && why != NULL)
+			texts_add(out, "%s: its changes are not copied: %.*s",
+			          host, (int)strcspn(why, "\n"), why);
+	}
+}
+
 static void check_certs(const struct status_look *l, struct texts *out)
 {
 	char day[CLOCK_TEXT];
@@ -155,6 +185,7 @@ void status_troubles(const struct status_look *l, struct texts *out)
 	for (size_t i = 0; i < l->on.fleet.count; i++) {
 		check_host(l, i, out);
 		check_member(l, i, out);
+		check_changes(l, i, out);
 	}
 	check_system_pods(l, out);
 	check_alarms(l, out);

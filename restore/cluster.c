@@ -15,6 +15,12 @@ static _Bool rebuilds(const struct recovery *r)
 	return r->command == RECOVERY_REBUILD;
 }
 
+/* A moment needs none to be named. */
+static const char *snapshot_of(const struct settings *s)
+{
+	return s->snapshot != NULL ? s->snapshot : CATALOG_LATEST;
+}
+
 /* ---- a restore that was interrupted ---- */
 
 /* Give every host its old data; one that fails does not stop the others. */
@@ -89,7 +95,7 @@ static int resume(struct recovery *r, const char *snapshot, struct err *e)
 	char id[sizeof(r->id)];
 
 	(void)snprintf(id, sizeof(id), "%s", r->id);
-	if (strcmp(snapshot, "latest") != 0 &&
+	if ((strcmp(snapshot, "latest") != 0 || moment_is_asked(&r->moment)) &&
 	    recovery_choose(r, snapshot, e) < 0)
 		return -1;
 	wanted = strstr(r->id, "-r");
@@ -129,8 +135,8 @@ static int restore(struct recovery *r, const struct settings *s, struct err *e)
 			return -1;
 		r->task = RECOVERY_NEW;
 	}
-	if ((r->task == RECOVERY_RESUME ? resume(r, s->snapshot, e)
-	     : begin(r, s->snapshot, e)) < 0)
+	if ((r->task == RECOVERY_RESUME ? resume(r, snapshot_of(s), e)
+	     : begin(r, snapshot_of(s), e)) < 0)
 		return -1;
 	if (s->dry_run) {
 		recovery_stage_drop(r);
@@ -183,7 +189,7 @@ static int read_keys(struct recovery *r, const struct settings *s,
 		return 0;
 	path[0] = '\0';
 	if (rebuilds(r) && why.kind == ERR_MISSING)
-		return recovery_choose_fetch(r, s->snapshot, e) < 0 ? -1
+		return recovery_choose_fetch(r, snapshot_of(s), e) < 0 ? -1
 		       : state_recover(r->path, NULL, &r->on.state, e);
 	*e = why;
 	return -1;
@@ -244,7 +250,7 @@ static int run(const struct settings *s, enum recovery_command command)
 	r.moment = settings_moment(s);
 	r.other_cluster = s->other_cluster;
 	r.command = command;
-	if (s->snapshot == NULL && !s->abort)
+	if (s->snapshot == NULL && !s->abort && !moment_is_asked(&r.moment))
 		rc = err_set(&e, ERR_USAGE, "--snapshot is missing: a file, "
 		             "the name of one %s, or 'latest'",
 		             command == RECOVERY_REBUILD

@@ -45,6 +45,7 @@ struct job {
 	struct member etcd;
 	struct etcd_content want, is;   /* of the snapshot, and of that etcd */
 	int64_t built_ms, started_ms;   /* so long these took */
+	uint64_t replayed;              /* revisions after the snapshot */
 	_Bool ended;                    /* that etcd, by itself */
 	unsigned failed;                /* newer ones that are no good */
 	struct bad bad[TRIES];
@@ -245,6 +246,21 @@ static int drill_newest(struct job *j, const char *name, struct err *e)
 	}
 }
 
+/* The latest snapshot is good: is all that changed after it, too? */
+static int drill_changes(struct job *j, struct err *e)
+{
+	uint64_t from = j->r.revision;
+	int rc = recovery_choose_newer(&j->r, e);
+
+	if (rc == 0)
+		rc = drill_one(j, e);
+	if (rc == 0)
+		j->replayed = j->r.revision - from;
+	return rc >= 0 ? 0 : e->kind == ERR_STOPPED ? -1
+	       : err_wrap(e, "the snapshot is good, but not what changed after "
+	                  "it");
+}
+
 /* Have the hosts remember which snapshots failed.  If etcd started from another
  * one, the snapshots were to blame, and not the host. */
 static void remember(struct job *j, _Bool ok, const char *name)
@@ -265,10 +281,12 @@ static void print_result(const struct job *j, _Bool json)
 	struct err ignored = ERR_INIT;
 
 	if (!json) {
-		(void)printf("etcd %s starts from it: %" PRIu64 " keys "
+		(void)printf("etcd %s starts from it%s: %" PRIu64 " keys "
 		             "at revision %" PRIu64 ", as the snapshot has "
 		             "them; data built in %.1f s, etcd up in %.1f s\n",
-		             j->is.version, j->is.keys, j->want.revision,
+		             j->is.version, j->replayed > 0
+		             ? " and all that changed since" : "",
+		             j->is.keys, j->want.revision,
 		             (double)j->built_ms / 1000,
 		             (double)j->started_ms / 1000);
 		return;
@@ -279,6 +297,7 @@ static void print_result(const struct job *j, _Bool json)
 	jsonout_str(&o, "host", j->h->node->address);
 	jsonout_str(&o, "version", j->is.version);
 	jsonout_u64(&o, "revision", j->want.revision);
+	jsonout_u64(&o, "replayed", j->replayed);
 	jsonout_u64(&o, "keys", j->is.keys);
 	jsonout_i64(&o, "buildMs", j->built_ms);
 	jsonout_i64(&o, "startMs", j->started_ms);
@@ -292,6 +311,7 @@ int drill_run(void *config, int argc, char **argv)
 	const struct fleet_options o = {
 		.roles = CONFIG_ETCD, .stop = stop_by_signal(),
 	};
+	const char *name = s->snapshot != NULL ? s->snapshot : CATALOG_LATEST;
 	struct job j = { .r = RECOVERY_INIT };
 	struct err e = ERR_INIT;
 	int rc;
@@ -313,9 +333,10 @@ int drill_run(void *config, int argc, char **argv)
 	if (rc == 0)
 		rc = member_find(&j.r.on, j.h, &j.etcd, &e);
 	if (rc == 0)
-		rc = drill_newest(&j, s->snapshot == NULL ? "latest"
-		                  : s->snapshot, &e);
+		rc = drill_newest(&j, name, &e);
 	remember(&j, rc == 0, s->snapshot);
+	if (rc == 0 && j.failed == 0 && strcmp(name, CATALOG_LATEST) == 0)
+		rc = drill_changes(&j, &e);
 	if (rc == 0 && (s->json || !s->quiet))
 		print_result(&j, s->json);
 	if (rc == 0 && j.failed > 0)

@@ -1,12 +1,14 @@
 #include "commands.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "base/clock.h"
+#include "base/ends.h"
 #include "base/colour.h"
 #include "base/escape.h"
 #include "change.h"
@@ -15,6 +17,7 @@
 #include "selector.h"
 #include "settings.h"
 #include "snapshot/locator.h"
+#include "store/address.h"
 #include "store/folder.h"
 #include "when.h"
 
@@ -52,7 +55,7 @@ static int print_json(struct job *j, const struct changes_in_item *it,
 	struct jsonout o = JSONOUT_INIT(&j->line, 0);
 	char time[CLOCK_TEXT];
 
-	clock_format_utc(it->time_ms * (CLOCK_NS / 1000), time);
+	clock_format_utc(it->time_ms * CLOCK_MS, time);
 	time[strlen(time) - 1] = '\0';  /* its Z */
 	buf_clear(&j->line);
 	jsonout_object(&o, NULL);
@@ -201,20 +204,25 @@ static int look_at_all(struct job *j, const char *where, struct err *e)
 	return 0;
 }
 
-/* A folder, or that of a snapshot. */
+/* A folder here or far away, "PLACE:", or a snapshot in one of these. */
 static int open_place(struct job *j, const char *text, struct err *e)
 {
-	char name[STORE_NAME_MAX + 1];
+	char name[STORE_NAME_MAX + 1], any[PATH_MAX];
+	_Bool far = address_is_remote(text) &&
+	            name_stem(text) == strlen(text) &&
+	            !ends_with(text, "/" CATALOG_LATEST);
 	struct stat st;
 
 	if (stat(text, &st) == 0 && S_ISDIR(st.st_mode))
 		return folder_open(&j->store, text, e);
-	return locator_open(&j->store, text, name, NULL, e);
+	(void)snprintf(any, sizeof(any), "%s%s", text,
+	               far ? "/any" : ends_with(text, ":") ? "any" : "");
+	return locator_open(&j->store, any, name, NULL, e);
 }
 
 static int read_times(struct job *j, struct err *e)
 {
-	int64_t now = clock_wall_ns() / (CLOCK_NS / 1000);
+	int64_t now = clock_wall_ns() / CLOCK_MS;
 
 	if (j->s->since != NULL &&
 	    when_parse(j->s->since, now, &j->since_ms, e) < 0)

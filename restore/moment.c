@@ -10,112 +10,62 @@
 #include "base/clock.h"
 #include "base/ends.h"
 #include "change.h"
-#include "changes/changes_list.h"
 #include "changes/replay.h"
 #include "database.h"
 #include "files/file.h"
 #include "moment_archive.h"
-#include "snapshot/catalog.h"
 #include "snapshot/locator.h"
 #include "snapshot/snapshot_file.h"
-#include "store/address.h"
 #include "when.h"
-
-enum { SLACK_S = 60 };                  /* clocks may differ that much */
 
 struct job {
 	const struct moment *m;
-	int64_t at_ms;                  /* INT64_MAX: not asked for */
-	uint64_t revision;              /* UINT64_MAX: not asked for */
+	struct moments_wish wish;
 	_Bool latest;                   /* any snapshot will do */
-	struct store *store;
+	struct store *store;            /* of the snapshot, if it was opened */
 	struct catalog all;
-	struct changes_list list;
-	const struct changes_list_chain *chain;
+	struct moments moments;
+	struct moments_way way;
 	struct changes_list_point point;
-	char base[STORE_NAME_MAX + 1];  /* the snapshot's name there */
-	char path[PATH_MAX];            /* that leads to it */
+	char path[PATH_MAX];            /* of the snapshot to begin with */
 	struct database d;              /* of that snapshot */
 	uint64_t from;                  /* its revision */
 	struct age_keys own;            /* what opens encrypted changes */
 };
 
-static _Bool is_asked(const struct job *j)
+_Bool moment_is_asked(const struct moment *m)
 {
-	return j->at_ms != INT64_MAX || j->revision != UINT64_MAX;
+	return m->at != NULL || m->revision != 0;
+}
+
+int moment_wish(const struct moment *m, struct moments_wish *out, struct err *e)
+{
+	*out = (struct moments_wish){ .revision = m->revision };
+	if (m->at != NULL && m->revision != 0)
+		return err_set(e, ERR_USAGE, "--at and --revision exclude "
+		               "each other");
+	return m->at == NULL ? 0 : when_parse(m->at, clock_wall_ns() / CLOCK_MS,
+	                                      &out->at_ms, e);
 }
 
 /* ---- which one? ---- */
 
-static _Bool is_covered(const struct job *j, const struct changes_list_chain *c)
+static int find_way(struct job *j, struct err *e)
 {
-	if (j->revision != UINT64_MAX)
-		return c->after <= j->revision && j->revision <= c->last;
-	return j->at_ms == INT64_MAX ||
-	       (c->from_ms <= j->at_ms && j->at_ms <= c->until_ms);
-}
+	const struct moments_wish *w = &j->wish;
+	const struct changes_list_chain *c;
 
-static int find_point(struct job *j, const struct changes_list_chain *c,
-                      struct err *e)
-{
-	buf_close(&j->point.record);
-	j->point = (struct changes_list_point)CHANGES_LIST_POINT_INIT;
-	if (is_asked(j))
-		return changes_list_find(&j->list, c, j->at_ms, j->revision,
-		                         &j->point, e);
+	if (moments_find(&j->moments, w, &j->way, e) < 0)
+		return -1;
+	c = j->way.chain;
+	if (c == NULL)
+		return 0;
+	if (moment_is_asked(j->m))
+		return changes_list_find(&j->moments.changes, c,
+		                         w->at_ms != 0 ? w->at_ms : INT64_MAX,
+		                         j->way.to, &j->point, e);
 	j->point.revision = c->last;
 	j->point.time_ms = c->until_ms;
-	return 0;
-}
-
-/* Was it taken while the chain was written?  Else it may be of another history:
- * etcd can be restored under the same id. */
-static _Bool is_within(const struct catalog_entry *en,
-                       const struct changes_list_chain *c)
-{
-	return en->revision == c->after ||
-	       (en->taken >= c->from_ms / 1000 - SLACK_S &&
-	        en->taken <= c->until_ms / 1000 + SLACK_S);
-}
-
-/* The newest verified snapshot from which the chain leads to the point. */
-static const struct catalog_entry *find_base(const struct job *j,
-                                             const struct changes_list_chain *c)
-{
-	const struct catalog_entry *best = NULL;
-
-	for (size_t i = 0; i < j->all.count; i++) {
-		const struct catalog_entry *en = &j->all.entries[i];
-
-		if (catalog_is_snapshot(en) &&
-		    en->verdict == VERDICT_VERIFIED &&
-		    en->revision >= c->after &&
-		    en->revision <= j->point.revision &&
-		    en->cluster_id == c->cluster_id && is_within(en, c) &&
-		    (best == NULL || en->revision > best->revision))
-			best = en;
-	}
-	return best;
-}
-
-/* Of the chains that have the moment take the one that reaches furthest. */
-static int choose(struct job *j, uint64_t from, struct err *e)
-{
-	for (size_t i = 0; j->chain == NULL && i < j->list.count; i++) {
-		const struct changes_list_chain *c = &j->list.chains[i];
-		const struct catalog_entry *en = NULL;
-
-		if (!is_covered(j, c))
-			continue;
-		if (find_point(j, c, e) < 0)
-			return -1;
-		if (j->latest && (en = find_base(j, c)) != NULL)
-			(void)snprintf(j->base, sizeof(j->base), "%s",
-			               en->name);
-		if (j->latest ? en != NULL : c->after <= from &&
-		    from <= j->point.revision)
-			j->chain = c;
-	}
 	return 0;
 }
 
@@ -141,28 +91,37 @@ static void tell_choice(const struct job *j)
 	(void)fprintf(stderr, "\n");
 }
 
+int moment_miss(const struct moments_wish *w, const char *where, struct err *e)
+{
+	char asked[WHEN_TEXT];
+
+	if (w->revision != 0)
+		(void)snprintf(asked, sizeof(asked), "revision %" PRIu64,
+		               w->revision);
+	else
+		when_format(w->at_ms, asked);
+	return err_set(e, ERR_MISSING, "%s: %s cannot be had", where, asked);
+}
+
 static int none(const struct job *j, const char *path, struct err *e)
 {
-	char from[WHEN_TEXT], until[WHEN_TEXT], asked[WHEN_TEXT];
+	const struct changes_list *l = &j->moments.changes;
+	char from[WHEN_TEXT], until[WHEN_TEXT], where[300];
 
-	if (j->revision != UINT64_MAX && j->list.count == 0) {
+	if (j->wish.revision != 0 && l->count == 0) {
 		(void)err_set(e, ERR_REFUSED, "'%s': revision %" PRIu64 " is "
 		              "yet to come: the snapshot is of %" PRIu64, path,
-		              j->revision, j->from);
+		              j->wish.revision, j->from);
 		return err_hint(e, "no changes are kept beside it; "
 		                "lifeboat-snapshotd run keeps them");
 	}
-	if (j->revision != UINT64_MAX)
-		(void)snprintf(asked, sizeof(asked), "revision %" PRIu64,
-		               j->revision);
-	else
-		when_format(j->at_ms, asked);
-	(void)err_set(e, ERR_MISSING, "'%s': %s cannot be had", path, asked);
-	if (j->list.count == 0)
+	(void)snprintf(where, sizeof(where), "'%.290s'", path);
+	(void)moment_miss(&j->wish, where, e);
+	if (l->count == 0)
 		return err_hint(e, "no changes are kept beside the snapshot; "
 		                "lifeboat-snapshotd run keeps them");
-	for (size_t i = 0; i < j->list.count && i < 3; i++) {
-		const struct changes_list_chain *c = &j->list.chains[i];
+	for (size_t i = 0; i < l->count && i < 3; i++) {
+		const struct changes_list_chain *c = &l->chains[i];
 
 		when_format(c->from_ms, from);
 		when_format(c->until_ms, until);
@@ -212,9 +171,10 @@ static int write_database(struct job *j, int *out_fd, struct err *e)
 	struct outfile out = OUTFILE_INIT;
 	int *fds = NULL, rc = 0;
 
-	if (j->chain != NULL)
-		rc = changes_list_open(&j->list, j->chain, j->from, o.revision,
-		                       &fds, &o.n_files, e);
+	if (j->way.chain != NULL)
+		rc = changes_list_open(&j->moments.changes, j->way.chain,
+		                       j->from, o.revision, &fds, &o.n_files,
+		                       e);
 	o.files = fds;
 	if (rc == 0)
 		rc = tempfile_open(&t, tempfile_folder(), e);
@@ -258,40 +218,40 @@ static int add_parts(const struct job *j, const char *identity, int *fd,
 	return rc;
 }
 
-/* Is there more than the newest snapshot holds?  Only of its own cluster. */
-static _Bool is_newer(const struct job *j, const struct catalog_entry *newest)
+/* "latest" may be any snapshot, and what changed after it; the newest moment is
+ * of the cluster of the newest snapshot, `en`.  The one that is chosen takes
+ * the place of that word in the path. */
+static int choose_latest(struct job *j, const struct catalog_entry *en,
+                         const char *path, struct err *e)
 {
-	return j->chain != NULL && j->point.revision > newest->revision &&
-	       j->chain->cluster_id == newest->cluster_id;
-}
-
-/* "latest" may be any snapshot, and what changed after it. */
-static int choose_latest(struct job *j, const char *name, struct err *e)
-{
-	const struct catalog_entry *newest;
-
-	if (catalog_read(&j->all, j->store, e) < 0 || choose(j, 0, e) < 0)
+	if (!moment_is_asked(j->m))
+		j->wish.cluster_id = en->cluster_id;
+	if (find_way(j, e) < 0)
 		return -1;
-	newest = catalog_find(&j->all, name);
-	if (newest != NULL && !is_asked(j) && !is_newer(j, newest))
-		j->chain = NULL;
-	if (j->chain == NULL)
-		(void)snprintf(j->base, sizeof(j->base), "%s", name);
+	if (!moment_is_asked(j->m) && j->point.revision <= en->revision)
+		j->way.chain = NULL;
+	(void)snprintf(j->path, sizeof(j->path), "%.*s%s",
+	               (int)(strlen(path) - strlen(CATALOG_LATEST)), path,
+	               j->way.chain != NULL ? j->way.base->name : en->name);
 	return 0;
 }
 
-/* Where a place is asked for its latest, the snapshot chosen takes the place of
- * that word. */
-static void set_path(struct job *j, const char *path)
+/* Find the changes; *out is what their place knows of the snapshot. */
+static int look(struct job *j, const char *path, struct catalog_entry *out,
+                struct err *e)
 {
-	size_t len = strlen(path);
+	char name[STORE_NAME_MAX + 1];
+	struct err unknown = ERR_INIT;
 
-	if (j->latest)
-		(void)snprintf(j->path, sizeof(j->path), "%.*s%s",
-		               (int)(len - strlen(CATALOG_LATEST)), path,
-		               j->base);
-	else
-		(void)snprintf(j->path, sizeof(j->path), "%s", path);
+	if (j->m->changes != NULL)
+		return moments_read(&j->moments, j->m->changes, &j->all, e);
+	if (locator_open(&j->store, path, name, j->m->stop, e) < 0 ||
+	    (j->latest && catalog_read(&j->all, j->store, e) < 0))
+		return -1;
+	if (catalog_read_one(out, j->store, name, j->latest ? e : &unknown) < 0
+	    && j->latest)
+		return -1;
+	return moments_read(&j->moments, j->store, &j->all, e);
 }
 
 /* Find the moment, and make it unless the snapshot itself is it: then *out_fd
@@ -299,75 +259,69 @@ static void set_path(struct job *j, const char *path)
 static int make(struct job *j, const char *path, const char *identity,
                 int *out_fd, struct err *e)
 {
-	char name[STORE_NAME_MAX + 1];
+	struct catalog_entry en = { .cluster_id = 0 };
 
-	if (locator_open(&j->store, path, name, j->m->stop, e) < 0 ||
-	    changes_list_read(&j->list, j->store, e) < 0 ||
+	if (look(j, path, &en, e) < 0 ||
 	    (identity != NULL && age_key_read(&j->own, identity, e) < 0))
 		return -1;
-	j->list.own = &j->own;
-	if ((j->latest && choose_latest(j, name, e) < 0))
+	j->moments.changes.own = &j->own;
+	(void)snprintf(j->path, sizeof(j->path), "%s", path);
+	if (j->latest && choose_latest(j, &en, path, e) < 0)
 		return -1;
-	if (j->latest && j->chain == NULL && !is_asked(j))
+	if (j->way.chain == NULL && !moment_is_asked(j->m))
 		return 0;
-	set_path(j, path);
-	if (load(j, identity, e) < 0 ||
-	    (j->chain == NULL && choose(j, j->from, e) < 0))
+	if (load(j, identity, e) < 0)
 		return -1;
-	if (j->chain == NULL && j->revision <= j->from) {
+	j->wish.from = j->from;
+	j->wish.cluster_id = en.cluster_id;
+	if (j->way.chain == NULL && find_way(j, e) < 0)
+		return -1;
+	if (j->way.chain == NULL) {
+		if (j->wish.revision == 0 || j->wish.revision > j->from)
+			return none(j, path, e);
 		if (j->m->looks_back)
 			return 0;
-		j->point.revision = j->revision;
-	} else if (j->chain == NULL) {
-		return none(j, path, e);
+		j->point.revision = j->wish.revision;
 	}
 	if (write_database(j, out_fd, e) < 0 ||
 	    (j->m->whole && add_parts(j, identity, out_fd, e) < 0))
-		return err_wrap(e, "'%s'", path);
+		return j->m->changes != NULL ? -1 : err_wrap(e, "'%s'", path);
 	tell_choice(j);
 	return 0;
 }
 
-/* "latest", or "PLACE:latest", or an address that ends so. */
+/* "latest", "PLACE:latest", or a path or an address that ends so. */
 static _Bool is_latest(const char *path)
 {
-	return strcmp(path, CATALOG_LATEST) == 0
-	       ? access(path, F_OK) < 0
-	       : ends_with(path, ":" CATALOG_LATEST) ||
-	         (address_is_remote(path) &&
-	          ends_with(path, "/" CATALOG_LATEST));
+	return (strcmp(path, CATALOG_LATEST) == 0 ||
+	        ends_with(path, ":" CATALOG_LATEST) ||
+	        ends_with(path, "/" CATALOG_LATEST)) && access(path, F_OK) < 0;
 }
 
 int moment_open(const struct moment *m, const char *path, const char *identity,
                 int *out_fd, struct err *e)
 {
 	struct job j = {
-		.m = m, .at_ms = INT64_MAX,
-		.revision = m->revision == 0 ? UINT64_MAX : m->revision,
-		.latest = is_latest(path),
-		.d = DATABASE_INIT, .list = CHANGES_LIST_INIT,
-		.all = CATALOG_INIT, .point = CHANGES_LIST_POINT_INIT,
-		.own = AGE_KEYS_INIT,
+		.m = m, .latest = is_latest(path), .d = DATABASE_INIT,
+		.all = CATALOG_INIT, .moments = MOMENTS_INIT,
+		.point = CHANGES_LIST_POINT_INIT, .own = AGE_KEYS_INIT,
 	};
-	int fd = -1, rc;
+	int fd = -1, rc = moment_wish(m, &j.wish, e);
 
-	if (m->at != NULL && m->revision != 0)
-		return err_set(e, ERR_USAGE, "--at and --revision exclude "
-		               "each other");
-	if (m->at != NULL &&
-	    when_parse(m->at, clock_wall_ns() / (CLOCK_NS / 1000), &j.at_ms,
-	               e) < 0)
-		return -1;
-	rc = is_asked(&j) || j.latest ? make(&j, path, identity, &fd, e) : 0;
+	if (rc == 0 && (moment_is_asked(m) || j.latest))
+		rc = make(&j, path, identity, &fd, e);
+	if (j.moments.damage.kind != ERR_NONE)
+		(void)fprintf(stderr, "warning: %s\n", j.moments.damage.text);
 	/* Nobody asked for the changes in particular. */
-	if (rc < 0 && !is_asked(&j) && j.chain != NULL) {
+	if (rc < 0 && !moment_is_asked(m) && j.way.chain != NULL &&
+	    e->kind != ERR_STOPPED) {
 		(void)fprintf(stderr, "warning: what changed after the "
 		              "snapshot is left out: %s\n", e->text);
 		rc = 0;
 	}
 	database_close(&j.d);
 	buf_close(&j.point.record);
-	changes_list_clear(&j.list);
+	moments_clear(&j.moments);
 	catalog_clear(&j.all);
 	store_close(j.store);
 	age_key_clear(&j.own);

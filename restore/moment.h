@@ -7,7 +7,7 @@
 #include <signal.h>
 #include <stdint.h>
 
-#include "base/err.h"
+#include "changes/moments.h"
 
 /* Nothing set: the file as it is, or with "latest" all that is known. */
 struct moment {
@@ -17,8 +17,18 @@ struct moment {
 	                                 * the snapshot by itself */
 	_Bool whole;                    /* with the other parts of the
 	                                 * snapshot: an archive */
+	struct store *changes;          /* has them; NULL: the snapshot's own
+	                                 * place */
 	const volatile sig_atomic_t *stop;      /* ends a download; or NULL */
 };
+
+/* Is a time or a revision set? */
+_Bool moment_is_asked(const struct moment *m);
+/* ERR_USAGE when it makes no sense. */
+int moment_wish(const struct moment *m, struct moments_wish *out,
+                struct err *e) MUST_USE;
+/* Say in `e` that it cannot be had in `where`: ERR_MISSING. */
+int moment_miss(const struct moments_wish *w, const char *where, struct err *e);
 
 /* A descriptor to read `path` from, as by snapshot_file_open(); or, when a
  * moment is asked for, a database of it.  What was chosen is said on stderr.

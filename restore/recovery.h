@@ -120,14 +120,18 @@ void recovery_clear(struct recovery *r);
 /* ---- the snapshot ---- */
 
 /* `name` is a file, the name of a snapshot on the hosts or in the object store
- * of the cluster.yml, or "latest": without a majority that may be what a member
- * still has.  Have it ready in r->path: */
+ * of the cluster.yml, or "latest": without a majority that is the newest data
+ * there is, by the changes or from a member.  Have it ready in r->path, as of
+ * r->moment: */
 int recovery_choose_fetch(struct recovery *r, const char *name,
                           struct err *e) MUST_USE;
 /* Fetch it likewise, unless that is done, and check that it is sound and of
  * this cluster. */
 int recovery_choose(struct recovery *r, const char *name,
                     struct err *e) MUST_USE;
+/* Choose the newest moment in its place, for a drill; 1 when nothing has
+ * changed since the latest snapshot. */
+int recovery_choose_newer(struct recovery *r, struct err *e) MUST_USE;
 /* The chosen one is no good: from now on "latest" is another one. */
 void recovery_choose_pass(struct recovery *r);
 

@@ -9,7 +9,8 @@
 #include "files/file.h"
 #include "members/quorum.h"
 #include "recovery.h"
-#include "rollout/snapshots.h"
+#include "rollout/host_files.h"
+#include "rollout/ways.h"
 #include "snapshot/snapshot_file.h"
 #include "snapshot/verify.h"
 #include "snapshot/locator.h"
@@ -30,9 +31,33 @@ static int open_download(struct recovery *r, struct err *e)
 	return 0;
 }
 
+static void forget(struct recovery *r)
+{
+	stage_close(&r->stage);
+	if (r->file >= 0)
+		(void)close(r->file);
+	r->file = -1;
+	r->path[0] = r->name[0] = '\0';
+}
+
+static void report_choice(const struct recovery *r,
+                          const struct snapshots_one *from)
+{
+	char when[CLOCK_TEXT], what[CLOCK_TEXT + 80];
+
+	clock_format_utc(from->taken * CLOCK_NS, when);
+	(void)snprintf(what, sizeof(what), "%.20s, revision %" PRIu64
+	               ", taken %s", from->state, from->revision, when);
+	events_change(&r->on.events, from->where, from->name, what);
+}
+
 static int download(struct recovery *r, const struct snapshots *all,
                     const struct snapshots_one *from, struct err *e)
 {
+	report_choice(r, from);
+	r->from = from->host;
+	(void)snprintf(r->name, sizeof(r->name), "%s", from->name);
+	(void)snprintf(r->where, sizeof(r->where), "%s", from->where);
 	if (open_download(r, e) < 0 ||
 	    snapshots_fetch(all, &r->on, from, &r->stage, e) < 0)
 		return -1;
@@ -59,30 +84,109 @@ static int open_file(struct recovery *r, const char *name, struct err *e)
 	return 0;
 }
 
-static void report_choice(const struct recovery *r,
-                          const struct snapshots_one *from)
-{
-	char when[CLOCK_TEXT], what[CLOCK_TEXT + 80];
+/* ---- and what changed after it ---- */
 
-	clock_format_utc(from->taken * CLOCK_NS, when);
-	(void)snprintf(what, sizeof(what), "%.20s, revision %" PRIu64
-	               ", taken %s", from->state, from->revision, when);
-	events_change(&r->on.events, from->where, from->name, what);
+/* The snapshot is here: put the data of the moment in its place. */
+static int replay(struct recovery *r, const struct snapshots *all,
+                  const struct ways_one *way, struct err *e)
+{
+	struct moment m = r->moment;
+	struct store *fetched = NULL;
+	int fd, rc = 0;
+
+	events_change(&r->on.events, way->where, "changes", "fetching");
+	if (way->host < all->hosts)
+		rc = host_files_open(&fetched, &r->on.fleet.hosts[way->host],
+		                     way->files, e);
+	m.changes = way->host < all->hosts ? fetched : all->store;
+	m.whole = 1;
+	m.stop = r->on.fleet.options.stop;
+	if (!moment_is_asked(&m))
+		m.revision = way->revision;
+	if (rc == 0)
+		rc = moment_open(&m, r->path, r->identity, &fd, e);
+	store_close(fetched);
+	forget(r);
+	if (rc < 0)
+		return -1;
+	r->file = fd;
+	set_path(r, fd);
+	return 0;
 }
 
-/* Where etcd has lost its majority, a member may still have more than any
- * snapshot; `from` may be NULL.  *out is that member, or NULL. */
-static void find_more(struct recovery *r, const struct snapshots_one *from,
-                      const struct fleet_host **out)
+/* One way after the other, of those that lead beyond revision `least`.  1 when
+ * there is none. */
+static int try_ways(struct recovery *r, const struct snapshots *all,
+                    const struct ways *ways, uint64_t least, struct err *e)
 {
-	const struct fleet_host *h;
+	int rc = 1;
+
+	for (size_t i = 0; i < ways->count; i++) {
+		const struct ways_one *way = &ways->list[i];
+		_Bool here;
+
+		if (way->revision <= least)
+			continue;
+		here = download(r, all, way->base, e) == 0;
+		if (here && replay(r, all, way, e) == 0)
+			return 0;
+		forget(r);
+		rc = -1;
+		/* No way is open to who has no key. */
+		if (e->kind == ERR_STOPPED || (!here && e->kind == ERR_REFUSED))
+			break;
+		events_warn(&r->on.events, way->where, "%s", e->text);
+	}
+	return rc;
+}
+
+static int miss(const struct moments_wish *w, const struct ways *ways,
+                struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+
+	(void)moment_miss(w, "the hosts", e);
+	moments_print(&ways->spans, &text);
+	if (text.len > 0)
+		(void)err_hint(e, "there is any moment %s", text.data);
+	else
+		(void)err_hint(e, "no changes are kept there: name a snapshot, "
+		               "without a moment");
+	buf_close(&text);
+	return -1;
+}
+
+/* `base` is the snapshot that the user has named, or NULL. */
+static int fetch_moment(struct recovery *r, const struct snapshots *all,
+                        const struct snapshots_one *base, struct err *e)
+{
+	struct ways ways = WAYS_INIT;
+	struct moments_wish w;
+	int rc = -1;
+
+	if (moment_wish(&r->moment, &w, e) == 0 &&
+	    ways_find(&ways, &r->on, all, &w, base, e) == 0)
+		rc = try_ways(r, all, &ways, 0, e);
+	if (rc > 0)
+		rc = miss(&w, &ways, e);
+	ways_clear(&ways);
+	return rc;
+}
+
+/* ---- the newest data there is ---- */
+
+/* Without a majority a member may still have more than was kept, which is up to
+ * `revision`; `from` is the newest snapshot, or NULL. */
+static const struct fleet_host *find_more(struct recovery *r,
+                                          const struct snapshots_one *from,
+                                          uint64_t revision)
+{
+	const struct fleet_host *h = recovery_survivor(r);
 	char what[300];
 
-	*out = NULL;
-	if (quorum_lives(&r->on) || (h = recovery_survivor(r)) == NULL)
-		return;
-	if (from != NULL && r->of[h->number].served <= from->revision)
-		return;
+	if (h == NULL || r->of[h->number].served < revision ||
+	    (from != NULL && r->of[h->number].served <= from->revision))
+		return NULL;
 	if (from == NULL)
 		(void)snprintf(what, sizeof(what), "revision %" PRIu64 "; no "
 		               "snapshot is verified", r->of[h->number].served);
@@ -92,48 +196,81 @@ static void find_more(struct recovery *r, const struct snapshots_one *from,
 		               PRIu64, r->of[h->number].served, from->name,
 		               from->revision);
 	events_change(&r->on.events, h->node->address, "data of etcd", what);
-	*out = h;
+	return h;
 }
 
-static int fetch(struct recovery *r, const char *name, struct err *e)
+/* 1 when there is nothing newer than `from`, the newest snapshot or NULL. */
+static int fetch_newer(struct recovery *r, const struct snapshots *all,
+                       const struct snapshots_one *from, struct err *e)
 {
 	const struct fleet_host *more = NULL;
-	struct snapshots all = { .bad = &r->bad };
-	const struct snapshots_one *from = NULL;
-	int rc = snapshots_read(&all, &r->on, e);
+	struct ways ways = WAYS_INIT;
+	int rc = 0;
 
+	if (from != NULL)
+		rc = ways_find(&ways, &r->on, all, &(struct moments_wish){
+		                       .cluster_id = from->cluster_id },
+		               NULL, e);
 	if (rc == 0 && r->command != RECOVERY_DRILL)
-		rc = fleet_failure(&r->on.fleet, CONFIG_ETCD, e);
-	if (rc == 0)
-		rc = snapshots_search(&all, &r->on, name, &from, e);
-	if (r->command != RECOVERY_DRILL && strcmp(name, "latest") == 0 &&
-	    (rc == 0 || e->kind == ERR_MISSING))
-		find_more(r, from, &more);
-	if (more != NULL) {
-		r->own_data = 1;
+		more = find_more(r, from, ways.count > 0
+		                 ? ways.list[0].revision : 0);
+	r->own_data = more != NULL;
+	if (more != NULL)
 		rc = open_download(r, e) < 0 ? -1
 		     : recovery_survivor_fetch(r, more, e);
-	} else if (rc == 0) {
-		report_choice(r, from);
-		r->from = from->host;
-		(void)snprintf(r->name, sizeof(r->name), "%s", from->name);
-		(void)snprintf(r->where, sizeof(r->where), "%s", from->where);
-		rc = download(r, &all, from, e);
+	else if (rc == 0)
+		rc = try_ways(r, all, &ways, from != NULL ? from->revision : 0,
+		              e);
+	ways_clear(&ways);
+	if (rc >= 0 || more != NULL || r->command == RECOVERY_DRILL ||
+	    e->kind == ERR_STOPPED)
+		return rc;
+	events_warn(&r->on.events, "the snapshot", "what changed after it is "
+	            "left out");
+	return 1;
+}
+
+static int fetch_from(struct recovery *r, struct snapshots *all,
+                      const char *name, struct err *e)
+{
+	_Bool latest = strcmp(name, CATALOG_LATEST) == 0;
+	const struct snapshots_one *from = NULL;
+	struct err none = ERR_INIT;
+	int rc = 1;
+
+	if (snapshots_search(all, &r->on, name, &from, &none) < 0 &&
+	    (!latest || none.kind != ERR_MISSING)) {
+		*e = none;
+		return -1;
 	}
-	snapshots_clear(&all);
-	return rc;
+	if (moment_is_asked(&r->moment))
+		return fetch_moment(r, all, latest ? NULL : from, e);
+	/* An etcd with a majority has the newest moment itself: who restores it
+	 * wants to go back. */
+	if (latest && r->command != RECOVERY_DRILL && !quorum_lives(&r->on))
+		rc = fetch_newer(r, all, from, e);
+	if (rc <= 0)
+		return rc;
+	if (from == NULL)
+		*e = none;
+	return from == NULL ? -1 : download(r, all, from, e);
 }
 
 int recovery_choose_fetch(struct recovery *r, const char *name, struct err *e)
 {
-	if (access(name, F_OK) == 0 || locator_is_elsewhere(name))
+	struct snapshots all = { .bad = &r->bad };
+	int rc;
+
+	if (access(name, F_OK) == 0 || strchr(name, '/') != NULL ||
+	    locator_is_elsewhere(name))
 		return open_file(r, name, e);
-	if (r->moment.at == NULL && r->moment.revision == 0)
-		return fetch(r, name, e);
-	(void)err_set(e, ERR_USAGE, "--at and --revision want the folder or "
-	              "place that has the snapshot and the changes");
-	return err_hint(e, "for those on a host: --snapshot "
-	                "ssh://USER@HOST" SNAPSHOTS_FOLDER "/latest");
+	rc = snapshots_read(&all, &r->on, e);
+	if (rc == 0 && r->command != RECOVERY_DRILL)
+		rc = fleet_failure(&r->on.fleet, CONFIG_ETCD, e);
+	if (rc == 0)
+		rc = fetch_from(r, &all, name, e);
+	snapshots_clear(&all);
+	return rc;
 }
 
 /* ---- is it good, and ours? ---- */
@@ -211,11 +348,7 @@ static int check_keys(const struct recovery *r, const char *name, struct err *e)
 void recovery_choose_pass(struct recovery *r)
 {
 	texts_add(&r->bad, "%s %s", r->where, r->name);
-	stage_close(&r->stage);
-	if (r->file >= 0)
-		(void)close(r->file);
-	r->file = -1;
-	r->path[0] = r->name[0] = '\0';
+	forget(r);
 }
 
 int recovery_choose(struct recovery *r, const char *name, struct err *e)
@@ -230,4 +363,18 @@ int recovery_choose(struct recovery *r, const char *name, struct err *e)
 		                "is known to be damaged");
 	}
 	return r->own_data ? 0 : check_keys(r, name, e);
+}
+
+int recovery_choose_newer(struct recovery *r, struct err *e)
+{
+	struct snapshots all = { .bad = &r->bad };
+	const struct snapshots_one *from;
+	int rc = -1;
+
+	forget(r);
+	if (snapshots_read(&all, &r->on, e) == 0 &&
+	    snapshots_search(&all, &r->on, CATALOG_LATEST, &from, e) == 0)
+		rc = fetch_newer(r, &all, from, e);
+	snapshots_clear(&all);
+	return rc != 0 ? rc : verify(r, "the newest moment", e);
 }

@@ -94,7 +94,8 @@ static const struct cli_opt opts[] = {
 	{ .name = "snapshot", .type = CLI_TEXT, .offset = AT(snapshot),
 	  .arg = "FILE|NAME|latest", .help = "a file, an ssh://... or s3://... "
 	  "address, or the name of a snapshot on the hosts or in the object "
-	  "store of the cluster.yml; 'latest' is the newest verified one",
+	  "store of the cluster.yml; 'latest' is the newest verified one and, "
+	  "unless etcd has a majority, all that changed after it",
 	  .cmds = CLUSTER | REBUILD | DRILL },
 	{ .name = "dry-run", .type = CLI_FLAG, .offset = AT(dry_run),
 	  .help = "do everything up to the first stop of a service, then undo "

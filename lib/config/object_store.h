@@ -14,7 +14,7 @@
 	X(access_key) X(secret_key) X(bucket_name) X(region) X(endpoint) \
 	X(custom_ca) X(folder)
 #define OBJECT_STORE_SWITCHES(X) \
-	X(machine_role)
+	X(machine_role) X(snapshots_only)
 
 struct object_store {
 #define X(name) const char *name;       /* "" when it is not given */

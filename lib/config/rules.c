@@ -129,6 +129,7 @@ static void check_snapshots(const struct job *j)
 	check_duration(j, "services.etcd.creation");
 	check_duration(j, "services.etcd.retention");
 	check_duration(j, "services.etcd.drill");
+	check_duration(j, "services.etcd.changes");
 	check_recipients(j);
 
 	if (!config_bool(j->c, "services.etcd.snapshot"))

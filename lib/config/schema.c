@@ -272,7 +272,7 @@ static const struct {
 	  "ca_cert cert key path snapshot? retention creation "
 	  "backup_config:backup uid# gid# "
 	  /* ours */
-	  "drill recipients[] gentle? own_ca?" },
+	  "changes drill recipients[] gentle? own_ca?" },
 	{ "backup",
 	  "enabled? interval_hours# retention# s3backupconfig:s3 "
 	  "safe_timestamp? timeout#" },

@@ -55,6 +55,8 @@ void files_store_place(const struct files_text *t, struct buf *out)
 		buf_puts(out, "    machine_role: true\n");
 	if (s.custom_ca[0] != '\0')
 		buf_puts(out, "    ca: " FILES_STORE_CA "\n");
+	if (s.snapshots_only)
+		buf_puts(out, "    snapshots_only: true\n");
 	/* All hosts of etcd copy there, where RKE's had one copy a time. */
 	buf_printf(out, "    retention: {count: %lld}\n",
 	           config_number(t->c, "services.etcd.backup_config."

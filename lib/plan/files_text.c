@@ -5,6 +5,7 @@
 #include "base/base64.h"
 #include "config/yaml_json.h"
 #include "files/file.h"
+#include "formats/yamlout.h"
 #include "plan/desired_part.h"
 #include "plan/files_store.h"
 
@@ -240,6 +241,9 @@ void files_text_snapshotd(const struct files_text *t, struct buf *out)
 	           t->node->name);
 	write_rules(t, out);
 	write_recipients(t, out);
+	if (config_find(t->c, "services.etcd.changes") != NULL)
+		yamlout_line(out, "changes:\n  keep",
+		             config_text(t->c, "services.etcd.changes"));
 	if (config_bool(t->c, "services.etcd.gentle"))
 		buf_puts(out, "gentle: true\n");
 	/* The comment names the image, so that another etcd changes the file,

@@ -71,6 +71,7 @@ static int unpack(struct flow *f, struct err *e)
 {
 	struct tarball_in *t;
 	const void *data;
+	uint64_t size = 0;
 	size_t len;
 	struct part p;
 	_Bool found = 0;
@@ -84,11 +85,10 @@ static int unpack(struct flow *f, struct err *e)
 		             f->h->node->address, f->d->path);
 	while (rc == 0 && (rc = tarball_in_read(t, &data, &len, e)) == 0 &&
 	       len > 0) {
-		rc = stage_write(f->d->to, data, len, e);
-		if (f->d->progress != NULL)
-			f->d->progress(f->d->arg, len);
+		rc = f->d->write(f->d->arg, data, len, e);
+		size += len;
 	}
-	if (rc == 0 && f->d->to->size != p.size)
+	if (rc == 0 && size != p.size)
 		rc = err_set(e, ERR_REMOTE, "%s: '%s' came cut off",
 		             f->h->node->address, f->d->path);
 	/* To the end, so that Docker can finish. */

@@ -2,17 +2,16 @@
 #ifndef ROLLOUT_DOWNLOAD_H
 #define ROLLOUT_DOWNLOAD_H
 
-#include "files/stage.h"
 #include "hosts/fleet.h"
 
 struct download {
 	const char *path;               /* on the host */
-	struct stage *to;
-	void (*progress)(void *arg, uint64_t bytes);    /* so many more */
+	/* Takes the next bytes. */
+	int (*write)(void *arg, const void *data, size_t len, struct err *e);
 	void *arg;
 };
 
-/* The file's bytes, whole; nothing is published yet. */
+/* The file's bytes, whole; of one that grows, those that it has now. */
 int download_run(struct fleet_host *h, const struct download *d,
                  struct err *e) MUST_USE;
 

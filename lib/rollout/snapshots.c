@@ -453,25 +453,31 @@ void snapshots_take(struct session *on, const char *name, _Bool only_there,
 
 /* ---- bringing one here ---- */
 
-static void on_progress(void *arg, uint64_t bytes)
+struct arrival {
+	struct stage *to;
+	struct progress bar;
+};
+
+static int arrive(void *arg, const void *data, size_t len, struct err *e)
 {
-	progress_add(arg, bytes);
+	struct arrival *a = arg;
+
+	progress_add(&a->bar, len);
+	return stage_write(a->to, data, len, e);
 }
 
 static int from_host(struct fleet_host *h, const struct snapshots_one *from,
                      struct stage *to, struct err *e)
 {
-	struct progress bar;
+	struct arrival a = { .to = to };
 	char path[sizeof(SNAPSHOTS_FOLDER) + 260];
-	const struct download d = {
-		.path = path, .to = to, .progress = on_progress, .arg = &bar,
-	};
+	const struct download d = { .path = path, .write = arrive, .arg = &a };
 	int rc;
 
 	(void)snprintf(path, sizeof(path), SNAPSHOTS_FOLDER "/%s", from->name);
-	progress_start(&bar, 2, "fetch", from->bytes, 0);
+	progress_start(&a.bar, 2, "fetch", from->bytes, 0);
 	rc = download_run(h, &d, e);
-	progress_end(&bar);
+	progress_end(&a.bar);
 	return rc;
 }
 

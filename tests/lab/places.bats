@@ -139,3 +139,21 @@ there() { "$lab" ssh root@m1 "cd /srv/backups && $1"; }
 	cmp own/five.tar.zst served/backups/five.tar.zst
 	[ "$(ls -A served/backups)" = five.tar.zst ]
 }
+
+@test "changes reach a host at once, and what it has missed when it is back" {
+	echo "places: [{at: '$place'}]" >changes.yml
+	"$lab" run "$root/build/lifeboat-snapshotd" run --dir own --listen off \
+		--config changes.yml --endpoints http://127.0.0.1:2379 \
+		>daemon.log 2>&1 3>&- &
+	timeout 60 sh -c 'until grep -qs following daemon.log; do sleep 0.1; done'
+	for key in before meanwhile; do
+		"$lab" run "$(<bin)/etcdctl" put $key 1
+		[ $key = before ] || there 'pkill -KILL sftp-server || true'
+		"$lab" run timeout 60 sh -c "until '$root/build/lifeboat-restore' \
+			ls $place/latest 2>/dev/null | grep -qw $key; do sleep 0.2; done"
+	done
+	kill $!
+	wait $! || true
+	cat daemon.log
+	[ "$(there 'sha256sum *.changes')" = "$(cd own && sha256sum -- *.changes)" ]
+}

@@ -149,6 +149,7 @@ await_status() { # CODE WORDS [FILE]
 			select(.host | startswith("s3:") | not) | .state] |
 			length == 3 and any(. == "damaged")'
 	run -0 drill
+	[[ $output == *"starts from it and all that changed since: "* ]]
 	for host in m1 m2 m3; do
 		"$lab" ssh root@$host rm /opt/rke/etcd-snapshots/rotten.tar.zst
 	done
@@ -264,6 +265,31 @@ raise_alarm() { # MEMBER-ID
 	done
 }
 
+@test "the cluster goes back to the second before a namespace was deleted" {
+	holds both || kubectl create configmap after
+	kubectl create namespace lost
+	kubectl -n lost create configmap prices --from-literal=tea=3
+	sleep 1
+	kubectl delete namespace lost --wait=false
+	kubectl create configmap later
+	await_status 0 "changes at risk   192.168.0.13: "
+	[[ $output == *"any moment        from "* ]]
+	run -6 restore --at '2020-01-01 00:00'
+	[[ $output == *"cannot be had"*"there is any moment from "* ]]
+	run -0 --separate-stderr "$lab" ssh rke@m2 docker exec \
+		etcd-rolling-snapshots lifeboat-restore log latest namespaces
+	read -r day time _ < <(grep 'namespaces/lost  is being deleted' <<<"$output")
+	at=$(date -u -d "@$(date -u -d "$day $time" +%s.%3N | awk \
+		'{ printf "%.3f", $1 - 0.5 }')" +%FT%T.%3NZ)
+	run --separate-stderr restore --at "$at"
+	echo "$stderr" >&2
+	[ "$status" -eq 0 ]
+	[ "$(kubectl -n lost get configmap prices -o 'jsonpath={.data.tea}')" = 3 ]
+	[ "$(kubectl get namespace lost -o 'jsonpath={.status.phase}')" = Active ]
+	run ! kubectl get configmap later
+	holds both
+}
+
 @test "a namespace that was deleted comes back for who has a key" {
 	age-keygen -o admin.key 2>/dev/null
 	sed -i "s/snapshot: true/&, recipients: [$(age-keygen -y admin.key)]/" \
@@ -350,6 +376,8 @@ rebuild() { "$lab" run "$root/build/lifeboat-restore" rebuild "$@"; }
 	kubectl rollout status deployment web --timeout=60s
 	provision snapshot save --name last
 	provision snapshot fetch last
+	kubectl create configmap newest
+	sleep 12                # until the bucket has it
 	"$lab" kill m1
 	"$lab" wipe m2
 	"$lab" wipe w1
@@ -367,7 +395,7 @@ rebuild() { "$lab" run "$root/build/lifeboat-restore" rebuild "$@"; }
 	run -4 rebuild --snapshot ../last.tar.zst.age
 	[[ $output == *"--identity FILE opens it"* ]]
 	# The cluster.yml and the object store that it names are enough.
-	last=last
+	last=latest
 	[ -d ../store ] || last=../last.tar.zst.age
 	run --separate-stderr rebuild --snapshot $last --identity ../admin.key
 	echo "$stderr" >&2
@@ -375,6 +403,7 @@ rebuild() { "$lab" run "$root/build/lifeboat-restore" rebuild "$@"; }
 	run -0 kubectl get nodes -o name
 	[ "$output" = $'node/m2\nnode/w1' ]
 	holds both
+	[ $last != latest ] || kubectl get configmap newest
 	kubectl rollout status deployment web --timeout=90s
 	# Who could talk to the old cluster can talk to this one.
 	sed 's/192.168.0.11/192.168.0.12/' ../kube_config_cluster.yml >older.yml
