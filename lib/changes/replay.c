@@ -377,6 +377,16 @@ static int compact(struct job *j, struct err *e)
 	                   strlen(BUCKETS_COMPACTING), at, len, e);
 }
 
+/* Etcd 3.4 has none before its first write, and with rows there must be one. */
+static int add_index(struct job *j, struct err *e)
+{
+	static const unsigned char one[8] = { [7] = 1 };
+	size_t len = strlen(BUCKETS_INDEX);
+
+	return entries_find(&j->meta, BUCKETS_INDEX, len) != NULL ? 0
+	       : entries_put(&j->meta, BUCKETS_INDEX, len, one, sizeof(one), e);
+}
+
 static int put_all(struct job *j, struct dense *d, struct err *e)
 {
 	const struct tree *t = j->o->base;
@@ -388,7 +398,7 @@ static int put_all(struct job *j, struct dense *d, struct err *e)
 	tree_top(t, &top);
 	if (put_rows(j, d, e) == 0 && put_leases(j, &leases, e) == 0 &&
 	    put_bucket(d, "lease", &leases, e) == 0 && compact(j, e) == 0 &&
-	    put_bucket(d, "meta", &j->meta, e) == 0 &&
+	    add_index(j, e) == 0 && put_bucket(d, "meta", &j->meta, e) == 0 &&
 	    copy_others(j, d, e) == 0)
 		rc = dense_finish(d, t->meta.txid, top.sequence, &m, e);
 	entries_close(&leases);

@@ -7,6 +7,7 @@
 #include "bolt/tree.h"
 
 /* In `meta`, each a revision. */
+#define BUCKETS_INDEX "consistent_index"
 #define BUCKETS_COMPACTED "finishedCompactRev"
 #define BUCKETS_COMPACTING "scheduledCompactRev"
 

@@ -60,7 +60,7 @@ static int plan_meta(struct refit *r, struct tree *t,
                      const struct refit_options *opts, struct err *e)
 {
 	if (buckets_copy(t, "meta", &r->meta, e) < 0 ||
-	    put_u64(&r->meta, "consistent_index", opts->index, e) < 0 ||
+	    put_u64(&r->meta, BUCKETS_INDEX, opts->index, e) < 0 ||
 	    put_u64(&r->meta, "term", opts->term, e) < 0 ||
 	    put_voters(r, opts, e) < 0)
 		return -1;
