@@ -44,8 +44,9 @@ int moment_wish(const struct moment *m, struct moments_wish *out, struct err *e)
 	if (m->at != NULL && m->revision != 0)
 		return err_set(e, ERR_USAGE, "--at and --revision exclude "
 		               "each other");
-	return m->at == NULL ? 0 : when_parse(m->at, clock_wall_ns() / CLOCK_MS,
-	                                      &out->at_ms, e);
+	if (m->at == NULL || strcmp(m->at, CATALOG_LATEST) == 0)
+		return 0;
+	return when_parse(m->at, clock_wall_ns() / CLOCK_MS, &out->at_ms, e);
 }
 
 /* ---- which one? ---- */
@@ -93,12 +94,12 @@ static void tell_choice(const struct job *j)
 
 int moment_miss(const struct moments_wish *w, const char *where, struct err *e)
 {
-	char asked[WHEN_TEXT];
+	char asked[WHEN_TEXT] = "the newest moment";
 
 	if (w->revision != 0)
 		(void)snprintf(asked, sizeof(asked), "revision %" PRIu64,
 		               w->revision);
-	else
+	else if (w->at_ms != 0)
 		when_format(w->at_ms, asked);
 	return err_set(e, ERR_MISSING, "%s: %s cannot be had", where, asked);
 }
@@ -224,7 +225,7 @@ static int add_parts(const struct job *j, const char *identity, int *fd,
 static int choose_latest(struct job *j, const struct catalog_entry *en,
                          const char *path, struct err *e)
 {
-	if (!moment_is_asked(j->m))
+	if (j->wish.at_ms == 0 && j->wish.revision == 0)
 		j->wish.cluster_id = en->cluster_id;
 	if (find_way(j, e) < 0)
 		return -1;

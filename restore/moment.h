@@ -11,7 +11,7 @@
 
 /* Nothing set: the file as it is, or with "latest" all that is known. */
 struct moment {
-	const char *at;                 /* a time (when.h), or NULL */
+	const char *at;                 /* a time (when.h), "latest", NULL */
 	uint64_t revision;              /* 0: none */
 	_Bool looks_back;               /* the caller finds revisions within
 	                                 * the snapshot by itself */

@@ -8,7 +8,7 @@
 #include "folder_work.h"
 #include "snapshot/verify.h"
 
-enum { LOOK_MS = 1000 };                /* whether the follower has come so far */
+enum { LOOK_MS = 1000 };                /* has the follower come so far? */
 
 struct result {
 	_Bool ok;

@@ -92,7 +92,7 @@ void watch_moments(struct metrics *m, struct store *store,
                    const struct catalog *list)
 {
 	struct moments all = MOMENTS_INIT;
-	struct err ignored = ERR_INIT;  /* `list` was read from there just now */
+	struct err ignored = ERR_INIT;  /* `list` came from there just now */
 
 	if (moments_read(&all, store, list, &ignored) == 0)
 		moments_spans(&all, &m->changes.spans);

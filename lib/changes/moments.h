@@ -37,8 +37,8 @@ struct moments_wish {
 };
 
 struct moments_way {
-	const struct changes_list_chain *chain;         /* NULL: there is none */
-	const struct catalog_entry *base;       /* NULL when it was wished for */
+	const struct changes_list_chain *chain; /* NULL: there is none */
+	const struct catalog_entry *base;       /* NULL: it was wished for */
 	/* The changes between these revisions were read and are sound; the
 	 * moment is at `to`, or by time just before. */
 	uint64_t from, to;

@@ -18,7 +18,7 @@ struct ways {
 	struct ways_one *list;          /* the furthest first, hosts first */
 	size_t count;
 	struct moments_spans spans;     /* all that can be had */
-	struct json **of;               /* each host's answer, and the store's */
+	struct json **of;               /* what each host and the store said */
 	size_t hosts;
 };
 #define WAYS_INIT { .list = NULL }

@@ -180,4 +180,6 @@ latest_has() { [[ $("$restore" ls latest 2>/dev/null) == *" $1 "* ]]; }
 	until_true latest_has after
 	run -0 "$restore" ls "$(basename "$folder"/*.tar.zst)"
 	[[ $output == *before* && $output != *after* ]]
+	run -0 "$restore" ls "$(basename "$folder"/*.tar.zst)" --at latest
+	[[ $output == *before* && $output == *after* ]]
 }

@@ -395,15 +395,19 @@ rebuild() { "$lab" run "$root/build/lifeboat-restore" rebuild "$@"; }
 	run -4 rebuild --snapshot ../last.tar.zst.age
 	[[ $output == *"--identity FILE opens it"* ]]
 	# The cluster.yml and the object store that it names are enough.
-	last=latest
-	[ -d ../store ] || last=../last.tar.zst.age
-	run --separate-stderr rebuild --snapshot $last --identity ../admin.key
+	last=(--snapshot ../last.tar.zst.age)
+	if [ -d ../store ]; then
+		run -4 rebuild --snapshot latest --identity ../admin.key
+		[[ $output == *"before a restore"*"'last.tar.zst.age'"*"--at latest"* ]]
+		last=(--snapshot last --at latest)
+	fi
+	run --separate-stderr rebuild "${last[@]}" --identity ../admin.key
 	echo "$stderr" >&2
 	[ "$status" -eq 0 ]
 	run -0 kubectl get nodes -o name
 	[ "$output" = $'node/m2\nnode/w1' ]
 	holds both
-	[ $last != latest ] || kubectl get configmap newest
+	[ ! -d ../store ] || kubectl get configmap newest
 	kubectl rollout status deployment web --timeout=90s
 	# Who could talk to the old cluster can talk to this one.
 	sed 's/192.168.0.11/192.168.0.12/' ../kube_config_cluster.yml >older.yml

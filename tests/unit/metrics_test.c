@@ -423,6 +423,9 @@ static void tells_health_in_json(void **state)
 	(void)state;
 	m.node = "m\"1";
 	m.verified_revision = 4711;
+	/* Those of two nodes are one. */
+	moments_add(&m.changes.spans, (struct moments_span){ 4000, 9000 });
+	moments_add(&m.changes.spans, (struct moments_span){ 1000, 5000 });
 	assert_int_equal(health_print_json(&m, &b), 200);
 	assert_string_equal(b.data, "{\n"
 		"  \"healthy\": true,\n"
@@ -437,10 +440,17 @@ static void tells_health_in_json(void **state)
 		"  },\n"
 		"  \"max_age_s\": 45360,\n"
 		"  \"next_run\": 1795168800,\n"
-		"  \"failures_in_row\": 0\n"
+		"  \"failures_in_row\": 0,\n"
+		"  \"moments\": [\n"
+		"    {\n"
+		"      \"from\": \"1970-01-01T00:00:01Z\",\n"
+		"      \"until\": \"1970-01-01T00:00:09Z\"\n"
+		"    }\n"
+		"  ]\n"
 		"}\n");
 	buf_clear(&b);
 	m.verified = (struct schedule_time)SCHEDULE_NEVER;
+	m.changes.spans.count = 0;
 	assert_int_equal(health_print_json(&m, &b), 503);
 	assert_string_equal(b.data, "{\n"
 		"  \"healthy\": false,\n"
@@ -449,7 +459,8 @@ static void tells_health_in_json(void **state)
 		"  \"node\": \"m\\\"1\",\n"
 		"  \"max_age_s\": 45360,\n"
 		"  \"next_run\": 1795168800,\n"
-		"  \"failures_in_row\": 0\n"
+		"  \"failures_in_row\": 0,\n"
+		"  \"moments\": []\n"
 		"}\n");
 	buf_close(&b);
 }
