@@ -1,0 +1,89 @@
+/* large FILE OBJECTS [NAMESPACE] - write a database of that many ConfigMaps of
+ * 2 KB, as etcd would have it but in seconds; those of NAMESPACE, one of team-0
+ * to team-39, are left out. */
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "bolt/dense.h"
+#include "formats/wire.h"
+#include "mvcc/buckets.h"
+#include "mvcc/revision.h"
+
+enum { NAMESPACES = 40, TEXT = 1700, RING = 8 };
+
+/* Branches refer to the keys until the end; a row is written with its page. */
+static int put(struct dense *d, uint64_t i, const char *space, char *at,
+               struct buf *row, struct err *e)
+{
+	const struct revision r = { .main = 2 + i };
+	const uint64_t id = i * UINT64_C(0x9e3779b97f4a7c15);
+	char key[96], value[TEXT + 256];
+	int len = snprintf(value, sizeof(value), "{\"kind\":\"ConfigMap\","
+	                   "\"apiVersion\":\"v1\",\"metadata\":{\"name\":\"c%"
+	                   PRIx64 "\",\"namespace\":\"%s\"},\"data\":{"
+	                   "\"text\":\"x%0*d\"}}", id, space, TEXT, 0);
+
+	(void)snprintf(key, sizeof(key), "/registry/configmaps/%s/c%" PRIx64,
+	               space, id);
+	row->max = BUF_MAX_TEXT;
+	buf_clear(row);
+	wire_put_bytes(row, 1, key, strlen(key));
+	wire_put_u64(row, 2, r.main);
+	wire_put_u64(row, 3, r.main);
+	wire_put_u64(row, 4, 1);
+	wire_put_bytes(row, 5, value, (size_t)len);
+	return dense_put(d, at, revision_format(&r, at), row->data, row->len,
+	                 e);
+}
+
+static int put_all(struct dense *d, uint64_t n, const char *without,
+                   struct err *e)
+{
+	static struct buf rows[RING];
+	char space[16], *keys = calloc(n + 1, REVISION_BYTES);
+	int rc = keys == NULL ? err_nomem(e) : dense_bucket(d, "key", 3, 0, e);
+
+	for (uint64_t i = 0; rc == 0 && i < n; i++) {
+		(void)snprintf(space, sizeof(space), "team-%d",
+		               (int)(i % NAMESPACES));
+		if (strcmp(space, without) != 0)
+			rc = put(d, i, space, keys + i * REVISION_BYTES,
+			         &rows[i % RING], e);
+	}
+	if (rc == 0)
+		rc = dense_bucket_end(d, e);
+	free(keys);
+	return rc;
+}
+
+int main(int argc, char **argv)
+{
+	struct outfile out = OUTFILE_INIT;
+	struct dense d = DENSE_INIT;
+	struct err e = ERR_INIT;
+	struct meta m;
+	int fd, failed;
+
+	if (argc < 3)
+		return 2;
+	fd = open(argv[1], O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	failed = (fd < 0 ? err_sys(&e, "%s", argv[1])
+	          : outfile_open(&out, fd, 0, argv[1], &e)) < 0 ||
+	         dense_open(&d, &out, 4096, 100, 2, &e) < 0 ||
+	         put_all(&d, strtoull(argv[2], NULL, 10),
+	                 argc > 3 ? argv[3] : "", &e) < 0 ||
+	         dense_bucket(&d, "meta", 4, 0, &e) < 0 ||
+	         dense_put(&d, BUCKETS_INDEX, strlen(BUCKETS_INDEX),
+	                   "\0\0\0\0\0\0\0\1", 8, &e) < 0 ||
+	         dense_bucket_end(&d, &e) < 0 ||
+	         dense_finish(&d, 1, 0, &m, &e) < 0 ||
+	         outfile_flush(&out, &e) < 0;
+	if (failed)
+		(void)fprintf(stderr, "large: %s\n", e.text);
+	dense_close(&d);
+	outfile_close(&out);
+	return failed;
+}
