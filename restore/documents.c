@@ -18,12 +18,8 @@ int documents_open(struct documents *d, const struct documents_options *o,
 {
 	*d = (struct documents)DOCUMENTS_INIT;
 	d->secrets = o->secrets;
-	if (o->version != NULL) {
-		d->minor = kube_minor_read(o->version);
-		if (d->minor == 0)
-			return err_set(e, ERR_USAGE, "'%s' is no version of "
-			               "Kubernetes, such as 1.34", o->version);
-	}
+	if (kube_minor_wanted(o->version, &d->minor, e) < 0)
+		return -1;
 	if (o->encryption_config != NULL &&
 	    encryption_read(&d->keys, o->encryption_config, e) < 0)
 		return -1;

@@ -16,6 +16,14 @@ unsigned kube_minor_read(const char *version)
 	       strchr(".+-", version[end]) != NULL ? minor : 0;
 }
 
+int kube_minor_wanted(const char *version, unsigned *out, struct err *e)
+{
+	*out = version != NULL ? kube_minor_read(version) : 0;
+	return version == NULL || *out != 0 ? 0
+	       : err_set(e, ERR_USAGE, "'%s' is no version of Kubernetes, such "
+	                 "as 1.34", version);
+}
+
 unsigned kube_minor_of_service(const char *name)
 {
 	static const struct { const char *name; unsigned minor; } all[] = {

@@ -8,6 +8,9 @@
 
 /* "1.34", "v1.34.3" */
 unsigned kube_minor_read(const char *version);
+/* That of --for-version, which may be NULL. */
+int kube_minor_wanted(const char *version, unsigned *out,
+                      struct err *e) MUST_USE;
 /* The oldest that has the APIService of that name, which each API server makes
  * for itself: "v1.policy". */
 unsigned kube_minor_of_service(const char *name);

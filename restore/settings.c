@@ -122,7 +122,8 @@ static const struct cli_opt opts[] = {
 	{ .name = "at", .type = CLI_TEXT, .offset = AT(at), .arg = "TIME",
 	  .help = "take the data as it was then, by the changes that the "
 	  "daemon keeps beside the snapshots: 14:32, \"2026-12-24 14:32:10\" "
-	  "or RFC 3339; of two files it is for the first", .cmds = MOMENT },
+	  "or RFC 3339, or 'latest' for all of them; of two files it is for "
+	  "the first", .cmds = MOMENT },
 	{ .name = "revision", .type = CLI_COUNT, .offset = AT(revision),
 	  .dflt = "0", .arg = "N", .help = "the same by etcd's revision; 0 is "
 	  "the newest", .cmds = MOMENT, .max = INT64_MAX },
@@ -136,8 +137,8 @@ static const struct cli_opt opts[] = {
 	{ .name = "for-version", .type = CLI_TEXT, .offset = AT(for_version),
 	  .arg = "X.Y", .help = "print objects in the versions that this "
 	  "Kubernetes serves; the default is the cluster's own version, as "
-	  "its nodes tell it",
-	  .cmds = GET | UNDELETE },
+	  "its nodes tell it; 'status' names what it could not read",
+	  .cmds = GET | UNDELETE | STATUS },
 	{ .name = "encryption-config", .type = CLI_PATH,
 	  .offset = AT(encryption_config), .arg = "FILE", .help = "read "
 	  "Secrets that the cluster has encrypted, with the keys in this file "

@@ -12,7 +12,9 @@
 #include "database.h"
 #include "formats/json.h"
 #include "formats/jsonout.h"
+#include "kube_minor.h"
 #include "objects/names.h"
+#include "objects/object.h"
 #include "settings.h"
 #include "snapshot/catalog.h"
 #include "snapshot/locator.h"
@@ -24,6 +26,8 @@ struct job {
 	const struct settings *s;
 	struct database d;
 	struct totals kinds, spaces;
+	unsigned minor;                 /* of --for-version, or 0 */
+	struct totals unknown;          /* to that Kubernetes */
 	struct record biggest[BIGGEST]; /* the largest first */
 	uint64_t bytes;                 /* of all live keys and values */
 	struct catalog_entry file;      /* what `list` says of it */
@@ -59,6 +63,21 @@ static void keep_big(struct job *j, const struct record *r)
 	j->biggest[at] = *r;
 }
 
+static int count_unknown(struct job *j, const struct record *r, struct err *e)
+{
+	struct object o;
+	char name[sizeof(o.api_version) + sizeof(o.kind)];
+	unsigned since;
+
+	object_read(&o, r->value, r->value_len);
+	since = o.form == OBJECT_PROTOBUF
+	        ? types_dropped_in(o.api_version, o.kind) : 0;
+	if (since == 0 || since > j->minor)
+		return 0;
+	(void)snprintf(name, sizeof(name), "%s %s", o.api_version, o.kind);
+	return totals_add(&j->unknown, name, r->key_len + r->value_len, e);
+}
+
 static int count(struct job *j, struct err *e)
 {
 	for (size_t i = 0; i < j->d.view.count; i++) {
@@ -70,6 +89,8 @@ static int count(struct job *j, struct err *e)
 		bytes = r.key_len + r.value_len;
 		j->bytes += bytes;
 		keep_big(j, &r);
+		if (j->minor != 0 && count_unknown(j, &r, e) < 0)
+			return -1;
 		if (totals_add(&j->kinds, names_parse(&n, r.key, r.key_len)
 		               ? n.resource : "(other keys)", bytes, e) < 0 ||
 		    (n.space[0] != '\0' &&
@@ -122,6 +143,18 @@ static void print_members(const struct image *im)
 		(void)printf("\n");
 	json_free(all);
 	buf_close(&text);
+}
+
+static void print_unknown(const struct job *j)
+{
+	char title[40];
+
+	(void)snprintf(title, sizeof(title), "UNKNOWN TO 1.%u", j->minor);
+	if (j->unknown.count > 0)
+		print_totals(title, &j->unknown);
+	else if (j->minor != 0)
+		(void)printf("\nKubernetes 1.%u can read all that is stored\n",
+		             j->minor);
 }
 
 static void print_text(const struct job *j)
@@ -181,6 +214,7 @@ static void print_text(const struct job *j)
 		units_format_bytes(j->biggest[i].value_len, total);
 		(void)printf("%10s  %s\n", total, escape_name(key, shown));
 	}
+	print_unknown(j);
 }
 
 /* ---- as JSON ---- */
@@ -216,6 +250,8 @@ static void write_rest(struct jsonout *o, const struct job *j)
 	jsonout_end(o);
 	write_totals(o, "resources", &j->kinds);
 	write_totals(o, "namespaces", &j->spaces);
+	if (j->minor != 0)
+		write_totals(o, "unknown", &j->unknown);
 	jsonout_list(o, "biggest");
 	for (int i = 0; i < BIGGEST && j->biggest[i].key_len > 0; i++) {
 		jsonout_object(o, NULL);
@@ -265,7 +301,7 @@ int status_run(void *config, int argc, char **argv)
 {
 	struct job j = {
 		.s = config, .d = DATABASE_INIT, .kinds = TOTALS_INIT,
-		.spaces = TOTALS_INIT,
+		.spaces = TOTALS_INIT, .unknown = TOTALS_INIT,
 	};
 	const struct view_options o = { .unsorted = 1 };
 	struct err e = ERR_INIT;
@@ -275,7 +311,9 @@ int status_run(void *config, int argc, char **argv)
 	(void)argc;
 	j.d.in.identity = j.s->identity;
 	j.d.in.moment = settings_moment(j.s);
-	rc = database_open(&j.d, argv[0], &o, &e);
+	rc = kube_minor_wanted(j.s->for_version, &j.minor, &e);
+	if (rc == 0)
+		rc = database_open(&j.d, argv[0], &o, &e);
 	if (rc == 0)
 		rc = count(&j, &e);
 	if (rc == 0)
@@ -291,6 +329,7 @@ int status_run(void *config, int argc, char **argv)
 		             "when etcd is broken\n", guide_path(path));
 	totals_clear(&j.kinds);
 	totals_clear(&j.spaces);
+	totals_clear(&j.unknown);
 	database_close(&j.d);
 	return rc == 0 ? 0 : settings_fail(&e);
 }

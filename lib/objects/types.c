@@ -4,13 +4,17 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* The table, as a text in this object. */
+/* The tables, as texts in this object. */
 __asm__(
 	".section .rodata\n"
 	"types_table: .incbin \"share/kubernetes/types.tsv\"\n"
 	".byte 0\n"
+	"types_dropped: .incbin \"share/kubernetes/dropped.tsv\"\n"
+	".byte 0\n"
 	".previous\n");
-extern const char types_table[];
+extern const char types_table[], types_dropped[];
+
+enum { NAME_ROOM = 200 };
 
 /* ---- reading ---- */
 
@@ -117,24 +121,46 @@ void types_close(struct types *t)
 
 /* "rbac.authorization.k8s.io/v1" lies in rbac/v1, "v1" in core/v1, but for what
  * all groups share. */
+/* "apps/v1.Deployment" */
+static void name_of(const char *api_version, const char *kind,
+                    char out[NAME_ROOM])
+{
+	const char *slash = strchr(api_version, '/');
+	int group = slash == NULL ? 0 : (int)strcspn(api_version, "./");
+
+	if (strncmp(api_version, "internal.apiserver.", 19) == 0)
+		(void)snprintf(out, NAME_ROOM, "apiserverinternal%s.%s",
+		               slash == NULL ? "" : slash, kind);
+	else if (slash == NULL)
+		(void)snprintf(out, NAME_ROOM, "core/%s.%s", api_version, kind);
+	else
+		(void)snprintf(out, NAME_ROOM, "%.*s%s.%s", group, api_version,
+		               slash, kind);
+}
+
+unsigned types_dropped_in(const char *api_version, const char *kind)
+{
+	char name[NAME_ROOM];
+	size_t len;
+
+	name_of(api_version, kind, name);
+	len = strlen(name);
+	for (const char *at = types_dropped; *at != '\0';
+	     at = strchr(at, '\n') + 1)
+		if (strncmp(at, name, len) == 0 && at[len] == '\t')
+			return (unsigned)strtoul(at + len, NULL, 10);
+	return 0;
+}
+
 const struct types_message *types_of_kind(const struct types *t,
                                           const char *api_version,
                                           const char *kind)
 {
 	const char *slash = strchr(api_version, '/');
-	int group = slash == NULL ? 0 : (int)strcspn(api_version, "./");
 	const struct types_message *m;
-	char name[200];
+	char name[NAME_ROOM];
 
-	if (strncmp(api_version, "internal.apiserver.", 19) == 0)
-		(void)snprintf(name, sizeof(name), "apiserverinternal%s.%s",
-		               slash == NULL ? "" : slash, kind);
-	else if (slash == NULL)
-		(void)snprintf(name, sizeof(name), "core/%s.%s", api_version,
-		               kind);
-	else
-		(void)snprintf(name, sizeof(name), "%.*s%s.%s", group,
-		               api_version, slash, kind);
+	name_of(api_version, kind, name);
 	m = find_message(t, name);
 	if (m != NULL || slash != NULL)
 		return m;

@@ -48,6 +48,9 @@ void types_close(struct types *t);
 const struct types_message *types_of_kind(const struct types *t,
                                           const char *api_version,
                                           const char *kind);
+/* The minor version from which on no API server can read such an object out of
+ * etcd; 0: all can. */
+unsigned types_dropped_in(const char *api_version, const char *kind);
 const struct types_field *types_field(const struct types_message *m,
                                       uint32_t number);
 

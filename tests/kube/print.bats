@@ -71,6 +71,10 @@ an_old_one_is_applied() { # NAME VERSION
 	kube_ctl old -n shop get pdb/web ingress/web cronjob/report
 	kube_stop old
 	"$restore" get a.db psp/careful | grep 'name: careful'
+	run -0 "$restore" status a.db --for-version 1.18
+	[ "${lines[-1]}" = "Kubernetes 1.18 can read all that is stored" ]
+	"$restore" status a.db --for-version 1.34 --json | jq -e \
+		'[.unknown[].name] == ["policy/v1beta1 PodSecurityPolicy"]'
 	for kind in crd ing pdb cj; do
 		"$restore" get a.db $kind --for-version 1.34
 		echo ---
