@@ -3,6 +3,7 @@
 #include "hosts/container.h"
 #include "kube/kube_api.h"
 #include "plan/version_steps.h"
+#include "rollout/rolling_update.h"
 
 /* The oldest API server counts: when an upgrade has stopped half-way, the
  * cluster may still go back to that one. */
@@ -84,11 +85,13 @@ void up_upgrade_warn(const struct session *on, const struct version *from)
 		            "minor version at a time, and from %s to %s are "
 		            "%zu: 'lifeboat-provision plan' lists them",
 		            from->text, on->k.version.text, steps.count);
-	if (steps.count > 0 && !config_bool(&on->c, "upgrade_strategy.drain"))
-		events_warn(&on->events, on->file, "kubelets of another minor "
-		            "version may restart all pods of their node at "
-		            "once: with 'upgrade_strategy: {drain: true}' "
-		            "these move first");
+	if (steps.count > 0 && version_steps_restart(from, &on->k.version))
+		events_warn(&on->events, on->file, "kubelets of %s restart all "
+		            "pods of their node: %s", on->k.version.text,
+		            rolling_update_drains(on, from)
+		            ? "it is drained first, so that they move"
+		            : "with 'upgrade_strategy: {drain: true}' and a "
+		              "second worker these move first");
 	if (steps.count > 0)
 		warn_of_lost(on, from);
 	texts_clear(&steps);

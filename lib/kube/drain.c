@@ -125,7 +125,7 @@ static int evict_all(const struct session *on, const char *node,
 	for (size_t i = 0; rc == 0 && i < json_count(items); i++) {
 		const struct json *pod = json_item(items, i);
 
-		if (!drain_pods_go(pod))
+		if (!drain_pods_go(pod, r))
 			continue;
 		(*out_left)++;
 		if (json_find(pod, "metadata.deletionTimestamp") == NULL)

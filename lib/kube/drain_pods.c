@@ -81,8 +81,11 @@ static _Bool has_local_data(const struct json *pod)
 	return 0;
 }
 
-_Bool drain_pods_go(const struct json *pod)
+_Bool drain_pods_go(const struct json *pod, const struct drain_pods_rules *r)
 {
+	if (r->spares && ((!r->force && controller(pod)[0] == '\0') ||
+	                  (!r->local_data && has_local_data(pod))))
+		return 0;
 	return !has_ended(pod) && !is_static(pod) &&
 	       strcmp(controller(pod), "DaemonSet") != 0;
 }
@@ -104,7 +107,7 @@ static const struct {
 static _Bool is_kept(const struct json *pod, enum reason why,
                      const struct drain_pods_rules *r)
 {
-	if (has_ended(pod) || is_static(pod) ||
+	if (r->spares || has_ended(pod) || is_static(pod) ||
 	    json_find(pod, "metadata.deletionTimestamp") != NULL)
 		return 0;
 	if (strcmp(controller(pod), "DaemonSet") == 0)

@@ -10,6 +10,15 @@ _Bool version_steps_back(const struct version *from, const struct version *to)
 	       (to->major == from->major && to->minor < from->minor);
 }
 
+/* A kubelet knows a container by a hash of its description.  That changed with
+ * nearly every version up to 1.16, and once more with 1.31. */
+_Bool version_steps_restart(const struct version *from,
+                            const struct version *to)
+{
+	return to->minor > from->minor &&
+	       (from->minor < 16 || (from->minor < 31 && to->minor >= 31));
+}
+
 void version_steps_list(const struct version *from, const struct version *to,
                         struct texts *out)
 {

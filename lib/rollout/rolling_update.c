@@ -9,7 +9,9 @@
 #include "base/wait.h"
 #include "hosts/group.h"
 #include "kube/drain.h"
+#include "plan/version_steps.h"
 
+#define DRAIN "upgrade_strategy.drain"
 #define MOST "upgrade_strategy.max_unavailable_worker"
 
 enum { USUAL_PERCENT = 10, MOST_EVER = 50 };
@@ -71,6 +73,22 @@ static void note_failure(struct job *j, const struct err *why)
 	(void)pthread_mutex_unlock(&j->lock);
 }
 
+_Bool rolling_update_drains(const struct session *on,
+                            const struct version *from)
+{
+	return config_find(&on->c, DRAIN) != NULL ? config_bool(&on->c, DRAIN)
+	       : version_steps_restart(from, &on->k.version) &&
+	         config_count(&on->c, CONFIG_WORKER) > 1;
+}
+
+static _Bool drains(const struct job *j, const struct nodes_one *n)
+{
+	struct version from;
+
+	return rolling_update_drains(j->on, version_parse(n->version, &from)
+	                             ? &from : &j->on->k.version);
+}
+
 /* Wait until few enough other nodes are away, then close or drain this one. */
 static int begin_turn(struct job *j, struct fleet_host *h, struct err *e)
 {
@@ -89,8 +107,7 @@ static int begin_turn(struct job *j, struct fleet_host *h, struct err *e)
 	if (rc == 0 && n != NULL) {
 		t->ready = n->ready;
 		(void)memcpy(t->told, n->told, sizeof(t->told));
-		rc = config_bool(&j->on->c, "upgrade_strategy.drain")
-		     ? drain_node(j->on, n, &j->rules, e)
+		rc = drains(j, n) ? drain_node(j->on, n, &j->rules, e)
 		     : drain_close(j->on, n, e);
 	}
 	nodes_clear(&all);
@@ -183,6 +200,8 @@ int rolling_update_run(struct session *on, struct deploy *p, struct err *e)
 	if (j.of == NULL)
 		return err_nomem(e);
 	drain_pods_read(&j.rules, &on->c);
+	/* A drain that nobody has asked for loses nothing. */
+	j.rules.spares = !config_bool(&on->c, DRAIN);
 	(void)sem_init(&j.free, 0, side_by_side(&on->c));
 	j.place.may_stop = may_stop;
 	j.place.arg = &j;

@@ -10,5 +10,9 @@
  * many go side by side.  When one fails, those that wait stay as they are. */
 int rolling_update_run(struct session *on, struct deploy *p,
                        struct err *e) MUST_USE;
+/* Are nodes drained whose kubelets are of that version?  Without a word of the
+ * cluster.yml they are where all their pods would restart, and can move. */
+_Bool rolling_update_drains(const struct session *on,
+                            const struct version *from);
 
 #endif

@@ -19,10 +19,12 @@ setup() {
 	cd "$BATS_FILE_TMPDIR" || return 1
 }
 
-# Here the cluster has DNS, and the hosts know no other names.
+# Here the cluster has DNS, and the hosts know no other names.  A master is the
+# second worker.
 describe() { # VERSION
 	recipe 3 1 "$1" | sed 's|^system_images:|&\
   coredns: lifeboat-lab/coredns:1.8.4|
+		/override: m3/s/etcd]/etcd, worker]/
 		s/^dns: .*/dns: {upstreamnameservers: [192.168.0.10]}/' \
 		>cluster.yml
 }
@@ -52,10 +54,19 @@ works() { # VERSION
 	  fsGroup: {rule: RunAsAny}
 	  supplementalGroups: {rule: RunAsAny}
 	END
+	kubectl create deployment moves --image lifeboat-lab/pause:3.2
+	kubectl run stays --image lifeboat-lab/pause:3.2
+	kubectl wait --for condition=Ready --timeout 120s pod --all
+	was=$(kubectl get pods -l app=moves -o name)
 	describe 1.33.4
 	run -0 provision up
+	[[ $output == *"restart all pods of their node: it is drained first"* ]]
 	[[ $output == *"from v1.20.3 to v1.33.4 are 13: "* ]]
 	[[ $output == *"PodSecurityPolicy careful is lost: Kubernetes has none after 1.24"* ]]
+	# What nobody would make anew was not evicted.
+	run -1 kubectl get "$was"
+	kubectl rollout status deployment moves --timeout 120s
+	kubectl get pod stays
 }
 
 @test "a cluster of 1.33 comes up, and a pod finds a service by its name" {
@@ -97,7 +108,7 @@ works() { # VERSION
 @test "it is upgraded by one minor version, and never back" {
 	describe 1.34.3
 	run -0 --separate-stderr provision up
-	[[ $stderr == *"may restart all pods of their node at once"* ]]
+	[[ $stderr != *"restart all pods"* ]]
 	works 1.34.3
 
 	describe 1.33.4

@@ -93,7 +93,13 @@ static void pods_go_or_stay(void **state)
 		assert_int_equal(json_parse(&j, cases[i].pod,
 		                            strlen(cases[i].pod), 4096, &e),
 		                 0);
-		assert_int_equal(drain_pods_go(j), cases[i].goes);
+		assert_int_equal(drain_pods_go(j, &r), cases[i].goes);
+		/* A drain that nobody has asked for leaves what is kept. */
+		r.spares = 1;
+		expect_kept(list, &r, "");
+		if (cases[i].kept[0] != '\0')
+			assert_false(drain_pods_go(j, &r));
+		r.spares = 0;
 		json_free(j);
 	}
 }

@@ -46,10 +46,25 @@ static void there_is_no_way_back(void **state)
 	expect("v2.0.0", "v1.40.0", 1, "");
 }
 
+static _Bool restarts(unsigned from, unsigned to)
+{
+	return version_steps_restart(
+		&(struct version){ .major = 1, .minor = from },
+		&(struct version){ .major = 1, .minor = to });
+}
+
+static void some_steps_restart_all_pods(void **state)
+{
+	(void)state;
+	assert_true(restarts(15, 16) && restarts(30, 31) && restarts(24, 32));
+	assert_false(restarts(15, 15) || restarts(16, 30) || restarts(31, 34));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(one_minor_version_comes_after_another),
+		cmocka_unit_test(some_steps_restart_all_pods),
 		cmocka_unit_test(there_is_no_way_back),
 	};
 
