@@ -197,8 +197,9 @@ int look_run(int argc, char **argv, struct err *e)
 	char line[512];
 	int rc;
 
-	if (argc < 1)
-		return err_set(e, ERR_USAGE, "look wants the host's root");
+	if (argc < 2)
+		return err_set(e, ERR_USAGE, "look wants the host's root, and "
+		               "the folder of etcd's data");
 	jsonout_object(&o, NULL);
 	first_line(argv[0], "/etc/machine-id", line, sizeof(line));
 	jsonout_str(&o, "machineId", line);
@@ -211,8 +212,8 @@ int look_run(int argc, char **argv, struct err *e)
 	jsonout_bool(&o, "bridgeFilter", exists("", "/proc/sys/net/bridge/"
 	                                        "bridge-nf-call-iptables"));
 	append_system(&o, argv[0]);
-	jsonout_bool(&o, "etcdData", exists(argv[0],
-	                                    "/var/lib/etcd/member"));
+	(void)snprintf(line, sizeof(line), "%.500s/member", argv[1]);
+	jsonout_bool(&o, "etcdData", exists(argv[0], line));
 	jsonout_list(&o, "disks");
 	for (int i = 1; i < argc; i++)
 		append_disk(&o, argv[0], argv[i]);

@@ -1,8 +1,10 @@
 #include "members/etcd_elsewhere.h"
 
 #include "hosts/helper.h"
+#include "plan/member_data.h"
 
 struct job {
+	const struct session *on;
 	const struct fleet_host *part;  /* of a cluster, seen there */
 	const struct fleet_host *other; /* runs etcd, and is not to */
 	_Bool has_etcd, has_data;       /* one that is to run it */
@@ -10,12 +12,16 @@ struct job {
 
 static int look_for_data(struct fleet_host *h, struct job *j, struct err *e)
 {
-	static const char *const args[] = { "look", "/host", NULL };
+	struct member_data planned;
+	const char *const args[] = { "look", "/host", planned.data, NULL };
 	const struct helper o = { .args = args };
 	struct json *host = NULL;
 	_Bool data = 0;
-	int rc = helper_ask(h, &o, &host, e);
+	int rc = member_data_planned(&planned, &j->on->c, &j->on->k, h->number,
+	                             e);
 
+	if (rc == 0)
+		rc = helper_ask(h, &o, &host, e);
 	if (rc == 0)
 		rc = json_opt_bool(host, "etcdData", &data, e);
 	if (data)
@@ -48,7 +54,7 @@ static int look(struct fleet_host *h, void *arg, struct err *e)
 
 int etcd_elsewhere_check(struct session *on, struct err *e)
 {
-	struct job j = { .part = NULL };
+	struct job j = { .on = on };
 
 	if (fleet_all(&on->fleet, ~0U, look, &j, e) < 0)
 		return -1;

@@ -80,3 +80,20 @@ int member_data_read(struct member_data *out, const struct texts *args,
 	return wal == NULL || wal[0] == '\0' ? 0
 	       : to_host(binds, wal, out->wal, e);
 }
+
+int member_data_planned(struct member_data *out, const struct config *c,
+                        const struct kube *k, size_t node, struct err *e)
+{
+	struct desired d = { .count = 0 };
+	const struct desired_container *etcd;
+	int rc = desired_node(c, k, node, &d, e);
+
+	(void)snprintf(out->data, sizeof(out->data), "%.200s/var/lib/etcd",
+	               config_prefix(c));
+	etcd = rc == 0 ? desired_find(&d, "etcd") : NULL;
+	if (etcd != NULL)
+		rc = member_data_read(out, &etcd->args, &etcd->env,
+		                      &etcd->binds, e);
+	desired_clear(&d);
+	return rc;
+}

@@ -4,6 +4,7 @@
 #define PLAN_MEMBER_DATA_H
 
 #include "base/texts.h"
+#include "plan/desired.h"
 
 enum { MEMBER_DATA_PATH = 1024 };
 
@@ -17,5 +18,10 @@ struct member_data {
 int member_data_read(struct member_data *out, const struct texts *args,
                      const struct texts *env, const struct texts *binds,
                      struct err *e) MUST_USE;
+/* Of the member that is planned for node number `node`; where none is, the
+ * folder that one would have. */
+int member_data_planned(struct member_data *out, const struct config *c,
+                        const struct kube *k, size_t node,
+                        struct err *e) MUST_USE;
 
 #endif

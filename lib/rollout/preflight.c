@@ -1,7 +1,6 @@
 #include "rollout/preflight.h"
 
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,8 @@
 #include "config/version.h"
 #include "hosts/helper.h"
 #include "hosts/owner.h"
+#include "plan/member_data.h"
+#include "rollout/preflight_ports.h"
 
 #define GIB (UINT64_C(1) << 30)
 
@@ -24,6 +25,7 @@ struct facts {
 	struct json *host, *docker;     /* of lifeboat-onhost, and Docker */
 	int64_t skew_ms;                /* beyond what the question takes */
 	_Bool runs[3];                  /* etcd, kube-apiserver, kubelet */
+	struct member_data etcd;        /* where its data would be */
 	const char *kubeadm;            /* the file that tells of it, or NULL */
 };
 
@@ -79,19 +81,21 @@ static int read_docker(struct fleet_host *h, struct facts *f, struct err *e)
 	return 0;
 }
 
+/* Of a host without that role, where RKE would have left it. */
 static int read_facts(struct fleet_host *h, void *arg, struct err *e)
 {
-	const char *args[] = {
-		"look", "/host", "/var/lib/etcd", "/var/lib/docker",
-		"/opt/rke/etcd-snapshots", NULL,
-	};
 	struct job *j = arg;
 	struct facts *f = &j->of[h->number];
+	const char *args[] = {
+		"look", "/host", f->etcd.data, "/var/lib/docker",
+		"/opt/rke/etcd-snapshots", NULL,
+	};
 	const struct helper o = { .args = args };
 	const char *root;
 
 	if (read_docker(h, f, e) < 0 || find_components(h, f, e) < 0 ||
-	    owner_kubeadm(h, &f->kubeadm, e) < 0)
+	    owner_kubeadm(h, &f->kubeadm, e) < 0 ||
+	    member_data_planned(&f->etcd, j->f->c, &j->k, h->number, e) < 0)
 		return -1;
 	root = json_text(json_member(f->docker, "DockerRootDir"));
 	if (root != NULL)
@@ -127,7 +131,8 @@ static void check_disk(const struct job *j, size_t host, const struct json *d)
 	    number(d, "freeInodes") < 10000)
 		note(j, host, DIAG_ERROR, "only %" PRIu64 " inodes are free in "
 		     "%s", number(d, "freeInodes"), folder);
-	if (sync > SYNC_SLOW_US && strcmp(folder, "/var/lib/etcd") == 0 &&
+	if (sync > SYNC_SLOW_US &&
+	    strcmp(folder, j->of[host].etcd.data) == 0 &&
 	    (j->f->hosts[host].node->roles & CONFIG_ETCD) != 0)
 		note(j, host, DIAG_WARNING, "fsync on %s takes %" PRIu64 " ms; "
 		     "etcd needs less than %d ms", folder, sync / 1000,
@@ -214,8 +219,9 @@ static void check_place(const struct job *j, size_t host,
 	(void)!json_opt_bool(f->host, "etcdData", &data, &ignored);
 	if (data && !f->runs[0])
 		note(j, host, (n->roles & CONFIG_ETCD) != 0 ? DIAG_ERROR
-		     : DIAG_WARNING, "/var/lib/etcd has the data of an "
-		     "earlier cluster: move it away, or restore that cluster");
+		     : DIAG_WARNING, "%.200s has the data of an earlier "
+		     "cluster: move it away, or restore that cluster",
+		     f->etcd.data);
 }
 
 /* Clones of a machine share what should be its own. */
@@ -354,134 +360,6 @@ static void check_host(const struct job *j, size_t host)
 		     "Kubernetes' images are made for", arch);
 }
 
-/* ---- do the hosts reach each other? ---- */
-
-/* Hosts with the role `from` have to reach those with the role `to`.  Rows with
- * the same port stand together. */
-static const struct {
-	unsigned from, to;
-	const char *port, *what;
-} needs[] = {
-	{ CONFIG_ETCD, CONFIG_ETCD, "2379", "etcd" },
-	{ CONFIG_CONTROL, CONFIG_ETCD, "2379", "etcd" },
-	{ CONFIG_ETCD, CONFIG_ETCD, "2380", "etcd's members" },
-	{ CONFIG_CONTROL, ~0U, "10250", "the kubelet" },
-	{ ~0U, CONFIG_CONTROL, "6443", "the API server" },
-};
-
-enum { NEEDS = sizeof(needs) / sizeof(needs[0]) };
-
-struct ways {
-	struct fleet *f;
-	struct diag *notes;
-	pthread_mutex_t lock;           /* of the notes */
-};
-
-static int listen_there(struct fleet_host *h, void *arg, struct err *e)
-{
-	/* The ports of `needs`. */
-	static const char *const args[] = {
-		"listen", "2379", "2380", "6443", "10250", NULL,
-	};
-	const struct helper o = { .args = args };
-
-	(void)arg;
-	return helper_start(h, &o, e);
-}
-
-static int stop_there(struct fleet_host *h, void *arg, struct err *e)
-{
-	(void)arg;
-	return helper_stop(h, e);
-}
-
-static const char *what_is(const char *port)
-{
-	for (int i = 0; i < NEEDS; i++)
-		if (strcmp(needs[i].port, port) == 0)
-			return needs[i].what;
-	return "it";
-}
-
-/* A `line` is "10.0.0.2 2379 no answer". */
-static void report_unreached(struct ways *j, const struct fleet_host *h,
-                             char *line)
-{
-	char *port = strchr(line, ' ');
-	char *why = port == NULL ? NULL : strchr(port + 1, ' ');
-
-	if (why == NULL)
-		return;
-	*port++ = '\0';
-	*why++ = '\0';
-	diag_add(j->notes, DIAG_ERROR, 0, 0, h->node->address, "it does not "
-	         "reach port %s (%s) on %s: %s; look at the firewalls", port,
-	         what_is(port), line, why);
-}
-
-/* Append the hosts and ports that `h` has to reach, each pair once. */
-static void add_pairs(const struct ways *j, const struct fleet_host *h,
-                      struct texts *args)
-{
-	for (size_t i = 0; i < j->f->count; i++) {
-		const struct fleet_host *to = &j->f->hosts[i];
-		const char *done = "";  /* the last port */
-
-		if (to == h || !to->up)
-			continue;
-		for (int n = 0; n < NEEDS; n++) {
-			if ((h->node->roles & needs[n].from) == 0 ||
-			    (to->node->roles & needs[n].to) == 0 ||
-			    strcmp(needs[n].port, done) == 0)
-				continue;
-			done = needs[n].port;
-			texts_add(args, "%s", to->node->internal);
-			texts_add(args, "%s", needs[n].port);
-		}
-	}
-}
-
-static int reach(struct fleet_host *h, void *arg, struct err *e)
-{
-	struct ways *j = arg;
-	struct texts args = TEXTS_INIT;
-	struct helper o = { .args = NULL };
-	struct buf said = BUF_INIT(BUF_MAX_TEXT);
-	char *next, *line;
-	int rc;
-
-	texts_add(&args, "reach");
-	add_pairs(j, h, &args);
-	rc = texts_check(&args, e);
-	if (rc == 0) {
-		o.args = (const char *const *)args.list;
-		rc = helper_run(h, &o, &said, e);
-	}
-	next = rc == 0 ? said.data : NULL;
-	(void)pthread_mutex_lock(&j->lock);
-	while ((line = strsep(&next, "\n")) != NULL)
-		report_unreached(j, h, line);
-	(void)pthread_mutex_unlock(&j->lock);
-	texts_clear(&args);
-	buf_close(&said);
-	return rc;
-}
-
-/* While all hosts listen on the ports that they will need, all try to connect
- * to the others: so firewalls on the way show, too. */
-static void check_ways(struct fleet *f, struct diag *notes)
-{
-	struct ways j = {
-		.f = f, .notes = notes,
-		.lock = PTHREAD_MUTEX_INITIALIZER,
-	};
-
-	(void)fleet_each(f, ~0U, listen_there, &j);
-	(void)fleet_each(f, ~0U, reach, &j);
-	(void)fleet_each(f, ~0U, stop_there, &j);
-	(void)pthread_mutex_destroy(&j.lock);
-}
-
 /* ---- */
 
 static int read_clock(struct fleet_host *h, void *arg, struct err *e)
@@ -533,8 +411,8 @@ static const char *without_host(const struct fleet_host *h)
 	       ? text + n + 2 : text;
 }
 
-int preflight_run(struct fleet *f, struct own_image *own, struct diag *notes,
-                  struct err *e)
+int preflight_run(struct fleet *f, struct own_image *own, _Bool doors,
+                  struct diag *notes, struct err *e)
 {
 	struct job j = { .f = f, .notes = notes };
 
@@ -543,10 +421,9 @@ int preflight_run(struct fleet *f, struct own_image *own, struct diag *notes,
 		return -1;
 	}
 	(void)fleet_each(f, ~0U, own_image_send, own);
-	/* A run that was killed may still listen on the ports. */
-	(void)fleet_each(f, ~0U, stop_there, NULL);
+	preflight_ports_free(f);
 	(void)fleet_each(f, ~0U, read_facts, &j);
-	check_ways(f, notes);
+	preflight_ports_check(f, doors, notes);
 	for (size_t i = 0; i < f->count; i++) {
 		if (f->hosts[i].err.kind != ERR_NONE)
 			note(&j, i, DIAG_ERROR, "%s",

@@ -13,9 +13,10 @@
 int preflight_clocks(struct fleet *f, struct diag *notes,
                      struct err *e) MUST_USE;
 /* Findings go to `notes`, with the host's address as their path; those of
- * hosts that do not answer, too.  `own` works there. */
-int preflight_run(struct fleet *f, struct own_image *own, struct diag *notes,
-                  struct err *e) MUST_USE;
+ * hosts that do not answer, too.  `own` works there; `doors` is as for
+ * preflight_ports_check(). */
+int preflight_run(struct fleet *f, struct own_image *own, _Bool doors,
+                  struct diag *notes, struct err *e) MUST_USE;
 
 /* What is said of single things, for tests.  Is this Docker too new for the
  * tools by which the kubelet speaks to it?  Does the pod network end without

@@ -28,8 +28,9 @@ refused() { # EXIT TEXT
 @test "check looks at hosts and at the ways between them" {
 	run provision check --hosts
 	[ "$status" -eq 0 ]
-	[ "${lines[0]}" = "cluster.yml: 0 errors, 0 warnings" ] ||
-		[[ $output == *" warning: 192.168.0.1"* ]]
+	[[ $output == *" warning: 192.168.0.14: it reaches etcd, as 1 of the workers"* ]]
+	"$lab" ssh root@m1 iptables -I INPUT -s 192.168.0.14 -p tcp \
+		--dport 2379:2380 -j DROP
 	"$lab" ssh root@m1 'iptables -I INPUT -p tcp --dport 6443 -j DROP
 		mkdir -p /var/lib/etcd/member; nc -lk -p 2379 >/dev/null 2>&1 &'
 	"$lab" ssh root@w1 'mkdir /etc/kubernetes; touch /etc/kubernetes/kubelet.conf'
@@ -37,11 +38,16 @@ refused() { # EXIT TEXT
 	[ "$status" -eq 2 ]
 	[[ $output == *"192.168.0.14: it does not reach port 6443 (the API server) on 192.168.0.11: no answer"* ]]
 	[[ $output == *"192.168.0.11: port 2379, which etcd needs, is taken"* ]]
+	[[ $output != *"reaches etcd"* && $output != *"not reach port 23"* ]]
 	[[ $output == *"/var/lib/etcd has the data of an earlier cluster"* ]]
 	[[ $output == *"192.168.0.14: it is run by kubeadm, as /etc/kubernetes/kubelet.conf says"* ]]
 	"$lab" ssh root@w1 rm -r /etc/kubernetes
-	"$lab" ssh root@m1 'iptables -D INPUT -p tcp --dport 6443 -j DROP
-		rm -r /var/lib/etcd/member; pkill nc'
+	"$lab" ssh root@m1 'iptables -D INPUT 1; iptables -D INPUT 1; pkill nc
+		mkdir -p /srv/k/var/lib/etcd; mv /var/lib/etcd/member /srv/k/var/lib/etcd'
+	echo 'prefix_path: /srv/k' >>cluster.yml
+	run -2 provision check --hosts
+	[[ $output == *"/srv/k/var/lib/etcd has the data of an earlier cluster"* ]]
+	"$lab" ssh root@m1 rm -r /srv/k
 }
 
 @test "hosts that were copied, and a flag that Docker decides" {
