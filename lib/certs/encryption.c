@@ -54,7 +54,7 @@ static int take_providers(struct encryption *x, const struct yaml_node *list,
 	return 0;
 }
 
-static int take_text(struct encryption *x, const char *path,
+int encryption_parse(struct encryption *x, const char *path,
                      const struct buf *text, struct err *e)
 {
 	const struct yaml_notes nobody = { .tell = NULL };
@@ -62,6 +62,7 @@ static int take_text(struct encryption *x, const char *path,
 	struct yaml *c = NULL;
 	int rc = yaml_parse_loose(&c, path, text->data, text->len, &nobody, e);
 
+	x->count = 0;
 	if (rc < 0)
 		return -1;
 	all = yaml_get(yaml_root(c), "resources");
@@ -85,9 +86,9 @@ int encryption_read(struct encryption *x, const char *path, struct err *e)
 	x->count = 0;
 	if (rc == 0 && state_parse(&s, &text, &ignored) == 0 &&
 	    s.encryption.len > 0)
-		rc = take_text(x, path, &s.encryption, e);
+		rc = encryption_parse(x, path, &s.encryption, e);
 	else if (rc == 0)
-		rc = take_text(x, path, &text, e);
+		rc = encryption_parse(x, path, &text, e);
 	state_clear(&s);
 	file_wipe(&text);
 	return rc;

@@ -22,6 +22,9 @@ struct encryption {
  * encryption_clear(). */
 int encryption_read(struct encryption *x, const char *path,
                     struct err *e) MUST_USE;
+/* The keys of such a text, in its order; `path` is for messages. */
+int encryption_parse(struct encryption *x, const char *path,
+                     const struct buf *text, struct err *e) MUST_USE;
 /* Open a value of etcd's that begins with "k8s:enc:"; `key` is etcd's key of
  * it.  ERR_REFUSED when no key opens it.  `out` is secret: end it with
  * file_wipe(). */
