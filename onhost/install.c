@@ -56,7 +56,8 @@ static int write_file(char *path, const struct stat *want,
 	if (make_folders(path, e) < 0)
 		return -1;
 	*slash = '\0';
-	if (stage_open(&s, path, slash + 1, 0600, e) < 0)
+	if (stage_open(&s, slash == path ? "/" : path, slash + 1, 0600,
+	               e) < 0)
 		goto out;
 	if (fchown(s.fd, want->st_uid, want->st_gid) < 0 ||
 	    fchmod(s.fd, want->st_mode & 07777) < 0) {
@@ -71,23 +72,18 @@ out:
 	return rc;
 }
 
-struct job {
-	size_t skip;                    /* of a path, before its own */
-	const char *root;
-};
-
 static int install(const struct tree_entry *t, void *arg, struct err *e)
 {
-	const struct job *j = arg;
+	const char *folder = arg;
 	struct buf text = BUF_INIT(BUF_MAX_STATE);
-	const char *name = t->path + j->skip;
+	const char *name = t->path + strlen(folder);
 	char path[4096];
 	int rc;
 
 	if (!S_ISREG(t->st->st_mode))
 		return 0;
 	rc = file_read(t->path, &text, e);
-	(void)snprintf(path, sizeof(path), "%s%s", j->root, name);
+	(void)snprintf(path, sizeof(path), "%s", name);
 	if (rc == 0 && !is_there(path, t->st, &text)) {
 		rc = write_file(path, t->st, &text, e);
 		if (rc == 0)
@@ -102,12 +98,14 @@ int install_run(int argc, char **argv, struct err *e)
 	if (argc < 2)
 		return err_set(e, ERR_USAGE, "install wants folders, and the "
 		               "host's root");
+	/* Links there lead where they do on the host.  Our own folders stay
+	 * within reach by way of the working folder. */
+	if (chdir("/") < 0 || chroot(argv[argc - 1]) < 0)
+		return err_sys(e, "cannot enter '%s'", argv[argc - 1]);
 	for (int i = 0; i < argc - 1; i++) {
-		struct job j = {
-			.skip = strlen(argv[i]), .root = argv[argc - 1],
-		};
+		char *folder = argv[i] + strspn(argv[i], "/");
 
-		if (tree_walk(argv[i], install, &j, e) < 0)
+		if (tree_walk(folder, install, folder, e) < 0)
 			return -1;
 	}
 	return 0;

@@ -376,7 +376,9 @@ static int rotate(const struct settings *s, const char *file, struct err *e)
 		return up_make(s, file, UP_DROP_OLD_TOKENS, e);
 	if (strcmp(settings_services[s->service], SETTINGS_TOKENS) == 0)
 		return rotate_tokens(s, file, e);
-
+	if (strcmp(settings_services[s->service], SETTINGS_SECRETS) == 0)
+		return up_make(s, file, UP_LEARN_SECRETS, e) < 0 ? -1
+		       : up_make(s, file, UP_WRITE_SECRETS, e);
 	if (s->drop_old_ca)
 		/* First all have to know the new one. */
 		return up_make(s, file, UP_PREPARE, e) < 0 ? -1

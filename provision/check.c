@@ -167,7 +167,7 @@ static int check_hosts(const struct settings *s, const struct config *c,
 	if (rc == 0)
 		rc = fleet_open(&f, c, &o, e);
 	if (rc == 0)
-		rc = preflight_run(&f, &own, n, e);
+		rc = preflight_run(&f, &own, 1, n, e);
 	fleet_close(&f);
 	own_image_clear(&own);
 	return rc;

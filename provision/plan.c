@@ -495,8 +495,8 @@ int plan_run(void *config, int argc, char **argv)
 		rc = read_state(&p, file, &e);
 	if (rc == 0) {
 		find_version(&p, file);
-		p.c.etcd_ca = p.no_state[0] == '\0' &&
-		              pki_has_etcd_ca(&p.state, &p.c);
+		if (p.no_state[0] == '\0')
+			pki_tell(&p.state, &p.c);
 		rc = find_certs(&p, &e);
 	}
 	if (rc == 0)

@@ -13,7 +13,8 @@ static const char *const key_types[] = { "rsa-2048", "ecdsa-p256", NULL };
 
 const char *const settings_services[] = {
 	"all", "etcd", "kube-apiserver", "kube-controller-manager",
-	"kube-scheduler", "kubelet", "kube-proxy", SETTINGS_TOKENS, NULL,
+	"kube-scheduler", "kubelet", "kube-proxy", SETTINGS_TOKENS,
+	SETTINGS_SECRETS, NULL,
 };
 
 static const struct cli_opt opts[] = {
@@ -47,7 +48,8 @@ static const struct cli_opt opts[] = {
 	{ .name = "service", .type = CLI_CHOICE, .offset = AT(service),
 	  .dflt = "all", .arg = "NAME", .help = "renew only the certificates "
 	  "of this service with 'cert rotate', or the key that signs the "
-	  "tokens of service accounts", .cmds = CERT,
+	  "tokens of service accounts, or that which encrypts Secrets",
+	  .cmds = CERT,
 	  .choices = settings_services },
 	{ .name = "rotate-ca", .type = CLI_FLAG, .offset = AT(rotate_ca),
 	  .help = "have 'cert rotate' make a new certificate authority, too; "

@@ -28,6 +28,7 @@ extern const struct cli_program settings_program;
 extern const char *const settings_services[];
 /* The last one, which has a key that signs instead of a certificate. */
 #define SETTINGS_TOKENS "tokens"
+#define SETTINGS_SECRETS "secrets"
 
 /* The cluster.yml that was named, or the one in this folder. */
 const char *settings_file(int argc, char **argv);

@@ -144,6 +144,17 @@ static _Bool lacks_member(const struct status_look *l)
 	return 0;
 }
 
+static void print_doors(const struct status_look *l)
+{
+	struct texts all = TEXTS_INIT;
+
+	status_troubles_doors(l, &all);
+	for (size_t i = 0; i < all.count; i++)
+		(void)printf("%s  %s\n", i == 0 ? "\nleft open:\n" : "",
+		             all.list[i]);
+	texts_clear(&all);
+}
+
 static void print_text(const struct status_look *l,
                        const struct texts *troubles)
 {
@@ -160,6 +171,7 @@ static void print_text(const struct status_look *l,
 		if ((f->hosts[i].node->roles & CONFIG_ETCD) != 0)
 			print_member(&f->hosts[i], &l->etcd[i]);
 	print_kept(l);
+	print_doors(l);
 	if (troubles->count == 0) {
 		(void)printf("\nall is as it should be\n");
 		return;
@@ -270,6 +282,18 @@ static void append_snapshot(const struct status_look *l, struct jsonout *o)
 	jsonout_end(o);
 }
 
+static void append_doors(const struct status_look *l, struct jsonout *o)
+{
+	struct texts all = TEXTS_INIT;
+
+	status_troubles_doors(l, &all);
+	jsonout_list(o, "leftOpen");
+	for (size_t i = 0; i < all.count; i++)
+		jsonout_str(o, NULL, all.list[i]);
+	jsonout_end(o);
+	texts_clear(&all);
+}
+
 static void append_all(const struct status_look *l,
                        const struct texts *troubles, struct jsonout *o)
 {
@@ -297,6 +321,7 @@ static void append_all(const struct status_look *l,
 	}
 	clock_format_utc(l->first_end * CLOCK_NS, until);
 	jsonout_str(o, "certificatesUntil", until);
+	append_doors(l, o);
 	jsonout_list(o, "troubles");
 	for (size_t i = 0; i < troubles->count; i++)
 		jsonout_str(o, NULL, troubles->list[i]);

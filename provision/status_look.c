@@ -10,6 +10,7 @@
 #include "kube/system_pods.h"
 #include "rollout/balance.h"
 #include "rollout/deploy.h"
+#include "rollout/rke_state.h"
 
 /* ---- hosts ---- */
 
@@ -38,7 +39,8 @@ static int look_host(struct fleet_host *h, void *arg, struct err *e)
 		own->count += rc == 0;
 	}
 	desired_clear(&d);
-	return rc;
+	return rc < 0 || (h->node->roles & CONFIG_CONTROL) == 0 ? rc
+	       : install_has_ca_key(h, &l->on, &own->has_ca_key, e);
 }
 
 size_t status_look_off(const struct status_host *h)
@@ -69,7 +71,9 @@ int64_t status_look_at_risk(const struct json *changes)
 static void look_nodes(struct status_look *l)
 {
 	l->has_api = nodes_read(&l->nodes, &l->on, &l->no_api) == 0 &&
-	             system_pods_missing(&l->on, &l->no_pods, &l->no_api) == 0;
+	             system_pods_missing(&l->on, &l->no_pods, &l->no_api) == 0
+	             && rke_state_find(&l->on, &l->has_rke_state,
+	                               &l->no_api) == 0;
 	for (size_t i = 0; i < l->on.c.count; i++)
 		l->hosts[i].node = nodes_of(&l->nodes, &l->on.c.nodes[i]);
 }

@@ -17,6 +17,7 @@ struct status_container {
 struct status_host {
 	struct status_container containers[DESIRED_MAX];
 	size_t count;
+	_Bool has_ca_key;               /* that RKE left there */
 	struct json *daemon;            /* its /healthz.json; or NULL */
 	const struct nodes_one *node;   /* NULL: the cluster has none of it */
 };
@@ -30,6 +31,7 @@ struct status_look {
 	_Bool has_api;
 	struct err no_api;              /* why there are no nodes */
 	struct texts no_pods;           /* of what the cluster itself runs */
+	_Bool has_rke_state;            /* among its objects, with all keys */
 	struct err no_balancer;         /* why no API server answers there */
 	struct snapshots snapshots;
 	const struct snapshots_one *newest;     /* verified; or NULL */
@@ -56,6 +58,9 @@ size_t status_look_off(const struct status_host *h);
  * Of either: how many milliseconds of them may not be there. */
 const struct json *status_look_changes(const struct status_host *h);
 int64_t status_look_at_risk(const struct json *changes);
+/* List the keys that open more than they should, a line each.  RKE left them
+ * so, and the cluster works with them. */
+void status_troubles_doors(const struct status_look *l, struct texts *out);
 /* List what is wrong with the cluster, a line each. */
 void status_troubles(const struct status_look *l, struct texts *out);
 

@@ -193,3 +193,18 @@ void status_troubles(const struct status_look *l, struct texts *out)
 	check_snapshots(l, out);
 	check_certs(l, out);
 }
+
+void status_troubles_doors(const struct status_look *l, struct texts *out)
+{
+	if (l->has_rke_state)
+		texts_add(out, "kube-system/full-cluster-state has all keys of "
+		          "the cluster: 'up' removes it");
+	for (size_t i = 0; i < l->on.fleet.count; i++)
+		if (l->hosts[i].has_ca_key)
+			texts_add(out, "%s has kube-ca-key.pem, the key of the "
+			          "authority: 'up' removes it",
+			          l->on.c.nodes[i].address);
+	if (!l->on.c.etcd_ca && config_count(&l->on.c, CONFIG_ETCD) > 0)
+		texts_add(out, "the key of every node opens etcd: 'up' ends "
+		          "that with services.etcd.own_ca: true");
+}

@@ -4,13 +4,16 @@
 
 #include "base/clock.h"
 #include "base/stop.h"
+#include "certs/encryption_rotate.h"
 #include "certs/keys.h"
 #include "certs/pki.h"
 #include "certs/pki_authority.h"
 #include "certs/pki_tokens.h"
 #include "commands.h"
 #include "config/rules.h"
+#include "files/file.h"
 #include "hosts/owner.h"
+#include "kube/secrets.h"
 #include "rollout/addons.h"
 #include "rollout/addons_network.h"
 #include "rollout/balance.h"
@@ -18,6 +21,7 @@
 #include "rollout/network.h"
 #include "rollout/preflight.h"
 #include "rollout/rke_state.h"
+#include "rollout/snapshots.h"
 #include "up_upgrade.h"
 
 struct up {
@@ -78,7 +82,7 @@ static int check_fit(struct up *u, _Bool lives, struct err *e)
 
 	events_step(&u->on.events, "hosts");
 	rc = lives ? preflight_clocks(&u->on.fleet, &n, e)
-	     : preflight_run(&u->on.fleet, &u->on.own, &n, e);
+	     : preflight_run(&u->on.fleet, &u->on.own, 0, &n, e);
 	if (rc == 0)
 		rc = diag_finish(&n, e);
 	for (size_t i = 0; rc == 0 && i < n.count; i++)
@@ -142,19 +146,47 @@ static int drop_authority(struct up *u, struct err *e)
 	return 0;
 }
 
-/* An API server that does not know the new key would refuse its tokens. */
-static int change_tokens(struct up *u, struct err *e)
+/* An API server that does not know a new key would refuse what it has made. */
+static int check_servers(struct up *u, const char *what, struct err *e)
 {
 	struct fleet *f = &u->on.fleet;
-	struct state *s = &u->on.state;
 
 	if (fleet_count(f, CONFIG_CONTROL) <
 	    config_count(&u->on.c, CONFIG_CONTROL)) {
 		(void)!fleet_failure(f, CONFIG_CONTROL, e);
-		return err_wrap(e, "the key for tokens stays, as not all API "
-		                "servers can learn another one");
+		return err_wrap(e, "the key for %s stays, as not all API "
+		                "servers can learn another one", what);
 	}
 	u->path[0] = '\0';      /* it is no longer as the file has it */
+	return 0;
+}
+
+static int change_secrets(struct up *u, struct err *e)
+{
+#define AT "services.kube-api.secrets_encryption_config."
+	struct state *s = &u->on.state;
+
+	if (config_find(&u->on.c, AT "custom_config") != NULL)
+		return err_set(e, ERR_REFUSED, "the keys for Secrets are your "
+		               "own: change them in " AT "custom_config");
+	if (!config_bool(&u->on.c, AT "enabled") || s->encryption.len == 0) {
+		(void)err_set(e, ERR_REFUSED, "the cluster does not encrypt "
+		              "its Secrets");
+		return err_hint(e, AT "enabled, and 'up', have it do so");
+	}
+#undef AT
+	if (check_servers(u, "Secrets", e) < 0)
+		return -1;
+	return u->certs == UP_LEARN_SECRETS ? encryption_rotate_begin(s, e)
+	       : encryption_rotate_switch(s, e);
+}
+
+static int change_tokens(struct up *u, struct err *e)
+{
+	struct state *s = &u->on.state;
+
+	if (check_servers(u, "tokens", e) < 0)
+		return -1;
 	if (u->certs == UP_LEARN_TOKENS)
 		return pki_tokens_begin(s, (enum cert_key)u->s->key_type,
 		                        clock_wall_ns() / CLOCK_NS, e);
@@ -204,6 +236,8 @@ static int change_certs(struct up *u, struct err *e)
 		           : settings_services[u->s->service]);
 		return 0;
 	}
+	if (u->certs == UP_LEARN_SECRETS || u->certs == UP_WRITE_SECRETS)
+		return change_secrets(u, e);
 	return u->certs == UP_NEW_CA ? renew_authority(u, e)
 	       : u->certs == UP_DROP_OLD_CA ? drop_authority(u, e)
 	       : u->certs == UP_CLOSE_ETCD ? close_etcd(u, e)
@@ -310,6 +344,33 @@ static int roll_out(struct up *u, struct err *e)
 	return rc == 0 ? add_rest(&u->rollout, e) : -1;
 }
 
+/* All API servers have the state's keys for Secrets by now.  A moment is
+ * restored with the state of the snapshot before it: so one has to have the new
+ * key before any Secret needs it. */
+static int finish_secrets(struct up *u, struct err *e)
+{
+	struct session *on = &u->on;
+
+	if (u->certs == UP_LEARN_SECRETS &&
+	    config_count(&on->c, CONFIG_ETCD) > 0) {
+		events_change(&on->events, NULL, "snapshot", "taking one with "
+		              "the new key");
+		snapshots_take(on, NULL, 1, NULL);
+		return fleet_failure(&on->fleet, CONFIG_ETCD, e);
+	}
+	if (u->certs != UP_WRITE_SECRETS)
+		return 0;
+	if (secrets_rewrite(on, e) < 0)
+		return err_hint(e, "all Secrets can be read; run the same "
+		                "again to encrypt the rest anew");
+	encryption_rotate_end(&on->state);
+	file_wipe(&on->contents.state_text);
+	if (state_write(&on->state, u->path, 1, e) < 0 ||
+	    file_read(u->path, &on->contents.state_text, e) < 0)
+		return -1;
+	return rollout_files(&u->rollout, e);
+}
+
 /* ---- the last word ---- */
 
 static int report_down(const struct fleet *f, size_t down, struct err *e)
@@ -397,13 +458,15 @@ int up_make(const struct settings *s, const char *file, enum up_certs certs,
 		rc = settle_keys(&u, e);
 	if (rc == 0)
 		rc = roll_out(&u, e);
+	if (rc == 0)
+		rc = finish_secrets(&u, e);
 	/* All hosts know etcd's own authority by now. */
 	again = rc == 0 && certs == UP_KEEP &&
 	        config_bool(&u.on.c, "services.etcd.own_ca") &&
 	        pki_authority_etcd_has_old(&u.on.state) &&
 	        fleet_count(&u.on.fleet, ~0U) == u.on.fleet.count;
 	if (rc == 0 && !again && certs != UP_PREPARE &&
-	    certs != UP_LEARN_TOKENS)
+	    certs != UP_LEARN_TOKENS && certs != UP_LEARN_SECRETS)
 		rc = up_report(&u.rollout, e);
 	session_close(&u.on);
 	lock_drop(&u.lock);

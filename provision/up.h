@@ -14,6 +14,8 @@ enum up_certs {
 	UP_LEARN_TOKENS,                /* take tokens of a new key, too... */
 	UP_SIGN_TOKENS,                 /* ...have it sign them... */
 	UP_DROP_OLD_TOKENS,             /* ...and take no others */
+	UP_LEARN_SECRETS,               /* read Secrets with a new key too... */
+	UP_WRITE_SECRETS,               /* ...and write all with it */
 	UP_CLOSE_ETCD,                  /* trust its own authority alone */
 };
 

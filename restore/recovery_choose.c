@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "certs/encryption_rotate.h"
 #include "certs/pki.h"
 #include "files/file.h"
 #include "members/quorum.h"
@@ -14,6 +15,8 @@
 #include "snapshot/snapshot_file.h"
 #include "snapshot/verify.h"
 #include "snapshot/locator.h"
+
+#define OWN_KEYS "services.kube-api.secrets_encryption_config.custom_config"
 
 /* ---- to here ---- */
 
@@ -241,7 +244,9 @@ static int fetch_from(struct recovery *r, struct snapshots *all,
 	if (snapshots_search(all, &r->on, name, &from, &none) < 0 &&
 	    (!latest || none.kind != ERR_MISSING)) {
 		*e = none;
-		return -1;
+		return !latest || e->kind != ERR_REFUSED ? -1
+		       : err_hint(e, "--at latest adds all that changed after "
+		                  "the one that you name");
 	}
 	if (moment_is_asked(&r->moment))
 		return fetch_moment(r, all, latest ? NULL : from, e);
@@ -336,6 +341,14 @@ static int check_keys(const struct recovery *r, const char *name, struct err *e)
 		              "authority is not that of '%s'", name,
 		              r->on.file);
 		rc = err_hint(e, "--other-cluster takes it all the same");
+	} else if (rc == 0 && !r->other_cluster &&
+	           config_find(&r->on.c, OWN_KEYS) == NULL &&
+	           encryption_rotate_lacks(own, &its)) {
+		(void)err_set(e, ERR_REFUSED, "'%s' has a key for Secrets that "
+		              "the state beside '%s' lacks: no API server "
+		              "could read them", name, r->on.file);
+		rc = err_hint(e, "move that state away; 'lifeboat-provision "
+		              "cert recover' takes the snapshot's");
 	} else if (rc == 0 && !is_same(own, &its, PKI_TOKENS, 1))
 		events_warn(&r->on.events, name, "another key signed the "
 		            "tokens of its service accounts: delete the "

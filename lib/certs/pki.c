@@ -3,12 +3,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "base/base64.h"
 #include "base/clock.h"
 #include "base/grow.h"
 #include "base/texts.h"
+#include "certs/encryption_rotate.h"
 #include "certs/pki_authority.h"
 #include "config/cidr.h"
 #include "files/file.h"
@@ -22,6 +21,7 @@ struct job {
 	int64_t now;
 	_Bool make;
 	_Bool etcd_ca;                  /* etcd has an authority of its own */
+	struct config_doors doors;
 	struct pki_changes *out;
 };
 
@@ -382,7 +382,7 @@ static int want_node(const struct job *j, const struct config_node *n,
 	return want(j, name, w, PKI_CA, NULL, e);
 }
 
-/* The certificate of the kubelet's own port, on request. */
+/* The certificate of the kubelet's own port. */
 static int want_serving(const struct job *j, const struct config_node *n,
                         struct err *e)
 {
@@ -394,44 +394,13 @@ static int want_serving(const struct job *j, const struct config_node *n,
 	char name[STATE_NAME];
 	int rc;
 
-	if (!config_bool(j->c, "services.kubelet.generate_serving_certificate"))
+	if (!config_kubelet_certs(j->c, &j->doors))
 		return 0;
 	add_node(&hosts, n);
 	pki_host_name("kube-kubelet", n, name);
 	rc = want(j, name, w, PKI_CA, &hosts, e);
 	texts_clear(&hosts);
 	return rc;
-}
-
-/* The file by which the API server encrypts secrets in etcd, with a new key, as
- * RKE writes it: AES-CBC, and what is plain can still be read. */
-static int make_encryption(struct buf *out, struct err *e)
-{
-	/* Kubernetes makes random names of these letters, so that they spell no
-	 * words. */
-	static const char letters[] = "bcdfghjklmnpqrstvwxz2456789";
-	enum { KEY = 32, NAME = 5 };
-	unsigned char random[KEY + NAME];
-	char name[NAME + 1] = "";
-
-	if (getentropy(random, sizeof(random)) < 0)
-		return err_sys(e, "cannot get random bytes");
-	for (int i = 0; i < NAME; i++)
-		name[i] = letters[random[KEY + i] % (sizeof(letters) - 1)];
-	buf_printf(out, "apiVersion: apiserver.config.k8s.io/v1\n"
-	           "kind: EncryptionConfiguration\n"
-	           "resources:\n"
-	           "- resources:\n"
-	           "  - secrets\n"
-	           "  providers:\n"
-	           "  - aescbc:\n"
-	           "      keys:\n"
-	           "      - name: k-%s\n"
-	           "        secret: ", name);
-	base64_put(out, random, KEY, 0);
-	buf_puts(out, "\n  - identity: {}");
-	explicit_bzero(random, sizeof(random));
-	return buf_check(out, e);
 }
 
 static int want_encryption(const struct job *j, struct err *e)
@@ -444,18 +413,41 @@ static int want_encryption(const struct job *j, struct err *e)
 #undef AT
 	if (note(j->out, PKI_ENCRYPTION, "it is missing", e) < 0)
 		return -1;
-	return j->make ? make_encryption(&j->s->encryption, e) : 0;
+	return j->make ? encryption_rotate_first(j->s, e) : 0;
+}
+
+/* Of a new cluster there is at most the user's own authority. */
+static _Bool is_new(const struct state *s)
+{
+	return s->count == 0 || (s->count == 1 && state_get(s, PKI_CA) != NULL);
 }
 
 _Bool pki_has_etcd_ca(const struct state *s, const struct config *c)
 {
-	/* Of a new cluster there is at most the user's own authority. */
-	_Bool is_new = s->count == 0 ||
-	               (s->count == 1 && state_get(s, PKI_CA) != NULL);
-
 	return state_get(s, PKI_ETCD_CA) != NULL ||
-	       (is_new && config_find(c, "services.etcd.external_urls") ==
+	       (is_new(s) && config_find(c, "services.etcd.external_urls") ==
 	        NULL);
+}
+
+/* API servers ask kubelets by an address, which their certificates must have:
+ * only the hosts, or their cloud, know that behind a name. */
+static struct config_doors doors_of(const struct state *s,
+                                    const struct config *c)
+{
+	struct config_doors d = {
+		.loopback = 1, .kubelet_certs =
+		config_text(c, "cloud_provider.name")[0] == '\0',
+	};
+
+	for (size_t i = 0; i < c->count; i++)
+		d.kubelet_certs &= config_is_address(c->nodes[i].internal);
+	return is_new(s) ? d : s->doors;
+}
+
+void pki_tell(const struct state *s, struct config *c)
+{
+	c->etcd_ca = pki_has_etcd_ca(s, c);
+	c->doors = doors_of(s, c);
 }
 
 int pki_update(struct state *s, const struct config *c, enum cert_key key,
@@ -463,9 +455,12 @@ int pki_update(struct state *s, const struct config *c, enum cert_key key,
 {
 	const struct job j = {
 		.s = s, .c = c, .key = key, .now = now, .make = make,
-		.etcd_ca = pki_has_etcd_ca(s, c), .out = out,
+		.etcd_ca = pki_has_etcd_ca(s, c), .doors = doors_of(s, c),
+		.out = out,
 	};
 
+	if (make)
+		s->doors = j.doors;
 	if (want_authorities(&j, e) < 0 || want_api(&j, e) < 0 ||
 	    want_clients(&j, e) < 0 || want_etcd_client(&j, e) < 0 ||
 	    want_encryption(&j, e) < 0 || want_shared(&j, e) < 0)

@@ -53,6 +53,8 @@ int pki_update(struct state *s, const struct config *c, enum cert_key key,
                struct err *e) MUST_USE;
 /* Has etcd an authority of its own there?  New clusters will. */
 _Bool pki_has_etcd_ca(const struct state *s, const struct config *c);
+/* Have `c` know that, and what else the cluster has closed. */
+void pki_tell(const struct state *s, struct config *c);
 /* Forget certificates that are still good, so that pki_update() makes others:
  * those of a service ("etcd", "kubelet", ...), or with NULL all but the
  * authorities'.  Tokens of service accounts keep their key. */

@@ -18,7 +18,6 @@
  * would have the members refuse each other. */
 enum { SCHEMA = 1, SCHEMA_ETCD_CA = 2 };
 
-
 static struct cert_pair *find(const struct state *s, const char *name)
 {
 	for (size_t i = 0; i < s->count; i++)
@@ -164,6 +163,7 @@ static int parse_rke(struct state *s, const struct json *root, struct err *e)
 
 static int parse_ours(struct state *s, const struct json *root, struct err *e)
 {
+	const char *next = "";
 	uint64_t schema = 0;
 
 	if (json_get_u64(root, "schema", &schema, e) < 0)
@@ -175,6 +175,13 @@ static int parse_ours(struct state *s, const struct json *root, struct err *e)
 	              e) < 0 ||
 	    state_nodes_read(&s->nodes, json_member(root, "nodes"), e) < 0)
 		return -1;
+	if (json_opt_bool(root, "doors.loopback", &s->doors.loopback, e) < 0 ||
+	    json_opt_bool(root, "doors.kubeletCertificates",
+	                  &s->doors.kubelet_certs, e) < 0 ||
+	    json_opt_str(root, "encryptionNext", &next, e) < 0)
+		return -1;
+	(void)snprintf(s->encryption_next, sizeof(s->encryption_next), "%s",
+	               next);
 	parse_version(s, json_find(root, "kubernetes"));
 	return parse_encryption(s, json_find(root, "encryption"), e);
 }
@@ -282,6 +289,14 @@ static int print(const struct state *s, struct buf *text, struct err *e)
 	jsonout_end(&o);
 	if (s->encryption.len > 0)
 		jsonout_str(&o, "encryption", s->encryption.data);
+	if (s->encryption_next[0] != '\0')
+		jsonout_str(&o, "encryptionNext", s->encryption_next);
+	if (s->doors.loopback || s->doors.kubelet_certs) {
+		jsonout_object(&o, "doors");
+		jsonout_bool(&o, "loopback", s->doors.loopback);
+		jsonout_bool(&o, "kubeletCertificates", s->doors.kubelet_certs);
+		jsonout_end(&o);
+	}
 	if (s->nodes.count > 0)
 		state_nodes_print(&s->nodes, &o);
 	jsonout_end(&o);

@@ -23,6 +23,10 @@ struct state {
 	struct buf encryption;          /* the API server's file; secret */
 	char kubernetes[64];            /* the version that was last built, or
 	                                 * "" */
+	/* The newest key in `encryption`, until all Secrets are written with it
+	 * (encryption_rotate.h); or "". */
+	char encryption_next[64];
+	struct config_doors doors;      /* as the cluster was first built */
 	struct state_nodes nodes;
 };
 #define STATE_INIT { .encryption = BUF_INIT(BUF_MAX_TEXT), \

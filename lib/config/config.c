@@ -271,6 +271,16 @@ void config_clear(struct config *c)
 	*c = (struct config)CONFIG_INIT;
 }
 
+_Bool config_kubelet_certs(const struct config *c,
+                           const struct config_doors *doors)
+{
+	static const char key[] = "services.kubelet."
+	                          "generate_serving_certificate";
+
+	return config_find(c, key) != NULL ? config_bool(c, key)
+	       : doors->kubelet_certs;
+}
+
 int64_t config_snapshot_ms(const struct config *c)
 {
 	const char *backup = "services.etcd.backup_config";

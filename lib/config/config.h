@@ -45,6 +45,13 @@ struct config_node {
 	struct config_host host;        /* empty until it was asked */
 };
 
+/* What clusters have closed from their first day, where RKE left it open. */
+struct config_doors {
+	_Bool loopback;                 /* controllers and scheduler listen
+	                                 * there alone */
+	_Bool kubelet_certs;            /* unless the file says otherwise */
+};
+
 struct config {
 	struct yaml *file;
 	/* What the command line says in place of s3backupconfig, or NULL. */
@@ -52,8 +59,10 @@ struct config {
 	struct config_node *nodes;
 	size_t count;
 	size_t warnings;                /* that rules_read() had */
-	/* etcd trusts an authority of its own, as the cluster's state says. */
+	/* As the cluster's state says (pki_tell): etcd trusts an authority of
+	 * its own; and what else is closed. */
 	_Bool etcd_ca;
+	struct config_doors doors;
 };
 #define CONFIG_INIT { .file = NULL }
 
@@ -95,6 +104,9 @@ const char *config_text_in(const struct yaml_node *map, const char *key,
 long long config_number(const struct config *c, const char *path);
 _Bool config_bool(const struct config *c, const char *path);
 
+/* Have kubelets certificates for their port, which API servers check? */
+_Bool config_kubelet_certs(const struct config *c,
+                           const struct config_doors *doors);
 /* The time between two snapshots. */
 int64_t config_snapshot_ms(const struct config *c);
 

@@ -115,6 +115,10 @@ static void check_store(const struct job *j)
 		return;
 	if (s.endpoint[0] == '\0')
 		report(j, DIAG_ERROR, key, "'endpoint' is missing");
+	if (strncmp(s.endpoint, "http://", 7) == 0)
+		report(j, DIAG_WARNING, key, "the store is reached with TLS "
+		       "all the same, as by RKE: one without it cannot be used "
+		       "here, as snapshots have all keys");
 	if (s.bucket_name[0] == '\0')
 		report(j, DIAG_ERROR, key, "'bucket_name' is missing");
 	if (s.access_key[0] == '\0' && !s.machine_role)

@@ -26,6 +26,11 @@ static void print_host(struct jsonout *o, const struct container_spec *s)
 	if (s->host_pid)
 		jsonout_str(o, "PidMode", "host");
 	jsonout_bool(o, "Privileged", s->privileged);
+	if (s->confined) {
+		print_list(o, "CapDrop", (const char *const[]){ "ALL", NULL });
+		print_list(o, "CapAdd",
+		           (const char *const[]){ "DAC_OVERRIDE", NULL });
+	}
 	if (s->group != NULL && s->group[0] != '\0')
 		jsonout_str(o, "CgroupParent", s->group);
 	if (s->cpu_shares != 0)
@@ -94,7 +99,7 @@ struct container_spec container_planned(const struct desired_container *c,
 		.network = c->host_network ? "host" : "none", .group = group,
 		.cpu_shares = c->gentle ? LOW_SHARES : 0,
 		.host_pid = c->host_pid, .privileged = c->privileged,
-		.restarts = c->runs,
+		.confined = c->confined, .restarts = c->runs,
 		.labels = {
 			/* RKE knows its containers by this one, and ours. */
 			{ "io.rancher.rke.container.name", c->name },

@@ -23,7 +23,7 @@ struct container_spec {
 	const char *log_driver;
 	unsigned cpu_shares;            /* of the processor; others have 1024 */
 	_Bool host_pid;                 /* it sees the host's processes */
-	_Bool privileged;
+	_Bool privileged, confined;     /* as a desired_container is */
 	_Bool restarts;                 /* whenever it ends */
 	_Bool removes_itself;           /* when it ends */
 	_Bool has_stdin;                /* which ends with docker_attach() */

@@ -320,24 +320,34 @@ static int find_spare(const struct session *on, const struct files *files,
 	return rc == 0 ? texts_check(out, e) : -1;
 }
 
+#define CA_KEY DESIRED_SSL PKI_CA "-key.pem"
+
 /* RKE puts the authority's key on each master, where hardly anything reads
  * it. */
-static int find_ca_key(struct fleet_host *h, const struct session *on,
-                       const struct files *files, struct texts *out,
-                       struct err *e)
+static int find_ca_key(struct fleet_host *h, const struct files *files,
+                       _Bool *out, struct err *e)
 {
-	static const char *const key[] = { DESIRED_SSL PKI_CA "-key.pem" };
+	static const char *const key[] = { CA_KEY };
 	_Bool kubelet = 0;
 	int found = -1;
 
-	if (files_have(files, key[0]))
-		return 0;
-	if (docker_has(&h->docker, "kubelet", &kubelet, e) < 0 ||
-	    (kubelet && helper_find(h, "kubelet", key, 1, &found, e) < 0))
+	if (!files_have(files, CA_KEY) &&
+	    (docker_has(&h->docker, "kubelet", &kubelet, e) < 0 ||
+	     (kubelet && helper_find(h, "kubelet", key, 1, &found, e) < 0)))
 		return -1;
-	if (found == 0)
-		texts_add(out, "%s%s", config_prefix(&on->c), key[0]);
+	*out = found == 0;
 	return 0;
+}
+
+int install_has_ca_key(struct fleet_host *h, const struct session *on,
+                       _Bool *out, struct err *e)
+{
+	struct files files = FILES_INIT;
+	int rc = plan(on, h, &files, e) < 0 ? -1
+	         : find_ca_key(h, &files, out, e);
+
+	files_clear(&files);
+	return rc;
 }
 
 int install_sweep(struct fleet_host *h, void *arg, struct err *e)
@@ -348,17 +358,20 @@ int install_sweep(struct fleet_host *h, void *arg, struct err *e)
 	struct texts args = TEXTS_INIT;
 	struct helper o = { .host_pid = 1 };
 	int rc = fetch(h, "/etc/kubernetes/lifeboat", &tar, e);
+	_Bool ours = rc == 0, key = 0;
 
-	if (rc < 0) {
+	if (rc < 0 && e->kind != ERR_MISSING) {
 		file_wipe(&tar);
-		return e->kind == ERR_MISSING ? 0 : -1;
+		return -1;
 	}
 	texts_add(&args, "clean");
 	rc = plan(on, h, &files, e);
-	if (rc == 0)
+	if (rc == 0 && ours)
 		rc = find_spare(on, &files, &tar, &args, e);
 	if (rc == 0)
-		rc = find_ca_key(h, on, &files, &args, e);
+		rc = find_ca_key(h, &files, &key, e);
+	if (key)
+		texts_add(&args, "%s" CA_KEY, config_prefix(&on->c));
 	if (rc == 0 && args.count > 1) {
 		events_change(&on->events, h->node->address, "files",
 		              "removing what nobody reads any more");

@@ -22,6 +22,10 @@ int install_host(struct fleet_host *h, void *arg, struct err *e);
  * nothing on the host reads any more: keys, above all. */
 int install_sweep(struct fleet_host *h, void *arg, struct err *e);
 
+/* Does the authority's key lie there for nothing?  That goes, too. */
+int install_has_ca_key(struct fleet_host *h, const struct session *on,
+                       _Bool *out, struct err *e) MUST_USE;
+
 struct install_file {
 	char path[320];                 /* on the host */
 	const char *inside;             /* in containers, below /etc */

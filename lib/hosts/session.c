@@ -108,7 +108,7 @@ int session_connect(struct session *s, const struct fleet_options *o,
 int session_log_in(struct session *s, const char *path, struct err *e)
 {
 	s->contents.state = &s->state;
-	s->c.etcd_ca = pki_has_etcd_ca(&s->state, &s->c);
+	pki_tell(&s->state, &s->c);
 	if (file_read(path, &s->contents.state_text, e) < 0 ||
 	    file_read(s->file, &s->contents.cluster, e) < 0)
 		return -1;

@@ -21,6 +21,19 @@ static void copy_text(const struct json *j, const char *path, char *out,
 	(void)snprintf(out, room, "%s", text == NULL ? "" : text);
 }
 
+static void read_address(struct nodes_one *out, const struct json *j)
+{
+	const struct json *all = json_find(j, "status.addresses");
+	char type[32];
+
+	for (size_t i = json_count(all); i-- > 0; ) {
+		copy_text(json_item(all, i), "type", type, sizeof(type));
+		if (strcmp(type, "InternalIP") == 0)
+			copy_text(json_item(all, i), "address", out->address,
+			          sizeof(out->address));
+	}
+}
+
 static void read_one(struct nodes_one *out, const struct json *j)
 {
 	const struct json *all = json_find(j, "status.conditions");
@@ -28,6 +41,9 @@ static void read_one(struct nodes_one *out, const struct json *j)
 
 	copy_text(j, "metadata.name", out->name, sizeof(out->name));
 	copy_text(j, "spec.podCIDR", out->pods, sizeof(out->pods));
+	copy_text(j, "status.nodeInfo.kubeletVersion", out->version,
+	          sizeof(out->version));
+	read_address(out, j);
 	(void)!json_opt_bool(j, "spec.unschedulable", &out->closed, &ignored);
 	(void)snprintf(out->why, sizeof(out->why), "the kubelet has not "
 	               "reported its status");

@@ -10,6 +10,8 @@ struct nodes_one {
 	const struct config_node *of;   /* the cluster.yml, which it is; or
 	                                 * NULL */
 	char pods[64];                  /* its range of addresses, or "" */
+	char address[64];               /* by which API servers ask it, or "" */
+	char version[64];               /* of its kubelet, or "" */
 	_Bool closed;                   /* to new pods */
 	char pressure[64];              /* "DiskPressure": no pod can start
 	                                 * there; or "" */

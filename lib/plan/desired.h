@@ -42,6 +42,8 @@ struct desired_container {
 	_Bool host_network, host_pid, privileged;
 	_Bool runs;                     /* always; else it is only created */
 	_Bool gentle;                   /* gives way to the others */
+	_Bool confined;                 /* of root's rights it has only that to
+	                                 * read and write all files */
 	char health[80];                /* URL that answers when it is well */
 };
 

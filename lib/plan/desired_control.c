@@ -196,7 +196,7 @@ static void add_api(const struct desired_part *p)
 	add_plugin(p, &flags, "services.kube-api.event_rate_limit.enabled",
 	           "EventRateLimit");
 	set_audit(p, d, &flags);
-	if (config_bool(p->c, "services.kubelet.generate_serving_certificate"))
+	if (config_kubelet_certs(p->c, &p->c->doors))
 		texts_set(&flags, "kubelet-certificate-authority",
 		          DESIRED_SSL "kube-ca.pem");
 	desired_part_finish(p, d, "kube-api", &flags, &d->entrypoint);
@@ -216,6 +216,16 @@ static void set_kubeconfig(const struct desired_part *p, struct texts *flags,
 	texts_set(flags, "authorization-kubeconfig", "%s", file);
 }
 
+/* `address` is that of the port without TLS, which old versions have. */
+static void set_loopback(const struct desired_part *p, struct texts *flags)
+{
+	if (!p->c->doors.loopback)
+		return;
+	texts_set(flags, "bind-address", "127.0.0.1");
+	if (texts_get(flags, "address") != NULL)
+		texts_set(flags, "address", "127.0.0.1");
+}
+
 static void add_controller(const struct desired_part *p)
 {
 	struct desired_container *d = desired_part_kube(
@@ -231,6 +241,7 @@ static void add_controller(const struct desired_part *p)
 	texts_set(&flags, "service-account-private-key-file",
 	          DESIRED_SSL "kube-service-account-token-key.pem");
 	kube_flags(p->k, "kube-controller-manager", &flags);
+	set_loopback(p, &flags);
 	set_kubeconfig(p, &flags,
 	               DESIRED_SSL "kubecfg-kube-controller-manager.yaml");
 	if (strcmp(config_text(p->c, "authorization.mode"), "rbac") == 0)
@@ -247,6 +258,7 @@ static void add_scheduler(const struct desired_part *p)
 	struct texts flags = TEXTS_INIT;
 
 	kube_flags(p->k, "kube-scheduler", &flags);
+	set_loopback(p, &flags);
 	set_kubeconfig(p, &flags, DESIRED_SSL "kubecfg-kube-scheduler.yaml");
 	desired_part_finish(p, d, "scheduler", &flags, &d->entrypoint);
 	(void)snprintf(d->health, sizeof(d->health), "%s/healthz",

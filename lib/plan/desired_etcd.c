@@ -145,7 +145,8 @@ static void add_snapshots(const struct desired_part *p)
 	desired_part_bind(p, d, "/opt/rke/etcd-snapshots:"
 	                  "/opt/rke/etcd-snapshots:z");
 	desired_part_bind_prefixed(p, d, "/etc/kubernetes",
-	                           "/etc/kubernetes:z");
+	                           "/etc/kubernetes:ro,z");
+	d->confined = 1;
 	if (config_find(p->c, "services.etcd.drill") != NULL)
 		d->volumes_from = DESIRED_PROGRAMS;
 	/* The settings file has this, too, so that a change replaces the

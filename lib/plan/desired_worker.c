@@ -83,7 +83,7 @@ static void set_serving(const struct desired_part *p, struct texts *flags)
 {
 	char name[STATE_NAME];
 
-	if (!config_bool(p->c, "services.kubelet.generate_serving_certificate"))
+	if (!config_kubelet_certs(p->c, &p->c->doors))
 		return;
 	pki_host_name("kube-kubelet", p->node, name);
 	texts_set(flags, "tls-cert-file", DESIRED_SSL "%s.pem", name);

@@ -5,9 +5,12 @@
 
 #include "etcd/etcd_change.h"
 #include "hosts/extra_host.h"
+#include "hosts/helper.h"
 #include "kube/drain.h"
 #include "kube/nodes.h"
+#include "members/member.h"
 #include "members/quorum.h"
+#include "rollout/snapshots.h"
 #include "rollout/uninstall.h"
 
 struct job {
@@ -156,15 +159,47 @@ static int remove_members(const struct job *j, struct err *e)
 	return rc;
 }
 
-/* Stop the etcd of hosts that lose only that role.  Its data stays there, as it
- * does no harm. */
+/* They may be the only copies of an old state: so a person deletes them. */
+static void warn_of_rest(const struct session *on, struct fleet_host *h,
+                         const char *folder)
+{
+	char path[MEMBER_DATA_PATH + 8];
+	const char *const paths[] = { path };
+	struct err ignored = ERR_INIT;
+	int found = -1;
+
+	(void)snprintf(path, sizeof(path), "/host%s", folder);
+	if (helper_find(h, NULL, paths, 1, &found, &ignored) == 0 && found == 0)
+		events_warn(&on->events, h->node->address, "%s stays there, "
+		            "with Secrets and keys of the cluster: delete it "
+		            "when you have no use for it", folder);
+}
+
+/* Stop the etcd of a host that loses only that role. */
+static int stop_member(struct fleet_host *h, void *arg, struct err *e)
+{
+	const struct deploy *p = arg;
+	struct member m = { .has_container = 0 };
+
+	if ((h->node->roles & CONFIG_ETCD) == 0 &&
+	    member_find(p->on, h, &m, e) < 0)
+		m.has_container = 0;
+	if (deploy_leave(h, arg, e) < 0)
+		return -1;
+	if (m.has_container) {
+		warn_of_rest(p->on, h, m.is.data);
+		warn_of_rest(p->on, h, SNAPSHOTS_FOLDER);
+	}
+	return 0;
+}
+
 static int stop_members(struct rollout *r, struct err *e)
 {
 	static const char *const names[] = {
 		"etcd-rolling-snapshots", DESIRED_PROGRAMS, "etcd", NULL,
 	};
 	struct deploy p = { .on = r->on, .names = names };
-	int rc = fleet_all(&r->on->fleet, ~0U, deploy_leave, &p, e);
+	int rc = fleet_all(&r->on->fleet, ~0U, stop_member, &p, e);
 
 	r->changed += p.changed;
 	return rc;
@@ -176,8 +211,10 @@ static int stop_members(struct rollout *r, struct err *e)
  */
 static int clear(struct fleet_host *h, void *arg, struct err *e)
 {
+	const struct uninstall *c = arg;
 	struct err ignored = ERR_INIT;
 
+	warn_of_rest(c->on, h, SNAPSHOTS_FOLDER);
 	if ((h->node->roles & CONFIG_CONTROL) != 0)
 		(void)!docker_stop(&h->docker, "kube-apiserver",
 		                   deploy_stop_s("kube-apiserver"), &ignored);

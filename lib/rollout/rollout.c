@@ -252,6 +252,26 @@ static void find_places(struct rollout *r, const struct nodes *all)
 	r->no_place = all->count > 0 && open == 0;
 }
 
+/* A kubelet takes the address of its host's default route as its own. */
+static void warn_of_addresses(const struct rollout *r, const struct nodes *all)
+{
+	const struct config *c = &r->on->c;
+
+	for (size_t i = 0; config_kubelet_certs(c, &c->doors) && i < all->count;
+	     i++) {
+		const struct nodes_one *n = &all->list[i];
+
+		if (n->of != NULL && n->address[0] != '\0' &&
+		    strcmp(n->address, n->of->address) != 0 &&
+		    strcmp(n->address, n->of->internal) != 0)
+			events_warn(&r->on->events, n->name, "'kubectl logs' "
+			            "and 'exec' will fail there: its kubelet "
+			            "has the address %s, which its certificate "
+			            "lacks; make that its internal_address",
+			            n->address);
+	}
+}
+
 int rollout_ready(struct rollout *r, struct err *e)
 {
 	struct nodes all = NODES_INIT;
@@ -264,8 +284,10 @@ int rollout_ready(struct rollout *r, struct err *e)
 	while (rc == 0 && ready < all.count && all.list[ready].ready)
 		ready++;
 	r->wants_network = r->wants_network && ready < all.count;
-	if (rc == 0)
+	if (rc == 0) {
 		find_places(r, &all);
+		warn_of_addresses(r, &all);
+	}
 	nodes_clear(&all);
 	return rc;
 }

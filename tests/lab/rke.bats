@@ -57,6 +57,7 @@ restore() { "$lab" run "$root/build/lifeboat-restore" "$@"; }
 	ids=$("$lab" ssh root@m1 docker ps -q | sort)
 	run -1 provision status
 	[[ $output == *"192.168.0.11: etcd-rolling-snapshots would be created by 'up'"* ]]
+	[[ $output == *"left open:"*"full-cluster-state has all keys"*"192.168.0.11 has kube-ca-key.pem"* ]]
 	run --separate-stderr provision up
 	echo "$stderr" >&2
 	[ "$status" -eq 0 ]

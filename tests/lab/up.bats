@@ -399,6 +399,7 @@ takes() { # TOKEN
 		return 1
 	}
 	old=$(token old)
+	killed_at 'kube-apiserver replacing' cert rotate --service tokens
 	unseen cert rotate --service tokens
 	new=$(token new)
 	[ "$(cut -d. -f 1 <<<"$old")" != "$(cut -d. -f 1 <<<"$new")" ]
@@ -481,6 +482,7 @@ takes() { # TOKEN
 	[ "$before" = "$(serial 192.168.0.11:2379)" ]
 	[ "$(grep -c 'etcd replacing' <<<"$stderr")" -eq 0 ]
 	[ -z "$(has node m3)" ]
+	[[ $stderr == *"192.168.0.13 "*"/opt/rke/etcd-snapshots stays there, with Secrets"* ]]
 	left m3
 	[ -z "$(left m3)" ]
 	run -0 provision snapshot save --name three

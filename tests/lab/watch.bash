@@ -28,12 +28,13 @@ serial() { # ADDRESS:PORT
 		openssl x509 -noout -serial
 }
 
-# A client that comes anew each time, until there is a file `enough`.  Kubernetes
-# before 1.23 passes on that etcd was just choosing a leader: it asks again then,
-# and `led` has how often.
+# A client that comes anew, with --long twenty times a second, until there is a
+# file `enough`.  Kubernetes before 1.23 passes on that etcd was just choosing a
+# leader: it asks again then, and `led` has how often.
 poll() {
-	local what
+	local what pause=0.2
 
+	[ -z "${LIFEBOAT_LONG-}" ] || pause=0.03
 	for what in certificate-authority client-certificate client-key; do
 		sed -n "s/.*$what-data: //p" kube_config_cluster.yml |
 			base64 -d >"$what"
@@ -47,7 +48,7 @@ poll() {
 			https://192.168.0.15:6443/api/v1/namespaces/default 2>&1)
 		if grep "etcdserver: leader changed" body >>led; then continue; fi
 		echo "$code"
-		sleep 0.2; done'
+		sleep "$1"; done' - "$pause"
 }
 
 # The same as `provision`, while no client is refused.
@@ -62,6 +63,16 @@ unseen() {
 	[ $failed -eq 0 ]
 	sort polled led | uniq -c
 	[ "$(sort -u polled)" = 200 ]
+}
+
+# `provision`, killed as soon as it says these words, or has ended.
+killed_at() { # WORDS ARG...
+	rm -f killed
+	"$lab" run "$root/build/lifeboat-provision" "${@:2}" >killed 2>&1 &
+	while kill -0 $! && ! grep -qs "$1" killed; do sleep 0.02; done
+	kill -KILL $! || true
+	wait $! || true
+	grep "$1" killed || { cat killed; false; }
 }
 
 # Containers, rules and files of a cluster.

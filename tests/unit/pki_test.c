@@ -65,7 +65,17 @@ static void expect(struct state *s, const struct config *c, _Bool make,
 	"kube-admin: it is missing\n" \
 	"kube-service-account-token: it is missing\n" \
 	"kube-apiserver-etcd-client: it is missing\n"
-#define ALL COMMON \
+#define NODES \
+	"kube-node-10-0-0-11: it is missing\n" \
+	"kube-kubelet-10-0-0-11: it is missing\n" \
+	"kube-node-10-1-0-14: it is missing\n" \
+	"kube-kubelet-10-1-0-14: it is missing\n"
+#define ALL COMMON "kube-etcd-10-0-0-11: it is missing\n" NODES
+
+/* Kubelets that sign their own. */
+#define SELF_SIGNED \
+	"services:\n  kubelet: {generate_serving_certificate: false}\n"
+#define ALL_SELF_SIGNED COMMON \
 	"kube-etcd-10-0-0-11: it is missing\n" \
 	"kube-node-10-0-0-11: it is missing\n" \
 	"kube-node-10-1-0-14: it is missing\n"
@@ -346,8 +356,8 @@ static void one_certificate_for_all_nodes_stays(void **state)
 	struct state s = STATE_INIT;
 
 	(void)state;
-	read_config(&c, "");
-	expect(&s, &c, 1, ALL);
+	read_config(&c, SELF_SIGNED);
+	expect(&s, &c, 1, ALL_SELF_SIGNED);
 	/* as RKE's state has it */
 	(void)snprintf(s.list[s.count - 1]->name, STATE_NAME,
 	               "kube-node");
@@ -383,8 +393,8 @@ static void kubelets_serve_with_one_of_their_own_on_request(void **state)
 	const struct cert_pair *p;
 
 	(void)state;
-	read_config(&c, "");
-	expect(&s, &c, 1, ALL);
+	read_config(&c, SELF_SIGNED);
+	expect(&s, &c, 1, ALL_SELF_SIGNED);
 	config_clear(&c);
 	read_config(&c, "services:\n  kubelet: "
 	            "{generate_serving_certificate: true}\n");
@@ -411,8 +421,7 @@ static void good_certificates_are_made_anew_on_request(void **state)
 	pki_retire(&s, "etcd");
 	expect(&s, &c, 1, "kube-etcd-10-0-0-11: it is missing\n");
 	pki_retire(&s, "kubelet");
-	expect(&s, &c, 1, "kube-node-10-0-0-11: it is missing\n"
-	       "kube-node-10-1-0-14: it is missing\n");
+	expect(&s, &c, 1, NODES);
 	pki_retire(&s, NULL);
 	expect(&s, &c, 1, "kube-apiserver: it is missing\n"
 	       "kube-apiserver-proxy-client: it is missing\n"
@@ -422,9 +431,7 @@ static void good_certificates_are_made_anew_on_request(void **state)
 	       "kube-admin: it is missing\n"
 	       "kube-service-account-token: it has expired\n"
 	       "kube-apiserver-etcd-client: it is missing\n"
-	       "kube-etcd-10-0-0-11: it is missing\n"
-	       "kube-node-10-0-0-11: it is missing\n"
-	       "kube-node-10-1-0-14: it is missing\n");
+	       "kube-etcd-10-0-0-11: it is missing\n" NODES);
 	assert_string_equal(key.data, state_get(&s, tokens)->key.data);
 	expect(&s, &c, 1, "");
 	buf_close(&key);
