@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/ends.h"
 #include "files/file.h"
 #include "formats/json.h"
 #include "formats/yaml.h"
@@ -83,6 +84,9 @@ static int add(struct existing *p, const struct item *i, struct err *e)
 	const char *space = i->space == NULL ? "" : i->space;
 	char kind[KIND], place[PLACE];
 
+	/* kubectl 1.30 prints the empty lists of some kinds as objects. */
+	if (i->kind != NULL && i->name == NULL && ends_with(i->kind, "List"))
+		return 0;
 	if (i->kind == NULL || i->name == NULL)
 		return err_set(e, ERR_FORM, "an object in it has no kind or "
 		               "name");

@@ -148,6 +148,10 @@ put_bytes() { # KEY FORMAT
 		{"kind":"Node","metadata":{"name":"m1"},
 		"status":{"nodeInfo":{"kubeletVersion":"v1.25.3"}}}]}' >now.json
 	"$restore" undelete a.db now.json --all-kinds | grep 'apiVersion: policy/v1$'
+	# kubectl 1.30 has an item for a kind of which there is nothing.
+	jq '.items += [{kind: "ValidatingAdmissionPolicyList", metadata: {}}]' \
+		now.json >odd.json
+	"$restore" undelete a.db odd.json --all-kinds | grep 'apiVersion: policy/v1$'
 }
 
 @test "what is being deleted counts as deleted, with all in its namespace" {
