@@ -83,6 +83,7 @@ static int begin(struct recovery *r, const char *snapshot, struct err *e)
 	recovery_stage_drop(r);         /* left by an interrupted run */
 	if (prepare(r, snapshot, e) == 0)
 		return 0;
+	*stop_by_signal() = 0;          /* as for retreat() */
 	fleet_forgive(&r->on.fleet);
 	recovery_stage_drop(r);
 	return err_hint(e, "nothing was stopped");

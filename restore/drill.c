@@ -184,7 +184,6 @@ static int check_content(struct job *j, struct err *e)
 static int drill_one(struct job *j, struct err *e)
 {
 	struct docker *d = &j->h->docker;
-	struct err ignored = ERR_INIT;
 	int rc = docker_remove(d, NAME, e);
 
 	if (rc == 0)
@@ -201,7 +200,7 @@ static int drill_one(struct job *j, struct err *e)
 	}
 	if (rc == 0)
 		rc = check_content(j, e);
-	(void)!docker_remove(d, NAME, &ignored);
+	docker_tidy(d, NAME);
 	return rc;
 }
 

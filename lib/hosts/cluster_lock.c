@@ -72,7 +72,6 @@ static int create(struct docker *d, struct err *e)
 /* ERR_REFUSED when somebody else has it. */
 static int make(struct fleet_host *h, struct err *e)
 {
-	struct err ignored = ERR_INIT;
 	char socket[108];
 
 	if (create(&h->docker, e) < 0)
@@ -88,7 +87,7 @@ static int make(struct fleet_host *h, struct err *e)
 	if (e->kind == ERR_MISSING)
 		e->kind = ERR_REFUSED;
 	else
-		(void)!docker_remove(&h->docker, NAME, &ignored);
+		docker_tidy(&h->docker, NAME);
 	return -1;
 }
 
@@ -103,7 +102,6 @@ static int wait_for_holder(const struct session *on, struct fleet_host *h,
                            struct attempt *a, struct err *e)
 {
 	char who[HOLDER_MAX] = "somebody";
-	struct err ignored = ERR_INIT;
 	_Bool runs = 1;
 
 	if (read_holder(&h->docker, who, &runs, e) < 0 &&
@@ -113,7 +111,7 @@ static int wait_for_holder(const struct session *on, struct fleet_host *h,
 		a->start = wait_begin(WAIT_LOCK_START);
 	/* Docker may be removing it just then, and refuses that. */
 	else if (!wait_more(&a->start))
-		(void)!docker_remove(&h->docker, NAME, &ignored);
+		docker_tidy(&h->docker, NAME);
 	if (++a->tries == QUIET_TRIES)
 		events_warn(&on->events, h->node->address, "waiting for %s",
 		            who);

@@ -127,7 +127,8 @@ int docker_create(struct docker *d, const char *name,
                   const struct container_spec *spec, struct err *e)
 {
 	struct buf body = BUF_INIT(BUF_MAX_TEXT);
-	struct docker_call c = { .method = "POST", .json = &body };
+	/* Docker would finish it after we have looked for it to remove it. */
+	struct docker_call c = { .method = "POST", .json = &body, .whole = 1 };
 	int rc;
 
 	container_print(spec, &body);
@@ -196,9 +197,10 @@ int docker_keep(struct docker *d, const char *name, _Bool keep, struct err *e)
 	return rc;
 }
 
-int docker_remove(struct docker *d, const char *name, struct err *e)
+static int remove_one(struct docker *d, const char *name,
+                      enum docker_lasts lasts, struct err *e)
 {
-	struct docker_call c = { .method = "DELETE" };
+	struct docker_call c = { .method = "DELETE", .lasts = lasts };
 	struct err why = ERR_INIT;
 
 	if (docker_call_for(d, &c, "/containers/", name, "?force=1&v=1",
@@ -206,6 +208,19 @@ int docker_remove(struct docker *d, const char *name, struct err *e)
 		return 0;
 	*e = why;
 	return -1;
+}
+
+int docker_remove(struct docker *d, const char *name, struct err *e)
+{
+	return remove_one(d, name, DOCKER_SHORT, e);
+}
+
+void docker_tidy(struct docker *d, const char *name)
+{
+	struct err why = ERR_INIT;
+
+	if (docker_remove(d, name, &why) < 0 && why.kind == ERR_STOPPED)
+		(void)remove_one(d, name, DOCKER_AFTER_STOP, &why);
 }
 
 int docker_wait(struct docker *d, const char *name, int *out_status,

@@ -79,6 +79,9 @@ int docker_keep(struct docker *d, const char *name, _Bool keep,
 /* End a container and remove it with its own volumes; fine when there is
  * none. */
 int docker_remove(struct docker *d, const char *name, struct err *e) MUST_USE;
+/* The same for one that has served its purpose, also after a signal; should
+ * that fail, a later run removes it. */
+void docker_tidy(struct docker *d, const char *name);
 /* Wait until the container has ended, however long it takes. */
 int docker_wait(struct docker *d, const char *name, int *out_status,
                 struct err *e) MUST_USE;

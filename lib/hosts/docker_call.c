@@ -12,6 +12,8 @@ void docker_call_escape(struct buf *url, const char *text)
 }
 
 /* http's callbacks share one argument. */
+enum { AFTER_STOP_MS = 5000 };
+
 struct both {
 	struct docker_call *c;
 	struct buf *answer;
@@ -73,6 +75,12 @@ static int finish(const struct docker *d, struct docker_call *c,
 	return 0;
 }
 
+static _Bool is_deaf(const struct docker *d, const struct docker_call *c)
+{
+	return c->lasts == DOCKER_AFTER_STOP ||
+	       (c->whole && d->stop != NULL && *d->stop == 0);
+}
+
 int docker_call(struct docker *d, struct docker_call *c, struct err *e)
 {
 	struct buf url = BUF_INIT(BUF_MAX_LINE), own = BUF_INIT(
@@ -90,7 +98,8 @@ int docker_call(struct docker *d, struct docker_call *c, struct err *e)
 		.idle_ms = c->lasts == DOCKER_WHILE_BYTES_COME
 		           ? wait_ms(WAIT_DOCKER_IDLE) : 0,
 		.total_ms = c->lasts == DOCKER_SHORT
-		            ? wait_ms(WAIT_DOCKER) + c->extra_ms : 0,
+		            ? wait_ms(WAIT_DOCKER) + c->extra_ms
+		            : c->lasts == DOCKER_AFTER_STOP ? AFTER_STOP_MS : 0,
 	};
 	int rc;
 
@@ -112,7 +121,7 @@ int docker_call(struct docker *d, struct docker_call *c, struct err *e)
 	d->requests++;
 	d->changes += c->method != NULL;
 	if (rc == 0)
-		rc = http_run(d->http, &h, d->stop, e);
+		rc = http_run(d->http, &h, is_deaf(d, c) ? NULL : d->stop, e);
 	c->status = h.status;
 	if (rc == 0)
 		rc = finish(d, c, b.answer, e);

@@ -12,6 +12,7 @@ enum docker_lasts {
 	DOCKER_SHORT,                   /* as WAIT_DOCKER says */
 	DOCKER_WHILE_BYTES_COME,        /* either way */
 	DOCKER_FOR_EVER,                /* until a program has ended */
+	DOCKER_AFTER_STOP,              /* a few seconds, despite the signal */
 };
 
 struct docker_call {
@@ -25,6 +26,7 @@ struct docker_call {
 	struct json **out;              /* parsed; all NULL: passed over */
 	enum docker_lasts lasts;
 	unsigned extra_ms;              /* that a short one was asked to take */
+	_Bool whole;                    /* once begun, no signal ends it */
 	int status;                     /* HTTP's, afterwards */
 };
 

@@ -120,12 +120,11 @@ static int run(struct fleet_host *h, const struct helper *o, struct buf *said,
 int helper_run(struct fleet_host *h, const struct helper *o, struct buf *said,
                struct err *e)
 {
-	struct err ignored = ERR_INIT;
 	int rc = docker_remove(&h->docker, h->helper, e);
 
 	if (rc == 0)
 		rc = run(h, o, said, e);
-	(void)!docker_remove(&h->docker, h->helper, &ignored);
+	docker_tidy(&h->docker, h->helper);
 	return rc;
 }
 
@@ -170,7 +169,6 @@ static int find(struct fleet_host *h, const char *in, const char *const *paths,
 int helper_find(struct fleet_host *h, const char *in, const char *const *paths,
                 int n, int *out, struct err *e)
 {
-	struct err ignored = ERR_INIT;
 	int rc;
 
 	if (in != NULL)
@@ -178,19 +176,18 @@ int helper_find(struct fleet_host *h, const char *in, const char *const *paths,
 	rc = create_idle(h, e);
 	if (rc == 0)
 		rc = find(h, h->helper, paths, n, out, e);
-	(void)!docker_remove(&h->docker, h->helper, &ignored);
+	docker_tidy(&h->docker, h->helper);
 	return rc;
 }
 
 int helper_read(struct fleet_host *h, const char *path,
                 const struct docker_sink *tar, struct err *e)
 {
-	struct err ignored = ERR_INIT;
 	int rc = create_idle(h, e);
 
 	if (rc == 0)
 		rc = docker_read(&h->docker, h->helper, path, tar, e);
-	(void)!docker_remove(&h->docker, h->helper, &ignored);
+	docker_tidy(&h->docker, h->helper);
 	return rc;
 }
 

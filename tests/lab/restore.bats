@@ -132,6 +132,38 @@ await_status() { # CODE WORDS [FILE]
 	holds both
 }
 
+# All that a run may leave behind, here and on the masters.  Docker takes a
+# moment to remove a lock.
+traces() {
+	ls -A
+	for host in m1 m2 m3; do
+		"$lab" ssh root@$host 'timeout 20 sh -c "while docker ps -a |
+			grep -q lifeboat-lock; do sleep 0.1; done"
+			docker ps -a --format "{{.Names}}" | grep lifeboat-
+			docker volume ls -q; find /var/lib/etcd -mindepth 1 -maxdepth 2 |
+			sed "/member/d"'
+	done | sort
+}
+
+@test "Ctrl-C ends a drill or a restore, and nothing is left of it" {
+	touch said
+	before=$(traces)
+	for at in 'drill building' 'drill starting' 'cluster building'; do
+		: >said
+		"$lab" run env --default-signal=INT "$root/build/lifeboat-restore" \
+			"${at% *}" --snapshot one >said 2>&1 &
+		timeout 60 sh -c "until grep -q ${at#* } said; do sleep 0.02; done"
+		kill -INT $!
+		code=0
+		wait $! || code=$?
+		cat said
+		[ $code -eq 1 ]
+		grep -q '^lifeboat-restore: .*stopped' said
+		diff <(echo "$before") <(traces)
+	done
+	holds both
+}
+
 @test "a drill goes on to a good snapshot, and all know of the bad ones" {
 	provision snapshot save --name rotten
 	for host in m1 m2 m3; do
