@@ -103,7 +103,7 @@ open=none\ 10251,none\ 10252,none\ 10257,none\ 10259
 }
 
 @test "a new cluster has its doors closed, also where /etc/kubernetes is a link" {
-	provision remove --force --purge
+	provision remove --force
 	mkdir new
 	cd new
 	recipe 3 1 >cluster.yml
