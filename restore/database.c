@@ -19,6 +19,7 @@ static int check(struct database *d, struct err *e)
 	d->judged = 1;
 	if (database_in_judge(&d->in, e) < 0)
 		return -1;
+	rows_close(&d->in.image.rows);  /* a second file needs the memory */
 	return versions_check(d->in.image.sum.storage_version, "", NULL, NULL,
 	                      e) == 0 ? 0 : err_wrap(e, "'%s'", d->in.path);
 }
