@@ -218,7 +218,7 @@ written: cluster.lifeboat" ]
 	run -0 --separate-stderr "$provision" cert create --ca-cert soon.crt \
 		--ca-key soon.key --key-type ecdsa-p256
 	run -0 "$provision" cert list
-	[ "$(grep -c 'ends soon  Acme soon' <<<"$output")" = 9 ]
+	[ "$(grep -c 'ends soon  Acme soon' <<<"$output")" = 11 ]
 	[ "${lines[0]}" = "NAME                             FOR                              KEY          UNTIL         DAYS             SIGNED BY" ]
 	jq --rawfile c "$cas/old.crt" --rawfile k "$cas/old.key" \
 		'.certificates["kube-admin"] = {cert: $c, key: $k}' \
@@ -253,7 +253,7 @@ hint: 'lifeboat-provision cert recover cluster.yml --snapshot FILE' takes it fro
 	[ "$output" = "lifeboat-provision: 'cluster.yml': not a snapshot: neither an archive nor an etcd database" ]
 	[ ! -e cluster.lifeboat ]
 	run -0 "$provision" cert recover --snapshot snapshot.tar.zst
-	[ "$output" = "written: cluster.lifeboat, with 14 certificates" ]
+	[ "$output" = "written: cluster.lifeboat, with 16 certificates" ]
 	cmp cluster.lifeboat in/cluster.state
 	run -4 "$provision" cert recover --snapshot snapshot.tar.zst
 	[[ $output == *"'cluster.lifeboat' is there, and is never replaced"* ]]
@@ -270,7 +270,7 @@ hint: 'lifeboat-provision cert recover cluster.yml --snapshot FILE' takes it fro
 	run -0 "$provision" cert create --key-type ecdsa-p256
 	[[ $output == *"encryption-key                     it is missing"* ]]
 	jq -r .encryption cluster.lifeboat >file
-	grep -E '^      - name: k-[b-z2-9]{5}$' file
+	grep -E '^      - name: "k-[b-z2-9]{5}"$' file
 	[ "$(sed -n 's/^        secret: //p' file | base64 -d | wc -c)" = 32 ]
 	run -0 "$provision" cert create
 	[ "$output" = "nothing is missing" ]
