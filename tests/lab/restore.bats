@@ -288,11 +288,10 @@ raise_alarm() { # MEMBER-ID
 }
 
 @test "work that an accident interrupts is done by the next run" {
+	[ -n "${LIFEBOAT_LONG-}" ] || skip "thirty accidents are for --long"
 	load chaos
-	rounds=1
-	[ -z "${LIFEBOAT_LONG-}" ] || rounds=30
 	chaos_seed "${LIFEBOAT_SEED-1949}"
-	for ((round = 1; round <= rounds; round++)); do
+	for ((round = 1; round <= 30; round++)); do
 		chaos_round "$round"
 	done
 }

@@ -78,6 +78,7 @@ restore() { "$lab" run "$root/build/lifeboat-restore" "$@"; }
 }
 
 @test "it is rebuilt where it was removed" {
+	[ -n "${LIFEBOAT_LONG-}" ] || skip "a second rebuild is for --long"
 	run -0 provision remove
 	[ "$(grep -c '^192.* 8 ' <<<"$output")" -eq 3 ]
 	run --separate-stderr provision remove --force

@@ -513,6 +513,7 @@ takes() { # TOKEN
 }
 
 @test "an authority that is dropped is trusted no more" {
+	[ -n "${LIFEBOAT_LONG-}" ] || skip "more rounds of all masters are for --long"
 	run --separate-stderr provision cert rotate --drop-old-ca
 	echo "$stderr" >&2
 	[ "$status" -eq 0 ]
