@@ -141,6 +141,7 @@ static _Bool is_locked(const struct job *j)
 static void tell(const struct job *j, _Bool compared, uint64_t to,
                  struct changes_proof *out)
 {
+	const char *next = j->next != NULL ? j->next->name : "";
 	uint64_t n = to - j->base->revision;
 
 	if (out->result == MANIFEST_OK &&
@@ -154,7 +155,7 @@ static void tell(const struct job *j, _Bool compared, uint64_t to,
 	               "%s%s", n, n == 1 ? "" : "s", compared
 	               ? "on it has the hash of " : j->next != NULL
 	               ? "after it: whole, but encrypted and not compared"
-	               : "after it: whole", compared ? j->next->name : "");
+	               : "after it: whole", compared ? next : "");
 }
 
 static int prove(struct job *j, const struct catalog *all,
