@@ -96,7 +96,8 @@ static int build(struct fleet_host *h, void *arg, struct err *e)
 	add_args(j, own, &args);
 	if (rc == 0)
 		rc = recovery_swap(j->r, h, "begin", j->r->id, NULL, e);
-	if (rc == 0)
+	/* The host may have begun before the signal came. */
+	if (rc == 0 || e->kind == ERR_STOPPED)
 		own->phase = RECOVERY_STAGED;
 	if (rc == 0)
 		rc = texts_check(&args, e);
@@ -183,7 +184,11 @@ static int drop(struct fleet_host *h, void *arg, struct err *e)
 	if (own->phase != RECOVERY_STAGED)
 		return 0;
 	own->phase = RECOVERY_NONE;
-	return recovery_swap(r, h, "drop", r->id, NULL, e);
+	if (recovery_swap(r, h, "drop", r->id, NULL, e) == 0)
+		return 0;
+	events_warn(&r->on.events, h->node->address, "the data that was built "
+	            "there stays until the next run: %s", e->text);
+	return -1;
 }
 
 void recovery_stage_drop(struct recovery *r)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/wait.h"
 #include "hosts/container.h"
 #include "hosts/docker_call.h"
 #include "net/http.h"
@@ -197,6 +198,20 @@ int docker_keep(struct docker *d, const char *name, _Bool keep, struct err *e)
 	return rc;
 }
 
+/* Docker is removing it already, for a call that was broken off.  Only look:
+ * the name may soon be that of another container. */
+static _Bool vanishes(struct docker *d, const char *name)
+{
+	struct wait w = wait_begin(WAIT_END);
+	struct err ignored = ERR_INIT;
+	_Bool there = 1;
+
+	while (docker_has(d, name, &there, &ignored) == 0)
+		if (!there || !wait_more(&w))
+			return !there;
+	return 0;
+}
+
 static int remove_one(struct docker *d, const char *name,
                       enum docker_lasts lasts, struct err *e)
 {
@@ -204,7 +219,8 @@ static int remove_one(struct docker *d, const char *name,
 	struct err why = ERR_INIT;
 
 	if (docker_call_for(d, &c, "/containers/", name, "?force=1&v=1",
-	                    &why) == 0 || why.kind == ERR_MISSING)
+	                    &why) == 0 || why.kind == ERR_MISSING ||
+	    (c.status == 409 && vanishes(d, name)))
 		return 0;
 	*e = why;
 	return -1;

@@ -12,8 +12,6 @@ void docker_call_escape(struct buf *url, const char *text)
 }
 
 /* http's callbacks share one argument. */
-enum { AFTER_STOP_MS = 5000 };
-
 struct both {
 	struct docker_call *c;
 	struct buf *answer;
@@ -99,7 +97,8 @@ int docker_call(struct docker *d, struct docker_call *c, struct err *e)
 		           ? wait_ms(WAIT_DOCKER_IDLE) : 0,
 		.total_ms = c->lasts == DOCKER_SHORT
 		            ? wait_ms(WAIT_DOCKER) + c->extra_ms
-		            : c->lasts == DOCKER_AFTER_STOP ? AFTER_STOP_MS : 0,
+		            : c->lasts == DOCKER_AFTER_STOP ? wait_ms(WAIT_END)
+		            : 0,
 	};
 	int rc;
 

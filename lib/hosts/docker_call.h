@@ -12,7 +12,7 @@ enum docker_lasts {
 	DOCKER_SHORT,                   /* as WAIT_DOCKER says */
 	DOCKER_WHILE_BYTES_COME,        /* either way */
 	DOCKER_FOR_EVER,                /* until a program has ended */
-	DOCKER_AFTER_STOP,              /* a few seconds, despite the signal */
+	DOCKER_AFTER_STOP,              /* as WAIT_END says, despite a signal */
 };
 
 struct docker_call {

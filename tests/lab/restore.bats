@@ -148,11 +148,13 @@ traces() {
 @test "Ctrl-C ends a drill or a restore, and nothing is left of it" {
 	touch said
 	before=$(traces)
-	for at in 'drill building' 'drill starting' 'cluster building'; do
+	for at in 'drill building 1' 'drill starting 1' 'cluster building 3'; do
+		read -r command word hosts <<<"$at"
 		: >said
 		"$lab" run env --default-signal=INT "$root/build/lifeboat-restore" \
-			"${at% *}" --snapshot one >said 2>&1 &
-		timeout 60 sh -c "until grep -q ${at#* } said; do sleep 0.02; done"
+			"$command" --snapshot one >said 2>&1 &
+		timeout 60 sh -c "until [ \$(grep -c $word said) = $hosts ]; do
+			sleep 0.02; done"
 		kill -INT $!
 		code=0
 		wait $! || code=$?
