@@ -26,7 +26,7 @@ teardown() {
 	for n in peer minio office; do
 		[ ! -e "$etcd_dir/servers/$n" ] || etcd_kill $n
 	done
-	cat "$D"/*.log
+	cat "$D"/*.log || true  # one that was skipped has none
 }
 
 teardown_file() {
