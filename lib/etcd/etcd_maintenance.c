@@ -105,6 +105,17 @@ void etcd_maintenance_status_all(
 	}
 }
 
+int etcd_maintenance_move_leader(struct etcd_client *c, size_t endpoint,
+                                 uint64_t to, struct err *e)
+{
+	Etcd__MemberId m = ETCD__MEMBER_ID__INIT;
+	struct etcd_client_rpc rpc = { .method = "Maintenance/MoveLeader",
+		.request = &m.base };
+
+	m.id = to;
+	return etcd_client_call(c, endpoint, &rpc, NULL, e);
+}
+
 /* ---- hashes ---- */
 
 static int decode_hash(const struct buf *b, struct etcd_maintenance_hash *out,

@@ -42,6 +42,10 @@ int etcd_maintenance_status(struct etcd_client *c, size_t endpoint,
 void etcd_maintenance_status_all(
 	struct etcd_client *c, struct etcd_maintenance_status_result *results);
 
+/* Have the member at `endpoint`, which leads, make member `to` the leader. */
+int etcd_maintenance_move_leader(struct etcd_client *c, size_t endpoint,
+                                 uint64_t to, struct err *e) MUST_USE;
+
 struct etcd_maintenance_hash {
 	uint64_t member_id;
 	int64_t revision;               /* the member's newest */

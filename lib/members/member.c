@@ -34,6 +34,17 @@ int member_status(const struct fleet_host *h, const struct web_identity *id,
 	return rc;
 }
 
+int member_move_leader(const struct fleet_host *h,
+                       const struct web_identity *id, uint64_t to,
+                       struct err *e)
+{
+	struct etcd_client *c = member_client(h, id, e);
+	int rc = c == NULL ? -1 : etcd_maintenance_move_leader(c, 0, to, e);
+
+	etcd_client_free(c);
+	return rc;
+}
+
 /* ---- what is known of it ---- */
 
 /* Find the version in the name of an image:

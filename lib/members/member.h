@@ -36,5 +36,9 @@ struct etcd_client *member_client(const struct fleet_host *h,
 /* Ask the member for its status. */
 int member_status(const struct fleet_host *h, const struct web_identity *id,
                   struct etcd_maintenance_status *out, struct err *e) MUST_USE;
+/* Have the member, which leads, make member `to` the leader. */
+int member_move_leader(const struct fleet_host *h,
+                       const struct web_identity *id, uint64_t to,
+                       struct err *e) MUST_USE;
 
 #endif

@@ -134,9 +134,55 @@ int leave_check(struct session *on, struct err *e)
 	return rc;
 }
 
+/* Tell `m` to make member `to` the leader: on a host that keeps other roles, or
+ * on one that only the state still knows. */
+static int move_leader(const struct session *on,
+                       const struct etcd_cluster_member *m, uint64_t to,
+                       struct err *e)
+{
+	for (size_t i = 0; i < on->fleet.count; i++)
+		if (quorum_is_at(m, on->fleet.hosts[i].node))
+			return member_move_leader(&on->fleet.hosts[i], &on->id,
+			                          to, e);
+	for (size_t i = 0; i < on->state.nodes.count; i++) {
+		struct extra_host l = EXTRA_HOST_INIT;
+		struct config_node n;
+		int rc;
+
+		copy_known(&on->state.nodes.list[i], &n);
+		if (!quorum_is_at(m, &n))
+			continue;
+		rc = extra_host_open(&l, on, &n, e) < 0 ? -1
+		     : member_move_leader(l.fleet.hosts, &on->id, to, e);
+		extra_host_close(&l);
+		return rc;
+	}
+	return err_set(e, ERR_MISSING, "its host is not known");
+}
+
+/* A leader that is removed just ends, and etcd answers nobody until the others
+ * have missed it, for five to ten seconds.  So the member of `c` leads first.
+ */
+static void relieve_leader(const struct job *j, struct etcd_client *c,
+                           const struct etcd_cluster_member *m)
+{
+	struct etcd_maintenance_status stays;
+	struct err why = ERR_INIT;
+
+	if (etcd_maintenance_status(c, 0, &stays, &why) < 0 ||
+	    stays.leader_id != m->id)
+		return;
+	events_change(events_of(j), m->name, "etcd", "making another member "
+	              "the leader");
+	if (move_leader(j->r->on, m, stays.member_id, &why) < 0)
+		events_warn(events_of(j), m->name, "etcd will wait some "
+		            "seconds for a new leader: %.250s", why.text);
+}
+
 static int remove_member(const struct job *j, struct etcd_client *c,
                          const struct etcd_cluster_member *m, struct err *e)
 {
+	relieve_leader(j, c, m);
 	events_change(events_of(j), m->name, "etcd", "removing the member");
 	if (etcd_change_remove(c, m->id, e) < 0)
 		return -1;

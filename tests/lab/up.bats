@@ -474,10 +474,13 @@ takes() { # TOKEN
 	echo 'authentication: {sans: [api.example.org]}' >>cluster.yml
 	# Not where the cluster says that it is, which is the load balancer's.
 	kubectl annotate --overwrite node m3 rke.cattle.io/external-ip=192.168.0.15
+	lead m3
 	run --separate-stderr provision up
 	echo "$stderr" >&2
 	[ "$status" -eq 0 ]
 	[[ $stderr == *"192.168.0.14     etcd joining"* ]]
+	[[ $stderr == *"etcd making another member the leader"* ]]
+	[[ $stderr != *"for a new leader"* ]]
 	# The API's new name is in one certificate.
 	[ "$before" = "$(serial 192.168.0.11:2379)" ]
 	[ "$(grep -c 'etcd replacing' <<<"$stderr")" -eq 0 ]
@@ -494,7 +497,11 @@ takes() { # TOKEN
 @test "two hosts change their roles, and no client sees it" {
 	sed -i '/192.168.0.12/s/role: [^]]*/role: [worker/
 		/192.168.0.14/s/role: [^]]*/role: [controlplane, etcd, worker/' cluster.yml
-	unseen up
+	# Without a leader etcd would answer nobody for up to ten seconds.
+	lead m2
+	run -0 unseen up
+	[[ $output == *"etcd making another member the leader"* ]]
+	[[ $output != *"for a new leader"* ]]
 	run -0 "$lab" ssh root@m2 'docker ps --all --format "{{.Names}}"
 		ls /etc/kubernetes/ssl'
 	[[ $output == *nginx-proxy* && $output == *kube-node-key.pem* ]]

@@ -28,6 +28,18 @@ serial() { # ADDRESS:PORT
 		openssl x509 -noout -serial
 }
 
+# Make the member of etcd on that host the leader.  For that etcdctl takes its
+# options from no variables.
+lead() { # HOST
+	"$lab" ssh "root@$1" docker exec -i etcd sh -s "$1" <<-'END'
+	all=$(etcdctl member list | tr -d ' ')
+	env -i /usr/local/bin/etcdctl --cacert "$ETCDCTL_CACERT" \
+		--cert "$ETCDCTL_CERT" --key "$ETCDCTL_KEY" \
+		--endpoints "$(echo "$all" | cut -d, -f 5 | xargs | tr ' ' ,)" \
+		move-leader "$(echo "$all" | grep ",etcd-$1," | cut -d, -f 1)"
+	END
+}
+
 # A client that comes anew, with --long twenty times a second, until there is a
 # file `enough`.  Kubernetes before 1.23 passes on that etcd was just choosing a
 # leader: it asks again then, and `led` has how often.
