@@ -70,6 +70,12 @@ static int report_death(int status, struct err *e)
 	               "no word", WEXITSTATUS(status));
 }
 
+struct pollfd child_poll(const struct child *c)
+{
+	return (struct pollfd){ .fd = c == NULL ? -1 : c->pipe,
+	                        .events = POLLIN };
+}
+
 int child_finish(struct child *c, void *out, size_t size, struct err *e)
 {
 	int status = 0;

@@ -6,6 +6,7 @@
 #ifndef SNAPSHOTD_CHILD_H
 #define SNAPSHOTD_CHILD_H
 
+#include <poll.h>
 #include <stddef.h>
 #include <sys/types.h>
 
@@ -32,6 +33,8 @@ struct child_work {
 
 int child_start(struct child *c, const struct child_work *w,
                 struct err *e) MUST_USE;
+/* What poll() has to wait for until it ends; with NULL, for nothing. */
+struct pollfd child_poll(const struct child *c);
 /* The child has ended or its pipe is readable: wait for it, take its result of
  * `size` bytes.  On failure `e` says how it died. */
 int child_finish(struct child *c, void *out, size_t size,

@@ -31,8 +31,12 @@
 enum {
 	LOOK_MS = 60000,                /* at the clock, at least so often */
 	GRACE_S = 900,                  /* for the first snapshot */
-	/* Among what the loop waits for. */
-	UPLOADS = 8, SHIPPING = UPLOADS + PLACES_MAX,
+};
+
+/* What the loop waits for. */
+enum {
+	SIGNALS, HTTPD, JOB, DRILL, PROOF, REPLAY, FOLLOWER, FOLLOWED, UPLOADS,
+	SHIPPING = UPLOADS + PLACES_MAX,
 	WAITED_FOR = SHIPPING + PLACES_MAX,
 };
 
@@ -363,21 +367,21 @@ static int start_due(struct run *r)
 
 static void hear_children(struct run *r, const struct pollfd *fds)
 {
-	if (fds[1].revents != 0)
+	if (fds[JOB].revents != 0)
 		end_snapshot(r);
-	if (fds[3].revents != 0) {
+	if (fds[DRILL].revents != 0) {
 		drills_finish(&r->drills);
 		look_again(r);
 	}
-	if (fds[4].revents != 0)
+	if (fds[PROOF].revents != 0)
 		end_proofs(r);
-	if (fds[5].revents != 0)
+	if (fds[FOLLOWER].revents != 0)
 		follow_finish(&r->follow);
-	if (fds[6].revents != 0) {
+	if (fds[FOLLOWED].revents != 0) {
 		follow_hear(&r->follow);
 		look_again(r);
 	}
-	if (fds[7].revents != 0)
+	if (fds[REPLAY].revents != 0)
 		replays_finish(&r->replays);
 	uploads_finish(&r->uploads, fds + UPLOADS);
 	shipping_finish(&r->shipping, fds + SHIPPING);
@@ -388,16 +392,16 @@ static void loop(struct run *r)
 	while (!r->end) {
 		int ms = start_due(r);
 		struct pollfd fds[WAITED_FOR] = {
-			{ .fd = r->signals, .events = POLLIN },
-			{ .fd = r->job.pipe, .events = POLLIN },
-			{ .fd = r->httpd != NULL ? httpd_fd(r->httpd) : -1,
-			  .events = POLLIN },
-			{ .fd = r->drills.child.pipe, .events = POLLIN },
-			{ .fd = r->proofs.child.pipe, .events = POLLIN },
-			{ .fd = r->follow.process.child.pipe,
-			  .events = POLLIN },
-			{ .fd = r->follow.event, .events = POLLIN },
-			{ .fd = r->replays.child.pipe, .events = POLLIN },
+			[SIGNALS] = { .fd = r->signals, .events = POLLIN },
+			[HTTPD] = { .fd = r->httpd == NULL ? -1
+			            : httpd_fd(r->httpd), .events = POLLIN },
+			[JOB] = child_poll(&r->job),
+			[DRILL] = child_poll(&r->drills.child),
+			[PROOF] = child_poll(&r->proofs.child),
+			[REPLAY] = child_poll(&r->replays.child),
+			[FOLLOWER] = child_poll(&r->follow.process.child),
+			[FOLLOWED] = { .fd = r->follow.event,
+			               .events = POLLIN },
 		};
 
 		uploads_poll(&r->uploads, fds + UPLOADS);
@@ -407,7 +411,7 @@ static void loop(struct run *r)
 		(void)notify_watchdog(&r->notify, &(struct err)ERR_INIT);
 		hear_children(r, fds);
 		/* Last, as it may stop those that were waited for. */
-		if (fds[0].revents != 0)
+		if (fds[SIGNALS].revents != 0)
 			handle_signal(r);
 		if (r->httpd != NULL) {
 			watch_refresh(&r->metrics);

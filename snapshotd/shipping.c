@@ -77,10 +77,7 @@ int64_t shipping_start(struct shipping *s, int64_t ms,
 void shipping_poll(const struct shipping *s, struct pollfd out[PLACES_MAX])
 {
 	for (size_t i = 0; i < PLACES_MAX; i++)
-		out[i] = (struct pollfd){
-			.fd = i < s->count ? s->all[i].child.pipe : -1,
-			.events = POLLIN,
-		};
+		out[i] = child_poll(i < s->count ? &s->all[i].child : NULL);
 }
 
 void shipping_finish(struct shipping *s, const struct pollfd ended[PLACES_MAX])

@@ -129,10 +129,7 @@ int64_t uploads_start(struct uploads *u, int64_t ms,
 void uploads_poll(const struct uploads *u, struct pollfd out[PLACES_MAX])
 {
 	for (size_t i = 0; i < PLACES_MAX; i++)
-		out[i] = (struct pollfd){
-			.fd = i < u->count ? u->all[i].child.pipe : -1,
-			.events = POLLIN,
-		};
+		out[i] = child_poll(i < u->count ? &u->all[i].child : NULL);
 }
 
 void uploads_finish(struct uploads *u, const struct pollfd ended[PLACES_MAX])
