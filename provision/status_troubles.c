@@ -6,10 +6,7 @@
 #include "members/quorum.h"
 #include "status_look.h"
 
-enum {
-	SOON_S = 30 * 86400,
-	KEPT_MS = 60000, SHIPPED_MS = 900000,   /* as for /healthz */
-};
+enum { SOON_S = 30 * 86400 };
 
 /* Add the first line of an error; its hints are for the command that fails. */
 static void add_err(struct texts *out, const char *where, const char *what,
@@ -129,6 +126,16 @@ static void check_snapshots(const struct status_look *l, struct texts *out)
 		texts_add(out, "the newest verified snapshot is %s old", age);
 }
 
+/* The daemon knows how long changes may take. */
+static _Bool is_late(const struct json *changes)
+{
+	struct err ignored = ERR_INIT;
+	_Bool late = 0;
+
+	(void)!json_opt_bool(changes, "late", &late, &ignored);
+	return late;
+}
+
 static void check_changes(const struct status_look *l, size_t i,
                           struct texts *out)
 {
@@ -139,7 +146,7 @@ static void check_changes(const struct status_look *l, size_t i,
 		return;
 	proof = json_text(json_member(changes, "proof"));
 	places = json_member(changes, "places");
-	if (status_look_at_risk(changes) > KEPT_MS ||
+	if (is_late(changes) ||
 	    (proof != NULL && strcmp(proof, "failed") == 0)) {
 		texts_add(out, "%s: what changes in etcd is not kept well: "
 		          "'docker logs etcd-rolling-snapshots' tells why",
@@ -150,7 +157,7 @@ static void check_changes(const struct status_look *l, size_t i,
 		const struct json *p = json_item(places, k);
 		const char *why = json_text(json_member(p, "why"));
 
-		if (status_look_at_risk(p) > SHIPPED_MS && why != NULL)
+		if (is_late(p) && why != NULL)
 			texts_add(out, "%s: its changes are not copied: %.*s",
 			          host, (int)strcspn(why, "\n"), why);
 	}

@@ -91,12 +91,24 @@ static void check_places(const struct metrics *m, struct health *h)
 	}
 }
 
+static _Bool is_late(const struct metrics_changes *c)
+{
+	return c->on && c->at_risk_ms >= CHANGES_MS;
+}
+
+/* A place may be away as long as for copies of snapshots. */
+static _Bool is_late_there(const struct metrics *m,
+                           const struct metrics_shipped *c)
+{
+	return c->on && c->at_risk_ms >= c->every_ms + m->grace_s * 1000;
+}
+
 static void check_changes(const struct metrics *m, struct health *h)
 {
 	const struct metrics_changes *c = &m->changes;
 	char t[UNITS_TEXT];
 
-	if (!h->ok || !c->on || c->at_risk_ms < CHANGES_MS)
+	if (!h->ok || !is_late(c))
 		return;
 	h->ok = 0;
 	(void)snprintf(h->why, sizeof(h->why), "what changed in etcd in the "
@@ -106,7 +118,6 @@ static void check_changes(const struct metrics *m, struct health *h)
 	               (int)strcspn(c->why, "\n"), c->why);
 }
 
-/* A place may be away as long as for copies of snapshots. */
 static void check_shipped(const struct metrics *m, struct health *h)
 {
 	char t[UNITS_TEXT];
@@ -114,7 +125,7 @@ static void check_shipped(const struct metrics *m, struct health *h)
 	for (size_t i = 0; h->ok && i < m->place_count; i++) {
 		const struct metrics_shipped *c = &m->places[i].changes;
 
-		if (!c->on || c->at_risk_ms < c->every_ms + m->grace_s * 1000)
+		if (!is_late_there(m, c))
 			continue;
 		h->ok = 0;
 		(void)snprintf(h->why, sizeof(h->why), "what changed in etcd "
@@ -171,6 +182,7 @@ static void print_changes(const struct metrics *m, struct jsonout *o)
 {
 	jsonout_object(o, "changes");
 	jsonout_i64(o, "at_risk_ms", m->changes.at_risk_ms);
+	jsonout_bool(o, "late", is_late(&m->changes));
 	jsonout_u64(o, "revision", m->changes.revision);
 	jsonout_u64(o, "holes", m->changes.holes);
 	jsonout_str(o, "proof", manifest_result_word(m->changes.proof));
@@ -181,6 +193,8 @@ static void print_changes(const struct metrics *m, struct jsonout *o)
 		jsonout_object(o, NULL);
 		jsonout_str(o, "name", m->places[i].name);
 		jsonout_i64(o, "at_risk_ms", m->places[i].changes.at_risk_ms);
+		jsonout_bool(o, "late",
+		             is_late_there(m, &m->places[i].changes));
 		jsonout_str(o, "why", m->places[i].changes.why);
 		jsonout_end(o);
 	}
