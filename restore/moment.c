@@ -225,7 +225,7 @@ static int add_parts(const struct job *j, const char *identity, int *fd,
 static int choose_latest(struct job *j, const struct catalog_entry *en,
                          const char *path, struct err *e)
 {
-	if (j->wish.at_ms == 0 && j->wish.revision == 0)
+	if (moments_wants_newest(&j->wish))
 		j->wish.cluster_id = en->cluster_id;
 	if (find_way(j, e) < 0)
 		return -1;

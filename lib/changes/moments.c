@@ -41,7 +41,7 @@ _Bool moments_is_base(const struct catalog_entry *en,
 
 /* ---- the way to one ---- */
 
-static _Bool is_newest(const struct moments_wish *w)
+_Bool moments_wants_newest(const struct moments_wish *w)
 {
 	return w->at_ms == 0 && w->revision == 0;
 }
@@ -97,7 +97,8 @@ static int try_chain(struct moments *m, const struct moments_wish *w,
 	    changes_list_around(&m->changes, c, w->at_ms, around, e) < 0)
 		return -1;
 	for (int i = 0; i < 2 && out->from == 0; i++) {
-		out->base = find_base(m, c, around[i], is_newest(w));
+		out->base = find_base(m, c, around[i],
+		                      moments_wants_newest(w));
 		out->from = out->base != NULL ? out->base->revision : 0;
 	}
 	out->to = around[1];
@@ -123,7 +124,7 @@ static int choose(struct moments *m, const struct moments_wish *w,
 		    (way.chain->cluster_id == out->chain->cluster_id &&
 		     way.to > out->to))
 			*out = way;
-		if (!is_newest(w))
+		if (!moments_wants_newest(w))
 			break;
 	}
 	return 0;

@@ -27,7 +27,6 @@ _Bool moments_is_base(const struct catalog_entry *en,
 
 /* ---- the way to one ---- */
 
-/* Neither a time nor a revision: the newest moment. */
 struct moments_wish {
 	int64_t at_ms;                  /* since 1970; 0: any */
 	uint64_t revision;              /* 0: any */
@@ -35,6 +34,9 @@ struct moments_wish {
 	                                 * with; 0: any that is there */
 	uint64_t cluster_id;            /* 0: any */
 };
+
+/* Does it name neither a time nor a revision? */
+_Bool moments_wants_newest(const struct moments_wish *w);
 
 struct moments_way {
 	const struct changes_list_chain *chain; /* NULL: there is none */
