@@ -375,6 +375,7 @@ struct taking {
 	struct session *on;
 	const char *name;
 	_Bool only_there;
+	const struct fleet_host *copier;        /* it alone; or NULL */
 	struct buf *said;               /* by each host, by its number */
 };
 
@@ -429,7 +430,7 @@ static int take(struct fleet_host *h, void *arg, struct err *e)
 	               j->name == NULL ? "" : j->name);
 	if (j->name != NULL)
 		args[n++] = name;
-	if (j->only_there)
+	if (j->only_there || (j->copier != NULL && j->copier != h))
 		args[n++] = "--to=";
 	if (rc == 0)
 		rc = pack(j->on, h->number, &files, e);
@@ -448,6 +449,12 @@ void snapshots_take(struct session *on, const char *name, _Bool only_there,
 		.said = said,
 	};
 
+	/* Copies of one name would be written over each other, which not every
+	 * store bears. */
+	for (size_t i = on->fleet.count; name != NULL && i-- > 0;)
+		if (on->fleet.hosts[i].up &&
+		    (on->c.nodes[i].roles & CONFIG_ETCD) != 0)
+			j.copier = &on->fleet.hosts[i];
 	(void)fleet_each(&on->fleet, CONFIG_ETCD, take, &j);
 }
 
