@@ -375,7 +375,7 @@ struct taking {
 	struct session *on;
 	const char *name;
 	_Bool only_there;
-	const struct fleet_host *copier;        /* it alone; or NULL */
+	size_t first;                   /* hosts before it are done */
 	struct buf *said;               /* by each host, by its number */
 };
 
@@ -424,13 +424,16 @@ static int take(struct fleet_host *h, void *arg, struct err *e)
 		.program = "lifeboat-snapshotd", .args = args,
 		.folder = SNAPSHOTS_FOLDER, .files = &files,
 	};
-	int rc = own_image_send(h, &j->on->own, e);
+	int rc;
 
+	if (h->number < j->first)
+		return 0;
+	rc = own_image_send(h, &j->on->own, e);
 	(void)snprintf(name, sizeof(name), "--name=%.280s",
 	               j->name == NULL ? "" : j->name);
 	if (j->name != NULL)
 		args[n++] = name;
-	if (j->only_there || (j->copier != NULL && j->copier != h))
+	if (j->only_there)
 		args[n++] = "--to=";
 	if (rc == 0)
 		rc = pack(j->on, h->number, &files, e);
@@ -448,13 +451,19 @@ void snapshots_take(struct session *on, const char *name, _Bool only_there,
 		.on = on, .name = name, .only_there = only_there,
 		.said = said,
 	};
+	char store[FILES_STORE_ADDRESS];
 
 	/* Copies of one name would be written over each other, which not every
-	 * store bears. */
-	for (size_t i = on->fleet.count; name != NULL && i-- > 0;)
-		if (on->fleet.hosts[i].up &&
-		    (on->c.nodes[i].roles & CONFIG_ETCD) != 0)
-			j.copier = &on->fleet.hosts[i];
+	 * store bears: hosts take turns until one has made its copy. */
+	files_store_address(&on->c, store);
+	for (; name != NULL && store[0] != '\0' && !j.only_there &&
+	       j.first < on->fleet.count; j.first++) {
+		const struct fleet_host *h = &on->fleet.hosts[j.first];
+
+		(void)fleet_one(&on->fleet, j.first, CONFIG_ETCD, take, &j);
+		j.only_there = (h->node->roles & CONFIG_ETCD) != 0 && h->up &&
+		               h->err.kind == ERR_NONE;
+	}
 	(void)fleet_each(&on->fleet, CONFIG_ETCD, take, &j);
 }
 

@@ -91,7 +91,7 @@ void snapshots_doubt_drilled(struct session *on, size_t host, const char *name,
  * must not make a restore fail; the daemons make them later.  What
  * lifeboat-snapshotd prints as JSON goes to `said` of each host's number, or
  * nowhere when that is NULL; those that failed are in the fleet with their
- * reason. */
+ * reason.  Of one with a name, the first host that can makes the copy. */
 void snapshots_take(struct session *on, const char *name, _Bool only_there,
                     struct buf *said);
 
