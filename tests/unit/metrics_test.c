@@ -402,6 +402,36 @@ static void changes_that_are_not_kept_are_no_health(void **state)
 	       "12h 36m are allowed\n");
 }
 
+static size_t count_late(const struct metrics *m)
+{
+	struct buf b = BUF_INIT(BUF_MAX_TEXT);
+	size_t n = 0;
+
+	(void)health_print_json(m, &b);
+	for (const char *at = b.data;
+	     (at = strstr(at + 1, "\"late\": true")) != NULL;)
+		n++;
+	buf_close(&b);
+	return n;
+}
+
+static void json_tells_which_changes_are_late(void **state)
+{
+	struct metrics m = sample();
+	struct metrics_shipped *there = &m.places[m.place_count++].changes;
+
+	(void)state;
+	m.changes = (struct metrics_changes){ .on = 1, .at_risk_ms = 59999 };
+	*there = (struct metrics_shipped){
+		.on = 1, .every_ms = 1000, .at_risk_ms = H * 1000 + 999,
+	};
+	assert_int_equal(count_late(&m), 0);
+	there->at_risk_ms++;
+	assert_int_equal(count_late(&m), 1);
+	m.changes.at_risk_ms++;
+	assert_int_equal(count_late(&m), 2);
+}
+
 static void a_refusal_is_told_at_once(void **state)
 {
 	struct metrics m = sample();
@@ -508,6 +538,7 @@ int main(void)
 		cmocka_unit_test(judges_each_place),
 		cmocka_unit_test(a_failed_drill_is_no_health),
 		cmocka_unit_test(changes_that_are_not_kept_are_no_health),
+		cmocka_unit_test(json_tells_which_changes_are_late),
 		cmocka_unit_test(a_refusal_is_told_at_once),
 		cmocka_unit_test(tells_health_in_json),
 		cmocka_unit_test(serves_pages),
