@@ -1,9 +1,7 @@
 #include "clean.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <mntent.h>
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,20 +9,7 @@
 #include <unistd.h>
 
 #include "files/tree.h"
-
-/* What kubelets mount for pods is not seen from within our container. */
-static int enter_host(struct err *e)
-{
-	int fd = open("/proc/1/ns/mnt", O_RDONLY | O_CLOEXEC), rc;
-
-	if (fd < 0)
-		return err_sys(e, "cannot see what the host has mounted");
-	rc = setns(fd, CLONE_NEWNS);
-	if (rc < 0)
-		(void)err_sys(e, "cannot work where the host's mounts are");
-	(void)close(fd);
-	return rc;
-}
+#include "host.h"
 
 /* ---- mounts ---- */
 
@@ -117,7 +102,8 @@ static int remove_folder(const char *name, const char *file, struct err *e)
 int clean_run(int argc, char **argv, struct err *e)
 {
 	char *keep = NULL;
-	int rc = enter_host(e), i = 0;
+	/* What kubelets mount for pods is not seen from our container. */
+	int rc = host_enter(e), i = 0;
 
 	if (rc == 0 && argc > 1 && strcmp(argv[0], "--keep") == 0) {
 		keep = realpath(argv[1], NULL);

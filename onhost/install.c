@@ -1,6 +1,5 @@
 #include "install.h"
 
-#include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
@@ -11,6 +10,7 @@
 #include "files/file.h"
 #include "files/stage.h"
 #include "files/tree.h"
+#include "host.h"
 
 /* Is `path` a file with these bytes, rights and owner already? */
 static _Bool is_there(const char *path, const struct stat *want,
@@ -30,22 +30,6 @@ static _Bool is_there(const char *path, const struct stat *want,
 	return same;
 }
 
-/* Make the folders above `path`. */
-static int make_folders(char *path, struct err *e)
-{
-	for (char *c = path + 1; (c = strchr(c, '/')) != NULL; c++) {
-		int rc;
-
-		*c = '\0';
-		rc = mkdir(path, 0755);
-		*c = '/';
-		if (rc < 0 && errno != EEXIST)
-			return err_sys(e, "cannot make the folder of '%s'",
-			               path);
-	}
-	return 0;
-}
-
 static int write_file(char *path, const struct stat *want,
                       const struct buf *text, struct err *e)
 {
@@ -53,10 +37,9 @@ static int write_file(char *path, const struct stat *want,
 	char *slash = strrchr(path, '/');
 	int rc = -1;
 
-	if (make_folders(path, e) < 0)
-		return -1;
 	*slash = '\0';
-	if (stage_open(&s, slash == path ? "/" : path, slash + 1, 0600,
+	if (host_make_folder(path, e) < 0 ||
+	    stage_open(&s, slash == path ? "/" : path, slash + 1, 0600,
 	               e) < 0)
 		goto out;
 	if (fchown(s.fd, want->st_uid, want->st_gid) < 0 ||

@@ -6,7 +6,9 @@
 #include "ask.h"
 #include "clean.h"
 #include "hold.h"
+#include "host.h"
 #include "install.h"
+#include "kubeadm.h"
 #include "look.h"
 #include "ports.h"
 #include "remark.h"
@@ -20,10 +22,12 @@ int main(int argc, char **argv)
 		int (*run)(int argc, char **argv, struct err *e);
 	} cmds[] = {
 		{ "ask", ask_run }, { "clean", clean_run },
-		{ "hold", hold_run }, { "install", install_run },
+		{ "hold", hold_run }, { "host", host_run },
+		{ "install", install_run }, { "kubeadm", kubeadm_run },
 		{ "listen", ports_listen }, { "look", look_run },
-		{ "reach", ports_reach }, { "remark", remark_run },
-		{ "swap", swap_run }, { "way", way_run },
+		{ "probe", ports_probe }, { "reach", ports_reach },
+		{ "remark", remark_run }, { "swap", swap_run },
+		{ "way", way_run },
 	};
 	struct err e = ERR_INIT;
 

@@ -62,21 +62,6 @@ static void print_text(const char *file, const struct config *c,
 	print_snapshots(c);
 }
 
-static void append_notes(struct jsonout *o, const struct diag *n)
-{
-	jsonout_list(o, "notes");
-	for (size_t i = 0; i < n->count; i++) {
-		jsonout_object(o, NULL);
-		jsonout_str(o, "level", diag_word(n->items[i].level));
-		jsonout_u64(o, "line", n->items[i].line);
-		jsonout_u64(o, "column", n->items[i].column);
-		jsonout_str(o, "path", n->items[i].path);
-		jsonout_str(o, "text", n->items[i].text);
-		jsonout_end(o);
-	}
-	jsonout_end(o);
-}
-
 static int print_json(const char *file, const struct config *c,
                       const struct diag *n, struct err *e)
 {
@@ -94,7 +79,7 @@ static int print_json(const char *file, const struct config *c,
 		jsonout_u64(&o, config_role_word(i), config_count(c, 1U << i));
 	jsonout_u64(&o, "errors", n->errors);
 	jsonout_u64(&o, "warnings", n->warnings);
-	append_notes(&o, n);
+	diag_put(n, "notes", &o);
 	jsonout_end(&o);
 	return cli_print(&text, e);
 }
@@ -156,14 +141,17 @@ static int check_keys(const char *file, struct diag *n, struct err *e)
 static int check_hosts(const struct settings *s, const struct config *c,
                        struct diag *n, struct err *e)
 {
-	const struct fleet_options o = { .accept_new = s->accept_new_hosts };
+	struct fleet_options o = { .accept_new = s->accept_new_hosts };
+	struct kube k = KUBE_INIT;
 	struct own_image own = OWN_IMAGE_INIT;
 	struct fleet f = FLEET_INIT;
 	int rc;
 
 	if (!s->hosts || n->errors > 0)
 		return 0;
-	rc = own_image_find(&own, e);
+	rc = kube_open(&k, c, e) < 0 ? -1 : own_image_find(&own, e);
+	o.kubeadm = k.kubeadm;
+	kube_close(&k);
 	if (rc == 0)
 		rc = fleet_open(&f, c, &o, e);
 	if (rc == 0)

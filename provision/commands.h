@@ -3,8 +3,10 @@
 #ifndef PROVISION_COMMANDS_H
 #define PROVISION_COMMANDS_H
 
+int adopt_run(void *config, int argc, char **argv);
 int cert_run(void *config, int argc, char **argv);
 int check_run(void *config, int argc, char **argv);
+int cleanup_run(void *config, int argc, char **argv);
 int init_run(void *config, int argc, char **argv);
 int kubeconfig_run(void *config, int argc, char **argv);
 int lb_run(void *config, int argc, char **argv);

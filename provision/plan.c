@@ -14,6 +14,7 @@
 #include "plan/drift_secret.h"
 #include "plan/files.h"
 #include "plan/version_steps.h"
+#include "plan_engine.h"
 #include "plan_hosts.h"
 #include "settings.h"
 
@@ -41,6 +42,11 @@ struct plan {
 
 /* ---- what a node should run ---- */
 
+static const char *const kinds[] = {
+	[DESIRED_POD] = "static pod", [DESIRED_SERVICE] = "service",
+	[DESIRED_DAEMON_SET] = "DaemonSet",
+};
+
 static void print_node(const struct config_node *n, const struct desired *d)
 {
 	char roles[CONFIG_ROLES_TEXT];
@@ -48,8 +54,14 @@ static void print_node(const struct config_node *n, const struct desired *d)
 	config_roles_text(n->roles, roles);
 	(void)printf("%s  (%s)\n", n->address, roles);
 	for (size_t i = 0; i < d->count; i++)
-		(void)printf("  %-24s %s\n", d->list[i].name,
-		             d->list[i].image);
+		if (d->list[i].kind == DESIRED_CONTAINER)
+			(void)printf("  %-24s %s\n", d->list[i].name,
+			             d->list[i].image);
+		else
+			(void)printf("  %-24s %s%s(%s)\n", d->list[i].name,
+			             d->list[i].image,
+			             d->list[i].image[0] != '\0' ? " " : "",
+			             kinds[d->list[i].kind]);
 }
 
 /* Append only the names of values that may be secret. */
@@ -68,6 +80,8 @@ static void append_container(struct jsonout *o,
 {
 	jsonout_object(o, NULL);
 	jsonout_str(o, "name", c->name);
+	if (c->kind != DESIRED_CONTAINER)
+		jsonout_str(o, "kind", kinds[c->kind]);
 	jsonout_str(o, "image", c->image);
 	append_texts(o, "entrypoint", &c->entrypoint);
 	append_texts(o, "args", &c->args);
@@ -107,7 +121,7 @@ static void append_file(struct jsonout *o, const struct config *c,
 {
 	static const char *const from[] = {
 		NULL, "certificate", "key", "encryption keys", "cluster.yml",
-		"state",
+		"state", "certificate", "public key", "certificate and key",
 	};
 
 	jsonout_object(o, NULL);
@@ -305,6 +319,8 @@ static void find_version(struct plan *p, const char *file)
 	};
 	char doubt[KUBE_DOUBT];
 
+	if (!p->state.kubeadm)
+		kube_keep_engine(&p->k, &p->c, p->state.kubernetes);
 	kube_take_running(&p->k, &p->c, &runs, p->state.kubernetes);
 	find_steps(p, running_find(&runs, "kube-apiserver"));
 	if (kube_doubt(&p->k, doubt))
@@ -445,6 +461,7 @@ static int print_json(struct plan *p, struct err *e)
 
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "kubernetesVersion", p->k.version.text);
+	jsonout_str(&o, "engine", p->k.kubeadm ? "kubeadm" : "rke");
 	append_steps(&o, p);
 	jsonout_list(&o, "nodes");
 	rc = each_node(p, &o, e);
@@ -476,6 +493,13 @@ static int print_text(struct plan *p, struct err *e)
 	return 0;
 }
 
+/* A state that has no version is of no cluster yet. */
+static _Bool changes_engine(const struct plan *p)
+{
+	return p->hosts == NULL && p->state.kubernetes[0] != '\0' &&
+	       p->k.kubeadm != p->state.kubeadm;
+}
+
 int plan_run(void *config, int argc, char **argv)
 {
 	struct plan p = {
@@ -501,7 +525,9 @@ int plan_run(void *config, int argc, char **argv)
 	}
 	if (rc == 0)
 		rc = find_left(&p, &e);
-	if (rc == 0)
+	if (rc == 0 && changes_engine(&p))
+		rc = plan_engine_print(p.s, file, &e);
+	else if (rc == 0)
 		rc = p.s->json ? print_json(&p, &e) : print_text(&p, &e);
 	plan_hosts_clear(p.hosts, &p.c);
 	state_clear(&p.state);

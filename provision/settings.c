@@ -4,7 +4,8 @@
 #include "commands.h"
 
 enum { CHECK = 1, LB = 2, PLAN = 4, INIT = 8, CERT = 16, UP = 32,
-       KUBECONFIG = 64, SNAPSHOT = 128, STATUS = 256, REMOVE = 512 };
+       KUBECONFIG = 64, SNAPSHOT = 128, STATUS = 256, REMOVE = 512,
+       CLEANUP = 1024, ADOPT = 2048 };
 
 #define AT(field) offsetof(struct settings, field)
 
@@ -20,16 +21,18 @@ const char *const settings_services[] = {
 static const struct cli_opt opts[] = {
 	{ .name = "json", .type = CLI_FLAG, .offset = AT(json),
 	  .help = "print the result as JSON",
-	  .cmds = CHECK | PLAN | CERT | UP | SNAPSHOT | STATUS | REMOVE },
+	  .cmds = CHECK | PLAN | CERT | UP | SNAPSHOT | STATUS | REMOVE |
+	          CLEANUP },
 	{ .name = "hosts", .type = CLI_FLAG, .offset = AT(hosts),
 	  .help = "check the hosts, too: disks, clocks, ports and what else a "
 	  "cluster needs", .cmds = CHECK },
 	{ .name = "accept-new-hosts", .type = CLI_FLAG,
 	  .offset = AT(accept_new_hosts), .help = "trust the ssh keys of hosts "
 	  "that are not in known_hosts yet; a changed key is refused all the "
-	  "same", .cmds = CHECK | UP | SNAPSHOT | STATUS | CERT | REMOVE },
+	  "same", .cmds = CHECK | UP | SNAPSHOT | STATUS | CERT | REMOVE |
+	                  PLAN | CLEANUP | ADOPT },
 	CLI_PATIENCE_ROW(AT(patience), CHECK | UP | SNAPSHOT | STATUS | CERT |
-	                 REMOVE),
+	                 REMOVE | PLAN | CLEANUP | ADOPT),
 	{ .name = "node-size", .type = CLI_TEXT, .offset = AT(node_size),
 	  .arg = "CPU,MEMORY,DISK", .help = "show what such a node, "
 	  "\"32,64Gi,100Gi\", has for pods after the reservations of the "
@@ -40,8 +43,15 @@ static const struct cli_opt opts[] = {
 	  "-aq)' on one of them, or is a folder of such .json files",
 	  .cmds = PLAN },
 	{ .name = "dry-run", .type = CLI_FLAG, .offset = AT(dry_run),
-	  .help = "show what 'cert create' would make, and make nothing",
-	  .cmds = CERT },
+	  .help = "show what 'cert create' would make, or 'cleanup' remove, "
+	  "and change nothing", .cmds = CERT | CLEANUP },
+	{ .name = "kubeconfig", .type = CLI_PATH, .offset = AT(kubeconfig),
+	  .arg = "FILE", .help = "an administrator's, with certificate and "
+	  "key, such as /etc/kubernetes/admin.conf of a master",
+	  .cmds = ADOPT },
+	{ .name = "ssh-user", .type = CLI_TEXT, .offset = AT(ssh_user),
+	  .dflt = "root", .arg = "NAME", .help = "who logs in on the hosts, "
+	  "and may use their Docker", .cmds = ADOPT },
 	{ .name = "key-type", .type = CLI_CHOICE, .offset = AT(key_type),
 	  .dflt = "rsa-2048", .arg = "TYPE", .help = "type of new keys",
 	  .cmds = CERT | UP, .choices = key_types },
@@ -144,7 +154,10 @@ static const struct cli_cmd cmds[] = {
 	  "Computes the containers of each node from FILE, or from cluster.yml "
 	  "in this folder, as RKE would; --json prints them whole, with all "
 	  "arguments, variables and folders.  Values that may be secret are "
-	  "left out.  No host is contacted.\n\nWith --running it shows what "
+	  "left out.  No host is contacted, unless the line 'engine: kubeadm' "
+	  "has come or gone: then it shows what that does on each host, and "
+	  "what stands against it (exit code 4).\n\n"
+	  "With --running it shows what "
 	  "differs from the containers that exist, and why; the order of flags "
 	  "does not count.  A container that is replaced keeps its data, which "
 	  "lies in folders of the host.  The files tell which node they are "
@@ -156,7 +169,22 @@ static const struct cli_cmd cmds[] = {
 	  "after each step every member is checked.  What already matches is "
 	  "not touched, so it can be run at any time, and the next run "
 	  "finishes one that was killed.  Keys are written to cluster.lifeboat "
-	  "beside FILE before any host gets one.", 0, 1, UP, up_run },
+	  "beside FILE before any host gets one.\n\nWith 'engine: kubeadm' in "
+	  "FILE it hands a running cluster over to kubeadm, while the API and "
+	  "all pods go on; without that line again, it takes the cluster back.",
+	  0, 1, UP, up_run },
+	{ "cleanup", "[FILE]", "remove what RKE has left, after 'engine: "
+	  "kubeadm'", "Removes RKE's stopped containers, its keys on the "
+	  "hosts, and the rights of its jobs and of its shared kubelet "
+	  "certificate.  After that there is no way back from kubeadm.", 0, 1,
+	  CLEANUP, cleanup_run },
+	{ "adopt", "[FILE]", "write a cluster.yml for a cluster of kubeadm",
+	  "Reads the nodes and the configuration of a cluster that kubeadm has "
+	  "built, by --kubeconfig, and writes them to FILE, or to cluster.yml "
+	  "in this folder.  The keys of its authorities come from a master "
+	  "over ssh, into cluster.lifeboat.  The hosts need Docker beside "
+	  "containerd.  Nothing in the cluster changes before 'up'.", 0, 1,
+	  ADOPT, adopt_run },
 	{ "status", "[FILE]", "show the state of the cluster",
 	  "Asks all hosts of FILE, or of cluster.yml in this folder, their "
 	  "nodes and every member of etcd, and lists what is wrong: hosts that "
@@ -229,7 +257,7 @@ static const struct cli_section sections[] = {
 	  "\tkubectl --kubeconfig kube_config_cluster.yml create "
 	  "clusterrolebinding anna --clusterrole view --user anna" },
 	{ "SEE ALSO", "lifeboat-snapshotd(8), lifeboat-restore(8); "
-	  "first-cluster.md, cluster.md and broken.md in "
+	  "first-cluster.md, cluster.md, kubeadm.md and broken.md in "
 	  "/usr/share/doc/lifeboat" },
 	{ .title = NULL },
 };

@@ -17,6 +17,7 @@ struct settings {
 	char *name, *output;            /* of a snapshot */
 	struct store_flags store;       /* where it goes, too */
 	char *user, *group;             /* whom a kubeconfig is for */
+	char *kubeconfig, *ssh_user;    /* of adopt */
 	uint64_t days;
 	uint64_t patience;
 	uint64_t listen, weight, max_fails;

@@ -33,8 +33,10 @@ static int look_host(struct fleet_host *h, void *arg, struct err *e)
 	struct desired d = { .count = 0 };
 	int rc = desired_node(&l->on.c, &l->on.k, h->number, &d, e);
 
-	while (rc == 0 && own->count < d.count) {
-		rc = compare(&l->on, h, &d.list[own->count],
+	for (size_t i = 0; rc == 0 && i < d.count; i++) {
+		if (d.list[i].kind == DESIRED_DAEMON_SET)
+			continue;
+		rc = compare(&l->on, h, &d.list[i],
 		             &own->containers[own->count], e);
 		own->count += rc == 0;
 	}

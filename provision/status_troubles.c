@@ -3,6 +3,8 @@
 
 #include "base/clock.h"
 #include "base/units.h"
+#include "config/kubeadm.h"
+#include "handover/handover.h"
 #include "members/quorum.h"
 #include "status_look.h"
 
@@ -182,6 +184,18 @@ static void check_system_pods(const struct status_look *l, struct texts *out)
 		texts_add(out, "%s", l->no_pods.list[i]);
 }
 
+static void check_engine(const struct session *on, struct texts *out)
+{
+	_Bool named = kubeadm_is_named(&on->c);
+
+	if (named && !on->state.kubeadm)
+		texts_add(out, "RKE's containers run the cluster: 'up' hands "
+		          "it over to kubeadm");
+	if (!named && handover_has_way_back(&on->state, &on->k.version))
+		texts_add(out, "kubeadm runs the cluster, and the cluster.yml "
+		          "does not say so: 'up' takes it back");
+}
+
 void status_troubles(const struct status_look *l, struct texts *out)
 {
 	if (!l->has_api)
@@ -194,6 +208,7 @@ void status_troubles(const struct status_look *l, struct texts *out)
 		check_member(l, i, out);
 		check_changes(l, i, out);
 	}
+	check_engine(&l->on, out);
 	check_system_pods(l, out);
 	check_alarms(l, out);
 	check_strangers(l, out);
@@ -211,6 +226,9 @@ void status_troubles_doors(const struct status_look *l, struct texts *out)
 			texts_add(out, "%s has kube-ca-key.pem, the key of the "
 			          "authority: 'up' removes it",
 			          l->on.c.nodes[i].address);
+	if (l->on.state.rke[0] != '\0')
+		texts_add(out, "RKE's containers and keys are kept for the way "
+		          "back: 'cleanup' removes them");
 	if (!l->on.c.etcd_ca && config_count(&l->on.c, CONFIG_ETCD) > 0)
 		texts_add(out, "the key of every node opens etcd: 'up' ends "
 		          "that with services.etcd.own_ca: true");

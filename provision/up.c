@@ -10,9 +10,13 @@
 #include "certs/pki_authority.h"
 #include "certs/pki_tokens.h"
 #include "commands.h"
+#include "config/kubeadm.h"
 #include "config/rules.h"
-#include "files/file.h"
+#include "handover/handover.h"
+#include "handover/obstacles.h"
+#include "hosts/component.h"
 #include "hosts/owner.h"
+#include "kube/kubelet_rbac.h"
 #include "kube/secrets.h"
 #include "rollout/addons.h"
 #include "rollout/addons_network.h"
@@ -20,6 +24,7 @@
 #include "rollout/leave.h"
 #include "rollout/network.h"
 #include "rollout/preflight.h"
+#include "rollout/preflight_kubeadm.h"
 #include "rollout/rke_state.h"
 #include "rollout/snapshots.h"
 #include "up_upgrade.h"
@@ -31,6 +36,7 @@ struct up {
 	struct lock lock;
 	struct session on;
 	struct rollout rollout;
+	struct handover handover;
 };
 
 /* ---- before any host is changed ---- */
@@ -66,34 +72,66 @@ static int find_cluster(struct fleet_host *h, void *arg, struct err *e)
 	_Bool there = 0;
 
 	for (int i = 0; i < 3 && !there; i++)
-		if (docker_has(&h->docker, names[i], &there, e) < 0)
+		if (component_has(h, names[i], &there, e) < 0)
 			return -1;
 	if (there)
 		*found = h;
 	return 0;
 }
 
-/* Check the hosts, and report all findings at once.  When the cluster `lives`,
- * only their clocks are checked. */
+/* Report all findings at once, and clear them; with an error among them, refuse
+ * as `why` says. */
+static int judge(const struct up *u, struct diag *n, const char *why,
+                 struct err *e)
+{
+	int rc = diag_finish(n, e);
+
+	for (size_t i = 0; rc == 0 && i < n->count; i++)
+		events_note(&u->on.events, &n->items[i]);
+	if (rc == 0 && n->errors > 0)
+		rc = err_set(e, ERR_REFUSED, "%s; nothing was changed", why);
+	diag_clear(n);
+	return rc;
+}
+
+/* Check the hosts.  When the cluster `lives`, only their clocks are checked,
+ * and the programs that kubeadm's way needs. */
 static int check_fit(struct up *u, _Bool lives, struct err *e)
 {
+	static const char failed[] = "these hosts failed the checks above";
 	struct diag n = DIAG_INIT;
-	int rc;
 
 	events_step(&u->on.events, "hosts");
-	rc = lives ? preflight_clocks(&u->on.fleet, &n, e)
-	     : preflight_run(&u->on.fleet, &u->on.own, 0, &n, e);
-	if (rc == 0)
-		rc = diag_finish(&n, e);
-	for (size_t i = 0; rc == 0 && i < n.count; i++)
-		events_note(&u->on.events, &n.items[i]);
-	if (rc == 0 && n.errors > 0)
-		rc = err_set(e, ERR_REFUSED, "%s; nothing was changed",
-		             lives ? "certificates and tokens fail with such "
-		             "clocks: set them" : "these hosts failed the "
-		             "checks above");
-	diag_clear(&n);
-	return rc;
+	if ((lives ? preflight_clocks(&u->on.fleet, &n, e)
+	     : preflight_run(&u->on.fleet, &u->on.own, 0, &n, e)) < 0) {
+		diag_clear(&n);
+		return -1;
+	}
+	if (judge(u, &n, lives ? "certificates and tokens fail with such "
+	          "clocks: set them" : failed, e) < 0)
+		return -1;
+	if (lives && u->on.k.kubeadm && u->on.state.kubeadm)
+		preflight_kubeadm_check(&u->on.fleet, &u->on.k, 0, &n);
+	return judge(u, &n, failed, e);
+}
+
+/* Where the engine changes, the cluster is asked with the keys of before. */
+static int begin_handover(struct up *u, struct err *e)
+{
+	struct handover *h = &u->handover;
+	struct diag n = DIAG_INIT;
+
+	if (handover_find(h, &u->on, e) < 0)
+		return -1;
+	if (h->way == HANDOVER_NONE)
+		return 0;
+	if (session_log_in(&u->on, u->path, e) < 0 ||
+	    (handover_is_new(h) && obstacles_find(&u->on, &n, e) < 0)) {
+		diag_clear(&n);
+		return -1;
+	}
+	return judge(u, &n, "that stands against the hand-over to kubeadm",
+	             e) < 0 ? -1 : handover_begin(h, e);
 }
 
 /* Keys for a new cluster must never reach hosts on which another runs. */
@@ -112,7 +150,8 @@ static int check_new(struct up *u, struct err *e)
 	(void)err_set(e, ERR_REFUSED, "a cluster runs on %s, and its state is "
 	              "not beside '%s'", found->node->address, u->on.file);
 	return err_hint(e, "'lifeboat-provision cert recover' takes it from a "
-	                "snapshot");
+	                "snapshot, and 'lifeboat-provision adopt' from a "
+	                "cluster that kubeadm has built");
 }
 
 /* Make a new authority, unless the last one has yet to reach some hosts. */
@@ -212,10 +251,15 @@ static int close_etcd(struct up *u, struct err *e)
 }
 
 /* In a cluster that RKE built every key opens etcd, unless its owner wants that
- * to end. */
+ * to end, or kubeadm does. */
+static _Bool wants_etcd_ca(const struct session *on)
+{
+	return config_bool(&on->c, "services.etcd.own_ca") || on->k.kubeadm;
+}
+
 static int part_etcd(struct up *u, struct err *e)
 {
-	if (!config_bool(&u->on.c, "services.etcd.own_ca") ||
+	if (!wants_etcd_ca(&u->on) ||
 	    pki_has_etcd_ca(&u->on.state, &u->on.c))
 		return 0;
 	u->path[0] = '\0';
@@ -281,9 +325,11 @@ static int settle_keys(struct up *u, struct err *e)
 		rc = check_version(u, e);
 	if (rc == 0)
 		rc = up_upgrade_check(on, &runs, e);
+	if (rc == 0)
+		rc = begin_handover(u, e);
 	if (rc == 0 && u->certs != UP_KEEP && u->certs != UP_PREPARE)
 		rc = change_certs(u, e);
-	if (rc == 0 && u->certs == UP_KEEP)
+	if (rc == 0 && (u->certs == UP_KEEP || on->k.kubeadm))
 		rc = part_etcd(u, e);
 	if (rc == 0)
 		rc = session_settle(on, (enum cert_key)u->s->key_type, u->path,
@@ -322,6 +368,16 @@ static int add_rest(struct rollout *r, struct err *e)
 	return -1;
 }
 
+/* An API server of an adopted cluster shows kubelets our certificate as soon as
+ * it has the file. */
+static void grant_early(struct up *u)
+{
+	struct err ignored = ERR_INIT;
+
+	if (u->on.k.kubeadm && kubeadm_is_plain(&u->on.c))
+		(void)!kubelet_rbac_put(&u->on, &u->rollout.changed, &ignored);
+}
+
 static int roll_out(struct up *u, struct err *e)
 {
 	static const struct {
@@ -333,15 +389,19 @@ static int roll_out(struct up *u, struct err *e)
 		{ "snapshots", rollout_snapshots },
 		{ "nodes", rollout_workers }, { "ready", rollout_ready },
 	};
-	int rc = 0;
+	struct rollout *r = &u->rollout;
 
-	u->rollout = (struct rollout){ .on = &u->on };
-	for (size_t i = 0; rc == 0 && i < sizeof(steps) / sizeof(steps[0]);
-	     i++) {
+	*r = (struct rollout){ .on = &u->on };
+	grant_early(u);
+	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
+		if (steps[i].run == rollout_etcd &&
+		    handover_kubelets(&u->handover, r, e) < 0)
+			return -1;
 		events_step(&u->on.events, steps[i].name);
-		rc = steps[i].run(&u->rollout, e);
+		if (steps[i].run(r, e) < 0)
+			return -1;
 	}
-	return rc == 0 ? add_rest(&u->rollout, e) : -1;
+	return add_rest(r, e) < 0 ? -1 : handover_end(&u->handover, r, e);
 }
 
 /* All API servers have the state's keys for Secrets by now.  A moment is
@@ -364,11 +424,7 @@ static int finish_secrets(struct up *u, struct err *e)
 		return err_hint(e, "all Secrets can be read; run the same "
 		                "again to encrypt the rest anew");
 	encryption_rotate_end(&on->state);
-	file_wipe(&on->contents.state_text);
-	if (state_write(&on->state, u->path, 1, e) < 0 ||
-	    file_read(u->path, &on->contents.state_text, e) < 0)
-		return -1;
-	return rollout_files(&u->rollout, e);
+	return session_save(on, e) < 0 ? -1 : rollout_files(&u->rollout, e);
 }
 
 /* ---- the last word ---- */
@@ -430,7 +486,7 @@ int up_make(const struct settings *s, const char *file, enum up_certs certs,
 {
 	struct up u = {
 		.s = s, .certs = certs, .lock = LOCK_INIT,
-		.on = SESSION_INIT,
+		.on = SESSION_INIT, .handover = HANDOVER_INIT,
 	};
 	const struct fleet_options o = {
 		.accept_new = s->accept_new_hosts, .stop = stop_by_signal(),
@@ -440,6 +496,7 @@ int up_make(const struct settings *s, const char *file, enum up_certs certs,
 	int rc;
 
 	u.on.events.json = s->json;
+	u.on.hands_over = 1;
 	rc = session_read(&u.on, file, e);
 	if (rc == 0 && u.on.c.warnings > 0)
 		events_warn(&u.on.events, file, "'lifeboat-provision "
@@ -461,13 +518,13 @@ int up_make(const struct settings *s, const char *file, enum up_certs certs,
 	if (rc == 0)
 		rc = finish_secrets(&u, e);
 	/* All hosts know etcd's own authority by now. */
-	again = rc == 0 && certs == UP_KEEP &&
-	        config_bool(&u.on.c, "services.etcd.own_ca") &&
+	again = rc == 0 && certs == UP_KEEP && wants_etcd_ca(&u.on) &&
 	        pki_authority_etcd_has_old(&u.on.state) &&
 	        fleet_count(&u.on.fleet, ~0U) == u.on.fleet.count;
 	if (rc == 0 && !again && certs != UP_PREPARE &&
 	    certs != UP_LEARN_TOKENS && certs != UP_LEARN_SECRETS)
 		rc = up_report(&u.rollout, e);
+	handover_clear(&u.handover);
 	session_close(&u.on);
 	lock_drop(&u.lock);
 	return again ? up_make(s, file, UP_CLOSE_ETCD, e) : rc;

@@ -1,6 +1,6 @@
 #include "up_upgrade.h"
 
-#include "hosts/container.h"
+#include "hosts/component.h"
 #include "kube/kube_api.h"
 #include "plan/version_steps.h"
 #include "rollout/rolling_update.h"
@@ -16,7 +16,7 @@ static void find_running(struct session *on, struct version *out)
 		struct version is;
 
 		if (h->up && (h->node->roles & CONFIG_CONTROL) != 0 &&
-		    container_read(h, "kube-apiserver", &runs, &ignored) == 0 &&
+		    component_read(h, "kube-apiserver", &runs, &ignored) == 0 &&
 		    version_of_image(runs.list[0].image, &is) &&
 		    (out->text[0] == '\0' || version_steps_back(out, &is)))
 			*out = is;
@@ -28,6 +28,13 @@ int up_upgrade_check(struct session *on, struct version *out, struct err *e)
 {
 	*out = (struct version){ .text = "" };
 	find_running(on, out);
+	if (on->state.kubeadm && out->text[0] != '\0' &&
+	    on->k.version.minor > out->minor + 1) {
+		(void)err_set(e, ERR_REFUSED, "kubeadm upgrades by one minor "
+		              "version at a time, not from %s to %s; nothing "
+		              "was changed", out->text, on->k.version.text);
+		return err_hint(e, "1.%u comes next", out->minor + 1);
+	}
 	if (out->text[0] == '\0' || !version_steps_back(out, &on->k.version))
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "the cluster runs Kubernetes %s, and "

@@ -5,6 +5,7 @@
 
 #include "base/stop.h"
 #include "certs/keys.h"
+#include "hosts/component.h"
 #include "member_etcd.h"
 #include "rollout/join.h"
 #include "rollout/rollout.h"
@@ -15,7 +16,7 @@ static int prepare(struct session *on, struct fleet_host *h, struct err *e)
 	struct rollout all = { .on = on };
 	_Bool there = 0;
 
-	if (docker_has(&h->docker, "etcd", &there, e) < 0)
+	if (component_has(h, "etcd", &there, e) < 0)
 		return -1;
 	return there ? 0 : rollout_images(&all, e) < 0 ? -1
 	       : rollout_files(&all, e);

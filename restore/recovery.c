@@ -9,6 +9,7 @@
 #include "base/grow.h"
 #include "certs/pki.h"
 #include "files/swap.h"
+#include "hosts/component.h"
 
 /* ---- what has begun there? ---- */
 
@@ -165,12 +166,19 @@ static int look(struct fleet_host *h, void *arg, struct err *e)
 	return rc == 0 ? find_traces(r, h, e) : -1;
 }
 
-/* kube-proxy is the last that `lifeboat-provision up` starts on a host. */
+/* The last that `lifeboat-provision up` starts on a host. */
+static const char *last_of(const struct recovery *r, const struct fleet_host *h)
+{
+	return !r->on.k.kubeadm ? "kube-proxy"
+	       : (h->node->roles & CONFIG_CONTROL) != 0 ? "kube-scheduler"
+	       : "kubelet";
+}
+
 static int find_new_host(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct recovery *r = arg;
 	_Bool there = 0;
-	int rc = docker_has(&h->docker, "kube-proxy", &there, e);
+	int rc = component_has(h, last_of(r, h), &there, e);
 
 	if ((h->node->roles & CONFIG_ETCD) != 0)
 		there = there && r->of[h->number].etcd.has_container;

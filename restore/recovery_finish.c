@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "base/wait.h"
-#include "hosts/container.h"
+#include "hosts/component.h"
 #include "kube/kube_api.h"
 #include "recovery.h"
 #include "rollout/addons.h"
@@ -71,7 +71,7 @@ static int renew(struct recovery *r, struct fleet_host *h, const char *name,
 	int rc;
 
 	*out = 0;
-	rc = container_read(h, name, &all, &why);
+	rc = component_read(h, name, &all, &why);
 	if (rc == 0)
 		rc = compare_hosts(r, h, &all.list[0], flag, out, e);
 	else if (why.kind == ERR_MISSING)
@@ -89,25 +89,18 @@ static int renew(struct recovery *r, struct fleet_host *h, const char *name,
 static int restart(struct recovery *r, struct fleet_host *h, const char *name,
                    struct err *e)
 {
-	struct err why = ERR_INIT;
-	struct json *j = NULL;
-	_Bool runs = 0;
+	_Bool there = 0, runs = 0;
 
-	if (docker_inspect(&h->docker, name, &j, &why) < 0) {
-		if (why.kind == ERR_MISSING)
-			return 0;
-		*e = why;
+	if (component_has(h, name, &there, e) < 0 ||
+	    component_runs(h, name, &runs, e) < 0)
 		return -1;
-	}
-	(void)!json_opt_bool(j, "State.Running", &runs, &why);
-	json_free(j);
-	if (runs && r->task == RECOVERY_UNDO_REST)
+	/* A kube-proxy that was handed over to kubeadm stays as it is. */
+	if (!there || (runs ? r->task == RECOVERY_UNDO_REST
+	               : r->on.k.kubeadm && !desired_is_component(name)))
 		return 0;
 	events_change(&r->on.events, h->node->address, name, "starting");
-	if ((runs && docker_stop(&h->docker, name, STOP_S, e) < 0) ||
-	    docker_keep(&h->docker, name, 1, e) < 0)
-		return -1;
-	return docker_start(&h->docker, name, e);
+	return runs && component_pause(h, name, STOP_S, e) < 0 ? -1
+	       : component_start(h, name, e);
 }
 
 static int wait_api(struct recovery *r, struct fleet_host *h,
@@ -118,7 +111,7 @@ static int wait_api(struct recovery *r, struct fleet_host *h,
 
 	(void)snprintf(c.health, sizeof(c.health), "https://127.0.0.1:6443/%s",
 	               health);
-	if (docker_has(&h->docker, c.name, &there, e) < 0)
+	if (component_has(h, c.name, &there, e) < 0)
 		return -1;
 	return there ? health_wait(h, &r->on.id, &c, e) : 0;
 }
@@ -154,7 +147,7 @@ static int restart_controllers(struct fleet_host *h, void *arg, struct err *e)
 /* A kubelet that went on would tell the restored data how its pods have ended
  * since, and pods that were being deleted then would stay "Failed".  One that
  * does not stop keeps no API server from starting: restart_node() comes to it
- * again. */
+ * again.  kubeadm's starts anew with the first static pod. */
 static int stop_kubelet(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct err ignored = ERR_INIT;
@@ -162,8 +155,8 @@ static int stop_kubelet(struct fleet_host *h, void *arg, struct err *e)
 
 	(void)arg;
 	(void)e;
-	if (docker_has(&h->docker, "kubelet", &there, &ignored) == 0 && there)
-		(void)!docker_stop(&h->docker, "kubelet", 1, &ignored);
+	if (component_has(h, "kubelet", &there, &ignored) == 0 && there)
+		(void)!component_pause(h, "kubelet", 1, &ignored);
 	return 0;
 }
 

@@ -6,6 +6,7 @@
 #include "base/wait.h"
 #include "etcd/etcd_kv.h"
 #include "etcd/etcd_maintenance.h"
+#include "hosts/component.h"
 #include "members/member.h"
 #include "recovery.h"
 #include "rollout/health.h"
@@ -38,7 +39,7 @@ static int look(struct fleet_host *h, void *arg, struct err *e)
 	if (!own->etcd.has_container ||
 	    read_revision(r, h, &own->served, &why) == 0)
 		return 0;
-	if (docker_start(&h->docker, "etcd", e) < 0)
+	if (component_start(h, "etcd", e) < 0)
 		return -1;
 	w = wait_begin(WAIT_ETCD);
 	while (read_revision(r, h, &own->served, &why) < 0 &&

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "etcd/etcd_content.h"
+#include "hosts/component.h"
 #include "members/member.h"
 #include "members/quorum.h"
 #include "recovery.h"
@@ -15,20 +16,17 @@ enum { STOP_S = 0 };
 
 /* ---- stopping ---- */
 
-/* Docker must not start the container again, not even when the host starts. */
 static int stop(struct recovery *r, struct fleet_host *h, const char *name,
                 struct err *e)
 {
 	_Bool there = 0;
 
-	if (docker_has(&h->docker, name, &there, e) < 0)
+	if (component_has(h, name, &there, e) < 0)
 		return -1;
 	if (!there)
 		return 0;
 	events_change(&r->on.events, h->node->address, name, "stopping");
-	if (docker_keep(&h->docker, name, 0, e) < 0)
-		return -1;
-	return docker_stop(&h->docker, name, STOP_S, e);
+	return component_stop(h, name, STOP_S, e);
 }
 
 static int stop_control(struct fleet_host *h, void *arg, struct err *e)
@@ -54,9 +52,7 @@ static int start_etcd(struct fleet_host *h, void *arg, struct err *e)
 	if (!r->of[h->number].etcd.has_container)
 		return 0;
 	events_change(&r->on.events, h->node->address, "etcd", "starting");
-	if (docker_keep(&h->docker, "etcd", 1, e) < 0)
-		return -1;
-	return docker_start(&h->docker, "etcd", e);
+	return component_start(h, "etcd", e);
 }
 
 /* A host that had no etcd gets its container, as by `lifeboat-provision up`. */

@@ -48,6 +48,7 @@
 	X(COMPONENT, 180000)    /* the others ask the API server first */ \
 	X(NODE, 300000)         /* ready, with its pod network's images */ \
 	X(NODE_SEEN, 120000)    /* a kubelet registers when it has started */ \
+	X(PROBE, 30000)         /* a pod whose image is there starts */ \
 	X(KIND, 30000)          /* served, after its definition came */ \
 	X(API_CHANGE, 60000)    /* the API server gives up after as long */ \
 	X(API_LEADER, 30000)    /* the API refuses while etcd votes */ \

@@ -1,6 +1,7 @@
 #include "certs/cert_pem.h"
 
 #include <openssl/x509.h>
+#include <string.h>
 
 #include "net/pem.h"
 
@@ -51,4 +52,25 @@ int cert_pem_print_key(const EVP_PKEY *k, struct buf *out, struct err *e)
 	OPENSSL_clear_free(der, n > 0 ? (size_t)n : 0);
 	return n > 0 ? buf_check(out, e)
 	             : err_set(e, ERR_SYS, "cannot write a key as PEM");
+}
+
+int cert_pem_print_public(const struct buf *keys, struct buf *out,
+                          struct err *e)
+{
+	static const char begin[] = "-----BEGIN ";
+
+	for (const char *at = keys->len == 0 ? NULL : strstr(keys->data, begin);
+	     at != NULL; at = strstr(at + 1, begin)) {
+		EVP_PKEY *k = cert_pem_read_key(at, strlen(at));
+		unsigned char *der = NULL;
+		int n = k == NULL ? 0 : i2d_PUBKEY(k, &der);
+
+		if (n > 0)
+			pem_print("PUBLIC KEY", der, (size_t)n, out);
+		OPENSSL_free(der);
+		EVP_PKEY_free(k);
+		if (n <= 0)
+			return err_set(e, ERR_CORRUPT, "cannot read a key");
+	}
+	return buf_check(out, e);
 }

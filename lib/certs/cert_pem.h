@@ -1,5 +1,4 @@
-/* cert_pem.h - certificates and keys from PEM to OpenSSL's form and back; for
- * cert.c and ca.c. */
+/* cert_pem.h - certificates and keys from PEM to OpenSSL's form and back. */
 #ifndef CERTS_CERT_PEM_H
 #define CERTS_CERT_PEM_H
 
@@ -17,5 +16,8 @@ int cert_pem_print(const struct x509_st *x, struct buf *out,
                    struct err *e) MUST_USE;
 int cert_pem_print_key(const struct evp_pkey_st *k, struct buf *out,
                        struct err *e) MUST_USE;
+/* Append the public part of each private key in `keys`. */
+int cert_pem_print_public(const struct buf *keys, struct buf *out,
+                          struct err *e) MUST_USE;
 
 #endif

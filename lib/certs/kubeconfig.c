@@ -39,33 +39,42 @@ static int find_server(const struct config *c, struct buf *out, struct err *e)
 	return buf_check(out, e);
 }
 
+int kubeconfig_print(const struct state *s, const struct kubeconfig_way *w,
+                     struct buf *out, struct err *e)
+{
+	const struct cert_pair *ca = state_get(s, PKI_CA);
+
+	if (ca == NULL)
+		return err_set(e, ERR_MISSING, "the state has no certificate '"
+		               PKI_CA "'");
+	yamlout_line(out, "apiVersion: v1\nkind: Config\nclusters:\n- name",
+	             w->cluster);
+	yamlout_line(out, "  cluster:\n    server", w->server);
+	write_data(out, "certificate-authority-data", &ca->cert);
+	yamlout_line(out, "users:\n- name", w->user);
+	buf_puts(out, "  user:\n");
+	write_data(out, "client-certificate-data", &w->pair->cert);
+	write_data(out, "client-key-data", &w->pair->key);
+	yamlout_line(out, "contexts:\n- name", w->cluster);
+	yamlout_line(out, "  context:\n    cluster", w->cluster);
+	yamlout_line(out, "    user", w->user);
+	yamlout_line(out, "current-context", w->cluster);
+	return buf_check(out, e);
+}
+
 static int print(const struct config *c, const struct state *s,
                  const char *user, const struct cert_pair *pair,
                  struct buf *out, struct err *e)
 {
-	const struct cert_pair *ca = state_get(s, PKI_CA);
-	const char *name = config_text(c, "cluster_name");
 	struct buf server = BUF_INIT(BUF_MAX_LINE);
 	int rc = find_server(c, &server, e);
+	const struct kubeconfig_way w = {
+		.cluster = config_text(c, "cluster_name"),
+		.server = server.data, .user = user, .pair = pair,
+	};
 
-	if (rc == 0 && ca == NULL)
-		rc = err_set(e, ERR_MISSING, "the state has no certificate '"
-		             PKI_CA "'");
-	if (rc == 0) {
-		yamlout_line(out, "apiVersion: v1\nkind: Config\nclusters:\n"
-		             "- name", name);
-		yamlout_line(out, "  cluster:\n    server", server.data);
-		write_data(out, "certificate-authority-data", &ca->cert);
-		yamlout_line(out, "users:\n- name", user);
-		buf_puts(out, "  user:\n");
-		write_data(out, "client-certificate-data", &pair->cert);
-		write_data(out, "client-key-data", &pair->key);
-		yamlout_line(out, "contexts:\n- name", name);
-		yamlout_line(out, "  context:\n    cluster", name);
-		yamlout_line(out, "    user", user);
-		yamlout_line(out, "current-context", name);
-		rc = buf_check(out, e);
-	}
+	if (rc == 0)
+		rc = kubeconfig_print(s, &w, out, e);
 	buf_close(&server);
 	return rc;
 }

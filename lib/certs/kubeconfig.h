@@ -5,6 +5,15 @@
 #include "certs/state.h"
 #include "config/config.h"
 
+struct kubeconfig_way {
+	const char *cluster, *server;   /* its name, and the URL of its API */
+	const char *user;
+	const struct cert_pair *pair;
+};
+
+/* Append one that has all its certificates and its key inside. */
+int kubeconfig_print(const struct state *s, const struct kubeconfig_way *w,
+                     struct buf *out, struct err *e) MUST_USE;
 /* Append the administrator's, with certificate and key inside: it is a secret.
  * It reaches the API by the load balancer, or else by the first API server. */
 int kubeconfig_admin(const struct config *c, const struct state *s,

@@ -10,6 +10,7 @@
 #include "certs/encryption_rotate.h"
 #include "certs/pki_authority.h"
 #include "config/cidr.h"
+#include "config/kubeadm.h"
 #include "files/file.h"
 
 enum { YEARS = 10 };                    /* that certificates are valid */
@@ -295,6 +296,8 @@ static void api_hosts(const struct config *c, struct texts *hosts)
 		if (n->kind == YAML_SCALAR)
 			add_host(hosts, n->text);
 	add_host(hosts, config_text(c, "load_balancer.host"));
+	kubeadm_endpoint_host(c, text);
+	add_host(hosts, text);
 	for (size_t i = 0; i < sizeof(always) / sizeof(always[0]); i++)
 		add_host(hosts, always[i]);
 	(void)snprintf(text, sizeof(text), "kubernetes.default.svc.%.250s",
@@ -339,12 +342,12 @@ static int want_member(const struct job *j, const struct config_node *n,
 }
 
 /* RKE has one certificate for all kubelets.  While it is good it stays, as
- * another one would restart each of them. */
+ * another one would restart each of them; kubeadm restarts them anyway. */
 static _Bool is_shared(const struct job *j, const char *own)
 {
 	char why[160];
 
-	return state_get(j->s, own) == NULL &&
+	return !j->s->kubeadm && state_get(j->s, own) == NULL &&
 	       state_get(j->s, "kube-node") != NULL &&
 	       !is_stale(j, "kube-node", NULL, why);
 }
@@ -444,8 +447,22 @@ static struct config_doors doors_of(const struct state *s,
 	return is_new(s) ? d : s->doors;
 }
 
+static enum config_ca kind_of(const struct cert_pair *ca)
+{
+	const char *at, *text;
+	size_t len, count = 0;
+
+	if (ca == NULL)
+		return CONFIG_CA_ALONE;
+	for (at = ca->cert.data; cert_next(&at, &text, &len);)
+		count++;
+	return ca->key.len == 0 ? CONFIG_CA_NO_KEY
+	       : count > 1 ? CONFIG_CA_CHAIN : CONFIG_CA_ALONE;
+}
+
 void pki_tell(const struct state *s, struct config *c)
 {
+	c->ca = kind_of(state_get(s, PKI_CA));
 	c->etcd_ca = pki_has_etcd_ca(s, c);
 	c->doors = doors_of(s, c);
 }

@@ -15,8 +15,8 @@
 #include "snapshot/snapshot_file.h"
 
 /* With 2, etcd has an authority of its own: a program that does not know that
- * would have the members refuse each other. */
-enum { SCHEMA = 1, SCHEMA_ETCD_CA = 2 };
+ * would have the members refuse each other.  With 3, kubeadm runs it. */
+enum { SCHEMA = 1, SCHEMA_ETCD_CA = 2, SCHEMA_KUBEADM = 3 };
 
 static struct cert_pair *find(const struct state *s, const char *name)
 {
@@ -163,12 +163,12 @@ static int parse_rke(struct state *s, const struct json *root, struct err *e)
 
 static int parse_ours(struct state *s, const struct json *root, struct err *e)
 {
-	const char *next = "";
+	const char *next = "", *rke = "";
 	uint64_t schema = 0;
 
 	if (json_get_u64(root, "schema", &schema, e) < 0)
 		return -1;
-	if (schema < SCHEMA || schema > SCHEMA_ETCD_CA)
+	if (schema < SCHEMA || schema > SCHEMA_KUBEADM)
 		return err_set(e, ERR_REFUSED, "it was written by a newer "
 		               "Lifeboat");
 	if (parse_all(s, json_find(root, "certificates"), "cert", "key",
@@ -178,8 +178,11 @@ static int parse_ours(struct state *s, const struct json *root, struct err *e)
 	if (json_opt_bool(root, "doors.loopback", &s->doors.loopback, e) < 0 ||
 	    json_opt_bool(root, "doors.kubeletCertificates",
 	                  &s->doors.kubelet_certs, e) < 0 ||
-	    json_opt_str(root, "encryptionNext", &next, e) < 0)
+	    json_opt_str(root, "encryptionNext", &next, e) < 0 ||
+	    json_opt_str(root, "handedOver", &rke, e) < 0)
 		return -1;
+	s->kubeadm = schema == SCHEMA_KUBEADM;
+	(void)snprintf(s->rke, sizeof(s->rke), "%s", rke);
 	(void)snprintf(s->encryption_next, sizeof(s->encryption_next), "%s",
 	               next);
 	parse_version(s, json_find(root, "kubernetes"));
@@ -273,8 +276,11 @@ static int print(const struct state *s, struct buf *text, struct err *e)
 	struct jsonout o = JSONOUT_INIT(text, 1);
 
 	jsonout_object(&o, NULL);
-	jsonout_u64(&o, "schema", state_get(s, PKI_ETCD_CA) == NULL ? SCHEMA
+	jsonout_u64(&o, "schema", s->kubeadm ? SCHEMA_KUBEADM
+	            : state_get(s, PKI_ETCD_CA) == NULL ? SCHEMA
 	            : SCHEMA_ETCD_CA);
+	if (s->rke[0] != '\0')
+		jsonout_str(&o, "handedOver", s->rke);
 	if (s->kubernetes[0] != '\0')
 		jsonout_str(&o, "kubernetes", s->kubernetes);
 	jsonout_object(&o, "certificates");

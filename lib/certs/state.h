@@ -27,6 +27,10 @@ struct state {
 	 * (encryption_rotate.h); or "". */
 	char encryption_next[64];
 	struct config_doors doors;      /* as the cluster was first built */
+	_Bool kubeadm;                  /* may run something of it */
+	char rke[64];                   /* the version that was handed over to
+	                                 * kubeadm, while there is a way back;
+	                                 * or "" */
 	struct state_nodes nodes;
 };
 #define STATE_INIT { .encryption = BUF_INIT(BUF_MAX_TEXT), \

@@ -17,6 +17,7 @@ static const struct {
 	{ "authorization.mode", "rbac" },
 	{ "cluster_name", "local" },
 	{ "ingress.provider", "nginx" },
+	{ "kubeadm.kube_proxy", "true" },
 	{ "monitoring.provider", "metrics-server" },
 	{ "network.plugin", "canal" },
 	{ "services.etcd.backup_config.interval_hours", "12" },

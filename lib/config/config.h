@@ -31,6 +31,11 @@ struct config_host {
 	                                 * admission, as by RKE from 1.4.4 on */
 	_Bool unnamed;                  /* its kubelet is not told how the node
 	                                 * is called, but asks the cloud */
+	char runtime[120];              /* the address at which its kubelet asks
+	                                 * one; or "" */
+	/* Do they have systemd make the control groups of containers? */
+	_Bool docker_systemd, containerd_systemd;
+	_Bool resolved;                 /* systemd answers for names there */
 };
 
 struct config_node {
@@ -52,6 +57,13 @@ struct config_doors {
 	_Bool kubelet_certs;            /* unless the file says otherwise */
 };
 
+/* What the state has of the cluster's authority. */
+enum config_ca {
+	CONFIG_CA_ALONE,                /* one certificate, and its key */
+	CONFIG_CA_CHAIN,                /* others behind that, too */
+	CONFIG_CA_NO_KEY,
+};
+
 struct config {
 	struct yaml *file;
 	/* What the command line says in place of s3backupconfig, or NULL. */
@@ -63,6 +75,7 @@ struct config {
 	 * its own; and what else is closed. */
 	_Bool etcd_ca;
 	struct config_doors doors;
+	enum config_ca ca;
 };
 #define CONFIG_INIT { .file = NULL }
 

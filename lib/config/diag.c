@@ -66,7 +66,8 @@ static int by_place(const void *a, const void *b)
 		return x->line < y->line ? -1 : 1;
 	if (x->column != y->column)
 		return x->column < y->column ? -1 : 1;
-	return strcmp(x->text, y->text);
+	return strcmp(x->text, y->text) != 0 ? strcmp(x->text, y->text)
+	       : strcmp(x->path, y->path);
 }
 
 int diag_finish(struct diag *n, struct err *e)
@@ -87,4 +88,19 @@ void diag_clear(struct diag *n)
 const char *diag_word(enum diag_level level)
 {
 	return level == DIAG_ERROR ? "error" : "warning";
+}
+
+void diag_put(const struct diag *n, const char *key, struct jsonout *o)
+{
+	jsonout_list(o, key);
+	for (size_t i = 0; i < n->count; i++) {
+		jsonout_object(o, NULL);
+		jsonout_str(o, "level", diag_word(n->items[i].level));
+		jsonout_u64(o, "line", n->items[i].line);
+		jsonout_u64(o, "column", n->items[i].column);
+		jsonout_str(o, "path", n->items[i].path);
+		jsonout_str(o, "text", n->items[i].text);
+		jsonout_end(o);
+	}
+	jsonout_end(o);
 }

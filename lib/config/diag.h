@@ -7,6 +7,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 
+#include "formats/jsonout.h"
 #include "formats/yaml.h"
 
 enum diag_level { DIAG_ERROR, DIAG_WARNING };
@@ -38,6 +39,8 @@ void diag_addv(struct diag *n, enum diag_level level,
 /* Put them in the order of the file.  ERR_SYS when memory ran out. */
 int diag_finish(struct diag *n, struct err *e) MUST_USE;
 void diag_clear(struct diag *n);
+/* Write them as a list of JSON. */
+void diag_put(const struct diag *n, const char *key, struct jsonout *o);
 /* "error" or "warning". */
 const char *diag_word(enum diag_level level);
 

@@ -10,6 +10,7 @@
 #include "base/wait.h"
 #include "config/balancer.h"
 #include "config/cidr.h"
+#include "config/kubeadm.h"
 #include "config/object_store.h"
 #include "config/pod_network.h"
 #include "config/reservations.h"
@@ -50,6 +51,9 @@ static void check_words(const struct job *j)
 		  "x509 x509|webhook webhook|x509" },
 		{ DIAG_WARNING, "monitoring.provider", "metrics-server none" },
 		{ DIAG_ERROR, "dns.provider", "coredns kube-dns none" },
+		{ DIAG_ERROR, "engine", "rke kubeadm" },
+		{ DIAG_ERROR, "kubeadm.runtime", "containerd docker" },
+		{ DIAG_ERROR, "kubeadm.defaults", "rke kubeadm" },
 	};
 
 	pod_network_names(networks);
@@ -372,6 +376,7 @@ void rules_check(const struct config *c, struct diag *notes)
 	rules_doors(c, notes);
 	check_manifest(&j);
 	rules_removed(c, notes);
+	kubeadm_check(c, notes);
 }
 
 int rules_read(const char *file, struct config *out, struct err *e)

@@ -29,7 +29,10 @@ static const struct {
 	  "enable_cri_dockerd? cri_dockerd_stream_server_address "
 	  "cri_dockerd_stream_server_port "
 	  /* ours */
-	  "images[] load_balancer:balancer patience#" },
+	  "images[] load_balancer:balancer patience# engine kubeadm:kubeadm" },
+	{ "kubeadm",
+	  "runtime image_repository control_plane_endpoint defaults "
+	  "kube_proxy? kubelet_config* proxy_config*" },
 	{ "balancer",
 	  "host user ssh_port ssh_key ssh_key_path ssh_cert ssh_cert_path "
 	  "docker_socket port# weight# max_fails# fail_timeout "

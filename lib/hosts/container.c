@@ -103,7 +103,7 @@ struct container_spec container_planned(const struct desired_container *c,
 		.labels = {
 			/* RKE knows its containers by this one, and ours. */
 			{ "io.rancher.rke.container.name", c->name },
-			{ CONTAINER_FILES, files_digest },
+			{ DESIRED_DIGEST, files_digest },
 		},
 	};
 }

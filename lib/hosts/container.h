@@ -7,9 +7,6 @@
 #include "plan/desired.h"
 #include "plan/running.h"
 
-/* The label that has the digest of all files that a container reads. */
-#define CONTAINER_FILES "lifeboat.files"
-
 /* Lists end with NULL; a field that is NULL or 0 is left to Docker and to the
  * image. */
 struct container_spec {

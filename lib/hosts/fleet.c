@@ -64,7 +64,8 @@ int fleet_open(struct fleet *f, const struct config *c,
 	for (size_t i = 0; i < f->count; i++)
 		f->hosts[i] = (struct fleet_host){
 			.node = &c->nodes[i], .number = i, .ssh = SSH_INIT,
-			.claim = -1,
+			.claim = -1, .kubeadm = o->kubeadm &&
+			c->nodes[i].roles != CONFIG_BALANCER,
 		};
 	if (make_folders(f, e) < 0 || fleet_connect(f, e) < 0)
 		return -1;
@@ -77,6 +78,7 @@ void fleet_close(struct fleet *f)
 	for (size_t i = 0; f->hosts != NULL && i < f->count; i++) {
 		if (f->hosts[i].claim >= 0)
 			(void)close(f->hosts[i].claim);
+		json_free(f->hosts[i].look);
 		docker_close(&f->hosts[i].docker);
 		ssh_close(&f->hosts[i].ssh);
 	}
@@ -188,6 +190,15 @@ unsigned fleet_count(const struct fleet *f, unsigned roles)
 	for (size_t i = 0; i < f->count; i++)
 		n += f->hosts[i].up && (f->hosts[i].node->roles & roles) != 0;
 	return n;
+}
+
+const char *fleet_reason(const struct fleet_host *h)
+{
+	const char *text = h->err.text;
+	size_t n = strlen(h->node->address);
+
+	return strncmp(text, h->node->address, n) == 0 && text[n] == ':'
+	       ? text + n + 2 : text;
 }
 
 int fleet_failure(const struct fleet *f, unsigned roles, struct err *e)

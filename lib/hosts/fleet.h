@@ -30,6 +30,8 @@ struct fleet_host {
 	                                 * not asked yet */
 	int claim;                      /* that the cluster is ours, or -1
 	                                 * (cluster_lock.h) */
+	_Bool kubeadm;                  /* may run something there; and what */
+	struct json *look;              /* it does, or NULL (kubeadm_host.h) */
 	_Bool up;
 	struct err err;                 /* when it is not, or a step failed */
 };
@@ -38,6 +40,7 @@ struct fleet_options {
 	unsigned roles;                 /* only hosts that have one; 0: all */
 	_Bool accept_new;               /* keys of hosts seen first */
 	_Bool changes;                  /* no other run may change them */
+	_Bool kubeadm;                  /* may run something on them */
 	const volatile sig_atomic_t *stop;
 };
 
@@ -71,6 +74,8 @@ size_t fleet_one(struct fleet *f, size_t i, unsigned roles, fleet_step step,
 void fleet_forgive(struct fleet *f);
 /* How many hosts with one of `roles` are connected? */
 unsigned fleet_count(const struct fleet *f, unsigned roles);
+/* The text of its failure, without its address before it. */
+const char *fleet_reason(const struct fleet_host *h);
 /* The first failure of a host with one of `roles` in `e`; returns -1, or 0 when
  * there is none. */
 int fleet_failure(const struct fleet *f, unsigned roles,

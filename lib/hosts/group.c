@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "config/reservations.h"
-#include "hosts/container.h"
+#include "hosts/component.h"
 #include "hosts/helper.h"
 
 int group_of(struct fleet_host *h, const char **out, struct err *e)
@@ -17,7 +17,7 @@ int group_of(struct fleet_host *h, const char **out, struct err *e)
 			return -1;
 		driver = json_text(json_member(info, "CgroupDriver"));
 		h->group = driver != NULL && strcmp(driver, "systemd") == 0
-		           ? GROUP_SLICE : "";
+		           ? DESIRED_SLICE : "";
 		json_free(info);
 	}
 	*out = h->group;
@@ -36,7 +36,6 @@ int group_of(struct fleet_host *h, const char **out, struct err *e)
 	"all='MemoryLimit=infinity CPUShares=1024'\n" \
 	"[ ! -e cgroup.controllers ] ||\n" \
 	"\tall='MemoryMax=infinity CPUWeight=100'\n" \
-	"export SYSTEMD_IGNORE_CHROOT=1\n" \
 	"while [ $# -gt 0 ]; do\n" \
 	"\tfor at in \"$1\" \"$3\"; do\n" \
 	"\t\tput -1 \"memory/$at/memory.limit_in_bytes\"\n" \
@@ -115,15 +114,11 @@ static void find_old(const struct session *on,
 static void free_groups(const struct session *on, struct fleet_host *h,
                         const struct texts *args)
 {
-	const struct helper o = {
-		.image = on->k.images[KUBE_KUBERNETES], .program = "chroot",
-		.args = (const char *const *)args->list,
-	};
 	struct err why = ERR_INIT;
 
 	events_change(&on->events, h->node->address, "control groups",
 	              "taking away old limits");
-	if (helper_run(h, &o, NULL, &why) < 0)
+	if (helper_shell(h, FREE, (const char *const *)args->list, &why) < 0)
 		events_warn(&on->events, h->node->address, "limits that an "
 		            "earlier kubelet set stay until the host is "
 		            "started anew: %.200s", why.text);
@@ -133,20 +128,13 @@ int group_free(const struct session *on, struct fleet_host *h, struct err *e)
 {
 	struct running all = RUNNING_INIT;
 	struct texts args = TEXTS_INIT;
-	int rc = container_read(h, "kubelet", &all, e);
-	size_t before;
+	int rc = component_read(h, "kubelet", &all, e);
 
-	texts_add(&args, "/host");
-	texts_add(&args, "/bin/sh");
-	texts_add(&args, "-c");
-	texts_add(&args, "%s", FREE);
-	texts_add(&args, "sh");
-	before = args.count;
 	if (rc == 0)
 		find_old(on, &all.list[0], &args);
 	if (rc == 0)
 		rc = texts_check(&args, e);
-	if (rc == 0 && args.count > before)
+	if (rc == 0 && args.count > 0)
 		free_groups(on, h, &args);
 	texts_clear(&args);
 	running_clear(&all);

@@ -9,8 +9,6 @@
 
 #include "hosts/session.h"
 
-#define GROUP_SLICE "lifeboat.slice"
-
 /* The control group for our containers on that host; "" where Docker's own
  * choice is right. */
 int group_of(struct fleet_host *h, const char **out, struct err *e) MUST_USE;

@@ -128,6 +128,24 @@ int helper_run(struct fleet_host *h, const struct helper *o, struct buf *said,
 	return rc;
 }
 
+int helper_shell(struct fleet_host *h, const char *script,
+                 const char *const *words, struct err *e)
+{
+	const char *const first[] = { "host", "/bin/sh", "-c", script, "sh" };
+	struct texts args = TEXTS_INIT;
+	struct helper o = { .host_pid = 1 };
+	int rc;
+
+	for (size_t i = 0; i < sizeof(first) / sizeof(first[0]); i++)
+		texts_add(&args, "%s", first[i]);
+	while (*words != NULL)
+		texts_add(&args, "%s", *words++);
+	o.args = (const char *const *)args.list;
+	rc = texts_check(&args, e) < 0 ? -1 : helper_run(h, &o, NULL, e);
+	texts_clear(&args);
+	return rc;
+}
+
 int helper_ask(struct fleet_host *h, const struct helper *o,
                struct json **out, struct err *e)
 {

@@ -34,6 +34,11 @@ int helper_stop(struct fleet_host *h, struct err *e) MUST_USE;
 int helper_run(struct fleet_host *h, const struct helper *o, struct buf *said,
                struct err *e) MUST_USE;
 
+/* Have the host's own shell run a script, with the host's files and programs;
+ * the last of its `words` is NULL. */
+int helper_shell(struct fleet_host *h, const char *script,
+                 const char *const *words, struct err *e) MUST_USE;
+
 /* Run a program that prints JSON; free *out with json_free(). */
 int helper_ask(struct fleet_host *h, const struct helper *o,
                struct json **out, struct err *e) MUST_USE;

@@ -123,8 +123,14 @@ static int fetch(struct fleet_host *h, const char *path, struct buf *tar,
 	static const char *const has_it[] = {
 		"kubelet", "etcd", DESIRED_BALANCER,
 	};
+	const struct docker_sink to = { .write = buf_collect, .arg = tar };
+	char there[400];
 	int rc = -1;
 
+	/* There may be none, or only those that have the old files. */
+	(void)snprintf(there, sizeof(there), "/host%s", path);
+	if (h->kubeadm)
+		return helper_read(h, there, &to, e);
 	for (int i = 0; i < 3 && rc < 0; i++) {
 		buf_clear(tar);
 		rc = docker_get(&h->docker, has_it[i], path, tar, e);
@@ -165,17 +171,11 @@ int install_read(struct fleet_host *h, const char *inside, struct buf *out,
 	return rc;
 }
 
-static int keep(void *arg, const void *data, size_t len, struct err *e)
-{
-	buf_append(arg, data, len);
-	return buf_check(arg, e);
-}
-
 int install_read_host(struct fleet_host *h, const char *prefix,
                       const char *inside, struct buf *out, struct err *e)
 {
 	struct buf tar = BUF_INIT(BUF_MAX_STATE);
-	const struct docker_sink to = { .write = keep, .arg = &tar };
+	const struct docker_sink to = { .write = buf_collect, .arg = &tar };
 	char path[400];
 	int rc;
 
@@ -217,8 +217,9 @@ int install_compare(struct fleet_host *h, struct install_file *list, size_t n,
 
 /* ---- sending ---- */
 
+/* *out_changed: the host had something else. */
 static int send(struct fleet_host *h, const struct list *l, _Bool plugins,
-                struct err *e)
+                _Bool *out_changed, struct err *e)
 {
 	static const char *const args[] = {
 		"install", "/stage", "/host", NULL,
@@ -247,26 +248,41 @@ static int send(struct fleet_host *h, const struct list *l, _Bool plugins,
 		rc = parcel_finish(&p, e);
 	if (rc == 0)
 		rc = helper_run(h, &o, &said, e);
+	*out_changed = said.len > 0;
 	buf_close(&said);
 	parcel_clear(&p);
 	return rc;
+}
+
+static void report(const struct fleet_host *h, struct install *in)
+{
+	(void)__atomic_add_fetch(&in->changed, 1, __ATOMIC_RELAXED);
+	events_change(&in->on->events, h->node->address, "files", "writing");
 }
 
 int install_files(struct fleet_host *h, struct install *in,
                   struct install_file *list, size_t n, struct err *e)
 {
 	const struct list l = { .all = list, .count = n };
-	_Bool all_there = 1;
+	_Bool all_there = 1, changed = 0;
+	int rc;
 
+	/* The host compares: kubeadm may keep whole copies of etcd's data
+	 * beside these files. */
+	if (h->kubeadm) {
+		rc = send(h, &l, in->plugins, &changed, e);
+		if (changed)
+			report(h, in);
+		return rc;
+	}
 	if (install_compare(h, list, n, e) < 0)
 		return -1;
 	for (size_t i = 0; i < n; i++)
 		all_there = all_there && list[i].there;
 	if (all_there)
 		return 0;
-	(void)__atomic_add_fetch(&in->changed, 1, __ATOMIC_RELAXED);
-	events_change(&in->on->events, h->node->address, "files", "writing");
-	return send(h, &l, in->plugins, e);
+	report(h, in);
+	return send(h, &l, in->plugins, &changed, e);
 }
 
 /* List the files that the host should have. */
@@ -290,6 +306,8 @@ int install_host(struct fleet_host *h, void *arg, struct err *e)
 	int rc = plan(in->on, h, &files, e);
 
 	if (rc == 0)
+		rc = contents_fill(&in->on->contents, &files, e);
+	if (rc == 0)
 		rc = list_files(in, &files, &l, e);
 	if (rc == 0)
 		rc = install_files(h, in, l.all, l.count, e);
@@ -300,7 +318,11 @@ int install_host(struct fleet_host *h, void *arg, struct err *e)
 
 /* ---- removing ---- */
 
+/* Append the paths of the files in the tar of a folder of /etc/kubernetes that
+ * `is_spare` says so of. */
 static int find_spare(const struct session *on, const struct files *files,
+                      _Bool (*is_spare)(const struct files *f,
+                                        const char *path),
                       struct buf *tar, struct texts *out, struct err *e)
 {
 	struct tarball_in *t;
@@ -313,11 +335,28 @@ static int find_spare(const struct session *on, const struct files *files,
 	       found) {
 		(void)snprintf(path, sizeof(path), "/etc/kubernetes/%s",
 		               p.name);
-		if (files_spare(files, path))
+		if (is_spare(files, path))
 			texts_add(out, "%s%s", config_prefix(&on->c), path);
 	}
 	tarball_in_free(t);
 	return rc == 0 ? texts_check(out, e) : -1;
+}
+
+int install_find_rkes(struct fleet_host *h, const struct session *on,
+                      struct texts *out, struct err *e)
+{
+	struct buf tar = BUF_INIT(BUF_MAX_STATE);
+	struct files files = FILES_INIT;
+	int rc = fetch(h, "/etc/kubernetes/ssl", &tar, e);
+
+	if (rc == 0)
+		rc = plan(on, h, &files, e) < 0 ? -1
+		     : find_spare(on, &files, files_spare_of_rke, &tar, out, e);
+	else if (e->kind == ERR_MISSING)
+		rc = 0;
+	files_clear(&files);
+	file_wipe(&tar);
+	return rc;
 }
 
 #define CA_KEY DESIRED_SSL PKI_CA "-key.pem"
@@ -367,7 +406,7 @@ int install_sweep(struct fleet_host *h, void *arg, struct err *e)
 	texts_add(&args, "clean");
 	rc = plan(on, h, &files, e);
 	if (rc == 0 && ours)
-		rc = find_spare(on, &files, &tar, &args, e);
+		rc = find_spare(on, &files, files_spare, &tar, &args, e);
 	if (rc == 0)
 		rc = find_ca_key(h, &files, &key, e);
 	if (key)

@@ -22,6 +22,11 @@ int install_host(struct fleet_host *h, void *arg, struct err *e);
  * nothing on the host reads any more: keys, above all. */
 int install_sweep(struct fleet_host *h, void *arg, struct err *e);
 
+/* Append the paths of RKE's keys and certificates that nothing there reads any
+ * more. */
+int install_find_rkes(struct fleet_host *h, const struct session *on,
+                      struct texts *out, struct err *e) MUST_USE;
+
 /* Does the authority's key lie there for nothing?  That goes, too. */
 int install_has_ca_key(struct fleet_host *h, const struct session *on,
                        _Bool *out, struct err *e) MUST_USE;

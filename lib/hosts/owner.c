@@ -2,6 +2,7 @@
 
 #include "hosts/helper.h"
 #include "hosts/install.h"
+#include "hosts/kubeadm_host.h"
 
 /* ---- kubeadm's ---- */
 
@@ -27,18 +28,21 @@ int owner_kubeadm(struct fleet_host *h, const char **out, struct err *e)
 	return 0;
 }
 
-static int check_kubeadm(struct fleet_host *h, struct err *e)
+static int check_kubeadm(const struct session *on, struct fleet_host *h,
+                         struct err *e)
 {
 	const char *file = NULL;
 
-	if (owner_kubeadm(h, &file, e) < 0)
+	if (!on->state.kubeadm && owner_kubeadm(h, &file, e) < 0)
 		return -1;
 	if (file == NULL)
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "%s is run by kubeadm, as %s says: "
 	              "nothing was changed", h->node->address, file);
 	return err_hint(e, "take it out of the cluster.yml; or, if kubeadm "
-	                "runs nothing there any more, move that file away");
+	                "runs nothing there any more, move that file away; "
+	                "'lifeboat-provision adopt' is for whole clusters of "
+	                "kubeadm");
 }
 
 /* ---- another cluster's ---- */
@@ -58,6 +62,30 @@ static int check_authority(const struct session *on, struct fleet_host *h,
 	                "cluster frees it");
 }
 
+/* Read the authority that the components there trust; ERR_MISSING when there
+ * are none, unless `left` asks for that of a kubeadm that is gone, too. */
+static int read_authority(struct fleet_host *h, _Bool left, struct buf *out,
+                          struct err *e)
+{
+	const struct json *look = NULL;
+	const char *text;
+	_Bool kubelet = 0;
+
+	if (kubeadm_host_look(h, &look, e) < 0 ||
+	    (look != NULL && docker_has(&h->docker, "kubelet", &kubelet,
+	                                e) < 0))
+		return -1;
+	text = json_text(json_member(look, "authority"));
+	if (text != NULL &&
+	    (left || json_count(json_member(look, "components")) > 0)) {
+		buf_puts(out, text);
+		return buf_check(out, e);
+	}
+	return look != NULL && !kubelet
+	       ? err_set(e, ERR_MISSING, "nothing runs there")
+	       : install_read(h, OWNER_AUTHORITY, out, e);
+}
+
 /* A host without containers trusts no authority yet, and may be taken. */
 int owner_look(const struct session *on, struct fleet_host *h, struct err *e)
 {
@@ -65,7 +93,7 @@ int owner_look(const struct session *on, struct fleet_host *h, struct err *e)
 	struct err why = ERR_INIT;
 	int rc = 0;
 
-	if (install_read(h, OWNER_AUTHORITY, &theirs, &why) == 0) {
+	if (read_authority(h, 0, &theirs, &why) == 0) {
 		rc = check_authority(on, h, &theirs, e);
 	} else if (why.kind != ERR_MISSING) {
 		*e = why;
@@ -77,7 +105,7 @@ int owner_look(const struct session *on, struct fleet_host *h, struct err *e)
 
 static int check(struct fleet_host *h, void *arg, struct err *e)
 {
-	return check_kubeadm(h, e) < 0 ? -1 : owner_look(arg, h, e);
+	return check_kubeadm(arg, h, e) < 0 ? -1 : owner_look(arg, h, e);
 }
 
 static int send_image(struct fleet_host *h, void *arg, struct err *e)
@@ -110,9 +138,9 @@ int owner_prove(const struct session *on, struct fleet_host *h,
 {
 	struct buf theirs = BUF_INIT(BUF_MAX_TEXT);
 	struct err why = ERR_INIT;
-	int rc = check_kubeadm(h, e);
+	int rc = check_kubeadm(on, h, e);
 
-	if (rc == 0 && install_read(h, OWNER_AUTHORITY, &theirs, &why) < 0 &&
+	if (rc == 0 && read_authority(h, 1, &theirs, &why) < 0 &&
 	    why.kind == ERR_MISSING) {
 		why = (struct err)ERR_INIT;
 		(void)!install_read_host(h, config_prefix(&on->c),

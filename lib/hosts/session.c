@@ -10,7 +10,8 @@
 #include "config/rules.h"
 #include "files/file.h"
 #include "hosts/cluster_lock.h"
-#include "hosts/container.h"
+#include "hosts/component.h"
+#include "hosts/kubeadm_host.h"
 #include "hosts/owner.h"
 #include "plan/config_host.h"
 
@@ -35,7 +36,7 @@ static void read_running(struct session *s, struct running *out)
 
 		while (k < s->fleet.count &&
 		       (!s->fleet.hosts[k].up ||
-		        container_read(&s->fleet.hosts[k], kube_parts[i], out,
+		        component_read(&s->fleet.hosts[k], kube_parts[i], out,
 		                       &ignored) < 0))
 			k++;
 	}
@@ -63,16 +64,21 @@ static int look_at_host(struct fleet_host *h, void *arg, struct err *e)
 	struct session *s = arg;
 	struct config_host *out = &s->c.nodes[h->number].host;
 	struct running runs = RUNNING_INIT;
+	const struct json *look = NULL;
 	struct json *info = NULL;
 	int rc = docker_info(&h->docker, &info, e);
 
+	if (rc == 0 && h->kubeadm)
+		rc = own_image_send(h, &s->own, e) < 0 ? -1
+		     : kubeadm_host_look(h, &look, e);
 	for (int i = 0; i < 2 && rc == 0; i++)
-		if (container_read(h, names[i], &runs, e) < 0 &&
+		if (component_read(h, names[i], &runs, e) < 0 &&
 		    e->kind != ERR_MISSING)
 			rc = -1;
 	if (rc == 0) {
 		config_host_by_containers(out, &runs);
 		config_host_by_docker(out, info);
+		config_host_by_look(out, look);
 	}
 	h->up = rc == 0;
 	json_free(info);
@@ -95,8 +101,15 @@ static int check_owner(struct session *s, struct err *e)
 int session_connect(struct session *s, const struct fleet_options *o,
                     struct err *e)
 {
+	struct fleet_options own = *o;
+
+	if (s->state.count > 0 && !s->hands_over)
+		kube_set_engine(&s->k, &s->c, s->state.kubeadm);
+	else if (!s->state.kubeadm)
+		kube_keep_engine(&s->k, &s->c, s->state.kubernetes);
+	own.kubeadm = s->k.kubeadm || s->state.kubeadm;
 	if (own_image_find(&s->own, e) < 0 ||
-	    fleet_open(&s->fleet, &s->c, o, e) < 0)
+	    fleet_open(&s->fleet, &s->c, &own, e) < 0)
 		return -1;
 	(void)fleet_each(&s->fleet, ~0U, look_at_host, s);
 	find_version(s);
@@ -107,6 +120,8 @@ int session_connect(struct session *s, const struct fleet_options *o,
 
 int session_log_in(struct session *s, const char *path, struct err *e)
 {
+	web_identity_close(&s->id);
+	contents_clear(&s->contents);
 	s->contents.state = &s->state;
 	pki_tell(&s->state, &s->c);
 	if (file_read(path, &s->contents.state_text, e) < 0 ||
@@ -120,10 +135,13 @@ int session_settle(struct session *s, enum cert_key key, char path[KEYS_PATH],
 {
 	struct pki_changes made = PKI_CHANGES_INIT;
 	char *built = s->state.kubernetes;
-	_Bool other = strcmp(built, s->k.version.text) != 0;
-	int rc = pki_update(&s->state, &s->c, key, clock_wall_ns() / CLOCK_NS,
-	                    1, &made, e);
+	_Bool other = strcmp(built, s->k.version.text) != 0 ||
+	              s->k.kubeadm > s->state.kubeadm;
+	int rc;
 
+	s->state.kubeadm |= s->k.kubeadm;
+	rc = pki_update(&s->state, &s->c, key, clock_wall_ns() / CLOCK_NS, 1,
+	                &made, e);
 	(void)snprintf(built, sizeof(s->state.kubernetes), "%s",
 	               s->k.version.text);
 	if (rc == 0)
@@ -134,6 +152,16 @@ int session_settle(struct session *s, enum cert_key key, char path[KEYS_PATH],
 	pki_changes_clear(&made);
 	return rc == 0 ? kubeconfig_admin_write(s->file, &s->c, &s->state, e)
 	       : -1;
+}
+
+int session_save(struct session *s, struct err *e)
+{
+	char path[KEYS_PATH];
+
+	file_wipe(&s->contents.state_text);
+	return keys_path(s->file, path, e) < 0 ||
+	       state_write(&s->state, path, 1, e) < 0 ? -1
+	       : file_read(path, &s->contents.state_text, e);
 }
 
 int session_open(struct session *s, const char *file,

@@ -15,6 +15,9 @@ struct session {
 	const char *file;               /* the cluster.yml; the caller's */
 	struct events events;           /* set before anything else */
 	const struct store_flags *store;        /* likewise; or NULL */
+	/* Likewise: the engine is the one that the cluster.yml asks for, also
+	 * where the state has the other one. */
+	_Bool hands_over;
 	struct config c;
 	struct kube k;
 	struct fleet fleet;
@@ -46,6 +49,8 @@ int session_log_in(struct session *s, const char *path, struct err *e) MUST_USE;
  * now. */
 int session_settle(struct session *s, enum cert_key key, char path[KEYS_PATH],
                    struct err *e) MUST_USE;
+/* Write s->state, which has changed in other things than certificates. */
+int session_save(struct session *s, struct err *e) MUST_USE;
 /* Read the state and the file, connect and log in; ERR_MISSING when the
  * cluster has no state. */
 int session_open(struct session *s, const char *file,

@@ -1,6 +1,7 @@
 #include "kube/kube_api.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "base/wait.h"
 
@@ -36,6 +37,41 @@ int kube_api_ask(const struct session *on, struct web_call *c, struct err *e)
 		if (c->text != NULL)
 			buf_clear(c->text);     /* it holds the refusal */
 	}
+	return 0;
+}
+
+int kube_api_get(const struct session *on, const char *path, struct json **out,
+                 struct err *e)
+{
+	struct web_call c = { .path = path, .out = out };
+
+	*out = NULL;
+	return kube_api_ask(on, &c, e) == 0 || e->kind == ERR_MISSING ? 0 : -1;
+}
+
+int kube_api_send(const struct session *on, const char *method,
+                  const char *path, const char *text, struct err *e)
+{
+	const struct buf body = {
+		.data = (char *)(uintptr_t)text, .len = strlen(text),
+	};
+	struct web_call c = {
+		.method = method, .path = path, .body = &body,
+		.type = strcmp(method, "PATCH") == 0
+		        ? "application/merge-patch+json" : NULL,
+	};
+
+	return kube_api_ask(on, &c, e);
+}
+
+int kube_api_delete(const struct session *on, const char *path,
+                    size_t *out_count, struct err *e)
+{
+	struct web_call c = { .method = "DELETE", .path = path };
+
+	if (kube_api_ask(on, &c, e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	++*out_count;
 	return 0;
 }
 

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "config/kubeadm.h"
 #include "formats/jsonout.h"
 
 /* ---- what the cluster.yml had before ---- */
@@ -180,7 +181,8 @@ static _Bool is_stale(const struct yaml_node *own, const char *before,
 /* Write the whole list: the taints that the node has, without those that are
  * stale, and what is missing. */
 static _Bool write_taints(struct jsonout *o, const struct config_node *n,
-                          const struct json *is, const char *before)
+                          _Bool of_roles, const struct json *is,
+                          const char *before)
 {
 	const struct yaml_node *own = yaml_get(n->at, "taints");
 	_Bool differs = 0;
@@ -197,7 +199,7 @@ static _Bool write_taints(struct jsonout *o, const struct config_node *n,
 		else
 			write_taint(o, key, value == NULL ? "" : value, effect);
 	}
-	for (int i = 0; i < 2; i++)
+	for (int i = 0; of_roles && i < 2; i++)
 		if (keeps_off(n, role_taints[i].role) &&
 		    !has_taint(is, role_taints[i].key, role_taints[i].effect)) {
 			write_taint(o, role_taints[i].key, "true",
@@ -228,8 +230,12 @@ static void write_list(struct marks *m, const char *key,
 	buf_close(&list);
 }
 
-_Bool node_patch(const struct config_node *n, const struct json *is,
-                 struct buf *out)
+/* kubeadm finds masters by the one, and a node's runtime by the other. */
+#define MASTER "node-role.kubernetes.io/control-plane"
+#define RUNTIME "kubeadm.alpha.kubernetes.io/cri-socket"
+
+_Bool node_patch(const struct config *c, const struct config_node *n,
+                 _Bool kubeadm, const struct json *is, struct buf *out)
 {
 	struct jsonout o = JSONOUT_INIT(out, 0);
 	struct marks labels = {
@@ -244,16 +250,22 @@ _Bool node_patch(const struct config_node *n, const struct json *is,
 	jsonout_object(&o, "metadata");
 	jsonout_object(&o, "labels");
 	write_labels(&labels, n, json_text(json_member(notes.is, LABELS)));
+	if ((kubeadm || json_member(notes.is, RUNTIME) != NULL) &&
+	    yaml_get(yaml_get(n->at, "labels"), MASTER) == NULL)
+		write_mark(&labels, MASTER, kubeadm &&
+		           (n->roles & CONFIG_CONTROL) != 0 ? "" : NULL);
 	jsonout_end(&o);
 	jsonout_object(&o, "annotations");
 	write_mark(&notes, "rke.cattle.io/external-ip", n->address);
 	write_mark(&notes, "rke.cattle.io/internal-ip", n->internal);
+	write_mark(&notes, RUNTIME, kubeadm ? kubeadm_runtime(c, n) : NULL);
 	write_list(&notes, LABELS, yaml_get(n->at, "labels"));
 	write_list(&notes, TAINTS, yaml_get(n->at, "taints"));
 	jsonout_end(&o);
 	jsonout_end(&o);
 	jsonout_object(&o, "spec");
-	taints = write_taints(&o, n, json_find(is, "spec.taints"),
+	taints = write_taints(&o, n, !kubeadm || !kubeadm_is_plain(c),
+	                      json_find(is, "spec.taints"),
 	                      json_text(json_member(notes.is, TAINTS)));
 	jsonout_end(&o);
 	jsonout_end(&o);

@@ -7,7 +7,7 @@
 
 /* Append the merge patch that makes the Node object `is` what the cluster.yml
  * says; false when there is nothing to change. */
-_Bool node_patch(const struct config_node *n, const struct json *is,
-                 struct buf *out);
+_Bool node_patch(const struct config *c, const struct config_node *n,
+                 _Bool kubeadm, const struct json *is, struct buf *out);
 
 #endif

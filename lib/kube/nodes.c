@@ -152,10 +152,10 @@ const struct nodes_one *nodes_of(const struct nodes *n,
 int nodes_remove(const struct session *on, const char *name, struct err *e)
 {
 	char path[300];
-	struct web_call c = { .method = "DELETE", .path = path };
+	size_t count = 0;
 
 	(void)snprintf(path, sizeof(path), "/api/v1/nodes/%.253s", name);
-	return kube_api_ask(on, &c, e) == 0 || e->kind == ERR_MISSING ? 0 : -1;
+	return kube_api_delete(on, path, &count, e);
 }
 
 /* ---- waiting ---- */
@@ -373,7 +373,7 @@ static int mark(const struct session *on, const struct config_node *n,
 	int rc = 0;
 
 	(void)snprintf(path, sizeof(path), "/api/v1/nodes/%s", name);
-	*out_changed = node_patch(n, is, &patch);
+	*out_changed = node_patch(&on->c, n, on->k.kubeadm, is, &patch);
 	if (*out_changed)
 		rc = buf_check(&patch, e) < 0 ? -1 : kube_api_ask(on, &c, e);
 	buf_close(&patch);

@@ -1,5 +1,6 @@
 #include "members/etcd_elsewhere.h"
 
+#include "hosts/component.h"
 #include "hosts/helper.h"
 #include "plan/member_data.h"
 
@@ -33,12 +34,11 @@ static int look_for_data(struct fleet_host *h, struct job *j, struct err *e)
 static int look(struct fleet_host *h, void *arg, struct err *e)
 {
 	_Bool kubelet = 0, api = 0, etcd = 0;
-	struct docker *d = &h->docker;
 	struct job *j = arg;
 
-	if (docker_has(d, "kubelet", &kubelet, e) < 0 ||
-	    docker_has(d, "kube-apiserver", &api, e) < 0 ||
-	    docker_has(d, "etcd", &etcd, e) < 0)
+	if (component_has(h, "kubelet", &kubelet, e) < 0 ||
+	    component_has(h, "kube-apiserver", &api, e) < 0 ||
+	    component_has(h, "etcd", &etcd, e) < 0)
 		return -1;
 	if (kubelet || api)
 		__atomic_store_n(&j->part, h, __ATOMIC_RELAXED);

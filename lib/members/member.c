@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "config/version.h"
-#include "hosts/container.h"
+#include "hosts/component.h"
 #include "hosts/helper.h"
 
 struct etcd_client *member_client(const struct fleet_host *h,
@@ -67,7 +67,7 @@ static void copy_container(struct member *out, const char *user,
 static int by_container(struct fleet_host *h, struct member *out, struct err *e)
 {
 	struct running all = RUNNING_INIT;
-	int rc = container_read(h, "etcd", &all, e);
+	int rc = component_read(h, "etcd", &all, e);
 
 	if (rc == 0) {
 		const struct running_container *c = &all.list[0];

@@ -10,5 +10,7 @@
 void config_host_by_containers(struct config_host *h, const struct running *r);
 /* By what `docker info` says. */
 void config_host_by_docker(struct config_host *h, const struct json *info);
+/* By what `lifeboat-onhost kubeadm look` says; NULL says nothing. */
+void config_host_by_look(struct config_host *h, const struct json *look);
 
 #endif

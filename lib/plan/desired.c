@@ -25,7 +25,8 @@ int desired_node(const struct config *c, const struct kube *k, size_t node,
 	*out = (struct desired){ .count = 0 };
 	if ((p.node->roles & CONFIG_ETCD) != 0)
 		desired_etcd(&p);
-	add_sidekick(&p);
+	if (!k->kubeadm)
+		add_sidekick(&p);
 	if ((p.node->roles & CONFIG_CONTROL) != 0)
 		desired_control(&p);
 	desired_worker(&p);
@@ -33,7 +34,8 @@ int desired_node(const struct config *c, const struct kube *k, size_t node,
 		if (texts_check(&out->list[i].entrypoint, e) < 0 ||
 		    texts_check(&out->list[i].args, e) < 0 ||
 		    texts_check(&out->list[i].env, e) < 0 ||
-		    texts_check(&out->list[i].binds, e) < 0)
+		    texts_check(&out->list[i].binds, e) < 0 ||
+		    texts_check(&out->list[i].files, e) < 0)
 			return -1;
 	return 0;
 }
@@ -53,6 +55,21 @@ void desired_clear(struct desired *d)
 		texts_clear(&d->list[i].args);
 		texts_clear(&d->list[i].env);
 		texts_clear(&d->list[i].binds);
+		texts_clear(&d->list[i].files);
 	}
 	d->count = 0;
+}
+
+const char *const desired_components[] = {
+	"kubelet", "etcd", "kube-apiserver", "kube-controller-manager",
+	"kube-scheduler", NULL,
+};
+
+_Bool desired_is_component(const char *name)
+{
+	const char *const *at = desired_components;
+
+	while (*at != NULL && strcmp(*at, name) != 0)
+		at++;
+	return *at != NULL;
 }

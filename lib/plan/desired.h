@@ -1,7 +1,9 @@
 /* desired.h - the containers that each node of a cluster should run.
  *
  * They are RKE's (names, images, folders, flags), so that a cluster that RKE
- * built can be taken over; what differs is said where it is made. */
+ * built can be taken over; what differs is said where it is made.  Where
+ * kubeadm runs a cluster its components have the same names and flags, but for
+ * the paths of their files. */
 #ifndef PLAN_DESIRED_H
 #define PLAN_DESIRED_H
 
@@ -27,14 +29,33 @@
  */
 #define DESIRED_SNAPSHOTD "/etc/kubernetes/lifeboat/snapshotd.yml"
 
+/* The label that has the digest of all files that a component reads. */
+#define DESIRED_DIGEST "lifeboat.files"
+/* Where systemd has what we start on a host. */
+#define DESIRED_SLICE "lifeboat.slice"
+
+/* The script that makes the control groups which a kubelet's flags name. */
+#define DESIRED_GROUPS "/etc/kubernetes/lifeboat/groups.sh"
+
 enum { DESIRED_MAX = 12 };
+
+/* What a component is on its host. */
+enum desired_kind {
+	DESIRED_CONTAINER,              /* of Docker */
+	DESIRED_POD,                    /* a static one of the kubelet */
+	DESIRED_SERVICE,                /* of systemd */
+	DESIRED_DAEMON_SET,             /* nothing that we put there */
+};
 
 struct desired_container {
 	const char *name;
+	enum desired_kind kind;
 	char image[160];
 	/* The program, then its flags sorted by name; Docker runs the
-	 * entrypoint with `args` behind it. */
+	 * entrypoint with `args` behind it.  What is no container has them in
+	 * `args`; a service runs its entrypoint before them. */
 	struct texts entrypoint, args, env, binds;
+	struct texts files;             /* that it needs, and no flag names */
 	const char *volumes_from;       /* or NULL */
 	const char *volume;             /* folder of its image for those; or
 	                                 * NULL when the image says it */
@@ -59,5 +80,9 @@ int desired_node(const struct config *c, const struct kube *k, size_t node,
 void desired_clear(struct desired *d);
 /* The container of that name, or NULL. */
 struct desired_container *desired_find(struct desired *d, const char *name);
+/* The components that kubeadm can put on a host, in the order in which they
+ * start; the last is NULL. */
+extern const char *const desired_components[];
+_Bool desired_is_component(const char *name);
 
 #endif

@@ -180,7 +180,7 @@ static void add_api(const struct desired_part *p)
 	if (!desired_part_since(p, 33))         /* 1.33 has no such flags */
 		desired_part_cloud(p, &flags);
 	set_more(p, &flags);
-	kube_flags(p->k, "kube-apiserver", &flags);
+	desired_part_flags(p, "kube-apiserver", &flags);
 	if (strcmp(config_text(p->c, "authorization.mode"), "rbac") == 0)
 		texts_set(&flags, "authorization-mode", "Node,RBAC");
 	if (config_is_address(p->node->internal))
@@ -201,7 +201,8 @@ static void add_api(const struct desired_part *p)
 		          DESIRED_SSL "kube-ca.pem");
 	desired_part_finish(p, d, "kube-api", &flags, &d->entrypoint);
 	(void)snprintf(d->health, sizeof(d->health),
-	               "https://localhost:6443/healthz");
+	               "https://localhost:6443/%s",
+	               p->k->kubeadm ? "readyz" : "healthz");
 }
 
 /* From 1.22 on the ports of the scheduler and the controllers authenticate
@@ -240,7 +241,7 @@ static void add_controller(const struct desired_part *p)
 	texts_set(&flags, "root-ca-file", DESIRED_SSL "kube-ca.pem");
 	texts_set(&flags, "service-account-private-key-file",
 	          DESIRED_SSL "kube-service-account-token-key.pem");
-	kube_flags(p->k, "kube-controller-manager", &flags);
+	desired_part_flags(p, "kube-controller-manager", &flags);
 	set_loopback(p, &flags);
 	set_kubeconfig(p, &flags,
 	               DESIRED_SSL "kubecfg-kube-controller-manager.yaml");
@@ -257,7 +258,7 @@ static void add_scheduler(const struct desired_part *p)
 	struct desired_container *d = desired_part_kube(p, "kube-scheduler");
 	struct texts flags = TEXTS_INIT;
 
-	kube_flags(p->k, "kube-scheduler", &flags);
+	desired_part_flags(p, "kube-scheduler", &flags);
 	set_loopback(p, &flags);
 	set_kubeconfig(p, &flags, DESIRED_SSL "kubecfg-kube-scheduler.yaml");
 	desired_part_finish(p, d, "scheduler", &flags, &d->entrypoint);

@@ -107,7 +107,7 @@ static void add_etcd(const struct desired_part *p)
 	                           "/etc/kubernetes:z");
 	set_env(p, cert, listen, &d->env);
 	set_flags(p, cert, listen, &flags);
-	kube_flags(p->k, "etcd", &flags);
+	desired_part_flags(p, "etcd", &flags);
 	texts_add(&d->args, "/usr/local/bin/etcd");
 	desired_part_finish(p, d, "etcd", &flags, &d->args);
 	(void)snprintf(d->health, sizeof(d->health),

@@ -4,6 +4,8 @@
 #include <string.h>
 
 #include "certs/pki.h"
+#include "config/kubeadm.h"
+#include "plan/desired_kubeadm.h"
 
 struct desired_container *desired_part_add(const struct desired_part *p,
                                            const char *name,
@@ -71,6 +73,15 @@ void desired_part_cloud(const struct desired_part *p, struct texts *flags)
 		          "/etc/kubernetes/cloud-config");
 }
 
+void desired_part_flags(const struct desired_part *p, const char *component,
+                        struct texts *flags)
+{
+	if (!p->k->kubeadm || !kubeadm_is_plain(p->c))
+		kube_flags(p->k, component, flags);
+	else if (strcmp(component, "kube-apiserver") == 0)
+		texts_set(flags, "enable-admission-plugins", "NodeRestriction");
+}
+
 static const struct yaml_node *of_user(const struct desired_part *p,
                                        const char *service, const char *key)
 {
@@ -113,6 +124,10 @@ void desired_part_finish(const struct desired_part *p,
 {
 	struct texts more = TEXTS_INIT;
 
+	if (p->k->kubeadm) {
+		desired_kubeadm_begin(p, d, flags);
+		to = &d->args;
+	}
 	add_args(p, service, flags, &more);
 	for (size_t i = 0; i < flags->count; i++)
 		texts_add(to, "--%s", flags->list[i]);
@@ -123,6 +138,8 @@ void desired_part_finish(const struct desired_part *p,
 	d->args.failed |= flags->failed || more.failed;
 	texts_clear(&more);
 	texts_clear(flags);
+	if (p->k->kubeadm)
+		desired_kubeadm_end(d);
 }
 
 struct desired_container *desired_part_kube(const struct desired_part *p,

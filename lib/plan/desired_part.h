@@ -21,6 +21,9 @@ struct desired_container *desired_part_add(const struct desired_part *p,
  */
 struct desired_container *desired_part_kube(const struct desired_part *p,
                                             const char *name);
+/* Set the flags that a component has where the cluster.yml says nothing. */
+void desired_part_flags(const struct desired_part *p, const char *component,
+                        struct texts *flags);
 /* Append `flags` to `to`, with what the user adds to `service`; binds and
  * variables of the user's too.  Clears `flags`. */
 void desired_part_finish(const struct desired_part *p,
@@ -46,5 +49,7 @@ _Bool desired_part_since(const struct desired_part *p, unsigned minor);
 void desired_etcd(const struct desired_part *p);
 void desired_control(const struct desired_part *p);
 void desired_worker(const struct desired_part *p);
+/* The text of DESIRED_GROUPS. */
+extern const char desired_worker_groups[];
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "certs/pki.h"
 #include "config/cidr.h"
+#include "config/kubeadm.h"
 #include "plan/desired_part.h"
 
 /* Does the image's entrypoint ask the cloud what the node is called?  The part
@@ -140,8 +141,9 @@ static void bind_kubelet(const struct desired_part *p,
 /* The kubelet ends when control groups are missing that its flags name, and
  * they are gone whenever the host was off.  Where Docker has systemd make its
  * groups, the kubelet takes "/a-b" for /a.slice/a-b.slice; so both are made.
+ * One of version 1 begins without processors, and can give its children none.
  * Names, "--", then what to run. */
-static const char make_groups[] =
+const char desired_worker_groups[] =
 	"roots='/sys/fs/cgroup/*/'\n"
 	"[ ! -e /sys/fs/cgroup/cgroup.procs ] || roots=/sys/fs/cgroup\n"
 	"group() {\n"
@@ -155,6 +157,9 @@ static const char make_groups[] =
 	"\t\t\tdone 2>/dev/null\n"
 	"\t\t\tat=$at/$part\n"
 	"\t\t\tmkdir -p $at\n"
+	"\t\t\tfor f in cpuset.cpus cpuset.mems; do\n"
+	"\t\t\t\t[ -n \"$(cat $at/$f)\" ] || cat $at/../$f >$at/$f\n"
+	"\t\t\tdone 2>/dev/null\n"
 	"\t\tdone\n"
 	"\tdone\n"
 	"}\n"
@@ -189,9 +194,13 @@ static void add_groups(const struct desired_part *p,
 	    config_text(p->c, flags[1])[0] == '\0')
 		return;
 	texts_add(&all, "/bin/sh");
-	texts_add(&all, "-c");
-	texts_add(&all, "%s", make_groups);
-	texts_add(&all, "sh");
+	if (d->kind == DESIRED_SERVICE) {
+		texts_add(&all, DESIRED_GROUPS);
+	} else {
+		texts_add(&all, "-c");
+		texts_add(&all, "%s", desired_worker_groups);
+		texts_add(&all, "sh");
+	}
 	for (int i = 0; i < 2; i++)
 		if (config_text(p->c, flags[i])[0] != '\0')
 			texts_add(&all, "%s", config_text(p->c, flags[i]));
@@ -214,7 +223,7 @@ static void add_kubelet(const struct desired_part *p)
 	set_kubelet(p, &flags);
 	set_serving(p, &flags);
 	set_cri(p, d, &flags);
-	kube_flags(p->k, "kubelet", &flags);
+	desired_part_flags(p, "kubelet", &flags);
 	if (dns[0] != '\0')            /* the cache on each node */
 		texts_set(&flags, "cluster-dns", "%s", dns);
 	desired_part_finish(p, d, "kubelet", &flags, &d->entrypoint);
@@ -236,7 +245,7 @@ static void add_proxy(const struct desired_part *p)
 	if (!is_named_by_cloud(p, 0))
 		texts_set(&flags, "hostname-override", "%s", p->node->name);
 	texts_set(&flags, "kubeconfig", DESIRED_SSL "kubecfg-kube-proxy.yaml");
-	kube_flags(p->k, "kube-proxy", &flags);
+	desired_part_flags(p, "kube-proxy", &flags);
 	/* A cloud may call the node by another name than it is asked for. */
 	if (config_text(p->c, "cloud_provider.name")[0] != '\0')
 		texts_set(&flags, "bind-address", "%s", p->node->internal);
@@ -266,8 +275,13 @@ static void add_nginx(const struct desired_part *p)
 
 void desired_worker(const struct desired_part *p)
 {
-	if ((p->node->roles & CONFIG_CONTROL) == 0)
+	_Bool has_way = p->k->kubeadm && kubeadm_is_plain(p->c) &&
+	                config_find(p->c, "kubeadm.control_plane_endpoint") !=
+	                NULL;
+
+	if ((p->node->roles & CONFIG_CONTROL) == 0 && !has_way)
 		add_nginx(p);
 	add_kubelet(p);
-	add_proxy(p);
+	if (!p->k->kubeadm || config_bool(p->c, "kubeadm.kube_proxy"))
+		add_proxy(p);
 }

@@ -23,8 +23,7 @@ static const char *same_name(const struct texts *t, const char *entry)
 	return NULL;
 }
 
-/* etcd reads these when its data folder is empty, never again. */
-static _Bool is_for_first_start(const char *entry)
+_Bool drift_is_for_first_start(const char *entry)
 {
 	static const char *const names[] = {
 		"--initial-cluster=", "--initial-cluster-state=",
@@ -43,12 +42,12 @@ static void compare_flags(const struct texts *was, const struct texts *is,
 	for (size_t i = 0; i < is->count; i++) {
 		const char *old = same_name(was, is->list[i]);
 
-		if (!is_for_first_start(is->list[i]) &&
+		if (!drift_is_for_first_start(is->list[i]) &&
 		    (old == NULL || strcmp(old, is->list[i]) != 0))
 			drift_change_add(reasons, "", old, is->list[i]);
 	}
 	for (size_t i = 0; i < was->count; i++)
-		if (!is_for_first_start(was->list[i]) &&
+		if (!drift_is_for_first_start(was->list[i]) &&
 		    same_name(is, was->list[i]) == NULL)
 			drift_change_add(reasons, "", was->list[i], NULL);
 }
@@ -184,6 +183,24 @@ static int compare(const struct desired_container *d,
 	return rc;
 }
 
+/* kubeadm adds flags and folders of its own. */
+static void compare_kubeadm(const struct desired_container *d,
+                            const struct running_container *r,
+                            struct texts *reasons)
+{
+	if (r->kubeadm != (d->kind != DESIRED_CONTAINER)) {
+		texts_add(reasons, r->kubeadm ? "Docker runs it again"
+		          : "kubeadm takes it over");
+		return;
+	}
+	compare_text("image", r->image, d->image, reasons);
+	for (size_t i = 0; i < d->args.count; i++)
+		if (!drift_is_for_first_start(d->args.list[i]) &&
+		    !texts_has(&r->args, d->args.list[i]))
+			drift_change_add(reasons, "", same_name(
+				&r->args, d->args.list[i]), d->args.list[i]);
+}
+
 /* ---- what RKE left ---- */
 
 static _Bool is_one_of(const char *name, const char *const *list)
@@ -225,6 +242,11 @@ static const char *why_left(const char *name, _Bool runs)
 	return NULL;
 }
 
+_Bool drift_is_rkes(const char *name)
+{
+	return why_left(name, 0) != NULL;
+}
+
 /* ---- all of them ---- */
 
 static struct drift_item *add(struct drift *d, const char *name)
@@ -248,7 +270,9 @@ static int check_one(const struct desired_container *d,
 		out->verdict = DRIFT_MISSING;
 		return 0;
 	}
-	if (compare(d, r, &out->reasons, e) < 0)
+	if (r->kubeadm || d->kind != DESIRED_CONTAINER)
+		compare_kubeadm(d, r, &out->reasons);
+	else if (compare(d, r, &out->reasons, e) < 0)
 		return -1;
 	out->verdict = out->reasons.count > 0 ? DRIFT_DIFFERENT : DRIFT_SAME;
 	if (!d->runs || r->state[0] == '\0' || strcmp(r->state, "running") == 0)

@@ -53,6 +53,12 @@ int drift_compare(const struct desired *d, const struct running *r,
                   struct drift *out, struct err *e) MUST_USE;
 void drift_clear(struct drift *d);
 
+/* Is that the name of a container that RKE makes? */
+_Bool drift_is_rkes(const char *name);
+/* Does etcd read that "--flag=value" when its data folder is empty, and never
+ * again? */
+_Bool drift_is_for_first_start(const char *entry);
+
 const char *drift_word(enum drift_verdict v);
 const char *drift_fate(enum drift_verdict v);
 

@@ -10,6 +10,7 @@
 #include "files/file.h"
 #include "plan/desired_part.h"
 #include "plan/files_cloud.h"
+#include "plan/files_kubeadm.h"
 #include "plan/files_store.h"
 #include "plan/files_text.h"
 
@@ -38,6 +39,7 @@ static const struct {
 	{ OWN "cluster.yml", FILES_CLUSTER, 1, NULL },
 	{ FILES_STORE_CA, FILES_TEXT, 0, files_store_ca },
 	{ FILES_STORE_KEYS, FILES_TEXT, 1, files_store_keys },
+	{ DESIRED_GROUPS, FILES_TEXT, 0, files_text_groups },
 	{ DESIRED_SNAPSHOTD, FILES_TEXT, 0, files_text_snapshotd },
 	{ DESIRED_SSL "encryption.yaml", FILES_ENCRYPTION, 1, NULL },
 };
@@ -96,6 +98,15 @@ static int add_kubeconfig(const struct job *j, const char *path, struct err *e)
 	return buf_check(&n->text, e);
 }
 
+static int add_kubeadm(const struct job *j, const char *path, struct err *e)
+{
+	struct files_entry *n = add(j, path, e);
+
+	if (n != NULL)
+		files_kubeadm_describe(&j->text, n);
+	return n == NULL ? -1 : 0;
+}
+
 /* The row of `path`, or KNOWN when it has none. */
 static size_t find_known(const char *path)
 {
@@ -140,6 +151,24 @@ _Bool files_spare(const struct files *f, const char *path)
 	       find_known(path) < KNOWN && !files_have(f, path);
 }
 
+static _Bool is_kubeconfig(const char *path)
+{
+	return strncmp(path, KUBECONFIG, strlen(KUBECONFIG)) == 0 &&
+	       ends_with(path, ".yaml");
+}
+
+static _Bool is_pem(const char *path)
+{
+	return strncmp(path, DESIRED_SSL "kube-",
+	               strlen(DESIRED_SSL "kube-")) == 0 &&
+	       ends_with(path, ".pem");
+}
+
+_Bool files_spare_of_rke(const struct files *f, const char *path)
+{
+	return (is_kubeconfig(path) || is_pem(path)) && !files_have(f, path);
+}
+
 /* Add the file unless it is there; `owner` is who will read it. */
 static int enter(const struct job *j, const char *path, const char *owner,
                  struct err *e)
@@ -149,12 +178,11 @@ static int enter(const struct job *j, const char *path, const char *owner,
 
 	if (files_have(j->out, path))
 		return 0;
-	if (strncmp(path, KUBECONFIG, strlen(KUBECONFIG)) == 0 &&
-	    ends_with(path, ".yaml"))
+	if (j->text.k->kubeadm && files_kubeadm_has(path))
+		rc = add_kubeadm(j, path, e);
+	else if (is_kubeconfig(path))
 		rc = add_kubeconfig(j, path, e);
-	else if (strncmp(path, DESIRED_SSL "kube-",
-	                 strlen(DESIRED_SSL "kube-")) == 0 &&
-	         ends_with(path, ".pem"))
+	else if (is_pem(path))
 		rc = add_pem(j, path, e);
 	else
 		rc = add_known(j, path, e);
@@ -229,7 +257,8 @@ int files_node(const struct config *c, const struct kube *k, size_t node,
 
 		if (scan_all(&j, &n->entrypoint, n->user, e) < 0 ||
 		    scan_all(&j, &n->args, n->user, e) < 0 ||
-		    scan_all(&j, &n->env, n->user, e) < 0)
+		    scan_all(&j, &n->env, n->user, e) < 0 ||
+		    scan_all(&j, &n->files, "", e) < 0)
 			return -1;
 		if (strcmp(n->name, "kubelet") == 0 &&
 		    add_registries(&j, e) < 0)

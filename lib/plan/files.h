@@ -17,6 +17,10 @@ enum files_kind {
 	FILES_ENCRYPTION,       /* the state's keys for Secrets */
 	FILES_CLUSTER,          /* the cluster.yml itself */
 	FILES_STATE,            /* and the state */
+	/* Made of the pair `name`, into `text`, by contents_fill(): */
+	FILES_SIGNER,           /* its first certificate alone */
+	FILES_PUBLIC,           /* the public parts of its keys */
+	FILES_KUBECONFIG,       /* one for the API at `server` */
 };
 
 #define FILES_REGISTRIES "/var/lib/kubelet/config.json"
@@ -26,6 +30,7 @@ struct files_entry {
 	                         * before it */
 	enum files_kind kind;
 	char name[STATE_NAME];
+	char server[CONFIG_URL_HOST + 24];
 	char owner[32];         /* "UID:GID", "" is root's */
 	_Bool secret;           /* for its owner alone, and never shown */
 	struct buf text;
@@ -46,6 +51,8 @@ _Bool files_have(const struct files *f, const char *path);
 /* Is that one of ours, and of no use where there are only these?  Files outside
  * our own folder may be the user's. */
 _Bool files_spare(const struct files *f, const char *path);
+/* The same for the keys and certificates in the folder that RKE has. */
+_Bool files_spare_of_rke(const struct files *f, const char *path);
 void files_clear(struct files *f);
 
 #endif

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "base/base64.h"
+#include "config/kubeadm.h"
 #include "config/yaml_json.h"
 #include "files/file.h"
 #include "formats/yamlout.h"
@@ -223,21 +224,30 @@ static void write_recipients(const struct files_text *t, struct buf *out)
 		buf_printf(out, "  - %s\n", n->text);
 }
 
-void files_text_snapshotd(const struct files_text *t, struct buf *out)
+/* The daemon shows the member its own certificate. */
+static void write_keys(const struct files_text *t, struct buf *out)
 {
 	char cert[160];
 
 	desired_part_etcd_cert(t->node, cert);
+	if (t->k->kubeadm)
+		buf_puts(out, "cacert: " KUBEADM_PKI "etcd/ca.crt\n"
+		         "cert: " KUBEADM_PKI "etcd/server.crt\n"
+		         "key: " KUBEADM_PKI "etcd/server.key\n");
+	else
+		buf_printf(out, "cacert: %s\ncert: %s.pem\nkey: %s-key.pem\n",
+		           desired_part_etcd_ca(t->c), cert, cert);
+}
+
+void files_text_snapshotd(const struct files_text *t, struct buf *out)
+{
 	buf_printf(out, "# Made from the cluster.yml, which is the place to "
 	           "change it.\n"
-	           "endpoints: \"https://%s:2379\"\n"
-	           "cacert: %s\n"
-	           "cert: %s.pem\n"
-	           "key: %s-key.pem\n"
-	           "node: \"%s\"\n"
+	           "endpoints: \"https://%s:2379\"\n", t->node->internal);
+	write_keys(t, out);
+	buf_printf(out, "node: \"%s\"\n"
 	           "cluster_config: /etc/kubernetes/lifeboat/cluster.yml\n"
 	           "cluster_state: /etc/kubernetes/lifeboat/cluster.lifeboat\n",
-	           t->node->internal, desired_part_etcd_ca(t->c), cert, cert,
 	           t->node->name);
 	write_rules(t, out);
 	write_recipients(t, out);
@@ -257,6 +267,12 @@ void files_text_snapshotd(const struct files_text *t, struct buf *out)
 }
 
 /* ---- for the kubelet ---- */
+
+void files_text_groups(const struct files_text *t, struct buf *out)
+{
+	(void)t;
+	buf_puts(out, desired_worker_groups);
+}
 
 /* Docker Hub has a longer name in such files. */
 static const char *key_of(const char *url)

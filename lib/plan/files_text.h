@@ -13,6 +13,7 @@ struct files_text {
 };
 
 /* Each appends to `out`, whose failures stick. */
+void files_text_groups(const struct files_text *t, struct buf *out);
 void files_text_snapshotd(const struct files_text *t, struct buf *out);
 void files_text_audit(const struct files_text *t, struct buf *out);
 void files_text_admission(const struct files_text *t, struct buf *out);

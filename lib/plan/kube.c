@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "config/kubeadm.h"
 #include "config/shape.h"
 
 /* The tables, as texts in this object. */
@@ -169,6 +170,15 @@ static void read_named_images(struct kube *k, const struct config *c)
 	}
 }
 
+/* Without a word it is kubeadm where there are no images for RKE's way. */
+static _Bool wants_kubeadm(const struct kube *k, const struct config *c)
+{
+	return config_find(c, "engine") != NULL ? kubeadm_is_named(c)
+	       : k->version.major == 1 && k->version.minor >= KUBEADM_ALONE &&
+	         k->version.minor <= KUBEADM_NEWEST &&
+	         config_find(c, "system_images.kubernetes") == NULL;
+}
+
 /* Set everything that follows from k->version. */
 static void look_up(struct kube *k, const struct config *c)
 {
@@ -178,8 +188,10 @@ static void look_up(struct kube *k, const struct config *c)
 	(void)snprintf(name, sizeof(name), "%s%s",
 	               k->version.text[0] == 'v' ? "" : "v", k->version.text);
 	row = find_row(name);
+	if (!k->engine_set)
+		k->kubeadm = wants_kubeadm(k, c);
 	k->source = row != NULL ? KUBE_TABLES : names_all(c) ? KUBE_FILE
-	            : KUBE_GUESS;
+	            : k->kubeadm ? KUBE_KUBEADM : KUBE_GUESS;
 	if (row == NULL)
 		row = find_nearest(&k->version);
 	copy_name(row, k->like);
@@ -241,6 +253,50 @@ int kube_open(struct kube *k, const struct config *c, struct err *e)
 	       : kube_check_tables(kube_images, k->options, e);
 }
 
+/* ---- kubeadm's ---- */
+
+void kube_set_engine(struct kube *k, const struct config *c, _Bool kubeadm)
+{
+	k->engine_set = 1;
+	k->kubeadm = kubeadm;
+	look_up(k, c);
+}
+
+void kube_keep_engine(struct kube *k, const struct config *c, const char *last)
+{
+	if (last[0] != '\0' && !kubeadm_is_named(c))
+		kube_set_engine(k, c, 0);
+}
+
+void kube_repository(const struct config *c, char out[128])
+{
+	const char *named = config_text(c, "kubeadm.image_repository");
+
+	kube_registry(c, out);
+	if (named[0] != '\0' || out[0] == '\0')
+		(void)snprintf(out, 128, "%s", named[0] != '\0' ? named
+		               : "registry.k8s.io");
+	if (out[strlen(out) - 1] == '/')
+		out[strlen(out) - 1] = '\0';
+}
+
+void kube_release(const struct kube *k, char out[40])
+{
+	(void)snprintf(out, 40, "v%u.%u.%u", k->version.major, k->version.minor,
+	               k->version.patch);
+}
+
+void kube_kubeadm_image(const struct kube *k, const struct config *c,
+                        const char *component, char out[160])
+{
+	char repository[128], release[40];
+
+	kube_repository(c, repository);
+	kube_release(k, release);
+	(void)snprintf(out, 160, "%.110s/%.25s:%.20s", repository, component,
+	               release);
+}
+
 /* ---- what a cluster has ---- */
 
 const char *const kube_parts[KUBE_PARTS] = {
@@ -274,7 +330,8 @@ static void set_images(struct kube *k, const struct running *runs,
 		runs, "service-sidekick");
 	const char *const images[] = {
 		[KUBE_ETCD] = etcd == NULL ? NULL : etcd->image,
-		[KUBE_KUBERNETES] = kubernetes->image,
+		[KUBE_KUBERNETES] = kubernetes->kubeadm ? NULL
+		                    : kubernetes->image,
 		[KUBE_TOOLS] = tools == NULL ? NULL : tools->image,
 		[KUBE_PAUSE] = find_pause(runs),
 	};
@@ -330,6 +387,9 @@ static _Bool has_own_flags(const struct kube *k)
 {
 	struct version like;
 
+	if (k->kubeadm)
+		return k->version.major == 1 &&
+		       k->version.minor <= KUBEADM_NEWEST;
 	return version_parse(k->like, &like) &&
 	       like.major == k->version.major &&
 	       like.minor == k->version.minor;
@@ -368,6 +428,12 @@ int kube_check(const struct kube *k, struct err *e)
 		return err_hint(e, "add the one that runs as "
 		                "'kubernetes_version'");
 	}
+	if (k->kubeadm && k->version.minor < KUBEADM_OLDEST) {
+		(void)err_set(e, ERR_USAGE, "kubeadm takes over from "
+		              "Kubernetes 1.%d on, and this is %s",
+		              KUBEADM_OLDEST, k->version.text);
+		return err_hint(e, "upgrade without 'engine: kubeadm' first");
+	}
 	if (k->source != KUBE_GUESS && k->not_taken[0] == '\0')
 		return 0;
 	(void)err_set(e, ERR_USAGE, "Kubernetes %s %s", k->not_taken[0] != '\0'
@@ -375,7 +441,8 @@ int kube_check(const struct kube *k, struct err *e)
 	return err_hint(e, "known are those that RKE had, from %s to %s; for "
 	                "another one name its images: system_images.etcd, "
 	                "kubernetes, kubernetes_services_sidecar and "
-	                "pod_infra_container", first, last);
+	                "pod_infra_container; later ones run with 'engine: "
+	                "kubeadm'", first, last);
 }
 
 /* ---- flags ---- */

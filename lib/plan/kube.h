@@ -23,6 +23,7 @@ enum kube_image {               /* the columns of images.tsv, which are
 enum kube_source {              /* of the images that no cluster can lack */
 	KUBE_TABLES,            /* this release is in there */
 	KUBE_FILE,              /* the cluster.yml names them */
+	KUBE_KUBEADM,           /* kubeadm knows them by the version */
 	KUBE_HOSTS,             /* they run */
 	KUBE_GUESS,             /* made up from those of another version */
 };
@@ -30,6 +31,8 @@ enum kube_source {              /* of the images that no cluster can lack */
 struct kube {
 	struct version version;
 	enum kube_source source;
+	_Bool kubeadm;                  /* runs it, not RKE's containers */
+	_Bool engine_set;               /* by kube_set_engine() */
 	_Bool named;                    /* does the cluster.yml say which? */
 	_Bool assumed;                  /* does nobody? */
 	_Bool untold;                   /* and yet something runs */
@@ -57,6 +60,11 @@ int kube_check_tables(const char *images, const struct json *options,
  * the version that its state names, or "". */
 void kube_take_running(struct kube *k, const struct config *c,
                        const struct running *runs, const char *last);
+/* Plan for this engine, whichever the cluster.yml asks for. */
+void kube_set_engine(struct kube *k, const struct config *c, _Bool kubeadm);
+/* A cluster that has run version `last` in RKE's containers keeps them, unless
+ * the cluster.yml names kubeadm; "": it has never run. */
+void kube_keep_engine(struct kube *k, const struct config *c, const char *last);
 /* Is the version, or are its images, still open, so that a look at the hosts
  * can help? */
 _Bool kube_is_open(const struct kube *k);
@@ -75,6 +83,12 @@ void kube_flags(const struct kube *k, const char *component,
 /* "host/" of the registry that has the images which the user does not name, or
  * "". */
 void kube_registry(const struct config *c, char out[128]);
+/* Where kubeadm has its images; and that of a component ("kube-apiserver"). */
+void kube_repository(const struct config *c, char out[128]);
+void kube_kubeadm_image(const struct kube *k, const struct config *c,
+                        const char *component, char out[160]);
+/* "v1.30.14" */
+void kube_release(const struct kube *k, char out[40]);
 void kube_close(struct kube *k);
 
 #endif

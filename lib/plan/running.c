@@ -136,7 +136,8 @@ static int read_container(struct running_container *c, const struct json *j,
 	    json_get_object(j, "Config", &config, e) < 0)
 		return -1;
 	if (read_texts(c, j, e) < 0 || read_lists(c, j, e) < 0 ||
-	    read_labels(j, &c->labels, e) < 0)
+	    read_labels(j, &c->labels, e) < 0 ||
+	    json_opt_bool(j, "Kubeadm", &c->kubeadm, e) < 0)
 		return -1;
 	return json_opt_bool(j, "HostConfig.Privileged", &c->privileged, e);
 }

@@ -28,6 +28,8 @@ struct running_container {
 	const char *hostname_file;      /* "/var/lib/docker/containers/..." */
 	const char *state;              /* "running", "exited" ... */
 	_Bool privileged;
+	_Bool kubeadm;                  /* it is a static pod, or a service of
+	                                 * the host, told in Docker's words */
 	struct texts entrypoint, args, env, binds, volumes_from;
 	struct texts labels;            /* "NAME=VALUE" */
 	struct texts own;               /* holds the texts above */

@@ -5,11 +5,14 @@
 #include <string.h>
 
 #include "config/reservations.h"
+#include "hosts/component.h"
 #include "hosts/container.h"
 #include "hosts/docker_image.h"
 #include "hosts/group.h"
 #include "hosts/helper.h"
+#include "hosts/kubeadm_host.h"
 #include "rollout/health.h"
+#include "rollout/runtime.h"
 
 /* An API server that is told to stop answers what it was asked, and then waits
  * a minute for watches that nobody ends. */
@@ -63,7 +66,7 @@ static int is_limited(const struct session *on, struct fleet_host *h,
 	int n = reservations_limits(&on->c, all);
 	const char *group = "";
 
-	if (texts_get(&r->labels, CONTAINER_FILES) == NULL ||
+	if (texts_get(&r->labels, DESIRED_DIGEST) == NULL ||
 	    r->group[0] != '\0')
 		return 0;
 	for (int i = 0; i < n; i++) {
@@ -86,7 +89,7 @@ int deploy_compare(const struct session *on, struct fleet_host *h,
 	const struct running_container *r;
 	const char *files;
 	_Bool newest = 1, limited = 0;
-	int rc = container_read(h, want->name, &running, e);
+	int rc = component_read(h, want->name, &running, e);
 
 	if (rc < 0 && e->kind == ERR_MISSING)
 		rc = 0;
@@ -95,12 +98,12 @@ int deploy_compare(const struct session *on, struct fleet_host *h,
 	r = running_find(&running, want->name);
 	if (rc == 0 && r != NULL) {
 		*out = drift.list[0].verdict;
-		files = texts_get(&r->labels, CONTAINER_FILES);
-		rc = is_newest(h, want, r, &newest, e);
-		if (rc == 0)
-			rc = is_limited(on, h, r, &limited, e);
+		files = texts_get(&r->labels, DESIRED_DIGEST);
+		if (!r->kubeadm && want->kind == DESIRED_CONTAINER)
+			rc = is_newest(h, want, r, &newest, e) < 0 ? -1
+			     : is_limited(on, h, r, &limited, e);
 		if (!newest || limited ||
-		    (files != NULL && strcmp(files, digest) != 0))
+		    (files == NULL ? r->kubeadm : strcmp(files, digest) != 0))
 			*out = DRIFT_DIFFERENT;
 	} else if (rc == 0) {
 		*out = DRIFT_MISSING;
@@ -123,6 +126,18 @@ static int create(const struct job *j, struct err *e)
 	return docker_create(&j->h->docker, j->want->name, &spec, e);
 }
 
+/* One that is as planned may be so by a run that was killed before the proof.
+ */
+static int wait_well(const struct job *j, enum drift_verdict v, struct err *e)
+{
+	const struct deploy_proof *proof = &j->p->proof;
+
+	if (health_wait(j->h, &j->p->on->id, j->want, e) < 0)
+		return -1;
+	return v == DRIFT_MISSING || proof->run == NULL ? 0
+	       : proof->run(j->h, j->want->name, proof->arg, e);
+}
+
 /* Create the container if need be, start it, and wait until it is healthy. */
 static int bring_up(const struct job *j, enum drift_verdict v, struct err *e)
 {
@@ -133,7 +148,7 @@ static int bring_up(const struct job *j, enum drift_verdict v, struct err *e)
 	if (v != DRIFT_SAME &&
 	    docker_start(&j->h->docker, j->want->name, e) < 0)
 		return -1;
-	return health_wait(j->h, &j->p->on->id, j->want, e);
+	return wait_well(j, v, e);
 }
 
 unsigned deploy_stop_s(const char *name)
@@ -155,23 +170,114 @@ static int set_aside(const struct job *j, struct err *e)
 	return docker_rename(d, name, j->aside, e);
 }
 
-/* The new container failed, as `e` says: remove it and start the old one. */
-static void restore_old(const struct job *j, struct err *e)
+/* The new one failed, as `e` says; `rc` and `why` tell of the way back. */
+static int tell_of_old(const struct job *j, int rc, const struct err *why,
+                       struct err *e)
+{
+	const char *name = j->want->name;
+
+	return rc == 0 ? err_wrap(e, "the old %s runs again, as the new one "
+	                          "failed", name)
+	       : err_wrap(e, "the new %s failed, and the old one does not "
+	                  "come back (%.100s)", name, why->text);
+}
+
+/* Remove the new container and start the old one. */
+static int restore_old(const struct job *j, struct err *e)
 {
 	struct docker *d = &j->h->docker;
 	const char *name = j->want->name;
-	struct err why = ERR_INIT;
 
-	if (docker_remove(d, name, &why) == 0 &&
-	    docker_rename(d, j->aside, name, &why) == 0 &&
-	    (!j->want->runs || (docker_keep(d, name, 1, &why) == 0 &&
-	                        docker_start(d, name, &why) == 0)))
-		(void)err_wrap(e, "the old %s runs again, as the new one "
-		               "failed", name);
-	else
-		(void)err_wrap(e, "the new %s failed, and the old one does not "
-		               "come back (%.100s)", name, why.text);
+	return docker_remove(d, name, e) < 0 ||
+	       docker_rename(d, j->aside, name, e) < 0 ||
+	       (j->want->runs && component_start(j->h, name, e) < 0) ? -1 : 0;
 }
+
+static int apply_container(const struct job *j, enum drift_verdict v,
+                           struct err *e)
+{
+	struct err why = ERR_INIT;
+	_Bool has_old = 1;
+
+	/* Else a run that was killed may have left one. */
+	if ((v == DRIFT_DIFFERENT ? set_aside(j, e)
+	     : docker_has(&j->h->docker, j->aside, &has_old, e)) < 0)
+		return -1;
+	if (bring_up(j, v, e) == 0)
+		return has_old ? docker_remove(&j->h->docker, j->aside, e) : 0;
+	return has_old ? tell_of_old(j, restore_old(j, &why), &why, e) : -1;
+}
+
+/* ---- where kubeadm has a part in it ---- */
+
+static int call(const struct job *j, const char *verb, struct err *e)
+{
+	return kubeadm_host_call(j->h, verb, j->want->name, "0", NULL, e);
+}
+
+/* Stop the old one, whoever runs it.  A kubelet that is to ask another runtime
+ * would not see the pods in this one. */
+static int stop_old(const struct job *j, struct err *e)
+{
+	const char *name = j->want->name;
+
+	if (component_stop(j->h, name, deploy_stop_s(name), e) < 0)
+		return -1;
+	if (strcmp(name, "kubelet") == 0)
+		runtime_leave(j->p->on, j->h, j->h->node->host.runtime);
+	return 0;
+}
+
+/* And so the old one would not, of a new one that failed and has ended. */
+static void leave_new(const struct job *j)
+{
+	if (strcmp(j->want->name, "kubelet") == 0)
+		runtime_leave(j->p->on, j->h, runtime_of(j->p->on, j->h->node));
+}
+
+/* Start a static pod or a service, which is staged.  A container that it
+ * replaces stays, stopped. */
+static int apply_kubeadm(const struct job *j, enum drift_verdict v,
+                         struct err *e)
+{
+	struct err why = ERR_INIT;
+	int rc;
+
+	if (v == DRIFT_DIFFERENT && stop_old(j, e) < 0)
+		return tell_of_old(j, component_start(j->h, j->want->name,
+		                                      &why), &why, e);
+	if ((v == DRIFT_SAME ||
+	     call(j, v == DRIFT_STOPPED ? "start" : "place", e) == 0) &&
+	    wait_well(j, v, e) == 0)
+		return 0;
+	if (v != DRIFT_DIFFERENT)
+		return -1;
+	rc = call(j, "stop", &why);
+	leave_new(j);
+	if (rc == 0)
+		rc = call(j, "undo", &why) < 0 ? -1
+		     : component_start(j->h, j->want->name, &why);
+	return tell_of_old(j, rc, &why, e);
+}
+
+/* Have a container in the place of what kubeadm runs.  The one of before the
+ * hand-over has the keys and flags of then. */
+static int take_back(const struct job *j, struct err *e)
+{
+	struct docker *d = &j->h->docker;
+	struct err why = ERR_INIT;
+	int rc;
+
+	if (stop_old(j, e) < 0 || docker_remove(d, j->want->name, e) < 0)
+		return tell_of_old(j, call(j, "start", &why), &why, e);
+	if (call(j, "remove", e) == 0 && bring_up(j, DRIFT_DIFFERENT, e) == 0)
+		return 0;
+	rc = docker_remove(d, j->want->name, &why);
+	leave_new(j);
+	return tell_of_old(j, rc < 0 ? -1 : call(j, "undo", &why), &why, e);
+}
+
+/* ---- */
 
 static int apply(struct job *j, struct err *e)
 {
@@ -179,32 +285,45 @@ static int apply(struct job *j, struct err *e)
 		[DRIFT_MISSING] = "creating", [DRIFT_STOPPED] = "starting",
 		[DRIFT_DIFFERENT] = "replacing",
 	};
+	_Bool to_kubeadm = j->want->kind != DESIRED_CONTAINER, kubeadms = 0;
 	enum drift_verdict v = DRIFT_SAME;
-	_Bool has_old = 0;              /* a run that was killed left it */
-	int rc;
 
 	(void)snprintf(j->aside, sizeof(j->aside), "old-%.100s",
 	               j->want->name);
 	if (deploy_compare(j->p->on, j->h, j->want, j->digest, &v, e) < 0 ||
-	    docker_has(&j->h->docker, j->aside, &has_old, e) < 0)
+	    component_is_kubeadms(j->h, j->want->name, &kubeadms, e) < 0)
+		return -1;
+	if (to_kubeadm && (v == DRIFT_DIFFERENT || v == DRIFT_MISSING) &&
+	    kubeadm_host_stage(j->p->on, j->h, j->want, e) < 0)
 		return -1;
 	if (v == DRIFT_DIFFERENT && j->p->may_stop != NULL &&
 	    j->p->may_stop(j->h, j->want->name, j->p->arg, e) < 0)
 		return -1;
-	if (v != DRIFT_SAME)
+	if (v == DRIFT_DIFFERENT && to_kubeadm != kubeadms)
+		report(j, to_kubeadm ? "handing over" : "taking back");
+	else if (v != DRIFT_SAME)
 		report(j, doing[v]);
-	if (v == DRIFT_DIFFERENT) {
-		if (set_aside(j, e) < 0)
-			return -1;
-		has_old = 1;
-	}
-	rc = bring_up(j, v, e);
-	if (!has_old)
-		return rc;
-	if (rc == 0)
-		return docker_remove(&j->h->docker, j->aside, e);
-	restore_old(j, e);
-	return -1;
+	return to_kubeadm ? apply_kubeadm(j, v, e)
+	       : kubeadms ? take_back(j, e) : apply_container(j, v, e);
+}
+
+/* A static pod needs kubeadm's kubelet, which a new host gets first. */
+static int need_kubelet(const struct job *j, struct err *e)
+{
+	static const char *const names[] = { "kubelet", NULL };
+	struct deploy p = { .on = j->p->on, .names = names };
+	_Bool there = 0, kubeadms = 0;
+
+	if (j->want->kind != DESIRED_POD)
+		return 0;
+	if (component_has(j->h, "kubelet", &there, e) < 0 ||
+	    component_is_kubeadms(j->h, "kubelet", &kubeadms, e) < 0)
+		return -1;
+	if (!there || kubeadms)
+		return there ? 0 : deploy_host(j->h, &p, e);
+	(void)err_set(e, ERR_REFUSED, "%s: its kubelet is not handed over to "
+	              "kubeadm yet", j->h->node->address);
+	return err_hint(e, "'lifeboat-provision up' goes on with that");
 }
 
 /* ---- removing what a host is to run no longer ---- */
@@ -282,22 +401,23 @@ static int remove_files(const struct removal *j, const char *name,
 static int remove_container(const struct removal *j, const char *name,
                             struct err *e)
 {
-	struct docker *d = &j->h->docker;
 	_Bool there = 0;
 
-	if (docker_has(d, name, &there, e) < 0)
+	if (component_has(j->h, name, &there, e) < 0)
 		return -1;
-	if (!there)
+	/* RKE's containers need it on the way back. */
+	if (!there || (j->p->on->k.kubeadm &&
+	               strcmp(name, "service-sidekick") == 0))
 		return 0;
 	if (j->p->may_stop != NULL &&
 	    j->p->may_stop(j->h, name, j->p->arg, e) < 0)
 		return -1;
 	(void)__atomic_add_fetch(&j->p->changed, 1, __ATOMIC_RELAXED);
 	events_change(&j->p->on->events, j->h->node->address, name, "removing");
-	if (docker_stop(d, name, deploy_stop_s(name), e) < 0 ||
+	if (component_stop(j->h, name, deploy_stop_s(name), e) < 0 ||
 	    remove_files(j, name, e) < 0)
 		return -1;
-	return docker_remove(d, name, e);
+	return component_remove(j->h, name, e);
 }
 
 int deploy_leave(struct fleet_host *h, void *arg, struct err *e)
@@ -338,13 +458,14 @@ int deploy_host(struct fleet_host *h, void *arg, struct err *e)
 	if (rc == 0)
 		rc = desired_node(&p->on->c, &p->on->k, h->number, &d, e);
 	for (size_t i = 0; rc == 0 && i < d.count; i++) {
-		if (!is_meant(p, d.list[i].name))
+		if (!is_meant(p, d.list[i].name) ||
+		    d.list[i].kind == DESIRED_DAEMON_SET)
 			continue;
 		j.want = &d.list[i];
 		rc = contents_digest(&p->on->contents, &p->on->c, &p->on->k,
 		                     h->number, j.want, j.digest, e);
 		if (rc == 0)
-			rc = apply(&j, e);
+			rc = need_kubelet(&j, e) < 0 ? -1 : apply(&j, e);
 	}
 	desired_clear(&d);
 	return rc;
@@ -357,5 +478,5 @@ int deploy_one(struct fleet_host *h, struct deploy *p,
 	struct job j = { .h = h, .p = p, .want = want };
 
 	(void)snprintf(j.digest, sizeof(j.digest), "%s", digest);
-	return apply(&j, e);
+	return need_kubelet(&j, e) < 0 ? -1 : apply(&j, e);
 }

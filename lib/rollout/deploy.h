@@ -2,12 +2,20 @@
  *
  * Only what differs is touched, and what the host is to run no longer goes.  A
  * container that is replaced is kept under another name until the new one is
- * healthy, and put back when that fails. */
+ * healthy, and put back when that fails.  The same holds for what kubeadm runs,
+ * and for a component that goes from the one to the other. */
 #ifndef ROLLOUT_DEPLOY_H
 #define ROLLOUT_DEPLOY_H
 
 #include "hosts/session.h"
 #include "plan/drift.h"
+
+/* What a component that was replaced has to show besides its health. */
+struct deploy_proof {
+	int (*run)(struct fleet_host *h, const char *name, void *arg,
+	           struct err *e);
+	void *arg;
+};
 
 struct deploy {
 	const struct session *on;
@@ -16,6 +24,7 @@ struct deploy {
 	int (*may_stop)(struct fleet_host *h, const char *name, void *arg,
 	                struct err *e);
 	void *arg;
+	struct deploy_proof proof;      /* or nothing */
 	size_t changed;                 /* containers that were touched */
 };
 

@@ -5,11 +5,16 @@
 
 #include "base/clock.h"
 #include "base/wait.h"
+#include "config/kubeadm.h"
+#include "hosts/component.h"
+#include "hosts/kubeadm_host.h"
 #include "members/member.h"
 
 /* A kubelet that gives up says why, and then what each of its threads did, in
  * six thousand lines. */
-enum { STATE_MS = 1000, CRASHES = 3, LAST_LINES = 10000 };
+enum { CRASHES = 3, LAST_LINES = 10000 };
+/* To look at what kubeadm runs takes a container of ours each time. */
+enum { STATE_MS = 1000, STATE_KUBEADM_MS = 4000 };
 
 struct component {
 	const char *port;               /* in the URL of its health */
@@ -59,7 +64,7 @@ static _Bool is_reason(const char *line, size_t len)
 {
 	static const char *const words[] = {
 		"Error: ", "panic: ", " C | ", "\"level\":\"fatal\"",
-		"provided but not defined", "[emerg]",
+		"provided but not defined", "[emerg]", "\"command failed\"",
 	};
 
 	for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++)
@@ -83,37 +88,61 @@ static void find_reason(char *said, const char **out)
 	}
 }
 
-int health_check_state(struct fleet_host *h, const char *name, struct err *e)
+/* Append the last words of a container that has ended, and no less than a
+ * line. */
+static int ask_docker(struct fleet_host *h, const char *name, struct buf *said,
+                      struct err *e)
 {
-	struct buf said = BUF_INIT(BUF_MAX_RPC);
 	struct err ignored = ERR_INIT;
 	struct json *j = NULL;
-	const char *why;
 	uint64_t restarts = 0;
-	_Bool runs = 1, over;
+	_Bool runs = 1;
 
 	if (docker_inspect(&h->docker, name, &j, e) < 0)
 		return -1;
 	(void)!json_opt_u64(j, "RestartCount", &restarts, &ignored);
 	(void)!json_opt_bool(j, "State.Running", &runs, &ignored);
-	over = !runs || restarts >= CRASHES;
 	json_free(j);
-	if (!over)
+	if (runs && restarts < CRASHES)
 		return 0;
+	buf_puts(said, "\n");
 	(void)!docker_logs(&h->docker, name, DOCKER_STDOUT | DOCKER_STDERR,
-	                   LAST_LINES, &said, &ignored);
-	find_reason(said.data, &why);
-	(void)err_set(e, ERR_REMOTE, "%s: %s ends as soon as it has started; "
-	              "it said: %.300s", h->node->address, name, why);
+	                   LAST_LINES, said, &ignored);
+	return 0;
+}
+
+int health_check_state(struct fleet_host *h, const char *name, struct err *e)
+{
+	struct buf said = BUF_INIT(BUF_MAX_RPC);
+	_Bool kubeadms = 0;
+	const char *why;
+	int rc = component_is_kubeadms(h, name, &kubeadms, e);
+
+	if (rc == 0)
+		rc = kubeadms ? kubeadm_host_call(h, "why", name, NULL, &said,
+		                                  e)
+		     : ask_docker(h, name, &said, e);
+	if (rc == 0 && said.len > 0) {
+		if (strstr(said.data, KUBEADM_NO_KUBELET) == said.data)
+			name = "kubelet";
+		find_reason(said.data, &why);
+		/* A leader ends when its API server was away for a while, and
+		 * is started again. */
+		if (strstr(why, "eaderelection lost") == NULL)
+			rc = err_set(e, ERR_REMOTE, "%s: %s ends as soon as it "
+			             "has started; it said: %.300s",
+			             h->node->address, name, why);
+	}
 	buf_close(&said);
-	return -1;
+	return rc;
 }
 
 int health_wait(struct fleet_host *h, const struct web_identity *id,
                 const struct desired_container *c, struct err *e)
 {
 	const struct component *is = find_component(c->health);
-	int64_t look = clock_monotonic_ms() + STATE_MS;
+	int64_t every = h->kubeadm ? STATE_KUBEADM_MS : STATE_MS;
+	int64_t look = clock_monotonic_ms() + every;
 	struct err why = ERR_INIT;
 	struct wait w;
 
@@ -121,10 +150,11 @@ int health_wait(struct fleet_host *h, const struct web_identity *id,
 		return 0;
 	w = wait_begin(is->limit);
 	while (request(h, id, is->way, c->health, &why) < 0) {
-		if (clock_monotonic_ms() > look) {
+		if (c->kind != DESIRED_DAEMON_SET &&
+		    clock_monotonic_ms() > look) {
 			if (health_check_state(h, c->name, e) < 0)
 				return -1;
-			look = clock_monotonic_ms() + STATE_MS;
+			look = clock_monotonic_ms() + every;
 		}
 		if (why.kind != ERR_STOPPED && wait_more(&w))
 			continue;

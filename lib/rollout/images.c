@@ -7,8 +7,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/items.h"
+#include "config/kubeadm.h"
 #include "files/file.h"
 #include "hosts/docker_image.h"
+#include "hosts/kubeadm_host.h"
 #include "hosts/registry.h"
 #include "pack/tarball.h"
 #include "plan/desired.h"
@@ -208,20 +211,61 @@ int images_one(struct fleet_host *h, struct images *im, const char *image,
 	return get(h, im, image, e);
 }
 
+int images_for_pods(struct fleet_host *h, struct images *im,
+                    const char *runtime, const struct texts *all,
+                    _Bool *out_sent, struct err *e)
+{
+	struct buf lacks = BUF_INIT(BUF_MAX_TEXT);
+	_Bool docker = kubeadm_is_docker(runtime);
+	int rc = texts_check(all, e);
+
+	if (rc == 0 && !docker && all->count > 0)
+		rc = kubeadm_host_lacks(h, runtime, all, &lacks, e);
+	for (size_t i = 0; rc == 0 && i < all->count; i++) {
+		const char *image = all->list[i];
+
+		if (!docker && (lacks.data == NULL ||
+		                !items_has(lacks.data, "\n", image)))
+			continue;
+		rc = images_one(h, im, image, out_sent, e);
+		if (rc < 0 || docker)
+			continue;
+		*out_sent = 1;
+		events_change(im->events, h->node->address, image,
+		              "giving to containerd");
+		rc = kubeadm_host_import(h, runtime, image, e);
+	}
+	buf_close(&lacks);
+	return rc;
+}
+
 int images_host(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct images *im = arg;
 	struct desired d = { .count = 0 };
+	struct texts of_pods = TEXTS_INIT;
 	_Bool sent = 0;
 	int rc = desired_node(im->c, im->k, h->number, &d, e);
 
-	for (size_t i = 0; rc == 0 && i < d.count; i++)
-		rc = images_one(h, im, d.list[i].image, &sent, e);
-	/* Kubelets start each pod with this one. */
+	for (size_t i = 0; rc == 0 && i < d.count; i++) {
+		const struct desired_container *one = &d.list[i];
+
+		if (one->kind == DESIRED_POD || one->kind == DESIRED_DAEMON_SET)
+			texts_add(&of_pods, "%s", one->image);
+		/* Drills start an etcd in Docker. */
+		if (one->kind == DESIRED_CONTAINER ||
+		    strcmp(one->name, "etcd") == 0)
+			rc = images_one(h, im, one->image, &sent, e);
+	}
+	/* RKE's kubelets start each pod with an image of their own. */
 	if (rc == 0)
-		rc = images_one(h, im, im->k->images[KUBE_PAUSE], &sent, e);
+		rc = im->k->kubeadm
+		     ? images_for_pods(h, im, kubeadm_runtime(im->c, h->node),
+		                       &of_pods, &sent, e)
+		     : images_one(h, im, im->k->images[KUBE_PAUSE], &sent, e);
 	if (sent)
 		(void)__atomic_add_fetch(&im->sent, 1, __ATOMIC_RELAXED);
+	texts_clear(&of_pods);
 	desired_clear(&d);
 	return rc;
 }

@@ -34,5 +34,9 @@ int images_host(struct fleet_host *h, void *arg, struct err *e);
 /* See that it has this one; *out_sent: it lacked it. */
 int images_one(struct fleet_host *h, struct images *im, const char *image,
                _Bool *out_sent, struct err *e) MUST_USE;
+/* The same for pods of that runtime; containerd gets them from Docker. */
+int images_for_pods(struct fleet_host *h, struct images *im,
+                    const char *runtime, const struct texts *all,
+                    _Bool *out_sent, struct err *e) MUST_USE;
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "etcd/etcd_change.h"
+#include "hosts/component.h"
 #include "members/member.h"
 #include "members/quorum.h"
 #include "rollout/deploy.h"
@@ -76,15 +77,12 @@ static int list_members(struct job *j, struct err *e)
 
 static int stop_own(const struct job *j, struct err *e)
 {
-	struct docker *d = &j->h->docker;
-
 	if (!j->own.has_container)
 		return 0;
 	report(j, j->h->node->address, "stopping");
-	if (docker_keep(d, "etcd", 0, e) < 0 ||
-	    docker_stop(d, "etcd", deploy_stop_s("etcd"), e) < 0)
+	if (component_stop(j->h, "etcd", deploy_stop_s("etcd"), e) < 0)
 		return -1;
-	return docker_remove(d, "etcd", e);
+	return component_remove(j->h, "etcd", e);
 }
 
 /* Of no host that the cluster.yml has etcd on? */

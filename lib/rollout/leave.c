@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "etcd/etcd_change.h"
+#include "hosts/component.h"
 #include "hosts/extra_host.h"
 #include "hosts/helper.h"
 #include "kube/drain.h"
@@ -262,8 +263,9 @@ static int clear(struct fleet_host *h, void *arg, struct err *e)
 
 	warn_of_rest(c->on, h, SNAPSHOTS_FOLDER);
 	if ((h->node->roles & CONFIG_CONTROL) != 0)
-		(void)!docker_stop(&h->docker, "kube-apiserver",
-		                   deploy_stop_s("kube-apiserver"), &ignored);
+		(void)!component_stop(h, "kube-apiserver",
+		                      deploy_stop_s("kube-apiserver"),
+		                      &ignored);
 	return uninstall_host(h, arg, e);
 }
 

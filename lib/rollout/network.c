@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/digest.h"
+#include "config/kubeadm.h"
 #include "config/pod_network.h"
 #include "kube/kube_api.h"
 #include "kube/nodes.h"
@@ -146,13 +147,21 @@ static void describe(const struct job *job, struct desired_container *d)
 	*d = (struct desired_container){
 		.name = NAME, .host_network = 1, .privileged = 1, .runs = 1,
 	};
-	(void)snprintf(d->image, sizeof(d->image), "%s",
-	               job->r->on->k.images[KUBE_KUBERNETES]);
+	if (job->r->on->k.kubeadm) {
+		/* Its images lack the tools that its hosts have. */
+		(void)snprintf(d->image, sizeof(d->image), DESIRED_OWN_IMAGE);
+		d->host_pid = 1;
+		texts_add(&d->entrypoint, "/usr/bin/lifeboat-onhost");
+		texts_add(&d->entrypoint, "host");
+	} else {
+		(void)snprintf(d->image, sizeof(d->image), "%s",
+		               job->r->on->k.images[KUBE_KUBERNETES]);
+		texts_add(&d->binds, "%s/etc/kubernetes:/etc/kubernetes",
+		          config_prefix(&job->r->on->c));
+		texts_add(&d->binds, "/etc/cni:/etc/cni");
+	}
 	texts_add(&d->entrypoint, "/bin/sh");
 	texts_add(&d->args, SCRIPT);
-	texts_add(&d->binds, "%s/etc/kubernetes:/etc/kubernetes",
-	          config_prefix(&job->r->on->c));
-	texts_add(&d->binds, "/etc/cni:/etc/cni");
 }
 
 static int set_up(struct fleet_host *h, void *arg, struct err *e)
@@ -209,8 +218,10 @@ int network_rollout(struct rollout *r, struct err *e)
 		.place = { .on = r->on },
 	};
 	_Bool ours = 0;
-	int rc = nodes_wait(&job.nodes, r->on, NODES_RANGED, NULL,
-	                    WAIT_NODE_SEEN, e);
+	int rc = r->on->k.kubeadm && kubeadm_has_no_range(&r->on->c)
+	         ? nodes_read(&job.nodes, r->on, e)
+	         : nodes_wait(&job.nodes, r->on, NODES_RANGED, NULL,
+	                      WAIT_NODE_SEEN, e);
 
 	if (rc == 0)
 		rc = is_ours(&job, &ours, e);

@@ -11,9 +11,11 @@
 #include "config/pod_network.h"
 #include "config/reservations.h"
 #include "config/version.h"
+#include "hosts/component.h"
 #include "hosts/helper.h"
 #include "hosts/owner.h"
 #include "plan/member_data.h"
+#include "rollout/preflight_kubeadm.h"
 #include "rollout/preflight_ports.h"
 
 #define GIB (UINT64_C(1) << 30)
@@ -59,7 +61,7 @@ static const char *const components[] = {
 static int find_components(struct fleet_host *h, struct facts *f, struct err *e)
 {
 	for (int i = 0; i < 3; i++)
-		if (docker_has(&h->docker, components[i], &f->runs[i], e) < 0)
+		if (component_has(h, components[i], &f->runs[i], e) < 0)
 			return -1;
 	return 0;
 }
@@ -94,7 +96,7 @@ static int read_facts(struct fleet_host *h, void *arg, struct err *e)
 	const char *root;
 
 	if (read_docker(h, f, e) < 0 || find_components(h, f, e) < 0 ||
-	    owner_kubeadm(h, &f->kubeadm, e) < 0 ||
+	    (!h->kubeadm && owner_kubeadm(h, &f->kubeadm, e) < 0) ||
 	    member_data_planned(&f->etcd, j->f->c, &j->k, h->number, e) < 0)
 		return -1;
 	root = json_text(json_member(f->docker, "DockerRootDir"));
@@ -251,7 +253,8 @@ static void check_driver(const struct job *j, size_t host,
 	const char *want = config_text(j->f->c, "services.kubelet.extra_args."
 	                               "cgroup-driver");
 
-	if (have != NULL && want[0] != '\0' && strcmp(have, want) != 0)
+	if (!j->k.kubeadm && have != NULL && want[0] != '\0' &&
+	    strcmp(have, want) != 0)
 		note(j, host, DIAG_WARNING, "Docker's cgroup driver is %s, "
 		     "and the kubelet takes the same, whatever extra_args say "
 		     "(%s)", have, want);
@@ -309,7 +312,8 @@ static void check_tools(const struct job *j, size_t host)
 {
 	char text[PREFLIGHT_TEXT];
 
-	if (preflight_old_tools(&j->f->hosts[host].docker, &j->k, text))
+	if (!j->k.kubeadm &&
+	    preflight_old_tools(&j->f->hosts[host].docker, &j->k, text))
 		note(j, host, DIAG_ERROR, "%s", text);
 }
 
@@ -401,16 +405,6 @@ int preflight_clocks(struct fleet *f, struct diag *notes, struct err *e)
 	return 0;
 }
 
-/* The error of a host without its address, which each finding has anyway. */
-static const char *without_host(const struct fleet_host *h)
-{
-	const char *text = h->err.text;
-	size_t n = strlen(h->node->address);
-
-	return strncmp(text, h->node->address, n) == 0 && text[n] == ':'
-	       ? text + n + 2 : text;
-}
-
 int preflight_run(struct fleet *f, struct own_image *own, _Bool doors,
                   struct diag *notes, struct err *e)
 {
@@ -424,10 +418,12 @@ int preflight_run(struct fleet *f, struct own_image *own, _Bool doors,
 	preflight_ports_free(f);
 	(void)fleet_each(f, ~0U, read_facts, &j);
 	preflight_ports_check(f, doors, notes);
+	if (j.k.kubeadm)
+		preflight_kubeadm_check(f, &j.k, 0, notes);
 	for (size_t i = 0; i < f->count; i++) {
 		if (f->hosts[i].err.kind != ERR_NONE)
 			note(&j, i, DIAG_ERROR, "%s",
-			     without_host(&f->hosts[i]));
+			     fleet_reason(&f->hosts[i]));
 		check_host(&j, i);
 	}
 	finish(&j);

@@ -7,9 +7,13 @@
 #include <string.h>
 
 #include "base/wait.h"
+#include "hosts/component.h"
 #include "hosts/group.h"
 #include "kube/drain.h"
+#include "members/quorum.h"
 #include "plan/version_steps.h"
+#include "rollout/balance.h"
+#include "rollout/runtime.h"
 
 #define DRAIN "upgrade_strategy.drain"
 #define MOST "upgrade_strategy.max_unavailable_worker"
@@ -18,6 +22,9 @@ enum { USUAL_PERCENT = 10, MOST_EVER = 50 };
 
 struct turn {
 	_Bool has, ready, new_kubelet;
+	_Bool alone;                    /* of all masters */
+	_Bool restarts;                 /* its new kubelet, all pods */
+	_Bool rests;                    /* its static pods are stopped */
 	char told[32];                  /* by its kubelet before */
 };
 
@@ -26,6 +33,7 @@ struct job {
 	struct deploy place;
 	struct drain_pods_rules rules;
 	sem_t free;
+	pthread_mutex_t masters;        /* one at a time */
 	struct turn *of;                /* each host, by its number */
 	pthread_mutex_t lock;
 	struct err why;                 /* guarded: the first failure */
@@ -81,12 +89,12 @@ _Bool rolling_update_drains(const struct session *on,
 	         config_count(&on->c, CONFIG_WORKER) > 1;
 }
 
-static _Bool drains(const struct job *j, const struct nodes_one *n)
+static _Bool drains(const struct job *j, const struct fleet_host *h,
+                    const struct version *from)
 {
-	struct version from;
-
-	return rolling_update_drains(j->on, version_parse(n->version, &from)
-	                             ? &from : &j->on->k.version);
+	if (runtime_changes(j->on, h) && config_find(&j->on->c, DRAIN) == NULL)
+		return 1;
+	return rolling_update_drains(j->on, from);
 }
 
 /* Wait until few enough other nodes are away, then close or drain this one. */
@@ -97,6 +105,10 @@ static int begin_turn(struct job *j, struct fleet_host *h, struct err *e)
 	const struct nodes_one *n = NULL;
 	int rc;
 
+	/* With kubeadm the control plane depends on their kubelets. */
+	t->alone = h->kubeadm && h->node->roles != CONFIG_WORKER;
+	if (t->alone)
+		(void)pthread_mutex_lock(&j->masters);
 	while (sem_wait(&j->free) < 0 && errno == EINTR)
 		;
 	t->has = 1;
@@ -105,12 +117,56 @@ static int begin_turn(struct job *j, struct fleet_host *h, struct err *e)
 		                "failed", h->node->address);
 	rc = look(j, h, &all, &n, e);
 	if (rc == 0 && n != NULL) {
+		struct version from;
+
+		if (!version_parse(n->version, &from))
+			from = j->on->k.version;
+		t->restarts = version_steps_restart(&from, &j->on->k.version);
 		t->ready = n->ready;
 		(void)memcpy(t->told, n->told, sizeof(t->told));
-		rc = drains(j, n) ? drain_node(j->on, n, &j->rules, e)
+		rc = drains(j, h, &from) ? drain_node(j->on, n, &j->rules, e)
 		     : drain_close(j->on, n, e);
 	}
 	nodes_clear(&all);
+	return rc;
+}
+
+/* In the order in which they stop. */
+static const char *const pods[] = {
+	"kube-controller-manager", "kube-scheduler", "kube-apiserver", "etcd",
+	NULL,
+};
+
+/* Static pods move to another runtime, too, or are restarted with the rest. */
+static int rest_pods(struct job *j, struct fleet_host *h, struct err *e)
+{
+	struct turn *t = &j->of[h->number];
+
+	for (const char *const *name = pods; *name != NULL; name++) {
+		_Bool there = 0;
+
+		if (component_is_kubeadms(h, *name, &there, e) < 0)
+			return -1;
+		if (!there)
+			continue;
+		if (!t->rests && (h->node->roles & CONFIG_ETCD) != 0 &&
+		    quorum_spare(h, j->on, e) < 0)
+			return -1;
+		if (!t->rests && config_count(&j->on->c, CONFIG_CONTROL) > 1)
+			balance_rest(j->on, h->node);
+		t->rests = 1;
+		if (component_stop(h, *name, deploy_stop_s(*name), e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+static int wake_pods(const struct job *j, struct fleet_host *h, struct err *e)
+{
+	struct deploy p = { .on = j->on, .names = pods };
+	int rc = deploy_host(h, &p, e);
+
+	balance_rest(j->on, NULL);
 	return rc;
 }
 
@@ -126,6 +182,9 @@ static int may_stop(struct fleet_host *h, const char *container, void *arg,
 	if (strcmp(container, "kubelet") != 0)
 		return 0;
 	t->new_kubelet = 1;
+	if ((t->restarts || runtime_changes(j->on, h)) &&
+	    rest_pods(j, h, e) < 0)
+		return -1;
 	return group_free(j->on, h, e);
 }
 
@@ -172,10 +231,14 @@ static void reopen(const struct job *j, const struct fleet_host *h)
 static int step(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct job *j = arg;
+	const struct turn *t = &j->of[h->number];
+	struct err later = ERR_INIT;
 	int rc = deploy_host(h, &j->place, e);
 
-	if (!j->of[h->number].has)
+	if (!t->has)
 		return rc;
+	if (t->rests && wake_pods(j, h, rc == 0 ? e : &later) < 0)
+		rc = -1;
 	if (rc == 0)
 		rc = end_turn(j, h, e);
 	else
@@ -183,6 +246,8 @@ static int step(struct fleet_host *h, void *arg, struct err *e)
 	if (rc < 0)
 		note_failure(j, e);
 	(void)sem_post(&j->free);
+	if (t->alone)
+		(void)pthread_mutex_unlock(&j->masters);
 	return rc;
 }
 
@@ -194,6 +259,7 @@ int rolling_update_run(struct session *on, struct deploy *p, struct err *e)
 		.on = on, .place = *p,
 		.of = calloc(on->fleet.count + 1, sizeof(*j.of)),
 		.lock = PTHREAD_MUTEX_INITIALIZER,
+		.masters = PTHREAD_MUTEX_INITIALIZER,
 	};
 	int rc;
 
@@ -209,6 +275,7 @@ int rolling_update_run(struct session *on, struct deploy *p, struct err *e)
 	p->changed = j.place.changed;
 	(void)sem_destroy(&j.free);
 	(void)pthread_mutex_destroy(&j.lock);
+	(void)pthread_mutex_destroy(&j.masters);
 	free(j.of);
 	return rc;
 }

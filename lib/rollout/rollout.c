@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "config/pod_network.h"
+#include "hosts/component.h"
 #include "hosts/helper.h"
 #include "kube/api_names.h"
 #include "kube/drain.h"
@@ -13,6 +14,7 @@
 #include "members/quorum.h"
 #include "rollout/balance.h"
 #include "rollout/join.h"
+#include "rollout/kubeadm_objects.h"
 #include "rollout/leave.h"
 #include "rollout/network.h"
 #include "rollout/rolling_update.h"
@@ -79,11 +81,58 @@ static int place_each(struct rollout *r, unsigned roles, struct deploy *p,
 	return finish(r, failed, e);
 }
 
+/* Before it starts a static pod the kubelet asks the API, twice.  An API server
+ * without its etcd has it wait half a minute each time. */
+static _Bool blocks_kubelet(const struct session *on,
+                            const struct fleet_host *h)
+{
+	return h->kubeadm && config_count(&on->c, CONFIG_ETCD) < 3;
+}
+
+static int switch_servers(struct session *on, _Bool run, struct err *e)
+{
+	static const char name[] = "kube-apiserver";
+
+	for (size_t i = 0; i < on->fleet.count; i++) {
+		struct fleet_host *h = &on->fleet.hosts[i];
+		_Bool there = 0;
+
+		if (!h->up || (h->node->roles & CONFIG_CONTROL) == 0)
+			continue;
+		if (component_has(h, name, &there, e) < 0 ||
+		    (there && (run ? component_start(h, name, e)
+		               : component_stop(h, name, 1, e)) < 0))
+			return -1;
+	}
+	return 0;
+}
+
 static int may_stop_etcd(struct fleet_host *h, const char *name, void *arg,
                          struct err *e)
 {
 	(void)name;
 	return quorum_spare(h, arg, e);
+}
+
+/* rollout_control() starts the API servers again. */
+static int may_stop_live_etcd(struct fleet_host *h, const char *name, void *arg,
+                              struct err *e)
+{
+	return may_stop_etcd(h, name, arg, e) < 0 ? -1
+	       : blocks_kubelet(arg, h) ? switch_servers(arg, 0, e) : 0;
+}
+
+static int replace_members(struct rollout *r, struct deploy *p, struct err *e)
+{
+	struct err ignored = ERR_INIT;
+
+	p->may_stop = may_stop_live_etcd;
+	/* Each change of the leader fails what is being asked just then. */
+	if (place_each(r, CONFIG_ETCD, p, quorum_leader(r->on), e) == 0)
+		return 0;
+	if (blocks_kubelet(r->on, r->on->fleet.hosts))
+		(void)!switch_servers(r->on, 1, &ignored);
+	return -1;
 }
 
 /* Add members one after another: each must have its vote before the next. */
@@ -104,7 +153,7 @@ static int join_all(struct rollout *r, struct err *e)
 int rollout_etcd(struct rollout *r, struct err *e)
 {
 	static const char *const names[] = { "etcd", NULL };
-	struct deploy p = { .on = r->on, .names = names };
+	struct deploy p = { .on = r->on, .names = names, .proof = r->proof };
 	_Bool lives = quorum_lives(r->on);
 
 	/* Ask before a member is stopped, unless none works and all hosts are
@@ -117,8 +166,7 @@ int rollout_etcd(struct rollout *r, struct err *e)
 	if ((lives ? leave_check(r->on, e) < 0 || join_all(r, e) < 0
 	     : etcd_elsewhere_check(r->on, e) < 0))
 		return -1;
-	/* Each change of the leader fails what is being asked just then. */
-	if ((lives ? place_each(r, CONFIG_ETCD, &p, quorum_leader(r->on), e)
+	if ((lives ? replace_members(r, &p, e)
 	     : place_all(r, CONFIG_ETCD, &p, e)) < 0)
 		return -1;
 	return quorum_check(r->on, e);
@@ -158,7 +206,7 @@ static int place_new(struct fleet_host *h, void *arg, struct err *e)
 {
 	_Bool there = 0;
 
-	return docker_has(&h->docker, "kube-apiserver", &there, e) < 0 ? -1
+	return component_has(h, "kube-apiserver", &there, e) < 0 ? -1
 	       : there ? 0 : deploy_host(h, arg, e);
 }
 
@@ -180,7 +228,7 @@ int rollout_control(struct rollout *r, struct err *e)
 		"nginx-proxy", "service-sidekick", "kube-apiserver",
 		"kube-controller-manager", "kube-scheduler", NULL,
 	};
-	struct deploy p = { .on = r->on, .names = names };
+	struct deploy p = { .on = r->on, .names = names, .proof = r->proof };
 	int rc;
 
 	if (quorum_api_lives(r->on)) {
@@ -217,8 +265,10 @@ int rollout_nodes(struct rollout *r, struct err *e)
 
 int rollout_nodes_rest(struct rollout *r, struct err *e)
 {
-	return !r->unmade ? 0 : network_rollout(r, e) < 0 ? -1
-	       : nodes_mark(r->on, &r->changed, e);
+	if (r->unmade && (network_rollout(r, e) < 0 ||
+	                  nodes_mark(r->on, &r->changed, e) < 0))
+		return -1;
+	return kubeadm_objects_rollout(r, 0, e);
 }
 
 int rollout_workers(struct rollout *r, struct err *e)
@@ -227,7 +277,7 @@ int rollout_workers(struct rollout *r, struct err *e)
 		"service-sidekick", "nginx-proxy", "kubelet", "kube-proxy",
 		NULL,
 	};
-	struct deploy p = { .on = r->on, .names = names };
+	struct deploy p = { .on = r->on, .names = names, .proof = r->proof };
 
 	if (rollout_nodes(r, e) < 0 || rolling_update_run(r->on, &p, e) < 0)
 		return -1;
@@ -312,7 +362,7 @@ int rollout_snapshots(struct rollout *r, struct err *e)
 	static const char *const names[] = {
 		DESIRED_PROGRAMS, "etcd-rolling-snapshots", NULL,
 	};
-	struct deploy p = { .on = r->on, .names = names };
+	struct deploy p = { .on = r->on, .names = names, .proof = r->proof };
 
 	return place_all(r, CONFIG_ETCD, &p, e) < 0 ? -1
 	       : finish(r, fleet_each(&r->on->fleet, ~0U, install_sweep,

@@ -13,6 +13,7 @@
 
 struct rollout {
 	struct session *on;
+	struct deploy_proof proof;      /* of each that is replaced */
 	size_t changed;                 /* containers, files and images */
 	_Bool bare;                     /* hosts are new, whatever the data says
 	                                 * of their nodes */

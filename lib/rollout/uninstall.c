@@ -4,11 +4,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "config/kubeadm.h"
 #include "files/swap.h"
 #include "hosts/cluster_lock.h"
+#include "hosts/component.h"
 #include "hosts/docker_image.h"
 #include "hosts/helper.h"
 #include "hosts/install.h"
+#include "hosts/kubeadm_host.h"
 #include "hosts/owner.h"
 #include "members/member.h"
 
@@ -67,9 +70,12 @@ static _Bool is_own(const struct json *c)
 int uninstall_look(struct fleet_host *h, struct uninstall_count *out,
                    struct err *e)
 {
+	const struct json *look = NULL;
 	struct json *all = NULL;
-	int rc = docker_list(&h->docker, &all, e);
+	int rc = kubeadm_host_look(h, &look, e) < 0 ? -1
+	         : docker_list(&h->docker, &all, e);
 
+	out->own += json_count(json_member(look, "components"));
 	for (size_t i = 0; rc == 0 && i < json_count(all); i++) {
 		out->pods += is_pod(json_item(all, i));
 		out->own += is_own(json_item(all, i));
@@ -78,22 +84,53 @@ int uninstall_look(struct fleet_host *h, struct uninstall_count *out,
 	return rc;
 }
 
+static int remove_all(struct fleet_host *h,
+                      _Bool (*goes)(const struct json *c), struct err *e)
+{
+	struct json *all = NULL;
+	int rc = docker_list(&h->docker, &all, e);
+
+	for (size_t i = 0; rc == 0 && i < json_count(all); i++)
+		if (goes(json_item(all, i)))
+			rc = docker_remove(&h->docker,
+			                   name_of(json_item(all, i)), e);
+	json_free(all);
+	return rc;
+}
+
+int uninstall_pods(struct fleet_host *h, struct err *e)
+{
+	return remove_all(h, is_pod, e);
+}
+
+/* Where the pod network is gone already, containerd ends pods and complains. */
+static int remove_kubeadms(struct fleet_host *h, struct err *e)
+{
+	struct running kubelet = RUNNING_INIT;
+	struct err ignored = ERR_INIT;
+	const char *runtime;
+	_Bool there = 0;
+	int rc = component_is_kubeadms(h, "kubelet", &there, e);
+
+	if (rc < 0 || !there)
+		return rc;
+	rc = component_read(h, "kubelet", &kubelet, e) < 0 ? -1
+	     : component_stop(h, "kubelet", 0, e);
+	runtime = rc < 0 ? NULL : texts_get(&kubelet.list[0].args,
+	                                    "--container-runtime-endpoint");
+	if (runtime != NULL)
+		(void)!kubeadm_host_call(h, "empty", runtime, NULL, NULL,
+		                         &ignored);
+	running_clear(&kubelet);
+	return rc < 0 ? -1 : component_remove(h, "kubelet", e);
+}
+
 /* The kubelet first, which would start its pods again. */
 static int remove_containers(struct fleet_host *h, struct err *e)
 {
-	struct json *all = NULL;
-	int rc = docker_remove(&h->docker, "kubelet", e);
-
-	if (rc == 0)
-		rc = docker_list(&h->docker, &all, e);
-	for (size_t i = 0; rc == 0 && i < json_count(all); i++) {
-		const struct json *c = json_item(all, i);
-
-		if (is_own(c) || is_pod(c))
-			rc = docker_remove(&h->docker, name_of(c), e);
-	}
-	json_free(all);
-	return rc;
+	return remove_kubeadms(h, e) < 0 ||
+	       docker_remove(&h->docker, "kubelet", e) < 0 ||
+	       remove_all(h, is_own, e) < 0 ? -1 : uninstall_pods(h, e);
 }
 
 /* ---- the network ---- */
@@ -112,8 +149,11 @@ static int clean_network(struct fleet_host *h, const struct uninstall *c,
 		.program = "/bin/sh", .args = args,
 	};
 	struct json *image = NULL;
-	int rc = docker_image_find(&h->docker, o.image, &image, e);
+	int rc;
 
+	if (h->kubeadm)
+		return helper_shell(h, CLEAN_NETWORK, args + 3, e);
+	rc = docker_image_find(&h->docker, o.image, &image, e);
 	json_free(image);
 	if (rc < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
@@ -127,8 +167,9 @@ static void add_folders(const struct uninstall *c, struct texts *out)
 	static const char *const with_prefix[] = {
 		"/var/lib/kubelet", "/var/lib/cni",
 	};
+	/* containerd watches net.d, and would not see a new one. */
 	static const char *const others[] = {
-		"/var/lib/kubelet", "/etc/cni", "/opt/cni", "/var/lib/calico",
+		"/var/lib/kubelet", "/etc/cni/net.d/", "/var/lib/calico",
 		"/run/calico", "/run/flannel", "/var/log/containers",
 		"/var/log/pods",
 	};
@@ -138,6 +179,9 @@ static void add_folders(const struct uninstall *c, struct texts *out)
 		texts_add(out, "%s%s", prefix, with_prefix[i]);
 	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
 		texts_add(out, "%s", others[i]);
+	/* With kubeadm a package has the plugins. */
+	if (!c->on->k.kubeadm)
+		texts_add(out, "/opt/cni");
 	if (!c->keep_data)
 		texts_add(out, "%s/var/lib/etcd", prefix);
 	if (c->purge)
@@ -172,7 +216,9 @@ static void begin_folders(const struct uninstall *c, struct texts *out)
 	texts_add(out, "clean");
 	if (c->keep_owner) {
 		texts_add(out, "--keep");
-		texts_add(out, "%s" OWNER_AUTHORITY, config_prefix(&c->on->c));
+		texts_add(out, "%s%s", config_prefix(&c->on->c),
+		          c->on->k.kubeadm ? KUBEADM_PKI "ca.crt"
+		          : OWNER_AUTHORITY);
 	}
 }
 

@@ -31,5 +31,7 @@ int uninstall_host(struct fleet_host *h, void *arg, struct err *e);
  * as nodes of another cluster may run there.  A load balancer that forwards to
  * none of our masters stays. */
 int uninstall_balancer(struct fleet_host *h, void *arg, struct err *e);
+/* Remove the containers of all pods that Docker runs there. */
+int uninstall_pods(struct fleet_host *h, struct err *e) MUST_USE;
 
 #endif

@@ -25,6 +25,7 @@ planned() { # NAME
 		cat >cluster.yml <<-END
 		nodes: [{address: 10.0.0.1, user: u, role: [etcd, controlplane, worker]}]
 		kubernetes_version: v$v
+		engine: rke
 		END
 		"$kube_root/${BUILD:-build}/lifeboat-provision" plan --json \
 			>plan.json 2>/dev/null

@@ -104,7 +104,14 @@ static void what_was_written_is_read(void **state)
 	assert_null(state_get(&again, "kube"));
 	assert_int_equal(state_write(&s, path, 0, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
+	assert_false(again.kubeadm);
+	state_clear(&again);
+	s.kubeadm = 1;
+	(void)strcpy(s.rke, "v1.30.3");
 	assert_int_equal(state_write(&s, path, 1, &e), 0);
+	assert_int_equal(state_read(&again, path, &e), 0);
+	assert_true(again.kubeadm);
+	assert_string_equal(again.rke, "v1.30.3");
 	state_clear(&s);
 	state_clear(&again);
 	assert_null(again.encryption.data);
@@ -137,7 +144,7 @@ static void what_is_no_state_is_refused(void **state)
 	(void)state;
 	expect_refused("{\"desiredState\":{}}", ERR_CORRUPT,
 	               "it holds no certificate");
-	expect_refused("{\"schema\":3}", ERR_REFUSED,
+	expect_refused("{\"schema\":4}", ERR_REFUSED,
 	               "it was written by a newer Lifeboat");
 	expect_refused("{\"schema\":1,\"certificates\":{\"a\":"
 	               "{\"cert\":\"x\"}}}", ERR_CORRUPT,

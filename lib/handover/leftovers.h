@@ -1,0 +1,13 @@
+/* leftovers.h - what RKE has left in a cluster that kubeadm runs: containers,
+ * keys and rights. */
+#ifndef HANDOVER_LEFTOVERS_H
+#define HANDOVER_LEFTOVERS_H
+
+#include "hosts/session.h"
+
+/* Remove them, or with `dry` only name them; *out_count counts them.  What
+ * kubeadm or the cluster.yml still needs stays. */
+int leftovers_remove(struct session *on, _Bool dry, size_t *out_count,
+                     struct err *e) MUST_USE;
+
+#endif

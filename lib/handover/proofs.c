@@ -1,0 +1,312 @@
+#include "handover/proofs.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/wait.h"
+#include "files/file.h"
+#include "formats/jsonout.h"
+#include "hosts/component.h"
+#include "kube/kube_api.h"
+#include "members/quorum.h"
+#include "rollout/images.h"
+#include "rollout/runtime.h"
+
+#define CORE "/api/v1/namespaces/kube-system/"
+
+/* Seconds for which a pod tries to connect: before, and with the new one. */
+enum { BEFORE_S = 2, AFTER_S = 60 };
+
+/* ---- etcd and API servers ---- */
+
+static int prove_members(const struct proofs *p, struct err *e)
+{
+	size_t all = fleet_count(&p->on->fleet, CONFIG_ETCD), healthy;
+	struct wait w = wait_begin(WAIT_LEADER);
+
+	while ((healthy = quorum_healthy(p->on, NULL)) < p->members)
+		if (!wait_more(&w))
+			return err_set(e, ERR_REMOTE, "only %zu of the %zu "
+			               "members of etcd are healthy", healthy,
+			               all);
+	return 0;
+}
+
+static int ask(const struct proofs *p, const struct fleet_host *h,
+               struct web_call c, struct err *e)
+{
+	struct wait w = wait_begin(WAIT_API_LEADER);
+
+	c.way = FLEET_API;
+	while (web_ask(h, &p->on->id, &c, e) < 0)
+		if (e->kind != ERR_REMOTE || !wait_more(&w))
+			return -1;
+	return 0;
+}
+
+static int prove_token(const struct proofs *p, const struct fleet_host *h,
+                       struct err *e)
+{
+	struct buf body = BUF_INIT(BUF_MAX_TEXT);
+	struct json *answer = NULL;
+	_Bool taken = 0;
+	int rc;
+
+	buf_printf(&body, "{\"spec\":{\"token\":\"%s\"}}", p->token.data);
+	rc = ask(p, h, (struct web_call){
+		.method = "POST", .body = &body, .out = &answer,
+		.path = "/apis/authentication.k8s.io/v1/tokenreviews" }, e);
+	if (rc == 0)
+		rc = json_opt_bool(answer, "status.authenticated", &taken, e);
+	if (rc == 0 && !taken)
+		rc = err_set(e, ERR_REMOTE, "%s: the API server refuses the "
+		             "tokens that pods have", h->node->address);
+	json_free(answer);
+	file_wipe(&body);
+	return rc;
+}
+
+/* One that was not ready before may be the next to be replaced. */
+static int prove_api(const struct proofs *p, const struct fleet_host *h,
+                     struct err *e)
+{
+	const struct fleet *f = &p->on->fleet;
+
+	for (size_t i = 0; i < f->count; i++)
+		if (p->ready[i] && ask(p, &f->hosts[i], (struct web_call){
+		    .path = "/readyz" }, e) < 0)
+			return -1;
+	if (p->token.len > 0 && prove_token(p, h, e) < 0)
+		return -1;
+	return ask(p, h, (struct web_call){
+		.path = "/api/v1/secrets?limit=50" }, e);
+}
+
+/* ---- a new pod ---- */
+
+static void print_pod(const struct proofs *p, const struct fleet_host *h,
+                      const char *name, unsigned seconds, _Bool by_name,
+                      struct buf *out)
+{
+	struct jsonout o = JSONOUT_INIT(out, 0);
+
+	jsonout_object(&o, NULL);
+	jsonout_object(&o, "metadata");
+	jsonout_str(&o, "name", name);
+	jsonout_end(&o);
+	jsonout_object(&o, "spec");
+	jsonout_str(&o, "nodeName", h->node->name);
+	jsonout_str(&o, "restartPolicy", "Never");
+	jsonout_bool(&o, "automountServiceAccountToken", 0);
+	jsonout_raw(&o, "tolerations", "[{\"operator\":\"Exists\"}]");
+	jsonout_raw(&o, "dnsConfig", "{\"options\":[{\"name\":\"timeout\","
+	            "\"value\":\"1\"}]}");
+	jsonout_list(&o, "containers");
+	jsonout_object(&o, NULL);
+	jsonout_str(&o, "name", "probe");
+	jsonout_str(&o, "image", DESIRED_OWN_IMAGE);
+	jsonout_str(&o, "imagePullPolicy", "Never");
+	jsonout_list(&o, "command");
+	jsonout_str(&o, NULL, "/usr/bin/lifeboat-onhost");
+	jsonout_str(&o, NULL, "probe");
+	jsonout_fmt(&o, NULL, "%u", seconds);
+	if (by_name)
+		jsonout_fmt(&o, NULL, "kubernetes.default.svc.%s.", config_text(
+			&p->on->c, "services.kubelet.cluster_domain"));
+	while (o.depth > 0)
+		jsonout_end(&o);
+}
+
+/* The exit code of the pod's program, or -1 and `why` while it has none. */
+static int read_end(const struct json *pod, char why[300])
+{
+	const struct json *is = json_find(pod, "status.containerStatuses[0]."
+	                                  "state");
+	const char *text = json_text(json_find(is, "waiting.reason"));
+	struct err ignored = ERR_INIT;
+	int64_t code = -1;
+
+	if (text == NULL)
+		text = json_text(json_find(pod, "status.message"));
+	(void)snprintf(why, 300, "%s", text == NULL ? "no word of it" : text);
+	(void)!json_opt_i64(is, "terminated.exitCode", &code, &ignored);
+	return (int)code;
+}
+
+struct attempt {
+	unsigned seconds;
+	_Bool by_name;
+	enum wait_limit limit;
+	enum proofs_pod came;           /* filled, and else */
+	char why[300];
+};
+
+static int run_pod(const struct proofs *p, const struct fleet_host *h,
+                   struct attempt *a, struct err *e)
+{
+	struct buf body = BUF_INIT(BUF_MAX_TEXT);
+	struct wait w = wait_begin(a->limit);
+	char name[40], path[100], gone[130];
+	struct json *pod = NULL;
+	size_t count = 0;
+	int code = -1, rc;
+
+	(void)snprintf(name, sizeof(name), "lifeboat-probe-%zu", h->number);
+	(void)snprintf(path, sizeof(path), CORE "pods/%s", name);
+	(void)snprintf(gone, sizeof(gone), "%s?gracePeriodSeconds=0", path);
+	print_pod(p, h, name, a->seconds, a->by_name, &body);
+	rc = buf_check(&body, e) < 0 ||
+	     kube_api_delete(p->on, gone, &count, e) < 0 ? -1
+	     : kube_api_send(p->on, "POST", CORE "pods", body.data, e);
+	while (rc == 0 && code < 0 && wait_more(&w)) {
+		rc = kube_api_get(p->on, path, &pod, e);
+		code = read_end(pod, a->why);
+		json_free(pod);
+	}
+	buf_close(&body);
+	a->came = code < 0 ? PROOFS_NOTHING
+	          : code == 0 && a->by_name ? PROOFS_NAME
+	          : code == 0 || code == err_exit_code(ERR_MISSING)
+	          ? PROOFS_ADDRESS : PROOFS_STARTS;
+	return rc < 0 ? -1 : kube_api_delete(p->on, gone, &count, e);
+}
+
+static int give_image(const struct proofs *p, struct fleet_host *h,
+                      const char *runtime, struct err *e)
+{
+	struct images im = { .events = &p->on->events };
+	struct texts own = TEXTS_INIT;
+	_Bool sent = 0;
+	int rc;
+
+	texts_add(&own, DESIRED_OWN_IMAGE);
+	rc = images_for_pods(h, &im, runtime, &own, &sent, e);
+	texts_clear(&own);
+	return rc;
+}
+
+static const char *const fails[] = {
+	[PROOFS_NOTHING] = "does not start",
+	[PROOFS_STARTS] = "does not reach the API",
+	[PROOFS_ADDRESS] = "does not find the API by its name",
+};
+
+static int ask_node(struct fleet_host *h, void *arg, struct err *e)
+{
+	struct proofs *p = arg;
+	struct attempt a = {
+		.seconds = BEFORE_S, .by_name = p->has_dns, .limit = WAIT_PROBE,
+	};
+	_Bool runs = 0, kubeadms = 0;
+
+	if (component_runs(h, "kubelet", &runs, e) < 0 ||
+	    component_is_kubeadms(h, "kubelet", &kubeadms, e) < 0)
+		return -1;
+	if (!runs || kubeadms)
+		return 0;
+	if (give_image(p, h, h->node->host.runtime, e) < 0 ||
+	    (runtime_changes(p->on, h) &&
+	     give_image(p, h, runtime_of(p->on, h->node), e) < 0) ||
+	    run_pod(p, h, &a, e) < 0)
+		return -1;
+	p->pods[h->number] = a.came;
+	if (a.came < (p->has_dns ? PROOFS_NAME : PROOFS_ADDRESS))
+		events_warn(&p->on->events, h->node->address, "a new pod %s "
+		            "there even now, so that is not asked of kubeadm's "
+		            "kubelet", fails[a.came]);
+	return 0;
+}
+
+int proofs_ask_nodes(struct proofs *p, struct err *e)
+{
+	struct json *dns = NULL;
+
+	if (p->token.len == 0)
+		return 0;
+	p->pods = calloc(p->on->fleet.count + 1, sizeof(*p->pods));
+	if (p->pods == NULL)
+		return err_nomem(e);
+	if (kube_api_get(p->on, CORE "services/kube-dns", &dns, e) < 0)
+		return -1;
+	p->has_dns = dns != NULL;
+	json_free(dns);
+	return fleet_all(&p->on->fleet, ~0U, ask_node, p, e);
+}
+
+static int prove_kubelet(const struct proofs *p, const struct fleet_host *h,
+                         struct err *e)
+{
+	enum proofs_pod before = p->pods == NULL ? PROOFS_NOTHING
+	                         : p->pods[h->number];
+	struct attempt a = {
+		.seconds = before > PROOFS_STARTS ? AFTER_S : 0,
+		.by_name = before == PROOFS_NAME, .limit = WAIT_NODE,
+	};
+
+	if (before == PROOFS_NOTHING)
+		return 0;
+	p->pods[h->number] = PROOFS_NOTHING;    /* once is enough */
+	if (run_pod(p, h, &a, e) < 0)
+		return -1;
+	return a.came >= before ? 0
+	       : err_set(e, ERR_REMOTE, "%s: a new pod %s%s%s",
+	                 h->node->address, fails[a.came],
+	                 a.came == PROOFS_NOTHING ? ": " : "",
+	                 a.came == PROOFS_NOTHING ? a.why : "");
+}
+
+/* ---- */
+
+static int prove(struct fleet_host *h, const char *name, void *arg,
+                 struct err *e)
+{
+	return strcmp(name, "etcd") == 0 ? prove_members(arg, e)
+	       : strcmp(name, "kube-apiserver") == 0 ? prove_api(arg, h, e)
+	       : strcmp(name, "kubelet") == 0 ? prove_kubelet(arg, h, e) : 0;
+}
+
+static int note_ready(struct fleet_host *h, void *arg, struct err *e)
+{
+	struct web_call c = { .way = FLEET_API, .path = "/readyz" };
+	struct err ignored = ERR_INIT;
+	struct proofs *p = arg;
+
+	(void)e;
+	p->ready[h->number] = web_ask(h, &p->on->id, &c, &ignored) == 0;
+	return 0;
+}
+
+struct deploy_proof proofs_open(struct proofs *p, struct session *on)
+{
+	struct buf body = BUF_INIT(BUF_MAX_LINE);
+	struct err ignored = ERR_INIT;
+	struct json *answer = NULL;
+	struct web_call c = {
+		.way = FLEET_API, .method = "POST", .body = &body,
+		.out = &answer, .path = CORE "serviceaccounts/default/token",
+	};
+	const char *token = NULL;
+
+	p->on = on;
+	p->members = quorum_healthy(on, NULL);
+	(void)fleet_each(&on->fleet, CONFIG_CONTROL, note_ready, p);
+	buf_puts(&body, "{\"spec\":{\"expirationSeconds\":86400}}");
+	/* The last master is of the old kind for longest. */
+	for (size_t i = on->fleet.count; answer == NULL && i-- > 0;)
+		if (p->ready[i] &&
+		    web_ask(&on->fleet.hosts[i], &on->id, &c, &ignored) == 0)
+			token = json_text(json_find(answer, "status.token"));
+	if (token != NULL)
+		buf_puts(&p->token, token);
+	json_free(answer);
+	buf_close(&body);
+	return (struct deploy_proof){ .run = prove, .arg = p };
+}
+
+void proofs_clear(struct proofs *p)
+{
+	file_wipe(&p->token);
+	free(p->pods);
+	p->pods = NULL;
+}

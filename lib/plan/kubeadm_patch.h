@@ -1,0 +1,34 @@
+/* kubeadm_patch.h - what a component needs, and kubeadm's configuration has no
+ * keys for: patches of its static pod, or a part of the kubelet's unit.
+ *
+ * `digest` is that of all that it runs with; failures stick to `out`. */
+#ifndef PLAN_KUBEADM_PATCH_H
+#define PLAN_KUBEADM_PATCH_H
+
+#include "plan/desired.h"
+
+/* Append a strategic merge patch: image, variables, user, and the digest. */
+void kubeadm_patch_pod(const struct desired_container *d, const char *digest,
+                       struct buf *out);
+/* Append a JSON patch with the flags that stand more than once, where the
+ * configuration has no lists; nothing when there are none. */
+void kubeadm_patch_flags(const struct kube *k,
+                         const struct desired_container *d, struct buf *out);
+void kubeadm_patch_unit(const struct desired_container *d, const char *digest,
+                        struct buf *out);
+
+/* Are flags lists in the configuration of that version, as from v1beta4 on? */
+_Bool kubeadm_patch_has_lists(const struct kube *k);
+/* Has an earlier argument the name of number `i`? */
+_Bool kubeadm_patch_is_again(const struct desired_container *d, size_t i);
+
+struct kubeadm_patch_volume {
+	char name[64], from[1024], to[1024];
+	_Bool read_only;
+};
+
+/* Of a bind, "FROM:TO:ro".  One for a folder that kubeadm shows by itself has
+ * the name of that, and so replaces it. */
+void kubeadm_patch_volume(const char *bind, struct kubeadm_patch_volume *out);
+
+#endif

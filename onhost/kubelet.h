@@ -1,0 +1,28 @@
+/* kubelet.h - the kubelet as a service of systemd, with the files that kubeadm
+ * writes for it; kubeadm.h tells what each call does. */
+#ifndef ONHOST_KUBELET_H
+#define ONHOST_KUBELET_H
+
+#include "formats/jsonout.h"
+
+#define KUBELET_FOLDER "/var/lib/kubelet"
+
+enum { KUBELET_RUNTIME = 200 };
+
+/* Has kubeadm's kubelet its files here? */
+_Bool kubelet_is_there(void);
+_Bool kubelet_runs(void);
+/* The address at which it asks its runtime. */
+void kubelet_runtime(char out[KUBELET_RUNTIME]);
+/* Write it as Docker tells of a container; nothing when it is not there. */
+void kubelet_describe(struct jsonout *o);
+
+int kubelet_place(struct err *e) MUST_USE;
+int kubelet_stop(struct err *e) MUST_USE;
+int kubelet_pause(struct err *e) MUST_USE;
+int kubelet_start(struct err *e) MUST_USE;
+int kubelet_remove(struct err *e) MUST_USE;
+int kubelet_undo(struct err *e) MUST_USE;
+int kubelet_why(struct err *e) MUST_USE;
+
+#endif
