@@ -42,13 +42,18 @@ host_disk() { # NAME [DOCKER]
 
 # Start the first process of a host over its disk; it waits for its cable.
 host_boot() { # NAME
+	local systemd=false
+
+	# shellcheck disable=SC2053  # it is a pattern
+	[[ $1 != $(cat "$live/systemd" 2>/dev/null) ]] || systemd=true
 	have_keys
 	mkdir -p "$logs"
 	(
 		group_join "$1"
 		exec setsid unshare --mount --pid --uts --ipc --net --cgroup \
 			--fork --kill-child "$here/host-init" "$1" \
-			"$(address "$1" || true)" "$root" "$disks/$1" "$keys"
+			"$(address "$1" || true)" "$root" "$disks/$1" "$keys" \
+			$systemd
 	) >"$logs/$1" 2>&1 </dev/null 9>&- &
 	disown
 	within 10 first_child "$1" $! || host_fails "$1"
@@ -80,6 +85,10 @@ host_fails() { # NAME
 host_start() { # NAME
 	if host_on "$1"; then
 		say "$1 runs already"
+		return
+	fi
+	if [ "$1" = "$(cat "$live/kernel")" ]; then
+		machine_start "$1"
 		return
 	fi
 	host_disk "$1" "$(cat "$live/docker")"

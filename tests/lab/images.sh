@@ -84,7 +84,7 @@ images() { # DIR
 
 	image nginx:v1 '{"Cmd": ["nginx", "-g", "daemon off;"]}' base
 
-	cp "$here/image/entrypoint.sh" "$work/rke/opt/rke-tools"
+	cp "$here"/image/{entrypoint.sh,keep-kernel} "$work/rke/opt/rke-tools"
 	cp "$here/image/nginx-proxy" "$work/rke/usr/bin"
 	layer rke "$work/rke"
 	image rke-tools:v1 '{"Cmd": ["bash"], "Volumes": {"/opt/rke-tools": {}}}' \
@@ -96,8 +96,9 @@ images() { # DIR
 	image coredns:1.8.4 '{"Entrypoint": ["/coredns"]}' small coredns
 
 	for k in "${kubes[@]}"; do
-		mkdir -p "$work/hyperkube/usr/bin"
+		mkdir -p "$work"/hyperkube/usr/{bin,local/bin}
 		cp "$k"/kube* "$work/hyperkube/usr/bin"
+		ln -s ../../bin/kube-proxy "$work/hyperkube/usr/local/bin"
 		layer hyperkube "$work/hyperkube"
 		image "hyperkube:v${k##*/}" '{"Cmd": ["bash"]}' base hyperkube
 		rm -r "$work/hyperkube" "$work"/hyperkube.{tar,sum}
@@ -135,6 +136,14 @@ docker_folder() { # DIR
 	for tar in pause busybox coredns; do
 		host_enter $h ctr -n k8s.io images import - <"$images/$tar"-*.tar
 	done
+	# For kubeadm each program has an image of its own.
+	for tar in "$images"/hyperkube-v1.3*.tar; do
+		host_enter $h ctr -n k8s.io images import - <"$tar"
+		tar=${tar##*-}
+		host_enter $h ctr -n k8s.io images tag \
+			docker.io/lifeboat-lab/{hyperkube,kube-{apiserver,controller-manager,scheduler,proxy}}:"${tar%.tar}"
+	done
+	host_enter $h ctr -n k8s.io images import - <"$images/etcd-v3.5.16.tar"
 	# shellcheck disable=SC2016  # for the shell there
 	host_enter $h sh -c 'for p in dockerd containerd; do
 		pkill -x $p; while pidof $p; do sleep 0.1; done; done'

@@ -59,13 +59,16 @@ clear_all() {
 }
 
 lab_up() {
-	local masters=3 workers=4 images=1 owner='- -' h names=()
+	local masters=3 workers=4 images=1 systemd=w1 kernel='' owner='- -' h
+	local names=()
 
 	while [ $# -gt 0 ]; do
 		case $1 in
 		--masters) masters=${2-}; shift ;;
 		--workers) workers=${2-}; shift ;;
 		--no-images) images= ;;
+		--systemd) systemd="[mw]?" ;;
+		--kernel) kernel=m1 ;;
 		--for)
 			owner="${2-} $(started "${2-}")" ||
 				die 2 "no process '${2-}'"
@@ -86,6 +89,8 @@ lab_up() {
 	have_root
 	have_keys
 	: >"$live/docker"
+	echo "$systemd" >"$live/systemd"
+	echo "$kernel" >"$live/kernel"
 	if [ -n "$images" ]; then
 		have_docker
 		echo "$docker" >"$live/docker"

@@ -2,6 +2,13 @@
 # The cluster.yml of a highly available cluster, for the hosts and images of the
 # lab.
 
+# Its reservations, as extra_args of the kubelet.
+reserved='kube-reserved: "cpu=100m,memory=300Mi,ephemeral-storage=1Gi",
+ kube-reserved-cgroup: /kube-reserved, system-reserved-cgroup: /system.slice,
+ enforce-node-allocatable: "pods,kube-reserved,system-reserved",
+ system-reserved: "cpu=50m,memory=800Mi", eviction-hard: "memory.available<1%"'
+reserved=${reserved//$'\n'/}
+
 recipe() { # MASTERS WORKERS [VERSION]
 	local i v=${3:-1.20.3} etcd=3.5.16
 

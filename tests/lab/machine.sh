@@ -1,0 +1,57 @@
+# shellcheck shell=bash disable=SC2034,SC2154
+# A host with a kernel of its own, and so with control groups of version 2: User
+# Mode Linux.  It has one processor, is many times slower than the others, and
+# begins without images.
+
+kernel() { # DIR
+	unpack "$1" user-mode-linux
+	rm -rf "$1/apt"
+}
+
+machine_disk() { # NAME
+	local dir=$disks/$1 root_fs=$disks/$1/root
+
+	[ ! -e "$dir/disk" ] || return 0
+	mkdir -p "$dir/memory"
+	cp -a "$root" "$root_fs"
+	cp -a "$kernel/x/usr/lib/uml/modules" "$root_fs/usr/lib"
+	host_settle "$root_fs" "$1" true
+	install -m 755 "$here/machine-init" "$root_fs/init"
+	mkfs.ext4 -q -d "$root_fs" "$dir/disk.part" 20G >/dev/null
+	rm -rf "$root_fs"
+	mv "$dir/disk.part" "$dir/disk"
+}
+
+machine_answers() { # NAME
+	! host_on "$1" || (lab_ssh "root@$1" docker version) &>/dev/null </dev/null
+}
+
+machine_start() { # NAME
+	local dir=$disks/$1 until=$((SECONDS + 300))
+
+	once kernel "$(digest kernel)" kernel
+	kernel=$built
+	have_keys
+	machine_disk "$1"
+	in_switch ip link del "v$1" 2>/dev/null || true
+	in_switch ip tuntap add "v$1" mode tap
+	in_switch ip link set "v$1" master lb0 up
+	(
+		group_join "$1"
+		# shellcheck disable=SC2016  # for the shell there
+		HOME=$dir TMPDIR=$dir/memory exec setsid nsenter \
+			--net="/proc/$(cat "$live/switch")/ns/net" unshare --mount \
+			sh -c 'mount -t tmpfs -o size=6G none "$TMPDIR" && exec "$@"' - \
+			"$kernel/x/usr/bin/linux.uml" mem=5G ubd0="$dir/disk" \
+			root=/dev/ubda rw init=/init con=null con0=null,fd:1 \
+			vec0:transport=tap,ifname="v$1",depth=128,gro=0 \
+			lab_address="$(address "$1")"
+	) >"$logs/$1" 2>&1 </dev/null 9>&- &
+	disown
+	echo $! >"$live/$1"
+	until machine_answers "$1"; do
+		[ $SECONDS -lt $until ] || host_fails "$1"
+		sleep 1
+	done
+	host_on "$1" || host_fails "$1"
+}
