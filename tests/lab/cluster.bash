@@ -7,6 +7,8 @@ root=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 # shellcheck source=tests/lab/recipe.sh
 . "$BATS_TEST_DIRNAME/recipe.sh"
 
+long() { [ -n "${LIFEBOAT_LONG-}" ] || skip "$1 for --long"; }
+
 provision() { "$lab" run "$root/build/lifeboat-provision" "$@"; }
 
 # The state has the administrator's certificate; kubectl wants a file.
@@ -28,6 +30,15 @@ kubectl() {
 	rm "$said"
 	[ -z "$answer" ] || printf '%s\n' "$answer"
 	return $code
+}
+
+# Wait until a new cluster has the account without which no pod is made.
+takes_pods() {
+	for _ in {1..120}; do
+		! kubectl get serviceaccount default &>/dev/null || return 0
+		sleep 1
+	done
+	return 1
 }
 
 # Have the cluster.yml name an object store on the host that the cluster is made

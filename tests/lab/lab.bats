@@ -130,6 +130,7 @@ answers() { "$lab" ssh "$1" true 2>/dev/null; }
 }
 
 @test "after a SIGKILL of everything the next one comes up" {
+	[ -n "${LIFEBOAT_LONG-}" ] || skip "four labs are for --long"
 	"$lab" up --masters 2 --workers 0
 	"$lab" ssh m1 docker run -d lifeboat-lab/pause:3.2
 	find /sys/fs/cgroup/pids -path "*/lb$slot-*" -name cgroup.procs \

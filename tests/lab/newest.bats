@@ -54,6 +54,7 @@ works() { # VERSION
 	  fsGroup: {rule: RunAsAny}
 	  supplementalGroups: {rule: RunAsAny}
 	END
+	takes_pods
 	kubectl create deployment moves --image lifeboat-lab/pause:3.2
 	kubectl run stays --image lifeboat-lab/pause:3.2
 	kubectl wait --for condition=Ready --timeout 120s pod --all

@@ -190,6 +190,7 @@ traces() {
 }
 
 @test "a drill also remembers one that is whole, and from which no etcd starts" {
+	long "a third drill is"
 	provision snapshot save --name tried
 	"$lab" ssh root@m1 "timeout 120 sh -c \
 		'until docker kill lifeboat-drill; do sleep 0.05; done'" \
@@ -290,7 +291,7 @@ raise_alarm() { # MEMBER-ID
 }
 
 @test "work that an accident interrupts is done by the next run" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "thirty accidents are for --long"
+	long "thirty accidents are"
 	load chaos
 	chaos_seed "${LIFEBOAT_SEED-1949}"
 	for ((round = 1; round <= 30; round++)); do

@@ -70,6 +70,7 @@ restore() { "$lab" run "$root/build/lifeboat-restore" "$@"; }
 }
 
 @test "a member is replaced by one of Lifeboat's" {
+	long "another member is"
 	run --separate-stderr restore member --host 192.168.0.12
 	echo "$stderr" >&2
 	[ "$status" -eq 0 ]
@@ -78,7 +79,7 @@ restore() { "$lab" run "$root/build/lifeboat-restore" "$@"; }
 }
 
 @test "it is rebuilt where it was removed" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "a second rebuild is for --long"
+	long "a second rebuild is"
 	run -0 provision remove
 	[ "$(grep -c '^192.* 8 ' <<<"$output")" -eq 3 ]
 	run --separate-stderr provision remove --force

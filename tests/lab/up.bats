@@ -2,12 +2,6 @@
 # A cluster from nothing, on real hosts: three masters and a worker.
 # shellcheck disable=SC2154
 
-reserved='kube-reserved: "cpu=100m,memory=300Mi,ephemeral-storage=1Gi",
- kube-reserved-cgroup: /kube-reserved, system-reserved-cgroup: /system.slice,
- enforce-node-allocatable: "pods,kube-reserved,system-reserved",
- system-reserved: "cpu=50m,memory=800Mi", eviction-hard: "memory.available<1%"'
-reserved=${reserved//$'\n'/}
-
 setup_file() {
 	bats_require_minimum_version 1.5.0
 	load cluster
@@ -253,6 +247,12 @@ settings() { grep . /proc/sys/kernel/{panic*,keys/root*} /proc/sys/vm/{over,pani
 	[[ $output == *"what is there is not known: "*"192.168.0.11 "* ]]
 	run -0 provision snapshot list --folder apart
 	[[ $output == *"s3://backups/apart  apart.tar.zst "*" verified "* ]]
+	# Where the first host fails, the next one makes the copy.
+	"$lab" ssh root@m1 touch /opt/rke/etcd-snapshots/next.tar.zst
+	run -1 provision snapshot save --name next
+	"$lab" ssh root@m1 rm /opt/rke/etcd-snapshots/next.tar.zst
+	[[ $output == *"1 of 3 hosts took no snapshot"* ]]
+	tar --zstd -xOf store/backups/prod/next.tar.zst manifest.json | grep '"m2"'
 }
 
 @test "a master starts its etcd on its newest snapshot, apart" {
@@ -351,6 +351,7 @@ settings() { grep . /proc/sys/kernel/{panic*,keys/root*} /proc/sys/vm/{over,pani
 }
 
 @test "certificates and their authority are made anew, and no client sees it" {
+	long "two rounds of all masters are"
 	etcd=$(serial 192.168.0.11:2379)
 	api=$(serial 192.168.0.15:6443)
 	cp kube_config_cluster.yml old.yml
@@ -385,7 +386,7 @@ takes() { # TOKEN
 }
 
 @test "the key of tokens is replaced, and pods go on" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "three rounds of all masters are for --long"
+	long "three rounds of all masters are"
 	token() { # ACCOUNT
 		kubectl create serviceaccount "$1" >&2
 		for _ in {1..60}; do
@@ -520,7 +521,7 @@ takes() { # TOKEN
 }
 
 @test "an authority that is dropped is trusted no more" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "more rounds of all masters are for --long"
+	long "more rounds of all masters are"
 	run --separate-stderr provision cert rotate --drop-old-ca
 	echo "$stderr" >&2
 	[ "$status" -eq 0 ]

@@ -59,11 +59,12 @@ poll() {
 			--key client-key \
 			https://192.168.0.15:6443/api/v1/namespaces/default 2>&1)
 		if grep "etcdserver: leader changed" body >>led; then continue; fi
+		[ "$code" = 200 ] || code="$(date +%T) $code $(grep message body)"
 		echo "$code"
 		sleep "$1"; done' - "$pause"
 }
 
-# The same as `provision`, while no client is refused.
+# The same as `provision`, while no client is refused; else 99.
 unseen() {
 	local failed=0
 
@@ -72,9 +73,9 @@ unseen() {
 	provision "$@" || failed=$?
 	touch enough
 	wait $!
-	[ $failed -eq 0 ]
 	sort polled led | uniq -c
-	[ "$(sort -u polled)" = 200 ]
+	[ "$(sort -u polled)" = 200 ] || return 99
+	return $failed
 }
 
 # `provision`, killed as soon as it says these words, or has ended.

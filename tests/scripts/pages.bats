@@ -17,6 +17,10 @@ docs/cluster.md|Snapshots|tests/lab/restore.bats
 docs/cluster.md|Removing a cluster|tests/lab/up.bats
 docs/cluster.md|Try it on one machine|tests/lab/lab.bats
 docs/contributing.md|What must pass|scripts/check
+docs/kubeadm.md|From RKE to kubeadm|tests/lab/handover.bats
+docs/kubeadm.md|Hand over|tests/lab/handover.bats
+docs/kubeadm.md|The way back|tests/lab/handover.bats
+docs/kubeadm.md|A cluster that kubeadm built|tests/lab/kubeadm.bats
 docs/recovery.md|Restoring a cluster|tests/lab/restore.bats
 docs/recovery.md|One member is lost|tests/etcd/replace.bats
 docs/recovery.md|All hosts are lost|tests/lab/restore.bats

@@ -9,7 +9,7 @@ setup() {
 @test "it tells the versions that the tests take (else: scripts/tested-with --write)" {
 	run -0 scripts/tested-with
 	[ ${#lines[@]} -eq 3 ]
-	[[ ${lines[2]} =~ ^\|\ 1\.[0-9]+\ to\ 1\.[0-9]+\ \|(\ [0-9][0-9., to]*\ \|){4}$ ]]
+	[[ ${lines[2]} =~ ^\|(\ [0-9][0-9., to]*\ \|){5}$ ]]
 	[[ $(<README.md) == *$'\n<!-- scripts/tested-with -->\n\n'"$output"$'\n\n<!-- end -->\n'* ]]
 }
 

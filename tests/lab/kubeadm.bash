@@ -1,0 +1,171 @@
+# shellcheck shell=bash disable=SC2154
+# A cluster for kubeadm on the lab's hosts, and an application in it; sourced by
+# tests, after cluster.bash and watch.bash.
+
+# One master is enough to see that it works; three, that nobody sees it.
+masters=(m1)
+[ -z "${LIFEBOAT_LONG-}" ] || masters=(m1 m2 m3)
+nodes=("${masters[@]}" w1)
+
+# `provision`, while no client is refused if that can be.
+smoothly() { if [ ${#masters[@]} -eq 1 ]; then provision "$@"; else unseen "$@"; fi; }
+
+restore() { "$lab" run "$root/build/lifeboat-restore" "$@"; }
+
+# The recipe with DNS and a load balancer, on the second worker's host.  The
+# lab's kubelets of RKE ask containerd.
+describe() { # VERSION
+	recipe ${#masters[@]} 1 "$1" | sed 's|^system_images:|&\
+  coredns: lifeboat-lab/coredns:1.8.4|
+		s/^dns: .*/dns: {upstreamnameservers: [192.168.0.10]}/
+		s|^services:|&\
+  kube-api: {secrets_encryption_config: {enabled: true}}\
+  kubelet: {extra_args: {eviction-hard: "memory.available<1%",\
+    container-runtime-endpoint: "unix:///run/containerd/containerd.sock"}}|'
+	cat <<-'END'
+	network: {plugin: routes}
+	load_balancer: {host: 192.168.0.15}
+	kubeadm: {image_repository: lifeboat-lab}
+	END
+}
+
+# With the keys that RKE made for a cluster at these addresses: all kubelets
+# share one, and each opens etcd.  RKE gives them and its jobs these rights.
+up_as_rke() {
+	provision cert recover --snapshot "$root/tests/data/rke/snapshot-s2.zip"
+	provision up &
+	for _ in {1..300}; do
+		kubectl --server https://192.168.0.11:6443 patch \
+			clusterrolebinding system:node -p '{"subjects": [{"kind":
+			"Group", "name": "system:nodes"}]}' 2>/dev/null && break
+		sleep 1
+	done
+	wait $!
+	kubectl -n kube-system create serviceaccount rke-job-deployer
+	kubectl create clusterrolebinding job-deployer --clusterrole \
+		cluster-admin --serviceaccount kube-system:rke-job-deployer
+}
+
+# A server with a volume and a Secret, a client that asks its service five times
+# a second, and a token of the old kind.
+start_shop() {
+	takes_pods
+	kubectl create -f - <<-'END'
+	apiVersion: v1
+	kind: Secret
+	metadata: {name: word}
+	stringData: {index.html: hello}
+	---
+	apiVersion: v1
+	kind: Secret
+	metadata:
+	  name: token
+	  annotations: {kubernetes.io/service-account.name: default}
+	type: kubernetes.io/service-account-token
+	---
+	apiVersion: v1
+	kind: PersistentVolume
+	metadata: {name: disk}
+	spec:
+	  capacity: {storage: 1Gi}
+	  accessModes: [ReadWriteOnce]
+	  hostPath: {path: /srv/shop}
+	---
+	apiVersion: v1
+	kind: PersistentVolumeClaim
+	metadata: {name: disk}
+	spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
+	---
+	apiVersion: v1
+	kind: Pod
+	metadata: {name: web, labels: {app: web}}
+	spec:
+	  volumes:
+	  - {name: word, secret: {secretName: word}}
+	  - {name: disk, persistentVolumeClaim: {claimName: disk}}
+	  containers:
+	  - name: web
+	    image: lifeboat-lab/busybox:1.35
+	    command: [httpd, -f, -h, /word]
+	    volumeMounts: [{name: word, mountPath: /word}, {name: disk, mountPath: /disk}]
+	---
+	apiVersion: v1
+	kind: Service
+	metadata: {name: web}
+	spec: {selector: {app: web}, clusterIP: 10.43.0.80, ports: [{port: 80}]}
+	---
+	apiVersion: v1
+	kind: Pod
+	metadata: {name: client}
+	spec:
+	  nodeName: m1
+	  tolerations: [{operator: Exists}]
+	  containers:
+	  - name: client
+	    image: lifeboat-lab/busybox:1.35
+	    command: [sh, -c, "until wget -q -O - http://10.43.0.80; do sleep 1; done; echo;
+	      while sleep 0.2; do wget -q -O - http://10.43.0.80 || echo -n failed; echo; done"]
+	END
+	works
+	kubectl get secret token -o 'jsonpath={.data.token}' | base64 -d >token
+	pods >pods.before
+}
+
+pods() {
+	kubectl get pod web client -o 'jsonpath={range .items[*]}{.metadata.uid}
+		{.status.containerStatuses[0].containerID}{end}'
+}
+
+# A pod finds a service by its name, and all that is in kube-system runs.
+works() {
+	kubectl wait --for condition=Ready --timeout 120s pod/web pod/client
+	kubectl -n kube-system rollout status --timeout 120s deployment/coredns
+	[ "$(kubectl exec client -- wget -q -O - \
+		http://web.default.svc.cluster.local)" = hello ]
+	[ "$(kubectl get secret word -o 'jsonpath={.data.index\.html}')" = aGVsbG8= ]
+}
+
+# The same pods have run all the time, and no call of the client has failed.
+undisturbed() {
+	works
+	diff pods.before <(pods)
+	kubectl logs client | sed '0,/^hello/d' | sort | uniq -c | tee calls
+	[ "$(grep -c failed calls)" -eq 0 ]
+	"$lab" run curl -fsk -o /dev/null -H "Authorization: Bearer $(<token)" \
+		https://192.168.0.15:6443/api
+}
+
+# The components of a host that Docker runs, and those that kubeadm does.  A
+# kubelet without settings only tries to start.
+in_docker() { # HOST
+	"$lab" ssh "root@$1" docker ps --format '{{.Names}}' |
+		grep -Ex 'etcd|kube.*' | sort | xargs
+}
+in_kubeadm() { # HOST
+	"$lab" ssh "root@$1" 'ls /etc/kubernetes/manifests
+		[ ! -e /var/lib/kubelet/config.yaml ] ||
+		! systemctl -q is-active kubelet || echo kubelet' | sort | xargs
+}
+
+there() { grep -q '^engine' cluster.yml || echo 'engine: kubeadm' >>cluster.yml; }
+back() { sed -i '/^engine/d' cluster.yml; }
+
+is_kubeadms() {
+	local host
+
+	for host in "${masters[@]}"; do
+		[ "$(in_kubeadm "$host")" = "etcd.yaml kube-apiserver.yaml kube-controller-manager.yaml kube-scheduler.yaml kubelet" ]
+	done
+	[ "$(in_kubeadm w1)" = kubelet ]
+	for host in "${nodes[@]}"; do [ -z "$(in_docker "$host")" ]; done
+}
+
+is_rkes() {
+	local host
+
+	for host in "${masters[@]}"; do
+		[ "$(in_docker "$host")" = "etcd kube-apiserver kube-controller-manager kube-proxy kube-scheduler kubelet" ]
+	done
+	[ "$(in_docker w1)" = "kube-proxy kubelet" ]
+	for host in "${nodes[@]}"; do [ -z "$(in_kubeadm "$host")" ]; done
+}

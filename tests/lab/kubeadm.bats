@@ -1,0 +1,179 @@
+#!/usr/bin/env bats
+# Clusters that kubeadm runs from their first day: one of ours, and one that
+# somebody else has built.
+# shellcheck disable=SC2154
+
+setup_file() {
+	bats_require_minimum_version 1.5.0
+	[ -n "${LIFEBOAT_LONG-}" ] || return 0
+	setup
+	"$lab" up --for $$ --systemd --masters 3 --workers 2 >&2
+	"$lab" install 1.34.3 "${nodes[@]}"
+}
+teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
+
+setup() {
+	load cluster
+	load watch
+	load kubeadm
+	long "more clusters are"
+	cd "$BATS_FILE_TMPDIR" || return 1
+}
+
+@test "a version that RKE never had comes up with kubeadm, held by its limits" {
+	describe 1.34.3 | sed '/hyperkube/d; /container-runtime-endpoint/c\
+    kube-reserved: "memory=300Mi", kube-reserved-cgroup: /kube-reserved,\
+    system-reserved: "memory=2Gi", system-reserved-cgroup: /system.slice,\
+    enforce-node-allocatable: "pods,kube-reserved,system-reserved"}}' \
+		>cluster.yml
+	run -0 provision plan
+	[[ $output == *"lifeboat-lab/kube-apiserver:v1.34.3 (static pod)"* ]]
+	run -0 provision up
+	echo "$output" >&2
+	start_shop
+	[ "$(in_kubeadm w1)" = kubelet ]
+	[ "$(limit w1 system.slice)" -eq 2048 ]
+	run -0 provision up
+	[[ $output == *"nothing was changed"* ]]
+	run -0 provision status
+}
+
+@test "its hosts live through a reboot" {
+	for host in m2 w1; do
+		"$lab" kill $host
+		"$lab" start $host
+	done
+	for _ in {1..30}; do
+		kubectl exec client -- wget -T 2 -q -O - http://10.43.0.80 &&
+			provision status && break
+		sleep 3
+	done
+	works
+	[ "$(limit w1 system.slice)" -eq 2048 ]
+	run -0 provision status
+}
+
+@test "its certificates and their authority are made anew, and no client sees it" {
+	before=$(serial 192.168.0.11:6443)
+	run -0 unseen cert rotate --rotate-ca
+	[ "$before" != "$(serial 192.168.0.11:6443)" ]
+	works
+}
+
+@test "a static pod that does not start gives way to the old one" {
+	cp cluster.yml good.yml
+	sed -i 's/^services:/&\n  scheduler: {extra_args: {no-such-flag: x}}/' \
+		cluster.yml
+	run -1 provision up
+	mv good.yml cluster.yml
+	[[ $output == *"the old kube-scheduler runs again"*"unknown flag: --no-such-flag"* ]]
+	run -0 provision up
+	run -0 provision status
+}
+
+@test "it is removed, and rebuilt from its last snapshot" {
+	provision snapshot save --name last
+	provision snapshot fetch last
+	run -0 provision remove --force
+	for host in "${nodes[@]}"; do
+		[ "$(left "$host")" = /etc/kubernetes/pki/ca.crt ]
+		[ -z "$("$lab" ssh "root@$host" ctr -n k8s.io tasks ls -q)" ]
+	done
+	run -0 restore rebuild --snapshot last.tar.zst
+	echo "$output" >&2
+	works
+	run -0 provision remove --force
+}
+
+# By kubeadm's own commands: a master, a worker, and a pod network by hand.
+build_by_hand() {
+	local host n=0
+
+	for host in "${nodes[@]}"; do
+		"$lab" ssh "root@$host" "rm -rf /etc/kubernetes/pki /opt/rke/*"
+	done
+	for host in m1 w1; do
+		"$lab" ssh root@$host "mkdir -p /etc/cni/net.d /opt/cni/bin
+		docker run --rm -v /:/host lifeboat-lab/cni:v1.1.1
+		echo '{\"cniVersion\": \"0.3.1\",
+		\"name\": \"lab\", \"plugins\": [{\"type\": \"bridge\", \"ipam\":
+		{\"type\": \"host-local\", \"subnet\": \"10.244.$((n++)).0/24\"}}]}' \
+			>/etc/cni/net.d/10-lab.conflist"
+	done
+	"$lab" ssh root@m1 'cat >init.yml; kubeadm init --config init.yml \
+		--ignore-preflight-errors all --skip-phases preflight,addon/coredns \
+		>/dev/null' <<-'END'
+	apiVersion: kubeadm.k8s.io/v1beta4
+	kind: InitConfiguration
+	localAPIEndpoint: {advertiseAddress: 192.168.0.11}
+	nodeRegistration: {criSocket: "unix:///run/containerd/containerd.sock"}
+	---
+	apiVersion: kubeadm.k8s.io/v1beta4
+	kind: ClusterConfiguration
+	kubernetesVersion: v1.34.3
+	imageRepository: lifeboat-lab
+	networking: {podSubnet: 10.244.0.0/16}
+	etcd: {local: {imageTag: v3.5.16}}
+	apiServer: {extraArgs: [{name: event-ttl, value: 7m}]}
+	---
+	apiVersion: kubelet.config.k8s.io/v1beta1
+	kind: KubeletConfiguration
+	maxPods: 77
+	failSwapOn: false
+	evictionHard: {memory.available: 1%}
+	---
+	apiVersion: kubeproxy.config.k8s.io/v1alpha1
+	kind: KubeProxyConfiguration
+	conntrack: {maxPerCore: 0, min: 0}
+	END
+	"$lab" ssh root@w1 "$("$lab" ssh root@m1 kubeadm token create \
+		--print-join-command) --skip-phases preflight" >/dev/null
+	"$lab" ssh root@m1 cat /etc/kubernetes/admin.conf >admin.conf
+}
+
+@test "a cluster that somebody built with kubeadm is adopted as it is" {
+	mkdir -p adopted && cd adopted
+	build_by_hand
+	theirs() { "$lab" run kubectl --kubeconfig admin.conf "$@"; }
+	theirs wait --for condition=Ready --timeout 120s node --all
+	theirs -n kube-system wait --for condition=Ready --timeout 120s pod --all
+	theirs run stays --image lifeboat-lab/pause:3.2
+	theirs wait --for condition=Ready --timeout 120s pod/stays
+	state() {
+		theirs get nodes -o 'jsonpath={..spec.taints} {..capacity.pods}'
+		theirs get pod stays -o 'jsonpath={..containerID}'
+	}
+	before=$(state)
+	run -0 provision adopt --kubeconfig admin.conf --ssh-user rke
+	run -0 provision check
+	grep 'maxPods: 77' cluster.yml
+	run ! grep ': 0s' cluster.yml
+	run -0 provision up
+	echo "$output" >&2
+	[ "$before" = "$(state)" ]
+	"$lab" ssh root@m1 grep event-ttl=7m /etc/kubernetes/manifests/kube-apiserver.yaml
+	theirs -n kube-system logs daemonset/kube-proxy --tail 1
+	provision snapshot save --name adopted
+	theirs create configmap lost
+	run -0 restore cluster --snapshot adopted
+	run -1 theirs get configmap lost
+	run -4 provision adopt --kubeconfig admin.conf
+}
+
+@test "masters join it, and one leaves" {
+	cd adopted
+	for n in 2 3; do
+		sed -i "s/^nodes:/&\n- {address: 192.168.0.1$n, user: rke, hostname_override: m$n, role: [controlplane, etcd]}/" \
+			cluster.yml
+		"$lab" ssh root@m1 tar -C / -c etc/cni opt/cni |
+			"$lab" ssh root@m$n tar -C / -x
+	done
+	run -0 provision up
+	[[ $output == *"192.168.0.13     etcd joining"* ]]
+	run -0 provision snapshot save
+	[ "$(grep -c verified <<<"$output")" -eq 3 ]
+	sed -i '/192.168.0.13/d' cluster.yml
+	run -0 provision up
+	[ -z "$(has node m3)" ]
+	[ -z "$(in_kubeadm m3)" ]
+}
