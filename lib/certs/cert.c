@@ -55,6 +55,16 @@ static EVP_PKEY *make_key(enum cert_key kind)
 	                               : EVP_RSA_gen(2048);
 }
 
+int cert_make_key(enum cert_key kind, struct buf *out, struct err *e)
+{
+	EVP_PKEY *key = make_key(kind);
+	int rc = key == NULL ? fail("make a key", e)
+	         : cert_pem_print_key(key, out, e);
+
+	EVP_PKEY_free(key);
+	return rc;
+}
+
 static _Bool set_serial(X509 *x)
 {
 	BIGNUM *n = BN_new();

@@ -48,6 +48,8 @@ struct cert_info {
 int cert_make(const struct cert_wish *wish, const struct cert_pair *ca,
               struct cert_pair *out, struct err *e) MUST_USE;
 void cert_pair_clear(struct cert_pair *p);
+/* Make a key alone, for `keep` of a wish, and append it to `out`. */
+int cert_make_key(enum cert_key kind, struct buf *out, struct err *e) MUST_USE;
 
 /* The next certificate of a text: its PEM block, behind which `*at` is moved.
  * False after the last one. */

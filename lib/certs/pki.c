@@ -8,6 +8,7 @@
 #include "base/grow.h"
 #include "base/texts.h"
 #include "certs/encryption_rotate.h"
+#include "certs/key_stock.h"
 #include "certs/pki_authority.h"
 #include "config/cidr.h"
 #include "config/kubeadm.h"
@@ -20,7 +21,7 @@ struct job {
 	const struct config *c;
 	enum cert_key key;
 	int64_t now;
-	_Bool make;
+	struct key_stock *keys;         /* NULL: nothing is made */
 	_Bool etcd_ca;                  /* etcd has an authority of its own */
 	struct config_doors doors;
 	struct pki_changes *out;
@@ -150,12 +151,14 @@ static int want(const struct job *j, const char *name, struct cert_wish wish,
 		return 0;
 	if (note(j->out, name, why, e) < 0)
 		return -1;
-	if (!j->make)
+	if (j->keys == NULL)
 		return 0;
 	wish.key = j->key;
 	/* With another key all tokens that pods hold would be void. */
 	if (strcmp(name, PKI_TOKENS) == 0 && old != NULL && old->key.len > 0)
 		wish.keep = &old->key;
+	else
+		wish.keep = key_stock_take(j->keys);
 	pki_set_term(&wish, j->now);
 	if (hosts != NULL) {
 		wish.hosts = (const char *const *)hosts->list;
@@ -416,7 +419,7 @@ static int want_encryption(const struct job *j, struct err *e)
 #undef AT
 	if (note(j->out, PKI_ENCRYPTION, "it is missing", e) < 0)
 		return -1;
-	return j->make ? encryption_rotate_first(j->s, e) : 0;
+	return j->keys != NULL ? encryption_rotate_first(j->s, e) : 0;
 }
 
 /* Of a new cluster there is at most the user's own authority. */
@@ -467,28 +470,46 @@ void pki_tell(const struct state *s, struct config *c)
 	c->doors = doors_of(s, c);
 }
 
-int pki_update(struct state *s, const struct config *c, enum cert_key key,
-               int64_t now, _Bool make, struct pki_changes *out, struct err *e)
+static int want_all(const struct job *j, struct err *e)
 {
-	const struct job j = {
-		.s = s, .c = c, .key = key, .now = now, .make = make,
-		.etcd_ca = pki_has_etcd_ca(s, c), .doors = doors_of(s, c),
-		.out = out,
-	};
+	const struct config *c = j->c;
 
-	if (make)
-		s->doors = j.doors;
-	if (want_authorities(&j, e) < 0 || want_api(&j, e) < 0 ||
-	    want_clients(&j, e) < 0 || want_etcd_client(&j, e) < 0 ||
-	    want_encryption(&j, e) < 0 || want_shared(&j, e) < 0)
+	if (want_authorities(j, e) < 0 || want_api(j, e) < 0 ||
+	    want_clients(j, e) < 0 || want_etcd_client(j, e) < 0 ||
+	    want_encryption(j, e) < 0 || want_shared(j, e) < 0)
 		return -1;
 	for (size_t i = 0; i < c->count; i++)
 		if (((c->nodes[i].roles & CONFIG_ETCD) != 0 &&
-		     want_member(&j, &c->nodes[i], e) < 0) ||
-		    want_node(&j, &c->nodes[i], e) < 0 ||
-		    want_serving(&j, &c->nodes[i], e) < 0)
+		     want_member(j, &c->nodes[i], e) < 0) ||
+		    want_node(j, &c->nodes[i], e) < 0 ||
+		    want_serving(j, &c->nodes[i], e) < 0)
 			return -1;
 	return 0;
+}
+
+/* The first round finds how many keys the second needs. */
+int pki_update(struct state *s, const struct config *c, enum cert_key key,
+               int64_t now, _Bool make, struct pki_changes *out, struct err *e)
+{
+	struct key_stock keys = KEY_STOCK_INIT;
+	struct job j = {
+		.s = s, .c = c, .key = key, .now = now, .out = out,
+		.etcd_ca = pki_has_etcd_ca(s, c), .doors = doors_of(s, c),
+	};
+	size_t before = out->count;
+	int rc;
+
+	if (make)
+		s->doors = j.doors;
+	rc = want_all(&j, e);
+	if (rc < 0 || !make || out->count == before)
+		return rc;
+	key_stock_fill(&keys, key, out->count - before);
+	out->count = before;
+	j.keys = &keys;
+	rc = want_all(&j, e);
+	key_stock_clear(&keys);
+	return rc;
 }
 
 /* ---- before they end ---- */

@@ -439,10 +439,29 @@ static void good_certificates_are_made_anew_on_request(void **state)
 	config_clear(&c);
 }
 
+static void no_key_is_given_twice(void **state)
+{
+	struct state s = STATE_INIT;
+	struct config c = CONFIG_INIT;
+
+	(void)state;
+	read_config(&c, "");
+	expect(&s, &c, 1, ALL);
+	for (size_t i = 0; i < s.count; i++) {
+		assert_true(cert_matches(&s.list[i]->pair));
+		for (size_t k = 0; k < i; k++)
+			assert_string_not_equal(s.list[i]->pair.key.data,
+			                        s.list[k]->pair.key.data);
+	}
+	state_clear(&s);
+	config_clear(&c);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(a_new_cluster_gets_all_and_the_next_run_none),
+		cmocka_unit_test(no_key_is_given_twice),
 		cmocka_unit_test(an_authority_is_never_made_anew),
 		cmocka_unit_test(
 			tokens_stay_valid_when_their_certificate_ends),
