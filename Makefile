@@ -32,7 +32,8 @@ ALL_CFLAGS = -std=c17 $(OPT) $(WARN) $(HARD) -UNDEBUG $(CFLAGS) \
 LDLIBS = $(shell pkg-config --libs $(PKGS)) -lpthread
 # Libraries call each other by names that may also be ours: libyaml has a
 # yaml_free(), too.
-ALL_LDFLAGS = -pie -Wl,-z,relro,-z,now -Wl,--exclude-libs,liblifeboat.a \
+ALL_LDFLAGS = -pie -Wl,-z,relro,-z,now -Wl,--as-needed \
+              -Wl,--exclude-libs,liblifeboat.a \
               $(filter -fsanitize=%,$(HARD)) $(LDFLAGS)
 
 Q := $(if $(V),,@)
@@ -40,6 +41,7 @@ say = $(if $(V),,@printf '  %-5s %s\n' $(1) $(2))
 
 PROGRAMS := $(foreach p,snapshotd restore provision,\
               $(if $(wildcard $(p)/main.c),lifeboat-$(p)))
+HELPERS  := $(BUILD)/lifeboat-onhost $(BUILD)/lifeboat-probe
 PROTOS   := $(wildcard lib/*/*.proto)
 PB_C     := $(PROTOS:lib/%.proto=$(BUILD)/gen/%.pb-c.c)
 LIB_SRC  := $(wildcard lib/*/*.c)
@@ -51,7 +53,7 @@ UNIT     := $(patsubst %.c,$(BUILD)/%,$(wildcard tests/unit/*_test.c \
 # The man pages and the completions come out of the programs' own tables.
 all: $(foreach p,$(PROGRAMS:%=$(BUILD)/%),\
        $(p) $(p).8 $(p).bash $(p).zsh $(p).fish) \
-     $(BUILD)/lifeboat-onhost
+     $(HELPERS)
 lib: $(LIB)
 
 $(BUILD)/%.8: $(BUILD)/%
@@ -91,7 +93,7 @@ $(BUILD)/lifeboat-$(1): $$(patsubst %.c,$(BUILD)/%.o,$$(wildcard $(1)/*.c)) $(LI
 	$$(call say,LD,$$@)
 	$$(Q)$$(CC) $$(ALL_LDFLAGS) -o $$@ $$^ $$(LDLIBS)
 endef
-$(foreach p,snapshotd restore provision onhost,$(eval $(call program,$(p))))
+$(foreach p,snapshotd restore provision onhost probe,$(eval $(call program,$(p))))
 
 include tests/tests.mk
 
@@ -123,7 +125,7 @@ install: all
 	    $(I) 644 $(BUILD)/$$p.zsh $(DESTDIR)$(ZSHDIR)/_$$p; \
 	    $(I) 644 $(BUILD)/$$p.fish $(DESTDIR)$(FISHDIR)/$$p.fish; \
 	done
-	$(Q)$(I) 755 -t $(DESTDIR)$(LIBDIR) $(BUILD)/lifeboat-onhost
+	$(Q)$(I) 755 -t $(DESTDIR)$(LIBDIR) $(HELPERS)
 	$(Q)$(I) 644 share/systemd/lifeboat-snapshotd.service.in \
 	    $(DESTDIR)$(UNITDIR)/lifeboat-snapshotd.service
 	$(Q)sed -i 's|@BINDIR@|$(BINDIR)|g; s|@DATADIR@|$(DATADIR)|g' \

@@ -37,7 +37,8 @@ enum { FILES = sizeof(files) / sizeof(files[0]) };
 
 /* ---- how it is ---- */
 
-_Bool kubelet_is_there(void)
+/* Has kubeadm's kubelet its files here? */
+static _Bool is_there(void)
 {
 	return host_has(SETTINGS) && host_has(FLAGS);
 }
@@ -62,13 +63,8 @@ static void read_flags(struct texts *out)
 	texts_add(out, "kubelet");
 	if (file_read(FLAGS, &text, &ignored) == 0 && text.data != NULL)
 		at = strstr(text.data, "--");
-	while (at != NULL && *at != '\0') {
-		word = at + strspn(at, " \"\n");
-		len = strcspn(word, " \"\n");
-		if (len > 0)
-			texts_add(out, "%.*s", (int)len, word);
-		at = word + len;
-	}
+	while (at != NULL && items_next(&at, " \n", &word, &len))
+		texts_add(out, "%.*s", (int)len, word);
 	if (texts_get(out, "--container-runtime-endpoint") == NULL &&
 	    yaml_read(&settings, SETTINGS, &ignored) == 0) {
 		word = config_text_in(yaml_root(settings),
@@ -112,7 +108,7 @@ void kubelet_describe(struct jsonout *o)
 {
 	struct texts flags = TEXTS_INIT;
 
-	if (!kubelet_is_there())
+	if (!is_there())
 		return;
 	read_flags(&flags);
 	jsonout_object(o, NULL);

@@ -9,8 +9,6 @@
 
 enum { KUBELET_RUNTIME = 200 };
 
-/* Has kubeadm's kubelet its files here? */
-_Bool kubelet_is_there(void);
 _Bool kubelet_runs(void);
 /* The address at which it asks its runtime. */
 void kubelet_runtime(char out[KUBELET_RUNTIME]);

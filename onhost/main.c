@@ -25,9 +25,8 @@ int main(int argc, char **argv)
 		{ "hold", hold_run }, { "host", host_run },
 		{ "install", install_run }, { "kubeadm", kubeadm_run },
 		{ "listen", ports_listen }, { "look", look_run },
-		{ "probe", ports_probe }, { "reach", ports_reach },
-		{ "remark", remark_run }, { "swap", swap_run },
-		{ "way", way_run },
+		{ "reach", ports_reach }, { "remark", remark_run },
+		{ "swap", swap_run }, { "way", way_run },
 	};
 	struct err e = ERR_INIT;
 

@@ -12,7 +12,7 @@
 
 #include "base/wait.h"
 
-enum { PORTS_MAX = 64, PAIRS_MAX = 4096, PROBE_MS = 1500 };
+enum { PORTS_MAX = 64, PAIRS_MAX = 4096 };
 
 /* ---- listening ---- */
 
@@ -157,33 +157,4 @@ int ports_reach(int argc, char **argv, struct err *e)
 			(void)close(fds[i].fd);
 		}
 	return 0;
-}
-
-/* ---- from a pod ---- */
-
-static _Bool connects(const char *host)
-{
-	struct pollfd p = { .fd = begin(host, "443"), .events = POLLOUT };
-	_Bool ok = p.fd >= 0 && poll(&p, 1, PROBE_MS) > 0 && result_of(&p) == 0;
-
-	if (p.fd >= 0)
-		(void)close(p.fd);
-	return ok;
-}
-
-int ports_probe(int argc, char **argv, struct err *e)
-{
-	const char *address = getenv("KUBERNETES_SERVICE_HOST");
-	struct wait w;
-
-	if (argc < 1 || address == NULL)
-		return err_set(e, ERR_USAGE, "probe runs in a pod");
-	w = wait_begin_ms(1000 * strtol(argv[0], NULL, 10));
-	do {
-		if (connects(argc > 1 ? argv[1] : address))
-			return 0;
-	} while (wait_more(&w));
-	return argc > 1 && connects(address)
-	       ? err_set(e, ERR_MISSING, "no answer from %s", argv[1])
-	       : err_set(e, ERR_REMOTE, "no answer from %s", address);
 }

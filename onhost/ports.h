@@ -10,9 +10,5 @@ int ports_listen(int argc, char **argv, struct err *e) MUST_USE;
 /* argv: "host port" pairs.  Connects to all at once and prints those that
  * cannot be reached, a line each, with the reason. */
 int ports_reach(int argc, char **argv, struct err *e) MUST_USE;
-/* In a pod: connect to the API, trying for argv[0] seconds; by the name argv[1]
- * if there is one, else by its address.  ERR_MISSING when only the address
- * leads there, ERR_REMOTE when nothing does. */
-int ports_probe(int argc, char **argv, struct err *e) MUST_USE;
 
 #endif

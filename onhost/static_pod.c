@@ -1,5 +1,6 @@
 #include "static_pod.h"
 
+#include <glob.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -126,8 +127,8 @@ int static_pod_why(const char *name, struct err *e)
 
 /* ---- stopping ---- */
 
-static int stop_all(struct cri *c, const char *name, unsigned grace_s,
-                    _Bool pods, struct err *e)
+static int stop_once(struct cri *c, const char *name, unsigned grace_s,
+                     _Bool pods, struct err *e)
 {
 	struct cri_containers all = { .count = 0 };
 	int rc = cri_static(c, name, &all, e);
@@ -139,6 +140,18 @@ static int stop_all(struct cri *c, const char *name, unsigned grace_s,
 			rc = cri_stop_pod(c, all.list[i].pod, 0, e);
 	}
 	return rc;
+}
+
+/* containerd fails to stop what ends just then. */
+static int stop_all(struct cri *c, const char *name, unsigned grace_s,
+                    _Bool pods, struct err *e)
+{
+	struct wait w = wait_begin_ms(HEARD_MS);
+
+	while (stop_once(c, name, grace_s, pods, e) < 0)
+		if (!wait_more(&w))
+			return -1;
+	return 0;
 }
 
 /* Has the kubelet ended the pod, so that it starts nothing there again? */
@@ -197,20 +210,19 @@ int static_pod_stop(const char *name, unsigned grace_s, struct err *e)
  * another of that name; the folder of that one goes last. */
 static void wait_for_last(const char *name)
 {
-	struct cri_containers all = { .count = 0 };
 	struct wait w = wait_begin_ms(HEARD_MS);
-	struct err ignored = ERR_INIT;
-	struct cri c = CRI_INIT;
-	char folder[100];
+	char pattern[160];
+	glob_t found;
+	_Bool there;
 
-	if (open_runtime(&c, &ignored) == 0 &&
-	    cri_static(&c, name, &all, &ignored) == 0 && all.count > 0) {
-		(void)snprintf(folder, sizeof(folder), KUBELET_FOLDER
-		               "/pods/%s", all.list[0].uid);
-		while (host_has(folder) && wait_more(&w))
-			;
-	}
-	cri_close(&c);
+	/* The ids of static pods have no dashes, and so are shorter. */
+	(void)snprintf(pattern, sizeof(pattern), KUBELET_FOLDER "/pods/%s/"
+	               "containers/%.40s", "????????????????????????????????",
+	               name);
+	do {
+		there = glob(pattern, GLOB_NOSORT, NULL, &found) == 0;
+		globfree(&found);
+	} while (there && wait_more(&w));
 }
 
 static int begin(const char *from, const struct paths *p, struct err *e)

@@ -6,9 +6,8 @@
 #include "base/stop.h"
 #include "base/wait.h"
 #include "files/memfile.h"
+#include "kube/kube_api.h"
 #include "net/http.h"
-
-#define SYSTEM "/api/v1/namespaces/kube-system/"
 
 enum { ANSWER_MAX = 256 << 20 };
 
@@ -128,7 +127,8 @@ static int get_yaml(const struct job *j, const char *name, const char *key,
 	char path[100];
 	int rc;
 
-	(void)snprintf(path, sizeof(path), SYSTEM "configmaps/%s", name);
+	(void)snprintf(path, sizeof(path), KUBE_API_SYSTEM "configmaps/%s",
+	               name);
 	rc = get(j, path, &map, e);
 	text = json_text(json_member(json_member(map, "data"), key));
 	if (text != NULL)
@@ -153,8 +153,8 @@ static int read_all(const struct job *j, struct adopt_api *out, struct err *e)
 		               "and kubelet-config: kubeadm has not built this "
 		               "cluster", j->server);
 	return get(j, "/api/v1/nodes", &out->nodes, e) < 0 ? -1
-	       : get(j, SYSTEM "pods?labelSelector=tier%3Dcontrol-plane",
-	             &out->pods, e);
+	       : get(j, KUBE_API_SYSTEM "pods?labelSelector=tier%3D"
+	             "control-plane", &out->pods, e);
 }
 
 int adopt_api_read(struct adopt_api *out, const char *kubeconfig, struct err *e)

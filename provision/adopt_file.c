@@ -10,8 +10,6 @@
 #include "formats/yamlout.h"
 #include "plan/desired_kubeadm.h"
 
-#define MASTER "node-role.kubernetes.io/control-plane"
-
 static const char *text_at(const struct json *j, const char *path)
 {
 	const char *text = json_text(json_find(j, path));
@@ -74,7 +72,7 @@ static _Bool keeps_pods_off(const struct json *node)
 	const struct json *all = json_find(node, "spec.taints");
 
 	for (size_t i = 0; i < json_count(all); i++)
-		if (strcmp(text_at(json_item(all, i), "key"), MASTER) == 0)
+		if (json_is_text(json_item(all, i), "key", KUBEADM_MASTER))
 			return 1;
 	return 0;
 }
@@ -105,7 +103,7 @@ static int put_node(const struct adopt_api *a, const struct json *node,
 		jsonout_str(o, NULL, "worker");
 	jsonout_end(o);
 	if (keeps_pods_off(node))
-		jsonout_raw(o, "taints", "[{\"key\":\"" MASTER "\","
+		jsonout_raw(o, "taints", "[{\"key\":\"" KUBEADM_MASTER "\","
 		            "\"effect\":\"NoSchedule\"}]");
 	jsonout_end(o);
 	return 0;

@@ -22,6 +22,9 @@ enum { KUBEADM_OLDEST = 30, KUBEADM_ALONE = 33, KUBEADM_NEWEST = 34 };
 /* What a host says first, when a component is missing as its kubelet is. */
 #define KUBEADM_NO_KUBELET "see 'journalctl -u kubelet'\n"
 
+/* The label and the taint of masters. */
+#define KUBEADM_MASTER "node-role.kubernetes.io/control-plane"
+
 #define KUBEADM_CONTAINERD "unix:///run/containerd/containerd.sock"
 #define KUBEADM_DOCKER "unix:///var/run/cri-dockerd.sock"
 

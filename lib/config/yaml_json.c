@@ -2,6 +2,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "config/shape.h"
 
@@ -42,6 +43,15 @@ void yaml_json_put(struct jsonout *o, const char *key,
 	} else {
 		jsonout_str(o, key, n->text);
 	}
+}
+
+void yaml_json_put_fields(struct jsonout *o, const struct yaml_node *map)
+{
+	for (const struct yaml_node *n = map == NULL ? NULL : map->first;
+	     n != NULL; n = n->next)
+		if (n->key != NULL && strcmp(n->key, "apiVersion") != 0 &&
+		    strcmp(n->key, "kind") != 0)
+			yaml_json_put(o, n->key, n);
 }
 
 void yaml_json_print(const struct yaml_node *n, struct buf *out)

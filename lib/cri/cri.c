@@ -157,7 +157,6 @@ static void add(struct cri_containers *out, const Runtime__Container *is)
 	n = &out->list[out->count++];
 	(void)snprintf(n->id, sizeof(n->id), "%s", is->id);
 	(void)snprintf(n->pod, sizeof(n->pod), "%s", is->pod_sandbox_id);
-	(void)snprintf(n->uid, sizeof(n->uid), "%s", uid);
 	n->runs = is->state == CONTAINER_RUNNING;
 	n->ended = is->state == CONTAINER_EXITED;
 	n->made_ns = is->created_at;

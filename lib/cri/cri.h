@@ -26,7 +26,6 @@ enum { CRI_ID = 130, CRI_CONTAINERS = 16 };
 
 struct cri_container {
 	char id[CRI_ID], pod[CRI_ID];   /* its own, and that of its sandbox */
-	char uid[40];                   /* of its pod, as the kubelet has it */
 	_Bool runs, ended;
 	int64_t made_ns;
 };

@@ -184,6 +184,13 @@ const char *json_text(const struct json *j)
 	return json_string_value(in(j));
 }
 
+_Bool json_is_text(const struct json *j, const char *path, const char *text)
+{
+	const char *has = json_text(json_find(j, path));
+
+	return has != NULL && strcmp(has, text) == 0;
+}
+
 size_t json_text_len(const struct json *j)
 {
 	return json_string_length(in(j));

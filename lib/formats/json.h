@@ -45,6 +45,8 @@ const char *json_each(const struct json *j, void **it,
 const char *json_text(const struct json *j);
 /* Its bytes; 0 of anything else. */
 size_t json_text_len(const struct json *j);
+/* Is the value at `path` that string? */
+_Bool json_is_text(const struct json *j, const char *path, const char *text);
 
 /* Required values.  A string's bytes are UTF-8 without a NUL. */
 int json_get_str(const struct json *j, const char *path, const char **out,

@@ -145,31 +145,26 @@ int handover_kubelets(struct handover *h, struct rollout *r, struct err *e)
 
 static int clean(struct fleet_host *h, void *arg, struct err *e)
 {
-	const struct texts *args = arg;
-	const struct helper o = {
-		.args = (const char *const *)args->list, .host_pid = 1,
-	};
+	struct texts paths = TEXTS_INIT;
+	int rc;
 
-	return helper_run(h, &o, NULL, e);
+	(void)arg;
+	texts_add(&paths, KUBEADM_OWN);
+	files_kubeadm_list(&paths);
+	rc = helper_clean(h, &paths, e);
+	texts_clear(&paths);
+	return rc;
 }
 
 int handover_end(struct handover *h, struct rollout *r, struct err *e)
 {
 	struct session *on = h->on;
-	struct texts args = TEXTS_INIT;
-	int rc;
 
 	/* A host that is away still has its part of kubeadm. */
 	if (h->way != HANDOVER_BACK ||
 	    fleet_count(&on->fleet, ~0U) < on->fleet.count)
 		return 0;
-	texts_add(&args, "clean");
-	texts_add(&args, KUBEADM_OWN);
-	files_kubeadm_list(&args);
-	rc = texts_check(&args, e) < 0 ? -1
-	     : fleet_all(&on->fleet, ~0U, clean, &args, e);
-	texts_clear(&args);
-	if (rc < 0)
+	if (fleet_all(&on->fleet, ~0U, clean, NULL, e) < 0)
 		return -1;
 	on->state.kubeadm = 0;
 	on->state.rke[0] = '\0';

@@ -55,19 +55,16 @@ static int remove_containers(struct job *j, struct fleet_host *h, struct err *e)
 /* RKE keeps copies of all keys in .tmp. */
 static int remove_files(struct job *j, struct fleet_host *h, struct err *e)
 {
-	struct texts args = TEXTS_INIT;
-	struct helper o = { .host_pid = 1 };
+	struct texts paths = TEXTS_INIT;
 	int rc;
 
-	texts_add(&args, "clean");
-	texts_add(&args, "/etc/kubernetes/.tmp");
-	rc = install_find_rkes(h, j->on, &args, e);
-	if (rc == 0 && args.count > 2)
+	texts_add(&paths, "/etc/kubernetes/.tmp");
+	rc = install_find_rkes(h, j->on, &paths, e);
+	if (rc == 0 && paths.count > 1)
 		report(j, h->node->address, "keys in /etc/kubernetes/ssl");
-	o.args = (const char *const *)args.list;
 	if (rc == 0 && !j->dry)
-		rc = helper_run(h, &o, NULL, e);
-	texts_clear(&args);
+		rc = helper_clean(h, &paths, e);
+	texts_clear(&paths);
 	return rc;
 }
 
@@ -121,7 +118,7 @@ int leftovers_remove(struct session *on, _Bool dry, size_t *out_count,
 	/* The account of its jobs may do everything. */
 	static const char *const objects[] = {
 		BINDINGS "job-deployer",
-		"/api/v1/namespaces/kube-system/serviceaccounts/"
+		KUBE_API_SYSTEM "serviceaccounts/"
 		"rke-job-deployer",
 		JOB("network-plugin"), JOB("coredns-addon"),
 		JOB("metrics-addon"), JOB("ingress-controller"),

@@ -13,13 +13,6 @@
 /* What kubeadm's static pods ask for, in thousandths of a core. */
 enum { ETCD_CPU = 100, CONTROL_CPU = 550 };
 
-static _Bool is(const struct json *j, const char *path, const char *text)
-{
-	const char *has = json_text(json_find(j, path));
-
-	return has != NULL && strcmp(has, text) == 0;
-}
-
 /* ---- DaemonSets ---- */
 
 static _Bool reads_keys(const struct json *set)
@@ -70,7 +63,8 @@ static int check_sets(const struct session *on, struct diag *notes,
 
 	for (size_t i = 0; i < json_count(items); i++)
 		if (config_bool(&on->c, "kubeadm.kube_proxy") ||
-		    !is(json_item(items, i), "metadata.name", "kube-proxy"))
+		    !json_is_text(json_item(items, i), "metadata.name",
+		                  "kube-proxy"))
 			check_set(json_item(items, i), notes);
 	json_free(all);
 	return rc;
@@ -93,7 +87,7 @@ static void check_admission(const struct session *on, struct diag *notes)
 
 	kube_kubeadm_image(&on->k, &on->c, "kube-proxy", image);
 	(void)snprintf(text, sizeof(text), pod, image);
-	if (kube_api_send(on, "POST", "/api/v1/namespaces/kube-system/pods?"
+	if (kube_api_send(on, "POST", KUBE_API_SYSTEM "pods?"
 	                  "dryRun=All", text, &why) < 0)
 		diag_add(notes, DIAG_ERROR, 0, 0, "kube-system", "pods such as "
 		         "kubeadm's are refused there: %.280s", why.text);

@@ -13,8 +13,6 @@
 #include "rollout/images.h"
 #include "rollout/runtime.h"
 
-#define CORE "/api/v1/namespaces/kube-system/"
-
 /* Seconds for which a pod tries to connect: before, and with the new one. */
 enum { BEFORE_S = 2, AFTER_S = 60 };
 
@@ -105,11 +103,10 @@ static void print_pod(const struct proofs *p, const struct fleet_host *h,
 	jsonout_list(&o, "containers");
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "name", "probe");
-	jsonout_str(&o, "image", DESIRED_OWN_IMAGE);
+	jsonout_str(&o, "image", DESIRED_PROBE_IMAGE);
 	jsonout_str(&o, "imagePullPolicy", "Never");
 	jsonout_list(&o, "command");
-	jsonout_str(&o, NULL, "/usr/bin/lifeboat-onhost");
-	jsonout_str(&o, NULL, "probe");
+	jsonout_str(&o, NULL, "/usr/bin/lifeboat-probe");
 	jsonout_fmt(&o, NULL, "%u", seconds);
 	if (by_name)
 		jsonout_fmt(&o, NULL, "kubernetes.default.svc.%s.", config_text(
@@ -153,12 +150,13 @@ static int run_pod(const struct proofs *p, const struct fleet_host *h,
 	int code = -1, rc;
 
 	(void)snprintf(name, sizeof(name), "lifeboat-probe-%zu", h->number);
-	(void)snprintf(path, sizeof(path), CORE "pods/%s", name);
+	(void)snprintf(path, sizeof(path), KUBE_API_SYSTEM "pods/%s", name);
 	(void)snprintf(gone, sizeof(gone), "%s?gracePeriodSeconds=0", path);
 	print_pod(p, h, name, a->seconds, a->by_name, &body);
 	rc = buf_check(&body, e) < 0 ||
 	     kube_api_delete(p->on, gone, &count, e) < 0 ? -1
-	     : kube_api_send(p->on, "POST", CORE "pods", body.data, e);
+	     : kube_api_send(p->on, "POST", KUBE_API_SYSTEM "pods", body.data,
+	                     e);
 	while (rc == 0 && code < 0 && wait_more(&w)) {
 		rc = kube_api_get(p->on, path, &pod, e);
 		code = read_end(pod, a->why);
@@ -180,7 +178,7 @@ static int give_image(const struct proofs *p, struct fleet_host *h,
 	_Bool sent = 0;
 	int rc;
 
-	texts_add(&own, DESIRED_OWN_IMAGE);
+	texts_add(&own, DESIRED_PROBE_IMAGE);
 	rc = images_for_pods(h, &im, runtime, &own, &sent, e);
 	texts_clear(&own);
 	return rc;
@@ -205,7 +203,8 @@ static int ask_node(struct fleet_host *h, void *arg, struct err *e)
 		return -1;
 	if (!runs || kubeadms)
 		return 0;
-	if (give_image(p, h, h->node->host.runtime, e) < 0 ||
+	if (own_image_send(h, &p->image, e) < 0 ||
+	    give_image(p, h, h->node->host.runtime, e) < 0 ||
 	    (runtime_changes(p->on, h) &&
 	     give_image(p, h, runtime_of(p->on, h->node), e) < 0) ||
 	    run_pod(p, h, &a, e) < 0)
@@ -227,14 +226,16 @@ int proofs_ask_nodes(struct proofs *p, struct err *e)
 	p->pods = calloc(p->on->fleet.count + 1, sizeof(*p->pods));
 	if (p->pods == NULL)
 		return err_nomem(e);
-	if (kube_api_get(p->on, CORE "services/kube-dns", &dns, e) < 0)
+	if (own_image_find_probe(&p->image, e) < 0 ||
+	    kube_api_get(p->on, KUBE_API_SYSTEM "services/kube-dns", &dns,
+	                 e) < 0)
 		return -1;
 	p->has_dns = dns != NULL;
 	json_free(dns);
 	return fleet_all(&p->on->fleet, ~0U, ask_node, p, e);
 }
 
-static int prove_kubelet(const struct proofs *p, const struct fleet_host *h,
+static int prove_kubelet(struct proofs *p, const struct fleet_host *h,
                          struct err *e)
 {
 	enum proofs_pod before = p->pods == NULL ? PROOFS_NOTHING
@@ -249,11 +250,23 @@ static int prove_kubelet(const struct proofs *p, const struct fleet_host *h,
 	p->pods[h->number] = PROOFS_NOTHING;    /* once is enough */
 	if (run_pod(p, h, &a, e) < 0)
 		return -1;
+	p->started[h->number] = a.came >= before;
 	return a.came >= before ? 0
 	       : err_set(e, ERR_REMOTE, "%s: a new pod %s%s%s",
 	                 h->node->address, fails[a.came],
 	                 a.came == PROOFS_NOTHING ? ": " : "",
 	                 a.came == PROOFS_NOTHING ? a.why : "");
+}
+
+/* On the way back no pod was asked for yet.  Its image may be gone by then. */
+static _Bool has_pod(const struct fleet_host *h, void *arg)
+{
+	struct attempt a = { .limit = WAIT_HEALTH };
+	struct err ignored = ERR_INIT;
+	const struct proofs *p = arg;
+
+	return p->started[h->number] ||
+	       (run_pod(p, h, &a, &ignored) == 0 && a.came >= PROOFS_STARTS);
 }
 
 /* ---- */
@@ -284,7 +297,8 @@ struct deploy_proof proofs_open(struct proofs *p, struct session *on)
 	struct json *answer = NULL;
 	struct web_call c = {
 		.way = FLEET_API, .method = "POST", .body = &body,
-		.out = &answer, .path = CORE "serviceaccounts/default/token",
+		.out = &answer,
+		.path = KUBE_API_SYSTEM "serviceaccounts/default/token",
 	};
 	const char *token = NULL;
 
@@ -301,12 +315,15 @@ struct deploy_proof proofs_open(struct proofs *p, struct session *on)
 		buf_puts(&p->token, token);
 	json_free(answer);
 	buf_close(&body);
-	return (struct deploy_proof){ .run = prove, .arg = p };
+	return (struct deploy_proof){
+		.run = prove, .has_pod = has_pod, .arg = p,
+	};
 }
 
 void proofs_clear(struct proofs *p)
 {
 	file_wipe(&p->token);
+	own_image_clear(&p->image);
 	free(p->pods);
 	p->pods = NULL;
 }

@@ -17,9 +17,11 @@ struct proofs {
 	_Bool ready[CONFIG_NODES_MAX];  /* whose API server was, by number */
 	struct buf token;               /* empty when no API server gave one */
 	enum proofs_pod *pods;          /* each host, by its number; or NULL */
+	_Bool started[CONFIG_NODES_MAX];        /* one, by its new kubelet */
+	struct own_image image;         /* of those pods */
 	_Bool has_dns;
 };
-#define PROOFS_INIT { .token = BUF_INIT(BUF_MAX_TEXT) }
+#define PROOFS_INIT { .token = BUF_INIT(BUF_MAX_TEXT), .image = OWN_IMAGE_INIT }
 
 /* Get the token; returns what deploy.h calls.  End with proofs_clear(). */
 struct deploy_proof proofs_open(struct proofs *p, struct session *on);

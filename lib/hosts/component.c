@@ -6,13 +6,6 @@
 #include "hosts/container.h"
 #include "hosts/kubeadm_host.h"
 
-static _Bool is(const struct json *j, const char *path, const char *text)
-{
-	const char *has = json_text(json_find(j, path));
-
-	return has != NULL && strcmp(has, text) == 0;
-}
-
 /* What kubeadm has of that name there, or NULL. */
 static int find_any(struct fleet_host *h, const char *name,
                     const struct json **out, struct err *e)
@@ -26,7 +19,7 @@ static int find_any(struct fleet_host *h, const char *name,
 		return -1;
 	all = json_member(look, "components");
 	for (size_t i = 0; i < json_count(all); i++)
-		if (is(json_item(all, i), "Name", name))
+		if (json_is_text(json_item(all, i), "Name", name))
 			*out = json_item(all, i);
 	return 0;
 }
@@ -40,15 +33,15 @@ static int find(struct fleet_host *h, const char *name, const struct json **out,
 
 	if (find_any(h, name, out, e) < 0)
 		return -1;
-	if (*out == NULL || is(*out, "State.Status", "running"))
+	if (*out == NULL || json_is_text(*out, "State.Status", "running"))
 		return 0;
 	if (docker_inspect(&h->docker, name, &container, &why) < 0 &&
 	    why.kind != ERR_MISSING) {
 		*e = why;
 		return -1;
 	}
-	if (is(container, "State.Status", "running") ||
-	    is(container, "HostConfig.RestartPolicy.Name", "always"))
+	if (json_is_text(container, "State.Status", "running") ||
+	    json_is_text(container, "HostConfig.RestartPolicy.Name", "always"))
 		*out = NULL;
 	json_free(container);
 	return 0;

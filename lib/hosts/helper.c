@@ -128,22 +128,40 @@ int helper_run(struct fleet_host *h, const struct helper *o, struct buf *said,
 	return rc;
 }
 
-int helper_shell(struct fleet_host *h, const char *script,
-                 const char *const *words, struct err *e)
+/* Run lifeboat-onhost with `first` and then `words`; both end with NULL. */
+static int run_words(struct fleet_host *h, const char *const *first,
+                     const char *const *words, struct err *e)
 {
-	const char *const first[] = { "host", "/bin/sh", "-c", script, "sh" };
 	struct texts args = TEXTS_INIT;
 	struct helper o = { .host_pid = 1 };
 	int rc;
 
-	for (size_t i = 0; i < sizeof(first) / sizeof(first[0]); i++)
-		texts_add(&args, "%s", first[i]);
+	while (*first != NULL)
+		texts_add(&args, "%s", *first++);
 	while (*words != NULL)
 		texts_add(&args, "%s", *words++);
 	o.args = (const char *const *)args.list;
 	rc = texts_check(&args, e) < 0 ? -1 : helper_run(h, &o, NULL, e);
 	texts_clear(&args);
 	return rc;
+}
+
+int helper_shell(struct fleet_host *h, const char *script,
+                 const char *const *words, struct err *e)
+{
+	const char *const first[] = {
+		"host", "/bin/sh", "-c", script, "sh", NULL,
+	};
+
+	return run_words(h, first, words, e);
+}
+
+int helper_clean(struct fleet_host *h, const struct texts *paths, struct err *e)
+{
+	static const char *const first[] = { "clean", NULL };
+
+	return texts_check(paths, e) < 0 ? -1 : paths->count == 0 ? 0
+	       : run_words(h, first, (const char *const *)paths->list, e);
 }
 
 int helper_ask(struct fleet_host *h, const struct helper *o,

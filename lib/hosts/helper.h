@@ -3,6 +3,7 @@
 #ifndef HOSTS_HELPER_H
 #define HOSTS_HELPER_H
 
+#include "base/texts.h"
 #include "hosts/fleet.h"
 #include "pack/parcel.h"
 
@@ -38,6 +39,11 @@ int helper_run(struct fleet_host *h, const struct helper *o, struct buf *said,
  * the last of its `words` is NULL. */
 int helper_shell(struct fleet_host *h, const char *script,
                  const char *const *words, struct err *e) MUST_USE;
+
+/* Remove files and folders there; `paths` is as `lifeboat-onhost clean` takes
+ * it, and may be empty. */
+int helper_clean(struct fleet_host *h, const struct texts *paths,
+                 struct err *e) MUST_USE;
 
 /* Run a program that prints JSON; free *out with json_free(). */
 int helper_ask(struct fleet_host *h, const struct helper *o,

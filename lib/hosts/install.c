@@ -395,7 +395,6 @@ int install_sweep(struct fleet_host *h, void *arg, struct err *e)
 	struct buf tar = BUF_INIT(BUF_MAX_STATE);
 	struct files files = FILES_INIT;
 	struct texts args = TEXTS_INIT;
-	struct helper o = { .host_pid = 1 };
 	int rc = fetch(h, "/etc/kubernetes/lifeboat", &tar, e);
 	_Bool ours = rc == 0, key = 0;
 
@@ -403,7 +402,6 @@ int install_sweep(struct fleet_host *h, void *arg, struct err *e)
 		file_wipe(&tar);
 		return -1;
 	}
-	texts_add(&args, "clean");
 	rc = plan(on, h, &files, e);
 	if (rc == 0 && ours)
 		rc = find_spare(on, &files, files_spare, &tar, &args, e);
@@ -411,11 +409,10 @@ int install_sweep(struct fleet_host *h, void *arg, struct err *e)
 		rc = find_ca_key(h, &files, &key, e);
 	if (key)
 		texts_add(&args, "%s" CA_KEY, config_prefix(&on->c));
-	if (rc == 0 && args.count > 1) {
+	if (rc == 0 && args.count > 0) {
 		events_change(&on->events, h->node->address, "files",
 		              "removing what nobody reads any more");
-		o.args = (const char *const *)args.list;
-		rc = helper_run(h, &o, NULL, e);
+		rc = helper_clean(h, &args, e);
 	}
 	texts_clear(&args);
 	files_clear(&files);

@@ -12,7 +12,6 @@
 #include "base/proc.h"
 #include "hosts/docker_image.h"
 #include "pack/tarfile.h"
-#include "plan/desired.h"
 
 enum { PIECE = 1 << 16, LOOK_MS = 5 };
 
@@ -70,17 +69,15 @@ static int add_needs(struct own_image *o, struct err *e)
 	return rc;
 }
 
-static int add_programs(struct own_image *o, struct err *e)
+static int add_programs(struct own_image *o, const char *const *programs,
+                        struct err *e)
 {
-	static const char *const programs[] = {
-		"lifeboat-onhost", "lifeboat-snapshotd", "lifeboat-restore",
-	};
 	char path[PATH_MAX], name[80];
 
-	for (size_t i = 0; i < 3; i++) {
-		if (proc_find_own(programs[i], path, e) < 0)
+	for (; *programs != NULL; programs++) {
+		if (proc_find_own(*programs, path, e) < 0)
 			return -1;
-		(void)snprintf(name, sizeof(name), "usr/bin/%s", programs[i]);
+		(void)snprintf(name, sizeof(name), "usr/bin/%s", *programs);
 		add_file(o, path, name);
 	}
 	return add_needs(o, e);
@@ -142,7 +139,8 @@ static int digest_file(struct digest *d, const char *path, struct err *e)
 static int digest_files(struct own_image *o, struct err *e)
 {
 	struct digest d = DIGEST_INIT;
-	int rc = digest_init(&d, e);
+	int rc = texts_check(&o->paths, e) < 0 ||
+	         texts_check(&o->names, e) < 0 ? -1 : digest_init(&d, e);
 
 	for (size_t i = 0; rc == 0 && i < o->paths.count; i++) {
 		const char *name = o->names.list[i];
@@ -158,12 +156,24 @@ static int digest_files(struct own_image *o, struct err *e)
 
 int own_image_find(struct own_image *o, struct err *e)
 {
-	if (add_programs(o, e) < 0)
+	static const char *const programs[] = {
+		"lifeboat-onhost", "lifeboat-snapshotd", "lifeboat-restore",
+		NULL,
+	};
+
+	if (add_programs(o, programs, e) < 0)
 		return -1;
 	add_plugins(o);
 	add_authorities(o);
-	return texts_check(&o->paths, e) < 0 || texts_check(&o->names, e) < 0
-	       ? -1 : digest_files(o, e);
+	return digest_files(o, e);
+}
+
+int own_image_find_probe(struct own_image *o, struct err *e)
+{
+	static const char *const programs[] = { "lifeboat-probe", NULL };
+
+	o->name = DESIRED_PROBE_IMAGE;
+	return add_programs(o, programs, e) < 0 ? -1 : digest_files(o, e);
 }
 
 void own_image_clear(struct own_image *o)
@@ -181,7 +191,7 @@ static _Bool has_it(struct fleet_host *h, const struct own_image *o)
 	const char *label;
 	_Bool same;
 
-	if (docker_image_find(&h->docker, DESIRED_OWN_IMAGE, &j, &ignored) < 0)
+	if (docker_image_find(&h->docker, o->name, &j, &ignored) < 0)
 		return 0;
 	label = json_text(json_member(json_find(j, "Config.Labels"),
 	                              "lifeboat.digest"));
@@ -227,7 +237,7 @@ int own_image_send(struct fleet_host *h, void *arg, struct err *e)
 		return 0;
 	(void)snprintf(label, sizeof(label), "LABEL lifeboat.digest=%s",
 	               o->digest);
-	rc = docker_image_import(&h->docker, DESIRED_OWN_IMAGE, label, &tar, e);
+	rc = docker_image_import(&h->docker, o->name, label, &tar, e);
 	tarfile_close(&t);
 	return rc;
 }

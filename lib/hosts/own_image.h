@@ -8,12 +8,15 @@
 
 #include "base/texts.h"
 #include "hosts/fleet.h"
+#include "plan/desired.h"
 
 struct own_image {
+	const char *name;
 	struct texts paths, names;      /* here, and in the image */
 	char digest[65];
 };
-#define OWN_IMAGE_INIT { .paths = TEXTS_INIT, .names = TEXTS_INIT }
+#define OWN_IMAGE_INIT { .name = DESIRED_OWN_IMAGE, .paths = TEXTS_INIT, \
+                         .names = TEXTS_INIT }
 
 /* Is Debian's package containernetworking-plugins installed here?  The image
  * brings its plugins to hosts with a pod network. */
@@ -21,6 +24,8 @@ _Bool own_image_has_network(void);
 /* Find the files of the image and their digest.  End with own_image_clear(),
  * success or not. */
 int own_image_find(struct own_image *o, struct err *e) MUST_USE;
+/* Likewise, the small one that has lifeboat-probe alone. */
+int own_image_find_probe(struct own_image *o, struct err *e) MUST_USE;
 void own_image_clear(struct own_image *o);
 /* A fleet_step: send the image to a host that does not have it; `arg` is the
  * image. */

@@ -4,6 +4,9 @@
 
 #include "hosts/session.h"
 
+/* Below it are the plain objects of the cluster's own namespace. */
+#define KUBE_API_SYSTEM "/api/v1/namespaces/kube-system/"
+
 /* As web_ask(), with `c->way` filled in.  The next server is tried when one
  * cannot be reached, but not when it has refused.  An error within a server,
  * as when etcd chooses a leader, makes the request be repeated for a while. */

@@ -231,7 +231,6 @@ static void write_list(struct marks *m, const char *key,
 }
 
 /* kubeadm finds masters by the one, and a node's runtime by the other. */
-#define MASTER "node-role.kubernetes.io/control-plane"
 #define RUNTIME "kubeadm.alpha.kubernetes.io/cri-socket"
 
 _Bool node_patch(const struct config *c, const struct config_node *n,
@@ -251,8 +250,8 @@ _Bool node_patch(const struct config *c, const struct config_node *n,
 	jsonout_object(&o, "labels");
 	write_labels(&labels, n, json_text(json_member(notes.is, LABELS)));
 	if ((kubeadm || json_member(notes.is, RUNTIME) != NULL) &&
-	    yaml_get(yaml_get(n->at, "labels"), MASTER) == NULL)
-		write_mark(&labels, MASTER, kubeadm &&
+	    yaml_get(yaml_get(n->at, "labels"), KUBEADM_MASTER) == NULL)
+		write_mark(&labels, KUBEADM_MASTER, kubeadm &&
 		           (n->roles & CONFIG_CONTROL) != 0 ? "" : NULL);
 	jsonout_end(&o);
 	jsonout_object(&o, "annotations");

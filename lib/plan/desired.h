@@ -14,6 +14,7 @@
 
 /* The image that has our own programs; hosts/own_image makes it. */
 #define DESIRED_OWN_IMAGE "lifeboat:" LIFEBOAT_VERSION
+#define DESIRED_PROBE_IMAGE "lifeboat-probe:" LIFEBOAT_VERSION
 
 /* Containers that no node's list has: rollout/network and rollout/balance. */
 #define DESIRED_NETWORK "lifeboat-network"

@@ -226,11 +226,7 @@ static int put_kubelet(const struct kubeadm_config *t, struct jsonout *o,
 		                                 "cluster_dns_server"));
 		jsonout_end(o);
 	}
-	for (own = own == NULL ? NULL : own->first; own != NULL;
-	     own = own->next)
-		if (own->key != NULL &&
-		    !items_has("apiVersion kind", " ", own->key))
-			yaml_json_put(o, own->key, own);
+	yaml_json_put_fields(o, own);
 	jsonout_end(o);
 	return 0;
 }

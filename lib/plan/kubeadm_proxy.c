@@ -142,11 +142,7 @@ int kubeadm_proxy_put(const struct config *c, const struct desired_container *d,
 	jsonout_str(o, "apiVersion", "kubeproxy.config.k8s.io/v1alpha1");
 	jsonout_str(o, "kind", "KubeProxyConfiguration");
 	put_flags(d, own, o);
-	for (own = own == NULL ? NULL : own->first; own != NULL;
-	     own = own->next)
-		if (own->key != NULL &&
-		    !items_has("apiVersion kind", " ", own->key))
-			yaml_json_put(o, own->key, own);
+	yaml_json_put_fields(o, own);
 	jsonout_end(o);
 	return 0;
 }

@@ -16,7 +16,7 @@
 
 /* An API server that is told to stop answers what it was asked, and then waits
  * a minute for watches that nobody ends. */
-enum { STOP_S = 30, STOP_API_S = 5 };
+enum { STOP_S = 30, STOP_API_S = 2 };
 
 struct job {
 	struct fleet_host *h;
@@ -156,6 +156,11 @@ unsigned deploy_stop_s(const char *name)
 	return strcmp(name, "kube-apiserver") == 0 ? STOP_API_S : STOP_S;
 }
 
+static unsigned stop_s(const struct job *j)
+{
+	return j->p->stop_s > 0 ? j->p->stop_s : deploy_stop_s(j->want->name);
+}
+
 /* Stop the old container and rename it.  It must not start with the host any
  * more, as two of a kind must never run. */
 static int set_aside(const struct job *j, struct err *e)
@@ -165,7 +170,7 @@ static int set_aside(const struct job *j, struct err *e)
 
 	if (docker_remove(d, j->aside, e) < 0 ||
 	    docker_keep(d, name, 0, e) < 0 ||
-	    docker_stop(d, name, deploy_stop_s(name), e) < 0)
+	    docker_stop(d, name, stop_s(j), e) < 0)
 		return -1;
 	return docker_rename(d, name, j->aside, e);
 }
@@ -221,7 +226,7 @@ static int stop_old(const struct job *j, struct err *e)
 {
 	const char *name = j->want->name;
 
-	if (component_stop(j->h, name, deploy_stop_s(name), e) < 0)
+	if (component_stop(j->h, name, stop_s(j), e) < 0)
 		return -1;
 	if (strcmp(name, "kubelet") == 0)
 		runtime_leave(j->p->on, j->h, j->h->node->host.runtime);
@@ -356,21 +361,14 @@ static int find_files(const struct removal *j, const struct config *c,
 static int clean(const struct removal *j, const struct files *f, struct err *e)
 {
 	const char *prefix = config_prefix(&j->p->on->c);
-	struct texts args = TEXTS_INIT;
-	struct helper o = { .host_pid = 1 };
-	int rc = 0;
+	struct texts paths = TEXTS_INIT;
+	int rc;
 
-	texts_add(&args, "clean");
 	for (size_t i = 0; i < f->count; i++)
 		if (!files_have(&j->stay, f->list[i].path))
-			texts_add(&args, "%s%s", prefix, f->list[i].path);
-	if (texts_check(&args, e) < 0) {
-		rc = -1;
-	} else if (args.count > 1) {
-		o.args = (const char *const *)args.list;
-		rc = helper_run(j->h, &o, NULL, e);
-	}
-	texts_clear(&args);
+			texts_add(&paths, "%s%s", prefix, f->list[i].path);
+	rc = helper_clean(j->h, &paths, e);
+	texts_clear(&paths);
 	return rc;
 }
 

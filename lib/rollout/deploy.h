@@ -14,6 +14,8 @@
 struct deploy_proof {
 	int (*run)(struct fleet_host *h, const char *name, void *arg,
 	           struct err *e);
+	/* Has the host's new kubelet started a pod? */
+	_Bool (*has_pod)(const struct fleet_host *h, void *arg);
 	void *arg;
 };
 
@@ -24,6 +26,7 @@ struct deploy {
 	int (*may_stop)(struct fleet_host *h, const char *name, void *arg,
 	                struct err *e);
 	void *arg;
+	unsigned stop_s;                /* 0: as deploy_stop_s() says */
 	struct deploy_proof proof;      /* or nothing */
 	size_t changed;                 /* containers that were touched */
 };

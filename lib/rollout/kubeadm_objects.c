@@ -12,9 +12,8 @@
 #include "plan/kubeadm_config.h"
 #include "rollout/health.h"
 
-#define CORE "/api/v1/namespaces/kube-system/"
 #define RBAC "/apis/rbac.authorization.k8s.io/v1/"
-#define CONFIG CORE "configmaps/kubeadm-config"
+#define CONFIG KUBE_API_SYSTEM "configmaps/kubeadm-config"
 #define PROXY "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy"
 /* Beside DESIRED_DIGEST, which is that of the configuration, at CONFIG. */
 #define PROXY_DIGEST "lifeboat.proxy"
@@ -139,10 +138,10 @@ static int wait_pod(const struct session *on, const struct fleet_host *h,
 	char path[500];
 	size_t count;
 
-	(void)snprintf(path, sizeof(path), CORE "pods?resourceVersion=0&"
-	               "labelSelector=k8s-app%%3Dkube-proxy&fieldSelector="
-	               "status.phase%%3DRunning,spec.nodeName%%3D%s",
-	               h->node->name);
+	(void)snprintf(path, sizeof(path), KUBE_API_SYSTEM "pods?"
+	               "resourceVersion=0&labelSelector=k8s-app%%3Dkube-proxy&"
+	               "fieldSelector=status.phase%%3DRunning,"
+	               "spec.nodeName%%3D%s", h->node->name);
 	do {
 		if (kube_api_get(on, path, &all, e) < 0)
 			return -1;
@@ -192,8 +191,9 @@ static int remove_all(const struct job *j, struct err *e)
 	RBAC "namespaces/" space "/roles/" name
 #define BINDING(name) RBAC "clusterrolebindings/kubeadm:" name
 	static const char *const all[] = {
-		PROXY, CORE "configmaps/kube-proxy",
-		CORE "serviceaccounts/kube-proxy", BINDING("node-proxier"),
+		PROXY, KUBE_API_SYSTEM "configmaps/kube-proxy",
+		KUBE_API_SYSTEM "serviceaccounts/kube-proxy",
+		BINDING("node-proxier"),
 		ROLE("kube-system", "kube-proxy"),
 		ROLE("kube-system", "kubeadm:kubelet-config"),
 		ROLE("kube-system", "kubeadm:nodes-kubeadm-config"),
@@ -204,7 +204,7 @@ static int remove_all(const struct job *j, struct err *e)
 		BINDING("node-autoapprove-certificate-rotation"),
 		RBAC "clusterroles/kubeadm:get-nodes",
 		"/api/v1/namespaces/kube-public/configmaps/cluster-info",
-		CORE "configmaps/kubelet-config", CONFIG,
+		KUBE_API_SYSTEM "configmaps/kubelet-config", CONFIG,
 	};
 #undef ROLE
 #undef BINDING

@@ -13,7 +13,14 @@
 
 enum { ROOM_BYTES = 1 << 30 };
 
-static _Bool has(const struct preflight_kubeadm *p, const char *what)
+struct answers {
+	const char *address;            /* of the host */
+	const char *runtime;            /* that its kubelet is to ask */
+	const struct json *programs, *look;     /* as kubeadm_host.h has them */
+	_Bool room;
+};
+
+static _Bool has(const struct answers *p, const char *what)
 {
 	struct err ignored = ERR_INIT;
 	_Bool there = 0;
@@ -22,7 +29,7 @@ static _Bool has(const struct preflight_kubeadm *p, const char *what)
 	return there;
 }
 
-static void check_version(const struct preflight_kubeadm *p, const char *name,
+static void check_version(const struct answers *p, const char *name,
                           const struct kube *k, struct diag *notes)
 {
 	const char *text = json_text(json_member(p->programs, name));
@@ -44,7 +51,7 @@ static void check_version(const struct preflight_kubeadm *p, const char *name,
 		     release);
 }
 
-static void check_runtime(const struct preflight_kubeadm *p, struct diag *notes)
+static void check_runtime(const struct answers *p, struct diag *notes)
 {
 	const char *why = json_text(json_find(p->look, "containerd.error"));
 	const char *plugins = json_text(json_find(p->look,
@@ -67,7 +74,7 @@ static void check_runtime(const struct preflight_kubeadm *p, struct diag *notes)
 		     plugins);
 }
 
-static void check_room(const struct preflight_kubeadm *p, struct diag *notes)
+static void check_room(const struct answers *p, struct diag *notes)
 {
 	const struct json *all = json_member(p->programs, "freeBytes"), *one;
 	struct err ignored = ERR_INIT;
@@ -85,8 +92,8 @@ static void check_room(const struct preflight_kubeadm *p, struct diag *notes)
 	}
 }
 
-void preflight_kubeadm_judge(const struct preflight_kubeadm *p,
-                             const struct kube *k, struct diag *notes)
+static void check_host(const struct answers *p, const struct kube *k,
+                       struct diag *notes)
 {
 	const struct json *lacks = json_member(p->programs, "lacks");
 
@@ -119,7 +126,7 @@ static int ask(struct fleet_host *h, void *arg, struct err *e)
 }
 
 static void judge(const struct fleet *f, struct fleet_host *h,
-                  struct preflight_kubeadm p, const struct kube *k,
+                  struct answers p, const struct kube *k,
                   struct diag *notes)
 {
 	struct config_node node = *h->node;
@@ -132,7 +139,7 @@ static void judge(const struct fleet *f, struct fleet_host *h,
 	p.address = node.address;
 	p.runtime = kubeadm_runtime(f->c, &node);
 	p.look = h->look;
-	preflight_kubeadm_judge(&p, k, notes);
+	check_host(&p, k, notes);
 }
 
 void preflight_kubeadm_check(struct fleet *f, const struct kube *k, _Bool room,
@@ -147,7 +154,7 @@ void preflight_kubeadm_check(struct fleet *f, const struct kube *k, _Bool room,
 	(void)fleet_each(f, ~0U, ask, programs);
 	for (size_t i = 0; i < f->count; i++) {
 		if (programs[i] != NULL)
-			judge(f, &f->hosts[i], (struct preflight_kubeadm){
+			judge(f, &f->hosts[i], (struct answers){
 			      .programs = programs[i], .room = room }, k,
 			      notes);
 		json_free(programs[i]);

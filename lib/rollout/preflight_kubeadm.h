@@ -12,15 +12,4 @@
 void preflight_kubeadm_check(struct fleet *f, const struct kube *k, _Bool room,
                              struct diag *notes);
 
-struct preflight_kubeadm {
-	const char *address;            /* of the host */
-	const char *runtime;            /* that its kubelet is to ask */
-	const struct json *programs, *look;     /* as kubeadm_host.h has them */
-	_Bool room;
-};
-
-/* The same for one host, by what it has said. */
-void preflight_kubeadm_judge(const struct preflight_kubeadm *p,
-                             const struct kube *k, struct diag *notes);
-
 #endif

@@ -2,11 +2,10 @@
 
 #include "kube/kube_api.h"
 
-#define AT "/api/v1/namespaces/kube-system/"
 #define NAME "full-cluster-state"
 
 static const char *const paths[] = {
-	AT "configmaps/" NAME, AT "secrets/" NAME,
+	KUBE_API_SYSTEM "configmaps/" NAME, KUBE_API_SYSTEM "secrets/" NAME,
 };
 enum { PATHS = sizeof(paths) / sizeof(paths[0]) };
 

@@ -22,6 +22,8 @@ enum { USUAL_PERCENT = 10, MOST_EVER = 50 };
 
 struct turn {
 	_Bool has, ready, new_kubelet;
+	_Bool counts;                   /* among the workers that are away */
+	_Bool drained;
 	_Bool alone;                    /* of all masters */
 	_Bool restarts;                 /* its new kubelet, all pods */
 	_Bool rests;                    /* its static pods are stopped */
@@ -109,7 +111,8 @@ static int begin_turn(struct job *j, struct fleet_host *h, struct err *e)
 	t->alone = h->kubeadm && h->node->roles != CONFIG_WORKER;
 	if (t->alone)
 		(void)pthread_mutex_lock(&j->masters);
-	while (sem_wait(&j->free) < 0 && errno == EINTR)
+	t->counts = !t->alone || (h->node->roles & CONFIG_WORKER) != 0;
+	while (t->counts && sem_wait(&j->free) < 0 && errno == EINTR)
 		;
 	t->has = 1;
 	if (has_failed(j, e))
@@ -124,7 +127,8 @@ static int begin_turn(struct job *j, struct fleet_host *h, struct err *e)
 		t->restarts = version_steps_restart(&from, &j->on->k.version);
 		t->ready = n->ready;
 		(void)memcpy(t->told, n->told, sizeof(t->told));
-		rc = drains(j, h, &from) ? drain_node(j->on, n, &j->rules, e)
+		t->drained = drains(j, h, &from);
+		rc = t->drained ? drain_node(j->on, n, &j->rules, e)
 		     : drain_close(j->on, n, e);
 	}
 	nodes_clear(&all);
@@ -188,13 +192,28 @@ static int may_stop(struct fleet_host *h, const char *container, void *arg,
 	return group_free(j->on, h, e);
 }
 
+/* Let the next node begin. */
+static void pass_turn(struct job *j, struct turn *t)
+{
+	if (t->counts)
+		(void)sem_post(&j->free);
+	if (t->alone)
+		(void)pthread_mutex_unlock(&j->masters);
+	t->counts = t->alone = 0;
+}
+
 /* Wait until the node is as ready as it was, and open it.  A kubelet that was
  * replaced has to report once more, as the old one's word no longer counts.
- * Others report rarely, and are not waited for. */
-static int end_turn(const struct job *j, const struct fleet_host *h,
-                    struct err *e)
+ * Others report rarely, and are not waited for.
+ *
+ * A kubelet often begins with "not ready", and takes that back ten seconds
+ * later.  Where all pods stay and a new one starts, the next node need not wait
+ * for that. */
+static int end_turn(struct job *j, const struct fleet_host *h, struct err *e)
 {
-	const struct turn *t = &j->of[h->number];
+	const struct deploy_proof *proof = &j->place.proof;
+	struct turn *t = &j->of[h->number];
+	_Bool ask = proof->has_pod != NULL && !t->drained && !t->restarts;
 	struct wait w = wait_begin(WAIT_NODE);
 	struct nodes all = NODES_INIT;
 	const struct nodes_one *n = NULL;
@@ -203,6 +222,9 @@ static int end_turn(const struct job *j, const struct fleet_host *h,
 	while ((rc = look(j, h, &all, &n, e)) == 0 && n != NULL &&
 	       (t->ready > n->ready ||
 	        (t->new_kubelet && strcmp(n->told, t->told) == 0))) {
+		if (ask && !n->ready && proof->has_pod(h, proof->arg))
+			pass_turn(j, t);
+		ask = ask && n->ready;
 		if (!wait_more(&w)) {
 			rc = err_set(e, ERR_REMOTE, "node '%s' is not ready: "
 			             "%.200s", n->name, n->why);
@@ -231,7 +253,7 @@ static void reopen(const struct job *j, const struct fleet_host *h)
 static int step(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct job *j = arg;
-	const struct turn *t = &j->of[h->number];
+	struct turn *t = &j->of[h->number];
 	struct err later = ERR_INIT;
 	int rc = deploy_host(h, &j->place, e);
 
@@ -245,9 +267,7 @@ static int step(struct fleet_host *h, void *arg, struct err *e)
 		reopen(j, h);
 	if (rc < 0)
 		note_failure(j, e);
-	(void)sem_post(&j->free);
-	if (t->alone)
-		(void)pthread_mutex_unlock(&j->masters);
+	pass_turn(j, t);
 	return rc;
 }
 

@@ -86,12 +86,12 @@ void snapshots_doubt(struct session *on, size_t host, const char *name,
  * is NULL.  Have that remembered there, too. */
 void snapshots_doubt_drilled(struct session *on, size_t host, const char *name,
                              const char *why);
-/* Have every host of etcd take one now, side by side, also after a restore.
- * `name` may be NULL; `only_there`: without copies, as places that are away
- * must not make a restore fail; the daemons make them later.  What
- * lifeboat-snapshotd prints as JSON goes to `said` of each host's number, or
- * nowhere when that is NULL; those that failed are in the fleet with their
- * reason.  Of one with a name, the first host that can makes the copy. */
+/* Have every host of etcd take one now, also after a restore.  `name` may be
+ * NULL; `only_there`: without copies, as places that are away must not make a
+ * restore fail; the daemons make them later.  What lifeboat-snapshotd prints as
+ * JSON goes to `said` of each host's number, or nowhere when that is NULL;
+ * those that failed are in the fleet with their reason.  Hosts work side by
+ * side; but of one with a name, they take turns until one has made the copy. */
 void snapshots_take(struct session *on, const char *name, _Bool only_there,
                     struct buf *said);
 

@@ -213,7 +213,6 @@ static int add_data(struct fleet_host *h, const struct uninstall *c,
 
 static void begin_folders(const struct uninstall *c, struct texts *out)
 {
-	texts_add(out, "clean");
 	if (c->keep_owner) {
 		texts_add(out, "--keep");
 		texts_add(out, "%s%s", config_prefix(&c->on->c),
@@ -222,24 +221,15 @@ static void begin_folders(const struct uninstall *c, struct texts *out)
 	}
 }
 
-static int remove_folders(struct fleet_host *h, const struct texts *args,
-                          struct err *e)
-{
-	const struct helper o = {
-		.args = (const char *const *)args->list, .host_pid = 1,
-	};
-
-	return texts_check(args, e) < 0 ? -1 : helper_run(h, &o, NULL, e);
-}
-
 /* ---- images ---- */
 
 /* Remove the images.  Docker refuses that for one that a container uses. */
 static int remove_images(struct fleet_host *h, const struct uninstall *c,
                          struct err *e)
 {
-	int rc = cluster_lock_drop(h, e) < 0 ? -1
-	         : docker_image_remove(&h->docker, DESIRED_OWN_IMAGE, e);
+	int rc = cluster_lock_drop(h, e) < 0 ||
+	         docker_image_remove(&h->docker, DESIRED_PROBE_IMAGE, e) < 0
+	         ? -1 : docker_image_remove(&h->docker, DESIRED_OWN_IMAGE, e);
 
 	for (int i = 0; c->purge && i < KUBE_IMAGES && rc == 0; i++)
 		if (c->on->k.images[i][0] != '\0' &&
@@ -311,7 +301,7 @@ static int empty(struct fleet_host *h, const struct uninstall *c, struct err *e)
 	add_last(c, &folders);
 	if (rc == 0 && (remove_containers(h, e) < 0 ||
 	                clean_network(h, c, e) < 0 ||
-	                remove_folders(h, &folders, e) < 0))
+	                helper_clean(h, &folders, e) < 0))
 		rc = -1;
 	texts_clear(&folders);
 	return rc;
@@ -364,14 +354,13 @@ int uninstall_balancer(struct fleet_host *h, void *arg, struct err *e)
 	struct texts folders = TEXTS_INIT;
 	int rc = check_balancer(h, c, e);
 
-	texts_add(&folders, "clean");
 	texts_add(&folders, "%s" DESIRED_BALANCER_FILES,
 	          config_prefix(&c->on->c));
 	if (rc == 0)
 		report(h, c);
 	if (rc == 0 && (own_image_send(h, &c->on->own, e) < 0 ||
 	                docker_remove(&h->docker, DESIRED_BALANCER, e) < 0 ||
-	                remove_folders(h, &folders, e) < 0 ||
+	                helper_clean(h, &folders, e) < 0 ||
 	                remove_images(h, c, e) < 0))
 		rc = -1;
 	texts_clear(&folders);
