@@ -6,6 +6,7 @@
 
 #include "base/guide.h"
 #include "base/wait.h"
+#include "config/version.h"
 #include "etcd/etcd_cluster.h"
 #include "etcd/etcd_maintenance.h"
 #include "members/member.h"
@@ -155,6 +156,37 @@ size_t quorum_leader(struct session *on)
 
 	(void)fleet_each(&on->fleet, CONFIG_ETCD, find_leader, &l);
 	return l.host;
+}
+
+/* Up to 3.5.5 a member that was killed could come back with other data. */
+static _Bool bears_kill(const char *version)
+{
+	struct version v;
+
+	return version_parse(version, &v) &&
+	       (v.major != 3 || v.minor != 5 || v.patch > 5);
+}
+
+_Bool quorum_let_go(const struct fleet_host *h, const struct session *on)
+{
+	struct etcd_maintenance_status own, other;
+	struct err ignored = ERR_INIT;
+
+	if (member_status(h, &on->id, &own, &ignored) < 0 ||
+	    !bears_kill(own.version))
+		return 0;
+	if (!etcd_maintenance_leads(&own))
+		return 1;
+	for (size_t i = 0; i < on->fleet.count; i++) {
+		const struct fleet_host *to = &on->fleet.hosts[i];
+
+		if (to != h && to->up && (to->node->roles & CONFIG_ETCD) != 0 &&
+		    member_status(to, &on->id, &other, &ignored) == 0 &&
+		    other.leader_id == own.member_id)
+			return member_move_leader(h, &on->id, other.member_id,
+			                          &ignored) == 0;
+	}
+	return 0;
 }
 
 struct view {

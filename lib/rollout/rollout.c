@@ -64,23 +64,6 @@ static int place_all(struct rollout *r, unsigned roles, struct deploy *p,
 	return finish(r, failed, e);
 }
 
-/* Change one host after another, as the cluster needs the others meanwhile;
- * number `last` comes last. */
-static int place_each(struct rollout *r, unsigned roles, struct deploy *p,
-                      size_t last, struct err *e)
-{
-	struct fleet *f = &r->on->fleet;
-	size_t failed = 0;
-
-	for (size_t i = 0; i < f->count && failed == 0; i++)
-		if (i != last)
-			failed = fleet_one(f, i, roles, deploy_host, p);
-	if (last < f->count && failed == 0)
-		failed = fleet_one(f, last, roles, deploy_host, p);
-	r->changed += p->changed;
-	return finish(r, failed, e);
-}
-
 /* Before it starts a static pod the kubelet asks the API, twice.  An API server
  * without its etcd has it wait half a minute each time. */
 static _Bool blocks_kubelet(const struct session *on,
@@ -114,25 +97,49 @@ static int may_stop_etcd(struct fleet_host *h, const char *name, void *arg,
 	return quorum_spare(h, arg, e);
 }
 
-/* rollout_control() starts the API servers again. */
+struct members {
+	struct session *on;
+	struct deploy place;
+};
+
+/* A member that is told to stop answers what it was asked, and then waits
+ * fifteen seconds for watches that nobody ends.  rollout_control() starts the
+ * API servers again. */
 static int may_stop_live_etcd(struct fleet_host *h, const char *name, void *arg,
                               struct err *e)
 {
-	return may_stop_etcd(h, name, arg, e) < 0 ? -1
-	       : blocks_kubelet(arg, h) ? switch_servers(arg, 0, e) : 0;
+	enum { ANSWERS_S = 2 };
+	struct members *m = arg;
+
+	if (may_stop_etcd(h, name, m->on, e) < 0)
+		return -1;
+	m->place.stop_s = config_count(&m->on->c, CONFIG_ETCD) >= 3 &&
+	                  quorum_let_go(h, m->on) ? ANSWERS_S : 0;
+	return blocks_kubelet(m->on, h) ? switch_servers(m->on, 0, e) : 0;
 }
 
-static int replace_members(struct rollout *r, struct deploy *p, struct err *e)
+/* One after another, as the cluster needs the others meanwhile.  The leader
+ * comes last: each change of it fails what is being asked just then. */
+static int replace_members(struct rollout *r, const struct deploy *p,
+                           struct err *e)
 {
+	struct members m = { .on = r->on, .place = *p };
+	size_t last = quorum_leader(r->on), failed = 0;
+	struct fleet *f = &r->on->fleet;
 	struct err ignored = ERR_INIT;
 
-	p->may_stop = may_stop_live_etcd;
-	/* Each change of the leader fails what is being asked just then. */
-	if (place_each(r, CONFIG_ETCD, p, quorum_leader(r->on), e) == 0)
-		return 0;
-	if (blocks_kubelet(r->on, r->on->fleet.hosts))
+	m.place.may_stop = may_stop_live_etcd;
+	m.place.arg = &m;
+	for (size_t i = 0; i < f->count && failed == 0; i++)
+		if (i != last)
+			failed = fleet_one(f, i, CONFIG_ETCD, deploy_host,
+			                   &m.place);
+	if (last < f->count && failed == 0)
+		failed = fleet_one(f, last, CONFIG_ETCD, deploy_host, &m.place);
+	r->changed += m.place.changed;
+	if (failed > 0 && blocks_kubelet(r->on, f->hosts))
 		(void)!switch_servers(r->on, 1, &ignored);
-	return -1;
+	return finish(r, failed, e);
 }
 
 /* Add members one after another: each must have its vote before the next. */
@@ -154,22 +161,21 @@ int rollout_etcd(struct rollout *r, struct err *e)
 {
 	static const char *const names[] = { "etcd", NULL };
 	struct deploy p = { .on = r->on, .names = names, .proof = r->proof };
-	_Bool lives = quorum_lives(r->on);
 
-	/* Ask before a member is stopped, unless none works and all hosts are
-	 * there, as when the certificates have expired. */
-	if (lives || fleet_count(&r->on->fleet, CONFIG_ETCD) <
-	             config_count(&r->on->c, CONFIG_ETCD)) {
+	if (quorum_lives(r->on))
+		return leave_check(r->on, e) < 0 || join_all(r, e) < 0 ||
+		       replace_members(r, &p, e) < 0 ? -1
+		       : quorum_check(r->on, e);
+	/* Ask before a member is stopped, unless all hosts are there, as when
+	 * the certificates have expired. */
+	if (fleet_count(&r->on->fleet, CONFIG_ETCD) <
+	    config_count(&r->on->c, CONFIG_ETCD)) {
 		p.may_stop = may_stop_etcd;
 		p.arg = r->on;
 	}
-	if ((lives ? leave_check(r->on, e) < 0 || join_all(r, e) < 0
-	     : etcd_elsewhere_check(r->on, e) < 0))
-		return -1;
-	if ((lives ? replace_members(r, &p, e)
-	     : place_all(r, CONFIG_ETCD, &p, e)) < 0)
-		return -1;
-	return quorum_check(r->on, e);
+	return etcd_elsewhere_check(r->on, e) < 0 ||
+	       place_all(r, CONFIG_ETCD, &p, e) < 0 ? -1
+	       : quorum_check(r->on, e);
 }
 
 /* Take an API server off the load balancer before it stops: clients that have
@@ -221,13 +227,51 @@ static void make_nodes_early(struct rollout *r)
 	(void)!nodes_make(r->on, &r->changed, &all, &ignored);
 }
 
+/* The proxy of a host that was none has the port of the API server. */
+#define SERVER "nginx-proxy", "service-sidekick", "kube-apiserver"
+#define CONTROLLERS "kube-controller-manager", "kube-scheduler"
+
+struct round {
+	struct deploy server, controllers;
+	const struct fleet_host *now, *before;  /* or NULL */
+};
+
+static int take_turn(struct fleet_host *h, void *arg, struct err *e)
+{
+	struct round *t = arg;
+
+	return h == t->now ? deploy_host(h, &t->server, e)
+	       : h == t->before ? deploy_host(h, &t->controllers, e) : 0;
+}
+
+/* One API server after another, and beside each the controllers of the master
+ * before it: no two of a kind are away at a time. */
+static size_t replace_masters(struct fleet *f, struct deploy *p)
+{
+	static const char *const server[] = { SERVER, NULL };
+	static const char *const controllers[] = { CONTROLLERS, NULL };
+	struct round t = { .server = *p, .controllers = *p };
+	size_t failed = 0;
+
+	t.server.names = server;
+	t.controllers.names = controllers;
+	t.server.changed = t.controllers.changed = 0;
+	for (size_t i = 0; i <= f->count && failed == 0; i++) {
+		const struct fleet_host *h = i < f->count ? &f->hosts[i] : NULL;
+
+		if (h != NULL && (h->node->roles & CONFIG_CONTROL) == 0)
+			continue;
+		t.before = t.now;
+		t.now = h;
+		failed = fleet_each(f, CONFIG_CONTROL, take_turn, &t);
+	}
+	p->changed += t.server.changed + t.controllers.changed;
+	return failed;
+}
+
 int rollout_control(struct rollout *r, struct err *e)
 {
-	/* The proxy of a host that was none has the port of the API server. */
-	static const char *const names[] = {
-		"nginx-proxy", "service-sidekick", "kube-apiserver",
-		"kube-controller-manager", "kube-scheduler", NULL,
-	};
+	static const char *const names[] = { SERVER, CONTROLLERS, NULL };
 	struct deploy p = { .on = r->on, .names = names, .proof = r->proof };
 	int rc;
 
@@ -238,8 +282,8 @@ int rollout_control(struct rollout *r, struct err *e)
 		rc = finish(r, fleet_each(&r->on->fleet, CONFIG_CONTROL,
 		                          place_new, &p), e);
 		if (rc == 0)
-			rc = place_each(r, CONFIG_CONTROL, &p,
-			                r->on->fleet.count, e);
+			rc = finish(r, replace_masters(&r->on->fleet, &p), e);
+		r->changed += p.changed;
 		if (p.changed > 0)
 			balance_rest(r->on, NULL);
 	} else {
