@@ -125,6 +125,12 @@ static int begin_handover(struct up *u, struct err *e)
 		return -1;
 	if (h->way == HANDOVER_NONE)
 		return 0;
+	if (u->certs != UP_KEEP) {
+		(void)err_set(e, ERR_REFUSED, "the cluster is half-way between "
+		              "RKE's containers and kubeadm; no key was "
+		              "changed");
+		return err_hint(e, "'lifeboat-provision up' finishes that");
+	}
 	if (session_log_in(&u->on, u->path, e) < 0 ||
 	    (handover_is_new(h) && obstacles_find(&u->on, &n, e) < 0)) {
 		diag_clear(&n);
@@ -235,21 +241,6 @@ static int change_tokens(struct up *u, struct err *e)
 	return 0;
 }
 
-/* Members that are away would be refused by the others when they come back. */
-static int close_etcd(struct up *u, struct err *e)
-{
-	struct fleet *f = &u->on.fleet;
-
-	if (fleet_count(f, ~0U) < f->count) {
-		(void)!fleet_failure(f, ~0U, e);
-		return err_wrap(e, "etcd still takes the keys of all nodes, as "
-		                "not all hosts have its own authority yet");
-	}
-	pki_authority_etcd_drop_old(&u->on.state);
-	u->path[0] = '\0';
-	return 0;
-}
-
 /* In a cluster that RKE built every key opens etcd, unless its owner wants that
  * to end, or kubeadm does. */
 static _Bool wants_etcd_ca(const struct session *on)
@@ -284,7 +275,6 @@ static int change_certs(struct up *u, struct err *e)
 		return change_secrets(u, e);
 	return u->certs == UP_NEW_CA ? renew_authority(u, e)
 	       : u->certs == UP_DROP_OLD_CA ? drop_authority(u, e)
-	       : u->certs == UP_CLOSE_ETCD ? close_etcd(u, e)
 	       : change_tokens(u, e);
 }
 
@@ -343,10 +333,11 @@ static int settle_keys(struct up *u, struct err *e)
 
 /* ---- the cluster ---- */
 
-static int apply_addons(struct rollout *r, struct err *e)
+static int step(struct rollout *r, const char *name,
+                int (*run)(struct rollout *r, struct err *e), struct err *e)
 {
-	events_step(&r->on->events, "addons");
-	return addons_rollout(r, e);
+	events_step(&r->on->events, name);
+	return run(r, e);
 }
 
 /* Addons are applied even when the load balancer fails. */
@@ -358,7 +349,7 @@ static int add_rest(struct rollout *r, struct err *e)
 	/* By now the load balancer forwards to no host that leaves. */
 	if (rc == 0)
 		rc = leave_rollout(r, e);
-	if (apply_addons(r, &why) == 0)
+	if (step(r, "addons", addons_rollout, &why) == 0)
 		return rc < 0 || rke_state_remove(r, e) < 0 ? -1
 		       : rollout_network_ready(r, e);
 	if (rc < 0)
@@ -380,28 +371,42 @@ static void grant_early(struct up *u)
 
 static int roll_out(struct up *u, struct err *e)
 {
-	static const struct {
-		const char *name;
-		int (*run)(struct rollout *r, struct err *e);
-	} steps[] = {
-		{ "images", rollout_images }, { "files", rollout_files },
-		{ "etcd", rollout_etcd }, { "control plane", rollout_control },
-		{ "snapshots", rollout_snapshots },
-		{ "nodes", rollout_workers }, { "ready", rollout_ready },
-	};
 	struct rollout *r = &u->rollout;
 
 	*r = (struct rollout){ .on = &u->on };
 	grant_early(u);
-	for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
-		if (steps[i].run == rollout_etcd &&
-		    handover_kubelets(&u->handover, r, e) < 0)
-			return -1;
-		events_step(&u->on.events, steps[i].name);
-		if (steps[i].run(r, e) < 0)
-			return -1;
-	}
-	return add_rest(r, e) < 0 ? -1 : handover_end(&u->handover, r, e);
+	if (step(r, "images", rollout_images, e) < 0 ||
+	    step(r, "files", rollout_files, e) < 0 ||
+	    handover_kubelets(&u->handover, r, e) < 0 ||
+	    step(r, "etcd", rollout_etcd, e) < 0 ||
+	    step(r, "control plane", rollout_control, e) < 0 ||
+	    step(r, "snapshots", rollout_snapshots, e) < 0 ||
+	    step(r, "nodes", rollout_workers, e) < 0 ||
+	    step(r, "ready", rollout_ready, e) < 0 || add_rest(r, e) < 0)
+		return -1;
+	return handover_end(&u->handover, r, e);
+}
+
+/* Once all hosts know etcd's own authority, it trusts that one alone.  Members
+ * that are away would be refused by the others when they come back. */
+static int close_etcd(struct up *u, struct err *e)
+{
+	struct rollout *r = &u->rollout;
+	struct session *on = &u->on;
+
+	if (u->certs != UP_KEEP || !wants_etcd_ca(on) ||
+	    !pki_authority_etcd_has_old(&on->state) ||
+	    fleet_count(&on->fleet, ~0U) < on->fleet.count)
+		return 0;
+	pki_authority_etcd_drop_old(&on->state);
+	u->path[0] = '\0';      /* it is no longer as the file has it */
+	if (session_settle(on, (enum cert_key)u->s->key_type, u->path, e) < 0 ||
+	    session_log_in(on, u->path, e) < 0)
+		return -1;
+	return step(r, "files", rollout_files, e) < 0 ||
+	       step(r, "etcd", rollout_etcd, e) < 0 ||
+	       step(r, "control plane", rollout_control, e) < 0 ? -1
+	       : step(r, "snapshots", rollout_snapshots, e);
 }
 
 /* All API servers have the state's keys for Secrets by now.  A moment is
@@ -492,11 +497,10 @@ int up_make(const struct settings *s, const char *file, enum up_certs certs,
 		.accept_new = s->accept_new_hosts, .stop = stop_by_signal(),
 		.changes = 1,
 	};
-	_Bool again;
 	int rc;
 
 	u.on.events.json = s->json;
-	u.on.hands_over = 1;
+	u.on.hands_over = certs == UP_KEEP;
 	rc = session_read(&u.on, file, e);
 	if (rc == 0 && u.on.c.warnings > 0)
 		events_warn(&u.on.events, file, "'lifeboat-provision "
@@ -517,17 +521,15 @@ int up_make(const struct settings *s, const char *file, enum up_certs certs,
 		rc = roll_out(&u, e);
 	if (rc == 0)
 		rc = finish_secrets(&u, e);
-	/* All hosts know etcd's own authority by now. */
-	again = rc == 0 && certs == UP_KEEP && wants_etcd_ca(&u.on) &&
-	        pki_authority_etcd_has_old(&u.on.state) &&
-	        fleet_count(&u.on.fleet, ~0U) == u.on.fleet.count;
-	if (rc == 0 && !again && certs != UP_PREPARE &&
+	if (rc == 0)
+		rc = close_etcd(&u, e);
+	if (rc == 0 && certs != UP_PREPARE &&
 	    certs != UP_LEARN_TOKENS && certs != UP_LEARN_SECRETS)
 		rc = up_report(&u.rollout, e);
 	handover_clear(&u.handover);
 	session_close(&u.on);
 	lock_drop(&u.lock);
-	return again ? up_make(s, file, UP_CLOSE_ETCD, e) : rc;
+	return rc;
 }
 
 int up_run(void *config, int argc, char **argv)

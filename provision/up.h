@@ -16,7 +16,6 @@ enum up_certs {
 	UP_DROP_OLD_TOKENS,             /* ...and take no others */
 	UP_LEARN_SECRETS,               /* read Secrets with a new key too... */
 	UP_WRITE_SECRETS,               /* ...and write all with it */
-	UP_CLOSE_ETCD,                  /* trust its own authority alone */
 };
 
 /* Do what `up` does, after that was done with the certificates. */
