@@ -14,6 +14,7 @@
 /* Seconds for a component to end by itself.  A kill loses nothing: all that it
  * knows it has from the API. */
 enum { STOP_S = 10 };
+enum { HEAD_START_MS = 6000 };
 
 /* ---- containers that know hosts of the old cluster ---- */
 
@@ -91,12 +92,12 @@ static int restart(struct recovery *r, struct fleet_host *h, const char *name,
 {
 	_Bool there = 0, runs = 0;
 
-	if (component_has(h, name, &there, e) < 0 ||
-	    component_runs(h, name, &runs, e) < 0)
+	if (component_runs(h, name, &runs, e) < 0 ||
+	    (!runs && component_has(h, name, &there, e) < 0))
 		return -1;
 	/* A kube-proxy that was handed over to kubeadm stays as it is. */
-	if (!there || (runs ? r->task == RECOVERY_UNDO_REST
-	               : r->on.k.kubeadm && !desired_is_component(name)))
+	if (runs ? r->task == RECOVERY_UNDO_REST
+	    : !there || (r->on.k.kubeadm && !desired_is_component(name)))
 		return 0;
 	events_change(&r->on.events, h->node->address, name, "starting");
 	return runs && component_pause(h, name, STOP_S, e) < 0 ? -1
@@ -118,9 +119,8 @@ static int wait_api(struct recovery *r, struct fleet_host *h,
 
 /* The controllers may start as soon as an API server answers at all: they take
  * some seconds, too. */
-static int start_api(struct fleet_host *h, void *arg, struct err *e)
+static int start_api(struct recovery *r, struct fleet_host *h, struct err *e)
 {
-	struct recovery *r = arg;
 	_Bool renewed = 0;
 
 	if (!recovery_undoes(r) &&
@@ -130,6 +130,28 @@ static int start_api(struct fleet_host *h, void *arg, struct err *e)
 		return 0;
 	return restart(r, h, "kube-apiserver", e) < 0 ? -1
 	       : wait_api(r, h, "healthz/ping", e);
+}
+
+struct start {
+	struct recovery *r;
+	unsigned begun, ended;
+};
+
+/* One API server gets a head start.  Each reads all the data, and masters often
+ * share their machines: side by side, none would answer as soon. */
+static int start_in_turn(struct fleet_host *h, void *arg, struct err *e)
+{
+	struct wait w = wait_begin_ms(HEAD_START_MS);
+	struct start *s = arg;
+	int rc;
+
+	if (__atomic_fetch_add(&s->begun, 1, __ATOMIC_RELAXED) > 0)
+		while (__atomic_load_n(&s->ended, __ATOMIC_RELAXED) == 0 &&
+		       wait_more(&w))
+			;
+	rc = start_api(s->r, h, e);
+	(void)__atomic_add_fetch(&s->ended, 1, __ATOMIC_RELAXED);
+	return rc;
 }
 
 static int finish_api(struct fleet_host *h, void *arg, struct err *e)
@@ -210,10 +232,11 @@ int recovery_finish(struct recovery *r, struct err *e)
 {
 	struct fleet *f = &r->on.fleet;
 	struct err ignored = ERR_INIT;
+	struct start start = { .r = r };
 
 	if (r->task != RECOVERY_UNDO_REST)
 		(void)fleet_each(f, ~0U, stop_kubelet, r);
-	(void)fleet_each(f, CONFIG_CONTROL, start_api, r);
+	(void)fleet_each(f, CONFIG_CONTROL, start_in_turn, &start);
 	if (r->task != RECOVERY_UNDO_REST)
 		end_leases(r);
 	(void)fleet_each(f, CONFIG_CONTROL, restart_controllers, r);
