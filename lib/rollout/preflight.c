@@ -310,11 +310,17 @@ _Bool preflight_old_tools(const struct docker *d, const struct kube *k,
 
 static void check_tools(const struct job *j, size_t host)
 {
+	const struct docker *d = &j->f->hosts[host].docker;
 	char text[PREFLIGHT_TEXT];
 
-	if (!j->k.kubeadm &&
-	    preflight_old_tools(&j->f->hosts[host].docker, &j->k, text))
+	if (!j->k.kubeadm && preflight_old_tools(d, &j->k, text))
 		note(j, host, DIAG_ERROR, "%s", text);
+	/* It asks for the newest API, in which images lack a field. */
+	if (j->k.source != KUBE_GUESS && j->k.version.minor <= 18 &&
+	    strtol(d->version, NULL, 10) >= 25)
+		note(j, host, DIAG_WARNING, "the kubelet of Kubernetes %s "
+		     "starts no pod with Docker %s: it needs Docker 24 or "
+		     "older", j->k.version.text, d->version);
 }
 
 _Bool preflight_wants_bridge(const struct config *c, const struct kube *k)

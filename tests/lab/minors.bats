@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# One host goes from version to version of Kubernetes, in place.
+# One host goes through each minor version of Kubernetes that can be had, in
+# place.
 # shellcheck disable=SC2154
 
 setup_file() {
@@ -19,8 +20,21 @@ setup() {
 
 describe() { recipe 1 0 "$1" | sed 's/etcd]/etcd, worker]/' >cluster.yml; }
 
+# The lab has images of some versions; others are made of its oldest.
+have_image() { # VERSION
+	local image=lifeboat-lab/hyperkube folder
+
+	! "$lab" ssh root@m1 docker image inspect "$image:v$1" &>/dev/null || return 0
+	folder=$("$root/scripts/kube-versions" --hosts "$1" |
+		awk -v v="$1" '$1 == v { print $2 }')
+	tar -c -C "$folder" --exclude tools . | "$lab" ssh root@m1 "
+		docker run -i --name next $image:v1.20.3 tar -x -C /usr/bin &&
+		docker commit next $image:v$1 && docker rm next"
+}
+
 goes_to() { # VERSION
 	echo "to $1"
+	have_image "$1"
 	describe "$1"
 	run -0 provision up
 	run -0 kubectl get nodes
@@ -30,8 +44,16 @@ goes_to() { # VERSION
 	kubectl wait --for condition=Ready --timeout 120s "pod/of-${1//./-}"
 }
 
+@test "check knows that older kubelets start no pod with this Docker" {
+	describe 1.18.8
+	run provision check --hosts
+	[[ $output == *"warning: "*"Kubernetes v1.18.8 starts no pod with Docker 2"* ]]
+}
+
 @test "it is upgraded to the newest version, and restored" {
-	for v in 1.30.3 1.31.4 1.32.3 1.34.3; do goes_to $v; done
+	for v in $("$root/scripts/kube-versions" | cut -d' ' -f 1); do
+		[[ $v == 1.1?.* ]] || goes_to "$v"
+	done
 	[ -n "$(has pod of-1-30-3)" ]
 	provision snapshot save
 	kubectl create configmap after
