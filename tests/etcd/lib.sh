@@ -275,7 +275,7 @@ etcd_launch() { # NAME VERSION HOME URL: run HOME/args
 	local bin args
 
 	bin=$(etcd_bin "$2") || { echo "no etcd $2 at hand" >&2; return 1; }
-	mapfile -d '' -t args <"$3/args"
+	mapfile -d '' -t args <"$3/args" || return 1
 	etcd_run "$@" "$bin/etcd" "${args[@]}"
 }
 

@@ -83,9 +83,12 @@ host_cluster() {
 host_keep() {
 	local m=/etc/kubernetes/manifests/etcd.yaml args pid=''
 
+	cd /root || return 1
 	while :; do
 		if [ -e $m ] && ! kill -0 $pid 2>/dev/null; then
 			mapfile -t args < <(sed -n 's/^    - \(--.*\)/\1/p' $m)
+			# It may have been moved just now.
+			[ ${#args[@]} -gt 0 ] || { sleep 0.2; continue; }
 			etcd "${args[@]}" >>/var/lib/etcd.log 2>&1 &
 			pid=$!
 		elif [ ! -e $m ] && [ -n "$pid" ]; then

@@ -157,6 +157,7 @@ pairs() {
 	done
 }
 
+# Without LIFEBOAT_LONG only the plain restore of one member takes them all.
 each_pair() { # COUNT [OPTION...]
 	local from to dir
 
@@ -171,7 +172,8 @@ each_pair() { # COUNT [OPTION...]
 		check_work "$from" "$dir" "$1"
 		stop_members "$1"
 		rm -rf "$dir"
-	done 9< <(pairs)
+	done 9< <(pairs | if [ $# -eq 1 ] && [ "$1" -eq 1 ]; then cat; else
+		tail -n "${LIFEBOAT_LONG:++}1"; fi)
 }
 
 @test "one member starts from a snapshot of another version" {

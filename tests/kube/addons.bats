@@ -121,7 +121,7 @@ keeps_digest() {
 }
 
 @test "canal's manifest arrives with the cluster's settings, and only that one" {
-	for version in $(kube_versions); do
+	for version in $(kube_newest); do
 		cp "$kube_root/tests/lab/canal.yml" served
 		start_all "$version"
 		has_canal

@@ -15,7 +15,7 @@ teardown() { kube_teardown; }
 @test "every field of every kind is printed as the API server does" {
 	local made=$BATS_TEST_DIRNAME/every_field.py
 
-	for v in $(kube_versions); do
+	for v in $(kube_newest); do
 		echo "Kubernetes $v"
 		kube_start "$v" "$v" -- --runtime-config=api/all=true
 		python3 "$made" fill "$(etcd_noted "$v-api" 5)" \

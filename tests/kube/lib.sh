@@ -44,6 +44,9 @@ kube_versions() {
 	fi
 }
 
+# Likewise, where the newest alone is enough without LIFEBOAT_LONG.
+kube_newest() { kube_versions | tail -n "${LIFEBOAT_LONG:++}1"; }
+
 # The folder with kube-apiserver, kube-controller-manager and kubectl.
 kube_bin() { # VERSION
 	"$kube_root/scripts/kube-versions" --list |

@@ -166,7 +166,7 @@ start_shop() { # VERSION
 		"$kube_root/docs/inspect.md")
 	[ -n "$line" ]
 	kubectl() { k "$@"; }
-	for version in $(kube_versions); do
+	for version in $(kube_newest); do
 		kube_start a "$version"
 		k create configmap gone --from-literal=a=1
 		k create configmap lives --from-literal=a=monday

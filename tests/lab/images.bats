@@ -4,6 +4,7 @@
 
 setup_file() {
 	bats_require_minimum_version 1.5.0
+	[ -n "${LIFEBOAT_LONG-}" ] || return 0
 	load cluster
 	"$lab" up --for $$ --masters 1 --workers 0 --no-images >&2
 }
@@ -11,6 +12,7 @@ teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
 
 setup() {
 	load cluster
+	long "a host without images is"
 	cd "$BATS_FILE_TMPDIR" || return 1
 }
 

@@ -12,7 +12,10 @@ make_keys() { # DIR
 		echo "$h,$(address $h) $(cut -d' ' -f 1,2 "$1/host-$h.pub")" \
 			>>"$1/known_hosts"
 	done
-	printf '%s\n' 'User rke' 'StrictHostKeyChecking yes' >"$1/config"
+	# OpenSSH's first choice takes a tenth of a second of the processor for
+	# each connection.
+	printf '%s\n' 'User rke' 'StrictHostKeyChecking yes' \
+		'KexAlgorithms curve25519-sha256' >"$1/config"
 }
 
 have_keys() { # -> $keys

@@ -83,7 +83,9 @@ await_status() { # CODE WORDS [FILE]
 # As two people do who both have the files of the cluster.
 @test "no version has to be known to look at a cluster and restore it" {
 	cp cluster.lifeboat bare.lifeboat
-	for version in '' 'kubernetes_version: v1.99.0'; do
+	versions=('kubernetes_version: v1.99.0')
+	[ -z "${LIFEBOAT_LONG-}" ] || versions=('' "${versions[@]}")
+	for version in "${versions[@]}"; do
 		sed '/^kubernetes_version/d; /^system_images/,/^  pod_infra/d' \
 			cluster.yml >bare.yml
 		echo "$version" >>bare.yml
@@ -145,10 +147,12 @@ traces() {
 	done | sort
 }
 
-@test "Ctrl-C ends a drill or a restore, and nothing is left of it" {
+@test "Ctrl-C ends a restore or a drill, and nothing is left of it" {
 	touch said
 	before=$(traces)
-	for at in 'drill building 1' 'drill starting 1' 'cluster building 3'; do
+	moments=('cluster building 3')
+	[ -z "${LIFEBOAT_LONG-}" ] || moments+=('drill building 1' 'drill starting 1')
+	for at in "${moments[@]}"; do
 		read -r command word hosts <<<"$at"
 		: >said
 		"$lab" run env --default-signal=INT "$root/build/lifeboat-restore" \
@@ -167,6 +171,7 @@ traces() {
 }
 
 @test "a drill goes on to a good snapshot, and all know of the bad ones" {
+	long "a second drill is"
 	provision snapshot save --name rotten
 	for host in m1 m2 m3; do
 		"$lab" ssh root@$host "printf '\\377\\377' | dd conv=notrunc bs=1 \
@@ -387,6 +392,7 @@ raise_alarm() { # MEMBER-ID
 }
 
 @test "two new masters take the places of those that were lost" {
+	long "two more masters are"
 	"$lab" wipe m2
 	"$lab" wipe m3
 	mv cluster.yml one.yml

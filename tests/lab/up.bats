@@ -34,12 +34,7 @@ settings() { grep . /proc/sys/kernel/{panic*,keys/root*} /proc/sys/vm/{over,pani
 	moments=(9)
 	[ -z "${LIFEBOAT_LONG-}" ] || mapfile -t moments < <(seq 40)
 	for seconds in "${moments[@]}"; do
-		# Not by the function, whose process would be another one.
-		"$lab" run "$root/build/lifeboat-provision" up >killed 2>&1 &
-		sleep "$seconds"
-		kill -KILL $! || true   # it may have ended
-		wait $! || true
-		tail -n 1 killed
+		killed_after "$seconds" up
 	done
 	run --separate-stderr provision up
 	echo "$stderr" >&2
@@ -279,6 +274,7 @@ settings() { grep . /proc/sys/kernel/{panic*,keys/root*} /proc/sys/vm/{over,pani
 }
 
 @test "what cluster.yml asks for no longer goes from the hosts" {
+	long "that is"
 	disk() { kubectl get node w1 -o 'jsonpath={.metadata.labels.disk}'; }
 	[ "$(disk)" = fast ]
 	sed -i 's/,system-reserved"/"/' cluster.yml
@@ -335,19 +331,24 @@ settings() { grep . /proc/sys/kernel/{panic*,keys/root*} /proc/sys/vm/{over,pani
 	run -0 provision up
 	run -0 provision up
 	[[ $output == *"nothing was changed"* ]]
-
-	# Those of ours, when the cluster has none; their images are not here.
-	sed -i '/^  ---/,/^  metadata/d; /^dns:/d; /^monitoring:/d' cluster.yml
+	[ -n "$(has -n tools configmap first)" ]
+	sed -i '/^addons/,$d' cluster.yml
 	run -0 provision up
-	[ -z "$(has -n tools configmap first)" ]
+	[ -z "$(has -n tools configmap first)$(has configmap second)" ]
+}
+
+# Their images are not here.
+@test "addons of ours come when the cluster has none, and go" {
+	long "they are"
+	sed -i '/^dns:/d; /^monitoring:/d' cluster.yml
+	run -0 provision up
 	run -0 kubectl -n kube-system get service kube-dns -o 'jsonpath={.spec.clusterIP}'
 	[ "$output" = 10.43.0.10 ]
 	[ "$(has -n kube-system deployment coredns metrics-server | wc -l)" -eq 2 ]
-	sed -i 's/^services:/dns: {provider: none}\nmonitoring: {provider: none}\n&/
-		/^addons/,$d' cluster.yml
+	sed -i 's/^services:/dns: {provider: none}\nmonitoring: {provider: none}\n&/' \
+		cluster.yml
 	run -0 provision up
 	[ -z "$(has -n kube-system deployment coredns metrics-server)" ]
-	[ -z "$(has configmap second)" ]
 }
 
 @test "certificates and their authority are made anew, and no client sees it" {
@@ -414,6 +415,7 @@ takes() { # TOKEN
 }
 
 @test "every container comes back after its process is killed" {
+	long "that is"
 	# shellcheck disable=SC2016  # for the shell there
 	"$lab" ssh root@m2 'for c in $(docker ps -q); do
 		kill -9 "$(docker inspect -f "{{.State.Pid}}" $c)"; done'
@@ -496,6 +498,7 @@ takes() { # TOKEN
 }
 
 @test "two hosts change their roles, and no client sees it" {
+	long "another change of members is"
 	sed -i '/192.168.0.12/s/role: [^]]*/role: [worker/
 		/192.168.0.14/s/role: [^]]*/role: [controlplane, etcd, worker/' cluster.yml
 	# Without a leader etcd would answer nobody for up to ten seconds.

@@ -156,7 +156,7 @@ prove_etcd() { # DIR
 		rm -rf cluster.lifeboat pem
 		run -0 --separate-stderr "$provision" cert create \
 			--ca-cert "$cas/chain.pem" --ca-key "$cas/$key.key" \
-			--ca-passphrase-file "$cas/phrase"
+			--ca-passphrase-file "$cas/phrase" --key-type ecdsa-p256
 		[[ $stderr == "warning: the cluster trusts all that the root in"* ]]
 		[ "${lines[0]}" = "kube-ca                            it is the one that you gave" ]
 		unpack pem
