@@ -12,7 +12,7 @@ long() { [ -n "${LIFEBOAT_LONG-}" ] || skip "$1 for --long"; }
 provision() { "$lab" run "$root/build/lifeboat-provision" "$@"; }
 
 # The state has the administrator's certificate; kubectl wants a file.
-# Kubernetes passes on that etcd was just choosing a leader: ask again then.
+# Kubernetes passes on that etcd had no leader, or no answer: ask again then.
 # Only the last answer counts: one that failed may have told a part.
 kubectl() {
 	local answer code said tries=15
@@ -23,7 +23,7 @@ kubectl() {
 			--kubeconfig kube_config_cluster.yml "$@" 2>"$said") ||
 			code=$?
 		if [ $code -eq 0 ] || ((tries-- == 0)) ||
-			! grep -q 'etcdserver: ' "$said"; then break; fi
+			! grep -qE 'etcdserver: |rpc error: ' "$said"; then break; fi
 		sleep 1
 	done
 	cat "$said" >&2

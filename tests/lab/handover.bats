@@ -93,6 +93,14 @@ setup() {
 	[[ $output == *"nothing stands against it" ]]
 }
 
+@test "cert rotate hands nothing over" {
+	long "a rotation is"
+	there
+	run -0 provision cert rotate --service kube-scheduler
+	[[ $output == *"kube-scheduler replacing"* ]]
+	is_rkes
+}
+
 @test "up hands the cluster over, and its pods run on" {
 	there
 	run -0 smoothly up
@@ -144,6 +152,13 @@ setup() {
 	run -0 provision status
 }
 
+@test "it does not go to an older version" {
+	sed 's/v1.30.3/v1.20.3/' cluster.yml >older.yml
+	cp cluster.lifeboat older.lifeboat
+	run -4 provision up older.yml
+	[[ $output == *"the cluster runs Kubernetes v1.30.3, and 'older.yml' names the older v1.20.3; nothing was changed"* ]]
+}
+
 @test "a component that fails gives way to the old one, and a full disk holds it" {
 	long "failures are"
 	there
@@ -154,6 +169,8 @@ setup() {
 	mv good.yml cluster.yml
 	[[ $output == *"the old kube-apiserver runs again, as the new one failed: 192.168.0.11: the API server refuses the tokens that pods have"* ]]
 	[[ $(in_docker m1) == *kube-apiserver* ]]
+	run -4 provision cert rotate
+	[[ $output == *"half-way between RKE's containers and kubeadm; no key was changed"* ]]
 
 	"$lab" fill m2
 	run provision up
@@ -169,11 +186,7 @@ setup() {
 	echo "SEED=$SEED repeats the moments"
 	for ((kills = 0; kills < 30; kills++)); do
 		if ((kills / 10 == 1)); then back; else there; fi
-		"$lab" run "$root/build/lifeboat-provision" up >killed 2>&1 &
-		sleep "$((7 + RANDOM % 10)).$((RANDOM % 10))"
-		kill -KILL $! || true   # it may have ended
-		wait $! || true
-		tail -n 1 killed
+		killed_after "$((5 + RANDOM % 10)).$((RANDOM % 10))" up
 	done
 	run -0 provision up
 	is_kubeadms

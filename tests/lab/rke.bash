@@ -3,6 +3,7 @@
 # tests/data/rke.  Sourced by tests, after cluster.bash.
 
 rke=$root/tests/data/rke
+rke_change=.    # a filter of jq for each container
 
 # The images of the lab, under the names that RKE gives to its own.
 rke_images() { # HOST
@@ -11,6 +12,10 @@ rke_images() { # HOST
 	docker tag lifeboat-lab/hyperkube:v1.20.3 rancher/hyperkube:v1.20.15-rancher2
 	docker tag lifeboat-lab/rke-tools:v1 rancher/rke-tools:v0.1.80
 	docker tag lifeboat-lab/pause:3.2 rancher/mirrored-pause:3.6
+	docker tag lifeboat-lab/etcd:v3.5.16 rancher/mirrored-coreos-etcd:v3.5.12
+	docker tag lifeboat-lab/hyperkube:v1.30.3 rancher/hyperkube:v1.30.3-rancher1
+	docker tag lifeboat-lab/rke-tools:v1 rancher/rke-tools:v0.1.100
+	docker tag lifeboat-lab/pause:3.2 rancher/mirrored-pause:3.7
 	END
 }
 
@@ -58,8 +63,27 @@ rke_host() { # HOST ADDRESS STATE master|worker
 			elif startswith("--etcd-servers=") then "--etcd-servers=" + (.[15:] | first)
 			else gsub("192\\.168\\.0\\.11"; $own)
 			| gsub("192-168-0-11"; $own | gsub("\\."; "-")) end;
-		reverse[] | .spec |= walk(own) | .name, .spec' "$rke/$4.json" |
+		reverse[] | .spec |= walk(own) | '"$rke_change"' | .name, .spec' \
+		"$rke/$4.json" |
 		while read -r name && read -r spec; do
 			rke_container "$1" "${name//\"/}" "$spec" </dev/null || return 1
 		done
+}
+
+# The whole cluster, with RKE's files in this folder and an empty etcd.
+rke_cluster() {
+	local i
+
+	cp "$rke"/{cluster.yml,kube_config_cluster.yml,snapshot-s2.zip} .
+	unzip -p snapshot-s2.zip '*.rkestate' >cluster.rkestate
+	for i in 1 2 3; do
+		rke_host m$i 192.168.0.1$i cluster.rkestate master &
+	done
+	rke_host w1 192.168.0.14 cluster.rkestate worker
+	wait
+	for _ in {1..60}; do
+		kubectl create configmap after && return
+		sleep 1
+	done
+	return 1
 }

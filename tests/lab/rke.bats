@@ -8,18 +8,7 @@ setup_file() {
 	load rke
 	"$lab" up --for $$ --masters 3 --workers 1 >&2
 	cd "$BATS_FILE_TMPDIR" || return 1
-	cp "$rke"/{cluster.yml,kube_config_cluster.yml,snapshot-s2.zip} .
-	unzip -p snapshot-s2.zip '*.rkestate' >cluster.rkestate
-	for i in 1 2 3; do
-		rke_host m$i 192.168.0.1$i cluster.rkestate master >&2 &
-	done
-	rke_host w1 192.168.0.14 cluster.rkestate worker >&2
-	wait
-	for _ in {1..60}; do
-		kubectl create configmap after && return
-		sleep 1
-	done
-	return 1
+	rke_cluster >&2
 }
 teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
 

@@ -40,28 +40,16 @@ lead() { # HOST
 	END
 }
 
-# A client that comes anew, with --long twenty times a second, until there is a
-# file `enough`.  Kubernetes before 1.23 passes on that etcd was just choosing a
-# leader: it asks again then, and `led` has how often.
+# A client, with --long twenty times a second; see poll.py.
 poll() {
-	local what pause=0.2
+	local what calls=5
 
-	[ -z "${LIFEBOAT_LONG-}" ] || pause=0.03
+	[ -z "${LIFEBOAT_LONG-}" ] || calls=20
 	for what in certificate-authority client-certificate client-key; do
 		sed -n "s/.*$what-data: //p" kube_config_cluster.yml |
 			base64 -d >"$what"
 	done
-	# shellcheck disable=SC2016  # for the shell there
-	"$lab" run sh -c 'until [ -e enough ]; do
-		: >body
-		code=$(curl -sS -o body -w "%{http_code}" --max-time 10 \
-			--cacert certificate-authority --cert client-certificate \
-			--key client-key \
-			https://192.168.0.15:6443/api/v1/namespaces/default 2>&1)
-		if grep "etcdserver: leader changed" body >>led; then continue; fi
-		[ "$code" = 200 ] || code="$(date +%T) $code $(grep message body)"
-		echo "$code"
-		sleep "$1"; done' - "$pause"
+	"$lab" run python3 "$BATS_TEST_DIRNAME/poll.py" $calls
 }
 
 # The same as `provision`, while no client is refused; else 99.
@@ -76,6 +64,16 @@ unseen() {
 	sort polled led | uniq -c
 	[ "$(sort -u polled)" = 200 ] || return 99
 	return $failed
+}
+
+# `provision`, killed after that time, if it has not ended.  The function's own
+# process would be another one.
+killed_after() { # SECONDS ARG...
+	"$lab" run "$root/build/lifeboat-provision" "${@:2}" >killed 2>&1 &
+	sleep "$1"
+	kill -KILL $! || true
+	wait $! || true
+	tail -n 1 killed
 }
 
 # `provision`, killed as soon as it says these words, or has ended.

@@ -206,6 +206,30 @@ static void snapshots_and_certificates_grow_old(void **state)
 	       "2 certificates do not fit the cluster.yml: ...\n");
 }
 
+static void expect_changes(const char *said, const char *want)
+{
+	struct err e = ERR_INIT;
+	struct cluster c;
+
+	set_up(&c);
+	assert_int_equal(json_parse(&c.hosts[1].daemon, said, strlen(said),
+	                            1000, &e), 0);
+	expect(&c, want);
+	json_free(c.hosts[1].daemon);
+}
+
+static void changes_are_late_when_the_daemon_says_so(void **state)
+{
+	(void)state;
+	expect_changes("{\"changes\": {\"late\": false, \"places\": "
+	               "[{\"why\": \"once\"}]}}", "");
+	expect_changes("{\"changes\": {\"late\": true}}",
+	               "10.0.0.2: what changes in etcd is not kept well...\n");
+	expect_changes("{\"changes\": {\"places\": [{\"late\": true, "
+	               "\"why\": \"no route\\na hint\"}]}}",
+	               "10.0.0.2: its changes are not copied: no route\n");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -213,6 +237,7 @@ int main(void)
 		cmocka_unit_test(hosts_and_nodes_are_named),
 		cmocka_unit_test(members_are_told_apart),
 		cmocka_unit_test(snapshots_and_certificates_grow_old),
+		cmocka_unit_test(changes_are_late_when_the_daemon_says_so),
 	};
 
 	return cmocka_run_group_tests(tests, read_file, free_file);
