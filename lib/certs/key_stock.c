@@ -1,12 +1,10 @@
 #include "certs/key_stock.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "base/threads.h"
 #include "files/file.h"
-
-enum { THREADS = 16 };
 
 static void *make_keys(void *arg)
 {
@@ -26,19 +24,12 @@ static void *make_keys(void *arg)
 void key_stock_fill(struct key_stock *s, enum cert_key kind, size_t count)
 {
 	long processors = sysconf(_SC_NPROCESSORS_ONLN);
-	pthread_t threads[THREADS];
-	size_t n = 0;
 
 	*s = (struct key_stock){
 		.list = calloc(count + 1, sizeof(*s->list)), .kind = kind,
 	};
 	s->count = s->list == NULL ? 0 : count;
-	while (n < THREADS && (long)n + 1 < processors && n + 1 < s->count &&
-	       pthread_create(&threads[n], NULL, make_keys, s) == 0)
-		n++;
-	(void)make_keys(s);
-	while (n > 0)
-		(void)pthread_join(threads[--n], NULL);
+	threads_run(make_keys, s, processors < 1 ? 1 : (size_t)processors);
 	s->next = 0;
 }
 

@@ -7,10 +7,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/threads.h"
 #include "base/wait.h"
 #include "hosts/fleet_connect.h"
-
-enum { THREADS = 32 };
 
 /* ---- connecting ---- */
 
@@ -142,17 +141,8 @@ size_t fleet_each(struct fleet *f, unsigned roles, fleet_step step, void *arg)
 		.f = f, .roles = roles, .step = step, .arg = arg,
 		.lock = PTHREAD_MUTEX_INITIALIZER,
 	};
-	pthread_t threads[THREADS];
-	size_t n = 0;
 
-	/* This thread works, too, so the step is done even when no other
-	 * thread can be started. */
-	while (n < THREADS && n + 1 < f->count &&
-	       pthread_create(&threads[n], NULL, work, &c) == 0)
-		n++;
-	(void)work(&c);
-	while (n > 0)
-		(void)pthread_join(threads[--n], NULL);
+	threads_run(work, &c, f->count);
 	(void)pthread_mutex_destroy(&c.lock);
 	return c.failed;
 }
