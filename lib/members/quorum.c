@@ -172,7 +172,8 @@ _Bool quorum_let_go(const struct fleet_host *h, const struct session *on)
 	struct etcd_maintenance_status own, other;
 	struct err ignored = ERR_INIT;
 
-	if (member_status(h, &on->id, &own, &ignored) < 0 ||
+	if (config_count(&on->c, CONFIG_ETCD) < 3 ||
+	    member_status(h, &on->id, &own, &ignored) < 0 ||
 	    !bears_kill(own.version))
 		return 0;
 	if (!etcd_maintenance_leads(&own))

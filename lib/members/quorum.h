@@ -20,7 +20,8 @@ size_t quorum_healthy(struct session *on, const struct fleet_host *but);
  * when there is none. */
 size_t quorum_leader(struct session *on);
 /* Make the member on `h` one that nobody misses: if it leads, another one does.
- * False when that fails, or when its version may lose data by a kill. */
+ * False when that fails, when it is one of fewer than three, or when its
+ * version may lose data by a kill. */
 _Bool quorum_let_go(const struct fleet_host *h, const struct session *on);
 /* Read the list of members, which a majority vouches for; `but`, or NULL, is
  * not asked.  Returns the client of the member that answered, for

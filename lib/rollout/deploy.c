@@ -14,9 +14,9 @@
 #include "rollout/health.h"
 #include "rollout/runtime.h"
 
-/* An API server that is told to stop answers what it was asked, and then waits
- * a minute for watches that nobody ends. */
-enum { STOP_S = 30, STOP_API_S = 2 };
+/* An API server or an etcd that is told to stop is soon done with what it was
+ * asked, and then waits long for watches that nobody ends. */
+enum { STOP_S = 30, SOON_S = 2 };
 
 struct job {
 	struct fleet_host *h;
@@ -25,6 +25,7 @@ struct job {
 	char digest[65];
 	char aside[120];                /* name that the replaced one gets; RKE
 	                                 * does the same */
+	unsigned stop_s;                /* that it has to end */
 };
 
 static void report(const struct job *j, const char *what)
@@ -153,12 +154,7 @@ static int bring_up(const struct job *j, enum drift_verdict v, struct err *e)
 
 unsigned deploy_stop_s(const char *name)
 {
-	return strcmp(name, "kube-apiserver") == 0 ? STOP_API_S : STOP_S;
-}
-
-static unsigned stop_s(const struct job *j)
-{
-	return j->p->stop_s > 0 ? j->p->stop_s : deploy_stop_s(j->want->name);
+	return strcmp(name, "kube-apiserver") == 0 ? SOON_S : STOP_S;
 }
 
 /* Stop the old container and rename it.  It must not start with the host any
@@ -170,7 +166,7 @@ static int set_aside(const struct job *j, struct err *e)
 
 	if (docker_remove(d, j->aside, e) < 0 ||
 	    docker_keep(d, name, 0, e) < 0 ||
-	    docker_stop(d, name, stop_s(j), e) < 0)
+	    docker_stop(d, name, j->stop_s, e) < 0)
 		return -1;
 	return docker_rename(d, name, j->aside, e);
 }
@@ -226,7 +222,7 @@ static int stop_old(const struct job *j, struct err *e)
 {
 	const char *name = j->want->name;
 
-	if (component_stop(j->h, name, stop_s(j), e) < 0)
+	if (component_stop(j->h, name, j->stop_s, e) < 0)
 		return -1;
 	if (strcmp(name, "kubelet") == 0)
 		runtime_leave(j->p->on, j->h, j->h->node->host.runtime);
@@ -292,6 +288,7 @@ static int apply(struct job *j, struct err *e)
 	};
 	_Bool to_kubeadm = j->want->kind != DESIRED_CONTAINER, kubeadms = 0;
 	enum drift_verdict v = DRIFT_SAME;
+	int may = 0;
 
 	(void)snprintf(j->aside, sizeof(j->aside), "old-%.100s",
 	               j->want->name);
@@ -301,9 +298,11 @@ static int apply(struct job *j, struct err *e)
 	if (to_kubeadm && (v == DRIFT_DIFFERENT || v == DRIFT_MISSING) &&
 	    kubeadm_host_stage(j->p->on, j->h, j->want, e) < 0)
 		return -1;
-	if (v == DRIFT_DIFFERENT && j->p->may_stop != NULL &&
-	    j->p->may_stop(j->h, j->want->name, j->p->arg, e) < 0)
+	if (v == DRIFT_DIFFERENT && j->p->may_stop != NULL)
+		may = j->p->may_stop(j->h, j->want->name, j->p->arg, e);
+	if (may < 0)
 		return -1;
+	j->stop_s = may == DEPLOY_SOON ? SOON_S : deploy_stop_s(j->want->name);
 	if (v == DRIFT_DIFFERENT && to_kubeadm != kubeadms)
 		report(j, to_kubeadm ? "handing over" : "taking back");
 	else if (v != DRIFT_SAME)

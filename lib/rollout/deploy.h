@@ -19,14 +19,16 @@ struct deploy_proof {
 	void *arg;
 };
 
+enum { DEPLOY_SOON = 1 };
+
 struct deploy {
 	const struct session *on;
 	const char *const *names;       /* of containers; the last is NULL */
-	/* Asked before container `name` is stopped; NULL: it may be. */
+	/* Asked before container `name` is stopped; NULL: it may be.  One that
+	 * is replaced is killed soon when this returns DEPLOY_SOON. */
 	int (*may_stop)(struct fleet_host *h, const char *name, void *arg,
 	                struct err *e);
 	void *arg;
-	unsigned stop_s;                /* 0: as deploy_stop_s() says */
 	struct deploy_proof proof;      /* or nothing */
 	size_t changed;                 /* containers that were touched */
 };

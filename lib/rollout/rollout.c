@@ -97,46 +97,35 @@ static int may_stop_etcd(struct fleet_host *h, const char *name, void *arg,
 	return quorum_spare(h, arg, e);
 }
 
-struct members {
-	struct session *on;
-	struct deploy place;
-};
-
-/* A member that is told to stop answers what it was asked, and then waits
- * fifteen seconds for watches that nobody ends.  rollout_control() starts the
- * API servers again. */
+/* rollout_control() starts the API servers again. */
 static int may_stop_live_etcd(struct fleet_host *h, const char *name, void *arg,
                               struct err *e)
 {
-	enum { ANSWERS_S = 2 };
-	struct members *m = arg;
+	struct session *on = arg;
 
-	if (may_stop_etcd(h, name, m->on, e) < 0)
+	if (may_stop_etcd(h, name, on, e) < 0)
 		return -1;
-	m->place.stop_s = config_count(&m->on->c, CONFIG_ETCD) >= 3 &&
-	                  quorum_let_go(h, m->on) ? ANSWERS_S : 0;
-	return blocks_kubelet(m->on, h) ? switch_servers(m->on, 0, e) : 0;
+	if (blocks_kubelet(on, h))
+		return switch_servers(on, 0, e);
+	return quorum_let_go(h, on) ? DEPLOY_SOON : 0;
 }
 
 /* One after another, as the cluster needs the others meanwhile.  The leader
  * comes last: each change of it fails what is being asked just then. */
-static int replace_members(struct rollout *r, const struct deploy *p,
-                           struct err *e)
+static int replace_members(struct rollout *r, struct deploy *p, struct err *e)
 {
-	struct members m = { .on = r->on, .place = *p };
 	size_t last = quorum_leader(r->on), failed = 0;
 	struct fleet *f = &r->on->fleet;
 	struct err ignored = ERR_INIT;
 
-	m.place.may_stop = may_stop_live_etcd;
-	m.place.arg = &m;
+	p->may_stop = may_stop_live_etcd;
+	p->arg = r->on;
 	for (size_t i = 0; i < f->count && failed == 0; i++)
 		if (i != last)
-			failed = fleet_one(f, i, CONFIG_ETCD, deploy_host,
-			                   &m.place);
+			failed = fleet_one(f, i, CONFIG_ETCD, deploy_host, p);
 	if (last < f->count && failed == 0)
-		failed = fleet_one(f, last, CONFIG_ETCD, deploy_host, &m.place);
-	r->changed += m.place.changed;
+		failed = fleet_one(f, last, CONFIG_ETCD, deploy_host, p);
+	r->changed += p->changed;
 	if (failed > 0 && blocks_kubelet(r->on, f->hosts))
 		(void)!switch_servers(r->on, 1, &ignored);
 	return finish(r, failed, e);
