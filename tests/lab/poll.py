@@ -1,8 +1,10 @@
 """poll.py CALLS - ask the API through the load balancer so many times a second,
 each time on a new connection, until there is a file `enough`.
 
-Prints a line for each call: 200, or when and why it failed.  Kubernetes before
-1.23 passes on that etcd was just choosing a leader: that goes to the file `led`.
+Prints a line for each call: 200, or when and why it failed.  What no way of
+replacing a member of etcd avoids goes to the file `etcd`: that Kubernetes before
+1.23 passes on a change of the leader, and that a member cuts off what it is
+being asked when it is told to stop.
 """
 import http.client
 import os
@@ -27,12 +29,13 @@ def call():
         api.close()
 
 
-with open("led", "w") as led:
+etcds = ("etcdserver: leader changed", "missing HTTP content-type")
+with open("etcd", "w") as etcd:
     while not os.path.exists("enough"):
         due = time.monotonic() + 1 / int(sys.argv[1])
         code, text = call()
-        if "etcdserver: leader changed" in text:
-            print("etcdserver: leader changed", file=led)
+        if any(words in text for words in etcds):
+            print(text, file=etcd)
         elif code == 200:
             print(code, flush=True)
         else:

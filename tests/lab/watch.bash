@@ -52,17 +52,18 @@ poll() {
 	"$lab" run python3 "$BATS_TEST_DIRNAME/poll.py" $calls
 }
 
-# The same as `provision`, while no client is refused; else 99.
+# The same as `provision`, while no client is refused; else 99.  It makes one call
+# at a time, and so can lose few to etcd.
 unseen() {
 	local failed=0
 
-	rm -f enough polled led
+	rm -f enough polled etcd
 	poll >polled &
 	provision "$@" || failed=$?
 	touch enough
 	wait $!
-	sort polled led | uniq -c
-	[ "$(sort -u polled)" = 200 ] || return 99
+	sort polled etcd | uniq -c
+	[ "$(sort -u polled)" = 200 ] && [ "$(grep -c content-type etcd)" -le 2 ] || return 99
 	return $failed
 }
 
