@@ -157,8 +157,10 @@ pairs() {
 	done
 }
 
-# Without LIFEBOAT_LONG only the plain restore of one member takes them all.
-each_pair() { # COUNT [OPTION...]
+# Likewise, where one is enough without LIFEBOAT_LONG.
+few_pairs() { if [ -n "${LIFEBOAT_LONG-}" ]; then pairs; else pairs | tail -n 1; fi; }
+
+each_pair() { # COUNT [OPTION...], with pairs in file 9
 	local from to dir
 
 	while read -r from to <&9; do
@@ -172,20 +174,19 @@ each_pair() { # COUNT [OPTION...]
 		check_work "$from" "$dir" "$1"
 		stop_members "$1"
 		rm -rf "$dir"
-	done 9< <(pairs | if [ $# -eq 1 ] && [ "$1" -eq 1 ]; then cat; else
-		tail -n "${LIFEBOAT_LONG:++}1"; fi)
+	done
 }
 
 @test "one member starts from a snapshot of another version" {
-	each_pair 1
+	each_pair 1 9< <(pairs)
 }
 
 @test "the same with the database written densely" {
-	each_pair 1 --compact
+	each_pair 1 --compact 9< <(few_pairs)
 }
 
 @test "three members start from a snapshot of another version" {
-	each_pair 3
+	each_pair 3 9< <(few_pairs)
 }
 
 @test "a snapshot of the restored cluster restores again" {

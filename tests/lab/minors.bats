@@ -18,6 +18,8 @@ setup() {
 	cd "$BATS_FILE_TMPDIR" || return 1
 }
 
+oldest=1.20.3
+
 describe() { recipe 1 0 "$1" | sed 's/etcd]/etcd, worker]/' >cluster.yml; }
 
 # The lab has images of some versions; others are made of its oldest.
@@ -28,7 +30,7 @@ have_image() { # VERSION
 	folder=$("$root/scripts/kube-versions" --hosts "$1" |
 		awk -v v="$1" '$1 == v { print $2 }')
 	tar -c -C "$folder" --exclude tools . | "$lab" ssh root@m1 "
-		docker run -i --name next $image:v1.20.3 tar -x -C /usr/bin &&
+		docker run -i --name next $image:v$oldest tar -x -C /usr/bin &&
 		docker commit next $image:v$1 && docker rm next"
 }
 
@@ -51,8 +53,8 @@ goes_to() { # VERSION
 }
 
 @test "it is upgraded to the newest version, and restored" {
-	for v in $("$root/scripts/kube-versions" | cut -d' ' -f 1); do
-		[[ $v == 1.1?.* ]] || goes_to "$v"
+	for v in $("$root/scripts/kube-versions" | sed -n "/^$oldest /,\$s/ .*//p"); do
+		goes_to "$v"
 	done
 	[ -n "$(has pod of-1-30-3)" ]
 	provision snapshot save
