@@ -43,12 +43,13 @@ group_join() { # NAME
 	done < <(hierarchies)
 }
 
-# The groups of a host, or of all, in all hierarchies.
+# The groups of a host, or of all, in all hierarchies.  Those of others come and go
+# meanwhile, which fails `find`.
 group_list() { # [NAME]
 	local mount rest
 
 	while read -r mount rest; do
-		find "$mount" -type d -name "$prefix${1-*}" -prune
+		find "$mount" -type d -name "$prefix${1-*}" -prune 2>/dev/null || true
 	done < <(hierarchies)
 }
 
