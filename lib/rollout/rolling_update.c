@@ -91,12 +91,20 @@ _Bool rolling_update_drains(const struct session *on,
 	         config_count(&on->c, CONFIG_WORKER) > 1;
 }
 
-static _Bool drains(const struct job *j, const struct fleet_host *h,
-                    const struct version *from)
+_Bool rolling_update_empties(const struct session *on,
+                             const struct fleet_host *h)
 {
-	if (runtime_changes(j->on, h) && config_find(&j->on->c, DRAIN) == NULL)
-		return 1;
-	return rolling_update_drains(j->on, from);
+	return config_find(&on->c, DRAIN) != NULL ? config_bool(&on->c, DRAIN)
+	       : runtime_changes(on, h);
+}
+
+/* A master that is no worker need not wait for workers, where its pods stay. */
+static _Bool counts(const struct job *j, const struct fleet_host *h)
+{
+	_Bool hands_over = j->place.proof.run != NULL;
+
+	return !hands_over || (h->node->roles & CONFIG_WORKER) != 0 ||
+	       rolling_update_empties(j->on, h);
 }
 
 /* Wait until few enough other nodes are away, then close or drain this one. */
@@ -111,7 +119,7 @@ static int begin_turn(struct job *j, struct fleet_host *h, struct err *e)
 	t->alone = h->kubeadm && h->node->roles != CONFIG_WORKER;
 	if (t->alone)
 		(void)pthread_mutex_lock(&j->masters);
-	t->counts = !t->alone || (h->node->roles & CONFIG_WORKER) != 0;
+	t->counts = !t->alone || counts(j, h);
 	while (t->counts && sem_wait(&j->free) < 0 && errno == EINTR)
 		;
 	t->has = 1;
@@ -127,7 +135,8 @@ static int begin_turn(struct job *j, struct fleet_host *h, struct err *e)
 		t->restarts = version_steps_restart(&from, &j->on->k.version);
 		t->ready = n->ready;
 		(void)memcpy(t->told, n->told, sizeof(t->told));
-		t->drained = drains(j, h, &from);
+		t->drained = rolling_update_empties(j->on, h) ||
+		             rolling_update_drains(j->on, &from);
 		rc = t->drained ? drain_node(j->on, n, &j->rules, e)
 		     : drain_close(j->on, n, e);
 	}

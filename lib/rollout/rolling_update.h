@@ -14,5 +14,8 @@ int rolling_update_run(struct session *on, struct deploy *p,
  * cluster.yml they are where all their pods would restart, and can move. */
 _Bool rolling_update_drains(const struct session *on,
                             const struct version *from);
+/* Is that node drained even where its version stays? */
+_Bool rolling_update_empties(const struct session *on,
+                             const struct fleet_host *h);
 
 #endif
