@@ -9,8 +9,10 @@
 #include "formats/jsonout.h"
 #include "hosts/component.h"
 #include "kube/kube_api.h"
+#include "kube/nodes.h"
 #include "members/quorum.h"
 #include "rollout/images.h"
+#include "rollout/rolling_update.h"
 #include "rollout/runtime.h"
 
 /* Seconds for which a pod tries to connect: before, and with the new one. */
@@ -190,18 +192,36 @@ static const char *const fails[] = {
 	[PROOFS_ADDRESS] = "does not find the API by its name",
 };
 
+/* DNS may have no other place than the only worker. */
+static _Bool drains_dns(const struct session *on, const struct fleet_host *h)
+{
+	return (h->node->roles & CONFIG_WORKER) != 0 &&
+	       config_count(&on->c, CONFIG_WORKER) == 1 &&
+	       rolling_update_empties(on, h);
+}
+
+struct round {
+	struct proofs *p;
+	struct nodes all;
+};
+
+/* A node that has kubeadm's kubelet and is still closed was left by a run that
+ * was killed before the proof. */
 static int ask_node(struct fleet_host *h, void *arg, struct err *e)
 {
-	struct proofs *p = arg;
+	const struct round *r = arg;
+	const struct nodes_one *n = nodes_of(&r->all, h->node);
+	struct proofs *p = r->p;
 	struct attempt a = {
-		.seconds = BEFORE_S, .by_name = p->has_dns, .limit = WAIT_PROBE,
+		.seconds = BEFORE_S, .limit = WAIT_PROBE,
+		.by_name = p->has_dns && !drains_dns(p->on, h),
 	};
 	_Bool runs = 0, kubeadms = 0;
 
 	if (component_runs(h, "kubelet", &runs, e) < 0 ||
 	    component_is_kubeadms(h, "kubelet", &kubeadms, e) < 0)
 		return -1;
-	if (!runs || kubeadms)
+	if (!runs || (kubeadms && (n == NULL || !n->closed)))
 		return 0;
 	if (own_image_send(h, &p->image, e) < 0 ||
 	    give_image(p, h, h->node->host.runtime, e) < 0 ||
@@ -209,17 +229,22 @@ static int ask_node(struct fleet_host *h, void *arg, struct err *e)
 	     give_image(p, h, runtime_of(p->on, h->node), e) < 0) ||
 	    run_pod(p, h, &a, e) < 0)
 		return -1;
-	p->pods[h->number] = a.came;
-	if (a.came < (p->has_dns ? PROOFS_NAME : PROOFS_ADDRESS))
+	p->pods[h->number] = kubeadms ? PROOFS_NOTHING : a.came;
+	if (a.came < (a.by_name ? PROOFS_NAME : PROOFS_ADDRESS))
 		events_warn(&p->on->events, h->node->address, "a new pod %s "
-		            "there even now, so that is not asked of kubeadm's "
-		            "kubelet", fails[a.came]);
+		            "there%s", fails[a.came], kubeadms
+		            ? " with kubeadm's kubelet, which a run before "
+		              "has started"
+		            : " even now, so that is not asked of kubeadm's "
+		              "kubelet");
 	return 0;
 }
 
 int proofs_ask_nodes(struct proofs *p, struct err *e)
 {
+	struct round r = { .p = p, .all = NODES_INIT };
 	struct json *dns = NULL;
+	int rc;
 
 	if (p->token.len == 0)
 		return 0;
@@ -232,7 +257,10 @@ int proofs_ask_nodes(struct proofs *p, struct err *e)
 		return -1;
 	p->has_dns = dns != NULL;
 	json_free(dns);
-	return fleet_all(&p->on->fleet, ~0U, ask_node, p, e);
+	rc = nodes_read(&r.all, p->on, e) < 0 ? -1
+	     : fleet_all(&p->on->fleet, ~0U, ask_node, &r, e);
+	nodes_clear(&r.all);
+	return rc;
 }
 
 static int prove_kubelet(struct proofs *p, const struct fleet_host *h,

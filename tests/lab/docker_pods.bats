@@ -78,6 +78,10 @@ runtimes() {
 
 @test "or they start anew in containerd, and nothing of them stays in Docker" {
 	there
+	# As RKE has it: DNS has no place while the worker is drained.
+	kubectl -n kube-system patch deployment coredns -p '{"spec": {"template":
+		{"spec": {"nodeSelector": {"kubernetes.io/hostname": "w1"}}}}}'
+	works
 	sed -i 's/^kubeadm: {/&runtime: containerd, /' cluster.yml
 	run -0 provision plan
 	[[ $output == *"it is drained, and its pods start anew in containerd"* ]]

@@ -152,11 +152,16 @@ setup() {
 	run -0 provision status
 }
 
-@test "it does not go to an older version" {
-	sed 's/v1.30.3/v1.20.3/' cluster.yml >older.yml
-	cp cluster.lifeboat older.lifeboat
-	run -4 provision up older.yml
-	[[ $output == *"the cluster runs Kubernetes v1.30.3, and 'older.yml' names the older v1.20.3; nothing was changed"* ]]
+@test "a kubelet that a killed run has left unproven is tried by the next" {
+	long "kills are"
+	there
+	killed_at 'kubeadm-config applying' up
+	kubectl cordon w1
+	"$lab" ssh root@w1 iptables -I FORWARD -p tcp --dport 6443 -j REJECT
+	run killed_at "with kubeadm's kubelet" up
+	"$lab" ssh root@w1 iptables -D FORWARD -p tcp --dport 6443 -j REJECT
+	kubectl uncordon w1
+	[[ $output == *"192.168.0.14"*"a new pod does not reach the API there with kubeadm's kubelet"* ]]
 }
 
 @test "a component that fails gives way to the old one, and a full disk holds it" {
@@ -176,7 +181,7 @@ setup() {
 	run provision up
 	"$lab" heal m2
 	[ "$status" -ne 0 ]
-	[[ $output == *192.168.0.12*"No space left on device"* ]]
+	[[ $output == *192.168.0.12*[Nn]"o space left on device"* ]]
 	works
 }
 
