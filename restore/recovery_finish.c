@@ -14,7 +14,7 @@
 /* Seconds for a component to end by itself.  A kill loses nothing: all that it
  * knows it has from the API. */
 enum { STOP_S = 10 };
-enum { HEAD_START_MS = 6000 };
+enum { HEAD_START_MS = 10000 };
 
 /* ---- containers that know hosts of the old cluster ---- */
 
