@@ -2,13 +2,9 @@
 
 #include <stdio.h>
 
-#include "base/clock.h"
 #include "base/stop.h"
 #include "certs/encryption_rotate.h"
 #include "certs/keys.h"
-#include "certs/pki.h"
-#include "certs/pki_authority.h"
-#include "certs/pki_tokens.h"
 #include "commands.h"
 #include "config/kubeadm.h"
 #include "config/rules.h"
@@ -27,6 +23,7 @@
 #include "rollout/preflight_kubeadm.h"
 #include "rollout/rke_state.h"
 #include "rollout/snapshots.h"
+#include "up_keys.h"
 #include "up_upgrade.h"
 
 struct up {
@@ -160,124 +157,6 @@ static int check_new(struct up *u, struct err *e)
 	                "cluster that kubeadm has built");
 }
 
-/* Make a new authority, unless the last one has yet to reach some hosts. */
-static int renew_authority(struct up *u, struct err *e)
-{
-	struct state *s = &u->on.state;
-
-	if (pki_authority_has_old(s))
-		return 0;
-	if (pki_authority_renew(s, (enum cert_key)u->s->key_type,
-	                        clock_wall_ns() / CLOCK_NS, e) < 0)
-		return -1;
-	pki_retire(s, NULL);
-	return 0;
-}
-
-/* A host that does not have the new authority would be locked out. */
-static int drop_authority(struct up *u, struct err *e)
-{
-	struct fleet *f = &u->on.fleet;
-
-	if (!pki_authority_has_old(&u->on.state))
-		return 0;
-	if (fleet_count(f, ~0U) < f->count) {
-		(void)!fleet_failure(f, ~0U, e);
-		return err_wrap(e, "the old authority stays, as not all hosts "
-		                "can learn of it");
-	}
-	pki_authority_drop_old(&u->on.state);
-	u->path[0] = '\0';      /* it is no longer as the file has it */
-	return 0;
-}
-
-/* An API server that does not know a new key would refuse what it has made. */
-static int check_servers(struct up *u, const char *what, struct err *e)
-{
-	struct fleet *f = &u->on.fleet;
-
-	if (fleet_count(f, CONFIG_CONTROL) <
-	    config_count(&u->on.c, CONFIG_CONTROL)) {
-		(void)!fleet_failure(f, CONFIG_CONTROL, e);
-		return err_wrap(e, "the key for %s stays, as not all API "
-		                "servers can learn another one", what);
-	}
-	u->path[0] = '\0';      /* it is no longer as the file has it */
-	return 0;
-}
-
-static int change_secrets(struct up *u, struct err *e)
-{
-#define AT "services.kube-api.secrets_encryption_config."
-	struct state *s = &u->on.state;
-
-	if (config_find(&u->on.c, AT "custom_config") != NULL)
-		return err_set(e, ERR_REFUSED, "the keys for Secrets are your "
-		               "own: change them in " AT "custom_config");
-	if (!config_bool(&u->on.c, AT "enabled") || s->encryption.len == 0) {
-		(void)err_set(e, ERR_REFUSED, "the cluster does not encrypt "
-		              "its Secrets");
-		return err_hint(e, AT "enabled, and 'up', have it do so");
-	}
-#undef AT
-	if (check_servers(u, "Secrets", e) < 0)
-		return -1;
-	return u->certs == UP_LEARN_SECRETS ? encryption_rotate_begin(s, e)
-	       : encryption_rotate_switch(s, e);
-}
-
-static int change_tokens(struct up *u, struct err *e)
-{
-	struct state *s = &u->on.state;
-
-	if (check_servers(u, "tokens", e) < 0)
-		return -1;
-	if (u->certs == UP_LEARN_TOKENS)
-		return pki_tokens_begin(s, (enum cert_key)u->s->key_type,
-		                        clock_wall_ns() / CLOCK_NS, e);
-	if (u->certs == UP_SIGN_TOKENS)
-		return pki_tokens_switch(s, e);
-	pki_tokens_drop_old(s);
-	return 0;
-}
-
-/* In a cluster that RKE built every key opens etcd, unless its owner wants that
- * to end, or kubeadm does. */
-static _Bool wants_etcd_ca(const struct session *on)
-{
-	return config_bool(&on->c, "services.etcd.own_ca") || on->k.kubeadm;
-}
-
-static int part_etcd(struct up *u, struct err *e)
-{
-	if (!wants_etcd_ca(&u->on) ||
-	    pki_has_etcd_ca(&u->on.state, &u->on.c))
-		return 0;
-	u->path[0] = '\0';
-	return pki_authority_part_etcd(&u->on.state,
-	                               (enum cert_key)u->s->key_type,
-	                               clock_wall_ns() / CLOCK_NS, e);
-}
-
-static int change_certs(struct up *u, struct err *e)
-{
-	if (u->on.state.count == 0) {
-		(void)err_set(e, ERR_MISSING, "there are no certificates yet");
-		return err_hint(e, "'lifeboat-provision up' makes them with "
-		                "the cluster");
-	}
-	if (u->certs == UP_ROTATE) {
-		pki_retire(&u->on.state, u->s->service == 0 ? NULL
-		           : settings_services[u->s->service]);
-		return 0;
-	}
-	if (u->certs == UP_LEARN_SECRETS || u->certs == UP_WRITE_SECRETS)
-		return change_secrets(u, e);
-	return u->certs == UP_NEW_CA ? renew_authority(u, e)
-	       : u->certs == UP_DROP_OLD_CA ? drop_authority(u, e)
-	       : change_tokens(u, e);
-}
-
 /* A new cluster has no keys yet. */
 static int read_keys(struct up *u, struct err *e)
 {
@@ -317,10 +196,8 @@ static int settle_keys(struct up *u, struct err *e)
 		rc = up_upgrade_check(on, &runs, e);
 	if (rc == 0)
 		rc = begin_handover(u, e);
-	if (rc == 0 && u->certs != UP_KEEP && u->certs != UP_PREPARE)
-		rc = change_certs(u, e);
-	if (rc == 0 && (u->certs == UP_KEEP || on->k.kubeadm))
-		rc = part_etcd(u, e);
+	if (rc == 0)
+		rc = up_keys_change(on, u->s, u->certs, u->path, e);
 	if (rc == 0)
 		rc = session_settle(on, (enum cert_key)u->s->key_type, u->path,
 		                    e);
@@ -387,19 +264,13 @@ static int roll_out(struct up *u, struct err *e)
 	return handover_end(&u->handover, r, e);
 }
 
-/* Once all hosts know etcd's own authority, it trusts that one alone.  Members
- * that are away would be refused by the others when they come back. */
 static int close_etcd(struct up *u, struct err *e)
 {
 	struct rollout *r = &u->rollout;
 	struct session *on = &u->on;
 
-	if (u->certs != UP_KEEP || !wants_etcd_ca(on) ||
-	    !pki_authority_etcd_has_old(&on->state) ||
-	    fleet_count(&on->fleet, ~0U) < on->fleet.count)
+	if (u->certs != UP_KEEP || !up_keys_close_etcd(on, u->path))
 		return 0;
-	pki_authority_etcd_drop_old(&on->state);
-	u->path[0] = '\0';      /* it is no longer as the file has it */
 	if (session_settle(on, (enum cert_key)u->s->key_type, u->path, e) < 0 ||
 	    session_log_in(on, u->path, e) < 0)
 		return -1;
