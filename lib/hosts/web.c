@@ -1,6 +1,8 @@
 #include "hosts/web.h"
 
+#include <pthread.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/wait.h"
@@ -27,6 +29,15 @@ static const struct {
 	[FLEET_PROXY] = { "kube-proxy", 0, 0, 0 },
 };
 
+/* A handshake takes several times as long as most requests. */
+struct web_kept {
+	pthread_mutex_t lock;
+	struct http *http;              /* or NULL */
+	char socket[108];               /* where it leads */
+};
+
+/* ---- who we are ---- */
+
 static int keep(struct memfile *m, const struct buf *text, struct err *e)
 {
 	return memfile_open(m, text->data == NULL ? "" : text->data, text->len,
@@ -52,6 +63,10 @@ int web_identity_open(struct web_identity *id, const struct state *s,
 {
 	_Bool own = state_get(s, PKI_ETCD_CA) != NULL;
 
+	id->kept = malloc(sizeof(*id->kept));
+	if (id->kept == NULL)
+		return err_nomem(e);
+	*id->kept = (struct web_kept){ .lock = PTHREAD_MUTEX_INITIALIZER };
 	return open_card(&id->api, s, PKI_CA, "kube-admin", e) < 0 ? -1
 	       : open_card(&id->etcd, s, own ? PKI_ETCD_CA : PKI_CA,
 	                   own ? PKI_ETCD_CLIENT : "kube-admin", e);
@@ -66,8 +81,44 @@ static void close_card(struct web_card *c)
 
 void web_identity_close(struct web_identity *id)
 {
+	if (id->kept != NULL) {
+		http_free(id->kept->http);
+		(void)pthread_mutex_destroy(&id->kept->lock);
+		free(id->kept);
+		id->kept = NULL;
+	}
 	close_card(&id->api);
 	close_card(&id->etcd);
+}
+
+/* ---- asking ---- */
+
+/* Returns NULL when none leads there, or another thread has it. */
+static struct http *take_kept(struct web_kept *k, const char *socket)
+{
+	struct http *http = NULL;
+
+	(void)pthread_mutex_lock(&k->lock);
+	if (strcmp(k->socket, socket) == 0) {
+		http = k->http;
+		k->http = NULL;
+	}
+	(void)pthread_mutex_unlock(&k->lock);
+	return http;
+}
+
+/* Returns the one that was kept before, or NULL. */
+static struct http *swap_kept(struct web_kept *k, const char *socket,
+                              struct http *http)
+{
+	struct http *before;
+
+	(void)pthread_mutex_lock(&k->lock);
+	before = k->http;
+	k->http = http;
+	(void)snprintf(k->socket, sizeof(k->socket), "%s", socket);
+	(void)pthread_mutex_unlock(&k->lock);
+	return before;
 }
 
 void web_failed_checks(const char *text, char *out, size_t room)
@@ -150,6 +201,7 @@ int web_ask(const struct fleet_host *h, const struct web_identity *id,
 		.unix_socket = socket, .name = name,
 		.any_server = !ways[c->way].known,
 	};
+	struct web_kept *kept = c->reuses && id != NULL ? id->kept : NULL;
 	struct http *http;
 	int rc;
 
@@ -164,10 +216,11 @@ int web_ask(const struct fleet_host *h, const struct web_identity *id,
 		o.cert_file = own->cert.path;
 		o.key_file = own->key.path;
 	}
-	http = http_new(&o, e);
-	if (http == NULL)
+	http = kept == NULL ? NULL : take_kept(kept, socket);
+	if (http == NULL && (http = http_new(&o, e)) == NULL)
 		return -1;
 	rc = run(h, http, c, name, e);
-	http_free(http);
+	http_free(kept == NULL || c->status == 0 ? http
+	          : swap_kept(kept, socket, http));
 	return rc;
 }

@@ -19,6 +19,7 @@ struct web_card {
  * has an authority of its own. */
 struct web_identity {
 	struct web_card api, etcd;
+	struct web_kept *kept;          /* a connection made with them */
 };
 #define WEB_IDENTITY_INIT { .api = WEB_CARD_INIT, .etcd = WEB_CARD_INIT }
 
@@ -38,6 +39,9 @@ struct web_call {
 	struct buf *text;               /* takes the answer as it is, or */
 	struct json **out;              /* parsed; free with json_free() */
 	unsigned limit_ms;              /* 0: as WAIT_WEB says */
+	/* It may take the connection of the last such call.  Not for asking
+	 * how a server is: that has to let new clients in, too. */
+	_Bool reuses;
 	int status;                     /* HTTP's, afterwards */
 };
 

@@ -11,6 +11,7 @@ static int request(const struct session *on, struct web_call *c, struct err *e)
 	(void)err_set(e, ERR_REMOTE, "no host with an API server is "
 	              "connected");
 	c->way = FLEET_API;
+	c->reuses = 1;
 	for (size_t i = 0; i < on->fleet.count; i++) {
 		const struct fleet_host *h = &on->fleet.hosts[i];
 
