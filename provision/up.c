@@ -189,7 +189,8 @@ static int settle_keys(struct up *u, struct err *e)
 
 	if (rc == 0)
 		rc = on->state.count == 0 ? check_new(u, e)
-		     : owner_check(on, e) < 0 ? -1 : check_fit(u, 1, e);
+		     : !on->owns && owner_check(on, e) < 0 ? -1
+		     : check_fit(u, 1, e);
 	if (rc == 0)
 		rc = check_version(u, e);
 	if (rc == 0)
@@ -246,6 +247,13 @@ static void grant_early(struct up *u)
 		(void)!kubelet_rbac_put(&u->on, &u->rollout.changed, &ignored);
 }
 
+static int roll_out_masters(struct rollout *r, struct err *e)
+{
+	return step(r, "etcd", rollout_etcd, e) < 0 ||
+	       step(r, "control plane", rollout_control, e) < 0 ? -1
+	       : step(r, "snapshots", rollout_snapshots, e);
+}
+
 static int roll_out(struct up *u, struct err *e)
 {
 	struct rollout *r = &u->rollout;
@@ -255,9 +263,7 @@ static int roll_out(struct up *u, struct err *e)
 	if (step(r, "images", rollout_images, e) < 0 ||
 	    step(r, "files", rollout_files, e) < 0 ||
 	    handover_kubelets(&u->handover, r, e) < 0 ||
-	    step(r, "etcd", rollout_etcd, e) < 0 ||
-	    step(r, "control plane", rollout_control, e) < 0 ||
-	    step(r, "snapshots", rollout_snapshots, e) < 0 ||
+	    roll_out_masters(r, e) < 0 ||
 	    step(r, "nodes", rollout_workers, e) < 0 ||
 	    step(r, "ready", rollout_ready, e) < 0 || add_rest(r, e) < 0)
 		return -1;
@@ -274,10 +280,8 @@ static int close_etcd(struct up *u, struct err *e)
 	if (session_settle(on, (enum cert_key)u->s->key_type, u->path, e) < 0 ||
 	    session_log_in(on, u->path, e) < 0)
 		return -1;
-	return step(r, "files", rollout_files, e) < 0 ||
-	       step(r, "etcd", rollout_etcd, e) < 0 ||
-	       step(r, "control plane", rollout_control, e) < 0 ? -1
-	       : step(r, "snapshots", rollout_snapshots, e);
+	return step(r, "files", rollout_files, e) < 0 ? -1
+	       : roll_out_masters(r, e);
 }
 
 /* All API servers have the state's keys for Secrets by now.  A moment is

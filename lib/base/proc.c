@@ -132,13 +132,18 @@ void proc_said(const struct proc *p, struct buf *out)
 	}
 }
 
+void proc_dismiss(struct proc *p)
+{
+	if (!proc_ended(p))
+		(void)kill(p->pid, SIGTERM);
+}
+
 void proc_stop(struct proc *p)
 {
 	/* That this runs out is no failure: see wait_ran_out(). */
 	struct wait w = wait_begin_ms(wait_ms(WAIT_END));
 
-	if (!proc_ended(p))
-		(void)kill(p->pid, SIGTERM);
+	proc_dismiss(p);
 	while (!proc_ended(p))
 		if (!wait_more(&w)) {
 			(void)kill(p->pid, SIGKILL);

@@ -31,6 +31,8 @@ int proc_talk(struct proc *p, const char *const *argv, int *out_fd,
 _Bool proc_ended(struct proc *p);
 /* Append the end of what it has said, as much as `out` takes. */
 void proc_said(const struct proc *p, struct buf *out);
+/* Ask it to end, and do not wait for that. */
+void proc_dismiss(struct proc *p);
 /* End it, first politely; a PROC_INIT one is fine. */
 void proc_stop(struct proc *p);
 

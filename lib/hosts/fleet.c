@@ -79,8 +79,10 @@ void fleet_close(struct fleet *f)
 			(void)close(f->hosts[i].claim);
 		json_free(f->hosts[i].look);
 		docker_close(&f->hosts[i].docker);
-		ssh_close(&f->hosts[i].ssh);
+		proc_dismiss(&f->hosts[i].ssh.proc);
 	}
+	for (size_t i = 0; f->hosts != NULL && i < f->count; i++)
+		ssh_close(&f->hosts[i].ssh);
 	free(f->hosts);
 	tempdir_close(&f->dir);
 	*f = (struct fleet)FLEET_INIT;

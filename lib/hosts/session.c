@@ -1,5 +1,6 @@
 #include "hosts/session.h"
 
+#include <pthread.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -90,12 +91,46 @@ static int look_at_host(struct fleet_host *h, void *arg, struct err *e)
  * one of another cluster does. */
 static int check_owner(struct session *s, struct err *e)
 {
-	if (owner_check(s, e) == 0)
+	s->owns = owner_check(s, e) == 0;
+	if (s->owns)
 		return 0;
 	if (e->kind == ERR_REFUSED)
 		return -1;
 	fleet_forgive(&s->fleet);
 	return 0;
+}
+
+struct search {
+	struct own_image *image;
+	int rc;
+	struct err why;
+};
+
+static void *find_image(void *arg)
+{
+	struct search *s = arg;
+
+	s->rc = own_image_find(s->image, &s->why);
+	return NULL;
+}
+
+/* The image is found while ssh logs in.  That is begun in this thread, as a
+ * program ends with the thread that has started it. */
+static int open_fleet(struct session *s, const struct fleet_options *o,
+                      struct err *e)
+{
+	struct search search = { .image = &s->own, .why = ERR_INIT };
+	pthread_t thread;
+	_Bool beside = pthread_create(&thread, NULL, find_image, &search) == 0;
+	int rc = fleet_open(&s->fleet, &s->c, o, e);
+
+	if (beside)
+		(void)pthread_join(thread, NULL);
+	else
+		(void)find_image(&search);
+	if (search.rc < 0)
+		*e = search.why;
+	return search.rc < 0 ? -1 : rc;
 }
 
 int session_connect(struct session *s, const struct fleet_options *o,
@@ -108,8 +143,7 @@ int session_connect(struct session *s, const struct fleet_options *o,
 	else if (!s->state.kubeadm)
 		kube_keep_engine(&s->k, &s->c, s->state.kubernetes);
 	own.kubeadm = s->k.kubeadm || s->state.kubeadm;
-	if (own_image_find(&s->own, e) < 0 ||
-	    fleet_open(&s->fleet, &s->c, &own, e) < 0)
+	if (open_fleet(s, &own, e) < 0)
 		return -1;
 	(void)fleet_each(&s->fleet, ~0U, look_at_host, s);
 	find_version(s);

@@ -25,6 +25,8 @@ struct session {
 	struct contents contents;
 	struct web_identity id;
 	struct own_image own;
+	_Bool owns;                     /* all hosts that are up have told that
+	                                 * they are the state's, or nobody's */
 };
 #define SESSION_INIT { .c = CONFIG_INIT, .k = KUBE_INIT, .fleet = FLEET_INIT, \
 	               .state = STATE_INIT, .contents = CONTENTS_INIT, \
