@@ -95,7 +95,7 @@ void up_upgrade_warn(const struct session *on, const struct version *from)
 	if (steps.count > 0 && version_steps_restart(from, &on->k.version))
 		events_warn(&on->events, on->file, "kubelets of %s restart all "
 		            "pods of their node: %s", on->k.version.text,
-		            rolling_update_drains(on, from)
+		            rolling_update_drains(on, NULL, from)
 		            ? "it is drained first, so that they move"
 		            : "with 'upgrade_strategy: {drain: true}' and a "
 		              "second worker these move first");

@@ -29,7 +29,8 @@ void key_stock_fill(struct key_stock *s, enum cert_key kind, size_t count)
 		.list = calloc(count + 1, sizeof(*s->list)), .kind = kind,
 	};
 	s->count = s->list == NULL ? 0 : count;
-	threads_run(make_keys, s, processors < 1 ? 1 : (size_t)processors);
+	threads_run(make_keys, s, processors > 0 && (size_t)processors < count
+	            ? (size_t)processors : count);
 	s->next = 0;
 }
 

@@ -197,7 +197,7 @@ static _Bool drains_dns(const struct session *on, const struct fleet_host *h)
 {
 	return (h->node->roles & CONFIG_WORKER) != 0 &&
 	       config_count(&on->c, CONFIG_WORKER) == 1 &&
-	       rolling_update_empties(on, h);
+	       rolling_update_drains(on, h, NULL);
 }
 
 struct round {

@@ -127,6 +127,11 @@ static int create(const struct job *j, struct err *e)
 	return docker_create(&j->h->docker, j->want->name, &spec, e);
 }
 
+_Bool deploy_hands_over(const struct deploy *p)
+{
+	return p->proof.run != NULL;
+}
+
 /* One that is as planned may be so by a run that was killed before the proof.
  */
 static int wait_well(const struct job *j, enum drift_verdict v, struct err *e)
@@ -135,7 +140,7 @@ static int wait_well(const struct job *j, enum drift_verdict v, struct err *e)
 
 	if (health_wait(j->h, &j->p->on->id, j->want, e) < 0)
 		return -1;
-	return v == DRIFT_MISSING || proof->run == NULL ? 0
+	return v == DRIFT_MISSING || !deploy_hands_over(j->p) ? 0
 	       : proof->run(j->h, j->want->name, proof->arg, e);
 }
 

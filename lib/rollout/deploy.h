@@ -10,7 +10,7 @@
 #include "hosts/session.h"
 #include "plan/drift.h"
 
-/* What a component that was replaced has to show besides its health. */
+/* What a component that is handed over has to show besides its health. */
 struct deploy_proof {
 	int (*run)(struct fleet_host *h, const char *name, void *arg,
 	           struct err *e);
@@ -33,6 +33,8 @@ struct deploy {
 	size_t changed;                 /* containers that were touched */
 };
 
+/* Is it part of a hand-over? */
+_Bool deploy_hands_over(const struct deploy *p);
 /* A fleet_step; `arg` is the struct deploy. */
 int deploy_host(struct fleet_host *h, void *arg, struct err *e);
 /* A fleet_step, likewise: remove those containers of `names` that the host is

@@ -84,27 +84,23 @@ static void note_failure(struct job *j, const struct err *why)
 }
 
 _Bool rolling_update_drains(const struct session *on,
+                            const struct fleet_host *h,
                             const struct version *from)
 {
-	return config_find(&on->c, DRAIN) != NULL ? config_bool(&on->c, DRAIN)
-	       : version_steps_restart(from, &on->k.version) &&
-	         config_count(&on->c, CONFIG_WORKER) > 1;
+	if (config_find(&on->c, DRAIN) != NULL)
+		return config_bool(&on->c, DRAIN);
+	return (h != NULL && runtime_changes(on, h)) ||
+	       (from != NULL && version_steps_restart(from, &on->k.version) &&
+	        config_count(&on->c, CONFIG_WORKER) > 1);
 }
 
-_Bool rolling_update_empties(const struct session *on,
-                             const struct fleet_host *h)
-{
-	return config_find(&on->c, DRAIN) != NULL ? config_bool(&on->c, DRAIN)
-	       : runtime_changes(on, h);
-}
-
-/* A master that is no worker need not wait for workers, where its pods stay. */
+/* In a hand-over a master that is no worker need not wait for workers, where
+ * its pods stay. */
 static _Bool counts(const struct job *j, const struct fleet_host *h)
 {
-	_Bool hands_over = j->place.proof.run != NULL;
-
-	return !hands_over || (h->node->roles & CONFIG_WORKER) != 0 ||
-	       rolling_update_empties(j->on, h);
+	return !deploy_hands_over(&j->place) ||
+	       (h->node->roles & CONFIG_WORKER) != 0 ||
+	       rolling_update_drains(j->on, h, NULL);
 }
 
 /* Wait until few enough other nodes are away, then close or drain this one. */
@@ -135,8 +131,7 @@ static int begin_turn(struct job *j, struct fleet_host *h, struct err *e)
 		t->restarts = version_steps_restart(&from, &j->on->k.version);
 		t->ready = n->ready;
 		(void)memcpy(t->told, n->told, sizeof(t->told));
-		t->drained = rolling_update_empties(j->on, h) ||
-		             rolling_update_drains(j->on, &from);
+		t->drained = rolling_update_drains(j->on, h, &from);
 		rc = t->drained ? drain_node(j->on, n, &j->rules, e)
 		     : drain_close(j->on, n, e);
 	}
@@ -222,7 +217,7 @@ static int end_turn(struct job *j, const struct fleet_host *h, struct err *e)
 {
 	const struct deploy_proof *proof = &j->place.proof;
 	struct turn *t = &j->of[h->number];
-	_Bool ask = proof->has_pod != NULL && !t->drained && !t->restarts;
+	_Bool ask = deploy_hands_over(&j->place) && !t->drained && !t->restarts;
 	struct wait w = wait_begin(WAIT_NODE);
 	struct nodes all = NODES_INIT;
 	const struct nodes_one *n = NULL;

@@ -10,12 +10,12 @@
  * many go side by side.  When one fails, those that wait stay as they are. */
 int rolling_update_run(struct session *on, struct deploy *p,
                        struct err *e) MUST_USE;
-/* Are nodes drained whose kubelets are of that version?  Without a word of the
- * cluster.yml they are where all their pods would restart, and can move. */
+/* Is host `h` drained, whose kubelet is of version `from`?  Without a word of
+ * the cluster.yml it is where its runtime changes, or all its pods would
+ * restart and can move.  With `h` NULL the runtime stays, and with `from` NULL
+ * the version. */
 _Bool rolling_update_drains(const struct session *on,
+                            const struct fleet_host *h,
                             const struct version *from);
-/* Is that node drained even where its version stays? */
-_Bool rolling_update_empties(const struct session *on,
-                             const struct fleet_host *h);
 
 #endif
