@@ -45,7 +45,9 @@ kube_versions() {
 }
 
 # Likewise, where the newest alone is enough without LIFEBOAT_LONG.
-kube_newest() { kube_versions | tail -n "${LIFEBOAT_LONG:++}1"; }
+kube_newest() {
+	if [ -n "${LIFEBOAT_LONG-}" ]; then kube_versions; else kube_versions | tail -n 1; fi
+}
 
 # The folder with kube-apiserver, kube-controller-manager and kubectl.
 kube_bin() { # VERSION

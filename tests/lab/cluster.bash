@@ -32,6 +32,15 @@ kubectl() {
 	return $code
 }
 
+# Write what the administrator's kubeconfig has to files named like its keys.
+admin_files() {
+	local what
+	for what in certificate-authority client-certificate client-key; do
+		sed -n "s/.*$what-data: //p" kube_config_cluster.yml |
+			base64 -d >"$what"
+	done
+}
+
 # Wait until a new cluster has the account without which no pod is made.
 takes_pods() {
 	for _ in {1..120}; do

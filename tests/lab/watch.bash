@@ -42,13 +42,10 @@ lead() { # HOST
 
 # A client, with --long twenty times a second; see poll.py.
 poll() {
-	local what calls=5
+	local calls=5
 
 	[ -z "${LIFEBOAT_LONG-}" ] || calls=20
-	for what in certificate-authority client-certificate client-key; do
-		sed -n "s/.*$what-data: //p" kube_config_cluster.yml |
-			base64 -d >"$what"
-	done
+	admin_files
 	"$lab" run python3 "$BATS_TEST_DIRNAME/poll.py" $calls
 }
 
