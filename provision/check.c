@@ -137,27 +137,23 @@ static int check_keys(const char *file, struct diag *n, struct err *e)
 	return 0;
 }
 
-/* A file with errors may name wrong hosts: then none is contacted. */
-static int check_hosts(const struct settings *s, const struct config *c,
+/* A file with errors may name wrong hosts: then none is contacted.  Version and
+ * engine are those that `up` would take. */
+static int check_hosts(const struct settings *s, const char *file,
                        struct diag *n, struct err *e)
 {
-	struct fleet_options o = { .accept_new = s->accept_new_hosts };
-	struct kube k = KUBE_INIT;
-	struct own_image own = OWN_IMAGE_INIT;
-	struct fleet f = FLEET_INIT;
+	const struct fleet_options o = { .accept_new = s->accept_new_hosts };
+	struct session on = SESSION_INIT;
+	char path[KEYS_PATH];
 	int rc;
 
 	if (!s->hosts || n->errors > 0)
 		return 0;
-	rc = kube_open(&k, c, e) < 0 ? -1 : own_image_find(&own, e);
-	o.kubeadm = k.kubeadm;
-	kube_close(&k);
-	if (rc == 0)
-		rc = fleet_open(&f, c, &o, e);
-	if (rc == 0)
-		rc = preflight_run(&f, &own, 1, n, e);
-	fleet_close(&f);
-	own_image_clear(&own);
+	on.hands_over = 1;
+	rc = (keys_read(file, &on.state, path, e) < 0 &&
+	      e->kind != ERR_MISSING) || session_read(&on, file, e) < 0 ||
+	     session_connect(&on, &o, e) < 0 ? -1 : preflight_run(&on, 1, n, e);
+	session_close(&on);
 	return rc;
 }
 
@@ -179,7 +175,7 @@ int check_run(void *config, int argc, char **argv)
 	if (rc == 0)
 		rc = check_keys(file, &n, &e);
 	if (rc == 0)
-		rc = check_hosts(s, &c, &n, &e);
+		rc = check_hosts(s, file, &n, &e);
 	if (rc == 0)
 		rc = diag_finish(&n, &e);
 	if (rc == 0 && s->json)

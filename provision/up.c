@@ -91,22 +91,18 @@ static int judge(const struct up *u, struct diag *n, const char *why,
 	return rc;
 }
 
-/* Check the hosts.  When the cluster `lives`, only their clocks are checked,
- * and the programs that kubeadm's way needs. */
+/* Less is asked of the hosts of a cluster that `lives`. */
 static int check_fit(struct up *u, _Bool lives, struct err *e)
 {
 	static const char failed[] = "these hosts failed the checks above";
 	struct diag n = DIAG_INIT;
 
 	events_step(&u->on.events, "hosts");
-	if ((lives ? preflight_clocks(&u->on.fleet, &n, e)
-	     : preflight_run(&u->on.fleet, &u->on.own, 0, &n, e)) < 0) {
+	if ((lives ? preflight_living(&u->on, &n, e)
+	     : preflight_run(&u->on, 0, &n, e)) < 0) {
 		diag_clear(&n);
 		return -1;
 	}
-	if (judge(u, &n, lives ? "certificates and tokens fail with such "
-	          "clocks: set them" : failed, e) < 0)
-		return -1;
 	if (lives && u->on.k.kubeadm && u->on.state.kubeadm)
 		preflight_kubeadm_check(&u->on.fleet, &u->on.k, 0, &n);
 	return judge(u, &n, failed, e);

@@ -23,19 +23,22 @@
 enum { SYNC_SLOW_US = 10000, SKEW_MS = 500, SKEW_BAD_MS = 60000,
        CGROUP2_SINCE = 19 };
 
+enum { ETCD, API_SERVER, KUBELET, COMPONENTS };
+
 struct facts {
 	struct json *host, *docker;     /* of lifeboat-onhost, and Docker */
 	int64_t skew_ms;                /* beyond what the question takes */
-	_Bool runs[3];                  /* etcd, kube-apiserver, kubelet */
+	_Bool runs[COMPONENTS];
 	struct member_data etcd;        /* where its data would be */
 	const char *kubeadm;            /* the file that tells of it, or NULL */
 };
 
 struct job {
 	struct fleet *f;
+	const struct kube *k;
+	struct own_image *own;
 	struct diag *notes;
 	struct facts *of;               /* each host, by its number */
-	struct kube k;
 };
 
 __attribute__((format(printf, 4, 5)))
@@ -54,13 +57,13 @@ static void note(const struct job *j, size_t host, enum diag_level level,
 
 /* ---- facts about each host ---- */
 
-static const char *const components[] = {
+static const char *const components[COMPONENTS] = {
 	"etcd", "kube-apiserver", "kubelet",
 };
 
 static int find_components(struct fleet_host *h, struct facts *f, struct err *e)
 {
-	for (int i = 0; i < 3; i++)
+	for (int i = 0; i < COMPONENTS; i++)
 		if (component_has(h, components[i], &f->runs[i], e) < 0)
 			return -1;
 	return 0;
@@ -83,10 +86,11 @@ static int read_docker(struct fleet_host *h, struct facts *f, struct err *e)
 	return 0;
 }
 
-/* Of a host without that role, where RKE would have left it. */
-static int read_facts(struct fleet_host *h, void *arg, struct err *e)
+/* Ask our program there.  The data of etcd on a host without that role is where
+ * RKE would have left it. */
+static int read_inside(const struct job *j, struct fleet_host *h,
+                       struct err *e)
 {
-	struct job *j = arg;
 	struct facts *f = &j->of[h->number];
 	const char *args[] = {
 		"look", "/host", f->etcd.data, "/var/lib/docker",
@@ -95,14 +99,40 @@ static int read_facts(struct fleet_host *h, void *arg, struct err *e)
 	const struct helper o = { .args = args };
 	const char *root;
 
-	if (read_docker(h, f, e) < 0 || find_components(h, f, e) < 0 ||
-	    (!h->kubeadm && owner_kubeadm(h, &f->kubeadm, e) < 0) ||
-	    member_data_planned(&f->etcd, j->f->c, &j->k, h->number, e) < 0)
+	if (member_data_planned(&f->etcd, j->f->c, j->k, h->number, e) < 0)
 		return -1;
 	root = json_text(json_member(f->docker, "DockerRootDir"));
 	if (root != NULL)
 		args[3] = root;
 	return helper_ask(h, &o, &f->host, e);
+}
+
+static int read_all(struct fleet_host *h, void *arg, struct err *e)
+{
+	const struct job *j = arg;
+	struct facts *f = &j->of[h->number];
+
+	return read_docker(h, f, e) < 0 || find_components(h, f, e) < 0 ||
+	       (!h->kubeadm && owner_kubeadm(h, &f->kubeadm, e) < 0) ? -1
+	       : read_inside(j, h, e);
+}
+
+static _Bool is_node(const struct fleet_host *h)
+{
+	return h->node->roles != CONFIG_BALANCER;
+}
+
+/* Look inside only where a node is yet to be. */
+static int read_living(struct fleet_host *h, void *arg, struct err *e)
+{
+	const struct job *j = arg;
+	struct facts *f = &j->of[h->number];
+
+	if (read_docker(h, f, e) < 0 ||
+	    component_has(h, components[KUBELET], &f->runs[KUBELET], e) < 0)
+		return -1;
+	return f->runs[KUBELET] || !is_node(h) ? 0
+	       : own_image_send(h, j->own, e) < 0 ? -1 : read_inside(j, h, e);
 }
 
 /* ---- what is wrong with them? ---- */
@@ -149,8 +179,10 @@ static void check_clock(const struct job *j, size_t host)
 	if (llabs(skew_ms) > SKEW_MS)
 		note(j, host, llabs(skew_ms) > SKEW_BAD_MS ? DIAG_ERROR
 		     : DIAG_WARNING, "its clock is %.1f s %s that of this "
-		     "machine", (double)llabs(skew_ms) / 1000,
-		     skew_ms > 0 ? "ahead of" : "behind");
+		     "machine%s", (double)llabs(skew_ms) / 1000,
+		     skew_ms > 0 ? "ahead of" : "behind",
+		     llabs(skew_ms) > SKEW_BAD_MS ? "; certificates and tokens "
+		     "fail with such clocks: set it" : "");
 }
 
 static void check_machine(const struct job *j, size_t host,
@@ -159,7 +191,6 @@ static void check_machine(const struct job *j, size_t host,
 	_Bool control = (j->f->hosts[host].node->roles & CONFIG_CONTROL) != 0;
 	uint64_t memory = number(f->host, "memoryBytes");
 	struct err ignored = ERR_INIT;
-	struct version v;
 	char size[UNITS_TEXT];
 	_Bool cgroup2 = 0;
 
@@ -172,8 +203,7 @@ static void check_machine(const struct job *j, size_t host,
 		     "and pods slow without a word: 'swapoff -a', and out of "
 		     "/etc/fstab");
 	(void)!json_opt_bool(f->host, "cgroup2", &cgroup2, &ignored);
-	if (cgroup2 && version_of(j->f->c, &v, NULL) && v.major == 1 &&
-	    v.minor < CGROUP2_SINCE)
+	if (cgroup2 && j->k->version.minor < CGROUP2_SINCE)
 		note(j, host, DIAG_ERROR, "kubelets before v1.%d do not start "
 		     "with control groups of version 2, which it has: boot it "
 		     "with systemd.unified_cgroup_hierarchy=0", CGROUP2_SINCE);
@@ -199,8 +229,8 @@ static void check_place(const struct job *j, size_t host,
 	static const struct {
 		unsigned role, component, port;
 	} ports[] = {
-		{ CONFIG_ETCD, 0, 2379 }, { CONFIG_ETCD, 0, 2380 },
-		{ CONFIG_CONTROL, 1, 6443 }, { ~0U, 2, 10250 },
+		{ CONFIG_ETCD, ETCD, 2379 }, { CONFIG_ETCD, ETCD, 2380 },
+		{ CONFIG_CONTROL, API_SERVER, 6443 }, { ~0U, KUBELET, 10250 },
 	};
 	const struct config_node *n = j->f->hosts[host].node;
 	struct err ignored = ERR_INIT;
@@ -219,7 +249,7 @@ static void check_place(const struct job *j, size_t host,
 			     "is taken: 'ss -ltnp' there tells by whom",
 			     ports[i].port, components[ports[i].component]);
 	(void)!json_opt_bool(f->host, "etcdData", &data, &ignored);
-	if (data && !f->runs[0])
+	if (data && !f->runs[ETCD])
 		note(j, host, (n->roles & CONFIG_ETCD) != 0 ? DIAG_ERROR
 		     : DIAG_WARNING, "%.200s has the data of an earlier "
 		     "cluster: move it away, or restore that cluster",
@@ -253,7 +283,7 @@ static void check_driver(const struct job *j, size_t host,
 	const char *want = config_text(j->f->c, "services.kubelet.extra_args."
 	                               "cgroup-driver");
 
-	if (!j->k.kubeadm && have != NULL && want[0] != '\0' &&
+	if (!j->k->kubeadm && have != NULL && want[0] != '\0' &&
 	    strcmp(have, want) != 0)
 		note(j, host, DIAG_WARNING, "Docker's cgroup driver is %s, "
 		     "and the kubelet takes the same, whatever extra_args say "
@@ -308,19 +338,19 @@ _Bool preflight_old_tools(const struct docker *d, const struct kube *k,
 	return 1;
 }
 
-static void check_tools(const struct job *j, size_t host)
+static void check_tools(const struct job *j, size_t host, enum diag_level level)
 {
 	const struct docker *d = &j->f->hosts[host].docker;
 	char text[PREFLIGHT_TEXT];
 
-	if (!j->k.kubeadm && preflight_old_tools(d, &j->k, text))
-		note(j, host, DIAG_ERROR, "%s", text);
+	if (!j->k->kubeadm && preflight_old_tools(d, j->k, text))
+		note(j, host, level, "%s", text);
 	/* It asks for the newest API, in which images lack a field. */
-	if (j->k.source != KUBE_GUESS && j->k.version.minor <= 18 &&
+	if (j->k->source != KUBE_GUESS && j->k->version.minor <= 18 &&
 	    strtol(d->version, NULL, 10) >= 25)
 		note(j, host, DIAG_WARNING, "the kubelet of Kubernetes %s "
 		     "starts no pod with Docker %s: it needs Docker 24 or "
-		     "older", j->k.version.text, d->version);
+		     "older", j->k->version.text, d->version);
 }
 
 _Bool preflight_wants_bridge(const struct config *c, const struct kube *k)
@@ -340,97 +370,107 @@ static void check_bridge(const struct job *j, size_t host,
 	_Bool there = 1;
 
 	(void)!json_opt_bool(f->host, "bridgeFilter", &there, &ignored);
-	if (!there && preflight_wants_bridge(j->f->c, &j->k))
+	if (!there && preflight_wants_bridge(j->f->c, j->k))
 		note(j, host, DIAG_ERROR, "flannel needs the kernel's module "
 		     "br_netfilter: 'modprobe br_netfilter', and its name into "
 		     "a file of /etc/modules-load.d");
 }
 
-static void check_host(const struct job *j, size_t host)
+/* Can it be a node, whatever is on it? */
+static void check_node(const struct job *j, size_t host)
 {
 	const struct facts *f = &j->of[host];
 	const struct json *disks = json_member(f->host, "disks");
 	const char *arch = json_text(json_member(f->docker, "Architecture"));
 
-	if (f->host == NULL)
-		return;
 	for (size_t i = 0; i < json_count(disks); i++)
 		check_disk(j, host, json_item(disks, i));
-	check_clock(j, host);
+	if (!is_node(&j->f->hosts[host]))
+		return;
 	check_machine(j, host, f);
 	check_driver(j, host, f);
 	check_limit(j, host, f);
-	check_place(j, host, f);
-	check_tools(j, host);
+	check_tools(j, host, DIAG_ERROR);
 	check_bridge(j, host, f);
-	check_twins(j, host);
 	if (arch != NULL && strcmp(arch, "x86_64") != 0 &&
 	    strcmp(arch, "aarch64") != 0)
 		note(j, host, DIAG_WARNING, "its processor (%s) is none that "
 		     "Kubernetes' images are made for", arch);
 }
 
-/* ---- */
-
-static int read_clock(struct fleet_host *h, void *arg, struct err *e)
+static void note_failure(const struct job *j, size_t host)
 {
-	const struct job *j = arg;
+	const struct fleet_host *h = &j->f->hosts[host];
 
-	return read_docker(h, &j->of[h->number], e);
+	if (h->err.kind != ERR_NONE)
+		note(j, host, DIAG_ERROR, "%s", fleet_reason(h));
 }
 
-static int begin(struct job *j, struct err *e)
+/* ---- */
+
+static int begin(struct job *j, struct session *on, struct diag *notes,
+                 struct err *e)
 {
-	j->k = (struct kube)KUBE_INIT;
-	j->of = calloc(j->f->count + 1, sizeof(*j->of));
-	return j->of == NULL ? err_nomem(e) : kube_open(&j->k, j->f->c, e);
+	*j = (struct job){
+		.f = &on->fleet, .k = &on->k, .own = &on->own, .notes = notes,
+		.of = calloc(on->fleet.count + 1, sizeof(*j->of)),
+	};
+	return j->of == NULL ? err_nomem(e) : 0;
 }
 
 static void finish(struct job *j)
 {
-	for (size_t i = 0; j->of != NULL && i < j->f->count; i++) {
+	for (size_t i = 0; i < j->f->count; i++) {
 		json_free(j->of[i].host);
 		json_free(j->of[i].docker);
 	}
 	free(j->of);
-	kube_close(&j->k);
 }
 
-int preflight_clocks(struct fleet *f, struct diag *notes, struct err *e)
+/* A node whose Docker was upgraded under its kubelet must not hold up the work
+ * on the others. */
+int preflight_living(struct session *on, struct diag *notes, struct err *e)
 {
-	struct job j = { .f = f, .notes = notes };
+	struct job j;
 
-	if (begin(&j, e) < 0) {
-		finish(&j);
+	if (begin(&j, on, notes, e) < 0)
 		return -1;
-	}
-	(void)fleet_each(f, ~0U, read_clock, &j);
-	for (size_t i = 0; i < f->count; i++)
+	(void)fleet_each(j.f, ~0U, read_living, &j);
+	for (size_t i = 0; i < j.f->count; i++) {
+		if (!j.f->hosts[i].up)
+			continue;
+		note_failure(&j, i);
 		check_clock(&j, i);
+		if (j.of[i].host != NULL)
+			check_node(&j, i);
+		else if (j.of[i].runs[KUBELET])
+			check_tools(&j, i, DIAG_WARNING);
+	}
 	finish(&j);
 	return 0;
 }
 
-int preflight_run(struct fleet *f, struct own_image *own, _Bool doors,
-                  struct diag *notes, struct err *e)
+int preflight_run(struct session *on, _Bool doors, struct diag *notes,
+                  struct err *e)
 {
-	struct job j = { .f = f, .notes = notes };
+	struct job j;
 
-	if (begin(&j, e) < 0) {
-		finish(&j);
+	if (begin(&j, on, notes, e) < 0)
 		return -1;
-	}
-	(void)fleet_each(f, ~0U, own_image_send, own);
-	preflight_ports_free(f);
-	(void)fleet_each(f, ~0U, read_facts, &j);
-	preflight_ports_check(f, doors, notes);
-	if (j.k.kubeadm)
-		preflight_kubeadm_check(f, &j.k, 0, notes);
-	for (size_t i = 0; i < f->count; i++) {
-		if (f->hosts[i].err.kind != ERR_NONE)
-			note(&j, i, DIAG_ERROR, "%s",
-			     fleet_reason(&f->hosts[i]));
-		check_host(&j, i);
+	(void)fleet_each(j.f, ~0U, own_image_send, j.own);
+	preflight_ports_free(j.f);
+	(void)fleet_each(j.f, ~0U, read_all, &j);
+	preflight_ports_check(j.f, doors, notes);
+	if (j.k->kubeadm)
+		preflight_kubeadm_check(j.f, j.k, 0, notes);
+	for (size_t i = 0; i < j.f->count; i++) {
+		note_failure(&j, i);
+		if (j.of[i].host == NULL)
+			continue;
+		check_clock(&j, i);
+		check_node(&j, i);
+		check_place(&j, i, &j.of[i]);
+		check_twins(&j, i);
 	}
 	finish(&j);
 	return 0;

@@ -6,17 +6,16 @@
 #define ROLLOUT_PREFLIGHT_H
 
 #include "config/diag.h"
-#include "hosts/own_image.h"
-#include "plan/kube.h"
+#include "hosts/session.h"
 
-/* Clocks that differ, alone; for a cluster that runs. */
-int preflight_clocks(struct fleet *f, struct diag *notes,
-                     struct err *e) MUST_USE;
 /* Findings go to `notes`, with the host's address as their path; those of
- * hosts that do not answer, too.  `own` works there; `doors` is as for
- * preflight_ports_check(). */
-int preflight_run(struct fleet *f, struct own_image *own, _Bool doors,
-                  struct diag *notes, struct err *e) MUST_USE;
+ * hosts that do not answer, too.  `doors` is as for preflight_ports_check(). */
+int preflight_run(struct session *on, _Bool doors, struct diag *notes,
+                  struct err *e) MUST_USE;
+/* For a cluster that runs: the clocks and the Docker of the hosts that are up,
+ * and whether those without a kubelet can be nodes. */
+int preflight_living(struct session *on, struct diag *notes,
+                     struct err *e) MUST_USE;
 
 /* What is said of single things, for tests.  Is this Docker too new for the
  * tools by which the kubelet speaks to it?  Does the pod network end without

@@ -102,33 +102,71 @@ refused() { # EXIT TEXT
 	"$lab" ssh root@w1 -p 2222 iptables -F INPUT
 }
 
+# Have the cluster.yml lead to a Docker on w1 that says other things of itself.
+other_docker() { # IS SAYS...
+	"$lab" ssh root@w1 "cat >/other-docker
+		perl /other-docker /run/other.sock ${*@Q} >/dev/null 2>&1" \
+		<"$BATS_TEST_DIRNAME/other-docker"
+	sed -i 's|hostname_override: w1|&, docker_socket: /run/other.sock|' cluster.yml
+}
+
+@test "a host of another processor" {
+	other_docker '"Arch":"amd64"' '"Arch":"arm64"'
+	told="its processor is arm64, and the programs of this machine, which have to run there, are for amd64"
+	run -2 provision check --hosts
+	[[ $output == *"error: 192.168.0.14: $told"* ]]
+	refused 4 "$told"
+	"$lab" ssh root@w1 pkill perl
+}
+
+@test "a Docker that is too new for RKE's tools, also for a node that joins" {
+	sed -i '/^system_images/,/^  pod_infra/d
+		s/^kubernetes_version.*/kubernetes_version: v1.30.7-rancher1-1/' cluster.yml
+	other_docker '"MinAPIVersion":"1.24"' '"MinAPIVersion":"1.44"'
+	told="takes no client below version 1.44 of its API, and the kubelet of Kubernetes v1.30.7"
+	refused 4 "$told"
+
+	# A cluster that was begun has a state, which tells its version.
+	sed 's|, docker_socket: /run/other.sock||' cluster.yml >begun.yml
+	run -1 provision up begun.yml
+	[[ $output == *"cannot pull"* ]]
+	mv begun.lifeboat cluster.lifeboat
+	run -4 provision up
+	[[ $output == *"192.168.0.14 "*"$told"*"nothing was changed"* ]]
+	[ -z "$("$lab" ssh root@m1 docker ps -aq)" ]
+	sed -i '/^kubernetes_version/d' cluster.yml
+	run -2 provision check --hosts
+	[[ $output == *"error: 192.168.0.14: "*"$told"* ]]
+	"$lab" ssh root@w1 pkill perl
+}
+
 # Its sshd lets in ten at a time that have not logged in, and hangs up on others.
-@test "sixty hosts behind one jump host, and few open files" {
+@test "two hundred hosts behind one jump host, and few open files" {
 	[ -n "${LIFEBOAT_LONG-}" ] || skip "so many hosts are for --long"
 	# shellcheck disable=SC2016  # for the shell there
-	"$lab" ssh root@w1 'for i in $(seq 100 159); do
+	"$lab" ssh root@w1 'for i in $(seq 50 249); do
 		ip address add 192.168.0.$i/24 dev eth0; done'
 	{
 		echo 'bastion_host: {address: 192.168.0.11, user: rke}'
 		echo 'kubernetes_version: v1.20.3'
 		echo nodes:
-		for i in {100..159}; do
+		for i in {50..249}; do
 			echo "- {address: 192.168.0.$i, user: rke," \
 				"role: [worker, controlplane, etcd]," \
 				"docker_socket: /none}"
 		done
 	} >many.yml
 	run -2 provision check --hosts --accept-new-hosts many.yml
-	[ "$(grep -c "Docker's socket cannot be reached" <<<"$output")" -eq 60 ]
+	[ "$(grep -c "Docker's socket cannot be reached" <<<"$output")" -eq 200 ]
 	# The soft limit is raised; the hard one is what counts.
 	run -2 "$lab" run bash -c "ulimit -S -n 60 &&
 		$root/build/lifeboat-provision check --hosts many.yml"
-	[ "$(grep -c "Docker's socket cannot be reached" <<<"$output")" -eq 60 ]
+	[ "$(grep -c "Docker's socket cannot be reached" <<<"$output")" -eq 200 ]
 	run "$lab" run bash -c "ulimit -n 60 &&
 		$root/build/lifeboat-provision check --hosts many.yml"
 	[[ $output == *"Too many open files"*"'ulimit -n'"* ]]
 	# shellcheck disable=SC2016  # for the shell there
-	"$lab" ssh root@w1 'for i in $(seq 100 159); do
+	"$lab" ssh root@w1 'for i in $(seq 50 249); do
 		ip address del 192.168.0.$i/24 dev eth0; done'
 }
 
