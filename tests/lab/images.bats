@@ -115,3 +115,15 @@ start_registry() {
 	run --separate-stderr provision up
 	[ "$output" = "the cluster is as it should be; nothing was changed" ]
 }
+
+@test "a node without room takes no pods, and up does not call that a cluster" {
+	# Kubelets want a tenth of the disk.
+	# shellcheck disable=SC2016  # for the shell there
+	"$lab" ssh root@m1 'fallocate -l "$(($(df -k --output=avail / | tail -n 1) - 400000))K" /big'
+	kubectl wait --for condition=DiskPressure --timeout 90s node/m1
+	run -1 provision up
+	[[ $output == *"m1 "*"no pod can start on this node: DiskPressure"* ]]
+	[[ $output == *"no pod can start on any of its nodes"* && $output != *"cluster is up"* ]]
+	run ! provision status
+	[[ $output == *"node m1 takes no pods: DiskPressure"* ]]
+}
