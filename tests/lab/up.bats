@@ -35,11 +35,14 @@ settings() { grep . /proc/sys/kernel/{panic*,keys/root*} /proc/sys/vm/{over,pani
 	[ -z "${LIFEBOAT_LONG-}" ] || mapfile -t moments < <(seq 40)
 	for seconds in "${moments[@]}"; do
 		killed_after "$seconds" up
+		! grep -q '^the cluster is ' killed || break
 	done
 	run --separate-stderr provision up
 	echo "$stderr" >&2
 	[ "$status" -eq 0 ]
-	[ "$output" = "the cluster is up" ]
+	# Each run goes on from the one before, so one may have got to the end.
+	[[ $output == "the cluster is up" ||
+		(-n ${LIFEBOAT_LONG-} && $output == *"nothing was changed") ]]
 	run kubectl get nodes -o 'jsonpath={range .items[*]}{.metadata.name}
 {.status.conditions[?(@.type=="Ready")].status}{"\n"}{end}'
 	[ "$(grep -c True <<<"$output")" -eq 4 ]
