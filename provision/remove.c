@@ -9,6 +9,7 @@
 #include "members/quorum.h"
 #include "rollout/balance.h"
 #include "rollout/snapshots.h"
+#include "rollout/snapshots_take.h"
 #include "rollout/uninstall.h"
 #include "settings.h"
 

@@ -12,6 +12,7 @@
 #include "base/units.h"
 #include "formats/jsonout.h"
 #include "rollout/snapshots.h"
+#include "rollout/snapshots_take.h"
 #include "settings.h"
 #include "snapshot/verify.h"
 

@@ -22,7 +22,7 @@
 #include "rollout/preflight.h"
 #include "rollout/preflight_kubeadm.h"
 #include "rollout/rke_state.h"
-#include "rollout/snapshots.h"
+#include "rollout/snapshots_take.h"
 #include "up_keys.h"
 #include "up_upgrade.h"
 

@@ -14,7 +14,7 @@
 #include "hosts/helper.h"
 #include "recovery.h"
 #include "rollout/health.h"
-#include "rollout/snapshots.h"
+#include "rollout/snapshots_doubt.h"
 #include "settings.h"
 #include "snapshot/remark.h"
 

@@ -11,6 +11,7 @@
 #include "members/quorum.h"
 #include "recovery.h"
 #include "rollout/host_files.h"
+#include "rollout/snapshots_doubt.h"
 #include "rollout/ways.h"
 #include "snapshot/snapshot_file.h"
 #include "snapshot/verify.h"

@@ -9,7 +9,7 @@
 #include "rollout/balance.h"
 #include "rollout/deploy.h"
 #include "rollout/health.h"
-#include "rollout/snapshots.h"
+#include "rollout/snapshots_take.h"
 
 /* Seconds for a component to end by itself.  A kill loses nothing: all that it
  * knows it has from the API. */

@@ -9,7 +9,7 @@
 #include "plan/files_kubeadm.h"
 #include "rollout/kubeadm_objects.h"
 #include "rollout/rolling_update.h"
-#include "rollout/snapshots.h"
+#include "rollout/snapshots_take.h"
 
 /* ---- which way? ---- */
 

@@ -76,23 +76,5 @@ int snapshots_search(struct snapshots *s, const struct session *on,
 int snapshots_fetch(const struct snapshots *s, struct session *on,
                     const struct snapshots_one *from, struct stage *to,
                     struct err *e) MUST_USE;
-/* It came damaged, as `why` says, from that host, or from the store when `host`
- * is behind the hosts: have it remembered there (remark.h).  A host reads the
- * file once more first, as it may have been the way.  What fails is told in
- * events. */
-void snapshots_doubt(struct session *on, size_t host, const char *name,
-                     const char *why);
-/* A drill tried it: no etcd came up on it, as `why` says, or one did when that
- * is NULL.  Have that remembered there, too. */
-void snapshots_doubt_drilled(struct session *on, size_t host, const char *name,
-                             const char *why);
-/* Have every host of etcd take one now, also after a restore.  `name` may be
- * NULL; `only_there`: without copies, as places that are away must not make a
- * restore fail; the daemons make them later.  What lifeboat-snapshotd prints as
- * JSON goes to `said` of each host's number, or nowhere when that is NULL;
- * those that failed are in the fleet with their reason.  Hosts work side by
- * side; but of one with a name, they take turns until one has made the copy. */
-void snapshots_take(struct session *on, const char *name, _Bool only_there,
-                    struct buf *said);
 
 #endif
