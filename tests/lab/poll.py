@@ -29,7 +29,9 @@ def call():
         api.close()
 
 
-etcds = ("etcdserver: leader changed", "missing HTTP content-type")
+# A call is cut off before the head of its answer, or after it.
+etcds = ("etcdserver: leader changed", "missing HTTP content-type",
+         "without sending trailers")
 with open("etcd", "w") as etcd:
     while not os.path.exists("enough"):
         due = time.monotonic() + 1 / int(sys.argv[1])

@@ -60,7 +60,7 @@ unseen() {
 	touch enough
 	wait $!
 	sort polled etcd | uniq -c
-	[ "$(sort -u polled)" = 200 ] && [ "$(grep -c content-type etcd)" -le 2 ] || return 99
+	[ "$(sort -u polled)" = 200 ] && [ "$(grep -vc 'leader changed' etcd)" -le 2 ] || return 99
 	return $failed
 }
 
