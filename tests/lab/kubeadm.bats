@@ -140,7 +140,10 @@ build_by_hand() {
 	theirs run stays --image lifeboat-lab/pause:3.2
 	theirs wait --for condition=Ready --timeout 120s pod/stays
 	state() {
-		theirs get nodes -o 'jsonpath={..spec.taints} {..capacity.pods}'
+		# Kubernetes sets and removes its own taints, seconds late.
+		theirs get nodes -o json | jq -c '.items[] | [.status.capacity.pods,
+			.spec.unschedulable, (.spec.taints[]? |
+			select(.key | startswith("node.kubernetes.io/") | not))]'
 		theirs get pod stays -o 'jsonpath={..containerID}'
 	}
 	before=$(state)
@@ -150,7 +153,7 @@ build_by_hand() {
 	run ! grep ': 0s' cluster.yml
 	run -0 provision up
 	echo "$output" >&2
-	[ "$before" = "$(state)" ]
+	diff <(echo "$before") <(state; echo)
 	"$lab" ssh root@m1 grep event-ttl=7m /etc/kubernetes/manifests/kube-apiserver.yaml
 	theirs -n kube-system logs daemonset/kube-proxy --tail 1
 	provision snapshot save --name adopted
