@@ -84,19 +84,32 @@ static int print_json(const char *file, const struct config *c,
 	return cli_print(&text, e);
 }
 
-/* Warn of an unknown version, as `plan` does, where the file names it. */
-static int check_version(const struct config *c, struct diag *n, struct err *e)
+/* Warn of an unknown version, as `plan` does, where the file names it.  That
+ * it names none is worth a word only once the hosts were `asked`. */
+static void note_doubt(const struct config *c, const struct kube *k,
+                       _Bool asked, struct diag *n)
 {
 	const struct yaml_node *at = NULL;
-	struct kube k = KUBE_INIT;
 	struct version v;
 	char doubt[KUBE_DOUBT];
-	int rc = kube_open(&k, c, e);
 
+	if (!kube_doubt(k, doubt))
+		return;
 	(void)version_of(c, &v, &at);
-	if (rc == 0 && at != NULL && kube_doubt(&k, doubt))
+	if (at != NULL)
 		diag_add(n, DIAG_WARNING, at->line, at->column, at->key,
 		         "%s", doubt);
+	else if (asked)
+		diag_add(n, DIAG_WARNING, 0, 0, "", "%s", doubt);
+}
+
+static int check_version(const struct config *c, struct diag *n, struct err *e)
+{
+	struct kube k = KUBE_INIT;
+	int rc = kube_open(&k, c, e);
+
+	if (rc == 0)
+		note_doubt(c, &k, 0, n);
 	kube_close(&k);
 	return rc;
 }
@@ -137,8 +150,7 @@ static int check_keys(const char *file, struct diag *n, struct err *e)
 	return 0;
 }
 
-/* A file with errors may name wrong hosts: then none is contacted.  Version and
- * engine are those that `up` would take. */
+/* Version and engine are those that `up` would take. */
 static int check_hosts(const struct settings *s, const char *file,
                        struct diag *n, struct err *e)
 {
@@ -147,12 +159,12 @@ static int check_hosts(const struct settings *s, const char *file,
 	char path[KEYS_PATH];
 	int rc;
 
-	if (!s->hosts || n->errors > 0)
-		return 0;
-	on.hands_over = 1;
+	on.hands_over = on.keeps_doubt = 1;
 	rc = (keys_read(file, &on.state, path, e) < 0 &&
 	      e->kind != ERR_MISSING) || session_read(&on, file, e) < 0 ||
 	     session_connect(&on, &o, e) < 0 ? -1 : preflight_run(&on, 1, n, e);
+	if (rc == 0)
+		note_doubt(&on.c, &on.k, 1, n);
 	session_close(&on);
 	return rc;
 }
@@ -166,16 +178,16 @@ int check_run(void *config, int argc, char **argv)
 	struct err e = ERR_INIT;
 	int rc = config_read(&c, file, &n, &e);
 
-	if (rc == 0) {
+	if (rc == 0)
 		rules_check(&c, &n);
-		rc = check_version(&c, &n, &e);
-	}
 	if (rc == 0 && rules_doors_has_secret(&c))
 		check_readers(file, &n);
 	if (rc == 0)
 		rc = check_keys(file, &n, &e);
+	/* A file with errors may name wrong hosts: then none is contacted. */
 	if (rc == 0)
-		rc = check_hosts(s, file, &n, &e);
+		rc = s->hosts && n.errors == 0 ? check_hosts(s, file, &n, &e)
+		     : check_version(&c, &n, &e);
 	if (rc == 0)
 		rc = diag_finish(&n, &e);
 	if (rc == 0 && s->json)

@@ -52,7 +52,7 @@ static void find_version(struct session *s)
 		read_running(s, &runs);
 	kube_take_running(&s->k, &s->c, &runs, s->state.kubernetes);
 	running_clear(&runs);
-	if (kube_doubt(&s->k, doubt))
+	if (!s->keeps_doubt && kube_doubt(&s->k, doubt))
 		events_warn(&s->events, s->file, "%s", doubt);
 }
 

@@ -137,7 +137,20 @@ other_docker() { # IS SAYS...
 	sed -i '/^kubernetes_version/d' cluster.yml
 	run -2 provision check --hosts
 	[[ $output == *"error: 192.168.0.14: "*"$told"* ]]
-	"$lab" ssh root@w1 pkill perl
+
+	# One that is a node already does not hold up the others.
+	"$lab" ssh root@w1 'tar c /etc/hostname | docker import - none
+		docker create --name kubelet none /none'
+	run -1 provision up
+	"$lab" ssh root@w1 'docker rm kubelet; docker rmi none; pkill perl'
+	[[ $output == *"192.168.0.14 "*" warning: "*"$told"*"cannot pull"* ]]
+}
+
+@test "a version that is not known is doubted once, at its line" {
+	sed -i 's/^kubernetes_version.*/kubernetes_version: v1.99.0/' cluster.yml
+	run -0 provision check --hosts
+	[ "$(grep -c 'it gets the flags of' <<<"$output")" -eq 1 ]
+	[[ $output == *" warning: kubernetes_version: Kubernetes v1.99.0 "* ]]
 }
 
 # Its sshd lets in ten at a time that have not logged in, and hangs up on others.
