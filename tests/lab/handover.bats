@@ -91,6 +91,8 @@ setup() {
 	for _ in {1..20}; do provision plan && break; sleep 3; done
 	run -0 provision plan
 	[[ $output == *"nothing stands against it" ]]
+	# A kubelet that spoke to m3 notices that later than its node is given up.
+	count_anew
 }
 
 @test "cert rotate hands nothing over" {

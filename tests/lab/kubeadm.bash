@@ -107,6 +107,7 @@ start_shop() {
 	      while sleep 0.2; do wget -q -O - http://10.43.0.80 || echo -n failed; echo; done"]
 	END
 	works
+	count_anew
 	kubectl get secret token -o 'jsonpath={.data.token}' | base64 -d >token
 	pods >pods.before
 }
@@ -125,11 +126,24 @@ works() {
 	[ "$(kubectl get secret word -o 'jsonpath={.data.index\.html}')" = aGVsbG8= ]
 }
 
+# Calls that have failed up to now are the test's own doing.
+count_anew() {
+	local before
+
+	for _ in {1..120}; do
+		before=$(kubectl logs client)
+		[ "$(tail -n 10 <<<"$before" | sort -u)" != hello ] || break
+		sleep 1
+	done
+	wc -l <<<"$before" >calls.before
+}
+
 # The same pods have run all the time, and no call of the client has failed.
 undisturbed() {
 	works
 	diff pods.before <(pods)
-	kubectl logs client | sed '0,/^hello/d' | sort | uniq -c | tee calls
+	kubectl logs client | sed "1,$(<calls.before)d" | sort | uniq -c | tee calls
+	grep -q hello calls
 	[ "$(grep -c failed calls)" -eq 0 ]
 	"$lab" run curl -fsk -o /dev/null -H "Authorization: Bearer $(<token)" \
 		https://192.168.0.15:6443/api
