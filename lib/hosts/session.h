@@ -18,7 +18,8 @@ struct session {
 	/* Likewise: the engine is the one that the cluster.yml asks for, also
 	 * where the state has the other one. */
 	_Bool hands_over;
-	_Bool keeps_doubt;              /* likewise: the caller tells kube_doubt() */
+	/* Likewise: the caller tells what kube_doubt() says. */
+	_Bool keeps_doubt;
 	struct config c;
 	struct kube k;
 	struct fleet fleet;
