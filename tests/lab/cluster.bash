@@ -10,6 +10,7 @@ root=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 long() { [ -n "${LIFEBOAT_LONG-}" ] || skip "$1 for --long"; }
 
 provision() { "$lab" run "$root/build/lifeboat-provision" "$@"; }
+restore() { "$lab" run "$root/build/lifeboat-restore" "$@"; }
 
 # The state has the administrator's certificate; kubectl wants a file.
 # Kubernetes passes on that etcd had no leader, or no answer: ask again then.

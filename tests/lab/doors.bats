@@ -95,10 +95,10 @@ open=none\ 10251,none\ 10252,none\ 10257,none\ 10259
 	[[ $output == *"nothing was changed"* ]]
 	provision snapshot save --name new-key
 	cp cluster.yml old.yml
-	run -4 "$lab" run "$root/build/lifeboat-restore" cluster --config old.yml \
+	run -4 restore cluster --config old.yml \
 		--snapshot new-key
 	[[ $output == *"has a key for Secrets that the state beside 'old.yml' lacks"* ]]
-	"$lab" run "$root/build/lifeboat-restore" cluster --snapshot old-key
+	restore cluster --snapshot old-key
 	[ "$(kubectl get secret s7 -o 'jsonpath={.data.a}')" = Nw== ]
 }
 

@@ -10,8 +10,6 @@ nodes=("${masters[@]}" w1)
 # `provision`, while no client is refused if that can be.
 smoothly() { if [ ${#masters[@]} -eq 1 ]; then provision "$@"; else unseen "$@"; fi; }
 
-restore() { "$lab" run "$root/build/lifeboat-restore" "$@"; }
-
 # The recipe with DNS and a load balancer, on the second worker's host.  The
 # lab's kubelets of RKE ask containerd.
 describe() { # VERSION

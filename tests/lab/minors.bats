@@ -58,7 +58,7 @@ goes_to() { # VERSION
 	[ -n "$(has pod of-1-30-3)" ]
 	provision snapshot save
 	kubectl create configmap after
-	run -0 "$lab" run "$root/build/lifeboat-restore" cluster --snapshot latest
+	run -0 restore cluster --snapshot latest
 	[ -z "$(has configmap after)" ]
 }
 

@@ -75,7 +75,7 @@ is_limited() {
 @test "it is restored" {
 	provision snapshot save --name before
 	kubectl create configmap after
-	run -0 "$lab" run "$root/build/lifeboat-restore" cluster --snapshot before
+	run -0 restore cluster --snapshot before
 	run -1 kubectl get configmap after
 	is_limited
 }

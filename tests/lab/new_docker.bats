@@ -30,8 +30,6 @@ setup() {
 	cd "$BATS_FILE_TMPDIR" || return 1
 }
 
-restore() { "$lab" run "$root/build/lifeboat-restore" "$@"; }
-
 @test "RKE's old tools are refused, until Docker is told what the message says" {
 	run -0 "$lab" ssh root@m1 docker info
 	[[ $output == *"Server Version: 29."* && $output == *io.containerd.snapshotter* ]]

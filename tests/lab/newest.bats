@@ -133,7 +133,7 @@ works() { # VERSION
 	for s in "${seconds[@]}"; do
 		kubectl delete pod "late$s" --wait=false --grace-period "$s"
 	done
-	run -0 "$lab" run "$root/build/lifeboat-restore" cluster --snapshot before
+	run -0 restore cluster --snapshot before
 	run -1 kubectl get configmap after
 	works 1.34.3
 	kubectl wait --for condition=Ready --timeout 60s "${seconds[@]/#/pod/late}"

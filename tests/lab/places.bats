@@ -47,9 +47,9 @@ there() { "$lab" ssh root@m1 "cd /srv/backups && $1"; }
 	[ "$(jq -r '.[0] | "\(.verdict) \(.pinned)"' <<<"$output")" = "verified true" ]
 	snapshotd unpin --place "$place" one.tar.zst
 	[ "$status" -eq 0 ]
-	run -0 "$lab" run "$root/build/lifeboat-restore" status \
+	run -0 restore status \
 		sftp://root@192.168.0.11:22/srv/backups/one.tar.zst
-	run -0 "$lab" run "$root/build/lifeboat-restore" data-dir \
+	run -0 restore data-dir \
 		ssh://root@192.168.0.11/~/../srv/backups/one.tar.zst -d data
 	[ -s data/member/snap/db ]
 }

@@ -32,9 +32,8 @@ setup() {
 	cd "$BATS_FILE_TMPDIR" || return 1
 }
 
-restore() { "$lab" run "$root/build/lifeboat-restore" cluster "$@"; }
-member() { "$lab" run "$root/build/lifeboat-restore" member "$@"; }
-drill() { "$lab" run "$root/build/lifeboat-restore" drill "$@"; }
+member() { restore member "$@"; }
+drill() { restore drill "$@"; }
 
 # What the API says of the two, one written before the snapshot, one after it.
 holds() { # before | both
@@ -61,18 +60,18 @@ await_status() { # CODE WORDS [FILE]
 
 @test "all is tried before anything is stopped" {
 	started=$("$lab" ssh root@m1 docker inspect -f '{{.State.StartedAt}}' etcd)
-	run -0 restore --snapshot latest --dry-run
+	run -0 restore cluster --snapshot latest --dry-run
 	[[ $output == *"configmaps/default/after"* ]]
 	[[ $output == *"nothing was stopped"* ]]
-	run -6 restore --snapshot none
+	run -6 restore cluster --snapshot none
 	[[ $output == *"no host has a snapshot 'none'"* ]]
 	cp cluster.yml other.yml
 	provision cert create other.yml
 	provision snapshot fetch one
-	run -4 restore --config other.yml --snapshot one.tar.zst
+	run -4 restore cluster --config other.yml --snapshot one.tar.zst
 	[[ $output == *" belongs to another cluster: "* ]]
 	"$lab" fill m2
-	run -4 restore --snapshot one
+	run -4 restore cluster --snapshot one
 	"$lab" heal m2
 	[[ $output == *"are free in '/var/lib/etcd'"* ]]
 	[ "$started" = "$("$lab" ssh root@m1 docker inspect -f \
@@ -90,7 +89,7 @@ await_status() { # CODE WORDS [FILE]
 			cluster.yml >bare.yml
 		echo "$version" >>bare.yml
 		await_status 0 "all is as it should be" bare.yml
-		run -0 restore --config bare.yml --snapshot latest --dry-run
+		run -0 restore cluster --config bare.yml --snapshot latest --dry-run
 		[[ $output == *"nothing was stopped"* ]]
 	done
 	run -2 provision up bare.yml
@@ -229,13 +228,13 @@ kill_at() { # SECONDS | WORD, OPTION...
 	seen=$(kubectl get configmap after -o 'jsonpath={.metadata.resourceVersion}')
 	kill_at 'etcd starting' --snapshot older
 	kill_at 'kube-apiserver starting' --abort
-	run -0 restore --abort
+	run -0 restore cluster --abort
 	holds both
 	moments=('kube-apiserver starting')
 	[ -z "${LIFEBOAT_LONG-}" ] || mapfile -t moments < <(seq 3 30)
 	for at in "${moments[@]}"; do
 		kill_at "$at" --snapshot older
-		run --separate-stderr restore --snapshot older
+		run --separate-stderr restore cluster --snapshot older
 		echo "$stderr" >&2
 		[ "$status" -eq 0 ]
 		holds before
@@ -313,14 +312,14 @@ raise_alarm() { # MEMBER-ID
 	kubectl create configmap later
 	await_status 0 "changes at risk   192.168.0.13: "
 	[[ $output == *"any moment        from "* ]]
-	run -6 restore --at '2020-01-01 00:00'
+	run -6 restore cluster --at '2020-01-01 00:00'
 	[[ $output == *"cannot be had"*"there is any moment from "* ]]
 	run -0 --separate-stderr "$lab" ssh rke@m2 docker exec \
 		etcd-rolling-snapshots lifeboat-restore log latest namespaces
 	read -r day time _ < <(grep 'namespaces/lost  is being deleted' <<<"$output")
 	at=$(date -u -d "@$(date -u -d "$day $time" +%s.%3N | awk \
 		'{ printf "%.3f", $1 - 0.5 }')" +%FT%T.%3NZ)
-	run --separate-stderr restore --at "$at"
+	run --separate-stderr restore cluster --at "$at"
 	echo "$stderr" >&2
 	[ "$status" -eq 0 ]
 	[ "$(kubectl -n lost get configmap prices -o 'jsonpath={.data.tea}')" = 3 ]
@@ -368,11 +367,11 @@ raise_alarm() { # MEMBER-ID
 	[[ $output == *"only 1 of the 3 members of etcd are healthy beside it"* ]]
 
 	"$lab" kill m2
-	run -1 restore --snapshot one
+	run -1 restore cluster --snapshot one
 	[[ $output == *"a host that is gone for good has to go out of the cluster.yml first"* ]]
 	sed -i.three '/hostname_override: m[23]/d' cluster.yml
 	# The member that is left knows more than any snapshot.
-	run --separate-stderr restore --snapshot latest
+	run --separate-stderr restore cluster --snapshot latest
 	echo "$stderr" >&2
 	[ "$status" -eq 0 ]
 	[[ $stderr == *"192.168.0.11 "*" data of etcd revision "*", more than the newest snapshot, "* ]]
@@ -409,7 +408,7 @@ raise_alarm() { # MEMBER-ID
 	holds both
 }
 
-rebuild() { "$lab" run "$root/build/lifeboat-restore" rebuild "$@"; }
+rebuild() { restore rebuild "$@"; }
 
 @test "all hosts are gone, and the cluster lives again on others" {
 	kubectl create deployment web --image=lifeboat-lab/pause:3.2

@@ -18,8 +18,6 @@ setup() {
 	cd "$BATS_FILE_TMPDIR" || return 1
 }
 
-restore() { "$lab" run "$root/build/lifeboat-restore" "$@"; }
-
 @test "a drill tells whether etcd starts from a snapshot of RKE's" {
 	ids=$("$lab" ssh root@m1 docker ps -q | sort)
 	run -0 restore drill --snapshot snapshot-s2.zip
