@@ -126,7 +126,11 @@ static _Bool has_id(const struct timelines *t, const struct timelines_one *one,
 
 /* Resuming a timeline needs the evidence of a Raft index.  A usable snapshot
  * has one.  A change log has the result of its writer's comparison, because a
- * shared destination does not receive the snapshots of every node. */
+ * shared destination does not receive the snapshots of every node.
+ *
+ * After a restore the index proves too little, because another restore to an
+ * earlier revision reaches the same revisions with a higher index.  The files
+ * of another node must then show that the timeline continued. */
 static _Bool can_resume(const struct timelines *t,
                         const struct timelines_one *one,
                         const struct timelines_item *leader)
@@ -135,8 +139,10 @@ static _Bool can_resume(const struct timelines *t,
 		leader->id.series, leader->resumed,
 	};
 
-	return leader->usable ||
-	       (timeline_is_set(resumed) && has_id(t, one, resumed));
+	if (leader->usable)
+		return !timeline_is_seeded(position(leader)) ||
+		       one->last >= leader->last;
+	return timeline_is_set(resumed) && has_id(t, one, resumed);
 }
 
 static _Bool fits(const struct timelines *t, const struct timelines_one *one,

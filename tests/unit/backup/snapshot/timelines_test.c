@@ -202,6 +202,28 @@ static void a_node_can_return_to_a_timeline(void **state)
 	assert_int_equal(all.count, 2);
 }
 
+/* The third restore went back to revision 4000, and etcd passed revision 5100
+ * before the daemon started.  The Raft index would also fit timeline 1. */
+static void a_repeated_restore_is_not_a_return(void **state)
+{
+	static const struct file files[] = {
+		{ "a1", "a", { 1, 1 }, 5100, 110, 400, 5, 0 },
+		{ "a2", "a", { 1, 2 }, 4500, 4, 400, 4, 0 },
+		{ "a3", "a", { 1, 3 }, 5300, 1310, 400, 3, 0 },
+		/* Another node that saw no restore proves the opposite. */
+		{ "b1", "b", { 2, 1 }, 5110, 120, 400, 5, 0 },
+		{ "b2", "b", { 2, 1 }, 5400, 1420, 400, 1, 0 },
+	};
+
+	(void)state;
+	group(files, 3);
+	assert_int_equal(all.count, 3);
+	assert_ptr_equal(select_by(NULL, 0), timelines_of(&all, "a3"));
+	GROUP(files);
+	assert_ptr_equal(timelines_of(&all, "a3"), timelines_of(&all, "a1"));
+	assert_ptr_equal(select_by(NULL, 0), timelines_of(&all, "b2"));
+}
+
 static void one_damaged_member_does_not_end_a_timeline(void **state)
 {
 	static const struct file files[] = {
@@ -265,6 +287,7 @@ int main(void)
 		cmocka_unit_test(a_timeline_without_a_snapshot_is_not_skipped),
 		cmocka_unit_test(nodes_that_disagree_are_refused),
 		cmocka_unit_test(a_node_can_return_to_a_timeline),
+		cmocka_unit_test(a_repeated_restore_is_not_a_return),
 		cmocka_unit_test(one_damaged_member_does_not_end_a_timeline),
 		cmocka_unit_test(a_log_resumes_only_the_timeline_that_it_names),
 	};
