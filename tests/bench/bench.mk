@@ -1,5 +1,5 @@
 # The helper programs of scripts/bench.
-$(BUILD)/tests/bench/%: $(BUILD)/tests/bench/%.o $(LIB)
+$(BUILD)/tests/bench/%: $(BUILD)/tests/bench/%.o $(KV_WRITE) $(LIB)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LDLIBS)
 

@@ -12,7 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "db/etcd/etcd_kv.h"
+#include "tests/etcd/kv_write.h"
 #include "util/base/buf.h"
 
 enum {
@@ -134,7 +134,7 @@ static int put_batch(struct etcd_client *c, const char *directory,
 		pairs[i].value.len = values[i].len;
 		*bytes += values[i].len;
 	}
-	return etcd_kv_put_all(c, pairs, batch, NULL, e);
+	return kv_write_all(c, pairs, batch, NULL, e);
 }
 
 int main(int argc, char **argv)

@@ -12,7 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "db/etcd/etcd_kv.h"
+#include "tests/etcd/kv_write.h"
 #include "util/base/clock.h"
 
 enum { PAUSE_MS = 5, MOST = 200000 };
@@ -48,7 +48,7 @@ static int put(struct etcd_client *c, size_t i, struct err *e)
 	};
 
 	one.value.len = (size_t)snprintf(value, sizeof(value), "%zu", i);
-	return etcd_kv_put_all(c, &one, 1, NULL, e);
+	return kv_write_all(c, &one, 1, NULL, e);
 }
 
 /* Write until `pid` exits. Returns its exit code, or -1 if a write failed. */

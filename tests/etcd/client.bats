@@ -37,7 +37,7 @@ digest_matches() {
 all_calls() {
 	probe status
 	[ "$status" -eq 0 ]
-	[[ "$output" == "endpoint=0 version="*" revision=1 "*" leader=1 "* ]]
+	[[ "$output" == "version="*" revision=1 "*" leader=1 "* ]]
 	probe put key one
 	[ "$output" = "revision=2" ]
 	probe put key two

@@ -6,7 +6,7 @@ ETCD_TESTS := $(BUILD)/tests/etcd/probe $(BUILD)/tests/etcd/follow \
 
 etcd-tests: $(ETCD_TESTS)
 
-$(BUILD)/tests/etcd/probe $(BUILD)/tests/etcd/follow: %: %.o $(LIB)
+$(BUILD)/tests/etcd/probe $(BUILD)/tests/etcd/follow: %: %.o $(KV_WRITE) $(LIB)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LDLIBS)
 

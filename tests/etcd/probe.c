@@ -19,6 +19,7 @@
 #include "db/etcd/etcd_kv.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "db/etcd/etcd_watch.h"
+#include "tests/etcd/kv_write.h"
 #include "util/base/crc32c.h"
 
 static volatile sig_atomic_t stop;
@@ -37,10 +38,10 @@ static struct etcd_kv_bytes text(const char *s)
 
 /* ---- maintenance ---- */
 
-static void print_status(size_t i, const struct etcd_maintenance_status *s)
+static void print_status(const struct etcd_maintenance_status *s)
 {
-	printf("endpoint=%zu version=%s storage=%s revision=%" PRId64
-	       " db_size=%" PRIu64 " leader=%d learner=%d no_space=%d\n", i,
+	printf("version=%s storage=%s revision=%" PRId64
+	       " db_size=%" PRIu64 " leader=%d learner=%d no_space=%d\n",
 	       s->version, s->storage_version, s->revision, s->db_size,
 	       s->leader_id == s->member_id, s->learner, s->no_space);
 }
@@ -52,7 +53,7 @@ static int do_status(struct etcd_client *c, char **a, struct err *e)
 	(void)a;
 	if (etcd_maintenance_status(c, ETCD_CLIENT_ANY, &s, e) < 0)
 		return -1;
-	print_status(etcd_client_used(c), &s);
+	print_status(&s);
 	return 0;
 }
 
@@ -65,10 +66,11 @@ static int do_status_all(struct etcd_client *c, char **a, struct err *e)
 	(void)e;
 	etcd_maintenance_status_all(c, r);
 	for (size_t i = 0; i < etcd_client_count(c); i++) {
+		printf("endpoint=%zu ", i);
 		if (r[i].rc == 0)
-			print_status(i, &r[i].status);
+			print_status(&r[i].status);
 		else
-			printf("endpoint=%zu error=%s\n", i, r[i].err.text);
+			printf("error=%s\n", r[i].err.text);
 	}
 	return 0;
 }
@@ -255,7 +257,7 @@ static int do_put(struct etcd_client *c, char **a, struct err *e)
 {
 	int64_t revision;
 
-	if (etcd_kv_put(c, text(a[0]), text(a[1]), &revision, e) < 0)
+	if (kv_write_put(c, text(a[0]), text(a[1]), &revision, e) < 0)
 		return -1;
 	printf("revision=%" PRId64 "\n", revision);
 	return 0;
@@ -264,15 +266,16 @@ static int do_put(struct etcd_client *c, char **a, struct err *e)
 /* fill COUNT BYTES: keys fill/000000... in transactions of up to 128 */
 static int do_fill(struct etcd_client *c, char **a, struct err *e)
 {
-	static struct etcd_kv_pair pairs[ETCD_KV_TXN_MAX];
-	static char keys[ETCD_KV_TXN_MAX][32], value[3 << 19];
+	static struct etcd_kv_pair pairs[KV_WRITE_TXN_MAX];
+	static char keys[KV_WRITE_TXN_MAX][32], value[3 << 19];
 	size_t count = strtoull(a[0], NULL, 10), len = strtoull(a[1], NULL, 10);
 	size_t room = (1 << 20) / (len + 64), n = 0;
 	int64_t revision = 0;
 
 	if (len > sizeof(value))
 		return err_set(e, ERR_USAGE, "etcd takes no value so long");
-	room = room < 1 ? 1 : room > ETCD_KV_TXN_MAX ? ETCD_KV_TXN_MAX : room;
+	if (room > KV_WRITE_TXN_MAX)
+		room = KV_WRITE_TXN_MAX;
 	for (size_t i = 0; i < len; i++)
 		value[i] = (char)('a' + i * 7 % 26);
 	for (size_t i = 0; i < count; i++) {
@@ -281,7 +284,7 @@ static int do_fill(struct etcd_client *c, char **a, struct err *e)
 		pairs[n].value = (struct etcd_kv_bytes){ value, len };
 		if (++n < room && i + 1 < count)
 			continue;
-		if (etcd_kv_put_all(c, pairs, n, &revision, e) < 0)
+		if (kv_write_all(c, pairs, n, &revision, e) < 0)
 			return -1;
 		n = 0;
 	}
@@ -299,12 +302,31 @@ static int on_pair(void *arg, const struct etcd_kv_pair *p, struct err *e)
 	return 0;
 }
 
+/* Compute the range end for all keys with `prefix`. `to` must hold prefix.len +
+ * 1 bytes. */
+static struct etcd_kv_bytes prefix_end(struct etcd_kv_bytes prefix, void *to)
+{
+	unsigned char *end = to;
+	size_t n = prefix.len;
+
+	if (n > 0)
+		(void)memcpy(end, prefix.data, n);
+	while (n > 0 && end[n - 1] == 0xff)
+		n--;
+	if (n == 0) {
+		end[0] = 0;
+		return (struct etcd_kv_bytes){ end, 1 };
+	}
+	end[n - 1]++;
+	return (struct etcd_kv_bytes){ end, n };
+}
+
 /* range PREFIX [REVISION [PAGE]] */
 static int do_range(struct etcd_client *c, char **a, struct err *e)
 {
 	char end[256];
 	struct etcd_kv_range r = { .key = text(a[0]),
-		.end = etcd_kv_prefix_end(text(a[0]), end) };
+		.end = prefix_end(text(a[0]), end) };
 	struct etcd_kv_range_info info;
 
 	if (a[1] != NULL)
@@ -322,7 +344,7 @@ static int do_count(struct etcd_client *c, char **a, struct err *e)
 {
 	char end[256];
 	struct etcd_kv_range r = { .key = text(a[0]),
-		.end = etcd_kv_prefix_end(text(a[0]), end) };
+		.end = prefix_end(text(a[0]), end) };
 	struct etcd_kv_range_info info;
 
 	if (etcd_kv_range(c, &r, NULL, NULL, &info, e) < 0)
@@ -333,10 +355,9 @@ static int do_count(struct etcd_client *c, char **a, struct err *e)
 
 static int do_delete(struct etcd_client *c, char **a, struct err *e)
 {
-	struct etcd_kv_bytes one = { NULL, 0 };
 	uint64_t n;
 
-	if (etcd_kv_delete(c, text(a[0]), one, &n, e) < 0)
+	if (kv_write_delete(c, text(a[0]), &n, e) < 0)
 		return -1;
 	printf("deleted=%" PRIu64 "\n", n);
 	return 0;
@@ -344,7 +365,7 @@ static int do_delete(struct etcd_client *c, char **a, struct err *e)
 
 static int do_compact(struct etcd_client *c, char **a, struct err *e)
 {
-	return etcd_kv_compact(c, atoll(a[0]), e);
+	return kv_write_compact(c, atoll(a[0]), e);
 }
 
 /* ---- changes ---- */

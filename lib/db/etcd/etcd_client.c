@@ -133,11 +133,6 @@ const char *etcd_client_url(const struct etcd_client *c, size_t i)
 	return c->servers[i].url;
 }
 
-size_t etcd_client_used(const struct etcd_client *c)
-{
-	return c->used;
-}
-
 enum etcd_errors etcd_client_fault(const struct etcd_client *c)
 {
 	return c->fault;
@@ -380,6 +375,25 @@ int etcd_client_call(struct etcd_client *c, size_t endpoint,
 	if (a.rc < 0)
 		*e = a.err;
 	return a.rc;
+}
+
+void *etcd_client_ask(struct etcd_client *c, size_t endpoint,
+                      const struct etcd_client_rpc *rpc,
+                      const struct ProtobufCMessageDescriptor *type,
+                      struct err *e)
+{
+	const char *method = strchr(rpc->method, '/') + 1;
+	struct buf reply = BUF_INIT(BUF_MAX_RPC);
+	void *message = NULL;
+
+	if (etcd_client_call(c, endpoint, rpc, &reply, e) == 0) {
+		message = protobuf_c_message_unpack(type, NULL, reply.len,
+		                                    (uint8_t *)reply.data);
+		if (message == NULL)
+			(void)etcd_client_undecodable(method, e);
+	}
+	buf_close(&reply);
+	return message;
 }
 
 void etcd_client_call_all(struct etcd_client *c,

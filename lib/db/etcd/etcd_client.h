@@ -52,8 +52,6 @@ void etcd_client_free(struct etcd_client *c);
 size_t etcd_client_count(const struct etcd_client *c);
 /* The URL of endpoint `i`, for messages. */
 const char *etcd_client_url(const struct etcd_client *c, size_t i);
-/* Return the endpoint that served the last call to ETCD_CLIENT_ANY. */
-size_t etcd_client_used(const struct etcd_client *c);
 /* Return the etcd error of the last call, if it failed. */
 enum etcd_errors etcd_client_fault(const struct etcd_client *c);
 /* Return whether the last call failed before the request was sent. */
@@ -62,9 +60,10 @@ _Bool etcd_client_unsent(const struct etcd_client *c);
 /* Return whether the last response exceeded the size limit of its buffer. */
 _Bool etcd_client_too_long(const struct etcd_client *c);
 
-/* ---- internal to this directory ---- */
+/* ---- for the modules that implement RPCs ---- */
 
 struct ProtobufCMessage;
+struct ProtobufCMessageDescriptor;
 
 struct etcd_client_rpc {
 	const char *method;             /* "Service/Method" in etcdserverpb */
@@ -91,6 +90,12 @@ struct etcd_client_result {
 int etcd_client_call(struct etcd_client *c, size_t endpoint,
                      const struct etcd_client_rpc *rpc, struct buf *reply,
                      struct err *e) MUST_USE;
+/* Like etcd_client_call(), but decode the response as a message of `type`.
+ * Returns the message, which the caller frees, or NULL on failure. */
+void *etcd_client_ask(struct etcd_client *c, size_t endpoint,
+                      const struct etcd_client_rpc *rpc,
+                      const struct ProtobufCMessageDescriptor *type,
+                      struct err *e) MUST_USE;
 /* Call all endpoints concurrently. `answers` has etcd_client_count()
  * entries. */
 void etcd_client_call_all(struct etcd_client *c,

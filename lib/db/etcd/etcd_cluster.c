@@ -64,40 +64,20 @@ static int copy_member(struct etcd_cluster_member *m, const Etcd__Member *from,
 	return 0;
 }
 
-static int decode_members(const struct buf *b, struct etcd_cluster *out,
-                          struct err *e)
+static int copy_members(struct etcd_cluster *list, const Etcd__Members *from,
+                        struct err *e)
 {
-	struct etcd_cluster list = ETCD_CLUSTER_INIT;
-	Etcd__Members *r = etcd__members__unpack(NULL, b->len,
-	                                         (const uint8_t *)b->data);
-	int rc = -1;
-
-	if (r == NULL) {
-		(void)etcd_client_undecodable("MemberList", e);
-		goto out;
-	}
 	/* etcd's gRPC proxy sends no header. */
-	if (r->header != NULL)
-		list.cluster_id = r->header->cluster_id;
-	list.members = calloc(r->n_members + 1, sizeof(*list.members));
-	if (list.members == NULL) {
-		(void)err_nomem(e);
-		goto out;
-	}
-	for (; list.count < r->n_members; list.count++)
-		if (copy_member(&list.members[list.count],
-		                r->members[list.count], e) < 0) {
-			list.count++;
-			goto out;
-		}
-	etcd_cluster_clear(out);
-	*out = list;
-	list = (struct etcd_cluster)ETCD_CLUSTER_INIT;
-	rc = 0;
-out:
-	etcd_cluster_clear(&list);
-	etcd__members__free_unpacked(r, NULL);
-	return rc;
+	if (from->header != NULL)
+		list->cluster_id = from->header->cluster_id;
+	list->members = calloc(from->n_members + 1, sizeof(*list->members));
+	if (list->members == NULL)
+		return err_nomem(e);
+	list->count = from->n_members;
+	for (size_t i = 0; i < list->count; i++)
+		if (copy_member(&list->members[i], from->members[i], e) < 0)
+			return -1;
+	return 0;
 }
 
 const char *etcd_cluster_label(const char *name, uint64_t id,
@@ -116,15 +96,23 @@ int etcd_cluster_list(struct etcd_client *c, size_t endpoint,
 	Etcd__MemberListRequest m = ETCD__MEMBER_LIST_REQUEST__INIT;
 	struct etcd_client_rpc rpc = { .method = "Cluster/MemberList",
 		.request = &m.base, .idempotent = 1 };
-	struct buf reply = BUF_INIT(BUF_MAX_RPC);
+	struct etcd_cluster list = ETCD_CLUSTER_INIT;
+	Etcd__Members *r;
 	int rc;
 
 	m.linearizable = linearizable;
-	rc = etcd_client_call(c, endpoint, &rpc, &reply, e);
-	if (rc == 0)
-		rc = decode_members(&reply, out, e);
-	buf_close(&reply);
-	return rc;
+	r = etcd_client_ask(c, endpoint, &rpc, &etcd__members__descriptor, e);
+	if (r == NULL)
+		return -1;
+	rc = copy_members(&list, r, e);
+	etcd__members__free_unpacked(r, NULL);
+	if (rc < 0) {
+		etcd_cluster_clear(&list);
+		return -1;
+	}
+	etcd_cluster_clear(out);
+	*out = list;
+	return 0;
 }
 
 int etcd_cluster_add(struct etcd_client *c, const char *peer_urls,
@@ -133,32 +121,28 @@ int etcd_cluster_add(struct etcd_client *c, const char *peer_urls,
 	Etcd__MemberAddRequest m = ETCD__MEMBER_ADD_REQUEST__INIT;
 	struct etcd_client_rpc rpc = { .method = "Cluster/MemberAdd",
 		.request = &m.base };
-	struct buf reply = BUF_INIT(BUF_MAX_RPC);
 	Etcd__MemberAddResponse *r = NULL;
 	struct strvec urls = STRVEC_INIT;
 	const char *url;
 	size_t len;
-	int rc;
+	int rc = 0;
 
 	while (strsplit_next(&peer_urls, ",", &url, &len))
 		strvec_add(&urls, "%.*s", (int)len, url);
 	m.n_peer_urls = urls.count;
 	m.peer_urls = urls.list;
 	m.is_learner = learner;
-	rc = strvec_check(&urls, e);
-	if (rc == 0)
-		rc = etcd_client_call(c, ETCD_CLIENT_ANY, &rpc, &reply, e);
-	if (rc == 0) {
-		r = etcd__member_add_response__unpack(
-			NULL, reply.len, (const uint8_t *)reply.data);
-		if (r == NULL || r->member == NULL)
-			rc = etcd_client_undecodable("MemberAdd", e);
-		else
-			*out_id = r->member->id;
-	}
-	etcd__member_add_response__free_unpacked(r, NULL);
+	if (strvec_check(&urls, e) == 0)
+		r = etcd_client_ask(c, ETCD_CLIENT_ANY, &rpc,
+		                    &etcd__member_add_response__descriptor, e);
 	strvec_clear(&urls);
-	buf_close(&reply);
+	if (r == NULL)
+		return -1;
+	if (r->member == NULL)
+		rc = etcd_client_undecodable("MemberAdd", e);
+	else
+		*out_id = r->member->id;
+	etcd__member_add_response__free_unpacked(r, NULL);
 	return rc;
 }
 

@@ -42,33 +42,27 @@ static int read_compact_key(struct etcd_client *c, size_t endpoint,
 	Etcd__RangeRequest m = ETCD__RANGE_REQUEST__INIT;
 	const struct etcd_client_rpc rpc = { .method = "KV/Range",
 		.request = &m.base, .idempotent = 1 };
-	struct buf reply = BUF_INIT(BUF_MAX_RPC);
-	Etcd__RangeResponse *r = NULL;
+	Etcd__RangeResponse *r;
 	char number[NUMBER_MAX + 1] = "";
-	int rc;
 
 	m.key = (ProtobufCBinaryData){
 		strlen(COMPACT_KEY), (uint8_t *)COMPACT_KEY,
 	};
 	m.revision = revision;
 	m.serializable = 1;
-	rc = etcd_client_call(c, endpoint, &rpc, &reply, e);
+	r = etcd_client_ask(c, endpoint, &rpc,
+	                    &etcd__range_response__descriptor, e);
 	*out = 0;
-	*out_past = rc < 0 && etcd_client_fault(c) == ETCD_FAULT_COMPACTED;
-	if (rc == 0)
-		r = etcd__range_response__unpack(NULL, reply.len,
-		                                 (const uint8_t *)reply.data);
-	if (rc == 0 && r == NULL)
-		rc = etcd_client_undecodable("Range", e);
-	if (r != NULL && r->n_kvs == 1 && r->kvs[0]->value.len <= NUMBER_MAX) {
+	*out_past = r == NULL && etcd_client_fault(c) == ETCD_FAULT_COMPACTED;
+	if (r == NULL)
+		return *out_past ? 0 : -1;
+	if (r->n_kvs == 1 && r->kvs[0]->value.len <= NUMBER_MAX) {
 		(void)memcpy(number, r->kvs[0]->value.data,
 		             r->kvs[0]->value.len);
 		*out = strtoll(number, NULL, 10);
 	}
-	if (r != NULL)
-		etcd__range_response__free_unpacked(r, NULL);
-	buf_close(&reply);
-	return *out_past ? 0 : rc;
+	etcd__range_response__free_unpacked(r, NULL);
+	return 0;
 }
 
 static int is_past(struct etcd_client *c, size_t endpoint, int64_t revision,

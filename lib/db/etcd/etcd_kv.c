@@ -19,23 +19,6 @@ static struct etcd_kv_bytes bytes(ProtobufCBinaryData b)
 	return (struct etcd_kv_bytes){ b.data, b.len };
 }
 
-struct etcd_kv_bytes etcd_kv_prefix_end(struct etcd_kv_bytes prefix, void *to)
-{
-	unsigned char *end = to;
-	size_t n = prefix.len;
-
-	if (n > 0)
-		(void)memcpy(end, prefix.data, n);
-	while (n > 0 && end[n - 1] == 0xff)
-		n--;
-	if (n == 0) {
-		end[0] = 0;
-		return (struct etcd_kv_bytes){ end, 1 };
-	}
-	end[n - 1]++;
-	return (struct etcd_kv_bytes){ end, n };
-}
-
 /* ---- ranges ---- */
 
 /* The state of a paginated range request. */
@@ -167,7 +150,7 @@ static int revision_of(const struct buf *b, int64_t *out, const char *method,
 
 	if (r == NULL || r->header == NULL)
 		rc = etcd_client_undecodable(method, e);
-	else if (out != NULL)
+	else
 		*out = r->header->revision;
 	etcd__header_only__free_unpacked(r, NULL);
 	return rc;
@@ -189,97 +172,4 @@ int etcd_kv_revision(struct etcd_client *c, size_t endpoint, int64_t *out,
 		rc = revision_of(&reply, out, rpc.method, e);
 	buf_close(&reply);
 	return rc;
-}
-
-/* ---- writing ---- */
-
-/* Run a write call and return the new revision. */
-static int write_call(struct etcd_client *c, const struct etcd_client_rpc *rpc,
-                      int64_t *out_revision, struct err *e)
-{
-	struct buf reply = BUF_INIT(BUF_MAX_RPC);
-	int rc = etcd_client_call(c, ETCD_CLIENT_ANY, rpc, &reply, e);
-
-	if (rc == 0)
-		rc = revision_of(&reply, out_revision, rpc->method, e);
-	buf_close(&reply);
-	return rc;
-}
-
-int etcd_kv_put(struct etcd_client *c, struct etcd_kv_bytes key,
-                struct etcd_kv_bytes value, int64_t *out_revision,
-                struct err *e)
-{
-	Etcd__PutRequest m = ETCD__PUT_REQUEST__INIT;
-	struct etcd_client_rpc rpc = { .method = "KV/Put",
-		.request = &m.base };
-
-	m.key = binary(key);
-	m.value = binary(value);
-	return write_call(c, &rpc, out_revision, e);
-}
-
-int etcd_kv_put_all(struct etcd_client *c, const struct etcd_kv_pair *pairs,
-                    size_t n, int64_t *out_revision, struct err *e)
-{
-	Etcd__TxnRequest m = ETCD__TXN_REQUEST__INIT;
-	struct etcd_client_rpc rpc = { .method = "KV/Txn",
-		.request = &m.base };
-	Etcd__PutRequest puts[ETCD_KV_TXN_MAX];
-	Etcd__RequestOp ops[ETCD_KV_TXN_MAX], *list[ETCD_KV_TXN_MAX];
-
-	if (n > ETCD_KV_TXN_MAX)
-		return err_set(e, ERR_USAGE,
-		               "%zu operations exceed the limit of %d per "
-		               "transaction", n, ETCD_KV_TXN_MAX);
-	for (size_t i = 0; i < n; i++) {
-		etcd__put_request__init(&puts[i]);
-		puts[i].key = binary(pairs[i].key);
-		puts[i].value = binary(pairs[i].value);
-		etcd__request_op__init(&ops[i]);
-		ops[i].request_case = ETCD__REQUEST_OP__REQUEST_PUT;
-		ops[i].put = &puts[i];
-		list[i] = &ops[i];
-	}
-	m.n_success = n;
-	m.success = list;
-	return write_call(c, &rpc, out_revision, e);
-}
-
-int etcd_kv_delete(struct etcd_client *c, struct etcd_kv_bytes key,
-                   struct etcd_kv_bytes end, uint64_t *out_deleted,
-                   struct err *e)
-{
-	Etcd__DeleteRangeRequest m = ETCD__DELETE_RANGE_REQUEST__INIT;
-	struct etcd_client_rpc rpc = { .method = "KV/DeleteRange",
-		.request = &m.base };
-	struct buf reply = BUF_INIT(BUF_MAX_RPC);
-	Etcd__DeleteRangeResponse *r = NULL;
-	int rc;
-
-	m.key = binary(key);
-	m.range_end = binary(end);
-	rc = etcd_client_call(c, ETCD_CLIENT_ANY, &rpc, &reply, e);
-	if (rc == 0) {
-		r = etcd__delete_range_response__unpack(
-			NULL, reply.len, (const uint8_t *)reply.data);
-		if (r == NULL || r->deleted < 0)
-			rc = etcd_client_undecodable("DeleteRange", e);
-		else if (out_deleted != NULL)
-			*out_deleted = (uint64_t)r->deleted;
-	}
-	etcd__delete_range_response__free_unpacked(r, NULL);
-	buf_close(&reply);
-	return rc;
-}
-
-int etcd_kv_compact(struct etcd_client *c, int64_t revision, struct err *e)
-{
-	Etcd__CompactionRequest m = ETCD__COMPACTION_REQUEST__INIT;
-	struct etcd_client_rpc rpc = { .method = "KV/Compact",
-		.request = &m.base, .slow = 1 };
-
-	m.revision = revision;
-	m.physical = 1;
-	return write_call(c, &rpc, NULL, e);
 }

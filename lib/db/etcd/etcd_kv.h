@@ -1,7 +1,6 @@
-/* etcd_kv.h - reads and writes keys.
+/* etcd_kv.h - reads keys.
  *
- * Keys and values are byte strings. Calls go to any reachable endpoint. A write
- * is not retried if its response was lost. */
+ * Keys and values are byte strings. Calls go to any reachable endpoint. */
 #ifndef ETCD_ETCD_KV_H
 #define ETCD_ETCD_KV_H
 
@@ -10,8 +9,6 @@
 
 #include "db/etcd/etcd_client.h"
 #include "util/base/err.h"
-
-enum { ETCD_KV_TXN_MAX = 128 };         /* operations; etcd's default */
 
 struct etcd_kv_bytes {
 	const void *data;
@@ -51,25 +48,5 @@ int etcd_kv_range(struct etcd_client *c, const struct etcd_kv_range *range,
  * serves only after it has caught up with a quorum. */
 int etcd_kv_revision(struct etcd_client *c, size_t endpoint, int64_t *out,
                      struct err *e) MUST_USE;
-/* Compute the range end for all keys with `prefix`. `to` must hold prefix.len +
- * 1 bytes. */
-struct etcd_kv_bytes etcd_kv_prefix_end(struct etcd_kv_bytes prefix, void *to);
-
-/* `out_revision` may be NULL in all of these. */
-int etcd_kv_put(struct etcd_client *c, struct etcd_kv_bytes key,
-                struct etcd_kv_bytes value, int64_t *out_revision,
-                struct err *e) MUST_USE;
-/* Put up to ETCD_KV_TXN_MAX pairs in one revision. Only their keys and values
- * are used. */
-int etcd_kv_put_all(struct etcd_client *c, const struct etcd_kv_pair *pairs,
-                    size_t n, int64_t *out_revision, struct err *e) MUST_USE;
-/* `end` as in struct etcd_kv_range. */
-int etcd_kv_delete(struct etcd_client *c, struct etcd_kv_bytes key,
-                   struct etcd_kv_bytes end, uint64_t *out_deleted,
-                   struct err *e) MUST_USE;
-/* Compact the history before `revision`, and wait for the physical
- * compaction. */
-int etcd_kv_compact(struct etcd_client *c, int64_t revision,
-                    struct err *e) MUST_USE;
 
 #endif

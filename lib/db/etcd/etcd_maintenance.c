@@ -119,13 +119,21 @@ int etcd_maintenance_move_leader(struct etcd_client *c, size_t endpoint,
 
 /* ---- hashes ---- */
 
-static int decode_hash(const struct buf *b, struct etcd_maintenance_hash *out,
-                       struct err *e)
+int etcd_maintenance_hash(struct etcd_client *c, size_t endpoint,
+                          int64_t revision, struct etcd_maintenance_hash *out,
+                          struct err *e)
 {
-	Etcd__HashKvResponse *r = etcd__hash_kv_response__unpack(
-		NULL, b->len, (const uint8_t *)b->data);
+	Etcd__HashKvRequest m = ETCD__HASH_KV_REQUEST__INIT;
+	struct etcd_client_rpc rpc = { .method = "Maintenance/HashKV",
+		.request = &m.base, .idempotent = 1, .slow = 1 };
+	Etcd__HashKvResponse *r;
 
-	if (r == NULL || r->header == NULL) {
+	m.revision = revision;
+	r = etcd_client_ask(c, endpoint, &rpc,
+	                    &etcd__hash_kv_response__descriptor, e);
+	if (r == NULL)
+		return -1;
+	if (r->header == NULL) {
 		etcd__hash_kv_response__free_unpacked(r, NULL);
 		return etcd_client_undecodable("HashKV", e);
 	}
@@ -140,24 +148,6 @@ static int decode_hash(const struct buf *b, struct etcd_maintenance_hash *out,
 	return 0;
 }
 
-int etcd_maintenance_hash(struct etcd_client *c, size_t endpoint,
-                          int64_t revision, struct etcd_maintenance_hash *out,
-                          struct err *e)
-{
-	Etcd__HashKvRequest m = ETCD__HASH_KV_REQUEST__INIT;
-	struct etcd_client_rpc rpc = { .method = "Maintenance/HashKV",
-		.request = &m.base, .idempotent = 1, .slow = 1 };
-	struct buf reply = BUF_INIT(BUF_MAX_RPC);
-	int rc;
-
-	m.revision = revision;
-	rc = etcd_client_call(c, endpoint, &rpc, &reply, e);
-	if (rc == 0)
-		rc = decode_hash(&reply, out, e);
-	buf_close(&reply);
-	return rc;
-}
-
 _Bool etcd_maintenance_hash_is_quick(const struct etcd_maintenance_status *s)
 {
 	uint64_t bytes = s->db_in_use > 0 ? s->db_in_use : s->db_size;
@@ -167,13 +157,20 @@ _Bool etcd_maintenance_hash_is_quick(const struct etcd_maintenance_status *s)
 
 /* ---- alarms ---- */
 
-static int decode_alarms(const struct buf *b,
-                         struct etcd_maintenance_alarms *out, struct err *e)
+int etcd_maintenance_alarms(struct etcd_client *c, size_t endpoint,
+                            struct etcd_maintenance_alarms *out, struct err *e)
 {
-	Etcd__AlarmResponse *r = etcd__alarm_response__unpack(
-		NULL, b->len, (const uint8_t *)b->data);
+	Etcd__AlarmRequest m = ETCD__ALARM_REQUEST__INIT;
+	struct etcd_client_rpc rpc = { .method = "Maintenance/Alarm",
+		.request = &m.base, .idempotent = 1 };
+	Etcd__AlarmResponse *r;
 
-	if (r == NULL || r->n_alarms > ETCD_MAINTENANCE_ALARMS_MAX) {
+	m.action = ALARM_GET;
+	r = etcd_client_ask(c, endpoint, &rpc,
+	                    &etcd__alarm_response__descriptor, e);
+	if (r == NULL)
+		return -1;
+	if (r->n_alarms > ETCD_MAINTENANCE_ALARMS_MAX) {
 		etcd__alarm_response__free_unpacked(r, NULL);
 		return etcd_client_undecodable("Alarm", e);
 	}
@@ -185,23 +182,6 @@ static int decode_alarms(const struct buf *b,
 		};
 	etcd__alarm_response__free_unpacked(r, NULL);
 	return 0;
-}
-
-int etcd_maintenance_alarms(struct etcd_client *c, size_t endpoint,
-                            struct etcd_maintenance_alarms *out, struct err *e)
-{
-	Etcd__AlarmRequest m = ETCD__ALARM_REQUEST__INIT;
-	struct etcd_client_rpc rpc = { .method = "Maintenance/Alarm",
-		.request = &m.base, .idempotent = 1 };
-	struct buf reply = BUF_INIT(BUF_MAX_RPC);
-	int rc;
-
-	m.action = ALARM_GET;
-	rc = etcd_client_call(c, endpoint, &rpc, &reply, e);
-	if (rc == 0)
-		rc = decode_alarms(&reply, out, e);
-	buf_close(&reply);
-	return rc;
 }
 
 int etcd_maintenance_disarm(struct etcd_client *c,

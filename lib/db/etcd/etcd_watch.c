@@ -42,23 +42,16 @@ int etcd_watch_lease(struct etcd_client *c, size_t endpoint, int64_t id,
 	Etcd__LeaseTimeToLiveRequest m = ETCD__LEASE_TIME_TO_LIVE_REQUEST__INIT;
 	const struct etcd_client_rpc rpc = { .method = "Lease/LeaseTimeToLive",
 		.request = &m.base, .idempotent = 1 };
-	struct buf reply = BUF_INIT(BUF_MAX_RPC);
 	Etcd__LeaseTimeToLiveResponse *r;
-	int rc;
 
 	m.id = id;
-	rc = etcd_client_call(c, endpoint, &rpc, &reply, e);
-	if (rc == 0) {
-		r = etcd__lease_time_to_live_response__unpack(
-			NULL, reply.len, (const uint8_t *)reply.data);
-		if (r == NULL)
-			rc = etcd_client_undecodable("LeaseTimeToLive", e);
-		else
-			*out_ttl_s = r->ttl > 0 ? r->granted_ttl : 0;
-		etcd__lease_time_to_live_response__free_unpacked(r, NULL);
-	}
-	buf_close(&reply);
-	return rc;
+	r = etcd_client_ask(c, endpoint, &rpc,
+	                    &etcd__lease_time_to_live_response__descriptor, e);
+	if (r == NULL)
+		return -1;
+	*out_ttl_s = r->ttl > 0 ? r->granted_ttl : 0;
+	etcd__lease_time_to_live_response__free_unpacked(r, NULL);
+	return 0;
 }
 
 int etcd_watch_leases(struct etcd_client *c, size_t endpoint,
@@ -68,20 +61,15 @@ int etcd_watch_leases(struct etcd_client *c, size_t endpoint,
 	Etcd__Empty m = ETCD__EMPTY__INIT;
 	const struct etcd_client_rpc rpc = { .method = "Lease/LeaseLeases",
 		.request = &m.base, .idempotent = 1 };
-	struct buf reply = BUF_INIT(BUF_MAX_RPC);
-	Etcd__LeaseLeasesResponse *r = NULL;
-	int rc = etcd_client_call(c, endpoint, &rpc, &reply, e);
+	Etcd__LeaseLeasesResponse *r = etcd_client_ask(
+		c, endpoint, &rpc, &etcd__lease_leases_response__descriptor, e);
+	int rc = 0;
 
-	if (rc == 0) {
-		r = etcd__lease_leases_response__unpack(
-			NULL, reply.len, (const uint8_t *)reply.data);
-		if (r == NULL)
-			rc = etcd_client_undecodable("LeaseLeases", e);
-	}
-	for (size_t i = 0; rc == 0 && r != NULL && i < r->n_leases; i++)
+	if (r == NULL)
+		return -1;
+	for (size_t i = 0; rc == 0 && i < r->n_leases; i++)
 		rc = on_lease(arg, r->leases[i]->id, e);
 	etcd__lease_leases_response__free_unpacked(r, NULL);
-	buf_close(&reply);
 	return rc;
 }
 

@@ -10,7 +10,6 @@
 
 #include "db/etcd/etcd_client.h"
 #include "db/etcd/etcd_errors.h"
-#include "db/etcd/etcd_kv.h"
 #include "db/etcd/snapshot_stream.h"
 #include "util/base/buf.h"
 
@@ -330,30 +329,6 @@ static void classifies_errors_by_message(void **state)
 			    "hashes require a user with the root role");
 }
 
-static void computes_the_prefix_range_end(void **state)
-{
-	static const struct {
-		const char *prefix;
-		size_t len;
-		const char *end;
-		size_t end_len;
-	} cases[] = {
-		{"a", 1, "b", 1},     {"a/", 2, "a0", 2},
-		{"a\xff", 2, "b", 1}, {"\xff\xff", 2, "\0", 1},
-		{"", 0, "\0", 1},
-	};
-	char to[8];
-
-	(void)state;
-	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct etcd_kv_bytes prefix = {cases[i].prefix, cases[i].len};
-		struct etcd_kv_bytes end = etcd_kv_prefix_end(prefix, to);
-
-		assert_int_equal(end.len, cases[i].end_len);
-		assert_memory_equal(end.data, cases[i].end, end.len);
-	}
-}
-
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -365,7 +340,6 @@ int main(void)
 		cmocka_unit_test(rejects_endless_empty_messages),
 		cmocka_unit_test(rejects_malformed_messages),
 		cmocka_unit_test(classifies_errors_by_message),
-		cmocka_unit_test(computes_the_prefix_range_end),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
