@@ -63,6 +63,19 @@ static int locate_in_dir(struct source *out, const char *dir, const char *arg,
 	return rc;
 }
 
+static int locate_in_local_destination(struct source *out, const char *dir,
+                                       const char *arg, struct err *e)
+{
+	struct store *store = NULL;
+
+	/* This reports a missing directory as a missing destination. */
+	if (store_url_open(&store, &(struct store_url){ .at = dir }, NULL,
+	                   e) < 0 && e->kind == ERR_MISSING)
+		return -1;
+	store_close(store);
+	return locate_in_dir(out, dir, arg, e);
+}
+
 int source_locate(struct source *out, const struct invocation *inv,
                   const char *arg, struct err *e)
 {
@@ -80,7 +93,7 @@ int source_locate(struct source *out, const struct invocation *inv,
 		return 0;
 	}
 	if (strchr(dest, '/') != NULL)
-		return locate_in_dir(out, dest, arg, e);
+		return locate_in_local_destination(out, dest, arg, e);
 	(void)snprintf(out->text, sizeof(out->text), "%s:%s", dest, arg);
 	if (locator_is_elsewhere(out->text))
 		return 0;

@@ -11,6 +11,7 @@
 #include "lifeboat/fetch.h"
 #include "lifeboat/frontend.h"
 #include "lifeboat/source.h"
+#include "restore/cmd/commands.h"
 #include "util/base/env.h"
 #include "util/base/suffix.h"
 #include "util/formats/yaml.h"
@@ -243,33 +244,31 @@ int translate_diff(struct invocation *inv)
 	return read_snapshots(inv, &inv->command->route, 2, SOURCE_AT_TIME);
 }
 
-/* Does `text` name a snapshot in the local snapshot directory? */
-static _Bool is_local_name(const char *text)
-{
-	char name[STORE_NAME_MAX + 1];
-	struct store *store = NULL;
-	struct err unused = ERR_INIT;
-	_Bool found;
+struct second_snapshot {
+	struct invocation *inv;
+	struct source source;
+};
 
-	if (strchr(text, '/') != NULL || access(text, F_OK) == 0 ||
-	    locator_is_elsewhere(text))
-		return 0;
-	/* If this lookup fails, the backend's own lookup fails as well. */
-	found = locator_open(&store, text, name, NULL, &unused) == 0;
-	store_close(store);
-	return found;
+static int open_second(void *arg, const char **name, struct err *e)
+{
+	struct second_snapshot *b = arg;
+
+	if (source_open(&b->source, b->inv, *name, SOURCE_NEWEST, e) < 0)
+		return -1;
+	*name = b->source.text;
+	return 0;
 }
 
-/* The second argument is a snapshot or a kind, which only the backend can
- * decide.  The backend knows only the local directory, so a name that it would
- * find there is looked up in the location of the first snapshot instead. */
 int translate_undelete(struct invocation *inv)
 {
-	if (inv->argc > 1 && (has(inv, "destination") || has(inv, "cluster")) &&
-	    (strcmp(inv->argv[1], CATALOG_LATEST) == 0 ||
-	     is_local_name(inv->argv[1])))
-		return translate_diff(inv);
-	return translate_read(inv);
+	struct second_snapshot b = { .inv = inv, .source = SOURCE_INIT };
+	int code;
+
+	restore_cmd_undelete_resolve_with(open_second, &b);
+	code = translate_read(inv);
+	restore_cmd_undelete_resolve_with(NULL, NULL);
+	source_close(&b.source);
+	return code;
 }
 
 int translate_extract(struct invocation *inv)

@@ -23,4 +23,13 @@ int restore_cmd_diff(void *config, int argc, char **argv);
 int restore_cmd_undelete(void *config, int argc, char **argv);
 int restore_cmd_log(void *config, int argc, char **argv);
 
+/* Translates the name of a snapshot into an argument for the locator.  The
+ * result must stay valid until the command returns. */
+struct err;
+typedef int (*restore_cmd_resolver)(void *arg, const char **name,
+                                    struct err *e);
+/* Only `undelete` can decide whether its second argument is a snapshot.  If it
+ * is, it is passed to `resolve`, unless that is NULL. */
+void restore_cmd_undelete_resolve_with(restore_cmd_resolver resolve, void *arg);
+
 #endif

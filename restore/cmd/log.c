@@ -395,6 +395,28 @@ static int list_all(struct query *j, const char *where, struct err *e)
 	return j->timeline != NULL ? 0 : fail_no_log(j, where, e);
 }
 
+/* A URL without files below it may end in the abbreviated name of a snapshot.
+ * If it does not, the result of opening it as a directory, `rc`, stands. */
+static int retry_as_snapshot(struct query *j, const char *url, int rc)
+{
+	struct store_list files = STORE_LIST_INIT;
+	char name[STORE_NAME_MAX + 1];
+	struct err unused = ERR_INIT;
+	struct store *parent = NULL;
+	_Bool has_files = rc == 0 &&
+	                  store_list(j->store, &files, &unused) == 0 &&
+	                  files.count > 0;
+
+	store_list_clear(&files);
+	if (has_files || locator_open(&parent, url, name, NULL, &unused) < 0) {
+		store_close(parent);
+		return rc;
+	}
+	store_close(j->store);
+	j->store = parent;
+	return 0;
+}
+
 /* Open a local or remote directory, "DESTINATION:", or the store of a
  * snapshot. */
 static int open_store(struct query *j, const char *text, struct err *e)
@@ -405,6 +427,7 @@ static int open_store(struct query *j, const char *text, struct err *e)
 	            !suffix_matches(text, "/" CATALOG_LATEST);
 	const char *suffix = "";
 	struct stat st;
+	int rc;
 
 	if (stat(text, &st) == 0 && S_ISDIR(st.st_mode))
 		return local_store_open(&j->store, text, e);
@@ -413,7 +436,10 @@ static int open_store(struct query *j, const char *text, struct err *e)
 	else if (suffix_matches(text, ":"))
 		suffix = "any";
 	(void)snprintf(any, sizeof(any), "%s%s", text, suffix);
-	return locator_open(&j->store, any, name, NULL, e);
+	rc = locator_open_store(&j->store, any, name, NULL, e);
+	if (remote && (rc == 0 || e->kind == ERR_MISSING))
+		return retry_as_snapshot(j, text, rc);
+	return rc;
 }
 
 /* An empty result must not read as "nothing changed" unless that is known. */

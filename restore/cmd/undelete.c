@@ -340,17 +340,41 @@ static int fail_empty(struct undelete *j, const char *path, struct err *e)
 
 /* ---- arguments: A [B] [KIND[/NAME] | KIND NAME | /KEY] ---- */
 
-/* Can the second argument only be B? */
-static _Bool is_clearly_b(int argc, char **argv)
+static struct {
+	restore_cmd_resolver resolve;
+	void *arg;
+} resolver;
+
+void restore_cmd_undelete_resolve_with(restore_cmd_resolver resolve, void *arg)
+{
+	resolver.resolve = resolve;
+	resolver.arg = arg;
+}
+
+static _Bool is_file(const char *path)
 {
 	struct stat st;
 
+	return stat(path, &st) == 0 && !S_ISDIR(st.st_mode);
+}
+
+/* A file stands for itself, because B may be the output of kubectl. */
+static int open_b(struct undelete *j, const char *name, struct err *e)
+{
+	if (resolver.resolve != NULL && !is_file(name) &&
+	    resolver.resolve(resolver.arg, &name, e) < 0)
+		return -1;
+	return live_objects_open(&j->m.now, name, e);
+}
+
+/* Can the second argument only be B? */
+static _Bool is_clearly_b(int argc, char **argv)
+{
 	if (argc < 2)
 		return 0;
 	return argc == 4 || strcmp(argv[1], CATALOG_LATEST) == 0 ||
 	       (argc == 3 && strchr(argv[1], '/') != NULL) ||
-	       (stat(argv[1], &st) == 0 && !S_ISDIR(st.st_mode)) ||
-	       locator_is_elsewhere(argv[1]);
+	       is_file(argv[1]) || locator_is_elsewhere(argv[1]);
 }
 
 static int parse_selector(struct undelete *j, int argc, char **argv,
@@ -368,7 +392,7 @@ static int retry_as_b(struct undelete *j, int argc, char **argv, struct err *e)
 {
 	struct err why = ERR_INIT;
 
-	if (live_objects_open(&j->m.now, argv[1], &why) == 0) {
+	if (open_b(j, argv[1], &why) == 0) {
 		j->m.compared = 1;
 		if (parse_selector(j, argc, argv, e) < 0)
 			return -1;
@@ -396,7 +420,7 @@ static int open_inputs(struct undelete *j, int argc, char **argv, struct err *e)
 	    selector_learn(&m->pick, &m->d.view, e) < 0)
 		return -1;
 	if (m->compared)
-		return live_objects_open(&m->now, argv[1], e);
+		return open_b(j, argv[1], e);
 	if (argc > 1 && !selector_is_recognized(&m->pick, &m->d.view))
 		return retry_as_b(j, argc, argv, e);
 	return 0;

@@ -15,12 +15,24 @@ const struct destination *destinations_at(const struct settings *s, size_t i)
 int destinations_find(const struct settings *s, char *word,
                       struct destination *out, struct err *e)
 {
-	for (size_t i = 0; i < s->dests.count; i++)
-		if (strcmp(destination_name(destinations_at(s, i)),
-		           word) == 0) {
-			*out = *destinations_at(s, i);
+	size_t same_url = 0;
+
+	for (size_t i = 0; i < s->dests.count; i++) {
+		const struct destination *p = destinations_at(s, i);
+
+		if (strcmp(destination_name(p), word) == 0) {
+			*out = *p;
 			return 0;
 		}
+		if (destination_compare_urls(p->at, word) == 0) {
+			*out = *p;
+			same_url++;
+		}
+	}
+	if (same_url > 1)
+		return destination_refuse_shared_url(word, e);
+	if (same_url == 1)
+		return 0;
 	if (strchr(word, '/') == NULL)
 		return err_set(e, ERR_USAGE, "unknown destination '%.200s': "
 		               "use a name from 'destinations' in the "

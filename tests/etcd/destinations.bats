@@ -207,14 +207,14 @@ in_bucket() { "$restore" ls s3://bucket/latest 2>&1 | grep -q "$1"; } # KEY
 	run -0 env -u AWS_ENDPOINT_URL "$restore" status "minio:$name"
 	[[ $output == *"minio:$name"* ]]
 	run -6 "$restore" status minio:none
-	[[ $output == *"has no object 'a/none'"* ]]
+	[[ $output == *"no snapshot 'none' in 'minio'"* ]]
 	run -6 "$restore" status none:none
 	[[ $output == *"'none:none'"* ]]
 	echo '{' >"$LIFEBOAT_PLACES"
 	run -2 "$restore" status "minio:$name"
 	[[ $output == *"cannot look up destination 'minio'"* ]]
-	run -6 "$restore" status "s3://bucket/a/${name%.zst}"
-	[[ $output == *"has no object 'a/${name%.zst}'"*"did you mean '$name'?" ]]
+	run -6 "$restore" status "s3://bucket/a/${name%.zst}.zts"
+	[[ $output == *"no snapshot '${name%.zst}.zts' in 's3://bucket/a'"*"did you mean '$name'?" ]]
 	run -2 "$restore" status "s3://none/$name"
 	[[ $output == *" returned NoSuchBucket: "* ]]
 	run -2 "$restore" status s3://bucket

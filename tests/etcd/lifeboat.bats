@@ -109,3 +109,63 @@ log_shows() { "$lifeboat" log 2>/dev/null | grep -q "$1"; }
 	LIFEBOAT_CONFIG=typo.yml run -6 "$lifeboat" ls latest
 	[[ $output == *"'typo.yml', which does not exist"* ]]
 }
+
+@test "a URL gets the settings of the destination that has it" {
+	snap_store
+	printf '%s\n' '[default]' aws_access_key_id=known \
+		aws_secret_access_key=secret >keys
+	chmod 600 keys
+	entry="url: s3://bucket/a/, endpoint: '$store', credentials_file: $PWD/keys"
+	sed -i "s|^destinations:.*|destinations:\n- {name: minio, $entry}|" c.yml
+	# These reach the same server, which rejects the key.
+	export AWS_SECRET_ACCESS_KEY=wrong
+	put prices
+	"$lifeboat" snapshot save first
+	rm "$folder/first.tar.zst"
+	run -0 "$lifeboat" snapshot list --destination s3://bucket/a
+	[[ $output == *first* ]]
+	run -0 "$lifeboat" ls first -n shop --destination s3://bucket/a
+	[[ $output == *prices* ]]
+	"$lifeboat" snapshot fetch s3://bucket/a/latest
+	"$lifeboat" restore data-dir s3://bucket/a/first --data-dir data
+	echo "- {name: other, $entry}" >>c.yml
+	run -2 "$lifeboat" ls s3://bucket/a/first
+	[[ $output == *"several destinations have the URL 's3://bucket/a'"* ]]
+	run -2 "$lifeboat" snapshot list s3://bucket/a
+	[[ $output == *"several destinations have the URL 's3://bucket/a'"* ]]
+	"$lifeboat" ls other:first
+}
+
+@test "names in a destination are abbreviated like local ones" {
+	put prices
+	"$lifeboat" snapshot save first
+	"$lifeboat" snapshot save configmaps-moved
+	etcd_ctl_at s del /registry/configmaps/shop/prices
+	"$lifeboat" snapshot save second
+	rm "$folder"/*.tar.zst
+	"$lifeboat" snapshot info nas:fir
+	for where in nas "$PWD/nas"; do
+		run -0 "$lifeboat" diff first second --destination "$where"
+		[[ $output == *"- "*prices* ]]
+		run -0 "$lifeboat" undelete first second -n shop --destination "$where"
+		[[ $output == *"name: prices"* ]]
+		# A kind takes precedence over a snapshot whose name starts with it.
+		run -0 "$lifeboat" undelete first configmaps -n shop --destination "$where"
+		[[ $output == *"name: prices"* && $output != *configmaps-moved* ]]
+		run -6 "$lifeboat" undelete first secnod -n shop --destination "$where"
+		[[ $output == *"no snapshot 'secnod'"* ]]
+	done
+	cp nas/first.tar.zst nas/final.tar.zst
+	run -2 "$lifeboat" ls nas:fi
+	[[ $output == *"ambiguous name: 2 files in 'nas'"* ]]
+}
+
+@test "a missing destination is not called a snapshot directory" {
+	rmdir nas
+	for command in "snapshot list nas:" "ls nas:latest" "log nas:" \
+		"ls latest --destination $PWD/nas"; do
+		# shellcheck disable=SC2086  # words
+		run -6 "$lifeboat" $command
+		[[ $output == *"destination directory '$PWD/nas' does not exist"* ]]
+	done
+}

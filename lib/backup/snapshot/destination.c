@@ -13,11 +13,15 @@ static const char *const addressings[] = { "auto", "path", "host", NULL };
 
 #define OF(field) offsetof(struct destination, field)
 
+enum { URL, NAME };
+
 const struct cli_opt destination_options[] = {
+	[URL] =
 	{ .name = "url", .similar = "path dir address uri bucket",
 	  .type = CLI_PATH, .offset = OF(at), .yaml = "url", .yaml_alias = "at",
 	  .help = "a directory such as an NFS mount, "
 	  "ssh://user@host:port/path or s3://bucket/prefix" },
+	[NAME] =
 	{ .name = "name", .type = CLI_TEXT, .offset = OF(name), .yaml = "name",
 	  .help = "name for logs, metrics and --destination; the default is "
 	  "the URL" },
@@ -82,8 +86,31 @@ int destination_open(struct store **out, const struct destination *p,
 	return store_url_open(out, &a, stop, e);
 }
 
-int destination_find(struct destination *out, const char *path,
-                     const char *name, struct err *e)
+static size_t trimmed_length(const char *url)
+{
+	size_t len = strlen(url);
+
+	while (len > 1 && url[len - 1] == '/')
+		len--;
+	return len;
+}
+
+int destination_compare_urls(const char *a, const char *b)
+{
+	size_t len = trimmed_length(a);
+
+	return len != trimmed_length(b) || strncmp(a, b, len) != 0;
+}
+
+int destination_refuse_shared_url(const char *url, struct err *e)
+{
+	(void)err_set(e, ERR_USAGE, "several destinations have the URL "
+	              "'%.200s'", url);
+	return err_hint(e, "select one by its 'name' in the configuration");
+}
+
+static int find(struct destination *out, const char *path,
+                const struct cli_yaml_match *m, struct err *e)
 {
 	static const struct cli_table table = {
 		.key = DESTINATION_KEY, .alias = DESTINATION_KEY_ALIAS,
@@ -91,7 +118,29 @@ int destination_find(struct destination *out, const char *path,
 	};
 
 	(void)memset(out, 0, sizeof(*out));
-	return cli_yaml_find_row(&table, path, "name", name, out, e);
+	return cli_yaml_find_row(&table, path, m, out, e);
+}
+
+int destination_find(struct destination *out, const char *path,
+                     const char *name, struct err *e)
+{
+	const struct cli_yaml_match m = {
+		&destination_options[NAME], name, strcmp,
+	};
+	int count = find(out, path, &m, e);
+
+	return count > 1 ? 1 : count;
+}
+
+int destination_find_url(struct destination *out, const char *path,
+                         const char *url, struct err *e)
+{
+	const struct cli_yaml_match m = {
+		&destination_options[URL], url, destination_compare_urls,
+	};
+	int count = find(out, path, &m, e);
+
+	return count > 1 ? destination_refuse_shared_url(url, e) : count;
 }
 
 void destination_clear(struct destination *p)

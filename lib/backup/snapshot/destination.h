@@ -36,6 +36,13 @@ int destination_open(struct store **out, const struct destination *p,
  * 0 if there is none.  Call destination_clear() afterwards, even on failure. */
 int destination_find(struct destination *out, const char *path,
                      const char *name, struct err *e) MUST_USE;
+/* The same by URL.  It is an error if several destinations have that URL. */
+int destination_find_url(struct destination *out, const char *path,
+                         const char *url, struct err *e) MUST_USE;
+/* Return 0 if the URLs are equal apart from trailing slashes. */
+int destination_compare_urls(const char *a, const char *b);
+/* Fail because `url` does not identify one destination. */
+int destination_refuse_shared_url(const char *url, struct err *e);
 void destination_clear(struct destination *p);
 
 #endif

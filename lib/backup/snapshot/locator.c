@@ -16,7 +16,6 @@
 #include "util/base/env.h"
 #include "util/base/strtrunc.h"
 #include "util/base/suffix.h"
-#include "util/base/suggest.h"
 #include "util/files/file.h"
 #include "util/formats/yaml.h"
 
@@ -187,13 +186,45 @@ _Bool locator_is_elsewhere(const char *text)
 	return is_elsewhere(text, &ignored) != 0;
 }
 
+/* Open a URL with the settings of the destination that has it, if any.  Only a
+ * bucket has such settings.  A URL must stay usable in an emergency, so an
+ * unreadable configuration file is skipped. */
+static int open_url(struct store **out, const char *url,
+                    const volatile sig_atomic_t *stop, struct err *e)
+{
+	const struct store_url plain = { .at = url };
+	struct destination dest = { .name = NULL };
+	struct err why = ERR_INIT;
+	const char *path;
+	int found = 0, rc;
+
+	if (!store_url_is_bucket(url))
+		return store_url_open(out, &plain, stop, e);
+	if (config_path(&path, e) < 0)
+		return -1;
+	if (!is_absent(path))
+		found = destination_find_url(&dest, path, url, &why);
+	if (found == 1) {
+		rc = destination_open(out, &dest, NULL, stop, e);
+	} else if (dest.at != NULL) {
+		*e = why;
+		rc = -1;
+	} else {
+		rc = store_url_open(out, &plain, stop, e);
+		if (rc < 0 && found < 0)
+			(void)err_hint(e, "the configured destinations are "
+			               "unknown: %s", why.text);
+	}
+	destination_clear(&dest);
+	return rc;
+}
+
 /* Open a snapshot that is given as a name, a path or a URL. */
 static int open_plain(struct store **out, const char *text,
                       char name[STORE_NAME_MAX + 1],
                       const volatile sig_atomic_t *stop, struct err *e)
 {
 	char directory[PATH_MAX], own[PATH_MAX], *slash;
-	const struct store_url a = { .at = directory };
 	int found = store_url_is_remote(text) ? 0 : find_snapshot(text, own, e);
 
 	if (found < 0)
@@ -212,17 +243,28 @@ static int open_plain(struct store **out, const char *text,
 	*slash = '\0';
 	if (directory[0] == '\0')
 		(void)snprintf(directory, sizeof(directory), "/");
-	return store_url_open(out, &a, stop, e);
+	return open_url(out, directory, stop, e);
 }
 
-/* Replace "latest" in `name` with the newest verified snapshot in `s`. */
-static int find_latest(struct store *s, const char *where,
-                       char name[STORE_NAME_MAX + 1], struct err *e)
+/* Replace "latest" or a part of a name with the file name.  `text` ends with
+ * `name`.  A full name needs no listing, which is slow in a remote store. */
+static int complete_name(struct store *s, const char *text,
+                         char name[STORE_NAME_MAX + 1], struct err *e)
 {
 	struct catalog all = CATALOG_INIT;
 	const struct catalog_entry *en = NULL;
-	int rc = catalog_read(&all, s, e);
+	struct store_item item;
+	char where[PATH_MAX];
+	int rc;
 
+	if (strcmp(name, CATALOG_LATEST) != 0) {
+		rc = store_stat(s, name, &item, e);
+		if (rc == 0 || e->kind != ERR_MISSING)
+			return rc;
+	}
+	strtrunc_copy(where, sizeof(where), text,
+	              strlen(text) - strlen(name) - 1);
+	rc = catalog_read(&all, s, e);
 	if (rc == 0)
 		rc = catalog_choose(&all, name, where, &en, e);
 	if (rc == 0)
@@ -231,13 +273,12 @@ static int find_latest(struct store *s, const char *where,
 	return rc;
 }
 
-int locator_open(struct store **out, const char *text,
-                 char name[STORE_NAME_MAX + 1],
-                 const volatile sig_atomic_t *stop, struct err *e)
+int locator_open_store(struct store **out, const char *text,
+                       char name[STORE_NAME_MAX + 1],
+                       const volatile sig_atomic_t *stop, struct err *e)
 {
 	struct store *download = locator_download_find(text);
 	struct destination dest;
-	_Bool elsewhere;
 	int rc;
 
 	if (download != NULL) {
@@ -246,7 +287,6 @@ int locator_open(struct store **out, const char *text,
 		return 0;
 	}
 	rc = find_destination(text, &dest, e);
-	elsewhere = rc == 1 || store_url_is_remote(text);
 	if (rc == 0) {
 		rc = open_plain(out, text, name, stop, e);
 	} else if (rc == 1) {
@@ -254,31 +294,19 @@ int locator_open(struct store **out, const char *text,
 		               strchr(text, ':') + 1);
 		rc = destination_open(out, &dest, NULL, stop, e);
 	}
-	if (rc == 0 && elsewhere && strcmp(name, CATALOG_LATEST) == 0)
-		rc = find_latest(*out, text, name, e);
 	destination_clear(&dest);
 	return rc;
 }
 
-/* Suggest a similar name, or report that the store itself is missing. */
-static void explain_missing(struct store *s, const char *name, struct err *e)
+int locator_open(struct store **out, const char *text,
+                 char name[STORE_NAME_MAX + 1],
+                 const volatile sig_atomic_t *stop, struct err *e)
 {
-	struct store_list all = STORE_LIST_INIT;
-	struct err why = ERR_INIT;
-	const char **names;
-
-	if (store_list(s, &all, &why) < 0) {
-		if (why.kind == ERR_USAGE || why.kind == ERR_MISSING)
-			*e = why;
-		return;
-	}
-	names = calloc(all.count + 1, sizeof(*names));
-	for (size_t i = 0; names != NULL && i < all.count; i++)
-		names[i] = all.items[i].name;
-	if (names != NULL)
-		suggest_hint(e, name, names, all.count);
-	free(names);
-	store_list_clear(&all);
+	if (locator_open_store(out, text, name, stop, e) < 0)
+		return -1;
+	if (!locator_is_elsewhere(text))
+		return 0;
+	return complete_name(*out, text, name, e);
 }
 
 int locator_read(const char *text, const volatile sig_atomic_t *stop,
@@ -297,8 +325,6 @@ int locator_read(const char *text, const volatile sig_atomic_t *stop,
 		rc = locator_open(&s, text, name, stop, e);
 	if (rc == 0)
 		rc = store_open(s, name, out_fd, e);
-	if (rc < 0 && s != NULL && e->kind == ERR_MISSING)
-		explain_missing(s, name, e);
 	store_close(s);
 	return rc;
 }

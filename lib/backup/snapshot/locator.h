@@ -2,8 +2,9 @@
  *
  * The argument is a path, a URL such as "s3://bucket/prefix/NAME",
  * "DESTINATION:NAME" for a destination in snapshotd.yml, or a name in the
- * snapshot directory (see catalog_choose()).  In every location, "latest" is
- * the newest verified snapshot. */
+ * snapshot directory.  Except in a path, a name may be abbreviated (see
+ * catalog_choose()).  In every location, "latest" is the newest verified
+ * snapshot.  A URL gets the settings of the destination that has it. */
 #ifndef SNAPSHOT_LOCATOR_H
 #define SNAPSHOT_LOCATOR_H
 
@@ -32,6 +33,12 @@ _Bool locator_is_elsewhere(const char *text);
 int locator_open(struct store **out, const char *text,
                  char name[STORE_NAME_MAX + 1],
                  const volatile sig_atomic_t *stop, struct err *e) MUST_USE;
+/* The same, but a name in a destination or URL is neither completed nor
+ * required to exist. */
+int locator_open_store(struct store **out, const char *text,
+                       char name[STORE_NAME_MAX + 1],
+                       const volatile sig_atomic_t *stop,
+                       struct err *e) MUST_USE;
 /* Open the snapshot for reading.  A remote one is first downloaded to an
  * unnamed file in $TMPDIR or /var/tmp.  ERR_MISSING if it does not exist. */
 int locator_read(const char *text, const volatile sig_atomic_t *stop,

@@ -1,6 +1,7 @@
 /* store_url.c - parse a destination URL and open its store. */
 #include "backup/store/store_url.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -186,5 +187,12 @@ int store_url_open(struct store **out, const struct store_url *a,
 		return open_bucket(out, a, stop, e);
 	if (host != NULL)
 		return open_ssh(out, host, stop, e);
-	return local_store_open(out, a->at, e);
+	if (local_store_open(out, a->at, e) == 0)
+		return 0;
+	if (e->kind == ERR_MISSING) {
+		(void)err_set(e, ERR_MISSING, "destination directory '%s' "
+		              "does not exist", a->at);
+		e->sys = ENOENT;
+	}
+	return -1;
 }

@@ -327,14 +327,17 @@ int cli_yaml_read(struct cli *cli, const char *path, void *config,
 	return rc;
 }
 
-static _Bool is_row(const struct yaml_node *n, const char *key,
-                    const char *value)
+static _Bool is_row(const struct yaml_node *n, const struct cli_yaml_match *m)
 {
-	const struct yaml_node *v = n->kind == YAML_MAP ? yaml_get(n, key)
-	                                                : NULL;
+	const struct yaml_node *v;
 
+	if (n->kind != YAML_MAP)
+		return 0;
+	v = yaml_get(n, m->column->yaml);
+	if (v == NULL && m->column->yaml_alias != NULL)
+		v = yaml_get(n, m->column->yaml_alias);
 	return v != NULL && v->kind == YAML_SCALAR &&
-	       strcmp(v->text, value) == 0;
+	       m->compare(v->text, m->value) == 0;
 }
 
 /* Find the table's list under its key or its alias; *out may be NULL. */
@@ -355,8 +358,7 @@ static int find_list(const struct yaml *conf, const struct cli_table *t,
 }
 
 int cli_yaml_find_row(const struct cli_table *t, const char *path,
-                      const char *key, const char *value, void *row,
-                      struct err *e)
+                      const struct cli_yaml_match *m, void *row, struct err *e)
 {
 	const struct cli_program p = { .name = "", .opts = t->opts };
 	struct cli cli = { .program = &p, .more = BUF_INIT(BUF_MAX_TEXT) };
@@ -369,11 +371,11 @@ int cli_yaml_find_row(const struct cli_table *t, const char *path,
 	rc = find_list(conf, t, &list, e);
 	if (rc == 0 && list != NULL)
 		n = list->first;
-	while (n != NULL && !is_row(n, key, value))
-		n = n->next;
-	if (n != NULL)
-		rc = read_row(&cli, conf, n, t, row, e) < 0 ? -1 : 1;
-	if (rc == 1 && cli.errors > 0) {
+	for (; n != NULL && rc >= 0; n = n->next)
+		if (is_row(n, m) && rc++ == 0 &&
+		    read_row(&cli, conf, n, t, row, e) < 0)
+			rc = -1;
+	if (rc > 0 && cli.errors > 0) {
 		*e = cli.first;
 		rc = -1;
 	}

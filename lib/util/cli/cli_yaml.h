@@ -11,11 +11,18 @@
  * the file cannot be read at all. */
 int cli_yaml_read(struct cli *cli, const char *path, void *config,
                   struct err *e) MUST_USE;
-/* Read the first row of table `t` in `path` whose `key` equals `value` into the
- * zeroed `row`.  Return 1, or 0 if there is no such row.  The rest of the file
- * is not validated.  Call cli_value_clear_all() afterwards, even on failure. */
+
+/* Selects the rows in which `compare` returns 0 for `column` and `value`. */
+struct cli_yaml_match {
+	const struct cli_opt *column;
+	const char *value;
+	int (*compare)(const char *a, const char *b);
+};
+/* Read the first matching row of table `t` in `path` into the zeroed `row`, and
+ * return the number of matching rows.  The rest of the file is not validated.
+ * Call cli_value_clear_all() afterwards, even on failure. */
 int cli_yaml_find_row(const struct cli_table *t, const char *path,
-                      const char *key, const char *value, void *row,
+                      const struct cli_yaml_match *m, void *row,
                       struct err *e) MUST_USE;
 
 /* Print every option that has a key, as a file that reads back the same. */
