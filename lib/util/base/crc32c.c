@@ -1,10 +1,14 @@
-/* crc32c.c - CRC-32C, in portable C and with SSE 4.2 and PCLMULQDQ. */
+/* crc32c.c - CRC-32C, in portable C and with x86-64 or arm64 instructions. */
 #include "util/base/crc32c.h"
 
 #include <string.h>
 
 #if defined(__x86_64__)
 #include <immintrin.h>
+#define HAVE_FAST 1
+#elif defined(__aarch64__) && __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__
+#include <sys/auxv.h>
+#define HAVE_FAST 1
 #endif
 
 /* The polynomial is bit-reflected, like the checksum: bit 31 represents x^0,
@@ -105,7 +109,15 @@ static uint32_t shift_portable(uint32_t crc, uint64_t len)
 	return crc;
 }
 
-#if defined(__x86_64__)
+#if defined(HAVE_FAST)
+static inline unsigned long long word(const unsigned char *p)
+{
+	unsigned long long w;
+
+	(void)memcpy(&w, p, sizeof(w));
+	return w;
+}
+
 /* x^(8 * 2^k - 33): like `zeros`, but compensating for the factor x^33 that
  * results from the carry-less product of two reflected words and its reduction
  * by the crc32 instruction (Gopal et al., "Fast CRC Computation Using
@@ -121,17 +133,67 @@ static const uint32_t folds[40] = {
 	0x493c7d27u, 0xba4fc28eu, 0x9e4addf8u, 0x0d3b6092u, 0xb9e02b86u,
 };
 
+/* Each architecture provides the CRC steps for one byte and for eight, a
+ * carry-less multiplication, and the run-time check for them. */
+#if defined(__x86_64__)
 #define FAST __attribute__((target("sse4.2,pclmul")))
+#define step8 _mm_crc32_u8
+#define step64 _mm_crc32_u64
+
+FAST static unsigned long long carryless(uint32_t a, uint32_t b)
+{
+	return (unsigned long long)_mm_cvtsi128_si64(
+		_mm_clmulepi64_si128(_mm_cvtsi64_si128((long long)a),
+		                     _mm_cvtsi64_si128((long long)b), 0));
+}
+
+static int fast(void)
+{
+	return __builtin_cpu_supports("sse4.2") &&
+	       __builtin_cpu_supports("pclmul");
+}
+#else
+/* Assembly, because clang before 16 offers the intrinsics only if the whole
+ * file is compiled for a CPU that has them. */
+#define FAST
+
+static inline uint32_t step8(uint32_t crc, unsigned char byte)
+{
+	__asm__ volatile(".arch_extension crc\n\tcrc32cb %w0, %w0, %w1"
+	                 : "+r"(crc) : "r"(byte));
+	return crc;
+}
+
+static inline unsigned long long step64(unsigned long long crc,
+                                        unsigned long long bytes)
+{
+	__asm__ volatile(".arch_extension crc\n\tcrc32cx %w0, %w0, %x1"
+	                 : "+r"(crc) : "r"(bytes));
+	return crc;
+}
+
+static unsigned long long carryless(uint32_t a, uint32_t b)
+{
+	unsigned long long x = a, y = b;
+
+	__asm__ volatile(".arch_extension aes\n\tpmull %0.1q, %0.1d, %1.1d"
+	                 : "+w"(x) : "w"(y));
+	return x;
+}
+
+static int fast(void)
+{
+	const unsigned long needed = HWCAP_CRC32 | HWCAP_PMULL;
+
+	return (getauxval(AT_HWCAP) & needed) == needed;
+}
+#endif
+
 enum { LANE_LOG2 = 10, LANE = 1 << LANE_LOG2 };
 
 FAST static uint32_t fold(uint32_t crc, unsigned k)
 {
-	__m128i product = _mm_clmulepi64_si128(
-	        _mm_cvtsi64_si128((long long)crc),
-	        _mm_cvtsi64_si128((long long)folds[k]), 0);
-
-	return (uint32_t)_mm_crc32_u64(
-	        0, (unsigned long long)_mm_cvtsi128_si64(product));
+	return (uint32_t)step64(0, carryless(crc, folds[k]));
 }
 
 FAST static uint32_t shift_fast(uint32_t crc, uint64_t len)
@@ -140,14 +202,6 @@ FAST static uint32_t shift_fast(uint32_t crc, uint64_t len)
 		if ((len & 1) != 0)
 			crc = fold(crc, k);
 	return crc;
-}
-
-static inline unsigned long long word(const unsigned char *p)
-{
-	unsigned long long w;
-
-	(void)memcpy(&w, p, sizeof(w));
-	return w;
 }
 
 /* The crc32 instruction has a latency of three cycles and a throughput of one
@@ -161,30 +215,24 @@ FAST static uint32_t update_fast(uint32_t crc, const unsigned char *p,
 		unsigned long long b = 0, c = 0;
 
 		for (size_t i = 0; i < LANE; i += 8) {
-			a = _mm_crc32_u64(a, word(p + i));
-			b = _mm_crc32_u64(b, word(p + LANE + i));
-			c = _mm_crc32_u64(c, word(p + 2 * LANE + i));
+			a = step64(a, word(p + i));
+			b = step64(b, word(p + LANE + i));
+			c = step64(c, word(p + 2 * LANE + i));
 		}
 		b ^= fold((uint32_t)a, LANE_LOG2);
 		a = c ^ fold((uint32_t)b, LANE_LOG2);
 	}
 	for (; len >= 8; p += 8, len -= 8)
-		a = _mm_crc32_u64(a, word(p));
+		a = step64(a, word(p));
 	for (; len > 0; p++, len--)
-		a = _mm_crc32_u8((uint32_t)a, *p);
+		a = step8((uint32_t)a, *p);
 	return (uint32_t)a;
-}
-
-static int fast(void)
-{
-	return __builtin_cpu_supports("sse4.2") &&
-	       __builtin_cpu_supports("pclmul");
 }
 #endif
 
 uint32_t crc32c_update(uint32_t crc, const void *data, size_t len)
 {
-#if defined(__x86_64__)
+#if defined(HAVE_FAST)
 	if (fast())
 		return ~update_fast(~crc, data, len);
 #endif
@@ -195,7 +243,7 @@ uint32_t crc32c_combine(uint32_t crc_a, uint32_t crc_b, uint64_t len_b)
 {
 	/* `len_b` never reaches 2^40, which is the limit of the `zeros`
 	 * table. */
-#if defined(__x86_64__)
+#if defined(HAVE_FAST)
 	if (fast())
 		return shift_fast(crc_a, len_b) ^ crc_b;
 #endif
