@@ -12,6 +12,7 @@
 
 #include "util/base/clock.h"
 #include "util/base/wait.h"
+#include "util/net/ca_bundle.h"
 #include "util/net/http_errors.h"
 #include "util/net/http_header.h"
 #include "util/net/http_tls.h"
@@ -24,6 +25,7 @@ enum {
 struct http {
 	CURLM *multi;
 	struct http_tls id;
+	const char *ca_bundle;  /* used if `id` has no CA; may be NULL */
 	_Bool stale;            /* a call timed out: see reset_stale_pool() */
 };
 
@@ -94,6 +96,9 @@ struct http *http_new(const struct http_options *o, struct err *e)
 	}
 	if (http_tls_init(&h->id, o, e) < 0)
 		goto fail;
+	if (h->id.ca.len == 0)
+		h->ca_bundle = ca_bundle_find(
+			curl_version_info(CURLVERSION_NOW)->cainfo);
 	return h;
 fail:
 	http_free(h);
@@ -157,6 +162,7 @@ static int explain(struct transfer *t, CURLcode code, struct err *e)
 		          curl_easy_strerror(code),
 		.have_cert = t->http->id.cert.len > 0,
 		.no_ca = t->http->id.ca.len == 0,
+		.ca_bundle = t->http->ca_bundle,
 		.connecting = c->unsent,
 		.no_word = c->status == 0,
 		.limit_ms = c->unsent ? connect_ms(c) : c->total_ms,
@@ -326,6 +332,8 @@ static void set_tls(struct transfer *t)
 		SET(t, CAINFO_BLOB, &ca);
 		/* Otherwise the built-in CA directory is trusted too. */
 		SET(t, CAPATH, NULL);
+	} else {
+		SET(t, CAINFO, t->http->ca_bundle);
 	}
 	if (id->cert.len > 0) {
 		SET(t, SSLCERT_BLOB, &cert);

@@ -110,6 +110,18 @@ static int lost(const struct http_errors *w, struct err *e)
 	                "the server may require a client certificate");
 }
 
+static int hint_ca(const struct http_errors *w, struct err *e)
+{
+	if (w->ca_bundle == NULL)
+		return err_hint(e, "no CA was given, and this system has no CA "
+		                "bundle; specify the server's CA, install the "
+		                "ca-certificates package, or set "
+		                "SSL_CERT_FILE");
+	return err_hint(e, "no CA was given, so only the system's CAs are "
+	                "trusted; specify the CA that signed the members' "
+	                "certificates");
+}
+
 int http_errors_explain(const struct http_errors *w, struct err *e)
 {
 	const char *tls = tls_text(w->verify, w->detail, w->have_cert);
@@ -119,10 +131,7 @@ int http_errors_explain(const struct http_errors *w, struct err *e)
 		if (strstr(tls, "speak TLS") != NULL)
 			return hint_scheme(w, e);
 		if (w->no_ca && strstr(tls, "trusted CA") != NULL)
-			return err_hint(e,
-			                "no CA was given, so only the system's "
-			                "CAs are trusted; specify the CA that "
-			                "signed the members' certificates");
+			return hint_ca(w, e);
 		return -1;
 	}
 	switch (w->what) {

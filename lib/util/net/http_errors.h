@@ -31,6 +31,7 @@ struct http_errors {
 	long verify;            /* OpenSSL's verification result; 0 is OK */
 	_Bool have_cert;        /* we offered a client certificate */
 	_Bool no_ca;            /* only the system's CAs are trusted */
+	const char *ca_bundle;  /* their file; NULL if there is none */
 	_Bool connecting;       /* failed before the request was sent */
 	_Bool no_word;          /* no response was received */
 	unsigned limit_ms;      /* the timeout that applied */

@@ -69,6 +69,17 @@ static void failures_have_clear_messages(void **state)
 		  .no_ca = 1},
 		 ERR_REMOTE,
 		 W ": TLS: the server's certificate is not signed by the "
+		 "trusted CA\nhint: no CA was given, and this system has no CA "
+		 "bundle; specify the server's CA, install the ca-certificates "
+		 "package, or set SSL_CERT_FILE"},
+		{{.what = HTTP_ERRORS_TLS,
+		  .where = W,
+		  .detail = "x",
+		  .verify = 20,
+		  .no_ca = 1,
+		  .ca_bundle = "/etc/ssl/cert.pem"},
+		 ERR_REMOTE,
+		 W ": TLS: the server's certificate is not signed by the "
 		 "trusted CA\nhint: no CA was given, so only the system's CAs "
 		 "are trusted; specify the CA that signed the members' "
 		 "certificates"},
