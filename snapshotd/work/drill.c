@@ -138,18 +138,16 @@ static void show_progress(const struct drill *w, uint64_t *seen)
 
 static int build(struct drill *w, struct err *e)
 {
-	char program[PATH_MAX];
 	const char *const argv[] = {
-		program, "data-dir", w->file, "--json", "--data-dir=data",
-		"--name=drill", CLUSTER, ADVERTISE, w->revision,
-		w->identity[0] != '\0' ? w->identity : NULL, NULL,
+		"lifeboat-restore", "data-dir", w->file, "--json",
+		"--data-dir=data", "--name=drill", CLUSTER, ADVERTISE,
+		w->revision, w->identity[0] != '\0' ? w->identity : NULL, NULL,
 	};
 	int64_t begun = clock_monotonic_ms();
 	const struct wait deadline = wait_begin(WAIT_DATA_JOB);
 	uint64_t seen = 0;
 
-	if (proc_find_own("lifeboat-restore", program, e) < 0 ||
-	    proc_start(&w->proc, argv, e) < 0)
+	if (proc_start_self(&w->proc, argv, e) < 0)
 		return -1;
 	while (!proc_ended(&w->proc)) {
 		if (settings_stop != 0)

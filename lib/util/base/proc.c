@@ -21,8 +21,8 @@ enum { POLL_MS = 5 };
 
 /* Runs between fork() and exec(), and returns only on failure.  `channel` is
  * the child's end of the socket, or -1. */
-static void exec_child(const char *const *argv, int log, int channel,
-                       pid_t parent)
+static void exec_child(const char *file, const char *const *argv, int log,
+                       int channel, pid_t parent)
 {
 	int null = open("/dev/null", O_RDONLY);
 	sigset_t none;
@@ -35,7 +35,7 @@ static void exec_child(const char *const *argv, int log, int channel,
 	    dup2(channel < 0 ? null : channel, 0) < 0 ||
 	    dup2(channel < 0 ? log : channel, 1) < 0 || dup2(log, 2) < 0)
 		return;
-	(void)execvp(argv[0], (char *const *)(uintptr_t)argv);
+	(void)execvp(file, (char *const *)(uintptr_t)argv);
 }
 
 /* A successful exec() closes the pipe; on failure the child writes errno. */
@@ -56,8 +56,8 @@ static int wait_for_start(int from, const char *name, struct err *e)
 	return err_sys(e, "cannot start '%s'", name);
 }
 
-static int start(struct proc *p, const char *const *argv, int channel,
-                 struct err *e)
+static int start(struct proc *p, const char *file, const char *const *argv,
+                 int channel, struct err *e)
 {
 	pid_t parent = getpid();
 	int ends[2], rc;
@@ -71,7 +71,7 @@ static int start(struct proc *p, const char *const *argv, int channel,
 	}
 	p->pid = fork();
 	if (p->pid == 0) {
-		exec_child(argv, p->log, channel, parent);
+		exec_child(file, argv, p->log, channel, parent);
 		rc = errno;
 		(void)!write(ends[1], &rc, sizeof(rc));
 		_exit(127);
@@ -81,7 +81,7 @@ static int start(struct proc *p, const char *const *argv, int channel,
 		p->pid = 0;
 		rc = err_sys(e, "cannot start '%s'", argv[0]);
 	} else {
-		rc = wait_for_start(ends[0], argv[0], e);
+		rc = wait_for_start(ends[0], file, e);
 	}
 	(void)close(ends[0]);
 	if (rc < 0)
@@ -91,7 +91,12 @@ static int start(struct proc *p, const char *const *argv, int channel,
 
 int proc_start(struct proc *p, const char *const *argv, struct err *e)
 {
-	return start(p, argv, -1, e);
+	return start(p, argv[0], argv, -1, e);
+}
+
+int proc_start_self(struct proc *p, const char *const *argv, struct err *e)
+{
+	return start(p, "/proc/self/exe", argv, -1, e);
 }
 
 int proc_talk(struct proc *p, const char *const *argv, int *out_fd,
@@ -102,7 +107,7 @@ int proc_talk(struct proc *p, const char *const *argv, int *out_fd,
 	*p = (struct proc)PROC_INIT;
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
 		return err_sys(e, "cannot start '%s'", argv[0]);
-	rc = start(p, argv, ends[1], e);
+	rc = start(p, argv[0], argv, ends[1], e);
 	(void)close(ends[1]);
 	if (rc == 0)
 		*out_fd = ends[0];

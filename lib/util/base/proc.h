@@ -24,6 +24,10 @@ struct proc {
  * is no such program.  Call proc_stop() afterwards. */
 int proc_start(struct proc *p, const char *const *argv,
                struct err *e) MUST_USE;
+/* Start the running executable again, even if its file has been replaced.
+ * argv[0] selects its command line. */
+int proc_start_self(struct proc *p, const char *const *argv,
+                    struct err *e) MUST_USE;
 /* Start a program whose standard input and output are connected to *out_fd,
  * which the caller closes.  Only its standard error is kept. */
 int proc_talk(struct proc *p, const char *const *argv, int *out_fd,
