@@ -83,3 +83,12 @@ uses_mirror() { # DIR
 	# shellcheck disable=SC2154  # set by run
 	[[ $stderr == "note: etcd 3.10.1 is left out: "* ]]
 }
+
+@test "--one needs no mirror if any version is cached, and fails if none is" {
+	run -1 "$tool" --one
+	dir=$LIFEBOAT_CACHE/etcd/3.5.16
+	install -D /dev/null "$dir/bin/etcdctl"
+	ln -s 3.5.16 "$LIFEBOAT_CACHE/etcd/trixie"
+	run -0 "$tool" --one
+	[ "$output" = "3.5.16 $dir/bin" ]
+}
