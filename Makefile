@@ -12,8 +12,11 @@ PREFIX  ?= /usr/local
 BUILD   ?= build
 CC      ?= gcc
 
-PKGS := libcurl libzstd libarchive libcrypto yaml-0.1 libprotobuf-c jansson \
-        libmicrohttpd libxxhash expat
+# The libraries and their minimum versions, as listed in docs/install.md.
+LIBRARIES := libcurl=7.87 libcrypto=3.0 libzstd=1.4.8 libarchive=3.4.3 \
+             yaml-0.1=0.2.2 libprotobuf-c=1.3.3 jansson=2.13 \
+             libmicrohttpd=0.9.72 libxxhash=0.8.0 expat=2.2.10
+PKGS := $(foreach l,$(LIBRARIES),$(firstword $(subst =, ,$l)))
 WARN := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wvla -Wformat=2 \
         -Wmissing-prototypes -Wstrict-prototypes -Wundef
 ifdef WERROR
@@ -30,10 +33,13 @@ endif
 CPPFLAGS += -D_GNU_SOURCE -Ilib -I. -I$(BUILD)/gen
 ALL_CFLAGS = -std=c17 $(OPT) $(WARN) $(HARD) -UNDEBUG $(CFLAGS) \
              $(shell pkg-config --cflags $(PKGS))
-LDLIBS = $(shell pkg-config --libs $(PKGS)) -lpthread
+# libarchive needs libxml2 only for a format that we do not use.
+LDLIBS = $(filter-out -lxml2,\
+           $(shell pkg-config $(if $(STATIC),--static) --libs $(PKGS))) -lpthread
 # Do not export our symbols: they would replace those of a shared library that
 # uses the same name, such as yaml_free() in libyaml.
-ALL_LDFLAGS = -pie -Wl,-z,relro,-z,now -Wl,--as-needed \
+ALL_LDFLAGS = $(if $(STATIC),-static-pie,-pie) \
+              -Wl,-z,relro,-z,now -Wl,--as-needed \
               -Wl,--exclude-libs,ALL \
               $(filter -fsanitize=%,$(HARD)) $(LDFLAGS)
 
@@ -72,7 +78,17 @@ $(LIB): $(LIB_OBJ)
 	$(call say,AR,$@)
 	$(Q)rm -f $@ && $(AR) rcs $@ $^
 
-$(BUILD)/gen/%.pb-c.c $(BUILD)/gen/%.pb-c.h: lib/%.proto
+# Every object waits for the generated code, and so for this check.
+libraries:
+	$(Q)ok=true; for l in $(LIBRARIES); do \
+	    pkg-config --atleast-version=$${l#*=} $${l%=*} && continue; \
+	    echo "error: $${l%=*} $${l#*=} or newer is required; found:" \
+	        "$$(pkg-config --modversion $${l%=*} 2>/dev/null || echo none)"; \
+	    ok=false; \
+	done >&2; \
+	$$ok || echo "hint: see 'Build from source' in docs/install.md" >&2; $$ok
+
+$(BUILD)/gen/%.pb-c.c $(BUILD)/gen/%.pb-c.h: lib/%.proto | libraries
 	$(call say,PROTO,$<)
 	$(Q)mkdir -p $(@D) && protoc-c --proto_path=lib --c_out=$(BUILD)/gen $<
 
@@ -92,6 +108,12 @@ $(BUILD)/%.o: %.c | $(PB_C)
 $(BUILD)/lifeboat-objects/%.o: lifeboat/%.c | $(PB_C)
 	$(compile)
 
+# lifeboat includes the agents, so that a static build is a single file.
+$(BUILD)/agent/%/entry.o: CPPFLAGS += -Dmain=agent_$*_main
+$(BUILD)/agent/%/entry.o: WARN += -Wno-missing-prototypes
+$(BUILD)/agent/%/entry.o: agent/%/main.c | $(PB_C)
+	$(compile)
+
 # The compiler does not report embedded files (embed.h) as dependencies.
 $(patsubst %.c,$(BUILD)/%.o,$(shell grep -l '^EMBED_FILE' $(LIB_SRC))): \
     $(wildcard share/kubernetes/* share/hosts/*)
@@ -100,8 +122,9 @@ objects_in = $(patsubst %.c,$(BUILD)/%.o,$(wildcard $1/*.c $1/*/*.c))
 PROG_OBJ := $(foreach p,$(PARTS),$(call objects_in,$(p))) \
     $(patsubst lifeboat/%.c,$(BUILD)/lifeboat-objects/%.o,\
       $(wildcard lifeboat/*.c))
+AGENT_OBJ := $(patsubst %/main.o,%/entry.o,$(call objects_in,agent))
 
-$(BUILD)/lifeboat: $(PROG_OBJ) $(LIB)
+$(BUILD)/lifeboat: $(PROG_OBJ) $(AGENT_OBJ) $(LIB)
 $(BUILD)/lifeboat-onhost: $(call objects_in,agent/onhost) $(LIB)
 $(BUILD)/lifeboat-probe: $(call objects_in,agent/probe) $(LIB)
 $(BUILD)/lifeboat $(HELPERS):
@@ -169,7 +192,7 @@ clean:
 	rm -rf $(BUILD)
 
 .PHONY: all lib check unit-tests fault fault-tests fuzz fuzz-tests fuzz-replay \
-        layers print-flags clean install uninstall deb
+        layers print-flags clean install uninstall deb libraries
 .SECONDARY:
 .DELETE_ON_ERROR:
 -include $(shell find $(BUILD) -name '*.d' 2>/dev/null)
