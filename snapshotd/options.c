@@ -205,6 +205,17 @@ static const struct cli_opt opts[] = {
 	  .cmds = RUN | STATUS,
 	  .help = "address of the daemon's status page, /metrics and "
 	  "/healthz, or 'off'" },
+	/* No command accepts this secret as an argument. */
+	{ .name = "ping-url", .similar = "ping heartbeat healthchecks",
+	  .type = CLI_SECRET, .offset = AT(ping_url), .yaml = "ping_url",
+	  .hidden = 1,
+	  .help = "report the result of the health check to this URL of a "
+	  "dead man's switch service, such as healthchecks.io" },
+	{ .name = "ping-url-file", .type = CLI_PATH,
+	  .offset = AT(ping_url_file), .arg = "FILE", .yaml = "ping_url_file",
+	  .cmds = TAKES,
+	  .help = "report success or failure to the dead man's switch URL in "
+	  "this file, which only its owner may read" },
 	{ .name = "log-format", .type = CLI_CHOICE, .offset = AT(log_format),
 	  .dflt = "text", .arg = "FORMAT", .yaml = "log.format", .cmds = RUN,
 	  .choices = log_formats,

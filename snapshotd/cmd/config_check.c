@@ -13,6 +13,7 @@
 #include "db/etcd/etcd_maintenance.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/daemon/maintenance_window.h"
+#include "snapshotd/monitor/ping.h"
 #include "snapshotd/work/repository.h"
 #include "util/age/age_key.h"
 #include "util/base/clock.h"
@@ -94,6 +95,23 @@ static int check_listen(const struct settings *s, struct err *e)
 	return strcmp(s->listen, "off") == 0 ? 0 : httpd_check(s->listen, e);
 }
 
+static int check_ping(const struct settings *s, struct err *e)
+{
+	struct buf url = BUF_INIT(BUF_MAX_LINE);
+	int rc = ping_url(s, 0, &url, e);
+
+	file_wipe(&url);
+	return rc;
+}
+
+static int check_ping_url(const struct settings *s, struct err *e)
+{
+	if (s->ping_url != NULL && s->ping_url_file != NULL)
+		return err_set(e, ERR_USAGE, "set only one of 'ping_url' and "
+		               "'ping_url_file'");
+	return s->ping_url == NULL ? 0 : check_ping(s, e);
+}
+
 static int check_json(const struct settings *s, struct err *e)
 {
 	return !s->json || s->check ? 0
@@ -165,6 +183,11 @@ static int check_password(const struct settings *s, struct err *e)
 	return rc;
 }
 
+static int check_ping_file(const struct settings *s, struct err *e)
+{
+	return s->ping_url_file == NULL ? 0 : check_ping(s, e);
+}
+
 static int check_file(const char *file, struct err *e)
 {
 	if (!is_given(file) || access(file, R_OK) == 0)
@@ -228,6 +251,7 @@ static const struct {
 	{ "timezone", RUNS, check_zone },
 	{ "drill-every", RUNS, check_drill },
 	{ "listen", RUNS, check_listen },
+	{ "ping-url", TAKES, check_ping_url },
 	{ "to", TAKES, destinations_check },
 	{ "to", CHECKS, destinations_check_keys },
 	{ "json", RUNS, check_json },
@@ -236,6 +260,7 @@ static const struct {
 	{ "cert", CHECKS, check_cert },
 	{ "key", CHECKS, check_key },
 	{ "password-file", CHECKS, check_password },
+	{ "ping-url-file", CHECKS, check_ping_file },
 	{ "cluster-config", CHECKS, check_cluster_config },
 	{ "cluster-state", CHECKS, check_cluster_state },
 };
@@ -247,6 +272,7 @@ void config_check_config(struct cli *cli, void *config)
 	_Bool takes = runs || strcmp(cli->cmd->name, "save") == 0;
 	_Bool no_errors = cli->errors == 0;
 
+	s->config_read = cli->file;
 	s->has_endpoints = cli_is_given(cli, "endpoints");
 	for (size_t i = 0; i < sizeof(checks) / sizeof(checks[0]); i++) {
 		struct err e = ERR_INIT;
@@ -272,6 +298,16 @@ static void warn_about_dir(const struct settings *s, struct strvec *out)
 		           "directory '%s' is writable by other users, who can "
 		           "delete or block snapshots; run chmod go-w '%s'",
 		           s->dir, s->dir);
+}
+
+static void warn_about_config(const struct settings *s, struct strvec *out)
+{
+	struct stat st;
+
+	if (s->ping_url != NULL && stat(s->config_read, &st) == 0 &&
+	    (st.st_mode & (S_IRGRP | S_IROTH)) != 0)
+		strvec_add(out, "other users can read the ping URL; run chmod "
+		           "600 '%s'", s->config_read);
 }
 
 /* Request the status of each member. etcd may be down temporarily, so an
@@ -419,6 +455,7 @@ static int report(const struct settings *s, struct strvec *warnings,
 	    schedule_next(&schedule, &state, &next, e) < 0)
 		return -1;
 	warn_about_dir(s, warnings);
+	warn_about_config(s, warnings);
 	destinations_warn(s, s->dests.list, s->dests.count, warnings);
 	unchecked = check_destinations(s, warnings, e);
 	if (unchecked < 0 || probe_etcd(s, warnings, e) < 0 ||

@@ -13,6 +13,7 @@
 #include "snapshotd/cmd/compare.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/conf/settings.h"
+#include "snapshotd/monitor/ping.h"
 #include "snapshotd/work/consistency_wait.h"
 #include "snapshotd/work/repository.h"
 #include "snapshotd/work/upload.h"
@@ -238,6 +239,20 @@ static int fail_diverged(enum verdict verdict, struct err *e)
 	                "replace NAME'");
 }
 
+/* The service notices a lost ping by itself, so that is only a warning. */
+static void send_ping(const struct settings *s, const struct err *failure)
+{
+	struct err e = ERR_INIT;
+
+	if (!ping_is_enabled(s) || settings_stop != 0 ||
+	    ping_after_save(s, failure, &e) == 0)
+		return;
+	if (e.kind != ERR_BUSY)
+		warnx("warning: the ping was not delivered: %s", e.text);
+	else if (!s->quiet)
+		warnx("no ping was sent, because the daemon sends them");
+}
+
 int snapshotd_cmd_save(void *config, int argc, char **argv)
 {
 	struct settings *s = config;
@@ -274,5 +289,6 @@ int snapshotd_cmd_save(void *config, int argc, char **argv)
 		rc = fail_diverged(r.manifest.verdict, &e);
 	file_wipe(&password);
 	take_clear(&r);
+	send_ping(s, rc == 0 ? NULL : &e);
 	return rc == 0 ? 0 : snapshotd_fail(&e);
 }

@@ -9,7 +9,6 @@
 #include "snapshotd/monitor/health.h"
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/monitor/status.h"
-#include "snapshotd/work/repository.h"
 #include "util/net/http.h"
 
 /* Fetch the status from the daemon and print it. */
@@ -50,27 +49,15 @@ static int print_from_daemon(const struct settings *s, _Bool *healthy,
 /* Print the part of the status that the snapshot directory shows. */
 static int print_from_directory(const struct settings *s, struct err *e)
 {
-	struct store *store = NULL;
-	struct catalog list = CATALOG_INIT;
-	struct schedule schedule;
 	struct metrics m = { .dir = s->dir };
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct err warning = ERR_INIT;
 	char node[256];
-	int rc;
+	int rc = metrics_update_read(&m, s, node, &warning, e);
 
-	m.node = settings_node(s, node);
-	m.started = metrics_update_now();
-	metrics_update_refresh(&m);
-	rc = repository_open(s, &store, &list, e);
-	if (rc == 0)
-		rc = settings_schedule(s, &schedule, e);
-	if (rc == 0)
-		rc = schedule_allows_age(&schedule, m.now.wall, &m.max_age_s,
-		                         e);
 	if (rc == 0) {
-		metrics_update_dir(&m, &list);
-		if (metrics_update_windows(&m, store, &list, e) < 0)
-			warnx("warning: %s", e->text);
+		if (warning.kind != ERR_NONE)
+			warnx("warning: %s", warning.text);
 		if (s->json)
 			(void)health_print_json(&m, &text);
 		else
@@ -79,8 +66,6 @@ static int print_from_directory(const struct settings *s, struct err *e)
 		             s->json ? "\n" : "");
 	}
 	buf_close(&text);
-	catalog_clear(&list);
-	store_close(store);
 	return rc;
 }
 

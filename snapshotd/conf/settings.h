@@ -15,6 +15,7 @@
 
 struct settings {
 	char *config;                   /* path of snapshotd.yml */
+	const char *config_read;        /* the file that was read, or NULL */
 	/* etcd */
 	struct etcd_flags etcd;
 	int64_t connect_timeout_ms, call_timeout_ms, slow_timeout_ms,
@@ -46,7 +47,7 @@ struct settings {
 	char *drill_etcd;               /* etcd binary */
 	char *identity;                 /* age identity file, or NULL */
 	/* monitoring and output */
-	char *listen;
+	char *listen, *ping_url, *ping_url_file;
 	int log_format, log_level;
 	_Bool json, dry_run, check, quiet;
 	_Bool has_endpoints;            /* endpoints were set explicitly */

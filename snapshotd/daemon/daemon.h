@@ -6,6 +6,7 @@
 #include "snapshotd/capture/changelog_upload.h"
 #include "snapshotd/daemon/maintenance_window.h"
 #include "snapshotd/daemon/task.h"
+#include "snapshotd/monitor/health.h"
 #include "util/base/notify.h"
 #include "util/files/lock.h"
 
@@ -50,6 +51,11 @@ struct daemon {
 		size_t endpoint;        /* incremented to try another member */
 		int64_t first_ms;       /* when the daemon started */
 	} capture;
+	struct {
+		struct health health;   /* as last evaluated */
+		struct lock lock;       /* PING_LOCK, held until exit */
+		_Bool locked;
+	} ping;
 	/* The destination of each shared->ship entry, or "" if it does not
 	 * receive the change log. */
 	char ship_names[DESTINATIONS_MAX][METRICS_NAME];

@@ -19,6 +19,7 @@ static const struct task_type *const types[TASK_TYPES] = {
 	[TASK_VERIFY_LOG] = &task_verify_log,
 	[TASK_DRILL] = &task_drill,
 	[TASK_CONSISTENCY] = &task_consistency,
+	[TASK_PING] = &task_ping,
 };
 
 _Static_assert(sizeof(union task_result) <= CHILD_RESULT_MAX,
@@ -38,6 +39,7 @@ void task_init_all(struct daemon *d)
 				.child = CHILD_INIT,
 			};
 	task_sleep(d->tasks[TASK_VERIFY_LOG]);
+	d->ping.lock = (struct lock)LOCK_INIT;
 }
 
 void task_configure_all(struct daemon *d)
@@ -69,6 +71,7 @@ static void run_child(const void *task, void *result)
 		httpd_abandon(d->httpd);
 	notify_close(&d->notify);
 	lock_forget(&d->lock);
+	lock_forget(&d->ping.lock);
 	(void)close(d->signals);
 	t->type->run(t, result);
 }

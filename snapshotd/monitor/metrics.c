@@ -322,6 +322,8 @@ void metrics_print(const struct metrics *m, struct buf *b)
 	print_changes(m, b);
 	print_destinations(m, b);
 	print_drill(m, b);
+	if (m->ping.on)
+		put(b, PING_FAILURES, m->ping.failures);
 }
 
 /* ---- routes ---- */
@@ -330,6 +332,14 @@ static void on_metrics(void *ctx, struct httpd_response *a)
 {
 	a->type = "text/plain; version=0.0.4; charset=utf-8";
 	metrics_print(ctx, &a->body);
+}
+
+/* The event loop serves the requests, so a response shows that it is not stuck.
+ * A restart would fix nothing that the health check reports. */
+static void on_live(void *ctx, struct httpd_response *a)
+{
+	(void)ctx;
+	buf_puts(&a->body, "ok\n");
 }
 
 static void on_health(void *ctx, struct httpd_response *a)
@@ -362,6 +372,7 @@ const struct httpd_route metrics_routes[] = {
 	{ "/", on_page },
 	{ "/status", on_status },
 	{ "/metrics", on_metrics },
+	{ "/livez", on_live },
 	{ "/healthz", on_health },
 	{ "/healthz.json", on_health_json },
 	{ NULL, NULL },

@@ -1,8 +1,8 @@
 /* metrics.h - the daemon's state, as served by its HTTP endpoints.
  *
- * Monitoring systems read /metrics, /healthz and /healthz.json; operators read
- * / and /status. The daemon keeps a struct metrics up to date, and refreshes
- * `now` and the free space before it serves a request. */
+ * Monitoring systems read /metrics, /livez, /healthz and /healthz.json;
+ * operators read / and /status. The daemon keeps a struct metrics up to date,
+ * and refreshes `now` and the free space before it serves a request. */
 #ifndef SNAPSHOTD_METRICS_H
 #define SNAPSHOTD_METRICS_H
 
@@ -50,6 +50,14 @@ struct metrics_drill {
 	int64_t at, took_ms;    /* 0: none yet */
 	_Bool ok;
 	char why[160];
+};
+
+/* The pings to a dead man's switch service (ping.h). */
+struct metrics_ping {
+	_Bool on;
+	int64_t at;             /* time of the last delivered one; 0: none */
+	uint64_t failures;      /* consecutive */
+	char why[METRICS_ERROR];
 };
 
 /* The local change log (capture.h). */
@@ -111,6 +119,7 @@ struct metrics {
 	struct metrics_destination dests[DESTINATIONS_MAX];
 	size_t destination_count;
 	struct metrics_drill drill;
+	struct metrics_ping ping;
 	struct metrics_changes changes;
 	struct metrics_snapshot snapshots[METRICS_SNAPSHOTS]; /* oldest first */
 	size_t snapshot_count;

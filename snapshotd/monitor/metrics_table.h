@@ -16,6 +16,9 @@ METRIC(START_TIME, gauge, "process_start_time_seconds", "", "",
        "Start time of the daemon, in Unix seconds.")
 METRIC(HEALTHY, gauge, "lifeboat_healthy", "", "",
        "1 if /healthz returns status 200, otherwise 0.")
+METRIC(PING_FAILURES, gauge, "lifeboat_ping_failures_consecutive", "", "",
+       "Undelivered pings since the last delivered one; absent without a ping "
+       "URL.")
 
 /* ---- Snapshots ---- */
 

@@ -9,6 +9,7 @@
 #include "backup/snapshot/consistency_pending.h"
 #include "backup/snapshot/recency.h"
 #include "backup/snapshot/timeline_select.h"
+#include "snapshotd/work/repository.h"
 #include "util/base/strtrunc.h"
 
 /* The verdicts that count as a snapshot for the schedule. */
@@ -137,6 +138,34 @@ int metrics_update_windows(struct metrics *m, struct store *store,
 		rc = changelog_index_check_skipped(&all.changes, e);
 	}
 	recovery_points_clear(&all);
+	return rc;
+}
+
+int metrics_update_read(struct metrics *m, const struct settings *s,
+                        char node[256], struct err *warning, struct err *e)
+{
+	struct store *store = NULL;
+	struct catalog list = CATALOG_INIT;
+	struct schedule schedule;
+	int rc;
+
+	m->dir = s->dir;
+	m->node = settings_node(s, node);
+	m->started = metrics_update_now();
+	metrics_update_refresh(m);
+	rc = repository_open(s, &store, &list, e);
+	if (rc == 0)
+		rc = settings_schedule(s, &schedule, e);
+	if (rc == 0)
+		rc = schedule_allows_age(&schedule, m->now.wall, &m->max_age_s,
+		                         e);
+	if (rc == 0) {
+		metrics_update_dir(m, &list);
+		if (metrics_update_windows(m, store, &list, e) < 0)
+			*warning = *e;
+	}
+	catalog_clear(&list);
+	store_close(store);
 	return rc;
 }
 

@@ -16,6 +16,11 @@ void metrics_update_dir(struct metrics *m, const struct catalog *list);
  * unusable, but still updates the rest. */
 int metrics_update_windows(struct metrics *m, struct store *store,
                            const struct catalog *list, struct err *e) MUST_USE;
+/* Without a daemon, fill in what the snapshot directory shows.  `m` borrows
+ * from `s` and `node`.  An unusable change log only sets `warning`. */
+int metrics_update_read(struct metrics *m, const struct settings *s,
+                        char node[256], struct err *warning,
+                        struct err *e) MUST_USE;
 /* Return the time of the newest managed snapshot, or 0 if there is none or it
  * is dated in the future. */
 int64_t metrics_update_newest(const struct catalog *list);

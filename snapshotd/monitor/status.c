@@ -143,6 +143,22 @@ static void print_drill(const struct metrics *m, const struct lines *l)
 		     format_time(m->drill.at, time), m->drill.why);
 }
 
+static void print_ping(const struct metrics_ping *p, const struct lines *l)
+{
+	char time[TIME_TEXT], failures[64];
+
+	if (!p->on)
+		return;
+	if (p->failures > 0)
+		line(l, FAILING, "ping", "%s: %s",
+		     format_failures(p->failures, failures), p->why);
+	else if (p->at != 0)
+		line(l, NEUTRAL, "ping", "delivered %s",
+		     format_time(p->at, time));
+	else
+		line(l, NEUTRAL, "ping", "none yet");
+}
+
 static void print_changes(const struct metrics *m, const struct lines *l)
 {
 	const struct metrics_changes *c = &m->changes;
@@ -205,6 +221,7 @@ static void print_all(const struct metrics *m, const struct lines *l)
 	print_windows(m, l);
 	print_copies(m, l);
 	print_drill(m, l);
+	print_ping(&m->ping, l);
 }
 
 static void print_text(struct buf *b, enum state state, const char *title,

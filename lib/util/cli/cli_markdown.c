@@ -177,7 +177,9 @@ static void keys(const struct cli_opt *o, _Bool have_options, struct buf *b)
 		if (o->yaml == NULL)
 			continue;
 		buf_printf(b, "| `%s` | ", o->yaml);
-		if (have_options)
+		if (have_options && o->cmds == 0)
+			buf_puts(b, "| ");
+		else if (have_options)
 			buf_printf(b, "`--%s` | ", o->name);
 		buf_printf(b, "%s | ", type_name(o));
 		option_cells(o, b);

@@ -440,6 +440,11 @@ static void print_map(const struct cli_opt *o, const void *config,
 		buf_clear(&value);
 		if (key == NULL || !cli_value_print(o, config, &value))
 			continue;
+		if (o->type == CLI_SECRET) {
+			buf_printf(b, "%*s# %s: (set, but not shown)\n",
+			           2 * depth, "", key);
+			continue;
+		}
 		at = open_maps(key, before, depth, b);
 		last = strrchr(key, '.');
 		buf_printf(b, "%*s%s: ", 2 * at, "",

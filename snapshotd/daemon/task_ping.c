@@ -1,0 +1,89 @@
+/* task_ping.c - report the health to the ping URL every minute, and as soon as
+ * it changes. */
+#include "snapshotd/daemon/daemon.h"
+
+#include <string.h>
+
+#include "snapshotd/daemon/directory.h"
+#include "snapshotd/monitor/metrics_update.h"
+#include "snapshotd/monitor/ping.h"
+#include "util/base/strtrunc.h"
+
+enum { EVERY_MS = 60000 };
+
+/* Tell `snapshot save` to leave the pings to the daemon.  If the lock is
+ * unavailable, both send pings until a later attempt succeeds. */
+static void take_lock(struct daemon *d)
+{
+	if (!d->ping.locked)
+		d->ping.locked = lock_take(&d->ping.lock, d->settings->dir,
+		                           PING_LOCK,
+		                           &(struct err)ERR_INIT) == 0;
+}
+
+static void configure(struct daemon *d)
+{
+	d->metrics.ping.on = ping_is_enabled(d->settings);
+	d->tasks[TASK_PING]->error[0] = '\0';
+	task_reset(d, TASK_PING);
+	if (d->metrics.ping.on) {
+		take_lock(d);
+		return;
+	}
+	lock_drop(&d->ping.lock);
+	d->ping.locked = 0;
+}
+
+static int64_t until_due(struct task *t)
+{
+	struct daemon *d = t->daemon;
+	struct health h;
+
+	if (!d->metrics.ping.on)
+		return TASK_NEVER;
+	directory_refresh(d);
+	metrics_update_refresh(&d->metrics);
+	task_refresh_all(d);
+	health_evaluate(&d->metrics, &h);
+	/* The grace period is not a success: a daemon that keeps restarting
+	 * would never leave it. */
+	if (h.ok && h.age_s < 0)
+		return TASK_NEVER;
+	if (h.ok != d->ping.health.ok)
+		task_wake(d, TASK_PING);
+	d->ping.health = h;
+	return task_until_due(t);
+}
+
+static void run(const struct task *t, union task_result *out)
+{
+	const struct daemon *d = t->daemon;
+
+	out->any.ok =
+		ping_send(d->settings, &d->ping.health, &out->any.err) == 0;
+}
+
+static void started(struct task *t)
+{
+	t->due_ms = t->started_ms + EVERY_MS;
+	take_lock(t->daemon);
+}
+
+static void finish(struct task *t, union task_result *r)
+{
+	struct metrics_ping *m = &t->daemon->metrics.ping;
+	const char *error = r->any.ok ? "" : r->any.err.text;
+
+	if (!r->any.ok && strncmp(t->error, error, sizeof(t->error) - 1) != 0)
+		task_log_error(t, LOG_WARN_LINE, "ping-failed", &r->any.err);
+	strtrunc_copy(t->error, sizeof(t->error), error, strlen(error));
+	(void)memcpy(m->why, t->error, sizeof(m->why));
+	m->failures = r->any.ok ? 0 : m->failures + 1;
+	if (r->any.ok)
+		m->at = metrics_update_now().wall;
+}
+
+const struct task_type task_ping = {
+	.configure = configure, .wait_ms = until_due, .run = run,
+	.started = started, .finish = finish,
+};

@@ -1,0 +1,234 @@
+/* ping.c - build the URL of a ping, and send it. */
+#include "snapshotd/monitor/ping.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "snapshotd/monitor/metrics_update.h"
+#include "util/base/clock.h"
+#include "util/base/strtrunc.h"
+#include "util/base/wait.h"
+#include "util/files/file.h"
+#include "util/files/lock.h"
+#include "util/net/http.h"
+
+#define NODE "{node}"
+#define BOM "\xef\xbb\xbf"
+
+enum { TRIES = 3, PAUSE_MS = 1000, RESPONSE_MAX = 32 };
+
+_Bool ping_is_enabled(const struct settings *s)
+{
+	return s->ping_url != NULL || s->ping_url_file != NULL;
+}
+
+/* ---- the URL ---- */
+
+static _Bool starts_with(const char *text, const char *prefix)
+{
+	return strncmp(text, prefix, strlen(prefix)) == 0;
+}
+
+static int check_url(const char *url, struct err *e)
+{
+	if (!starts_with(url, "https://") && !starts_with(url, "http://"))
+		return err_set(e, ERR_USAGE, "the ping URL must start with "
+		               "https:// or http://");
+	if (strcspn(strstr(url, "://") + 3, "/?#") == 0)
+		return err_set(e, ERR_USAGE, "the ping URL has no host");
+	for (const char *c = url; *c != '\0'; c++)
+		if ((unsigned char)*c <= ' ' || (unsigned char)*c > '~')
+			return err_set(e, ERR_USAGE, "the ping URL contains a "
+			               "space, a line break or a non-ASCII "
+			               "character");
+	return 0;
+}
+
+/* The name of a check may contain only a-z, 0-9, '-' and '_'. */
+static void append_node(struct buf *out, const char *node)
+{
+	for (; *node != '\0'; node++) {
+		int c = tolower((unsigned char)*node);
+
+		buf_printf(out, "%c", isalnum(c) || c == '_' ? c : '-');
+	}
+}
+
+static void append_expanded(struct buf *out, const char *text, size_t len,
+                            const char *node)
+{
+	for (const char *end = text + len; text < end;) {
+		if (starts_with(text, NODE)) {
+			append_node(out, node);
+			text += strlen(NODE);
+		} else {
+			buf_append(out, text++, 1);
+		}
+	}
+}
+
+static int build_url(const char *url, const char *node, _Bool ok,
+                     struct buf *out, struct err *e)
+{
+	size_t path_len = strcspn(url, "?#");
+	const char *query = url + path_len;
+
+	if (check_url(url, e) < 0)
+		return -1;
+	append_expanded(out, url, path_len, node);
+	if (!ok)
+		buf_puts(out, query[-1] == '/' ? "fail" : "/fail");
+	append_expanded(out, query, strlen(query), node);
+	return buf_check(out, e) < 0 ? err_wrap(e, "the ping URL") : 0;
+}
+
+int ping_url(const struct settings *s, _Bool ok, struct buf *out, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	const char *url = s->ping_url;
+	char node[256];
+	int rc = 0;
+
+	if (url == NULL) {
+		/* The error for a missing file would quote the URL. */
+		if (strstr(s->ping_url_file, "://") != NULL)
+			return err_set(e, ERR_USAGE, "'ping_url_file' must "
+			               "name a file; set 'ping_url' to a URL");
+		rc = file_read_secret(s->ping_url_file, &text, e);
+		url = text.data == NULL ? "" : text.data;
+		url += starts_with(url, BOM) ? strlen(BOM) : 0;
+	}
+	if (rc == 0)
+		rc = build_url(url, settings_node(s, node), ok, out, e);
+	file_wipe(&text);
+	return rc;
+}
+
+/* ---- the request ---- */
+
+/* Keep the start of the response.  It is never shown: it may quote the URL. */
+static int keep_start(void *arg, const void *data, size_t len, struct err *e)
+{
+	char *text = arg;
+	size_t used = strlen(text), room = RESPONSE_MAX - 1 - used;
+
+	(void)e;
+	(void)memcpy(text + used, data, len < room ? len : room);
+	return 0;
+}
+
+static int check_response(int status, const char *text, struct err *e)
+{
+	/* healthchecks.io ignores these two kinds of ping with status 200. */
+	if (status == 404 || starts_with(text, "OK (not found)"))
+		return err_set(e, ERR_MISSING, "the ping service does not know "
+		               "this check; compare the ping URL with the one "
+		               "that the service shows");
+	if (status == 429 || starts_with(text, "OK (rate limited)"))
+		return err_set(e, ERR_LIMIT, "the ping service ignored the "
+		               "ping because of its rate limit; give each host "
+		               "its own check");
+	if (status / 100 == 2)
+		return 0;
+	return err_set(e, status >= 500 ? ERR_REMOTE : ERR_REFUSED,
+	               "the ping service returned HTTP status %d", status);
+}
+
+static int post(struct http *http, const char *url, const char *body,
+                int timeout_ms, struct err *e)
+{
+	static const char *const headers[] = {
+		"Content-Type: text/plain; charset=utf-8",
+		"User-Agent: lifeboat", NULL,
+	};
+	char response[RESPONSE_MAX] = "", *details;
+	struct http_call c = {
+		.method = "POST", .url = url, .headers = headers,
+		.body = body, .body_len = strlen(body),
+		.on_data = keep_start, .arg = response,
+		.total_ms = (unsigned)timeout_ms,
+	};
+
+	if (http_run(http, &c, &settings_stop, e) == 0)
+		return check_response(c.status, response, e);
+	/* libcurl's details can quote the host, and the hints are for etcd. */
+	e->text[strcspn(e->text, "\n")] = '\0';
+	details = strstr(e->text, " (");
+	if (details != NULL)
+		*details = '\0';
+	return -1;
+}
+
+static int post_with_retries(struct http *http, const char *url,
+                             const char *body, struct err *e)
+{
+	struct wait w = wait_begin(WAIT_WEB);
+
+	for (int i = 1; post(http, url, body, wait_left(&w) + 1, e) < 0; i++) {
+		if (i == TRIES || e->kind != ERR_REMOTE ||
+		    wait_left(&w) < 2 * PAUSE_MS)
+			return -1;
+		clock_pause(PAUSE_MS);
+	}
+	return 0;
+}
+
+int ping_send(const struct settings *s, const struct health *h, struct err *e)
+{
+	const struct http_options o = { .name = "the ping service" };
+	struct buf url = BUF_INIT(BUF_MAX_LINE);
+	struct http *http = NULL;
+	char body[sizeof(h->why) + 300], node[256];
+	int rc = -1;
+
+	(void)snprintf(body, sizeof(body), "%.255s: %s: %s\n",
+	               settings_node(s, node), h->ok ? "ok" : "failing",
+	               h->why);
+	if (ping_url(s, h->ok, &url, e) == 0)
+		http = http_new(&o, e);
+	if (http != NULL)
+		rc = post_with_retries(http, url.data, body, e);
+	http_free(http);
+	file_wipe(&url);
+	return rc;
+}
+
+/* ---- snapshot save ---- */
+
+static void evaluate_save(const struct settings *s, const struct err *failure,
+                          struct health *out)
+{
+	struct metrics m = { .dir = s->dir };
+	struct err warning = ERR_INIT, e = ERR_INIT;
+	const char *why = "the snapshot is not verified, and neither is any "
+	                  "earlier one";
+	char node[256];
+
+	/* Like the health check, ignore a warning about an old change log. */
+	if (failure == NULL &&
+	    metrics_update_read(&m, s, node, &warning, &e) < 0)
+		failure = &e;
+	if (failure == NULL && m.verified.wall > 0) {
+		health_evaluate(&m, out);
+		return;
+	}
+	if (failure != NULL)
+		why = failure->text;
+	*out = (struct health){ .ok = 0 };
+	strtrunc_copy(out->why, sizeof(out->why), why, strlen(why));
+}
+
+int ping_after_save(const struct settings *s, const struct err *failure,
+                    struct err *e)
+{
+	struct lock lock = LOCK_INIT;
+	struct health h;
+
+	/* An unusable directory is exactly what the ping must report. */
+	if (lock_take(&lock, s->dir, PING_LOCK, e) < 0 && e->kind == ERR_BUSY)
+		return -1;
+	lock_drop(&lock);
+	evaluate_save(s, failure, &h);
+	return ping_send(s, &h, e);
+}
