@@ -9,7 +9,7 @@
 #include "db/bolt/bulk_load.h"
 #include "db/mvcc/buckets.h"
 #include "db/mvcc/fingerprint.h"
-#include "db/mvcc/keyspace_newest.h"
+#include "db/mvcc/keyspace.h"
 #include "db/mvcc/record.h"
 #include "db/mvcc/spill_array.h"
 #include "util/base/array.h"

@@ -53,6 +53,9 @@ int keyspace_row(struct keyspace_row *out, const struct page_item *it,
  * with enough capacity. */
 int keyspace_add(struct keyspace *v, const struct keyspace_row *row,
                  uint64_t seed, struct err *e) MUST_USE;
+/* Keep only the newest row of each key, and drop it too if it is a tombstone.
+ * The items must be in revision order, with the key's fingerprint in `part`. */
+int keyspace_newest(struct keyspace *v, struct err *e) MUST_USE;
 /* Decode item `i`. */
 void keyspace_get(const struct keyspace *v, size_t i, struct record *out);
 /* Return the index of the first key that is greater than or equal to `key`, or

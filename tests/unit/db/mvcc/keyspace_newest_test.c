@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-#include "db/mvcc/keyspace_newest.h"
+#include "db/mvcc/keyspace.h"
 
 enum { ITEMS = 200, ROUNDS = 300 };
 
