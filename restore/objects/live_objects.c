@@ -14,6 +14,7 @@
 #include "db/objects/json_peek.h"
 #include "db/objects/object.h"
 #include "restore/conf/print_notice.h"
+#include "util/base/array.h"
 #include "util/base/suffix.h"
 #include "util/files/file.h"
 #include "util/formats/json.h"
@@ -85,17 +86,12 @@ static int keep_details(struct live_objects_object *o, const struct item *i,
 static int keep(struct live_objects *p, const char *kind, const char *space,
                 const struct item *i, struct err *e)
 {
-	struct live_objects_object *o;
+	struct live_objects_object *o = array_grow(p->list, p->count,
+	                                           &p->capacity, sizeof(*o));
 
-	if (p->count == p->capacity) {
-		size_t capacity = p->capacity == 0 ? 256 : 2 * p->capacity;
-		void *list = reallocarray(p->list, capacity, sizeof(*p->list));
-
-		if (list == NULL)
-			return err_nomem(e);
-		p->list = list;
-		p->capacity = capacity;
-	}
+	if (o == NULL)
+		return err_nomem(e);
+	p->list = o;
 	o = &p->list[p->count++];
 	*o = (struct live_objects_object){
 		.kind = strdup(kind), .space = strdup(space),

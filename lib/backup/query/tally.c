@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/base/array.h"
+
 /* Return the index of `name`, or the index at which to insert it. */
 static size_t find(const struct tally *t, const char *name, _Bool *found)
 {
@@ -25,15 +27,12 @@ static size_t find(const struct tally *t, const char *name, _Bool *found)
 
 static int insert(struct tally *t, size_t at, const char *name, struct err *e)
 {
-	if (t->count == t->capacity) {
-		size_t capacity = t->capacity == 0 ? 64 : 2 * t->capacity;
-		void *list = reallocarray(t->list, capacity, sizeof(*t->list));
+	struct tally_one *list = array_grow(t->list, t->count, &t->capacity,
+	                                    sizeof(*list));
 
-		if (list == NULL)
-			return err_nomem(e);
-		t->list = list;
-		t->capacity = capacity;
-	}
+	if (list == NULL)
+		return err_nomem(e);
+	t->list = list;
 	(void)memmove(&t->list[at + 1], &t->list[at],
 	              (t->count - at) * sizeof(*t->list));
 	t->list[at] = (struct tally_one){ .name = strdup(name) };

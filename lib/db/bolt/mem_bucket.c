@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "db/bolt/page.h"
+#include "util/base/array.h"
 
 /* Return the index of `key`, or the index at which to insert it. */
 static size_t search(const struct mem_bucket *s, const void *key, size_t len,
@@ -34,7 +35,6 @@ static int reserve(struct mem_bucket *s, size_t key_len, size_t value_len,
                    struct err *e)
 {
 	struct mem_bucket_item *p;
-	size_t cap;
 
 	if (key_len == 0 || key_len > PAGE_KEY_MAX ||
 	    value_len > MEM_BUCKET_BYTES_MAX ||
@@ -42,14 +42,10 @@ static int reserve(struct mem_bucket *s, size_t key_len, size_t value_len,
 		return err_set(e, ERR_LIMIT,
 		               "a metadata bucket is larger than %d bytes",
 		               MEM_BUCKET_BYTES_MAX);
-	if (s->n < s->cap)
-		return 0;
-	cap = s->cap == 0 ? 16 : s->cap * 2;
-	p = realloc(s->items, cap * sizeof(*p));
+	p = array_grow(s->items, s->n, &s->cap, sizeof(*p));
 	if (p == NULL)
 		return err_nomem(e);
 	s->items = p;
-	s->cap = cap;
 	return 0;
 }
 
