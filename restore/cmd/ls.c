@@ -19,7 +19,6 @@
 #include "util/formats/jsonout.h"
 
 struct listing {
-	const struct settings *s;
 	struct selector pick;
 	struct database d;
 	struct ls_table table;
@@ -164,7 +163,7 @@ int restore_cmd_ls(void *config, int argc, char **argv)
 {
 	const struct settings *s = config;
 	struct listing j = {
-		.s = s, .d = DATABASE_INIT, .line = BUF_INIT(BUF_MAX_TEXT),
+		.d = DATABASE_INIT, .line = BUF_INIT(BUF_MAX_TEXT),
 		.now = clock_wall_ns() / CLOCK_NS, .table = LS_TABLE_INIT,
 		.space = (int)strlen("NAMESPACE"), .name = (int)strlen("NAME"),
 	};

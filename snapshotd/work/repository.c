@@ -15,7 +15,6 @@
 #include "snapshotd/work/timeline_stamp.h"
 #include "util/base/clock.h"
 #include "util/base/wait.h"
-#include "util/files/atomic_file.h"
 
 enum { RKE_ACTIVE_S = 2 * 86400 };      /* RKE's default is two snapshots a
                                          * day */
@@ -73,8 +72,10 @@ static const struct catalog_entry *find_previous(const struct catalog *list)
 	                      NULL);
 }
 
-void repository_previous(const struct catalog *list,
-                         struct take_previous *out)
+/* Describe for take_snapshot() the newest snapshot that Lifeboat took and that
+ * is neither damaged nor diverged. */
+static void describe_previous(const struct catalog *list,
+                              struct take_previous *out)
 {
 	const struct catalog_entry *en = find_previous(list);
 
@@ -235,7 +236,7 @@ int repository_save(const struct settings *s, const struct take_options *how,
 		return -1;
 	if (wait_for_lock(&lock, s, o.progress != NULL, e) == 0 &&
 	    catalog_read(&list, store, e) == 0) {
-		repository_previous(&list, &o.previous);
+		describe_previous(&list, &o.previous);
 		history.store = store;
 		history.cluster_id = o.previous.cluster_id;
 		o.restored = note_restored;

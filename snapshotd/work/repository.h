@@ -28,10 +28,6 @@ int repository_lock(struct lock *l, const char *dir, const char *name,
 /* Open and list the directory, or the destination given by --destination. */
 int repository_open(const struct settings *s, struct store **store,
                     struct catalog *list, struct err *e) MUST_USE;
-/* Describe for take_snapshot() the newest snapshot that Lifeboat took and that
- * is neither damaged nor diverged. */
-void repository_previous(const struct catalog *list,
-                         struct take_previous *out);
 /* Wait for any running snapshot, remove the leftovers of killed runs, and take
  * a snapshot. */
 int repository_save(const struct settings *s, const struct take_options *how,

@@ -224,7 +224,9 @@ int changelog_reader_measure(int fd, struct changelog_reader_extent *out,
 	}
 	rc = read_payload(&before, &s, &payload, &whole, e);
 	buf_close(&payload);
-	return rc < 0 ? -1 : fill_extent(&head, whole ? &p : &before, out, e);
+	if (rc < 0)
+		return -1;
+	return fill_extent(&head, whole ? &p : &before, out, e);
 }
 
 int changelog_reader_check(int fd, struct changelog_reader_extent *out,

@@ -129,8 +129,3 @@ int archive_out_new(struct snapshot_writer **out, struct atomic_file *st,
 	*out = &a->s;
 	return 0;
 }
-
-size_t archive_out_memory(const struct snapshot_writer *s)
-{
-	return zstd_stream_out_memory(((const struct archive_out *)s)->f);
-}

@@ -17,7 +17,5 @@
  * `level`; `workers` is 0 or 1. */
 int archive_out_new(struct snapshot_writer **out, struct atomic_file *st,
                     int level, unsigned workers, struct err *e) MUST_USE;
-/* Return the compressor's current memory use in bytes. */
-size_t archive_out_memory(const struct snapshot_writer *s);
 
 #endif

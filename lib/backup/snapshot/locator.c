@@ -319,7 +319,9 @@ int locator_read(const char *text, const volatile sig_atomic_t *stop,
 
 	if (rc == 0) {
 		rc = find_snapshot(text, own, e);
-		return rc < 0 ? -1 : file_open(rc == 1 ? own : text, out_fd, e);
+		if (rc < 0)
+			return -1;
+		return file_open(rc == 1 ? own : text, out_fd, e);
 	}
 	if (rc == 1)
 		rc = locator_open(&s, text, name, stop, e);

@@ -61,7 +61,8 @@ static _Bool is_candidate(const struct timelines *t,
 	return 0;
 }
 
-const struct timelines_one *timeline_select_current(const struct timelines *t)
+/* The timeline that etcd was last seen on, or NULL. */
+static const struct timelines_one *find_current(const struct timelines *t)
 {
 	const struct timelines_one *best = NULL;
 
@@ -108,7 +109,7 @@ static void hint_earlier(const struct timelines *t,
 
 const struct timelines_one *timeline_select_lost(const struct timelines *t)
 {
-	const struct timelines_one *one = timeline_select_current(t);
+	const struct timelines_one *one = find_current(t);
 	size_t i = t->count;
 
 	/* Only a snapshot shows that a new timeline has the data again. */
@@ -304,7 +305,7 @@ int timeline_select(const struct timelines *t,
 	if (n == 0 && r->name != NULL)
 		return refuse_unknown(t, r->name, e);
 	if (n == 0)
-		found = timeline_select_current(t);
+		found = find_current(t);
 	if (n == 0 && found != NULL && r->revision == 0 && r->at_ms == 0 &&
 	    check_current(t, found, e) < 0)
 		return -1;

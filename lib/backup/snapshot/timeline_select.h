@@ -24,8 +24,6 @@ struct timeline_select_request {
 int timeline_select(const struct timelines *t,
                     const struct timeline_select_request *r,
                     const struct timelines_one **out, struct err *e) MUST_USE;
-/* The timeline that etcd was last seen on, or NULL. */
-const struct timelines_one *timeline_select_current(const struct timelines *t);
 /* The timeline that began with a loss of data, unless etcd has been restored
  * since or the operator has accepted the loss; else NULL. */
 const struct timelines_one *timeline_select_lost(const struct timelines *t);

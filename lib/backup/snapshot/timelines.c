@@ -428,15 +428,6 @@ int timelines_group(struct timelines *t, int64_t now_ms, struct err *e)
 	return 0;
 }
 
-const struct timelines_one *timelines_of(const struct timelines *t,
-                                         const char *name)
-{
-	for (size_t i = 0; i < t->item_count; i++)
-		if (strcmp(t->items[i].name, name) == 0)
-			return t->items[i].timeline;
-	return NULL;
-}
-
 size_t timelines_in_cluster(const struct timelines *t, uint64_t cluster_id)
 {
 	size_t n = 0;

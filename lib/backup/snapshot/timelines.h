@@ -72,9 +72,6 @@ int timelines_group(struct timelines *t, int64_t now_ms,
                     struct err *e) MUST_USE;
 void timelines_clear(struct timelines *t);
 
-/* The timeline of the file with that name, or NULL. */
-const struct timelines_one *timelines_of(const struct timelines *t,
-                                         const char *name);
 /* How many timelines have that cluster ID? */
 size_t timelines_in_cluster(const struct timelines *t, uint64_t cluster_id);
 

@@ -150,11 +150,6 @@ int zstd_stream_out_cut(struct frames_out *f, struct err *e)
 	return 0;
 }
 
-size_t zstd_stream_out_memory(const struct frames_out *f)
-{
-	return sizeof(*f) + ZSTD_sizeof_CCtx(f->z);
-}
-
 void zstd_stream_out_free(struct frames_out *f)
 {
 	if (f == NULL)

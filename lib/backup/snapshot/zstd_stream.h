@@ -4,7 +4,7 @@
  * Each frame has a content checksum. The window, which determines a reader's
  * memory use, is at most 2 MiB by default. Compression needs 2 to 6 MiB up to
  * level 6, 15 MiB at level 9 and 86 MiB at level 19. A worker thread adds 3 to
- * 5 MiB; see zstd_stream_out_memory(). */
+ * 5 MiB. */
 #ifndef SNAPSHOT_ZSTD_STREAM_H
 #define SNAPSHOT_ZSTD_STREAM_H
 
@@ -38,8 +38,6 @@ int zstd_stream_out_window(struct frames_out *f, int log, struct err *e)
 int zstd_stream_out_flush(struct frames_out *f, struct err *e) MUST_USE;
 /* End and flush the frame. The next write starts a new one. */
 int zstd_stream_out_cut(struct frames_out *f, struct err *e) MUST_USE;
-/* Return the compressor's current memory use in bytes. */
-size_t zstd_stream_out_memory(const struct frames_out *f);
 void zstd_stream_out_free(struct frames_out *f);
 
 /* Read frames from `len` bytes at `offset` of `fd`, or until the end of the

@@ -1,7 +1,6 @@
 /* etcd_maintenance.c - the RPCs of etcd's Maintenance service. */
 #include "db/etcd/etcd_maintenance.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -50,7 +49,6 @@ static int decode_status(const struct buf *b,
 		.raft_applied = r->raft_applied_index,
 		.db_size = not_negative(r->db_size),
 		.db_in_use = not_negative(r->db_size_in_use),
-		.db_quota = not_negative(r->db_size_quota),
 		.learner = r->is_learner,
 		.no_leader = r->leader == 0,
 	};

@@ -19,7 +19,7 @@ struct etcd_maintenance_status {
 	uint64_t cluster_id, member_id, leader_id;
 	int64_t revision;
 	uint64_t raft_term, raft_index, raft_applied;
-	uint64_t db_size, db_in_use, db_quota;  /* bytes; quota 0 before 3.6 */
+	uint64_t db_size, db_in_use;    /* bytes */
 	char version[ETCD_MAINTENANCE_VERSION_MAX];             /* "3.5.16" */
 	char storage_version[ETCD_MAINTENANCE_VERSION_MAX];     /* "" <= 3.5 */
 	_Bool learner, no_space, corrupt, no_leader;

@@ -21,7 +21,6 @@ struct watch_thread_rows {
 	uint64_t whole;                 /* the last complete revision */
 	_Bool cut;                      /* a partial revision follows it */
 };
-#define WATCH_THREAD_ROWS_INIT { .cut = 0 }
 
 struct watch_thread_row {
 	struct revision revision;

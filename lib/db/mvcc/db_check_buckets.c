@@ -8,7 +8,6 @@
 
 #include "db/mvcc/db_check_leaf.h"
 #include "db/mvcc/db_check_zeros.h"
-#include "db/mvcc/record.h"
 #include "db/mvcc/revision.h"
 #include "util/base/bytes.h"
 #include "util/base/crc32c.h"
@@ -125,12 +124,6 @@ static void read_cluster(struct db_check *c, const struct page_item *it)
 		copy_text(c->sum.cluster_version, it);
 }
 
-static void read_auth(struct db_check *c, const struct page_item *it)
-{
-	if (named(it, "authEnabled"))
-		c->sum.auth_enabled = it->value_len == 1 && it->value[0] == 1;
-}
-
 /* The buckets whose entries are read from a retained copy of the page. */
 static const struct {
 	const char *name;
@@ -138,7 +131,6 @@ static const struct {
 } readers[] = {
 	{ "meta", read_meta }, { "alarm", read_alarm },
 	{ "members", read_member }, { "cluster", read_cluster },
-	{ "auth", read_auth },
 };
 
 static int visit_rows(struct db_check *c, uint64_t page,

@@ -39,11 +39,13 @@ static int print_fields(struct printer *j, const struct proto_schema_message *m,
 static size_t enter(struct printer *j, const char *key)
 {
 	const size_t old_len = j->path_len, space = sizeof(j->path) - old_len;
-	int n = key == NULL ? snprintf(j->path + old_len, space, "[%zu]",
-	                               j->item)
-	        : snprintf(j->path + old_len, space, "%s%s",
-	                   old_len > 0 ? "." : "", key);
+	char *end = j->path + old_len;
+	int n;
 
+	if (key == NULL)
+		n = snprintf(end, space, "[%zu]", j->item);
+	else
+		n = snprintf(end, space, "%s%s", old_len > 0 ? "." : "", key);
 	j->path_len += (size_t)n < space ? (size_t)n : space - 1;
 	return old_len;
 }

@@ -80,7 +80,7 @@ int age_crypt_open(struct age_crypt *c, const unsigned char key[AGE_CRYPT_KEY],
 {
 	EVP_CIPHER_CTX *ctx = EVP_CIPHER_CTX_new();
 
-	*c = (struct age_crypt){ .ctx = ctx, .seals = seals };
+	*c = (struct age_crypt){ .ctx = ctx };
 	if (ctx != NULL && EVP_CipherInit_ex(ctx, EVP_chacha20_poly1305(), NULL,
 	                                     key, NULL, seals) == 1)
 		return 0;

@@ -28,7 +28,6 @@ int age_crypt_share(const unsigned char secret[AGE_CRYPT_KEY],
 /* A ChaCha20-Poly1305 context for one key. */
 struct age_crypt {
 	void *ctx;
-	_Bool seals;
 };
 #define AGE_CRYPT_INIT { .ctx = NULL }
 

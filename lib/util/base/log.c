@@ -21,7 +21,6 @@ static const char *const level_names[] = {
 	[LOG_DEBUG_LINE] = "debug", [LOG_INFO_LINE] = "info",
 	[LOG_WARN_LINE] = "warn", [LOG_ERROR_LINE] = "error",
 };
-enum { LEVELS = sizeof(level_names) / sizeof(level_names[0]) };
 
 static const char priorities[] = {      /* syslog priorities */
 	[LOG_DEBUG_LINE] = '7', [LOG_INFO_LINE] = '6',

@@ -4,6 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <fcntl.h>
+#include <malloc.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -116,6 +117,14 @@ static void check_with_stock_tools(const char *name)
 	assert_int_equal(sh("rm -rf x db.want"), 0);
 }
 
+/* Sanitizers replace the allocator, and the result is then 0. */
+static size_t allocated_bytes(void)
+{
+	const struct mallinfo2 m = mallinfo2();
+
+	return m.uordblks + m.hblkhd;
+}
+
 static void stock_tools_read_it(void **state)
 {
 	static const struct { int level; unsigned workers; } ways[] = {
@@ -127,10 +136,11 @@ static void stock_tools_read_it(void **state)
 		struct atomic_file st = ATOMIC_FILE_INIT;
 		struct snapshot_writer *s = NULL;
 		struct err e = ERR_INIT;
+		const size_t limit = allocated_bytes() + (12 << 20);
 
 		build(&st, &s, "a.tar.zst", ways[i].level, ways[i].workers);
 		if (ways[i].level <= 6)
-			assert_true(archive_out_memory(s) < 12 << 20);
+			assert_true(allocated_bytes() < limit);
 		snapshot_writer_free(s);
 		assert_int_equal(atomic_file_publish(&st, &e), 0);
 		atomic_file_close(&st);

@@ -24,6 +24,14 @@ struct file {
 	uint64_t log_after;             /* not 0: a change log */
 };
 
+static const struct timelines_one *timeline_of(const char *name)
+{
+	for (size_t i = 0; i < all.item_count; i++)
+		if (strcmp(all.items[i].name, name) == 0)
+			return all.items[i].timeline;
+	return NULL;
+}
+
 static void add(const struct file *files, size_t n)
 {
 	timelines_clear(&all);
@@ -103,8 +111,8 @@ static void a_later_timeline_wins_against_the_clock(void **state)
 
 	(void)state;
 	GROUP(files);
-	assert_ptr_equal(select_by(NULL, 0), timelines_of(&all, "new"));
-	assert_ptr_equal(all.list[0], timelines_of(&all, "old"));
+	assert_ptr_equal(select_by(NULL, 0), timeline_of("new"));
+	assert_ptr_equal(all.list[0], timeline_of("old"));
 }
 
 static void raft_index_separates_a_new_node(void **state)
@@ -122,10 +130,10 @@ static void raft_index_separates_a_new_node(void **state)
 	assert_int_equal(all.list[1]->origin, TIMELINE_RESTORE);
 	assert_null(select_by(NULL, 600));
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_ptr_equal(select_by(NULL, 450), timelines_of(&all, "a1"));
+	assert_ptr_equal(select_by(NULL, 450), timeline_of("a1"));
 	/* The first snapshot after the restore may hold up to 2 new writes. */
 	assert_null(select_by(NULL, 498));
-	assert_ptr_equal(select_by(NULL, 950), timelines_of(&all, "b1"));
+	assert_ptr_equal(select_by(NULL, 950), timeline_of("b1"));
 	/* Both nodes call their timeline 1. */
 	assert_null(select_by("1", 0));
 }
@@ -194,10 +202,10 @@ static void a_node_can_return_to_a_timeline(void **state)
 	(void)state;
 	GROUP(files);
 	assert_int_equal(all.count, 2);
-	assert_ptr_equal(timelines_of(&all, "a3"), timelines_of(&all, "b2"));
-	assert_ptr_equal(select_by(NULL, 0), timelines_of(&all, "b2"));
+	assert_ptr_equal(timeline_of("a3"), timeline_of("b2"));
+	assert_ptr_equal(select_by(NULL, 0), timeline_of("b2"));
 	GROUP(rolled_back);
-	assert_ptr_equal(select_by(NULL, 0), timelines_of(&all, "a1"));
+	assert_ptr_equal(select_by(NULL, 0), timeline_of("a1"));
 	GROUP(restored);
 	assert_int_equal(all.count, 2);
 }
@@ -218,10 +226,10 @@ static void a_repeated_restore_is_not_a_return(void **state)
 	(void)state;
 	group(files, 3);
 	assert_int_equal(all.count, 3);
-	assert_ptr_equal(select_by(NULL, 0), timelines_of(&all, "a3"));
+	assert_ptr_equal(select_by(NULL, 0), timeline_of("a3"));
 	GROUP(files);
-	assert_ptr_equal(timelines_of(&all, "a3"), timelines_of(&all, "a1"));
-	assert_ptr_equal(select_by(NULL, 0), timelines_of(&all, "b2"));
+	assert_ptr_equal(timeline_of("a3"), timeline_of("a1"));
+	assert_ptr_equal(select_by(NULL, 0), timeline_of("b2"));
 }
 
 static void one_damaged_member_does_not_end_a_timeline(void **state)
@@ -234,7 +242,7 @@ static void one_damaged_member_does_not_end_a_timeline(void **state)
 
 	(void)state;
 	GROUP(files);
-	assert_ptr_equal(select_by(NULL, 0), timelines_of(&all, "b1"));
+	assert_ptr_equal(select_by(NULL, 0), timeline_of("b1"));
 }
 
 /* Node a has left timeline 2, and has only change logs after that. */
@@ -251,7 +259,7 @@ static const struct timelines_one *place_log(uint32_t resumed)
 	add(files, sizeof(files) / sizeof(files[0]));
 	all.items[all.item_count - 1].resumed = resumed;
 	assert_int_equal(timelines_group(&all, NOW_MS, &e), 0);
-	return timelines_of(&all, "log4");
+	return timeline_of("log4");
 }
 
 static void a_log_resumes_only_the_timeline_that_it_names(void **state)
@@ -259,11 +267,11 @@ static void a_log_resumes_only_the_timeline_that_it_names(void **state)
 	const struct timelines_one *one = place_log(2);
 
 	(void)state;
-	assert_ptr_equal(one, timelines_of(&all, "b2"));
+	assert_ptr_equal(one, timeline_of("b2"));
 	assert_ptr_equal(one, select_by(NULL, 0));
 	assert_int_equal(all.count, 3);
 	one = place_log(1);
-	assert_ptr_equal(one, timelines_of(&all, "a1"));
+	assert_ptr_equal(one, timeline_of("a1"));
 	one = place_log(0);
 	assert_null(one->newest);
 	assert_int_equal(all.count, 4);

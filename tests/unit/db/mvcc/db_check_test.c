@@ -151,7 +151,6 @@ static void reads_the_small_buckets(void **state)
 	db_check_close(&im);
 	load("au");
 	assert_int_equal(check(&im, 4096, &e), 0);
-	assert_true(im.sum.auth_enabled);
 	db_check_close(&im);
 }
 
