@@ -124,6 +124,13 @@ static _Bool has_id(const struct timelines *t, const struct timelines_one *one,
 	return 0;
 }
 
+static _Bool began_with_restore(const struct timelines_one *one)
+{
+	return one->origin == TIMELINE_RESTORE ||
+	       (one->oldest != NULL &&
+	        timeline_is_seeded(position(one->oldest)));
+}
+
 /* Resuming a timeline needs the evidence of a Raft index.  A usable snapshot
  * has one.  A change log has the result of its writer's comparison, because a
  * shared destination does not receive the snapshots of every node.
@@ -140,8 +147,7 @@ static _Bool can_resume(const struct timelines *t,
 	};
 
 	if (leader->usable)
-		return !timeline_is_seeded(position(leader)) ||
-		       one->last >= leader->last;
+		return !began_with_restore(one) || one->last >= leader->last;
 	return timeline_is_set(resumed) && has_id(t, one, resumed);
 }
 

@@ -210,17 +210,17 @@ static void a_node_can_return_to_a_timeline(void **state)
 	assert_int_equal(all.count, 2);
 }
 
-/* The third restore went back to revision 4000, and etcd passed revision 5100
+/* The third restore went back to revision 40, and etcd passed revision 5100
  * before the daemon started.  The Raft index would also fit timeline 1. */
 static void a_repeated_restore_is_not_a_return(void **state)
 {
 	static const struct file files[] = {
 		{ "a1", "a", { 1, 1 }, 5100, 110, 400, 5, 0 },
 		{ "a2", "a", { 1, 2 }, 4500, 4, 400, 4, 0 },
-		{ "a3", "a", { 1, 3 }, 5300, 1310, 400, 3, 0 },
+		{ "a3", "a", { 1, 3 }, 5300, 5410, 400, 3, 0 },
 		/* Another node that saw no restore proves the opposite. */
 		{ "b1", "b", { 2, 1 }, 5110, 120, 400, 5, 0 },
-		{ "b2", "b", { 2, 1 }, 5400, 1420, 400, 1, 0 },
+		{ "b2", "b", { 2, 1 }, 5400, 5520, 400, 1, 0 },
 	};
 
 	(void)state;
