@@ -99,16 +99,23 @@ static void add_options(const struct cli_opt *table)
 
 /* ---- running a command ---- */
 
-/* The backend validates the values.  Flags are checked here, because commands
- * of the front end interpret some of them. */
+/* Values are checked here as well as in the backend, because a command may
+ * interpret them, or download a snapshot, before it calls the backend. */
 static int collect(void *config, const struct cli_opt *o, const char *value,
                    struct err *e)
 {
-	const struct cli_opt flag = { .type = CLI_FLAG };
 	struct invocation *inv = config;
-	_Bool parsed;
+	struct cli_opt scratch = *o;
+	union {
+		_Bool flag;
+		int choice;
+		uint64_t count;
+		int64_t span;
+	} parsed;
 
-	if (o->type == CLI_FLAG && cli_value_set(&flag, &parsed, value, e) < 0)
+	scratch.offset = 0;
+	if (!cli_value_is_text(o) &&
+	    cli_value_set(&scratch, &parsed, value, e) < 0)
 		return -1;
 	invocation_add(inv, o->name, value);
 	return inv->out_of_memory ? err_nomem(e) : 0;
@@ -150,6 +157,7 @@ static void add_command(const struct frontend_command *c, size_t i)
 	*cmd = c->cmd;
 	cmd->bit = UINT64_C(1) << i;
 	cmd->run = run_command;
+	cmd->no_config = c->route.backend != BACKEND_SNAPSHOTD;
 	if (cmd->args == NULL)
 		cmd->args = "";
 	if (cmd->help == NULL && backend != NULL)

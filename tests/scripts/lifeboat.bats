@@ -42,6 +42,51 @@ hide_cluster() {
 	[ "${COMPREPLY[*]}" = --abort ]
 }
 
+# Print what bash offers for the last word.
+bash_offers() { # WORD...
+	COMP_WORDS=(lifeboat "$@") COMP_CWORD=$#
+	_lifeboat lifeboat "${COMP_WORDS[-1]}" "${COMP_WORDS[-2]}"
+	echo "${COMPREPLY[*]}"
+}
+fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | xargs; }
+
+@test "completion offers what a command accepts" {
+	names="s|/opt/rke/etcd-snapshots|$MOCK_DIR/snapshots|"
+	touch "$MOCK_DIR"/snapshots/{.one.tar.zst.pin,one.changes}
+	eval "$(lifeboat completion bash | sed "$names")"
+	lifeboat completion fish | sed "$names" >c.fish
+	[ "$(bash_offers get --output = j)" = json ]
+	[ "$(bash_offers snapshot ls --js)" = --json ]
+	[ "$(bash_offers ls '')" = "$(compgen -f | xargs) latest one.tar.zst" ]
+	[ "$(fish_offers 'ls on')" = one.tar.zst ]
+	while IFS='|' read -r command last want; do
+		read -ra words <<<"$command"
+		[ "$(bash_offers "${words[@]}" "$last")" = "$want" ]
+		[ "$(fish_offers "$command $last")" = "$want" ]
+	done <<-END
+	completion|z|zsh
+	help|sn|snapshot
+	cluster up||
+	get -o|r|raw
+	daemon check|--pri|--print-config
+	ls|--pri|
+	END
+	lifeboat completion zsh >c.zsh
+	# shellcheck disable=SC2016  # for zsh
+	expect 0 _lifeboat zsh -fec 'autoload compinit; compinit -uD; source c.zsh
+		echo $_comps[lifeboat]'
+}
+
+@test "the man page can be searched and copied from" {
+	lifeboat --man >page.8
+	MANWIDTH=60 man -E UTF-8 -l page.8 >page
+	run ! grep -e '‐$' page
+	sed -n '/^\.SH OPTIONS/,/print\\-config/p' page.8 | sed '$d' | tr -d "\\" |
+		sed -nE 's/^(fB-.fR, )?fB--([a-z0-9-]*)fR.*/\2/p' >options
+	[ "$(wc -l <options)" -gt 100 ]
+	LC_ALL=C sort -c options
+}
+
 @test "habits from other tools get a pointer" {
 	expect 2 "'lifeboat snapshot save b --dir /srv'" lifeboat snapshot save /srv/b.db
 	expect 2 "'lifeboat snapshot info'" lifeboat snapshot status x

@@ -91,11 +91,17 @@ commands() {
 		sort -u
 }
 
-@test "the program accepts every command and option in the manual" {
-	local all line words failed=0
-	# --print-config keeps the command from running.  Commands without it refuse
-	# only after they have parsed the line.  Prose often omits the arguments.
+# --print-config keeps the command from running.  Commands without it refuse
+# only after they have parsed the line.  Prose often omits the arguments.
+is_accepted() { # ARGUMENT...
 	local accepted="--print-config applies only to|' needs "
+
+	result=$("$root/build/lifeboat" "$@" --print-config 2>&1) ||
+		[[ $result =~ $accepted ]]
+}
+
+@test "the program accepts every command, option and value in the manual" {
+	local all line words result failed=0
 
 	all=$(commands)
 	[ "$(wc -l <<<"$all")" -gt 100 ]
@@ -106,12 +112,20 @@ commands() {
 		# shellcheck disable=SC2034  # the manual's commands use these variables
 		local P=/p NAME=m1 ADDRESS=10.0.0.11 SOURCE=latest before=10m
 		eval "words=($line)"
-		run "$root/build/lifeboat" "${words[@]:1}" --print-config
-		[ "$status" -eq 0 ] || [[ $output =~ $accepted ]] || {
-			echo "$line: $output"
+		is_accepted "${words[@]:1}" || {
+			echo "$line: $result"
 			failed=1
 		}
 	done <<<"$all"
+	for line in 'get latest pod/a -o xml' 'ls --revision soon' \
+		'cert rotate --service none' 'cluster lb --timeout long' \
+		'snapshot prune --keep all'; do
+		read -ra words <<<"$line"
+		! is_accepted "${words[@]}" || {
+			echo "$line: the invalid value went unnoticed"
+			failed=1
+		}
+	done
 	[ $failed -eq 0 ]
 }
 

@@ -72,6 +72,7 @@ struct cli_cmd {
 	const char *text;       /* paragraphs, separated by blank lines */
 	const char *example;    /* shell commands, one per line; or NULL */
 	int min_args, max_args; /* max -1: no limit */
+	_Bool no_config;        /* it refuses --print-config */
 	uint64_t bit;
 	/* Return the exit code.  `argv` holds the positional arguments. */
 	int (*run)(void *config, int argc, char **argv);

@@ -1,6 +1,7 @@
 /* cli_completion.c - generates completion scripts for bash, zsh and fish. */
 #include "util/cli/cli_completion.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -31,7 +32,39 @@ static void append_choices(const struct cli_opt *o, struct buf *b)
 		buf_printf(b, "%s%s", i > 0 ? " " : "", o->choices[i]);
 }
 
-/* ---- bash ---- */
+/* Does the first argument consist of literal words, as in "bash|zsh|fish", or
+ * name a command? */
+static _Bool takes_words(const struct cli_cmd *c)
+{
+	return islower((unsigned char)c->args[0]) ||
+	       strcmp(c->args, "[COMMAND]") == 0;
+}
+
+static _Bool takes_files(const struct cli_cmd *c)
+{
+	return c->max_args != 0 && (!takes_words(c) || strchr(c->args, ' '));
+}
+
+static void append_first_words(const struct cli_program *p, struct buf *b)
+{
+	char word[WORD_MAX];
+
+	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
+		if (first_word(p, c, word))
+			buf_printf(b, "%s%s", c > p->cmds ? " " : "", word);
+}
+
+/* Append the words of takes_words(), separated by spaces. */
+static void append_words(const struct cli_program *p, const struct cli_cmd *c,
+                         struct buf *b)
+{
+	if (!islower((unsigned char)c->args[0])) {
+		append_first_words(p, b);
+		return;
+	}
+	for (const char *at = c->args; *at != '\0' && *at != ' '; at++)
+		buf_append(b, *at == '|' ? " " : at, 1);
+}
 
 /* The name of a shell function cannot contain hyphens. */
 static void function_name(const struct cli_program *p, struct buf *b)
@@ -40,6 +73,8 @@ static void function_name(const struct cli_program *p, struct buf *b)
 	for (const char *c = p->name; *c != '\0'; c++)
 		buf_append(b, *c == '-' ? "_" : c, 1);
 }
+
+/* ---- bash ---- */
 
 /* Complete the value of an option with its choices or with file names. */
 static void values(const struct cli_program *p, struct buf *b)
@@ -66,16 +101,34 @@ static void values(const struct cli_program *p, struct buf *b)
 	buf_puts(b, "\tesac\n");
 }
 
-/* Set $words for the top level, for each group and for each command. */
+/* Set $words to the options, and $args and $files to the arguments. */
+static void bash_command(const struct cli_program *p, const struct cli_cmd *c,
+                         struct buf *b)
+{
+	const struct cli_opt print_config = cli_help_print_config(p);
+
+	buf_printf(b, "\t'%s') words='", c->name);
+	for (const struct cli_opt *o = p->opts; o->name != NULL; o++)
+		if (cli_shows(c, o))
+			buf_printf(b, "--%s ", o->name);
+	buf_printf(b, "--help%s'",
+	           cli_shows(c, &print_config) ? " --print-config" : "");
+	if (takes_words(c)) {
+		buf_puts(b, " args='");
+		append_words(p, c, b);
+		buf_puts(b, "'");
+	}
+	buf_printf(b, "%s ;;\n", takes_files(c) ? " files=1" : "");
+}
+
+/* Set the variables for the top level, for each group and for each command. */
 static void bash_words(const struct cli_program *p, struct buf *b)
 {
 	char word[WORD_MAX];
 
 	buf_puts(b, "\tcase $cmd in\n\t'') words='");
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
-		if (first_word(p, c, word))
-			buf_printf(b, "%s ", word);
-	buf_puts(b, "--help --version' ;;\n");
+	append_first_words(p, b);
+	buf_puts(b, " --help --version' ;;\n");
 	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++) {
 		if (starts_group(p, c, word)) {
 			buf_printf(b, "\t%s) cmd='' words='", word);
@@ -84,12 +137,7 @@ static void bash_words(const struct cli_program *p, struct buf *b)
 				buf_printf(b, "%s ", cli_subcommand(sub, word));
 			buf_puts(b, "--help' ;;\n");
 		}
-		buf_printf(b, "\t'%s') words='", c->name);
-		for (const struct cli_opt *o = p->opts; o->name != NULL; o++)
-			if (cli_shows(c, o))
-				buf_printf(b, "--%s ", o->name);
-		buf_printf(b, "--help%s' ;;\n",
-		           p->collect == NULL ? " --print-config" : "");
+		bash_command(p, c, b);
 	}
 	buf_puts(b, "\tesac\n");
 }
@@ -100,7 +148,10 @@ void cli_completion_bash(const struct cli_program *p, struct buf *b)
 
 	buf_printf(b, "# bash completion for %s\n", p->name);
 	function_name(p, b);
-	buf_puts(b, "() {\n\tlocal cur=$2 prev=$3 cmd='' words='' w\n"
+	/* bash splits "--option=value" into three words. */
+	buf_puts(b, "() {\n"
+	         "\tlocal cur=$2 prev=$3 cmd='' words='' args='' files='' w\n"
+	         "\t[[ $prev != = ]] || prev=${COMP_WORDS[COMP_CWORD-2]}\n"
 	         "\tCOMPREPLY=()\n\tfor w in "
 	         "\"${COMP_WORDS[@]:1:COMP_CWORD-1}\"; do\n"
 	         "\t\tw=${cmd:+$cmd }$w\n\t\tcase $w in\n");
@@ -108,6 +159,9 @@ void cli_completion_bash(const struct cli_program *p, struct buf *b)
 		if (starts_group(p, c, group))
 			buf_printf(b, "\t\t%s) cmd=$w ;;\n", group);
 		buf_printf(b, "\t\t'%s') cmd=$w && break ;;\n", c->name);
+		if (c->alias != NULL)
+			buf_printf(b, "\t\t'%s') cmd='%s' && break ;;\n",
+			           c->alias, c->name);
 	}
 	buf_puts(b, "\t\tesac\n\tdone\n");
 	values(p, b);
@@ -115,10 +169,12 @@ void cli_completion_bash(const struct cli_program *p, struct buf *b)
 	buf_puts(b, "\tif [[ $cur == -* || -z $cmd ]]; then\n"
 	         "\t\tmapfile -t COMPREPLY < <(compgen -W \"$words\" -- "
 	         "\"$cur\")\n\telse\n\t\tmapfile -t COMPREPLY < "
-	         "<(compgen -f -- \"$cur\"");
+	         "<(compgen -W \"$args\" -- \"$cur\"\n"
+	         "\t\t\t[[ $files ]] || exit\n\t\t\tcompgen -f -- \"$cur\"");
 	if (p->names != NULL)
-		buf_printf(b, "\n\t\t\tcd %s 2>/dev/null && "
-		           "compgen -W latest -f -- \"$cur\"", p->names);
+		buf_printf(b, "\n\t\t\tcompgen -W latest -- \"$cur\"\n"
+		           "\t\t\tcd %s 2>/dev/null && compgen -f -- \"$cur\" "
+		           "| grep -v -e '^\\.' -e '\\.changes$'", p->names);
 	/* With -o filenames, a directory gets a slash instead of a space. */
 	buf_puts(b, ")\n\tfi\n}\ncomplete -o filenames -F ");
 	function_name(p, b);
@@ -140,10 +196,11 @@ static void quote(struct buf *b, const char *text, const char *special)
 	}
 }
 
-static void zsh_option(const struct cli_opt *o, struct buf *b)
+/* `name` is the option's long or short form, with its dashes. */
+static void zsh_form(const struct cli_opt *o, const char *name, struct buf *b)
 {
-	buf_printf(b, " \\\n\t\t'--%s%s[", o->name,
-	           o->type == CLI_FLAG ? "" : "=");
+	buf_printf(b, " \\\n\t\t'%s%s%s[", o->type == CLI_LIST ? "*" : "", name,
+	           o->type != CLI_FLAG && name[1] == '-' ? "=" : "");
 	quote(b, o->help, "[]:\\");
 	buf_puts(b, "]");
 	if (o->type == CLI_CHOICE) {
@@ -156,6 +213,16 @@ static void zsh_option(const struct cli_opt *o, struct buf *b)
 		buf_puts(b, o->type == CLI_PATH ? ":_files" : ": ");
 	}
 	buf_puts(b, "'");
+}
+
+static void zsh_option(const struct cli_opt *o, struct buf *b)
+{
+	char name[WORD_MAX];
+
+	(void)snprintf(name, sizeof(name), "--%s", o->name);
+	zsh_form(o, name, b);
+	if (o->letter != 0)
+		zsh_form(o, (const char[]){ '-', o->letter, '\0' }, b);
 }
 
 static void zsh_describe(const char *word, const char *help, struct buf *b)
@@ -178,23 +245,40 @@ static void zsh_group(const struct cli_cmd *c, const char *group, struct buf *b)
 static void zsh_command(const struct cli_program *p, const struct cli_cmd *c,
                         struct buf *b)
 {
-	buf_printf(b, "'%s '*)\n\t_arguments", c->name);
+	const struct cli_opt print_config = cli_help_print_config(p);
+	const int depth = strchr(c->name, ' ') != NULL ? 2 : 1;
+
+	buf_printf(b, "'%s '*", c->name);
+	if (c->alias != NULL)
+		buf_printf(b, " | '%s '*", c->alias);
+	/* _arguments must not count the command's words as its arguments. */
+	buf_printf(b, ")\n\tshift %d words; (( CURRENT -= %d ))\n\t_arguments",
+	           depth, depth);
 	for (const struct cli_opt *o = p->opts; o->name != NULL; o++)
 		if (cli_shows(c, o))
 			zsh_option(o, b);
-	buf_puts(b, " \\\n\t\t'--help[print help]' ");
-	if (p->names != NULL)
-		buf_printf(b, "'*:snapshot:_files -W \"(. %s)\"' ;;\n",
-		           p->names);
-	else
-		buf_puts(b, "'*:file:_files' ;;\n");
+	if (cli_shows(c, &print_config))
+		zsh_option(&print_config, b);
+	buf_puts(b, " \\\n\t\t'--help[print help]'");
+	if (takes_words(c)) {
+		buf_puts(b, " '1:argument:(");
+		append_words(p, c, b);
+		buf_puts(b, ")'");
+	}
+	if (takes_files(c) && p->names != NULL)
+		buf_printf(b, " '*:snapshot:{compadd latest; _files; "
+		           "compadd - %s/^*.changes(N:t)}'", p->names);
+	else if (takes_files(c))
+		buf_puts(b, " '*:file:_files'");
+	buf_puts(b, " ;;\n");
 }
 
 void cli_completion_zsh(const struct cli_program *p, struct buf *b)
 {
 	char word[WORD_MAX];
 
-	buf_printf(b, "#compdef %s\nlocal -a commands\ncommands=(\n", p->name);
+	buf_printf(b, "#compdef %s\n_%s() {\nlocal -a commands\ncommands=(\n",
+	           p->name, p->name);
 	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++) {
 		if (starts_group(p, c, word))
 			buf_printf(b, "\t'%s:%s commands'\n", word, word);
@@ -209,7 +293,10 @@ void cli_completion_zsh(const struct cli_program *p, struct buf *b)
 	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
 		if (starts_group(p, c, word))
 			zsh_group(c, word, b);
-	buf_puts(b, "esac\n");
+	/* The script is either autoloaded as that function, or sourced. */
+	buf_printf(b, "esac\n}\nif [[ $funcstack[1] == _%s ]]; then\n"
+	           "\t_%s \"$@\"\nelse\n\tcompdef _%s %s\nfi\n", p->name,
+	           p->name, p->name, p->name);
 }
 
 /* Start a rule that applies after the command words `after`. */
@@ -229,9 +316,11 @@ static void fish_describe(const char *help, struct buf *b)
 
 static void fish_option(const struct cli_opt *o, struct buf *b)
 {
+	if (o->letter != 0)
+		buf_printf(b, " -s %c", o->letter);
 	buf_printf(b, " -l %s", o->name);
 	if (o->type == CLI_PATH)
-		buf_puts(b, " -r");
+		buf_puts(b, " -r -F");
 	else if (o->type != CLI_FLAG)
 		buf_puts(b, " -x");
 	if (o->type == CLI_CHOICE) {
@@ -242,9 +331,29 @@ static void fish_option(const struct cli_opt *o, struct buf *b)
 	fish_describe(o->help, b);
 }
 
+static void fish_arguments(const struct cli_program *p, const struct cli_cmd *c,
+                           struct buf *b)
+{
+	if (takes_words(c)) {
+		fish_rule(p, c->name, 1, b);
+		buf_puts(b, " -f -a '");
+		append_words(p, c, b);
+		buf_puts(b, "'\n");
+	}
+	if (!takes_files(c)) {
+		fish_rule(p, c->name, 0, b);
+		buf_puts(b, " -f\n");
+	} else if (p->names != NULL) {
+		fish_rule(p, c->name, 0, b);
+		buf_printf(b, " -a 'latest (command ls %s 2>/dev/null | "
+		           "string match -v \"*.changes\")'\n", p->names);
+	}
+}
+
 static void fish_command(const struct cli_program *p, const struct cli_cmd *c,
                          struct buf *b)
 {
+	const struct cli_opt print_config = cli_help_print_config(p);
 	char word[WORD_MAX];
 	const char *sub;
 
@@ -262,10 +371,11 @@ static void fish_command(const struct cli_program *p, const struct cli_cmd *c,
 		fish_rule(p, c->name, 0, b);
 		fish_option(o, b);
 	}
-	if (p->names != NULL && c->max_args != 0) {
+	if (cli_shows(c, &print_config)) {
 		fish_rule(p, c->name, 0, b);
-		buf_printf(b, " -a 'latest (ls %s 2>/dev/null)'\n", p->names);
+		fish_option(&print_config, b);
 	}
+	fish_arguments(p, c, b);
 }
 
 void cli_completion_fish(const struct cli_program *p, struct buf *b)

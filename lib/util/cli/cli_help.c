@@ -170,18 +170,26 @@ void cli_help_about(const struct cli_cmd *c, struct buf *b)
 	           c->help + 1, c->text);
 }
 
-/* Does a key of the configuration file apply to the command? */
-static _Bool reads_config(const struct cli_program *p, const struct cli_cmd *c)
+struct cli_opt cli_help_print_config(const struct cli_program *p)
 {
+	struct cli_opt row = {
+		.name = "print-config", .type = CLI_FLAG,
+		.help = "print the effective configuration and exit",
+	};
+
 	for (const struct cli_opt *o = p->opts; o->name != NULL; o++)
-		if (cli_shows(c, o) && o->yaml != NULL)
-			return 1;
-	return 0;
+		if (!o->hidden && o->yaml != NULL)
+			row.cmds |= o->cmds;
+	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
+		if (c->no_config)
+			row.cmds &= ~c->bit;
+	return row;
 }
 
 void cli_help_command(const struct cli_program *p, const struct cli_cmd *c,
                       struct buf *b)
 {
+	const struct cli_opt print_config = cli_help_print_config(p);
 	struct buf about = BUF_INIT(BUF_MAX_LINE);
 
 	print_example(c->example, b);
@@ -195,7 +203,6 @@ void cli_help_command(const struct cli_program *p, const struct cli_cmd *c,
 		if (cli_shows(c, o))
 			print_option(o, b);
 	buf_printf(b, "%-*sprint this help\n", INDENT, "  -h, --help");
-	if (p->collect == NULL && reads_config(p, c))
-		buf_printf(b, "%-*sprint the effective configuration and "
-		           "exit\n", INDENT, "      --print-config");
+	if (cli_shows(c, &print_config))
+		print_option(&print_config, b);
 }

@@ -7,17 +7,22 @@
 #include "util/base/version.h"
 #include "util/cli/cli_help.h"
 
-/* Append text, escaping roff requests, backslashes and hyphens. */
+/* Append text, escaping roff requests, backslashes, and the characters that
+ * roff would replace with typographic ones, which a shell does not accept. */
 static void append_text(struct buf *b, const char *text, size_t len)
 {
+	static const char special[] = "\\-'`~^";
+	static const char *const escapes[] = {
+		"\\e", "\\-", "\\(aq", "\\(ga", "\\(ti", "\\(ha",
+	};
+
 	for (size_t i = 0; i < len; i++) {
-		if ((i == 0 || text[i - 1] == '\n') &&
-		    (text[i] == '.' || text[i] == '\''))
+		const char *found = strchr(special, text[i]);
+
+		if ((i == 0 || text[i - 1] == '\n') && text[i] == '.')
 			buf_puts(b, "\\&");
-		if (text[i] == '\\')
-			buf_puts(b, "\\e");
-		else if (text[i] == '-')
-			buf_puts(b, "\\-");
+		if (found != NULL)
+			buf_puts(b, escapes[found - special]);
 		else
 			buf_append(b, text + i, 1);
 	}
@@ -91,7 +96,7 @@ static void commands(const struct cli_program *p, struct buf *b)
 	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++) {
 		buf_puts(b, ".SS ");
 		append(b, c->name);
-		buf_puts(b, " ");
+		buf_puts(b, c->args[0] != '\0' ? " " : "");
 		append(b, c->args);
 		buf_puts(b, "\n");
 		buf_clear(&about);
@@ -162,17 +167,37 @@ static void option(const struct cli_program *p, const struct cli_opt *o,
 	buf_puts(b, "\n");
 }
 
+/* Return the option that follows `after` by name, or the first one if `after`
+ * is NULL.  Rows with the same name keep their order. */
+static const struct cli_opt *next_by_name(const struct cli_program *p,
+                                          const struct cli_opt *after)
+{
+	const struct cli_opt *next = NULL;
+
+	for (const struct cli_opt *o = p->opts; o->name != NULL; o++) {
+		int order = after == NULL ? 1 : strcmp(o->name, after->name);
+
+		if ((order > 0 || (order == 0 && o > after)) &&
+		    (next == NULL || strcmp(o->name, next->name) < 0))
+			next = o;
+	}
+	return next;
+}
+
 static void options(const struct cli_program *p, struct buf *b)
 {
+	const struct cli_opt print_config = cli_help_print_config(p);
+	const struct cli_opt *o = NULL;
+
 	section(b, "OPTIONS");
-	for (const struct cli_opt *o = p->opts; o->name != NULL; o++)
+	while ((o = next_by_name(p, o)) != NULL)
 		if (!o->hidden)
 			option(p, o, b);
+	if (print_config.cmds != 0)
+		option(p, &print_config, b);
 	buf_puts(b, ".TP\n\\fB\\-h\\fR, \\fB\\-\\-help\\fR\nPrint help for the "
 	         "program or for a command.\n"
 	         ".TP\n\\fB\\-\\-version\\fR\nPrint the version.\n"
-	         ".TP\n\\fB\\-\\-print\\-config\\fR\nPrint the effective "
-	         "configuration as YAML and exit.\n"
 	         ".TP\n\\fB\\-\\-completion\\fR\nPrint a bash completion "
 	         "script.\n");
 }
@@ -248,6 +273,9 @@ void cli_man_page(const struct cli_program *p, struct buf *b)
 	append(b, upper);
 	buf_printf(b, " %d \"\" \"Lifeboat %s\"\n", p->man_section,
 	           LIFEBOAT_VERSION);
+	/* Hyphenation would split keys, paths and variables.  groff's macros
+	 * restore these settings from HY and AD at every paragraph. */
+	buf_puts(b, ".nr HY 0\n.ds AD l\n.nh\n.ad l\n");
 	section(b, "NAME");
 	append(b, p->name);
 	buf_puts(b, " \\- ");

@@ -36,7 +36,7 @@ static void the_man_page_is_valid(void **state)
 	(void)state;
 	cli_man_page(&program, &b);
 	assert_memory_equal(b.data, ".TH TEST\\-PROG 8 ", 17);
-	assert_non_null(strstr(b.data, "\n\\&.dots and 'quotes'"));
+	assert_non_null(strstr(b.data, "\n\\&.dots and \\(aqquotes\\(aq"));
 	assert_non_null(strstr(b.data, "Look into \\efiles \\- all"));
 	assert_non_null(strstr(b.data, "Configuration key: "
 	                               "\\fBkeep.count\\fR."));
