@@ -98,8 +98,9 @@ void metrics_update_dir(struct metrics *m, const struct catalog *list)
 	for (size_t i = 0; i < list->count; i++) {
 		const struct catalog_entry *en = &list->entries[i];
 
-		/* A badly damaged archive is recognised only by its name. */
-		if (!en->ours && en->kind != CATALOG_DAMAGED)
+		/* A damaged or truncated archive may have lost its manifest. */
+		if (!en->ours && en->kind != CATALOG_DAMAGED &&
+		    en->kind != CATALOG_NO_INDEX)
 			continue;
 		m->archives_before += en->history != 0 &&
 		                      en->history != history;

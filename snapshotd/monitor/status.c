@@ -159,34 +159,52 @@ static void print_ping(const struct metrics_ping *p, const struct lines *l)
 		line(l, NEUTRAL, "ping", "none yet");
 }
 
+/* The time at risk starts with the daemon, so it shows how far the data reaches
+ * only if something was recorded or uploaded since. */
+static void print_uploads(const struct metrics *m, const struct lines *l)
+{
+	char ago[UNITS_TEXT];
+
+	for (size_t i = 0; i < m->destination_count; i++) {
+		const struct metrics_shipped *d = &m->dests[i].changes;
+		_Bool failed = d->why[0] != '\0';
+		enum state state = failing_if(failed ||
+		                              health_copy_is_late(m, d));
+
+		units_format_ms(d->at_risk_ms, ago);
+		if (d->on && (failed || m->changes.revision == 0))
+			line(l, state, "change log", "%s: lacks at least the "
+			     "last %s%s%s", m->dests[i].name, ago,
+			     failed ? "; failed: " : "", d->why);
+		else if (d->on)
+			line(l, state, "change log", "%s: uploaded until %s "
+			     "ago", m->dests[i].name, ago);
+	}
+}
+
 static void print_changes(const struct metrics *m, const struct lines *l)
 {
 	const struct metrics_changes *c = &m->changes;
-	char ago[UNITS_TEXT], gaps[60] = "";
+	char ago[UNITS_TEXT], extent[UNITS_TEXT + 80], gaps[60] = "";
 
 	if (c->off != NULL)
 		line(l, NEUTRAL, "change log", "%s", c->off);
 	if (!c->on)
 		return;
 	units_format_ms(c->at_risk_ms, ago);
+	if (c->revision == 0)
+		(void)snprintf(extent, sizeof(extent), "nothing recorded since "
+		               "startup, %s ago", ago);
+	else
+		(void)snprintf(extent, sizeof(extent), "complete until %s ago, "
+		               "revision %" PRIu64, ago, c->revision);
 	if (c->gaps > 0)
 		(void)snprintf(gaps, sizeof(gaps), "; %" PRIu64 " gap%s since "
 		               "startup", c->gaps, c->gaps == 1 ? "" : "s");
 	line(l, failing_if(c->why[0] != '\0' || health_log_is_late(c)),
-	     "change log", "complete until %s ago, revision %" PRIu64 "%s%s%s",
-	     ago, c->revision, gaps, c->why[0] != '\0' ? "; failed: " : "",
-	     c->why);
-	for (size_t i = 0; i < m->destination_count; i++) {
-		const struct metrics_shipped *d = &m->dests[i].changes;
-		_Bool failed = d->why[0] != '\0';
-
-		units_format_ms(d->at_risk_ms, ago);
-		if (d->on)
-			line(l, failing_if(failed || health_copy_is_late(m, d)),
-			     "change log", "%s: uploaded until %s ago%s%s",
-			     m->dests[i].name, ago, failed ? "; failed: " : "",
-			     d->why);
-	}
+	     "change log", "%s%s%s%s", extent, gaps,
+	     c->why[0] != '\0' ? "; failed: " : "", c->why);
+	print_uploads(m, l);
 	if (c->verified != MANIFEST_SKIPPED)
 		line(l, failing_if(c->verified != MANIFEST_OK), "log check",
 		     "%s: %s", c->verified == MANIFEST_OK ? "passed" : "failed",

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "snapshotd/monitor/health.h"
+#include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/monitor/status.h"
 #include "util/base/version.h"
 
@@ -615,6 +616,35 @@ static void status_page_marks_failures_while_healthy(void **state)
 	assert_true(html_has(&m, "change log<td class=\"failing\">"));
 }
 
+static void status_page_claims_no_changes_that_it_lacks(void **state)
+{
+	struct metrics m = full_sample();
+
+	(void)state;
+	m.changes.revision = 0;
+	assert_true(html_has(&m, "nothing recorded since startup"));
+	assert_false(html_has(&m, "complete until"));
+	m.changes.revision = 7;
+	m.dests[0].changes = (struct metrics_shipped){
+		.on = 1, .at_risk_ms = 60000, .why = "not mounted",
+	};
+	assert_true(html_has(&m, "nas: lacks at least the last 1m; failed: "));
+}
+
+static void status_page_lists_a_truncated_archive(void **state)
+{
+	struct catalog_entry cut = {
+		.name = "cut.tar.zst", .kind = CATALOG_NO_INDEX,
+		.verdict = VERDICT_NOT_CHECKED,
+	};
+	struct metrics m = sample();
+
+	(void)state;
+	metrics_update_dir(&m, &(struct catalog){ &cut, 1 });
+	assert_true(html_has(&m, "<td class=\"warning\">not-checked"));
+	assert_true(html_has(&m, "<td>cut.tar.zst\n"));
+}
+
 static void check_route(const char *path, unsigned status, const char *type,
                         const char *body)
 {
@@ -665,6 +695,8 @@ int main(void)
 		cmocka_unit_test(legacy_metrics_keep_their_labels),
 		cmocka_unit_test(status_page_lists_snapshots_with_time_zone),
 		cmocka_unit_test(status_page_marks_failures_while_healthy),
+		cmocka_unit_test(status_page_claims_no_changes_that_it_lacks),
+		cmocka_unit_test(status_page_lists_a_truncated_archive),
 		cmocka_unit_test(serves_pages),
 	};
 
