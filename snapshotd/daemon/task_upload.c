@@ -2,6 +2,7 @@
  * that an unreachable one blocks neither the others nor new snapshots. */
 #include "snapshotd/daemon/daemon.h"
 
+#include "snapshotd/monitor/metrics_update.h"
 #include "util/base/clock.h"
 
 /* A destination may be unreachable for days. */
@@ -9,6 +10,11 @@ enum { RETRY_MS = 60000, RETRY_MAX_MS = 3600000 };
 
 static void configure(struct daemon *d)
 {
+	struct metrics *m = &d->metrics;
+	int64_t until_s = metrics_update_now().mono + m->grace_s;
+
+	for (size_t i = 0; i < m->destination_count; i++)
+		m->dests[i].unknown_until_s = until_s;
 	task_reset(d, TASK_UPLOAD);
 }
 
@@ -24,6 +30,7 @@ static void finish(struct task *t, union task_result *result)
 	const struct upload_result *r = &result->upload;
 	struct metrics_destination *m = &t->daemon->metrics.dests[t->index];
 
+	m->unknown_until_s = 0;
 	m->copied += r->copied;
 	m->removed += r->removed;
 	if (r->verified != 0) {

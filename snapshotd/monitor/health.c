@@ -82,7 +82,8 @@ static void check_destinations(const struct metrics *m, struct health *h)
 		const struct metrics_destination *p = &m->dests[i];
 		int64_t age = m->now.wall - p->verified;
 
-		if (p->verified == 0 && since(&m->started, &m->now) > limit) {
+		if (p->verified == 0 && m->now.mono >= p->unknown_until_s &&
+		    since(&m->started, &m->now) > limit) {
 			h->ok = 0;
 			(void)snprintf(h->why, sizeof(h->why), "no verified "
 			               "snapshot in destination '%s'", p->name);

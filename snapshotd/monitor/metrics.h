@@ -42,6 +42,9 @@ struct metrics_destination {
 	uint64_t revision;
 	uint64_t copied, removed;
 	uint64_t failures;      /* consecutive */
+	/* Until this monotonic time, `verified` may be 0 only because the first
+	 * upload since the last reload has not finished. */
+	int64_t unknown_until_s;
 	struct metrics_shipped changes;
 };
 

@@ -356,6 +356,11 @@ static void health_covers_each_destination(void **state)
 	health(&m, 200,
 	       "ok: the last verified snapshot is 2h old (limit 12h 36m)\n");
 	m.started.mono = 0;
+	/* After a reload, its contents are not known at first. */
+	m.dests[1].unknown_until_s = m.now.mono + 1;
+	health(&m, 200,
+	       "ok: the last verified snapshot is 2h old (limit 12h 36m)\n");
+	m.dests[1].unknown_until_s = m.now.mono;
 	health(&m, 503, "failing: no verified snapshot in destination 'nas'\n");
 	m.dests[1].verified = NOW;
 	m.dests[0].verified -= H;
