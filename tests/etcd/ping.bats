@@ -4,22 +4,9 @@
 # shellcheck disable=SC2154,SC1091,SC2030,SC2031,SC2034
 
 load one
+load ping
 
-# Start the service, and configure its URL with this path.
-ping_to() { # PATH
-	if [ ! -e "$D/port" ]; then
-		: >"$D/pings"
-		: >"$D/port"
-		python3 "$BATS_TEST_DIRNAME/peer/ping.py" "$D/pings" \
-			>"$D/port" 2>"$D/ping.log" </dev/null 3>&- &
-		snap_register ping $!
-		disown $!
-		until_true test -s "$D/port"
-	fi
-	url=http://127.0.0.1:$(<"$D/port")$1
-	(umask 077; echo "ping_url: '$url'" >"$D/c.yml")
-}
-
+without_etcd() { to=(--endpoints "${url%/*}"); }        # it does not speak gRPC
 pinged() { grep -q -e "$1" "$D/pings"; }
 pinged_times() { [ "$(wc -l <"$D/pings")" -ge "$1" ]; }
 last_ping() { tail -n 1 "$D/pings"; }
@@ -28,8 +15,8 @@ shows() { curl -s "$(metrics_url)$1" | grep -q -e "$2"; }
 
 @test "/livez succeeds while etcd and a destination are down" {
 	save --name old
-	to=(--endpoints http://127.0.0.1:1)
 	ping_to /SECRET
+	without_etcd
 	echo "destinations: [{url: $D/missing}]" >>"$D/c.yml"
 	snap_faketime +3d snap_run daemon --config "$D/c.yml" --retries 0 \
 		--listen 127.0.0.1:0
@@ -59,7 +46,7 @@ shows() { curl -s "$(metrics_url)$1" | grep -q -e "$2"; }
 
 @test "the daemon repeats the ping, but reports no success without a snapshot" {
 	ping_to /SECRET
-	to=(--endpoints http://127.0.0.1:1)
+	without_etcd
 	snap_run daemon --config "$D/c.yml" --retries 0 --listen 127.0.0.1:0
 	until_true logged snapshot-failed
 	[ "$(status_of /healthz)" = 200 ]

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """A dead man's switch service that records the pings it receives.
 
-ping.py FILE listens on a free port of 127.0.0.1 and prints it.  It appends the
-path and the body of each POST to FILE.  The first path component selects the
-response:
+ping.py FILE [ADDRESS] listens on a free port of ADDRESS or 127.0.0.1, and prints
+the port.  It appends the path and the body of each POST to FILE.  The first path
+component selects the response:
 
   unknown  status 200 and "OK (not found)", as healthchecks.io sends
   limited  status 200 and "OK (rate limited)", likewise
@@ -39,6 +39,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(text.encode())
 
 
-server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+address = sys.argv[2] if len(sys.argv) > 2 else "127.0.0.1"
+server = http.server.ThreadingHTTPServer((address, 0), Handler)
 print(server.server_port, flush=True)
 server.serve_forever()
