@@ -38,9 +38,25 @@ static const struct cli_opt opts[] = {
 	  .dflt = LOCATOR_DIR, .arg = "DIR", .yaml = "dir", .cmds = ALL,
 	  .help = "snapshot directory" },
 
-	ETCD_FLAGS(AT(etcd), "127.0.0.1:2379", "etcd members to query; the "
-	           "snapshot is read from the most up-to-date healthy one",
+	ETCD_FLAGS(AT(etcd), "127.0.0.1:2379", "etcd members to query; without "
+	           "this and the TLS files, the etcd of this host is "
+	           "discovered before the default is used",
 	           IN_FILE, ALL, CONNECTS),
+	{ .name = "host-root", .type = CLI_PATH, .offset = AT(host_root),
+	  .arg = "DIR", .yaml = "host_root", .cmds = CONNECTS,
+	  .help = "discover etcd in the host's files below this directory, or "
+	  "'off' (default $" DISTRO_ROOT_ENV ", then /)" },
+	{ .name = "peer-cacert", .type = CLI_PATH, .offset = AT(peer_cacert),
+	  .arg = "FILE", .yaml = "peer_cacert", .cmds = CONNECTS,
+	  .help = "CA certificate of the peer URLs, if it differs from "
+	  "--cacert" },
+	{ .name = "peer-cert", .type = CLI_PATH, .offset = AT(peer_cert),
+	  .arg = "FILE", .yaml = "peer_cert", .cmds = CONNECTS,
+	  .help = "etcd's peer certificate, to compare members that serve "
+	  "clients only on loopback" },
+	{ .name = "peer-key", .type = CLI_PATH, .offset = AT(peer_key),
+	  .arg = "FILE", .yaml = "peer_key", .cmds = CONNECTS,
+	  .help = "private key of the peer certificate" },
 	{ .name = "connect-timeout", .type = CLI_SPAN,
 	  .offset = AT(connect_timeout_ms), .dflt = "3s", .arg = "TIME",
 	  .yaml = "timeouts.connect", .cmds = CONNECTS, .min = 100,

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "snapshotd/cmd/commands.h"
+#include "snapshotd/conf/discovery.h"
 
 enum { DEFAULT_WAIT_MS = 20 * 60000 };
 
@@ -30,11 +31,15 @@ static int check_result(const struct consistency_wait_result *r, struct err *e)
 
 int snapshotd_cmd_prove(void *config, int argc, char **argv)
 {
-	const struct settings *s = config;
+	struct settings *s = config;
 	int64_t wait_ms = s->wait_compare_ms > 0 ? s->wait_compare_ms
 	                                         : DEFAULT_WAIT_MS;
 	struct consistency_wait_result r;
+	struct err e = ERR_INIT;
 
+	if (discovery_apply(s, &e) < 0)
+		return snapshotd_fail(&e);
+	discovery_report(s);
 	consistency_wait_pending(s, argc > 0 ? argv[0] : NULL, wait_ms,
 	                         compare_print, &r);
 	if (!r.ok || check_result(&r, &r.err) < 0)

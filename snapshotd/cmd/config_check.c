@@ -12,6 +12,7 @@
 #include "db/etcd/etcd_endpoints.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "snapshotd/conf/destinations.h"
+#include "snapshotd/conf/discovery.h"
 #include "snapshotd/daemon/maintenance_window.h"
 #include "snapshotd/monitor/ping.h"
 #include "snapshotd/work/repository.h"
@@ -56,6 +57,13 @@ static int check_key_alone(const struct settings *s, struct err *e)
 	return needs(s->etcd.key, s->etcd.cert,
 	             "a private key requires a client certificate",
 	             e);
+}
+
+static int check_peer_pair(const struct settings *s, struct err *e)
+{
+	return is_given(s->peer_cert) == is_given(s->peer_key) ? 0
+	       : err_set(e, ERR_USAGE, "set both 'peer_cert' and 'peer_key', "
+	                 "or neither");
 }
 
 static int check_user_alone(const struct settings *s, struct err *e)
@@ -243,6 +251,7 @@ static const struct {
 	{ "endpoints", TAKES, check_endpoints },
 	{ "cert", PAIRS, check_cert_alone },
 	{ "key", PAIRS, check_key_alone },
+	{ "peer-cert", PAIRS, check_peer_pair },
 	{ "user", PAIRS, check_user_alone },
 	{ "password-file", PAIRS, check_password_alone },
 	{ "recipients", TAKES, check_recipients },
@@ -274,6 +283,8 @@ void config_check_config(struct cli *cli, void *config)
 
 	s->config_read = cli->file;
 	s->has_endpoints = cli_is_given(cli, "endpoints");
+	s->has_connection = s->has_endpoints || is_given(s->etcd.cacert) ||
+	                    is_given(s->etcd.cert) || is_given(s->etcd.key);
 	for (size_t i = 0; i < sizeof(checks) / sizeof(checks[0]); i++) {
 		struct err e = ERR_INIT;
 
@@ -323,7 +334,7 @@ static int probe_etcd(const struct settings *s, struct strvec *out,
 	int rc = etcd_flags_password(&s->etcd, &password, e);
 
 	settings_take(s, "", password.data, &o);
-	if (!s->has_endpoints)
+	if (!s->has_endpoints && !s->discovery.found)
 		strvec_add(out, "endpoints: not set, using %s",
 		           s->etcd.endpoints);
 	if (rc == 0)
@@ -475,12 +486,16 @@ static int report(const struct settings *s, struct strvec *warnings,
 	return 0;
 }
 
-int config_check_report(const struct settings *s)
+int config_check_report(struct settings *s)
 {
 	struct strvec warnings = STRVEC_INIT;
 	struct err e = ERR_INIT;
-	int rc = report(s, &warnings, &e);
+	int rc = discovery_apply(s, &e);
 
+	if (rc == 0) {
+		discovery_print(s, s->json ? stderr : stdout);
+		rc = report(s, &warnings, &e);
+	}
 	strvec_clear(&warnings);
 	return rc == 0 ? 0 : snapshotd_fail(&e);
 }

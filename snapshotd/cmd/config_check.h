@@ -14,6 +14,6 @@ void config_check_config(struct cli *cli, void *config);
 /* Finish `lifeboat daemon check` after the values have passed: check etcd and
  * the destinations, and print the next snapshot time and any warnings. Return
  * the exit code. */
-int config_check_report(const struct settings *s);
+int config_check_report(struct settings *s);
 
 #endif

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "snapshotd/cmd/config_check.h"
+#include "snapshotd/conf/discovery.h"
 #include "snapshotd/daemon/directory.h"
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/work/repository.h"
@@ -62,6 +63,7 @@ static void reload(struct daemon *d)
 			task_log_error(NULL, LOG_ERROR_LINE, "schedule", &e);
 		log_say(LOG_INFO_LINE, "reloaded",
 		        LOG_TEXT("dir", d->settings->dir));
+		discovery_log(d->settings);
 	}
 	task_configure_all(d);
 	(void)notify_ready(&d->notify, NULL, &e);
@@ -126,6 +128,10 @@ static void loop(struct daemon *d)
 		/* A reload stops tasks, so collect their results first. */
 		if (fds[SIGNALS].revents != 0)
 			done = handle_signal(d);
+		if (!done && discovery_has_changed(d->settings)) {
+			reload(d);
+			d->snapshot.requested = d->settings->discovery.found;
+		}
 		if (d->httpd != NULL) {
 			directory_refresh(d);
 			metrics_update_refresh(&d->metrics);
@@ -181,12 +187,24 @@ static void log_start(struct daemon *d)
 		task_log_error(NULL, LOG_WARN_LINE, "notify-failed", &e);
 }
 
+/* At boot, Docker or etcd's configuration may appear only later. */
+static int discover(struct daemon *d, struct err *e)
+{
+	if (discovery_apply(d->settings, e) < 0) {
+		if (!d->settings->discovery.pending)
+			return -1;
+		task_log_error(NULL, LOG_ERROR_LINE, "discovery-failed", e);
+	}
+	discovery_log(d->settings);
+	return 0;
+}
+
 static int start(struct daemon *d, struct err *e)
 {
 	const struct settings *s = d->settings;
 
 	if (settings_schedule(s, &d->snapshot.schedule, e) < 0 ||
-	    apply_settings(d, e) < 0)
+	    apply_settings(d, e) < 0 || discover(d, e) < 0)
 		return -1;
 	if (notify_open(&d->notify, e) < 0)
 		task_log_error(NULL, LOG_WARN_LINE, "notify-failed", e);

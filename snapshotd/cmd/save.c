@@ -12,6 +12,7 @@
 #include "db/etcd/etcd_cluster.h"
 #include "snapshotd/cmd/compare.h"
 #include "snapshotd/conf/destinations.h"
+#include "snapshotd/conf/discovery.h"
 #include "snapshotd/conf/settings.h"
 #include "snapshotd/monitor/ping.h"
 #include "snapshotd/work/consistency_wait.h"
@@ -177,20 +178,26 @@ static void report(const struct settings *s, const struct take_result *r)
 		              m->status_hash, file, image, took);
 }
 
-static int save(const struct settings *s, const char *password,
-                struct take_result *r, struct err *e)
+static int save(struct settings *s, const char *password, struct take_result *r,
+                struct err *e)
 {
 	struct progress bar;
 	struct take_options o;
 	char node[256];
 	int rc;
 
+	if (discovery_apply(s, e) < 0)
+		return -1;
+	discovery_report(s);
 	settings_take(s, settings_node(s, node), password, &o);
 	progress_start(&bar, 2, "save", 0, 0);
 	o.progress = on_progress;
 	o.arg = &bar;
 	rc = repository_save(s, &o, r, e);
 	progress_end(&bar);
+	if (rc < 0 && e->kind == ERR_REMOTE && s->discovery.pending)
+		(void)err_hint(e, "no etcd configuration was found on this "
+		               "host; give --endpoints");
 	return rc;
 }
 

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "snapshotd/conf/discovery.h"
+
 volatile sig_atomic_t settings_stop;
 
 static struct {
@@ -39,6 +41,7 @@ int settings_reload(struct settings *s, struct schedule *schedule,
 
 	if (cli_parse(&cli, line.program, &fresh, line.argc, line.argv,
 	              e) < 0 || check_fixed(s, &fresh, e) < 0 ||
+	    discovery_apply(&fresh, e) < 0 ||
 	    settings_schedule(&fresh, schedule, e) < 0) {
 		cli_clear(&cli, &fresh);
 		return -1;
@@ -104,6 +107,9 @@ void settings_take(const struct settings *s, const char *node,
 		.reserve_bytes = s->reserve_bytes,
 		.one_thread = s->low_priority,
 	};
+	out->etcd.peer_ca_file = s->peer_cacert;
+	out->etcd.peer_cert_file = s->peer_cert;
+	out->etcd.peer_key_file = s->peer_key;
 	out->etcd.connect_ms = (unsigned)s->connect_timeout_ms;
 	out->etcd.call_ms = (unsigned)s->call_timeout_ms;
 	out->etcd.slow_ms = (unsigned)s->slow_timeout_ms;

@@ -8,16 +8,28 @@
 #include "backup/schedule/schedule.h"
 #include "backup/snapshot/destination.h"
 #include "backup/snapshot/take.h"
+#include "db/distro/distro.h"
 #include "db/etcd/etcd_flags.h"
 #include "util/cli/cli.h"
 
 #define SETTINGS_FILE "/etc/lifeboat/snapshotd.yml"
+
+/* The result of discovery_apply(). */
+struct settings_discovery {
+	_Bool found;                    /* the connection is that of `etcd` */
+	_Bool pending;                  /* an etcd may still appear */
+	int64_t checked_ms;
+	struct distro_etcd etcd;
+	struct err warning;             /* why the default is used instead */
+};
 
 struct settings {
 	char *config;                   /* path of snapshotd.yml */
 	const char *config_read;        /* the file that was read, or NULL */
 	/* etcd */
 	struct etcd_flags etcd;
+	char *host_root, *peer_cacert, *peer_cert, *peer_key;
+	struct settings_discovery discovery;
 	int64_t connect_timeout_ms, call_timeout_ms, slow_timeout_ms,
 	        idle_timeout_ms;
 	/* snapshots */
@@ -51,6 +63,7 @@ struct settings {
 	int log_format, log_level;
 	_Bool json, dry_run, check, quiet;
 	_Bool has_endpoints;            /* endpoints were set explicitly */
+	_Bool has_connection;           /* endpoints or a TLS file were */
 };
 
 /* Set by SIGTERM and SIGINT to cancel the running operation. */

@@ -16,6 +16,7 @@
 # environment.
 etcd_root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 etcd_wait_s=60
+export LIFEBOAT_HOST_ROOT=off   # never discover an etcd of this machine
 
 # ---- directories and versions
 

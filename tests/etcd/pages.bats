@@ -88,6 +88,8 @@ quick_start() { # WORK BIN RKE_ZIP
 	hosts_wait_healthy m1 m2 m3
 	host_put Namespace namespaces/shop
 	host_put ConfigMap configmaps/shop/prices
+	host_script m1 "$(step 1 docs/discovery.md 'Check what is found')" |
+		grep -F 'found etcd (kubeadm)'
 	host_script m1 "$(step 2 README.md 'Quick start')"
 
 	host_add_rke_files m1

@@ -140,6 +140,37 @@ host_stubs() { # WORK
 	chmod +x "$1/bin/scp" "$1/bin/systemctl"
 }
 
+host_addresses() {
+	local i
+
+	ip link set lo up
+	for i in 1 2 3; do ip address add "10.0.0.1$i/32" dev lo; done
+}
+
+# Turn the shell of hosts_run into a single host on which no etcd is installed.
+hosts_empty() { # WORK BIN
+	local d
+
+	cd "$1" || return 1
+	PATH=$2:$hosts_root/build:$PATH
+	host_addresses
+	for d in /etc /run /var/lib /opt /usr/lib/systemd; do
+		mount -t tmpfs tmpfs $d
+	done
+	echo 127.0.0.1 localhost >/etc/hosts
+	unset LIFEBOAT_HOST_ROOT
+}
+
+# Run a command until it succeeds, for at most a minute.
+hosts_retry() { # COMMAND...
+	local deadline=$((SECONDS + 60))
+
+	until "$@"; do
+		[ $SECONDS -lt $deadline ] || return 1
+		sleep 0.2
+	done
+}
+
 # Start the three nodes, with their files in WORK and the etcd binaries from BIN.
 hosts_up() { # WORK BIN
 	local h d
@@ -149,8 +180,10 @@ hosts_up() { # WORK BIN
 	cp "$2"/etcd* "$1/bin"
 	host_stubs "$1"
 	PATH=$1/bin:$hosts_root/build:$PATH
-	ip link set lo up
-	for h in m1 m2 m3; do ip address add "10.0.0.1${h#m}/32" dev lo; done
+	host_addresses
+	# Discovery sees only the nodes' own files, and no socket of this machine.
+	mount -t tmpfs tmpfs /run
+	unset LIFEBOAT_HOST_ROOT
 	host_create_pki "$1/keys"
 	for h in m1 m2 m3; do
 		d=$1/$h

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "backup/snapshot/consistency.h"
+#include "db/etcd/etcd_peer.h"
 
 /* ---- querying the members ---- */
 
@@ -38,6 +39,32 @@ static int visit(void *arg, struct etcd_discovery_member *m,
 		return 0;
 	*e = why;
 	return -1;
+}
+
+/* The peer port reports no status, so that of the member `local` stands in. */
+static int visit_peer(const struct visit *v, struct etcd_discovery_member *m,
+                      const struct consistency_deferred_member *local,
+                      struct err *e)
+{
+	struct consistency_deferred_member *to =
+		&v->out->members[m - v->reach->members];
+	struct etcd_peer peer = {
+		.options = v->reach->options, .url = etcd_peer_url(m->is),
+		.cluster_id = v->out->cluster_id,
+	};
+
+	/* Without a hash here, `from` may be the newest compaction. */
+	if (m->done || peer.url == NULL || local->count == 0)
+		return 0;
+	m->why[0] = '\0';
+	if (etcd_peer_compactions(&peer, v->out->from, to->kept, &to->count,
+	                          e) < 0) {
+		(void)snprintf(m->why, sizeof(m->why), "%.300s", e->text);
+		return e->kind == ERR_SYS || e->kind == ERR_STOPPED ? -1 : 0;
+	}
+	(void)memcpy(to->version, local->version, sizeof(to->version));
+	to->revision = local->revision;
+	return 0;
 }
 
 /* Map endpoints to member IDs, and get the member list from an endpoint that
@@ -88,6 +115,7 @@ int consistency_deferred_ask(const struct etcd_client_options *o, int64_t from,
 	struct etcd_cluster members = ETCD_CLUSTER_INIT;
 	struct etcd_discovery *r = calloc(1, sizeof(*r));
 	struct visit v = { .reach = r, .out = out };
+	const struct etcd_discovery_member *local;
 	int rc = -1;
 
 	if (r == NULL)
@@ -100,12 +128,16 @@ int consistency_deferred_ask(const struct etcd_client_options *o, int64_t from,
 		goto out;
 	out->cluster_id = members.cluster_id;
 	etcd_discovery_enter(r, &members, 0);
-	if (etcd_discovery_find(r, r->answered_by[r->endpoint]) == NULL) {
+	local = etcd_discovery_find(r, r->answered_by[r->endpoint]);
+	if (local == NULL) {
 		(void)err_set(e, ERR_REFUSED, "%s does not list all members",
 		              etcd_client_url(r->client, r->endpoint));
 		goto out;
 	}
 	rc = etcd_discovery_all(r, visit, &v, e);
+	for (size_t i = 0; rc == 0 && i < r->count; i++)
+		rc = visit_peer(&v, &r->members[i],
+		                &out->members[local - r->members], e);
 	copy_members(r, out);
 out:
 	etcd_client_free(r->client);

@@ -2,6 +2,7 @@
 #include <stdio.h>
 
 #include "backup/snapshot/take_run.h"
+#include "db/etcd/etcd_peer.h"
 #include "util/base/wait.h"
 
 struct poll {
@@ -10,30 +11,47 @@ struct poll {
 	_Bool timed_out;                /* a request was sent and timed out */
 };
 
+/* Where to send the request: endpoint `k` of a client, or else a peer URL. */
+struct target {
+	struct etcd_client *client;
+	size_t k;
+	struct etcd_peer peer;
+};
+
 struct answer {
 	int rc;
 	struct err err;
 	enum etcd_errors fault;
+	_Bool unsent;
 	struct etcd_maintenance_hash hash;
 };
 
-static void hash(struct etcd_client *c, size_t k, uint64_t revision,
-                 struct answer *out)
+static void hash(struct target *to, uint64_t revision, struct answer *out)
 {
-	out->rc = etcd_maintenance_hash(c, k, (int64_t)revision, &out->hash,
+	struct etcd_client *c = to->client;
+
+	if (c == NULL) {
+		out->rc = etcd_peer_hash(&to->peer, (int64_t)revision,
+		                         &out->hash, &out->err);
+		out->fault = to->peer.fault;
+		out->unsent = !to->peer.timed_out;
+		return;
+	}
+	out->rc = etcd_maintenance_hash(c, to->k, (int64_t)revision, &out->hash,
 	                                &out->err);
 	out->fault = out->rc == 0 ? ETCD_ERRORS_NONE : etcd_client_fault(c);
+	out->unsent = etcd_client_unsent(c);
 }
 
 /* Retry until a lagging follower has reached the revision. */
-static void hash_with_retry(const struct take_run *t, struct etcd_client *c,
-                            size_t k, struct answer *out)
+static void hash_with_retry(const struct take_run *t, struct target *to,
+                            struct answer *out)
 {
 	const volatile sig_atomic_t *stop = t->o->etcd.stop;
 	struct wait w = wait_begin(WAIT_LAG);
 
 	do
-		hash(c, k, t->image.sum.revision, out);
+		hash(to, t->image.sum.revision, out);
 	while (out->rc != 0 && out->fault == ETCD_FAULT_FUTURE &&
 	       (stop == NULL || *stop == 0) && wait_more(&w));
 }
@@ -76,15 +94,15 @@ static void record_hash(struct poll *l, struct etcd_discovery_member *m,
  * out. After a timeout, neither this member nor any other is asked, to avoid
  * blocking them too. */
 static int request_hash(struct poll *l, struct etcd_discovery_member *m,
-                        struct etcd_client *c, size_t k, struct err *e)
+                        struct target *to, struct err *e)
 {
 	struct answer a = { .rc = -1 };
 	_Bool newest;
 
-	hash_with_retry(l->t, c, k, &a);
+	hash_with_retry(l->t, to, &a);
 	newest = needs_newest(l->t, &a);
 	if (newest)
-		hash(c, k, 0, &a);
+		hash(to, 0, &a);
 	if (a.rc == 0) {
 		record_hash(l, m, &a.hash, newest);
 		return 0;
@@ -94,7 +112,7 @@ static int request_hash(struct poll *l, struct etcd_discovery_member *m,
 		return -1;
 	}
 	set_reason(m, a.err.text);
-	if (a.fault == ETCD_ERRORS_NONE && !etcd_client_unsent(c))
+	if (a.fault == ETCD_ERRORS_NONE && !a.unsent)
 		m->done = l->timed_out = 1;
 	return 0;
 }
@@ -124,12 +142,35 @@ static int visit(void *arg, struct etcd_discovery_member *m,
 	struct poll *l = arg;
 
 	if (!l->timed_out && etcd_maintenance_hash_is_quick(status))
-		return request_hash(l, m, c, k, e);
+		return request_hash(l, m, &(struct target){ .client = c,
+		                    .k = k }, e);
 	if (l->t->o->full_compare)
 		return download_member(l, m, c, k, e);
 	set_reason(m, l->timed_out
 	           ? "skipped because another member timed out" : "");
 	m->done = 1;
+	return 0;
+}
+
+/* The peer port offers neither the member's size nor its database.  Members
+ * hold the same keys, so the size of the source member stands in. */
+static int visit_peer(struct poll *l, struct etcd_discovery_member *m,
+                      struct err *e)
+{
+	struct target to = { .peer = {
+		.options = &l->t->o->etcd, .url = etcd_peer_url(m->is),
+		.cluster_id = l->t->status.cluster_id,
+	} };
+
+	if (m->done || to.peer.url == NULL)
+		return 0;
+	(void)snprintf(m->endpoint, sizeof(m->endpoint), "%s", to.peer.url);
+	if (!l->timed_out && etcd_maintenance_hash_is_quick(&l->t->status)) {
+		l->p->used_peers = 1;
+		return request_hash(l, m, &to, e);
+	}
+	set_reason(m, l->timed_out
+	           ? "skipped because another member timed out" : "");
 	return 0;
 }
 
@@ -167,6 +208,8 @@ int take_hashkv(struct take_run *t, struct take_hashkv *p, struct err *e)
 	etcd_discovery_enter(&p->reach, &t->members, t->behind_proxy);
 	record_source(&l);
 	rc = etcd_discovery_all(&p->reach, visit, &l, e);
+	for (size_t i = 0; rc == 0 && i < p->reach.count; i++)
+		rc = visit_peer(&l, &p->reach.members[i], e);
 	for (size_t i = 0; i < p->reach.count; i++)
 		if (!p->answer[i].answered)
 			(void)snprintf(p->answer[i].why,

@@ -40,6 +40,7 @@ struct take_run {
 struct take_hashkv {
 	struct etcd_discovery reach;
 	struct consistency_member answer[ETCD_DISCOVERY_MEMBERS];
+	_Bool used_peers;               /* see etcd_peer.h */
 };
 _Static_assert((int)ETCD_DISCOVERY_MEMBERS == (int)MANIFEST_MEMBERS, "all fit");
 

@@ -153,12 +153,16 @@ static void describe(struct take_run *t)
 	add_checks(m);
 }
 
-static void add_hash_check(struct manifest *m, enum verdict verdict)
+static void add_hash_check(struct manifest *m, enum verdict verdict,
+                           _Bool used_peers)
 {
+	const char *note = used_peers ? "members that serve clients only on "
+	                   "loopback were compared at their peer URLs" : NULL;
+
 	if (verdict == VERDICT_VERIFIED)
 		manifest_add_check(m, "hash_kv", MANIFEST_OK,
 		                   consistency_count(m, MANIFEST_DIFFERENT) == 0
-		                   ? NULL : "confirmed by a quorum only");
+		                   ? note : "confirmed by a quorum only");
 	else if (verdict == VERDICT_DIVERGED)
 		manifest_add_check(m, "hash_kv", MANIFEST_FAILED, NULL);
 	else
@@ -190,7 +194,7 @@ static void add_results(struct take_run *t, const struct take_hashkv *p,
 		manifest_warn(t->m, "not compared: the other members are too "
 		              "large to hash without blocking clients; use "
 		              "'lifeboat snapshot save --full-compare'");
-	add_hash_check(t->m, verdict);
+	add_hash_check(t->m, verdict, p->used_peers);
 }
 
 /* ---- entry points ---- */

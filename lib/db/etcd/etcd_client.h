@@ -35,6 +35,8 @@ struct etcd_client_options {
 	 * http. */
 	const char *endpoints;
 	const char *ca_file, *cert_file, *key_file;     /* PEM, or NULL */
+	/* The same for the members' peer URLs; see etcd_peer.h. */
+	const char *peer_ca_file, *peer_cert_file, *peer_key_file;
 	const char *unix_socket;        /* connect through it; NULL for TCP */
 	const char *user, *password;    /* or NULL; copied, and wiped later */
 	unsigned connect_ms;            /* TCP and TLS; 0: 3 s */

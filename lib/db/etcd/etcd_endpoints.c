@@ -223,3 +223,15 @@ void etcd_endpoints_explain(const char *url, struct err *e)
 		               "normally listens on " PORT ", so use %s:" PORT,
 		               url[4] == 's' ? 443 : 80, url);
 }
+
+_Bool etcd_endpoints_is_loopback(const char *url)
+{
+	const char *scheme = strstr(url, "://");
+	const char *host = scheme != NULL ? scheme + 3 : url;
+	size_t len = strcspn(host, ":/");
+
+	return strncmp(host, "[::1]", 5) == 0 ||
+	       (len == 9 && strncmp(host, "localhost", len) == 0) ||
+	       (strncmp(host, "127.", 4) == 0 &&
+	        strspn(host, "0123456789.") == len);
+}

@@ -21,5 +21,7 @@ int etcd_endpoints_parse(const char *list, _Bool tls,
                          void *arg, struct err *e) MUST_USE;
 /* After a failed connection to `url`, add a hint if the URL has no port. */
 void etcd_endpoints_explain(const char *url, struct err *e);
+/* Is the host of `url` "localhost" or a loopback address? */
+_Bool etcd_endpoints_is_loopback(const char *url);
 
 #endif

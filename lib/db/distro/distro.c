@@ -1,0 +1,541 @@
+/* distro.c - the table of distributions, and the search through it. */
+#include "db/distro/distro.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "db/distro/launch_read.h"
+#include "db/etcd/etcd_endpoints.h"
+#include "util/base/env.h"
+#include "util/base/strsplit.h"
+#include "util/files/file.h"
+#include "util/files/rooted.h"
+
+#define MANIFESTS "/etc/kubernetes/manifests/"
+#define API_SERVER MANIFESTS "kube-apiserver.yaml"
+#define KUBESPRAY_ENV "/etc/etcd.env"
+#define ENCRYPTION_FLAG "encryption-provider-config"
+
+/* How likely a candidate is to be the etcd that the host runs. */
+enum rank {
+	RANK_NONE,
+	RANK_ELSEWHERE,                 /* the data is not in a local etcd */
+	RANK_INACTIVE,                  /* stopped, disabled or unknown */
+	RANK_ACTIVE,
+};
+
+struct candidate {
+	const struct distro *distro;
+	const char *root;
+	struct launch launch;           /* of etcd */
+	enum rank rank;
+	struct distro_etcd etcd;
+	_Bool failed;
+	struct err why;
+};
+
+struct distro {
+	const char *name;
+	/* Fill in `launch`, and what only this distribution knows.  Return 1,
+	 * 0 if the host does not run the distribution, or -1. */
+	int (*read)(struct candidate *c, struct err *e);
+	const char *program;            /* its name in paths */
+	/* The client certificate and key, without suffix, relative to the
+	 * directory of the CA; or NULL. */
+	const char *client;
+	_Bool loopback;                 /* etcd's certificate is valid for it */
+};
+
+/* ---- paths ---- */
+
+static void set_text(char out[DISTRO_TEXT], const char *text)
+{
+	(void)snprintf(out, DISTRO_TEXT, "%.*s", DISTRO_TEXT - 1, text);
+}
+
+static void set_host_path(const struct candidate *c, char out[DISTRO_TEXT],
+                          const char *path)
+{
+	char local[PATH_MAX];
+
+	rooted_path(c->root, path, local);
+	set_text(out, local);
+}
+
+/* Set a path as the server `l` sees it, unless the host has no such path. */
+static void set_path(const struct candidate *c, const struct launch *l,
+                     char out[DISTRO_TEXT], const char *path)
+{
+	char host[PATH_MAX];
+
+	if (path != NULL && launch_host_path(l, path, host))
+		set_host_path(c, out, host);
+}
+
+static void set_below(const struct candidate *c, char out[DISTRO_TEXT],
+                      const char *directory, const char *name)
+{
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%.3000s/%s", directory, name);
+	set_host_path(c, out, path);
+}
+
+/* A file that cannot be examined counts as present, so that its user reports
+ * the cause. */
+static _Bool is_missing(const char *path)
+{
+	return access(path, F_OK) < 0 && (errno == ENOENT || errno == ENOTDIR);
+}
+
+/* ---- Kubernetes in static pods ---- */
+
+static int read_etcd_pod(struct candidate *c, const char *manifest,
+                         struct err *e)
+{
+	set_host_path(c, c->etcd.source, manifest);
+	return launch_read_pod(&c->launch, c->root, manifest, "etcd", e);
+}
+
+/* `usual` is the path in the container if no flag names one, or NULL.  A broken
+ * API server must not stop the backups of etcd. */
+static void read_api_server(struct candidate *c, const char *manifest,
+                            const char *usual)
+{
+	struct launch api = LAUNCH_INIT;
+	char *out = c->etcd.encryption_config;
+	int rc = launch_read_pod(&api, c->root, manifest, "kube-apiserver",
+	                         &c->etcd.encryption_error);
+	const char *named = launch_flag(&api, ENCRYPTION_FLAG);
+
+	if (rc == 1)
+		set_path(c, &api, out, named != NULL ? named : usual);
+	if (named == NULL && is_missing(out))
+		out[0] = '\0';
+	launch_clear(&api);
+}
+
+static int read_openshift(struct candidate *c, struct err *e)
+{
+	int found = read_etcd_pod(c, MANIFESTS "etcd-pod.yaml", e);
+
+	if (found == 1)
+		read_api_server(c, MANIFESTS "kube-apiserver-pod.yaml",
+		                "/etc/kubernetes/static-pod-resources/secrets/"
+		                "encryption-config/encryption-config");
+	return found;
+}
+
+static int read_kubeadm(struct candidate *c, struct err *e)
+{
+	int found = read_etcd_pod(c, MANIFESTS "etcd.yaml", e);
+
+	if (found == 1)
+		read_api_server(c, API_SERVER, NULL);
+	return found;
+}
+
+static int read_external_etcd(struct candidate *c, struct err *e)
+{
+	const char *servers;
+	struct launch *l = &c->launch;
+	struct distro_etcd *d = &c->etcd;
+	int found = launch_read_pod(l, c->root, API_SERVER, "kube-apiserver",
+	                            e);
+
+	c->rank = RANK_ELSEWHERE;
+	set_host_path(c, d->source, API_SERVER);
+	servers = launch_flag(l, "etcd-servers");
+	if (found <= 0 || servers == NULL)
+		return found < 0 ? -1 : 0;
+	set_text(d->endpoint, servers);
+	set_path(c, l, d->cacert, launch_flag(l, "etcd-cafile"));
+	set_path(c, l, d->cert, launch_flag(l, "etcd-certfile"));
+	set_path(c, l, d->key, launch_flag(l, "etcd-keyfile"));
+	set_path(c, l, d->encryption_config, launch_flag(l, ENCRYPTION_FLAG));
+	launch_clear(l);
+	return 1;
+}
+
+/* ---- etcd as a service ---- */
+
+static void rank_service(struct candidate *c)
+{
+	struct err ignored = ERR_INIT;  /* the service then counts as enabled */
+
+	if (launch_read_exists(c->root, "/etc/systemd/system/multi-user.target."
+	                       "wants/etcd.service", &ignored) == 0)
+		c->rank = RANK_INACTIVE;
+}
+
+static int read_kubespray(struct candidate *c, struct err *e)
+{
+	int found = launch_read_env_file(&c->launch, c->root, KUBESPRAY_ENV, e);
+
+	set_host_path(c, c->etcd.source, KUBESPRAY_ENV);
+	rank_service(c);
+	if (found == 1)
+		read_api_server(c, API_SERVER, NULL);
+	return found;
+}
+
+static int read_package(struct candidate *c, struct err *e)
+{
+	char unit[PATH_MAX] = "";
+	int found = launch_read_exists(c->root, KUBESPRAY_ENV, e);
+
+	/* kubespray's service has the same name. */
+	if (found != 0)
+		return found < 0 ? -1 : 0;
+	found = launch_read_unit(&c->launch, c->root, "etcd", unit, e);
+	set_host_path(c, c->etcd.source, unit);
+	rank_service(c);
+	if (found == 1)
+		read_api_server(c, API_SERVER, NULL);
+	return found;
+}
+
+/* ---- RKE ---- */
+
+/* Connecting to its socket can start Docker, so look for RKE's files first. */
+static int is_rke_node(const char *root, struct err *e)
+{
+	static const char *const signs[] = {
+		"/etc/kubernetes/ssl/kube-ca.pem",
+		"/opt/rke/etc/kubernetes/ssl/kube-ca.pem",
+		"/var/lib/rancher/rke/log",
+	};
+	int found = 0;
+
+	for (size_t i = 0; found == 0 && i < sizeof(signs) / sizeof(*signs);
+	     i++)
+		found = launch_read_exists(root, signs[i], e);
+	return found;
+}
+
+static int read_rke(struct candidate *c, struct err *e)
+{
+	char *keys = c->etcd.encryption_config;
+	_Bool running = 0;
+	int found = is_rke_node(c->root, e);
+
+	if (found == 1)
+		found = launch_read_docker(&c->launch, c->root, "etcd",
+		                           &running, e);
+	set_text(c->etcd.source, "the Docker container 'etcd'");
+	if (!running)
+		c->rank = found < 0 ? RANK_ELSEWHERE : RANK_INACTIVE;
+	set_path(c, &c->launch, keys, "/etc/kubernetes/ssl/encryption.yaml");
+	if (is_missing(keys))
+		keys[0] = '\0';
+	return found;
+}
+
+/* ---- k3s, RKE2 and k0s ---- */
+
+/* Apply the `data-dir` of a distribution's configuration file and service. */
+static int read_data_dir(const struct candidate *c, const char *config,
+                         const char *service, char out[PATH_MAX], struct err *e)
+{
+	struct launch l = LAUNCH_INIT;
+	char unit[PATH_MAX];
+	const char *dir;
+	int rc = config == NULL ? 0
+	         : launch_read_yaml_all(&l, c->root, config, e);
+
+	if (rc >= 0)
+		rc = launch_read_unit(&l, c->root, service, unit, e);
+	if (rc >= 0)
+		rc = launch_check(&l, e);
+	dir = launch_flag(&l, "data-dir");
+	if (dir == NULL && config != NULL)
+		dir = launch_flag(&l, "d");
+	if (dir != NULL)
+		(void)snprintf(out, PATH_MAX, "%s", dir);
+	launch_clear(&l);
+	return rc;
+}
+
+/* Return 0 unless the directory has the SQLite database of kine. */
+static int refuse_sqlite(struct candidate *c, const char *directory,
+                         struct err *e)
+{
+	set_below(c, c->etcd.source, directory, "db/state.db");
+	if (is_missing(c->etcd.source))
+		return 0;
+	c->rank = RANK_ELSEWHERE;
+	(void)err_set(e, ERR_REFUSED, "%s stores its data in SQLite "
+	              "('%.200s'), not in etcd", c->distro->name,
+	              c->etcd.source);
+	return err_hint(e, "Lifeboat backs up only etcd; see the %s manual for "
+	                "how to back up SQLite or switch to etcd",
+	                c->distro->name);
+}
+
+static int read_rancher(struct candidate *c, struct err *e)
+{
+	const char *program = c->distro->program;
+	char config[PATH_MAX], dir[PATH_MAX], server[PATH_MAX];
+	char *keys = c->etcd.encryption_config;
+	int found;
+
+	(void)snprintf(config, sizeof(config), "/etc/rancher/%s/config.yaml",
+	               program);
+	(void)snprintf(dir, sizeof(dir), "/var/lib/rancher/%s", program);
+	if (read_data_dir(c, config, strcmp(program, "k3s") == 0 ? "k3s"
+	                  : "rke2-server", dir, e) < 0)
+		return -1;
+	(void)snprintf(server, sizeof(server), "%.2000s/server", dir);
+	(void)snprintf(config, sizeof(config), "%.3000s/db/etcd/config",
+	               server);
+	set_host_path(c, c->etcd.source, config);
+	found = launch_read_yaml(&c->launch, c->root, config, e);
+	if (found <= 0)
+		return found < 0 ? -1 : refuse_sqlite(c, server, e);
+	set_host_path(c, c->etcd.server_dir, server);
+	set_below(c, keys, server, "cred/encryption-config.json");
+	if (is_missing(keys))
+		keys[0] = '\0';
+	return 1;
+}
+
+/* k0s passes fixed flags to etcd, and writes them to no file. */
+static int read_k0s(struct candidate *c, struct err *e)
+{
+	static const char *const paths[][2] = {
+		{ "data-dir", "etcd" },
+		{ "trusted-ca-file", "pki/etcd/ca.crt" },
+		{ "peer-trusted-ca-file", "pki/etcd/ca.crt" },
+		{ "peer-cert-file", "pki/etcd/peer.crt" },
+		{ "peer-key-file", "pki/etcd/peer.key" },
+	};
+	char dir[PATH_MAX] = "/var/lib/k0s", member[DISTRO_TEXT];
+
+	if (read_data_dir(c, NULL, "k0scontroller", dir, e) < 0)
+		return -1;
+	set_below(c, member, dir, "etcd/member");
+	if (is_missing(member))
+		return refuse_sqlite(c, dir, e);
+	set_host_path(c, c->etcd.source, dir);
+	(void)gethostname(c->etcd.name, DISTRO_TEXT - 1);
+	strvec_add(&c->launch.args,
+	           "--listen-client-urls=https://127.0.0.1:2379");
+	for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++)
+		strvec_add(&c->launch.args, "--%s=%s/%s", paths[i][0], dir,
+		           paths[i][1]);
+	return 1;
+}
+
+static const struct distro distros[] = {
+	{ "OpenShift", read_openshift, NULL, NULL, 0 },
+	{ "kubeadm", read_kubeadm, NULL, "healthcheck-client", 1 },
+	{ "kubespray", read_kubespray, NULL, NULL, 1 },
+	{ "RKE", read_rke, NULL, NULL, 0 },
+	{ "k3s", read_rancher, "k3s", "client", 1 },
+	{ "RKE2", read_rancher, "rke2", "client", 1 },
+	{ "k0s", read_k0s, NULL, "../apiserver-etcd-client", 1 },
+	{ "package", read_package, NULL, NULL, 0 },
+	{ "kubeadm", read_external_etcd, NULL, NULL, 0 },
+};
+
+/* ---- etcd's own settings ---- */
+
+/* With a configuration file, etcd ignores its flags and ETCD_ variables. */
+static int read_config_file(struct candidate *c, struct err *e)
+{
+	const char *named = launch_setting(&c->launch, "config-file");
+	char path[PATH_MAX];
+	int found = 0;
+
+	if (named[0] == '\0')
+		return 0;
+	if (launch_host_path(&c->launch, named, path))
+		found = launch_read_exists(c->root, path, e);
+	if (found == 0)
+		return err_set(e, ERR_MISSING, "etcd's configuration file "
+		               "'%.200s' does not exist on the host", named);
+	strvec_clear(&c->launch.args);
+	strvec_clear(&c->launch.env);
+	set_host_path(c, c->etcd.source, path);
+	return found < 0 ? -1 : launch_read_yaml(&c->launch, c->root, path, e);
+}
+
+/* Set the endpoint to the first suitable URL in the setting `name`. */
+static _Bool choose_url(struct candidate *c, const char *name, _Bool loopback)
+{
+	const char *list = launch_setting(&c->launch, name), *item;
+	char url[DISTRO_TEXT];
+	size_t len;
+
+	while (strsplit_next(&list, ",", &item, &len)) {
+		(void)snprintf(url, sizeof(url), "%.*s", (int)len, item);
+		if (strncmp(url, "http", 4) != 0 ||
+		    (loopback && !etcd_endpoints_is_loopback(url)) ||
+		    (loopback && url[4] == 's' && !c->distro->loopback))
+			continue;
+		set_text(c->etcd.endpoint, url);
+		return 1;
+	}
+	return 0;
+}
+
+static void choose_client(struct candidate *c)
+{
+	const struct launch *l = &c->launch;
+	const char *ca = launch_setting(l, "trusted-ca-file");
+	const char *slash = strrchr(ca, '/');
+	struct distro_etcd *d = &c->etcd;
+	char path[PATH_MAX];
+
+	set_path(c, l, d->cacert, ca);
+	set_path(c, l, d->cacert, strvec_get(&l->env, "ETCDCTL_CACERT"));
+	set_path(c, l, d->cert, strvec_get(&l->env, "ETCDCTL_CERT"));
+	set_path(c, l, d->key, strvec_get(&l->env, "ETCDCTL_KEY"));
+	/* Without a CA, etcd does not ask for a client certificate. */
+	if (slash == NULL)
+		return;
+	for (int i = 0; i < 2 && c->distro->client != NULL; i++) {
+		(void)snprintf(path, sizeof(path), "%.*s/%s.%s",
+		               (int)(slash - ca), ca, c->distro->client,
+		               i == 0 ? "crt" : "key");
+		set_path(c, l, i == 0 ? d->cert : d->key, path);
+	}
+	if (!is_missing(d->cert) || launch_setting(l, "cert-file")[0] == '\0')
+		return;
+	/* etcd uses its server certificate as a client certificate, too. */
+	set_path(c, l, d->cert, launch_setting(l, "cert-file"));
+	set_path(c, l, d->key, launch_setting(l, "key-file"));
+}
+
+static int describe(struct candidate *c, struct err *e)
+{
+	const struct launch *l = &c->launch;
+	struct distro_etcd *d = &c->etcd;
+
+	if (read_config_file(c, e) < 0 || launch_check(l, e) < 0)
+		return -1;
+	if (d->endpoint[0] != '\0')
+		return 1;
+	if (d->name[0] == '\0')
+		set_text(d->name, launch_setting(l, "name"));
+	set_path(c, l, d->data_dir, launch_setting(l, "data-dir"));
+	set_path(c, l, d->peer_cacert,
+	         launch_setting(l, "peer-trusted-ca-file"));
+	set_path(c, l, d->peer_cert, launch_setting(l, "peer-cert-file"));
+	set_path(c, l, d->peer_key, launch_setting(l, "peer-key-file"));
+	if (!choose_url(c, "listen-client-urls", 1) &&
+	    !choose_url(c, "advertise-client-urls", 0)) {
+		/* Only a bare service runs with etcd's default address. */
+		if (c->distro->read != read_package)
+			return err_set(e, ERR_USAGE, "%.200s has no client URL",
+			               d->source);
+		set_text(d->endpoint, "http://127.0.0.1:2379");
+	}
+	if (strncmp(d->endpoint, "https:", 6) == 0)
+		choose_client(c);
+	return 1;
+}
+
+/* ---- the search ---- */
+
+static void explain_denied(struct err *e)
+{
+	if (e->sys == EACCES)
+		(void)err_hint(e, "run the command as root, or give "
+		               "--endpoints and a client certificate that you "
+		               "can read");
+}
+
+static void examine(struct candidate *c)
+{
+	int found = c->distro->read(c, &c->why);
+
+	if (found == 1)
+		found = describe(c, &c->why);
+	launch_clear(&c->launch);
+	c->failed = found < 0;
+	if (found == 0)
+		c->rank = RANK_NONE;
+	if (c->failed && c->why.kind != ERR_REFUSED) {
+		(void)err_wrap(&c->why, "cannot read etcd's configuration");
+		explain_denied(&c->why);
+	}
+}
+
+static int refuse_two(const struct candidate *a, const struct candidate *b,
+                      struct err *e)
+{
+	if (a->failed || b->failed) {
+		*e = a->failed ? a->why : b->why;
+		return -1;
+	}
+	(void)err_set(e, ERR_USAGE, "this host has more than one etcd: %.60s "
+	              "(%s, %.100s) and %.60s (%s, %.100s)", a->etcd.endpoint,
+	              a->distro->name, a->etcd.source, b->etcd.endpoint,
+	              b->distro->name, b->etcd.source);
+	return err_hint(e, "choose one with --endpoints, --cacert, --cert and "
+	                "--key");
+}
+
+const char *distro_root(const char *option)
+{
+	const char *root = option != NULL ? option : env_get(DISTRO_ROOT_ENV);
+
+	if (root == NULL || root[0] == '\0')
+		return "/";
+	return strcmp(root, "off") == 0 ? NULL : root;
+}
+
+int distro_find(const char *root, struct distro_etcd *out, struct err *e)
+{
+	struct candidate best = { .rank = RANK_NONE };
+	struct err tie = ERR_INIT;
+
+	root = distro_root(root);
+	for (size_t i = 0; root != NULL &&
+	     i < sizeof(distros) / sizeof(distros[0]); i++) {
+		struct candidate c = {
+			.distro = &distros[i], .root = root,
+			.rank = RANK_ACTIVE,
+			.etcd.distribution = distros[i].name,
+		};
+
+		examine(&c);
+		if (c.rank > best.rank) {
+			best = c;
+			tie.kind = ERR_NONE;
+		} else if (c.rank == best.rank && c.rank != RANK_NONE) {
+			(void)refuse_two(&best, &c, &tie);
+		}
+	}
+	if (best.rank == RANK_NONE)
+		return 0;
+	if (best.failed || tie.kind != ERR_NONE) {
+		*e = best.failed ? best.why : tie;
+		return -1;
+	}
+	*out = best.etcd;
+	return 1;
+}
+
+int distro_check_access(const struct distro_etcd *d, struct err *e)
+{
+	const char *const files[] = { d->cacert, d->cert, d->key };
+
+	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+		int fd;
+
+		if (files[i][0] == '\0')
+			continue;
+		if (file_open(files[i], &fd, e) < 0) {
+			(void)err_wrap(e, "found etcd (%s), but cannot use its "
+			               "certificates", d->distribution);
+			explain_denied(e);
+			return -1;
+		}
+		(void)close(fd);
+	}
+	return 0;
+}

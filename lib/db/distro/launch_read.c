@@ -1,0 +1,386 @@
+/* launch_read.c - reads static pods, containers, units and YAML files. */
+#include "db/distro/launch_read.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "util/base/suffix.h"
+#include "util/base/wait.h"
+#include "util/files/file.h"
+#include "util/files/rooted.h"
+#include "util/formats/json.h"
+#include "util/formats/yaml.h"
+#include "util/net/http.h"
+
+#define DOCKER_SOCKET "/var/run/docker.sock"
+
+/* ---- files ---- */
+
+int launch_read_exists(const char *root, const char *path, struct err *e)
+{
+	char local[PATH_MAX];
+
+	rooted_path(root, path, local);
+	if (access(local, F_OK) == 0)
+		return 1;
+	return errno == ENOENT || errno == ENOTDIR ? 0
+	       : err_sys(e, "cannot access '%s'", local);
+}
+
+static int read_text(const char *root, const char *path, char local[PATH_MAX],
+                     struct buf *text, struct err *e)
+{
+	int found = launch_read_exists(root, path, e);
+
+	rooted_path(root, path, local);
+	buf_puts(text, "");
+	return found == 1 && file_read(local, text, e) < 0 ? -1 : found;
+}
+
+static int read_yaml(const char *root, const char *path, struct yaml **out,
+                     struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+	char local[PATH_MAX];
+	int found = read_text(root, path, local, &text, e);
+
+	if (found == 1 &&
+	    yaml_parse_loose(out, local, text.data, text.len,
+	                     &(struct yaml_notes){ .tell = NULL }, e) < 0)
+		found = -1;
+	file_wipe(&text);
+	return found;
+}
+
+/* Add the host paths of the files in `directory` with this suffix, sorted. */
+static int list_files(const char *root, const char *directory,
+                      const char *suffix, struct strvec *out, struct err *e)
+{
+	struct dirent **names;
+	char local[PATH_MAX];
+	int count;
+
+	rooted_path(root, directory, local);
+	count = scandir(local, &names, NULL, alphasort);
+	if (count < 0)
+		return errno == ENOENT || errno == ENOTDIR ? 0
+		       : err_sys(e, "cannot list '%s'", local);
+	for (int i = 0; i < count; i++) {
+		if (suffix_matches(names[i]->d_name, suffix))
+			strvec_add(out, "%s/%s", directory, names[i]->d_name);
+		free(names[i]);
+	}
+	free(names);
+	return strvec_check(out, e);
+}
+
+int launch_read_env_file(struct launch *l, const char *root, const char *path,
+                         struct err *e)
+{
+	struct buf text = BUF_INIT(LAUNCH_TEXT_MAX);
+	char local[PATH_MAX];
+	int found = read_text(root, path, local, &text, e);
+
+	if (found == 1)
+		launch_add_env_file(l, text.data);
+	file_wipe(&text);
+	return found;
+}
+
+/* ---- YAML files ---- */
+
+static const struct yaml_node *child(const struct yaml_node *map,
+                                     const char *key)
+{
+	return map == NULL || map->kind != YAML_MAP ? NULL : yaml_get(map, key);
+}
+
+static const struct yaml_node *first_in(const struct yaml_node *map,
+                                        const char *key)
+{
+	const struct yaml_node *n = child(map, key);
+
+	return n == NULL ? NULL : n->first;
+}
+
+static const char *text_in(const struct yaml_node *map, const char *key)
+{
+	const struct yaml_node *n = child(map, key);
+
+	return n == NULL || n->kind != YAML_SCALAR ? "" : n->text;
+}
+
+static void add_keys(struct launch *l, const struct yaml_node *n,
+                     const char *prefix)
+{
+	for (; n != NULL && n->key != NULL; n = n->next)
+		if (n->kind == YAML_SCALAR && !yaml_is_null(n))
+			strvec_add(&l->args, "--%s%s=%s", prefix, n->key,
+			           n->text);
+}
+
+int launch_read_yaml(struct launch *l, const char *root, const char *path,
+                     struct err *e)
+{
+	struct yaml *file = NULL;
+	int found = read_yaml(root, path, &file, e);
+
+	if (found == 1) {
+		const struct yaml_node *top = yaml_root(file);
+
+		add_keys(l, top->first, "");
+		add_keys(l, first_in(top, "client-transport-security"), "");
+		add_keys(l, first_in(top, "peer-transport-security"), "peer-");
+	}
+	yaml_free(file);
+	return found;
+}
+
+int launch_read_yaml_all(struct launch *l, const char *root, const char *path,
+                         struct err *e)
+{
+	struct strvec files = STRVEC_INIT;
+	char directory[PATH_MAX];
+	int rc;
+
+	(void)snprintf(directory, sizeof(directory), "%s.d", path);
+	strvec_add(&files, "%s", path);
+	rc = list_files(root, directory, ".yaml", &files, e);
+	for (size_t i = 0; rc >= 0 && i < files.count; i++) {
+		int found = launch_read_yaml(l, root, files.list[i], e);
+
+		rc = found == 0 ? rc : found;
+	}
+	strvec_clear(&files);
+	return rc;
+}
+
+/* ---- static pods ---- */
+
+static const struct yaml_node *find_named(const struct yaml_node *n,
+                                          const char *name)
+{
+	while (n != NULL && strcmp(text_in(n, "name"), name) != 0)
+		n = n->next;
+	return n;
+}
+
+/* An argument that is not a flag may be a shell script. */
+static void add_words(struct launch *l, const struct yaml_node *n)
+{
+	for (; n != NULL; n = n->next) {
+		if (n->kind != YAML_SCALAR)
+			continue;
+		if (n->text[0] == '-' && strchr(n->text, '$') == NULL)
+			strvec_add(&l->args, "%s", n->text);
+		else
+			launch_add_command(l, n->text);
+	}
+}
+
+static void add_container(struct launch *l, const struct yaml_node *spec,
+                          const struct yaml_node *container)
+{
+	const struct yaml_node *n;
+
+	for (n = first_in(container, "env"); n != NULL; n = n->next)
+		strvec_set(&l->env, text_in(n, "name"), "%s",
+		           text_in(n, "value"));
+	add_words(l, first_in(container, "command"));
+	add_words(l, first_in(container, "args"));
+	for (n = first_in(container, "volumeMounts"); n != NULL; n = n->next) {
+		const struct yaml_node *volume = find_named(
+			first_in(spec, "volumes"), text_in(n, "name"));
+		const char *host = text_in(child(volume, "hostPath"), "path");
+		const char *below = text_in(n, "subPath");
+
+		if (host[0] == '/')
+			strvec_add(&l->mounts, "%s=%s%s%s",
+			           text_in(n, "mountPath"), host,
+			           below[0] == '\0' ? "" : "/", below);
+	}
+}
+
+int launch_read_pod(struct launch *l, const char *root, const char *path,
+                    const char *container, struct err *e)
+{
+	struct yaml *file = NULL;
+	int found = read_yaml(root, path, &file, e);
+
+	if (found == 1) {
+		const struct yaml_node *spec = child(yaml_root(file), "spec");
+		const struct yaml_node *first = first_in(spec, "containers");
+		const struct yaml_node *named = find_named(first, container);
+
+		add_container(l, spec, named != NULL ? named : first);
+	}
+	yaml_free(file);
+	return found;
+}
+
+/* ---- Docker ---- */
+
+static void add_strings(struct strvec *out, const struct json *list)
+{
+	for (size_t i = 0; i < json_count(list); i++)
+		if (json_text(json_item(list, i)) != NULL)
+			strvec_add(out, "%s", json_text(json_item(list, i)));
+}
+
+static void add_inspected(struct launch *l, const struct json *j)
+{
+	const struct json *binds = json_find(j, "HostConfig.Binds");
+	const struct json *env = json_find(j, "Config.Env");
+
+	add_strings(&l->args, json_find(j, "Config.Entrypoint"));
+	add_strings(&l->args, json_find(j, "Config.Cmd"));
+	for (size_t i = 0; i < json_count(env); i++)
+		if (json_text(json_item(env, i)) != NULL)
+			launch_add_variable(l, json_text(json_item(env, i)));
+	for (size_t i = 0; i < json_count(binds); i++) {
+		const char *host = json_text(json_item(binds, i));
+		const char *colon = host == NULL ? NULL : strchr(host, ':');
+
+		if (colon != NULL)
+			strvec_add(&l->mounts, "%.*s=%.*s",
+			           (int)strcspn(colon + 1, ":"), colon + 1,
+			           (int)(colon - host), host);
+	}
+}
+
+static int inspect(const char *socket, const char *container, struct buf *text,
+                   struct err *e)
+{
+	const struct http_options o = {
+		.unix_socket = socket, .name = "Docker",
+	};
+	char url[200];
+	struct http_call call = {
+		.url = url, .version = HTTP_1, .on_data = buf_collect,
+		.arg = text, .total_ms = wait_ms(WAIT_WEB),
+	};
+	struct http *h;
+	int rc;
+
+	if (access(socket, W_OK) < 0)
+		return err_sys(e, "cannot connect to Docker at '%s'", socket);
+	(void)snprintf(url, sizeof(url), "http://docker/containers/%s/json",
+	               container);
+	h = http_new(&o, e);
+	rc = h == NULL ? -1 : http_run(h, &call, NULL, e);
+	http_free(h);
+	if (rc < 0)
+		return -1;
+	if (call.status != 200 && call.status != 404)
+		return err_set(e, ERR_REMOTE, "Docker returned HTTP status %d "
+		               "for the container '%s'", call.status,
+		               container);
+	return call.status == 200;
+}
+
+int launch_read_docker(struct launch *l, const char *root,
+                       const char *container, _Bool *out_running, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct json *j = NULL;
+	char socket[PATH_MAX];
+	int found;
+
+	rooted_path(root, DOCKER_SOCKET, socket);
+	buf_puts(&text, "");
+	found = inspect(socket, container, &text, e);
+	if (found == 1 &&
+	    json_parse(&j, text.data, text.len, BUF_MAX_TEXT, e) < 0)
+		found = err_wrap(e, "the response of Docker");
+	if (found == 1) {
+		add_inspected(l, j);
+		*out_running = json_is_text(j, "State.Status", "running") ||
+		               json_is_text(j, "State.Status", "restarting");
+	}
+	json_free(j);
+	file_wipe(&text);
+	return found;
+}
+
+/* ---- systemd ---- */
+
+/* In order of precedence. */
+static const char *const unit_dirs[] = {
+	"/etc/systemd/system", "/usr/local/lib/systemd/system",
+	"/usr/lib/systemd/system", "/lib/systemd/system",
+};
+enum { UNIT_DIRS = sizeof(unit_dirs) / sizeof(unit_dirs[0]) };
+
+static int add_unit_file(struct launch *l, const char *root, const char *path,
+                         const char *name, struct err *e)
+{
+	struct buf text = BUF_INIT(LAUNCH_TEXT_MAX);
+	char local[PATH_MAX], host[256] = "";
+	int found = read_text(root, path, local, &text, e);
+
+	(void)gethostname(host, sizeof(host) - 1);
+	if (found == 1)
+		launch_add_unit(l, text.data, name, host);
+	file_wipe(&text);
+	return found;
+}
+
+static _Bool is_masked(const char *root, const char *name)
+{
+	char local[PATH_MAX], path[2 * PATH_MAX], target[16] = "";
+
+	rooted_path(root, unit_dirs[0], local);
+	(void)snprintf(path, sizeof(path), "%s/%s.service", local, name);
+	return readlink(path, target, sizeof(target) - 1) > 0 &&
+	       strcmp(target, "/dev/null") == 0;
+}
+
+static int add_drop_ins(struct launch *l, const char *root, const char *name,
+                        struct err *e)
+{
+	struct strvec files = STRVEC_INIT;
+	char directory[PATH_MAX];
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < UNIT_DIRS; i++) {
+		(void)snprintf(directory, sizeof(directory), "%s/%s.service.d",
+		               unit_dirs[UNIT_DIRS - 1 - i], name);
+		rc = list_files(root, directory, ".conf", &files, e);
+	}
+	for (size_t i = 0; rc >= 0 && i < files.count; i++)
+		rc = add_unit_file(l, root, files.list[i], name, e);
+	strvec_clear(&files);
+	return rc;
+}
+
+int launch_read_unit(struct launch *l, const char *root, const char *name,
+                     char out_path[PATH_MAX], struct err *e)
+{
+	int found = 0;
+
+	if (is_masked(root, name))
+		return 0;
+	for (size_t i = 0; found == 0 && i < UNIT_DIRS; i++) {
+		(void)snprintf(out_path, PATH_MAX, "%s/%s.service",
+		               unit_dirs[i], name);
+		found = add_unit_file(l, root, out_path, name, e);
+	}
+	if (found <= 0)
+		return found;
+	if (add_drop_ins(l, root, name, e) < 0)
+		return -1;
+	for (size_t i = 0; i < l->env_files.count; i++) {
+		const char *path = l->env_files.list[i];
+
+		if (launch_read_env_file(l, root, path + (path[0] == '-'),
+		                         e) < 0)
+			return -1;
+	}
+	for (size_t i = 0; i < l->commands.count; i++)
+		launch_add_command(l, l->commands.list[i]);
+	return 1;
+}

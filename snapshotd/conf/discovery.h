@@ -1,0 +1,27 @@
+/* discovery.h - fills in the connection settings from the local etcd.
+ *
+ * Discovery applies only if no endpoint, CA, certificate or key is set.  Such a
+ * configuration has always meant an etcd without TLS at 127.0.0.1:2379, so that
+ * etcd is still used whenever it responds. */
+#ifndef SNAPSHOTD_DISCOVERY_H
+#define SNAPSHOTD_DISCOVERY_H
+
+#include <stdio.h>
+
+#include "snapshotd/conf/settings.h"
+
+/* Run discovery, and record the result in s->discovery.  A failure that may
+ * pass, such as an unreadable file, sets `pending` and keeps the default
+ * endpoint. */
+int discovery_apply(struct settings *s, struct err *e) MUST_USE;
+/* Print the result to standard error in one line. */
+void discovery_report(const struct settings *s);
+/* Print every discovered setting. */
+void discovery_print(const struct settings *s, FILE *to);
+/* Write the result to the daemon's log. */
+void discovery_log(const struct settings *s);
+/* Has the etcd appeared that a pending discovery did not find?  The files are
+ * read at most every few seconds. */
+_Bool discovery_has_changed(struct settings *s);
+
+#endif

@@ -1,0 +1,339 @@
+#!/usr/bin/env bats
+# Discovery finds a real etcd through the files of each distribution.  The files
+# are below $host; tests of the real root run in namespaces of their own.
+# shellcheck disable=SC2154,SC1091,SC2016,SC2030,SC2031,SC1003,SC2317
+
+setup_file() {
+	bats_require_minimum_version 1.5.0
+	source "$BATS_TEST_DIRNAME/lib.sh"
+	etcd_setup
+	export etcd_dir
+	etcd_start one "$(etcd_versions | tail -n 1)" "$etcd_dir/c" --tls \
+		--unsafe-no-fsync
+}
+
+teardown_file() {
+	source "$BATS_TEST_DIRNAME/lib.sh"
+	etcd_teardown
+}
+
+setup() {
+	source "$BATS_TEST_DIRNAME/lib.sh"
+	source "$BATS_TEST_DIRNAME/snap.bash"
+	source "$BATS_TEST_DIRNAME/pages.sh"
+	snap_setup
+	lifeboat=$etcd_root/build/lifeboat
+	host=$BATS_TEST_TMPDIR/host pki=$etcd_dir/c/pki url=$(etcd_url one)
+	mkdir "$host"
+}
+
+teardown() { [ ! -e "$etcd_dir/servers/docker" ] || etcd_kill docker; }
+
+put() { install -D -m 600 /dev/stdin "$host$1"; } # PATH
+
+put_pki() { # CA CERT KEY
+	put "$1" <"$pki/ca.crt"
+	put "$2" <"$pki/client.crt"
+	put "$3" <"$pki/client.key"
+}
+
+discover() { "$lifeboat" "$@" --host-root "$host" --dir "$folder"; }
+
+# Take a verified snapshot, and expect these lines from `daemon check`.
+finds() { # DISTRIBUTION LINE...
+	local line
+
+	run -0 discover snapshot save
+	[[ $output == *"found etcd at $url ($1, from "* ]]
+	[ "$(manifest "${lines[-1]}" .verdict)" = verified ]
+	run -0 discover daemon check
+	[[ $output == "found etcd ($1) in "* && $output != *warning* ]]
+	for line in "${@:2}"; do
+		tr -s ' ' <<<"${output//$host/}" | grep -xF " $line"
+	done
+}
+
+kubeadm_files() {
+	put_pki /etc/kubernetes/ssl/etcd/{ca.crt,healthcheck-client.{crt,key}}
+	ln -s /etc/kubernetes/ssl "$host/etc/kubernetes/pki"
+	put /etc/kubernetes/manifests/etcd.yaml <<-END
+	spec:
+	  containers:
+	  - name: etcd
+	    command: [etcd, --name=m1, --data-dir=/data,
+	      "--listen-client-urls=https://10.0.0.11:2379,$url",
+	      --trusted-ca-file=/etc/kubernetes/pki/etcd/ca.crt]
+	    volumeMounts:
+	    - {name: data, mountPath: /data}
+	    - {name: certs, mountPath: /etc/kubernetes/pki/etcd}
+	  volumes:
+	  - {name: data, hostPath: {path: /srv/etcd}}
+	  - {name: certs, hostPath: {path: /etc/kubernetes/pki/etcd}}
+	END
+	put /etc/kubernetes/manifests/kube-apiserver.yaml <<-END
+	spec:
+	  containers:
+	  - command: [kube-apiserver, "--etcd-servers=$url",
+	      --etcd-cafile=/p/ca.crt, --etcd-certfile=/p/healthcheck-client.crt,
+	      --etcd-keyfile=/p/healthcheck-client.key,
+	      --encryption-provider-config=/enc/keys.yaml]
+	    volumeMounts: [{name: e, mountPath: /enc}, {name: p, mountPath: /p}]
+	  volumes:
+	  - {name: e, hostPath: {path: /opt/enc}}
+	  - {name: p, hostPath: {path: /etc/kubernetes/pki/etcd}}
+	END
+	put /opt/enc/keys.yaml </dev/null
+}
+
+enable_etcd() { put /etc/systemd/system/multi-user.target.wants/etcd.service </dev/null; }
+
+package_files() {
+	put_pki /etc/etcd/{ca.crt,server.crt,server.key}
+	put /lib/systemd/system/etcd.service <<-'END'
+	[Service]
+	Environment=ETCD_DATA_DIR=/var/lib/etcd/default
+	EnvironmentFile=-/etc/default/%p
+	ExecStart=/usr/bin/etcd $DAEMON_ARGS
+	END
+	printf '%s\r\n' "ETCD_ADVERTISE_CLIENT_URLS=\"$url\"" \
+		ETCD_TRUSTED_CA_FILE=/etc/etcd/ca.crt \
+		'DAEMON_ARGS="--cert-file /etc/etcd/server.crt --key-file /etc/etcd/server.key"' |
+		put /etc/default/etcd
+}
+
+rancher_files() { # SERVER-DIR
+	put_pki "$1"/tls/etcd/{server-ca.crt,client.crt,client.key}
+	put "$1/cred/encryption-config.json" </dev/null
+	put "$1/db/etcd/config" <<-END
+	advertise-client-urls: https://10.0.0.11:2379
+	client-transport-security:
+	  cert-file: $1/tls/etcd/server-client.crt
+	  trusted-ca-file: $1/tls/etcd/server-ca.crt
+	data-dir: $1/db/etcd
+	listen-client-urls: $url,https://10.0.0.11:2379
+	name: m1-0a1b2c3d
+	END
+}
+
+@test "kubeadm: paths follow mounts and links, and an external etcd is found" {
+	kubeadm_files
+	finds kubeadm 'member m1' 'data /srv/etcd' 'encryption /opt/enc/keys.yaml' \
+		'certificate /etc/kubernetes/ssl/etcd/healthcheck-client.crt'
+	mv "$host/etc/kubernetes/manifests/etcd.yaml" "$host"
+	finds kubeadm "endpoint $url" 'encryption /opt/enc/keys.yaml'
+	# A broken API server does not stop backups.
+	mv "$host/etcd.yaml" "$host/etc/kubernetes/manifests"
+	echo '[' | put /etc/kubernetes/manifests/kube-apiserver.yaml
+	finds kubeadm
+	[[ $output == *"encryption "*"kube-apiserver.yaml':"* ]]
+}
+
+@test "kubespray: its service is not counted twice" {
+	put_pki /etc/ssl/etcd/ssl/{ca.pem,admin-m1.pem,admin-m1-key.pem}
+	put /etc/etcd.env <<-END
+	ETCD_DATA_DIR=/var/lib/etcd
+	ETCD_LISTEN_CLIENT_URLS=https://10.0.0.11:2379,$url
+	ETCD_NAME=etcd1
+	ETCD_TRUSTED_CA_FILE=/etc/ssl/etcd/ssl/ca.pem
+	ETCD_CERT_FILE=/etc/ssl/etcd/ssl/member-m1.pem
+	ETCDCTL_KEY=/etc/ssl/etcd/ssl/admin-m1-key.pem
+	ETCDCTL_CERT=/etc/ssl/etcd/ssl/admin-m1.pem
+	END
+	echo EnvironmentFile=/etc/etcd.env | put /etc/systemd/system/etcd.service
+	enable_etcd
+	finds kubespray 'member etcd1' 'certificate /etc/ssl/etcd/ssl/admin-m1.pem'
+}
+
+@test "RKE: the container names the endpoint and the files" {
+	put_pki /etc/kubernetes/ssl/kube-{ca,etcd-192-168-0-11{,-key}}.pem
+	put /etc/kubernetes/ssl/encryption.yaml </dev/null
+	run -1 discover snapshot save
+	[[ $output == *"cannot connect to Docker at '$host/var/run/docker.sock'"* ]]
+	mkdir -p "$host/var/run"
+	sed "s|=https://192.168.0.11:2379|=$url|g" \
+		"$etcd_root/tests/data/running/192.168.0.11.json" |
+		jq '.[] | select(.Name == "/etcd")' >"$host/etcd.json"
+	etcd_run docker - "$host" - env -C "$host" python3 -c '
+import socket
+s = socket.socket(socket.AF_UNIX)
+s.bind("var/run/starting")
+s.listen()
+__import__("os").rename("var/run/starting", "var/run/docker.sock")
+while True:
+    with s.accept()[0] as c:
+        assert c.recv(4096).startswith(b"GET /containers/etcd/json ")
+        c.sendall(b"HTTP/1.0 200 OK\r\n\r\n" + open("etcd.json", "rb").read())'
+	until_true test -S "$host/var/run/docker.sock"
+	finds RKE 'member etcd-192.168.0.11' 'data /var/lib/etcd' \
+		'encryption /etc/kubernetes/ssl/encryption.yaml'
+}
+
+@test "k3s and RKE2: the data directory can be moved, and SQLite is refused" {
+	put /var/lib/rancher/k3s/server/db/state.db </dev/null
+	run -4 discover snapshot save
+	[[ $output == *"k3s stores its data in SQLite"* ]]
+	printf '%s\n' 'ExecStart=/usr/local/bin/k3s \' '    server \' \
+		"	'--data-dir' \\" "	'/srv/k3s' \\" |
+		put /etc/systemd/system/k3s.service
+	rancher_files /srv/k3s/server
+	finds k3s 'data /srv/k3s/server/db/etcd' 'member m1-0a1b2c3d' \
+		'encryption /srv/k3s/server/cred/encryption-config.json'
+	rm -r "${host:?}"/*
+	echo 'data-dir: /srv/rke2' | put /etc/rancher/rke2/config.yaml.d/10.yaml
+	rancher_files /srv/rke2/server
+	finds RKE2 'certificate /srv/rke2/server/tls/etcd/client.crt'
+}
+
+@test "OpenShift: the flags are in a script" {
+	local r=/etc/kubernetes/static-pod-resources c=/etc/kubernetes/static-pod-certs
+
+	put_pki $r/etcd-certs/{ca.crt,peer.crt,peer.key}
+	put $r/kube-apiserver-pod-7/secrets/encryption-config/encryption-config </dev/null
+	jq -n --arg c $c --arg r $r --arg port "${url##*:}" '{spec: {
+		containers: [{name: "etcdctl"}, {name: "etcd",
+			command: ["/bin/sh", "-c", "# it isn\u0027t a quote
+				export ETCD_NAME=${NODE_m1_ETCD_NAME}
+				exec nice etcd --trusted-ca-file=\($c)/ca.crt \\
+				--advertise-client-urls=https://${NODE_m1_IP}:\($port) \\
+				--listen-client-urls=https://0.0.0.0:\($port)"],
+			env: ({NODE_m1_IP: "127.0.0.1", NODE_m1_ETCD_NAME: "m1",
+				ETCDCTL_CERT: "\($c)/peer.crt", ETCDCTL_KEY: "\($c)/peer.key"}
+				| to_entries | map({name: .key, value})),
+			volumeMounts: [{name: "c", mountPath: $c}]}],
+		volumes: [{name: "c", hostPath: {path: "\($r)/etcd-certs"}}]}}' |
+		put /etc/kubernetes/manifests/etcd-pod.yaml
+	jq -n --arg r $r '{spec: {
+		containers: [{volumeMounts: [{name: "r", mountPath: $r}]}],
+		volumes: [{name: "r", hostPath: {path: "\($r)/kube-apiserver-pod-7"}}]}}' |
+		put /etc/kubernetes/manifests/kube-apiserver-pod.yaml
+	finds OpenShift 'member m1' "key $r/etcd-certs/peer.key" \
+		"encryption $r/kube-apiserver-pod-7/secrets/encryption-config/encryption-config"
+}
+
+@test "a package: environment files, drop-ins and etcd's own file are read" {
+	package_files
+	finds package 'data /var/lib/etcd/default' 'key /etc/etcd/server.key'
+	printf '%s\n' ExecStart= 'ExecStart=/usr/bin/etcd --config-file /etc/etcd/c.yml' |
+		put /etc/systemd/system/etcd.service.d/own.conf
+	run -6 discover snapshot save
+	[[ $output == *"'/etc/etcd/c.yml' does not exist"* ]]
+	put /etc/etcd/c.yml <<-END
+	data-dir: /srv/etcd
+	advertise-client-urls: $url
+	client-transport-security: {trusted-ca-file: /etc/etcd/ca.crt,
+	  cert-file: /etc/etcd/server.crt, key-file: /etc/etcd/server.key}
+	END
+	finds package 'data /srv/etcd'
+}
+
+@test "none, two and missing certificates are errors, and explicit settings win" {
+	run -2 discover daemon run --listen off
+	[[ $output == *"no etcd configuration found below '$host'"* ]]
+	kubeadm_files
+	package_files
+	finds kubeadm
+	enable_etcd
+	run -2 discover snapshot save
+	[[ $output == *"more than one etcd: "*"(kubeadm, "*"(package, "* ]]
+	snap_to one
+	run -0 discover snapshot save "${to[@]}"
+	[[ $output != *found* ]]
+	ln -s /dev/null "$host/etc/systemd/system/etcd.service"
+	rm "$host/etc/kubernetes/ssl/etcd/healthcheck-client.key"
+	run -6 discover snapshot save
+	[[ $output == *"cannot use its certificates: "*healthcheck-client.key* ]]
+}
+
+@test "certificates that the user cannot read are named" {
+	local user=()
+
+	kubeadm_files
+	chmod 0 "$host/etc/kubernetes/ssl/etcd/healthcheck-client.key"
+	[ "$(id -u)" -ne 0 ] ||
+		user=(setpriv '--bounding-set=-dac_override,-dac_read_search')
+	run -1 "${user[@]}" "$lifeboat" snapshot save --host-root "$host" --dir "$folder"
+	[[ $output == *"healthcheck-client.key': Permission denied"*"as root"* ]]
+}
+
+# ---- in namespaces, with the real root and etcd's own ports
+
+in_namespaces() { # FUNCTION VERSION
+	[ "$(id -u)" -eq 0 ] || skip "namespaces need root"
+	run -0 hosts_run "$1" "$BATS_TEST_TMPDIR" "$(etcd_bin "$2")"
+}
+
+former_default() { # WORK BIN
+	hosts_empty "$1" "$2"
+	lifeboat daemon run --dir . 2>log &
+	hosts_retry grep -q started log
+	[[ $(lifeboat snapshot save --dir . 2>&1) == *"no etcd configuration was found"* ]]
+
+	# The daemon finds an etcd that is installed later.
+	etcd --name late --listen-client-urls http://127.0.0.1:2479 \
+		--advertise-client-urls http://127.0.0.1:2479 \
+		--listen-peer-urls http://127.0.0.1:2480 2>/dev/null &
+	mkdir -p /etc/systemd/system
+	echo Environment=ETCD_LISTEN_CLIENT_URLS=http://127.0.0.1:2479 \
+		>/etc/systemd/system/etcd.service
+	hosts_retry sh -c 'lifeboat status --dir . >/dev/null; grep verdict=verified log'
+	grep 'discovered distribution=package' log
+
+	etcd --name old --election-timeout 500 2>/dev/null &
+	hosts_retry etcdctl endpoint health
+	mkdir other
+	lifeboat snapshot save --dir other --json | jq -e '.etcd.memberName == "old"'
+}
+
+@test "the daemon keeps looking, and an etcd at the former default is still used" {
+	in_namespaces former_default "$(etcd_versions | tail -n 1)"
+	[[ $output == *"using the etcd at 127.0.0.1:2379"*"also has http://127.0.0.1:2479"* ]]
+}
+
+k0s() { # WORK BIN
+	local i p=/var/lib/k0s/pki/etcd tls
+
+	hosts_empty "$1" "$2"
+	host_create_pki $p
+	mkdir -p /var/lib/k0s/etcd/member
+	for i in crt key; do
+		cp $p/server.$i $p/peer.$i
+		cp $p/server.$i $p/../apiserver-etcd-client.$i
+	done
+	tls=(--cacert "$p/ca.crt" --cert "$p/server.crt" --key "$p/server.key")
+	for i in 1 2 3; do
+		etcd --name m$i --unsafe-no-fsync \
+			--listen-client-urls https://127.0.0.1:$((2378 + i)) \
+			--advertise-client-urls https://127.0.0.1:2379 \
+			--{listen,initial-advertise}-peer-urls=https://10.0.0.1$i:2380 \
+			--initial-cluster "$(host_initial_cluster)" \
+			--{,peer-}cert-file=$p/server.crt --{,peer-}key-file=$p/server.key \
+			--{,peer-}trusted-ca-file=$p/ca.crt --{,peer-}client-cert-auth \
+			2>/dev/null &
+	done
+	ctl() { etcdctl --endpoints https://127.0.0.1:2379 "${tls[@]}" "$@"; }
+	started() { [ "$(ctl member list | grep -c ', started')" -eq 3 ]; }
+	hosts_retry started
+	ctl put a b
+	lifeboat snapshot save --dir . --json | jq -c '.verdict, .checks[], .members[]'
+	lifeboat snapshot save --dir . "${tls[@]}" --json | jq -e '.verdict == "unproven"'
+	[ -n "${LIFEBOAT_LONG-}" ] || return 0
+
+	# A large database is compared through the hashes of compactions.
+	for i in {1..60}; do head -c 1300000 /dev/zero | tr '\0' x | ctl put "k$i"; done
+	compact() { ctl compact "$(ctl put more x -w json | jq .header.revision)"; }
+	i=$(ctl put more x -w json | jq .header.revision)
+	lifeboat snapshot save --dir . --json | jq -e '.verdict == "unproven"'
+	ctl compact "$i" --physical
+	ctl put compact_rev_key "$i"
+	while sleep 2; do compact; done >/dev/null &
+	lifeboat snapshot compare --dir . --wait-compare 2m |
+		grep 'verified: equal on all members'
+}
+
+@test "k0s: members that advertise only loopback are compared at their peer URLs" {
+	in_namespaces k0s "$(etcd_installed | tail -n 1)"
+	[[ $output == *"found etcd at https://127.0.0.1:2379 (k0s, "*'"verified"'* ]]
+	[[ $output == *"compared at their peer URLs"* ]]
+	[[ $output == *'"endpoint":"https://10.0.0.13:2380"'* ]]
+	[[ $output == *"set 'peer_cert' and 'peer_key' to compare it at"* ]]
+}
