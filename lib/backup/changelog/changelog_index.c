@@ -135,6 +135,13 @@ static int measure(struct changelog_index *l, size_t i,
 	       : changelog_reader_measure(l->files[i].fd, out, e);
 }
 
+/* If a log ends with a backlog, etcd may have had later revisions when that
+ * arrived.  Any earlier time is reported as uncertain. */
+static int64_t covered_until_ms(const struct changelog_reader_extent *x)
+{
+	return x->complete_ms < x->end_ms ? x->end_ms - 1 : x->end_ms;
+}
+
 /* Add a chain. Its end is known only after scanning its last file. */
 static int add_chain(struct changelog_index *l, size_t first, size_t count,
                      struct err *e)
@@ -160,7 +167,7 @@ static int add_chain(struct changelog_index *l, size_t first, size_t count,
 		.timeline = x.head.timeline, .resumed = x.head.resumed,
 		.after = f->head.after, .last = x.last, .last_crc = x.last_crc,
 		.damaged = x.damaged || f[count - 1].broken,
-		.from_ms = f->head.time_ms, .until_ms = x.end_ms,
+		.from_ms = f->head.time_ms, .until_ms = covered_until_ms(&x),
 	};
 	return 0;
 }

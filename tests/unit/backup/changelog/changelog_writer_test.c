@@ -10,8 +10,10 @@
 #include <cmocka.h>
 
 #include "backup/changelog/changelog_format.h"
+#include "backup/changelog/changelog_index.h"
 #include "backup/changelog/changelog_reader.h"
 #include "backup/changelog/changelog_writer.h"
+#include "backup/store/local_store.h"
 #include "tests/unit/support/tempdir.h"
 #include "util/base/crc32c.h"
 #include "util/files/file.h"
@@ -169,6 +171,38 @@ static void marks_late_changes(void **state)
 	(void)close(fd);
 }
 
+static int64_t chain_end_ms(uint64_t after)
+{
+	struct changelog_index index = CHANGELOG_INDEX_INIT;
+	struct store *store = NULL;
+	struct err e = ERR_INIT;
+	int64_t until_ms = 0;
+
+	assert_int_equal(local_store_open(&store, tempdir, &e), 0);
+	assert_int_equal(changelog_index_read(&index, store, &e), 0);
+	for (size_t i = 0; i < index.count; i++)
+		if (index.chains[i].after == after)
+			until_ms = index.chains[i].until_ms;
+	changelog_index_clear(&index);
+	store_close(store);
+	return until_ms;
+}
+
+static void a_chain_does_not_cover_the_arrival_of_a_backlog(void **state)
+{
+	struct changes_out *c = make(500);
+	struct err e = ERR_INIT;
+
+	(void)state;
+	assert_int_equal(changelog_writer_late(c, NOW - 700, &e), 0);
+	assert_int_equal(row(c, 501, 0, "a", &e), 0);
+	assert_int_equal(changelog_writer_section(c, NOW + 5, &e), 0);
+	assert_int_equal(chain_end_ms(500), NOW + 4);
+	assert_int_equal(changelog_writer_section(c, NOW + 500, &e), 0);
+	assert_int_equal(chain_end_ms(500), NOW + 500);
+	changelog_writer_free(c);
+}
+
 /* The writer starts twice within one second. */
 static void avoids_a_taken_name(void **state)
 {
@@ -201,6 +235,8 @@ int main(void)
 		cmocka_unit_test(writes_sections),
 		cmocka_unit_test(refuses_a_gap),
 		cmocka_unit_test(marks_late_changes),
+		cmocka_unit_test(
+			a_chain_does_not_cover_the_arrival_of_a_backlog),
 		cmocka_unit_test(avoids_a_taken_name),
 	};
 
