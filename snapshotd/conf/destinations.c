@@ -95,7 +95,7 @@ int destinations_check(const struct settings *s, struct err *e)
 			               "is required: a directory, "
 			               "ssh://host/path or s3://bucket/prefix",
 			               i);
-		if (store_url_check(p->at, e) < 0)
+		if (destination_check(p, e) < 0)
 			return err_wrap(e, "destinations[%zu]", i);
 		for (size_t j = 0; j < i; j++)
 			if (strcmp(destination_name(destinations_at(s, j)),

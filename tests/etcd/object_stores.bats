@@ -24,7 +24,7 @@ setup() {
 teardown() {
 	local n
 
-	for n in daemon peer minio issuer saver; do
+	for n in daemon peer minio issuer saver store; do
 		[ ! -e "$etcd_dir/servers/$n" ] || etcd_kill $n
 	done
 	cat "$D"/*.log || true  # a skipped test has no logs
@@ -178,6 +178,72 @@ check() { # DESTINATION...
 	printf 'places:\n' >"$D/c.yml"
 	printf -- '- %s\n' "$@" >>"$D/c.yml"
 	"$snapshotd" run --check --dir "$folder" "${to[@]}" --config "$D/c.yml"
+}
+
+# Print the encryption headers of each object below a prefix, one line each.
+encryption_of() { # PREFIX
+	local key
+
+	for key in $(s3_curl "$store/bucket?prefix=$1" | grep -oP '(?<=<Key>)[^<]+'); do
+		echo "$key $(s3_curl -I "$store/bucket/$key" | tr -d '\r' |
+			sed -n 's/^x-amz-server-side-encryption[^:]*: //ip' | xargs)"
+	done
+}
+
+@test "server-side encryption covers every object, and can be read back" {
+	start_minio "MINIO_KMS_SECRET_KEY=etcd:$(head -c 32 /dev/urandom | base64)"
+	run -0 check '{url: "s3://bucket/s3", sse: AES256, changes_every: 300ms}' \
+		'{url: "s3://bucket/kms", sse: "aws:kms", sse_kms_key_id: etcd,
+		  changes_every: 300ms}'
+	[[ $output != *"destination '"* ]]
+	snap_run daemon --config "$D/c.yml" --creation 1d --listen off
+	until_true logged 'copied.*bucket/kms snapshots=1'
+	until_true logged 'copied.*bucket/s3 snapshots=1'
+	etcd_ctl_at one put /encrypted 1
+	has_key() { "$restore" ls "$1/latest" 2>/dev/null | grep -q encrypted; }
+	until_true has_key s3://bucket/kms
+	until_true has_key s3://bucket/s3
+	etcd_kill daemon
+	name=$(listed s3://bucket/kms '.[0].file')
+	[ "$(stat -c %s "$folder/$name")" -gt $((16 << 20)) ]   # multipart
+	for each in 's3|AES256' 'kms|aws:kms .*etcd'; do
+		at=s3://bucket/${each%|*}
+		run -0 "$snapshotd" verify --config "$D/c.yml" --place "$at"
+		run -0 "$snapshotd" pin --config "$D/c.yml" --place "$at" "$name"
+		# Damage makes verify write a verification record.
+		head -c 9999 "$folder/$name" >"$D/cut.tar.zst"
+		s3_curl -T "$D/cut.tar.zst" -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' \
+			"$store/bucket/${each%|*}/cut.tar.zst"
+		run -3 "$snapshotd" verify --config "$D/c.yml" --place "$at" cut.tar.zst
+		encryption_of "${each%|*}" | tee "$D/objects"
+		for kind in "/$name " '\.pin ' '\.remark ' '\.changes'; do
+			grep -q -e "$kind" "$D/objects"
+		done
+		[ "$(grep -v " ${each#*|}$" "$D/objects")" = "${each%|*}/cut.tar.zst " ]
+	done
+	run -2 check '{url: "s3://bucket", sse: "aws:kms", sse_kms_key_id: other}'
+	[[ $output == *"hint: check the destination's 'sse' and 'sse_kms_key_id'" ]]
+}
+
+@test "encryption that is misconfigured, unavailable or ignored is reported" {
+	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long: two more stores"
+	start_minio
+	for each in 'sse: kms|AES256 or aws:kms' 'sse_kms_key_id: k|requires' \
+		'sse: "aws:kms", sse_kms_key_id: "a\r\nb: c"|without spaces'; do
+		run -2 check "{url: 's3://bucket', ${each%|*}}"
+		[[ $output == *"destinations[0]: "*"${each#*|}"* ]]
+	done
+	run -2 check "{url: $D, sse: AES256}"
+	[[ $output == *"applies only to S3"* ]]
+	run -2 check '{url: "s3://bucket", sse: AES256}'
+	[[ $output == *"KMS is not configured"* ]]
+	save --config "$D/c.yml" --name plain
+	[ "$status" -ne 0 ]
+	[ -z "$(encryption_of plain)" ]
+	etcd_kill minio
+	snap_store
+	run -0 check '{url: "s3://bucket", sse: AES256}'
+	[[ $output == *"did not confirm the server-side encryption"* ]]
 }
 
 @test "run --check names the missing permission, and leaves nothing behind" {

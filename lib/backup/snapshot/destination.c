@@ -49,6 +49,15 @@ const struct cli_opt destination_options[] = {
 	  .dflt = "auto", .yaml = "addressing", .choices = addressings,
 	  .help = "whether S3 requests name the bucket in the path or in "
 	  "the host name" },
+	{ .name = "sse", .similar = "server_side_encryption encryption",
+	  .type = CLI_TEXT, .offset = OF(sse), .yaml = "sse",
+	  .help = "ask S3 to encrypt new objects: AES256 (SSE-S3) or aws:kms "
+	  "(SSE-KMS)" },
+	{ .name = "sse-kms-key-id", .similar = "kms_key kms_key_id",
+	  .type = CLI_TEXT, .offset = OF(sse_kms_key_id),
+	  .yaml = "sse_kms_key_id",
+	  .help = "ID, alias or ARN of the key for aws:kms; the default is "
+	  "the service's own key" },
 	{ .name = "append-only", .type = CLI_FLAG, .offset = OF(append_only),
 	  .yaml = "append_only",
 	  .help = "never delete anything from this destination" },
@@ -72,6 +81,18 @@ const char *destination_name(const struct destination *p)
 	return p->name != NULL ? p->name : p->at;
 }
 
+int destination_check(const struct destination *p, struct err *e)
+{
+	const struct s3_sse sse = { p->sse, p->sse_kms_key_id };
+
+	if (store_url_check(p->at, e) < 0 || s3_sse_check(&sse, e) < 0)
+		return -1;
+	if (p->sse != NULL && !store_url_is_bucket(p->at))
+		return err_set(e, ERR_USAGE, "'sse' applies only to S3; set "
+		               "'recipients' to encrypt other copies");
+	return 0;
+}
+
 int destination_open(struct store **out, const struct destination *p,
                      const char *notes, const volatile sig_atomic_t *stop,
                      struct err *e)
@@ -81,6 +102,7 @@ int destination_open(struct store **out, const struct destination *p,
 		.ca_file = p->ca, .keys_file = p->keys,
 		.machine_role = p->machine_role,
 		.style = (enum s3_style)p->addressing, .notes = notes,
+		.sse = { p->sse, p->sse_kms_key_id },
 	};
 
 	return store_url_open(out, &a, stop, e);

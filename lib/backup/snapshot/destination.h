@@ -16,6 +16,7 @@ struct destination {
 	char *name;                     /* NULL: use the URL */
 	char *at;                       /* URL or directory */
 	char *endpoint, *region, *ca, *keys;
+	char *sse, *sse_kms_key_id;     /* see s3_sse.h */
 	int addressing;
 	struct retention_rules keep;    /* if empty, the directory's rules */
 	int64_t changes_ms;             /* upload interval; 0: automatic */
@@ -27,6 +28,8 @@ extern const struct cli_opt destination_options[];
 
 /* Return the name used in logs, in metrics and with --destination. */
 const char *destination_name(const struct destination *p);
+/* Check the settings without connecting.  Fails with ERR_USAGE. */
+int destination_check(const struct destination *p, struct err *e) MUST_USE;
 /* Open the destination.  `notes` is the local directory that the copies come
  * from (see s3_store.h).  `notes` and `stop` may be NULL. */
 int destination_open(struct store **out, const struct destination *p,

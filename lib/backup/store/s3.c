@@ -24,6 +24,7 @@ enum {
 struct s3 {
 	struct http *http;
 	struct buf access, secret, token;
+	struct strvec sse;              /* headers for new objects */
 	char bucket[64], region[64];
 	char scheme[9], host[300];      /* "https://", "b.s3.example.org" */
 	char name[300];                 /* for messages */
@@ -105,7 +106,7 @@ int s3_open(struct s3 **out, const struct s3_options *o, struct err *e)
 	const struct http_options http = { .ca_file = o->ca_file };
 	struct s3 *s;
 
-	if (check_bucket(o->bucket, e) < 0)
+	if (check_bucket(o->bucket, e) < 0 || s3_sse_check(&o->sse, e) < 0)
 		return -1;
 	s = calloc(1, sizeof(*s));
 	if (s == NULL)
@@ -116,7 +117,10 @@ int s3_open(struct s3 **out, const struct s3_options *o, struct err *e)
 	(void)snprintf(s->region, sizeof(s->region), "%s",
 	               o->region == NULL || o->region[0] == '\0' ? "us-east-1"
 	               : o->region);
-	if (set_address(s, o, e) == 0 && copy_keys(s, &o->keys, e) == 0)
+	s->sse = (struct strvec)STRVEC_INIT;
+	s3_sse_headers(&o->sse, &s->sse);
+	if (set_address(s, o, e) == 0 && copy_keys(s, &o->keys, e) == 0 &&
+	    strvec_check(&s->sse, e) == 0)
 		s->http = http_new(&http, e);
 	if (s->http == NULL) {
 		s3_close(s);
@@ -131,6 +135,7 @@ void s3_close(struct s3 *s)
 	if (s == NULL)
 		return;
 	http_free(s->http);
+	strvec_clear(&s->sse);
 	buf_close(&s->access);
 	file_wipe(&s->secret);
 	file_wipe(&s->token);
@@ -140,6 +145,11 @@ void s3_close(struct s3 *s)
 const char *s3_name(const struct s3 *s)
 {
 	return s->name;
+}
+
+_Bool s3_requests_sse(const struct s3 *s)
+{
+	return s->sse.count > 0;
 }
 
 /* ---- one attempt ---- */
@@ -175,11 +185,21 @@ static _Bool has_method(const struct s3_call *c, const char *method)
 	return c->method != NULL && strcmp(c->method, method) == 0;
 }
 
+/* The start of a multipart upload decides how the object is encrypted.  Its
+ * other requests, and all reads, must not have the encryption headers. */
+static _Bool creates_object(const struct s3_call *c)
+{
+	if (c->query == NULL || c->query->count == 0)
+		return has_method(c, "PUT");
+	return has_method(c, "POST") &&
+	       strcmp(c->query->list[0], "uploads=") == 0;
+}
+
 /* With Object Lock, AWS rejects every PUT without Content-MD5, even an empty
  * one.  Where MD5 is unavailable (FIPS mode), the header is omitted, which
  * other buckets accept. */
-static int collect_headers(const struct s3_call *c, struct strvec *out,
-                           struct err *e)
+static int collect_headers(const struct s3 *s, const struct s3_call *c,
+                           struct strvec *out, struct err *e)
 {
 	unsigned char md5[DIGEST_MD5_LEN];
 	struct buf text = BUF_INIT(BUF_MAX_LINE);
@@ -187,6 +207,8 @@ static int collect_headers(const struct s3_call *c, struct strvec *out,
 
 	for (size_t i = 0; c->headers != NULL && i < c->headers->count; i++)
 		strvec_add(out, "%s", c->headers->list[i]);
+	for (size_t i = 0; creates_object(c) && i < s->sse.count; i++)
+		strvec_add(out, "%s", s->sse.list[i]);
 	if ((c->body_len > 0 || has_method(c, "PUT")) &&
 	    digest_md5_of(c->body == NULL ? "" : c->body, c->body_len, md5)) {
 		base64_encode(&text, md5, sizeof(md5), 0);
@@ -222,7 +244,7 @@ static int set_up(const struct s3 *s, const struct s3_call *c,
 	rc = digest_of_hex(c->body == NULL ? "" : c->body, c->body_len, hex,
 	                   e);
 	if (rc == 0)
-		rc = collect_headers(c, &to_sign, e);
+		rc = collect_headers(s, c, &to_sign, e);
 	if (rc == 0)
 		rc = s3_sign(&r, &keys, s->region, clock_wall_ns() / CLOCK_NS +
 		             s->ahead_s, &target, headers, e);
@@ -328,12 +350,14 @@ static _Bool succeeded(struct attempt *t)
 }
 
 /* The IAM permission that the request needs. */
-static const char *permission_for(const struct s3_call *c)
+static const char *permission_for(const struct s3 *s, const struct s3_call *c)
 {
 	if (c->key == NULL)
 		return "s3:ListBucket";
 	if (has_method(c, "PUT") || has_method(c, "POST"))
-		return "s3:PutObject";
+		return s->sse.count == 0 ? "s3:PutObject"
+		       : "s3:PutObject, and for a KMS key also "
+		         "kms:GenerateDataKey and kms:Decrypt";
 	/* Without s3:ListBucket, a missing object is reported as 403. */
 	if (!has_method(c, "DELETE"))
 		return "s3:GetObject and s3:ListBucket";
@@ -351,7 +375,8 @@ int s3_call(struct s3 *s, struct s3_call *c, struct err *e)
 	for (unsigned i = 0; i < TRIES; i++) {
 		struct attempt t = {
 			.c = c, .text = c->out == NULL ? &own : c->out,
-			.refusal.permission = permission_for(c),
+			.refusal.permission = permission_for(s, c),
+			.refusal.sse = s3_requests_sse(s) && creates_object(c),
 		};
 		enum s3_next next = S3_AGAIN;
 

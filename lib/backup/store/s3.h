@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "backup/store/s3_sign.h"
+#include "backup/store/s3_sse.h"
 
 enum s3_style {
 	S3_AUTO,                        /* chosen from the endpoint */
@@ -30,6 +31,7 @@ struct s3_options {
 	 * responded once, make a single attempt with a short timeout. */
 	_Bool hurry;
 	struct s3_keys keys;
+	struct s3_sse sse;              /* for every object that is created */
 	const volatile sig_atomic_t *stop;      /* or NULL */
 };
 
@@ -42,6 +44,8 @@ int s3_open(struct s3 **out, const struct s3_options *o,
 void s3_close(struct s3 *s);
 /* "endpoint/bucket", for messages. */
 const char *s3_name(const struct s3 *s);
+/* Return true if new objects are to be encrypted by the server. */
+_Bool s3_requests_sse(const struct s3 *s);
 
 struct s3_call {
 	const char *method;             /* NULL: GET */

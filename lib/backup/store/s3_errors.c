@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "util/net/xml.h"
 
@@ -92,6 +93,15 @@ static void hint_permission(const struct s3_refusal *r, struct err *e)
 		(void)err_hint(e, "the credentials need %s", r->permission);
 }
 
+/* AWS has codes such as KMS.NotFoundException, and MinIO kms:KeyNotFound. */
+static _Bool rejects_encryption(const struct s3_refusal *r)
+{
+	return r->sse && (r->status == 501 ||
+	                  ((r->status == 400 || r->status == 404) &&
+	                   strncasecmp(r->code, "kms", 3) == 0 &&
+	                   strstr(r->code, "Throttling") == NULL));
+}
+
 enum s3_next s3_errors_judge(const struct s3_refusal *r, const char *name,
                              const char *what, struct err *e)
 {
@@ -109,6 +119,10 @@ enum s3_next s3_errors_judge(const struct s3_refusal *r, const char *name,
 			next = known[i].next;
 			hint = known[i].hint;
 		}
+	if (rejects_encryption(r)) {
+		kind = ERR_USAGE;
+		hint = "check the destination's 'sse' and 'sse_kms_key_id'";
+	}
 	/* Many responses name a region, but only these mean that it is
 	 * wrong. */
 	if (r->region[0] != '\0' && (r->status == 301 || r->status == 307 ||

@@ -22,6 +22,8 @@ struct transfer {
 	char sha256[DIGEST_HEX + 1];
 	char *buffer;                   /* S3_BODY_MAX */
 	char upload[1024];              /* upload ID */
+	char tag[200];                  /* the last ETag, which is opaque */
+	_Bool encrypted;                /* confirmed by the server */
 	struct strvec tags;             /* ETags of the parts */
 };
 
@@ -61,7 +63,17 @@ static int digest_file(struct transfer *j, struct err *e)
 
 /* ---- requests ---- */
 
-static int request(const struct transfer *j, const char *method,
+static void on_header(void *arg, const char *name, const char *value)
+{
+	struct transfer *j = arg;
+
+	if (strcmp(name, "etag") == 0)
+		(void)snprintf(j->tag, sizeof(j->tag), "%s", value);
+	if (strcmp(name, S3_SSE_HEADER) == 0)
+		j->encrypted = 1;
+}
+
+static int request(struct transfer *j, const char *method,
                    const char *query, const void *body, size_t len,
                    struct buf *out, struct err *e)
 {
@@ -70,6 +82,7 @@ static int request(const struct transfer *j, const char *method,
 		.method = method, .key = j->key, .query = &q, .headers = &h,
 		.body = body, .body_len = len, .out = out,
 		.idle_ms = wait_ms(WAIT_BUCKET_JOIN),
+		.on_header = on_header, .arg = j,
 	};
 	int rc;
 
@@ -87,7 +100,7 @@ static int request(const struct transfer *j, const char *method,
 	return rc;
 }
 
-static int upload_small(const struct transfer *j, struct err *e)
+static int upload_small(struct transfer *j, struct err *e)
 {
 	size_t len = 0;
 
@@ -120,35 +133,29 @@ static int begin(struct transfer *j, struct err *e)
 	return rc;
 }
 
-static void on_tag(void *arg, const char *name, const char *value)
-{
-	if (strcmp(name, "etag") == 0)
-		(void)snprintf(arg, 200, "%s", value);
-}
-
 static int upload_part(struct transfer *j, unsigned number, struct err *e)
 {
 	struct strvec q = STRVEC_INIT;
-	char tag[200] = "";
 	struct s3_call c = {
 		.method = "PUT", .key = j->key, .query = &q,
-		.body = j->buffer, .on_header = on_tag, .arg = tag,
+		.body = j->buffer, .on_header = on_header, .arg = j,
 	};
 	int rc = read_chunk(j, (uint64_t)(number - 1) * S3_BODY_MAX,
 	                    &c.body_len, e);
 
+	j->tag[0] = '\0';
 	strvec_add(&q, "partNumber=%u", number);
 	strvec_add(&q, "uploadId=%s", j->upload);
 	if (rc == 0)
 		rc = strvec_check(&q, e);
 	if (rc == 0)
 		rc = s3_call(j->s, &c, e);
-	strvec_add(&j->tags, "%s", tag);
+	strvec_add(&j->tags, "%s", j->tag);
 	strvec_clear(&q);
 	return rc;
 }
 
-static int finish(const struct transfer *j, struct err *e)
+static int finish(struct transfer *j, struct err *e)
 {
 	struct buf list = BUF_INIT(BUF_MAX_RPC), response = BUF_INIT(
 		BUF_MAX_TEXT);
@@ -169,7 +176,7 @@ static int finish(const struct transfer *j, struct err *e)
 }
 
 /* Abort the upload. Returns true if it no longer exists. */
-static _Bool abort_upload(const struct transfer *j, struct err *e)
+static _Bool abort_upload(struct transfer *j, struct err *e)
 {
 	return request(j, "DELETE", NULL, NULL, 0, NULL, e) == 0 ||
 	       e->kind == ERR_MISSING;
@@ -251,20 +258,41 @@ int s3_put_file(struct s3 *s, const char *key, int fd, const char *notes,
 	return rc < 0 ? -1 : 0;
 }
 
+/* MinIO confirms the encryption only for a part, and AWS needs a further KMS
+ * permission for one. */
+static int check_encryption(struct transfer *j, struct err *warning,
+                            struct err *e)
+{
+	int rc = upload_part(j, 1, e);
+
+	strvec_clear(&j->tags);
+	if (rc == 0 && !j->encrypted)
+		(void)err_set(warning, ERR_REMOTE, "'%s' did not confirm the "
+		              "server-side encryption, and may ignore 'sse'",
+		              s3_name(j->s));
+	return rc;
+}
+
 int s3_put_check(struct s3 *s, const char *key, struct err *warning,
                  struct err *e)
 {
-	struct transfer j = { .s = s, .key = key };
+	char empty[1] = "";
+	struct transfer j = {
+		.s = s, .key = key, .fd = -1, .buffer = empty,
+		.tags = STRVEC_INIT,
+	};
 	struct err why = ERR_INIT;
+	int rc;
 
 	if (digest_of_hex("", 0, j.sha256, e) < 0 || begin(&j, e) < 0)
 		return -1;
-	if (!abort_upload(&j, &why)) {
+	rc = s3_requests_sse(s) ? check_encryption(&j, warning, e) : 0;
+	if (!abort_upload(&j, &why) && warning->kind == ERR_NONE) {
 		*warning = why;
 		(void)err_wrap(warning, "cannot abort the empty test upload "
 		               "'%s'", key);
 	}
-	return 0;
+	return rc;
 }
 
 /* ---- abandoned uploads ---- */

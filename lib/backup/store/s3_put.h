@@ -13,7 +13,8 @@
 int s3_put_file(struct s3 *s, const char *key, int fd, const char *notes,
                 struct err *e) MUST_USE;
 /* Test that `key` may be written, without creating an object: a multipart
- * upload is started and aborted.  A failed abort only fills `warning`. */
+ * upload is started and aborted.  A failed abort only fills `warning`, and so
+ * does a server that ignores the request for encryption. */
 int s3_put_check(struct s3 *s, const char *key, struct err *warning,
                  struct err *e) MUST_USE;
 /* Abort the multipart uploads that killed runs left, since their parts are

@@ -73,6 +73,7 @@ static int open_bucket(struct store **out, const struct store_url *a,
 			                       "AWS_DEFAULT_REGION"),
 			.bucket = bucket, .ca_file = a->ca_file, .stop = stop,
 			.style = a->style, .keys = a->keys, .hurry = a->hurry,
+			.sse = a->sse,
 		},
 		.directory = at + n, .notes = a->notes,
 	};

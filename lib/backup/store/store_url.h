@@ -18,6 +18,7 @@ struct store_url {
 	                                 * ~/.aws/credentials */
 	_Bool machine_role;             /* use the instance's IAM role */
 	enum s3_style style;
+	struct s3_sse sse;
 	_Bool hurry;                    /* see s3.h */
 	const char *notes;              /* see s3_store.h */
 };
