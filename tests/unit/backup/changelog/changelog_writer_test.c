@@ -171,7 +171,7 @@ static void marks_late_changes(void **state)
 	(void)close(fd);
 }
 
-static int64_t chain_end_ms(uint64_t after)
+static int64_t chain_end_ms(uint64_t last)
 {
 	struct changelog_index index = CHANGELOG_INDEX_INIT;
 	struct store *store = NULL;
@@ -181,7 +181,7 @@ static int64_t chain_end_ms(uint64_t after)
 	assert_int_equal(local_store_open(&store, tempdir, &e), 0);
 	assert_int_equal(changelog_index_read(&index, store, &e), 0);
 	for (size_t i = 0; i < index.count; i++)
-		if (index.chains[i].after == after)
+		if (index.chains[i].last == last)
 			until_ms = index.chains[i].until_ms;
 	changelog_index_clear(&index);
 	store_close(store);
@@ -197,9 +197,9 @@ static void a_chain_does_not_cover_the_arrival_of_a_backlog(void **state)
 	assert_int_equal(changelog_writer_late(c, NOW - 700, &e), 0);
 	assert_int_equal(row(c, 501, 0, "a", &e), 0);
 	assert_int_equal(changelog_writer_section(c, NOW + 5, &e), 0);
-	assert_int_equal(chain_end_ms(500), NOW + 4);
+	assert_int_equal(chain_end_ms(501), NOW + 4);
 	assert_int_equal(changelog_writer_section(c, NOW + 500, &e), 0);
-	assert_int_equal(chain_end_ms(500), NOW + 500);
+	assert_int_equal(chain_end_ms(501), NOW + 500);
 	changelog_writer_free(c);
 }
 
