@@ -148,6 +148,16 @@ static const struct frontend_command commands[] = {
 	  },
 	  .own = LOCATION_OR_CLUSTER, .run = translate_extract },
 	{ .cmd = {
+		.name = "snapshot export", .args = "SNAPSHOT FILE",
+		.min_args = 2, .max_args = 2,
+		.example = "lifeboat snapshot export latest etcd.db --at 14:30 "
+		"\\\n    --bump-revision 1000000000",
+	  },
+	  .route = {
+		.backend = BACKEND_RESTORE, .command = "export",
+	  },
+	  .own = LOCATION_OR_CLUSTER, .run = translate_read },
+	{ .cmd = {
 		.name = "snapshot fetch", .args = "SNAPSHOT [FILE|DIR]",
 		.min_args = 1, .max_args = 2,
 		.help = "download a snapshot",

@@ -9,8 +9,9 @@
 enum { DATA_DIR = 1, CLUSTER = 2, CLEANUP = 4, LS = 8, GET = 16, DIFF = 32,
        UNDELETE = 64, STATUS = 128, VERIFY = 256, UNPACK = 512,
        REBUILD = 1024, MEMBER = 2048, DRILL = 4096, LOG = 8192,
+       EXPORT = 16384,
        PITR = DATA_DIR | STATUS | LS | GET | DIFF | UNDELETE | CLUSTER |
-              REBUILD };
+              EXPORT | REBUILD };
 
 static const char *const outputs[] = { "yaml", "json", "raw", NULL };
 
@@ -45,25 +46,25 @@ static const struct cli_opt opts[] = {
 	  .help = "peer URLs of this member, as given in --initial-cluster" },
 	{ .name = "bump-revision", .type = CLI_COUNT,
 	  .offset = AT(bump_revision), .dflt = "0", .arg = "N",
-	  .cmds = DATA_DIR, .max = INT64_MAX / 2,
+	  .cmds = EXPORT | DATA_DIR, .max = INT64_MAX / 2,
 	  .help = "increase the revision by N, so that it does not go "
 	  "backwards for clients; use 1000000000 for Kubernetes" },
 	{ .name = "mark-compacted", .type = CLI_FLAG,
-	  .offset = AT(mark_compacted), .cmds = DATA_DIR,
+	  .offset = AT(mark_compacted), .cmds = EXPORT | DATA_DIR,
 	  .help = "mark the revisions before the bump as compacted, so that "
 	  "watchers list again; use with --bump-revision" },
 	{ .name = "compact", .type = CLI_FLAG, .offset = AT(compact),
-	  .cmds = DATA_DIR,
+	  .cmds = EXPORT | DATA_DIR,
 	  .help = "defragment the database while writing it" },
 	{ .name = "clear-alarms", .type = CLI_FLAG, .offset = AT(clear_alarms),
-	  .cmds = DATA_DIR,
+	  .cmds = EXPORT | DATA_DIR,
 	  .help = "clear etcd alarms, which would make the cluster refuse "
 	  "writes" },
 	{ .name = "skip-hash-check", .alias = "no-digest", .type = CLI_FLAG,
-	  .offset = AT(skip_hash_check), .cmds = DATA_DIR,
+	  .offset = AT(skip_hash_check), .cmds = EXPORT | DATA_DIR,
 	  .help = "accept a database that has no checksum at its end" },
 	{ .name = "accept-loss", .type = CLI_FLAG, .offset = AT(accept_loss),
-	  .cmds = DATA_DIR | LS | GET | DIFF | UNDELETE,
+	  .cmds = EXPORT | DATA_DIR | LS | GET | DIFF | UNDELETE,
 	  .help = "use a member's database even if it is behind its WAL or "
 	  "has zeroed pages inside values; the missing data is lost" },
 	{ .name = "server-version", .type = CLI_TEXT,
@@ -163,25 +164,29 @@ static const struct cli_opt opts[] = {
 	  "nodes report" },
 	{ .name = "encryption-config", .type = CLI_PATH,
 	  .offset = AT(encryption_config), .arg = "FILE",
-	  .cmds = GET | UNDELETE,
+	  .cmds = DIFF | GET | UNDELETE,
 	  .help = "decrypt Secrets with the keys in this file: the API "
 	  "server's EncryptionConfiguration, or the cluster state" },
+	{ .name = "token-file", .type = CLI_PATH, .offset = AT(token_file),
+	  .arg = "FILE", .cmds = EXPORT | GET | DIFF | UNDELETE,
+	  .help = "the server token of k3s or RKE2, which must match the "
+	  "snapshot; it unlocks the snapshot's own keys for Secrets" },
 	{ .name = "all-kinds", .type = CLI_FLAG, .offset = AT(all_kinds),
 	  .cmds = UNDELETE,
 	  .help = "confirm that B is a complete kubectl listing of all "
 	  "kinds, so that a kind it lacks has no objects" },
 	{ .name = "identity", .letter = 'i', .type = CLI_PATH,
 	  .offset = AT(identity), .arg = "FILE",
-	  .cmds = DATA_DIR | CLUSTER | REBUILD | DRILL | LS | GET | DIFF |
-	          UNDELETE | STATUS | VERIFY | UNPACK | LOG,
+	  .cmds = EXPORT | DATA_DIR | CLUSTER | REBUILD | DRILL | LS | GET |
+	          DIFF | UNDELETE | STATUS | VERIFY | UNPACK | LOG,
 	  .help = "decrypt snapshots with the age identity (private key) in "
 	  "this file" },
 	{ .name = "json", .type = CLI_FLAG, .offset = AT(json),
-	  .cmds = DATA_DIR | CLUSTER | REBUILD | MEMBER | DRILL | LS | DIFF |
-	          STATUS | VERIFY | LOG,
+	  .cmds = EXPORT | DATA_DIR | CLUSTER | REBUILD | MEMBER | DRILL | LS |
+	          DIFF | STATUS | VERIFY | LOG,
 	  .help = "print the result as JSON" },
 	{ .name = "quiet", .letter = 'q', .type = CLI_FLAG, .offset = AT(quiet),
-	  .cmds = DATA_DIR | DRILL | VERIFY,
+	  .cmds = EXPORT | DATA_DIR | DRILL | VERIFY,
 	  .help = "print only warnings and errors" },
 	S3_FLAGS(AT(store), CLUSTER | REBUILD | DRILL),
 	{ .name = NULL },
@@ -277,6 +282,17 @@ static const struct cli_cmd cmds[] = {
 	  .text = "The files are the database and, if the archive has them, "
 	  "cluster.yml, the cluster state and the manifest. DIR is created "
 	  "if necessary. Existing files are never overwritten." },
+	{ .name = "export", .args = "SNAPSHOT FILE", .min_args = 2,
+	  .max_args = 2, .bit = EXPORT, .run = restore_cmd_export,
+	  .help = "write a point in time as a plain etcd snapshot",
+	  .example = "lifeboat-restore export latest etcd.db --at 14:30",
+	  .text = "FILE is a database with its SHA-256 checksum, as from "
+	  "'etcdctl snapshot save'. It is verified before it gets its name, "
+	  "and an existing file is never overwritten. The command then "
+	  "prints how to restore it with etcdutl, k3s, RKE2 or Talos, but "
+	  "does not stop or change them.\n\n"
+	  "These distributions do not bump the revision when they restore, "
+	  "so use --bump-revision. It implies --mark-compacted here." },
 	{ .name = "ls", .args = "SNAPSHOT [KIND[/NAME]|/KEY]", .min_args = 1,
 	  .max_args = 3, .bit = LS, .run = restore_cmd_ls,
 	  .help = "list the objects in a snapshot",

@@ -6,15 +6,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "util/formats/jsonout.h"
+#include "util/base/shell_quote.h"
 
 /* Print an option with its value quoted for the shell. */
 static void print_option(struct buf *b, const char *option, const char *path)
 {
-	_Bool plain = strpbrk(path, " \t\"'$&;()<>|*?[]{}`\\!#~") == NULL;
-
-	buf_printf(b, " %s %s%s%s", option, plain ? "" : "'", path,
-	           plain ? "" : "'");
+	buf_printf(b, " %s ", option);
+	shell_quote(b, path);
 }
 
 /* A single member on localhost is a new, standalone etcd. Any other member
@@ -69,7 +67,8 @@ void data_dir_report_warnings(const struct buf *warnings)
 		warnx("warning: %.*s", (int)(end - at), at);
 }
 
-static void write_warnings(struct jsonout *j, const struct buf *warnings)
+void data_dir_report_warnings_json(struct jsonout *j,
+                                   const struct buf *warnings)
 {
 	const char *at = warnings->len > 0 ? warnings->data : "", *end;
 
@@ -104,7 +103,7 @@ void data_dir_report_json(const struct data_dir_options *o,
 	jsonout_str(&j, "storage_version", r->storage_version);
 	jsonout_str(&j, "cluster_version", r->cluster_version);
 	jsonout_u64(&j, "time_ms", r->time_ms);
-	write_warnings(&j, &r->warnings);
+	data_dir_report_warnings_json(&j, &r->warnings);
 	jsonout_end(&j);
 	buf_puts(b, "\n");
 }

@@ -3,6 +3,7 @@
 #define RESTORE_DATA_DIR_REPORT_H
 
 #include "backup/datadir/data_dir.h"
+#include "util/formats/jsonout.h"
 
 void data_dir_report_text(const struct data_dir_options *o,
                           const struct data_dir_report *r, struct buf *b);
@@ -10,5 +11,8 @@ void data_dir_report_json(const struct data_dir_options *o,
                           const struct data_dir_report *r, struct buf *b);
 /* Print each line of `warnings` to standard error as a warning. */
 void data_dir_report_warnings(const struct buf *warnings);
+/* Write the same lines as the list "warnings". */
+void data_dir_report_warnings_json(struct jsonout *j,
+                                   const struct buf *warnings);
 
 #endif

@@ -7,10 +7,13 @@
 #include "backup/datadir/database.h"
 #include "backup/query/selector.h"
 #include "db/mvcc/keyspace_sort.h"
+#include "db/objects/object.h"
 #include "restore/conf/print_notice.h"
 #include "restore/conf/settings.h"
+#include "restore/objects/secret_keys.h"
 #include "util/base/colour.h"
 #include "util/base/escape.h"
+#include "util/files/file.h"
 #include "util/formats/jsonout.h"
 
 enum change { ADDED, REMOVED, CHANGED, CHANGES };
@@ -22,6 +25,9 @@ struct diff {
 	struct selector pick;
 	struct database d[2];
 	size_t count[CHANGES];
+	struct secret_keys keys;
+	struct buf plain[2];            /* the last decrypted values */
+	size_t undecrypted;             /* changes that may be re-encryptions */
 };
 
 static int print(struct diff *j, enum change c, const struct record *r,
@@ -61,6 +67,55 @@ static int print(struct diff *j, enum change c, const struct record *r,
 	return rc;
 }
 
+static _Bool is_equal(const struct record *x, const struct record *y)
+{
+	return x->value_len == y->value_len &&
+	       (x->value_len == 0 ||
+	        memcmp(x->value, y->value, x->value_len) == 0);
+}
+
+/* Point `r` at its plain text.  Return false if no key fits. */
+static _Bool decrypt(struct diff *j, struct record *r, struct buf *plain)
+{
+	struct err unused = ERR_INIT;   /* see warn_undecrypted() */
+	struct object o;
+
+	object_read(&o, r->value, r->value_len);
+	if (o.form != OBJECT_ENCRYPTED)
+		return 1;
+	if (secret_keys_decrypt(&j->keys, r, plain, &unused) < 0)
+		return 0;
+	r->value = (const unsigned char *)plain->data;
+	r->value_len = plain->len;
+	return 1;
+}
+
+/* A key rotation changes the stored value of every Secret, but not its data. */
+static _Bool is_changed(struct diff *j, struct record x, struct record y)
+{
+	struct resource_key n;
+
+	if (is_equal(&x, &y) || !selector_has(&j->pick, &y, &n))
+		return 0;
+	if (decrypt(j, &x, &j->plain[0]) && decrypt(j, &y, &j->plain[1]))
+		return !is_equal(&x, &y);
+	j->undecrypted++;
+	return 1;
+}
+
+static void warn_undecrypted(const struct diff *j)
+{
+	struct err note = ERR_INIT;
+
+	if (j->undecrypted == 0)
+		return;
+	(void)err_set(&note, ERR_REFUSED, "%zu of the changed objects cannot "
+	              "be decrypted, and may only have been re-encrypted; "
+	              "--encryption-config gives the keys", j->undecrypted);
+	secret_keys_hint(&j->keys, &note);
+	(void)fprintf(stderr, "note: %s\n", note.text);
+}
+
 /* Merge the two views, which are sorted by key. */
 static int compare(struct diff *j, struct err *e)
 {
@@ -85,8 +140,7 @@ static int compare(struct diff *j, struct err *e)
 		if (c != 0)
 			rc = c < 0 ? print(j, REMOVED, &x, e)
 			     : print(j, ADDED, &y, e);
-		else if (x.value_len != y.value_len ||
-		         memcmp(x.value, y.value, x.value_len) != 0)
+		else if (is_changed(j, x, y))
 			rc = print(j, CHANGED, &y, e);
 		i += c <= 0;
 		k += c >= 0;
@@ -129,19 +183,28 @@ int restore_cmd_diff(void *config, int argc, char **argv)
 {
 	struct diff j = {
 		.s = config, .d = { DATABASE_INIT, DATABASE_INIT },
+		.plain = { BUF_INIT(BUF_MAX_RPC), BUF_INIT(BUF_MAX_RPC) },
 	};
 	struct err e = ERR_INIT;
 	int rc = selector_parse(&j.pick, argc - 2, argv + 2,
 	                        settings_namespace(j.s), &e);
 
 	if (rc == 0)
+		rc = secret_keys_open(&j.keys, j.s->encryption_config,
+		                      j.s->token_file, &e);
+	if (rc == 0)
 		rc = open_both(&j, argv, &e);
 	if (rc == 0)
+		rc = secret_keys_load(&j.keys, &j.d[0], &j.d[1], &e);
+	if (rc == 0)
 		rc = compare(&j, &e);
+	warn_undecrypted(&j);
+	secret_keys_clear(&j.keys);
 	for (int i = 0; i < 2; i++) {
 		if (rc == 0)
 			rc = database_done(&j.d[i], &e);
 		database_close(&j.d[i]);
+		file_wipe(&j.plain[i]);
 	}
 	if (rc == 0 && !j.s->json)
 		(void)printf("%zu added, %zu removed, %zu changed\n",

@@ -148,11 +148,14 @@ int restore_cmd_get(void *config, int argc, char **argv)
 		rc = object_export_open(&j.out, &(struct object_export_options){
 			.secrets = s->show_secrets, .version = s->for_version,
 			.encryption_config = s->encryption_config,
+			.token_file = s->token_file,
 		}, &e);
 	if (rc == 0)
 		rc = database_open(&j.d, argv[0], &o, print_notice, &e);
 	if (rc == 0)
 		rc = database_check(&j.d, &e);
+	if (rc == 0)
+		rc = secret_keys_load(&j.out.keys, &j.d, NULL, &e);
 	if (rc == 0)
 		rc = selector_learn(&j.pick, &j.d.view, &e);
 	object_export_for(&j.out, &j.d.view);

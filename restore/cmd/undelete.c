@@ -426,6 +426,14 @@ static int open_inputs(struct undelete *j, int argc, char **argv, struct err *e)
 	return 0;
 }
 
+static int load_keys(struct undelete *j, struct err *e)
+{
+	const _Bool two = j->m.compared && !j->m.now.is_list;
+
+	return secret_keys_load(&j->out.keys, &j->m.d,
+	                        two ? &j->m.now.d : NULL, e);
+}
+
 int restore_cmd_undelete(void *config, int argc, char **argv)
 {
 	struct undelete j = {
@@ -449,9 +457,12 @@ int restore_cmd_undelete(void *config, int argc, char **argv)
 		rc = object_export_open(&j.out, &(struct object_export_options){
 			.secrets = 1, .version = j.s->for_version,
 			.encryption_config = j.s->encryption_config,
+			.token_file = j.s->token_file,
 		}, &e);
 	if (rc == 0)
 		rc = open_inputs(&j, argc, argv, &e);
+	if (rc == 0)
+		rc = load_keys(&j, &e);
 	if (j.out.minor == 0)
 		j.out.minor = j.m.now.minor;
 	object_export_for(&j.out, j.m.compared && !j.m.now.is_list

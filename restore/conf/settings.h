@@ -24,7 +24,7 @@ struct settings {
 	                                 * has quorum */
 	char *space;                    /* namespace */
 	_Bool all_namespaces;
-	char *encryption_config;
+	char *encryption_config, *token_file;
 	uint64_t revision;
 	char *at, *since, *until;       /* times, not yet parsed */
 	char *timeline;

@@ -21,8 +21,8 @@ int object_export_open(struct object_export *d,
 	d->secrets = o->secrets;
 	if (kube_minor_wanted(o->version, &d->minor, e) < 0)
 		return -1;
-	if (o->encryption_config != NULL &&
-	    encryption_config_read(&d->keys, o->encryption_config, e) < 0)
+	if (secret_keys_open(&d->keys, o->encryption_config, o->token_file,
+	                     e) < 0)
 		return -1;
 	return proto_schema_open(&d->types, e);
 }
@@ -41,9 +41,7 @@ int object_export_decrypt(struct object_export *d, const struct record *r,
 	object_read(out, r->value, r->value_len);
 	if (out->form != OBJECT_ENCRYPTED)
 		return 0;
-	buf_clear(&d->plain);
-	if (encryption_config_decrypt(&d->keys, r->key, r->key_len, r->value,
-	                              r->value_len, &d->plain, e) < 0)
+	if (secret_keys_decrypt(&d->keys, r, &d->plain, e) < 0)
 		return -1;
 	object_read(out, d->plain.data, d->plain.len);
 	return 0;
@@ -180,9 +178,12 @@ void object_export_fail(struct object_export *d, const struct record *r,
 
 int object_export_check(const struct object_export *d, struct err *e)
 {
-	return d->failed == 0 ? 0
-	       : err_set(e, d->why, "%zu of the objects could not be printed",
-	                 d->failed);
+	if (d->failed == 0)
+		return 0;
+	(void)err_set(e, d->why, "%zu of the objects could not be printed",
+	              d->failed);
+	secret_keys_hint(&d->keys, e);
+	return -1;
 }
 
 void object_export_warn(const struct object_export *d)
@@ -201,6 +202,6 @@ void object_export_warn(const struct object_export *d)
 void object_export_close(struct object_export *d)
 {
 	proto_schema_close(&d->types);
-	encryption_config_clear(&d->keys);
+	secret_keys_clear(&d->keys);
 	file_wipe(&d->plain);
 }

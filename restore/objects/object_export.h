@@ -3,15 +3,15 @@
 #ifndef RESTORE_OBJECT_EXPORT_H
 #define RESTORE_OBJECT_EXPORT_H
 
-#include "cluster/certs/encryption_config.h"
 #include "db/mvcc/keyspace.h"
 #include "db/objects/object.h"
 #include "db/objects/resource_key.h"
+#include "restore/objects/secret_keys.h"
 
 struct object_export {
 	struct proto_schema types;
 	_Bool secrets;                  /* show the data of Secrets */
-	struct encryption_config keys;
+	struct secret_keys keys;        /* see secret_keys_load() */
 	struct buf plain;               /* the last decrypted value */
 	unsigned minor;                 /* target Kubernetes version; 0: a
 	                                 * current one */
@@ -30,6 +30,7 @@ struct object_export_options {
 	const char *version; /* target Kubernetes version, "1.34"; NULL: see
 	                      * object_export_for() */
 	const char *encryption_config;  /* path, or NULL */
+	const char *token_file;         /* path, or NULL */
 };
 
 /* A decoded object. */

@@ -63,8 +63,9 @@ static int open_target(const struct batch *b, const char *name,
 		return -1;
 	}
 	if (t->entry == NULL &&
-	    catalog_choose(&b->list, name, s->dest != NULL ? s->dest : s->dir,
-	                   &t->entry, e) < 0)
+	    catalog_choose_to_read(&b->list, name,
+	                           s->dest != NULL ? s->dest : s->dir,
+	                           &t->entry, e) < 0)
 		return -1;
 	return store_open(b->store, t->entry->name, out_fd, e);
 }

@@ -25,6 +25,7 @@ JSON_SECTIONS = {
     "provision/cmd/status*.c": "cluster status",
     "restore/cmd/data_dir_report.c": "restore data-dir",
     "restore/cmd/diff.c": "ls, diff and log",
+    "restore/cmd/export*.c": "snapshot export",
     "restore/cmd/log.c": "ls, diff and log",
     "restore/cmd/ls.c": "ls, diff and log",
     "restore/cmd/status.c": "snapshot info",

@@ -10,17 +10,15 @@
 
 #include "backup/datadir/data_dir_identity.h"
 #include "backup/datadir/data_dir_layout.h"
-#include "backup/datadir/database_extract.h"
+#include "backup/datadir/database_rewrite.h"
 #include "backup/datadir/etcd_compat.h"
-#include "db/mvcc/membership_reset.h"
 #include "db/mvcc/revision.h"
 #include "db/raft/bootstrap.h"
 #include "util/base/clock.h"
 #include "util/base/crc32c.h"
 #include "util/base/units.h"
-#include "util/files/tempfile.h"
 
-enum { TOKEN_RANDOM = 8, DENSE_FILL = 100 };
+enum { TOKEN_RANDOM = 8 };
 
 struct builder {
 	const struct data_dir_options *o;
@@ -29,7 +27,7 @@ struct builder {
 	const struct initial_cluster_one *self;
 	struct database_extract in;
 	struct data_dir_layout to;
-	struct membership_reset reset;
+	struct database_rewrite db;
 };
 
 __attribute__((format(printf, 2, 3)))
@@ -93,11 +91,11 @@ static int plan(struct builder *j, struct err *e)
 
 /* ---- the database ---- */
 
-static int plan_reset(struct builder *j, struct tree *t, struct err *e)
+static int write_database(struct builder *j, struct err *e)
 {
 	struct membership_reset_member list[INITIAL_CLUSTER_MAX];
 	struct buf json[INITIAL_CLUSTER_MAX];
-	struct membership_reset_options opts = {
+	const struct membership_reset_options opts = {
 		.members = list, .n_members = j->members.n,
 		.index = bootstrap_index(&j->members), .term = BOOTSTRAP_TERM,
 		.bump_revision = j->o->bump_revision,
@@ -113,109 +111,15 @@ static int plan_reset(struct builder *j, struct tree *t, struct err *e)
 		list[i].id = j->members.list[i].id;
 		list[i].json = json[i].data;
 	}
+	j->db = (struct database_rewrite){
+		.in = &j->in, .fd = j->to.db, .name = "db",
+		.compact = j->o->compact, .reset = MEMBERSHIP_RESET_INIT,
+	};
 	if (rc == 0)
-		rc = membership_reset_plan(&j->reset, t, &opts, e);
+		rc = database_rewrite_run(&j->db, &opts, e);
+	j->r->size_bytes = j->db.size_bytes;
 	for (size_t i = 0; i < j->members.n; i++)
 		buf_close(&json[i]);
-	return rc;
-}
-
-/* Reset the membership of the database at `fd`, either in place or by writing a
- * compacted copy. The integrity check may still be running. */
-static int reset(struct builder *j, int fd, _Bool in_place, struct err *e)
-{
-	struct tree t = TREE_INIT;
-	struct outfile out = OUTFILE_INIT;
-	struct meta m = { .pages = 0 };
-	int rc = tree_open(&t, fd, e);
-
-	if (rc == 0)
-		rc = plan_reset(j, &t, e);
-	if (rc == 0)
-		rc = outfile_open(&out, j->to.db, in_place ? t.meta.pages *
-		                  t.meta.page_size : 0, "db", e);
-	if (rc == 0)
-		rc = in_place ? bucket_edit_in_place(&j->reset.patch, &t, &out,
-		                                     &m, e)
-		              : bucket_edit_rewrite(&j->reset.patch, &t,
-		                                    DENSE_FILL, &out, &m, e);
-	if (rc == 0)
-		rc = outfile_flush(&out, e);
-	j->r->size_bytes = m.pages * m.page_size;
-	outfile_close(&out);
-	tree_close(&t);
-	return rc;
-}
-
-static int copy_to(struct builder *j, int fd, _Bool temporary, struct err *e)
-{
-	struct outfile out = OUTFILE_INIT;
-	int rc = outfile_open(&out, fd, 0, "db", e);
-
-	out.lazy = temporary;
-	if (rc == 0)
-		rc = database_extract_copy(&j->in, &out, e);
-	if (rc == 0)
-		rc = outfile_flush(&out, e);
-	outfile_close(&out);
-	return rc;
-}
-
-static int sync_db(struct builder *j, struct err *e)
-{
-	if (fsync(j->to.db) < 0)
-		return err_sys(e, "cannot sync the database");
-	return 0;
-}
-
-/* Copy the database, check it, and patch the few pages that must change. The
- * digest takes longest, so the copy is synced while it is computed. */
-static int write_in_place(struct builder *j, struct err *e)
-{
-	if (copy_to(j, j->to.db, 0, e) < 0 || sync_db(j, e) < 0 ||
-	    database_extract_judge(&j->in, e) < 0)
-		return -1;
-	/* A database copied from a member has unused space at its end. */
-	if (ftruncate(j->to.db, (off_t)(j->in.image.sum.pages *
-	              j->in.image.sum.page_size)) < 0)
-		return err_sys(e, "cannot truncate 'db'");
-	return reset(j, j->to.db, 1, e);
-}
-
-/* A database in an archive is extracted to a temporary file first, because
- * walking the tree needs random access. */
-static int write_compact_from_archive(struct builder *j, struct err *e)
-{
-	struct tempfile t = TEMPFILE_INIT;
-	int rc = tempfile_open(&t, j->in.spill_dir, e);
-
-	if (rc == 0)
-		rc = copy_to(j, t.fd, 1, e);
-	if (rc == 0)
-		rc = database_extract_judge(&j->in, e);
-	if (rc == 0)
-		rc = reset(j, t.fd, 0, e);
-	tempfile_close(&t);
-	return rc;
-}
-
-/* The check and the rewrite read the input concurrently. */
-static int write_compact(struct builder *j, struct err *e)
-{
-	struct err why;
-	int rc;
-
-	if (!database_extract_is_plain(&j->in))
-		return write_compact_from_archive(j, e);
-	if (database_extract_inspect(&j->in, e) < 0)
-		return -1;
-	rc = reset(j, j->in.fd, 0, &why);
-	/* If both fail, prefer the error from the check, which locates the
-	 * damage. */
-	if (database_extract_judge(&j->in, e) < 0)
-		return -1;
-	if (rc < 0)
-		*e = why;
 	return rc;
 }
 
@@ -227,8 +131,8 @@ static int write_raft(struct builder *j, struct err *e)
 	unsigned char data[DIGEST_LEN];
 
 	if (j->members.n > 1 &&
-	    (data_dir_identity(&j->in.image, j->to.db, &j->reset, data, e) <
-	             0 ||
+	    (data_dir_identity(&j->in.image, j->to.db, &j->db.reset, data,
+	                       e) < 0 ||
 	     initial_cluster_bind_to_data(&j->members, data, sizeof(data), e) <
 	             0))
 		return -1;
@@ -241,9 +145,9 @@ static int write_raft(struct builder *j, struct err *e)
 /* The hash must include the row that bumps the revision, as etcd's will. */
 static int count_bump(struct builder *j, struct row_index *rows, struct err *e)
 {
-	const struct bucket_edit *p = &j->reset.patch;
+	const struct bucket_edit *p = &j->db.reset.patch;
 	const struct row row = {
-		.main = j->reset.revision, .blank = 1,
+		.main = j->db.reset.revision, .blank = 1,
 		.key = row_index_fingerprint(rows, "", 0),
 		.len = (uint32_t)p->key_len,
 		.crc = crc32c_update(0, p->key, p->key_len),
@@ -263,15 +167,8 @@ static int fill_report(struct builder *j, struct err *e)
 	struct db_check *im = &j->in.image;
 	const struct db_check_summary *s = &im->sum;
 
-	/* Cross-check two independent readers: the page scan and the tree
-	 * walk. */
-	if (s->revision + j->o->bump_revision != j->reset.revision)
-		return err_set(e, ERR_CORRUPT, "inconsistent database: the "
-		               "page scan found revision %" PRIu64 ", but the "
-		               "tree has revision %" PRIu64, s->revision,
-		               j->reset.revision - j->o->bump_revision);
 	r->old_revision = s->revision;
-	r->revision = j->reset.revision;
+	r->revision = j->db.reset.revision;
 	r->compact_revision = db_check_effective_compaction(s);
 	r->keys = s->rows.served_keys;
 	r->leases = s->leases;
@@ -300,19 +197,7 @@ static int check_versions(struct builder *j, struct err *e)
 		return -1;
 	if (text[0] != '\0')
 		warn(j, "%s", text);
-	if (!j->in.has_digest)
-		warn(j, "the database has no digest, so corruption inside "
-		     "values cannot be detected; %s", j->in.member.wal_note);
-	database_extract_warnings(&j->in, &j->r->warnings);
-	if (j->reset.nospace > 0 && !j->o->clear_alarms)
-		warn(j, "the NOSPACE alarm is kept: etcd rejects writes until "
-		     "you disarm it or restore with --clear-alarms");
-	if (j->reset.corrupt > 0)
-		warn(j, "the CORRUPT alarm is %s: the members of the old "
-		     "cluster held different data%s",
-		     j->o->clear_alarms ? "cleared" : "kept",
-		     j->o->clear_alarms ? "" : "; the new cluster rejects "
-		     "writes unless you restore with --clear-alarms");
+	database_rewrite_warnings(&j->db, &j->r->warnings);
 	return 0;
 }
 
@@ -366,14 +251,13 @@ static int build(struct builder *j, struct err *e)
 	    database_extract_open(&j->in, o->file, o->skip_hash_check,
 	                          j->to.data.dir, e) < 0)
 		return -1;
-	if ((o->compact ? write_compact(j, e) : write_in_place(j, e)) < 0 ||
-	    check_versions(j, e) < 0 || write_raft(j, e) < 0 ||
-	    fill_report(j, e) < 0)
+	if (write_database(j, e) < 0 || check_versions(j, e) < 0 ||
+	    write_raft(j, e) < 0 || fill_report(j, e) < 0)
 		return -1;
 	warn_of_quota(j);
 	warn_of_members(j);
-	if (sync_db(j, e) < 0)
-		return -1;
+	if (fsync(j->to.db) < 0)
+		return err_sys(e, "cannot sync the database");
 	/* A network share may keep the check's temporary files visible while
 	 * they are open. They must not end up in the data directory. */
 	database_extract_close(&j->in);
@@ -387,13 +271,12 @@ int data_dir_make(const struct data_dir_options *o, struct data_dir_report *r,
 	                .r = r,
 	                .members = INITIAL_CLUSTER_INIT,
 	                .in = DATABASE_EXTRACT_INIT,
-	                .to = DATA_DIR_LAYOUT_INIT,
-	                .reset = MEMBERSHIP_RESET_INIT};
+	                .to = DATA_DIR_LAYOUT_INIT};
 	int64_t start = clock_monotonic_ms();
 	int rc = build(&j, e);
 
 	r->time_ms = (uint64_t)(clock_monotonic_ms() - start);
-	membership_reset_close(&j.reset);
+	database_rewrite_close(&j.db);
 	database_extract_close(&j.in);
 	data_dir_layout_close(&j.to);
 	initial_cluster_close(&j.members);

@@ -10,14 +10,15 @@
 
 #include "backup/changelog/replay.h"
 #include "backup/datadir/database.h"
+#include "backup/datadir/database_rewrite.h"
 #include "backup/datadir/pitr_archive.h"
 #include "backup/datadir/time_parse.h"
 #include "backup/query/change_summary.h"
 #include "backup/snapshot/locator.h"
 #include "backup/snapshot/snapshot_file.h"
 #include "util/base/clock.h"
+#include "util/base/escape.h"
 #include "util/base/suffix.h"
-#include "util/files/file.h"
 
 struct recovery {
 	const struct pitr *m;
@@ -222,33 +223,6 @@ static int fail_unreachable(const struct recovery *j, const char *path,
 
 /* ---- replaying ---- */
 
-/* Append the SHA-256 digest, as in a snapshot saved by etcdctl. */
-static int add_digest(struct outfile *out, struct err *e)
-{
-	unsigned char block[64 << 10], sum[DIGEST_LEN];
-	struct digest d = DIGEST_INIT;
-	uint64_t at = 0;
-	ssize_t n = 0;
-	int rc = outfile_flush(out, e);
-
-	if (rc == 0)
-		rc = digest_init(&d, e);
-	while (rc == 0 && at < out->size) {
-		n = file_read_at(out->fd, block, sizeof(block), at);
-		if (n <= 0)
-			rc = err_sys(e, "cannot read the database");
-		else
-			digest_update(&d, block, (size_t)n);
-		at += (uint64_t)n;
-	}
-	if (rc == 0)
-		rc = digest_final(&d, sum, e);
-	digest_clear(&d);
-	if (rc == 0)
-		rc = outfile_append(out, sum, sizeof(sum), e);
-	return rc == 0 ? outfile_flush(out, e) : -1;
-}
-
 /* An operator who names both a snapshot and a timeline vouches that they belong
  * together.  Rows that differ are refused in any case. */
 static _Bool is_trusted(const struct recovery *j)
@@ -322,7 +296,7 @@ static int write_database(struct recovery *j, int *out_fd, struct err *e)
 	if (rc == 0)
 		rc = database_done(&j->d, e);
 	if (rc == 0)
-		rc = add_digest(&out, e);
+		rc = database_rewrite_add_digest(&out, e);
 	outfile_close(&out);
 	free(fds);
 	return tempfile_keep(&t, rc, out_fd, e);
@@ -447,6 +421,27 @@ static int read_store(struct recovery *j, const char *path,
 	return recovery_points_read(&j->points, j->store, &j->all, e);
 }
 
+/* Among the snapshots of k3s or RKE2, "latest" only stands for a file name. */
+static int choose_k3s(struct recovery *j, const char *path, struct err *e)
+{
+	const struct catalog_entry *en = catalog_newest_k3s(&j->all);
+	char shown[ESCAPE_MAX];
+
+	if (en == NULL)
+		return 0;
+	if (j->m->timeline != NULL && !pitr_is_asked(j->m))
+		return err_set(e, ERR_USAGE, "--timeline does not apply to the "
+		               "snapshots of k3s and RKE2");
+	replace_latest(j->path, path, en);
+	replace_latest(j->plain, path, en);
+	j->latest = 0;
+	j->is_plain = !pitr_is_asked(j->m);
+	notice_send(j->notice, "using %s, the newest snapshot of k3s or RKE2; "
+	            "it was not compared with the members",
+	            escape_name(en->name, shown));
+	return 0;
+}
+
 /* Find the target and build its database. *out_fd is left unchanged if the
  * snapshot can be used as it is. */
 static int recover(struct recovery *j, const char *path, const char *identity,
@@ -459,6 +454,8 @@ static int recover(struct recovery *j, const char *path, const char *identity,
 		return -1;
 	j->points.changes.own = &j->own;
 	(void)snprintf(j->path, sizeof(j->path), "%s", path);
+	if (j->latest && choose_k3s(j, path, e) < 0)
+		return -1;
 	if (j->latest && choose_latest(j, path, e) < 0)
 		return -1;
 	if (j->is_plain)

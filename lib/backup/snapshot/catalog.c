@@ -521,6 +521,43 @@ int catalog_choose(const struct catalog *c, const char *name, const char *where,
 	return 0;
 }
 
+/* A file that Lifeboat may have written counts even if it is unreadable. */
+static _Bool may_be_ours(const struct catalog_entry *en)
+{
+	return en->ours || (catalog_has_verdict(en) && has_snapshot_name(en) &&
+	                    !name_is_k3s(en->name));
+}
+
+const struct catalog_entry *catalog_newest_k3s(const struct catalog *c)
+{
+	const struct catalog_entry *found = NULL;
+
+	/* While k3s compresses NAME, it sorts before the unfinished zip. */
+	for (size_t i = 0; i < c->count; i++) {
+		const struct catalog_entry *en = &c->entries[i];
+
+		if (may_be_ours(en))
+			return NULL;
+		if (en->taken_by == CATALOG_BY_NAME && name_is_k3s(en->name) &&
+		    (found == NULL || en->taken > found->taken))
+			found = en;
+	}
+	return found;
+}
+
+int catalog_choose_to_read(const struct catalog *c, const char *name,
+                           const char *where, const struct catalog_entry **out,
+                           struct err *e)
+{
+	const struct catalog_entry *k3s = catalog_newest_k3s(c);
+
+	if (k3s == NULL || strcmp(name, CATALOG_LATEST) != 0 ||
+	    catalog_find(c, name) != NULL)
+		return catalog_choose(c, name, where, out, e);
+	*out = k3s;
+	return 0;
+}
+
 _Bool catalog_is_usable(const struct catalog_entry *en)
 {
 	return catalog_is_snapshot(en) && (en->verdict == VERDICT_VERIFIED ||

@@ -110,6 +110,14 @@ const struct catalog_entry *catalog_find(const struct catalog *c,
  * or with ERR_USAGE for an ambiguous prefix; the message names `where`. */
 int catalog_choose(const struct catalog *c, const char *name, const char *where,
                    const struct catalog_entry **out, struct err *e) MUST_USE;
+/* In a store of k3s or RKE2, which has no Lifeboat snapshots, return the newest
+ * of their snapshots by name, even if it is damaged.  Otherwise return NULL. */
+const struct catalog_entry *catalog_newest_k3s(const struct catalog *c);
+/* Like catalog_choose(), for commands that write nothing to the store: "latest"
+ * may also be the result of catalog_newest_k3s(). */
+int catalog_choose_to_read(const struct catalog *c, const char *name,
+                           const char *where, const struct catalog_entry **out,
+                           struct err *e) MUST_USE;
 /* Add one item for each entry to the empty `t`, in the same order.  `c` must
  * outlive `t`. */
 int catalog_add_timelines(const struct catalog *c, struct timelines *t,

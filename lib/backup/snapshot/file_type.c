@@ -123,6 +123,13 @@ int file_type_recognise(int fd, enum file_type *out, struct err *e)
 			*out = magics[i].form;
 			return 0;
 		}
+	if (n >= 16 && memcmp(b, "SQLite format 3", 16) == 0) {
+		(void)err_set(e, ERR_FORM, "not a snapshot: it is a SQLite "
+		              "database, which Lifeboat does not support");
+		return err_hint(e, "k3s uses SQLite unless it is started with "
+		                "--cluster-init, which converts the data to "
+		                "etcd");
+	}
 	if (file_type_is_tar(b, (size_t)n))
 		*out = FILE_TYPE_TAR;
 	else if (holds_database(fd))

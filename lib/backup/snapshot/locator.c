@@ -155,7 +155,7 @@ static int find_snapshot(const char *text, char out[PATH_MAX], struct err *e)
 		return err_wrap(e, "cannot look up snapshot '%s'", text);
 	rc = catalog_read(&all, s, e);
 	if (rc == 0)
-		rc = catalog_choose(&all, text, dir, &en, e);
+		rc = catalog_choose_to_read(&all, text, dir, &en, e);
 	if (rc == 0 && (size_t)snprintf(out, PATH_MAX, "%s/%s", dir,
 	                                en->name) < PATH_MAX)
 		rc = 1;
@@ -266,7 +266,7 @@ static int complete_name(struct store *s, const char *text,
 	              strlen(text) - strlen(name) - 1);
 	rc = catalog_read(&all, s, e);
 	if (rc == 0)
-		rc = catalog_choose(&all, name, where, &en, e);
+		rc = catalog_choose_to_read(&all, name, where, &en, e);
 	if (rc == 0)
 		(void)snprintf(name, STORE_NAME_MAX + 1, "%s", en->name);
 	catalog_clear(&all);

@@ -243,6 +243,16 @@ _Bool name_parse_changes(const char *file, struct name *out)
 	return 1;
 }
 
+_Bool name_is_k3s(const char *file)
+{
+	char stem[NAME_MAX_LEN + 1];
+	int64_t unused;
+
+	strtrunc_copy(stem, sizeof(stem), file, name_stem(file));
+	return file[0] != '.' && unix_time(stem, &unused) &&
+	       (strcmp(file, stem) == 0 || suffix_matches(file, ".zip"));
+}
+
 _Bool name_is_given(const char *file)
 {
 	struct name n;

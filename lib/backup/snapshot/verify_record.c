@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "backup/snapshot/locator.h"
+#include "backup/snapshot/name.h"
 #include "backup/snapshot/sidecar.h"
 
 int verify_record_open(struct verify_record *v, const char *path,
@@ -56,6 +57,9 @@ int verify_record_entry(struct store *s, const struct catalog_entry *en,
 	struct lock lock = LOCK_INIT;
 	int rc;
 
+	/* k3s and RKE2 take every file in their directory for a snapshot. */
+	if (!en->ours && name_is_k3s(en->name))
+		return 0;
 	if (damage == NULL && (failure != NULL || !r->ok ||
 	                       en->sidecar_size == 0))
 		return 0;

@@ -212,3 +212,12 @@ _Bool secret_decrypt_aes_gcm(const struct secret_decrypt *d,
 	EVP_CIPHER_CTX_free(x);
 	return ok;
 }
+
+_Bool secret_decrypt_derive(const char *password, const void *salt,
+                            size_t salt_len, int iterations,
+                            unsigned char *out, size_t out_len)
+{
+	return PKCS5_PBKDF2_HMAC_SHA1(password, (int)strlen(password), salt,
+	                              (int)salt_len, iterations, (int)out_len,
+	                              out) == 1;
+}

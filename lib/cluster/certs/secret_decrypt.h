@@ -28,4 +28,10 @@ _Bool secret_decrypt_aes_gcm(const struct secret_decrypt *d,
                              const unsigned char *key, size_t key_len,
                              unsigned char *out, size_t *out_len);
 
+/* Derive a key with PBKDF2-HMAC-SHA1.  Returns false if OpenSSL refuses, as it
+ * may in FIPS mode. */
+_Bool secret_decrypt_derive(const char *password, const void *salt,
+                            size_t salt_len, int iterations,
+                            unsigned char *out, size_t out_len);
+
 #endif

@@ -12,6 +12,7 @@
 #include "util/formats/protobuf.h"
 
 enum { NOSPACE = 1, CORRUPT = 2 };      /* etcdserverpb.AlarmType */
+enum { MEMBER_BUCKETS = 3 };            /* the first ones of the patch */
 
 static int plan_members(struct membership_reset *r,
                         const struct membership_reset_options *opts,
@@ -62,8 +63,11 @@ static int put_voters(struct membership_reset *r,
 static int plan_meta(struct membership_reset *r, struct tree *t,
                      const struct membership_reset_options *opts, struct err *e)
 {
-	if (buckets_copy(t, "meta", &r->meta, e) < 0 ||
-	    put_u64(&r->meta, BUCKETS_INDEX, opts->index, e) < 0 ||
+	if (buckets_copy(t, "meta", &r->meta, e) < 0)
+		return -1;
+	if (opts->keep_members)
+		return 0;
+	if (put_u64(&r->meta, BUCKETS_INDEX, opts->index, e) < 0 ||
 	    put_u64(&r->meta, "term", opts->term, e) < 0 ||
 	    put_voters(r, opts, e) < 0)
 		return -1;
@@ -143,6 +147,10 @@ int membership_reset_plan(struct membership_reset *r, struct tree *t,
 	(void)memcpy(r->buckets, buckets, sizeof(buckets));
 	r->patch.replace = r->buckets;
 	r->patch.n_replace = MEMBERSHIP_RESET_BUCKETS;
+	if (opts->keep_members) {
+		r->patch.replace += MEMBER_BUCKETS;
+		r->patch.n_replace -= MEMBER_BUCKETS;
+	}
 	if (plan_members(r, opts, e) < 0 || plan_meta(r, t, opts, e) < 0 ||
 	    plan_alarms(r, t, opts, e) < 0 ||
 	    buckets_revision(t, &r->meta, &r->revision, e) < 0)

@@ -28,6 +28,9 @@ struct membership_reset_options {
 	uint64_t index, term;           /* of the new WAL's Raft snapshot */
 	uint64_t bump_revision;         /* amount to add; 0 for no bump */
 	_Bool clear_alarms;
+	/* Make only the optional changes, because another program resets the
+	 * membership.  `n_members` must be 0. */
+	_Bool keep_members;
 };
 
 struct membership_reset {

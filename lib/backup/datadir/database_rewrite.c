@@ -1,0 +1,196 @@
+/* database_rewrite.c - write a checked and patched copy of a snapshot's
+ * database. */
+#include "backup/datadir/database_rewrite.h"
+
+#include <inttypes.h>
+#include <unistd.h>
+
+#include "util/files/file.h"
+#include "util/files/tempfile.h"
+
+enum { DENSE_FILL = 100 };
+
+static int apply(struct database_rewrite *w, struct tree *t, struct err *e)
+{
+	const struct bucket_edit *p = &w->reset.patch;
+	struct outfile out = OUTFILE_INIT;
+	struct meta m = { .pages = 0 };
+	int rc = outfile_open(&out, w->fd, w->compact ? 0 : w->size_bytes,
+	                      w->name, e);
+
+	if (rc == 0 && w->compact)
+		rc = bucket_edit_rewrite(p, t, DENSE_FILL, &out, &m, e);
+	else if (rc == 0)
+		rc = bucket_edit_in_place(p, t, &out, &m, e);
+	if (rc == 0)
+		rc = outfile_flush(&out, e);
+	w->size_bytes = m.pages * m.page_size;
+	outfile_close(&out);
+	return rc;
+}
+
+/* Patch the database at `fd`, either in place or by writing a compacted copy.
+ * The integrity check may still be running. */
+static int patch(struct database_rewrite *w,
+                 const struct membership_reset_options *o, int fd,
+                 struct err *e)
+{
+	const _Bool unchanged = o->keep_members && o->bump_revision == 0 &&
+	                        !o->clear_alarms && !w->compact;
+	struct tree t = TREE_INIT;
+	int rc = tree_open(&t, fd, e);
+
+	w->size_bytes = t.meta.pages * t.meta.page_size;
+	if (rc == 0)
+		rc = membership_reset_plan(&w->reset, &t, o, e);
+	if (rc == 0 && !unchanged)
+		rc = apply(w, &t, e);
+	tree_close(&t);
+	return rc;
+}
+
+static int copy_to(struct database_rewrite *w, int fd, _Bool temporary,
+                   struct err *e)
+{
+	struct outfile out = OUTFILE_INIT;
+	int rc = outfile_open(&out, fd, 0, w->name, e);
+
+	out.lazy = temporary;
+	if (rc == 0)
+		rc = database_extract_copy(w->in, &out, e);
+	if (rc == 0)
+		rc = outfile_flush(&out, e);
+	outfile_close(&out);
+	return rc;
+}
+
+/* Copy the database, check it, and patch the few pages that must change. The
+ * digest takes longest, so the copy is synced while it is computed. */
+static int write_in_place(struct database_rewrite *w,
+                          const struct membership_reset_options *o,
+                          struct err *e)
+{
+	const struct db_check_summary *s = &w->in->image.sum;
+
+	if (copy_to(w, w->fd, 0, e) < 0)
+		return -1;
+	if (fsync(w->fd) < 0)
+		return err_sys(e, "cannot sync the database");
+	if (database_extract_judge(w->in, e) < 0)
+		return -1;
+	/* A database copied from a member has unused space at its end. */
+	if (ftruncate(w->fd, (off_t)(s->pages * s->page_size)) < 0)
+		return err_sys(e, "cannot truncate '%s'", w->name);
+	return patch(w, o, w->fd, e);
+}
+
+/* A database in an archive is extracted to a temporary file first, because
+ * walking the tree needs random access. */
+static int write_compact_from_archive(struct database_rewrite *w,
+                                      const struct membership_reset_options *o,
+                                      struct err *e)
+{
+	struct tempfile t = TEMPFILE_INIT;
+	int rc = tempfile_open(&t, w->in->spill_dir, e);
+
+	if (rc == 0)
+		rc = copy_to(w, t.fd, 1, e);
+	if (rc == 0)
+		rc = database_extract_judge(w->in, e);
+	if (rc == 0)
+		rc = patch(w, o, t.fd, e);
+	tempfile_close(&t);
+	return rc;
+}
+
+/* The check and the rewrite read the input concurrently. */
+static int write_compact(struct database_rewrite *w,
+                         const struct membership_reset_options *o,
+                         struct err *e)
+{
+	struct err why;
+	int rc;
+
+	if (!database_extract_is_plain(w->in))
+		return write_compact_from_archive(w, o, e);
+	if (database_extract_inspect(w->in, e) < 0)
+		return -1;
+	rc = patch(w, o, w->in->fd, &why);
+	/* If both fail, prefer the error from the check, which locates the
+	 * damage. */
+	if (database_extract_judge(w->in, e) < 0)
+		return -1;
+	if (rc < 0)
+		*e = why;
+	return rc;
+}
+
+int database_rewrite_run(struct database_rewrite *w,
+                         const struct membership_reset_options *o,
+                         struct err *e)
+{
+	const struct db_check_summary *s = &w->in->image.sum;
+
+	w->cleared_alarms = o->clear_alarms;
+	if ((w->compact ? write_compact(w, o, e) : write_in_place(w, o, e)) < 0)
+		return -1;
+	/* Cross-check two independent readers: the page scan and the tree
+	 * walk. */
+	if (s->revision + o->bump_revision != w->reset.revision)
+		return err_set(e, ERR_CORRUPT, "inconsistent database: the "
+		               "page scan found revision %" PRIu64 ", but the "
+		               "tree has revision %" PRIu64, s->revision,
+		               w->reset.revision - o->bump_revision);
+	return 0;
+}
+
+void database_rewrite_warnings(const struct database_rewrite *w,
+                               struct buf *lines)
+{
+	if (!w->in->has_digest)
+		buf_printf(lines, "the database has no digest, so corruption "
+		           "inside values cannot be detected; %s\n",
+		           w->in->member.wal_note);
+	database_extract_warnings(w->in, lines);
+	if (w->reset.nospace > 0 && !w->cleared_alarms)
+		buf_puts(lines, "the NOSPACE alarm is kept: etcd rejects "
+		         "writes until you disarm it or restore with "
+		         "--clear-alarms\n");
+	if (w->reset.corrupt > 0)
+		buf_printf(lines, "the CORRUPT alarm is %s: the members of the "
+		           "old cluster held different data%s\n",
+		           w->cleared_alarms ? "cleared" : "kept",
+		           w->cleared_alarms ? "" : "; the new cluster rejects "
+		           "writes unless you restore with --clear-alarms");
+}
+
+void database_rewrite_close(struct database_rewrite *w)
+{
+	membership_reset_close(&w->reset);
+}
+
+int database_rewrite_add_digest(struct outfile *out, struct err *e)
+{
+	unsigned char block[64 << 10], sum[DIGEST_LEN];
+	struct digest d = DIGEST_INIT;
+	uint64_t at = 0;
+	ssize_t n = 0;
+	int rc = outfile_flush(out, e);
+
+	if (rc == 0)
+		rc = digest_init(&d, e);
+	while (rc == 0 && at < out->size) {
+		n = file_read_at(out->fd, block, sizeof(block), at);
+		if (n <= 0)
+			rc = err_sys(e, "cannot read the database");
+		else
+			digest_update(&d, block, (size_t)n);
+		at += (uint64_t)n;
+	}
+	if (rc == 0)
+		rc = digest_final(&d, sum, e);
+	digest_clear(&d);
+	if (rc == 0)
+		rc = outfile_append(out, sum, sizeof(sum), e);
+	return rc == 0 ? outfile_flush(out, e) : -1;
+}

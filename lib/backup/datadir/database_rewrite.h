@@ -1,0 +1,38 @@
+/* database_rewrite.h - write a checked and patched copy of a snapshot's
+ * database.
+ *
+ * A data directory and an exported snapshot both get their database from here.
+ * The caller syncs and publishes the file, or discards it after a failure. */
+#ifndef DATADIR_DATABASE_REWRITE_H
+#define DATADIR_DATABASE_REWRITE_H
+
+#include "backup/datadir/database_extract.h"
+#include "db/mvcc/membership_reset.h"
+
+struct database_rewrite {
+	struct database_extract *in;    /* open, and not yet read; borrowed */
+	int fd;                         /* an empty file; borrowed */
+	const char *name;               /* of that file, for messages */
+	_Bool compact;                  /* defragment the database */
+	/* The results. */
+	struct membership_reset reset;
+	uint64_t size_bytes;
+	_Bool cleared_alarms;
+};
+
+/* Copy the database with the changes in `o`, and without its digest. Fails as
+ * database_extract_judge() does. Afterwards, w->in->image describes the input.
+ * Call database_rewrite_close() even on failure. */
+int database_rewrite_run(struct database_rewrite *w,
+                         const struct membership_reset_options *o,
+                         struct err *e) MUST_USE;
+/* Append the warnings about the input and its alarms, one per line. */
+void database_rewrite_warnings(const struct database_rewrite *w,
+                               struct buf *lines);
+void database_rewrite_close(struct database_rewrite *w);
+
+/* Append the SHA-256 digest of everything in `out`, as in a snapshot saved by
+ * etcdctl, and flush it. */
+int database_rewrite_add_digest(struct outfile *out, struct err *e) MUST_USE;
+
+#endif

@@ -1,0 +1,22 @@
+/* cluster_origin.h - recognise a Kubernetes distribution by its keys in
+ * etcd. */
+#ifndef QUERY_CLUSTER_ORIGIN_H
+#define QUERY_CLUSTER_ORIGIN_H
+
+#include "db/mvcc/keyspace.h"
+
+/* The distributions that have their own restore command, as bits of a set. */
+enum cluster_origin {
+	CLUSTER_ORIGIN_ETCD = 1,        /* kubeadm, RKE and any other etcd */
+	CLUSTER_ORIGIN_K3S = 2,
+	CLUSTER_ORIGIN_RKE2 = 4,
+	CLUSTER_ORIGIN_TALOS = 8,
+};
+
+/* Return the distributions that may have written the sorted view of all keys.
+ * The set is never empty. */
+unsigned cluster_origin_of(const struct keyspace *v);
+/* Does the view contain a Kubernetes cluster? */
+_Bool cluster_origin_is_kubernetes(const struct keyspace *v);
+
+#endif

@@ -1,0 +1,10 @@
+/* shell_quote.h - quote a word in a command that is printed for the user. */
+#ifndef BASE_SHELL_QUOTE_H
+#define BASE_SHELL_QUOTE_H
+
+#include "util/base/buf.h"
+
+/* Append `text` as one word of a POSIX shell, in quotes only if necessary. */
+void shell_quote(struct buf *out, const char *text);
+
+#endif

@@ -1,0 +1,142 @@
+/* export.c - `snapshot export`: write a point in time as a plain etcd
+ * snapshot. */
+#include "restore/cmd/commands.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+
+#include "backup/datadir/snapshot_export.h"
+#include "cluster/certs/k3s_bootstrap.h"
+#include "restore/cmd/data_dir_report.h"
+#include "restore/cmd/export_steps.h"
+#include "restore/conf/print_notice.h"
+#include "restore/conf/settings.h"
+#include "util/base/escape.h"
+#include "util/base/interrupt.h"
+#include "util/base/progress.h"
+#include "util/files/file.h"
+
+struct export {
+	const struct settings *s;
+	struct k3s_bootstrap_token token;       /* `path` is NULL if unset */
+	struct snapshot_export_report r;
+};
+
+/* k3s notices a wrong token only after it has replaced its data. */
+static int check_token(void *arg, const struct keyspace *v, struct err *e)
+{
+	struct export *x = arg;
+	struct buf plain = BUF_INIT(BUF_MAX_RPC);
+	int rc;
+
+	if (x->token.path == NULL) {
+		if (k3s_bootstrap_exists(v))
+			buf_puts(&x->r.warnings, "the server token was not "
+			         "checked, and a restore with a wrong one "
+			         "fails after it has replaced the data; check "
+			         "it with --token-file\n");
+		return 0;
+	}
+	rc = k3s_bootstrap_open(v, &x->token, &plain, e);
+	file_wipe(&plain);
+	return rc;
+}
+
+static void format_text(const struct snapshot_export_report *r,
+                        const struct export_steps *steps, struct buf *b)
+{
+	char shown[ESCAPE_MAX];
+
+	buf_printf(b, "file         %s\n", escape_name(steps->file, shown));
+	buf_printf(b, "revision     %" PRIu64, r->revision);
+	if (r->revision != r->old_revision)
+		buf_printf(b, ", bumped from %" PRIu64 ", which is marked "
+		           "compacted", r->old_revision);
+	buf_printf(b, "\nkeys         %" PRIu64 "\n", r->keys);
+	buf_printf(b, "hash-kv      %" PRIu32 "\n", r->hash_kv);
+	buf_printf(b, "size         %" PRIu64 " bytes\n", r->size_bytes);
+	if (steps->token_file != NULL)
+		buf_printf(b, "token        %s matches\n",
+		           escape_name(steps->token_file, shown));
+	export_steps_text(steps, b);
+}
+
+static void format_json(const struct snapshot_export_report *r,
+                        const struct export_steps *steps, struct buf *b)
+{
+	struct jsonout j = JSONOUT_INIT(b, 1);
+
+	jsonout_object(&j, NULL);
+	jsonout_str(&j, "file", steps->file);
+	jsonout_u64(&j, "bytes", r->size_bytes);
+	jsonout_u64(&j, "sourceRevision", r->old_revision);
+	jsonout_u64(&j, "revision", r->revision);
+	jsonout_i64(&j, "compactRevision", r->compact_revision);
+	jsonout_u64(&j, "keys", r->keys);
+	jsonout_u64(&j, "hashKv", r->hash_kv);
+	jsonout_str(&j, "tokenFile", steps->token_file);
+	export_steps_json(steps, &j);
+	data_dir_report_warnings_json(&j, &r->warnings);
+	jsonout_end(&j);
+}
+
+static int print(const struct export *x, const char *output, struct err *e)
+{
+	char path[PATH_MAX];
+	const struct export_steps steps = {
+		.origin = x->r.origin, .file = path,
+		.token_file = x->token.path,
+	};
+	struct buf b = BUF_INIT(BUF_MAX_TEXT);
+
+	/* The steps must work from any directory. */
+	if (realpath(output, path) == NULL)
+		return err_sys(e, "cannot find '%s'", output);
+	if (x->s->json)
+		format_json(&x->r, &steps, &b);
+	else
+		format_text(&x->r, &steps, &b);
+	return cli_print(&b, e);
+}
+
+static int run(struct export *x, char **argv, struct err *e)
+{
+	const struct settings *s = x->s;
+	const struct snapshot_export_options o = {
+		.file = argv[0], .output = argv[1], .identity = s->identity,
+		.moment = settings_pitr(s), .notice = print_notice,
+		.bump_revision = s->bump_revision, .compact = s->compact,
+		.clear_alarms = s->clear_alarms,
+		.skip_hash_check = s->skip_hash_check,
+		.check = check_token, .arg = x,
+	};
+
+	if (s->mark_compacted && s->bump_revision == 0)
+		return err_set(e, ERR_USAGE,
+		               "--mark-compacted requires --bump-revision");
+	if (s->token_file != NULL &&
+	    k3s_bootstrap_read_token(&x->token, s->token_file, e) < 0)
+		return -1;
+	if (snapshot_export_write(&o, &x->r, e) < 0)
+		return -1;
+	data_dir_report_warnings(&x->r.warnings);
+	return s->quiet && !s->json ? 0 : print(x, o.output, e);
+}
+
+int restore_cmd_export(void *config, int argc, char **argv)
+{
+	struct export x = { .s = config, .r = SNAPSHOT_EXPORT_REPORT_INIT };
+	struct err e = ERR_INIT;
+	int code;
+
+	(void)argc;
+	(void)interrupt_by_signal();
+	if (x.s->quiet)
+		progress_disable();
+	code = run(&x, argv, &e) == 0 ? 0 : restore_fail(&e);
+	k3s_bootstrap_clear_token(&x.token);
+	buf_close(&x.r.warnings);
+	interrupt_end();
+	return code;
+}

@@ -1,0 +1,130 @@
+/* secret_keys.c - the keys for objects that are encrypted at rest. */
+#include "restore/objects/secret_keys.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "util/files/file.h"
+
+int secret_keys_open(struct secret_keys *k, const char *encryption_config,
+                     const char *token_file, struct err *e)
+{
+	*k = (struct secret_keys){ .count = 0 };
+	if (encryption_config != NULL &&
+	    encryption_config_read(&k->config, encryption_config, e) < 0)
+		return -1;
+	if (token_file == NULL)
+		return 0;
+	return k3s_bootstrap_read_token(&k->token, token_file, e);
+}
+
+/* The command's own view may be unsorted, or limited to another prefix. */
+static int open_view(struct keyspace *v, struct database *d, struct err *e)
+{
+	const struct keyspace_options o = {
+		.revision = d->view.revision, .prefix = K3S_BOOTSTRAP_PREFIX,
+	};
+
+	return keyspace_open(v, &d->tree, &o, e);
+}
+
+/* New keys go first: all k3s clusters give their first key the same name, and
+ * aescbc does not reliably detect a wrong key. */
+static int add_keys(struct encryption_config *all, const struct buf *text,
+                    struct err *e)
+{
+	struct encryption_config more;
+	int rc = encryption_config_parse(&more, K3S_BOOTSTRAP_ENCRYPTION, text,
+	                                 e);
+
+	/* With encryption disabled, only the identity provider is listed. */
+	if (rc < 0 && e->kind == ERR_MISSING)
+		rc = 0;
+	if (rc == 0 && more.count + all->count > ENCRYPTION_CONFIG_KEYS)
+		rc = err_set(e, ERR_LIMIT,
+		             "there are too many encryption keys");
+	if (rc == 0) {
+		(void)memcpy(more.keys + more.count, all->keys,
+		             all->count * sizeof(all->keys[0]));
+		more.count += all->count;
+		*all = more;
+	}
+	encryption_config_clear(&more);
+	return rc;
+}
+
+static int load_one(struct secret_keys *k, struct database *d, struct err *e)
+{
+	struct buf plain = BUF_INIT(BUF_MAX_RPC), text = BUF_INIT(BUF_MAX_RPC);
+	struct keyspace v = KEYSPACE_INIT;
+	int rc = open_view(&v, d, e);
+
+	if (rc == 0)
+		rc = k3s_bootstrap_open(&v, &k->token, &plain, e);
+	if (rc == 0)
+		rc = k3s_bootstrap_file(&plain, K3S_BOOTSTRAP_ENCRYPTION, &text,
+		                        e);
+	if (rc == 0 && text.len > 0)
+		rc = add_keys(&k->config, &text, e);
+	keyspace_close(&v);
+	file_wipe(&plain);
+	file_wipe(&text);
+	return rc == 0 ? 0 : err_wrap(e, "'%.120s'", d->in.path);
+}
+
+/* The token may have been rotated between two snapshots, so one is enough. */
+static int load_all(struct secret_keys *k, struct err *e)
+{
+	struct err why = ERR_INIT;
+	size_t failed = 0;
+
+	for (size_t i = k->count; i-- > 0; )
+		failed += load_one(k, k->snapshots[i], &why) < 0;
+	if (failed == k->count) {
+		*e = why;
+		return -1;
+	}
+	if (failed > 0)
+		(void)fprintf(stderr, "warning: %s\n", why.text);
+	return 0;
+}
+
+int secret_keys_load(struct secret_keys *k, struct database *first,
+                     struct database *second, struct err *e)
+{
+	k->snapshots[0] = first;
+	k->snapshots[1] = second;
+	k->count = second != NULL ? 2 : 1;
+	return k->token.path != NULL ? load_all(k, e) : 0;
+}
+
+int secret_keys_decrypt(struct secret_keys *k, const struct record *r,
+                        struct buf *out, struct err *e)
+{
+	int rc;
+
+	buf_clear(out);
+	rc = encryption_config_decrypt(&k->config, r->key, r->key_len, r->value,
+	                               r->value_len, out, e);
+	k->failed |= rc < 0;
+	return rc;
+}
+
+void secret_keys_hint(const struct secret_keys *k, struct err *e)
+{
+	struct keyspace v = KEYSPACE_INIT;
+	struct err unused = ERR_INIT;   /* it only costs the hint */
+
+	if (k->failed && k->token.path == NULL && k->count > 0 &&
+	    open_view(&v, k->snapshots[0], &unused) == 0 &&
+	    k3s_bootstrap_exists(&v))
+		(void)err_hint(e, "this snapshot of k3s or RKE2 contains its "
+		               "keys; give the server token with --token-file");
+	keyspace_close(&v);
+}
+
+void secret_keys_clear(struct secret_keys *k)
+{
+	encryption_config_clear(&k->config);
+	k3s_bootstrap_clear_token(&k->token);
+}

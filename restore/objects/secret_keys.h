@@ -1,0 +1,38 @@
+/* secret_keys.h - the keys for objects that are encrypted at rest.
+ *
+ * They come from --encryption-config and, for k3s and RKE2, from the bootstrap
+ * data in the snapshots, which --token-file decrypts. */
+#ifndef RESTORE_SECRET_KEYS_H
+#define RESTORE_SECRET_KEYS_H
+
+#include "backup/datadir/database.h"
+#include "cluster/certs/encryption_config.h"
+#include "cluster/certs/k3s_bootstrap.h"
+
+enum { SECRET_KEYS_SNAPSHOTS = 2 };
+
+struct secret_keys {
+	struct encryption_config config;
+	struct k3s_bootstrap_token token;       /* `path` is NULL if unset */
+	struct database *snapshots[SECRET_KEYS_SNAPSHOTS];
+	size_t count;
+	_Bool failed;                   /* a value could not be decrypted */
+};
+
+/* Read the files, either of which may be NULL.  Call secret_keys_clear() even
+ * on failure. */
+int secret_keys_open(struct secret_keys *k, const char *encryption_config,
+                     const char *token_file, struct err *e) MUST_USE;
+/* Add the keys from the bootstrap data of the open snapshots, which are
+ * borrowed; `second` may be NULL.  Fails if the token fits neither. */
+int secret_keys_load(struct secret_keys *k, struct database *first,
+                     struct database *second, struct err *e) MUST_USE;
+/* Replace the contents of `out` with the decrypted value of `r`. */
+int secret_keys_decrypt(struct secret_keys *k, const struct record *r,
+                        struct buf *out, struct err *e) MUST_USE;
+/* If a value could not be decrypted and a server token would help, add a hint
+ * to `e`. */
+void secret_keys_hint(const struct secret_keys *k, struct err *e);
+void secret_keys_clear(struct secret_keys *k);
+
+#endif
