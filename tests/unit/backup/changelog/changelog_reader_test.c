@@ -237,6 +237,33 @@ static void a_zeroed_end_is_no_damage(void **state)
 	(void)close(fd);
 }
 
+/* The sections on both sides of a missing one are intact, but the revisions in
+ * between are lost. */
+static void stops_at_a_missing_section(void **state)
+{
+	(void)state;
+	for (size_t s = 1; s < SECTIONS; s++) {
+		const uint64_t start = ends[s - 1].size, end = ends[s].size;
+		struct changelog_reader_extent x;
+		struct err e = ERR_INIT;
+		size_t good;
+		int fd;
+
+		if (ends[s].rows == ends[s - 1].rows)
+			continue;
+		fd = put(file.data, start);
+		assert_int_equal(file_write_at(fd, file.data + end,
+		                               file.len - end, start), 0);
+		assert_int_equal(changelog_reader_measure(fd, &x, &e), 0);
+		assert_true(x.size == start && x.damaged);
+		assert_int_equal(changelog_reader_check(fd, &x, &e), 0);
+		assert_true(x.size == start && x.damaged);
+		assert_int_equal(read_all(fd, &good, &e), 0);
+		assert_int_equal(good, ends[s - 1].rows);
+		(void)close(fd);
+	}
+}
+
 /* Crafted records in a section with valid checksums. */
 struct made {
 	int type;
@@ -427,6 +454,7 @@ int main(void)
 		cmocka_unit_test(cut_at_every_byte),
 		cmocka_unit_test(damaged_at_every_byte),
 		cmocka_unit_test(a_zeroed_end_is_no_damage),
+		cmocka_unit_test(stops_at_a_missing_section),
 		cmocka_unit_test(rejects_invalid_records),
 		cmocka_unit_test(decrypts_with_a_key),
 		cmocka_unit_test(checks_the_file_header),
