@@ -92,6 +92,11 @@ static int prepare(struct recovery *r, const char *snapshot, struct err *e)
 
 static int begin(struct recovery *r, const char *snapshot, struct err *e)
 {
+	/* A restore that staged its data everywhere may have stopped services.
+	 * Once that data is dropped, --abort no longer starts them. */
+	_Bool may_be_stopped = recovery_count(r, RECOVERY_NONE) == 0 &&
+	                       strstr(r->id, DRY_RUN_SUFFIX) == NULL;
+
 	recovery_stage_drop(r);         /* left by an interrupted run */
 	if (fleet_failure(&r->session.fleet, CONFIG_ETCD, e) == 0 &&
 	    prepare(r, snapshot, e) == 0)
@@ -99,6 +104,11 @@ static int begin(struct recovery *r, const char *snapshot, struct err *e)
 	*interrupt_by_signal() = 0;     /* as in roll_back_failed() */
 	fleet_clear_errors(&r->session.fleet);
 	recovery_stage_drop(r);
+	if (may_be_stopped)
+		return err_hint(e, "the old data is unchanged, but an "
+		                "interrupted restore may have stopped "
+		                "services: restore again, or run 'lifeboat "
+		                "cluster up' to start them");
 	return err_hint(e, "no service was stopped");
 }
 
