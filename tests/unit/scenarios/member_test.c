@@ -1,0 +1,226 @@
+/* member_test.c - replacing, adding and removing etcd members never costs the
+ * quorum or any data. */
+#include "tests/unit/support/fake/checks.h"
+
+#define REPLACE "member replace node1"
+
+static struct world before;
+
+/* ---- checks ---- */
+
+static const char *keeps_quorum_and_old_data(void)
+{
+	if (!checks_has_data(&world.hosts[0], &before.hosts[0].data))
+		return "the old data is lost";
+	if (!checks_is_untouched(&before, 1, "etcd") ||
+	    !checks_is_untouched(&before, 2, "etcd"))
+		return "another member was stopped";
+	return checks_cluster_serves();
+}
+
+static const char *is_replaced(void)
+{
+	if (world.hosts[0].data.member_id == before.hosts[0].data.member_id)
+		return "the old member is still there";
+	if (world_count_members(world_live_etcd()) != 3)
+		return "etcd does not have three members";
+	if (world_live_etcd()->alarm != 0)
+		return "the old member's alarm still blocks writes";
+	return checks_cluster_runs();
+}
+
+static const char *has_moved(void)
+{
+	if (world_count_members(world_live_etcd()) != 3)
+		return "etcd does not have three members";
+	if (world_object("/api/v1/nodes/node1") != NULL)
+		return "the Node of the removed host remains";
+	return checks_cluster_runs();
+}
+
+/* ---- member replace ---- */
+
+static void a_replacement_survives_every_fault(void **state)
+{
+	(void)state;
+	world_live_etcd()->alarm = world.hosts[0].data.member_id;
+	before = world;
+	scenario_options.invariant = keeps_quorum_and_old_data;
+	scenario_explore(&(struct exploration){
+		.command = REPLACE, .succeeded = is_replaced,
+	});
+}
+
+static void a_replacement_survives_faults_under_kubeadm(void **state)
+{
+	(void)state;
+	scenario_configure("ce ce ce w", "engine: kubeadm");
+	scenario_expect(UP, 0, "the cluster is up");
+	before = world;
+	scenario_options.invariant = keeps_quorum_and_old_data;
+	scenario_explore(&(struct exploration){
+		.command = REPLACE, .succeeded = is_replaced,
+		.call_stride = 3,
+	});
+}
+
+static void replaces_a_member_on_a_reinstalled_host(void **state)
+{
+	(void)state;
+	before = world;
+	world.hosts[0] = (struct host){ .roles = before.hosts[0].roles };
+	scenario_expect(REPLACE, 0, "has rejoined the cluster");
+	assert_true(world_votes(world_live_etcd(), 0));
+	assert_int_equal(world.hosts[0].data.hash, SCENARIO_LIVE_HASH);
+}
+
+static void keeps_a_member_that_the_quorum_needs(void **state)
+{
+	(void)state;
+	world_crash(&world.hosts[2], "etcd");
+	scenario_expect_no_change(REPLACE, EXIT_REFUSED, "quorum loss");
+	world_crash(&world.hosts[0], "etcd");
+	scenario_expect_no_change(REPLACE, EXIT_REFUSED, "have no quorum");
+}
+
+/* Two of four members are half, but no majority. */
+static void counts_the_majority_of_an_even_cluster(void **state)
+{
+	(void)state;
+	scenario_configure("ce ce ce w e", "");
+	scenario_expect(UP, 0, "the cluster is up");
+	world_crash(&world.hosts[4], "etcd");
+	scenario_expect_no_change(REPLACE, EXIT_REFUSED, "only 2 of the 4");
+	scenario_expect("member replace node5", 0, "has rejoined");
+}
+
+static void refuses_a_host_that_is_not_a_reachable_member(void **state)
+{
+	(void)state;
+	scenario_expect_no_change("member replace node4", 2, "the etcd role");
+	scenario_expect_no_change("member replace node9", EXIT_MISSING,
+	                          "not found");
+	world.hosts[0].troubles = UNREACHABLE;
+	scenario_expect_no_change(REPLACE, 1, "no route to host");
+}
+
+/* Make the host the only member of another cluster. */
+static void split_off(int host, uint64_t revision)
+{
+	struct etcd *other = &world.etcds[1];
+
+	other->id = 77;
+	other->members[host].id = 78;
+	world.hosts[host].data = (struct etcd_data){ 77, 78, revision, 0, 0 };
+}
+
+static void refuses_to_join_a_split_brain(void **state)
+{
+	(void)state;
+	split_off(2, 1);
+	scenario_expect_no_change(REPLACE, EXIT_REFUSED, "split brain");
+	scenario_expect("member replace node3", 0, "has rejoined");
+	scenario_assert(checks_cluster_runs);
+}
+
+static void keeps_data_that_is_ahead_of_the_cluster(void **state)
+{
+	(void)state;
+	split_off(0, 9000);
+	world.etcds[1].members[5].id = 79;      /* so it has no leader */
+	scenario_expect_no_change(REPLACE, EXIT_REFUSED, "ahead of");
+}
+
+static void reports_a_learner_that_fails(void **state)
+{
+	(void)state;
+	scenario_options.invariant = checks_cluster_serves;
+	world.hosts[0].troubles = ETCD_CRASHES;
+	scenario_expect(REPLACE, 1, "exits right after starting");
+	world.hosts[0].troubles = LEARNER_STAYS_BEHIND;
+	scenario_expect(REPLACE, EXIT_REFUSED, "cannot promote");
+}
+
+/* ---- members that cluster.yml adds or removes ---- */
+
+static void moving_a_member_survives_faults(void **state)
+{
+	(void)state;
+	scenario_configure("- ce ce w ce", "");
+	scenario_options.invariant = checks_cluster_serves;
+	scenario_explore(&(struct exploration){
+		.command = UP, .succeeded = has_moved,
+		.call_stride = 19, .recovery_stride = 11,
+	});
+	assert_int_equal(world_live_etcd()->elections, 0);
+	assert_null(world_running(&world.hosts[0], "kubelet"));
+	assert_null(world_file(&world.hosts[0],
+	                       "/etc/kubernetes/ssl/kube-ca.pem"));
+}
+
+static void replaces_a_lost_host(void **state)
+{
+	(void)state;
+	checks_power_off(&world.hosts[0]);
+	scenario_configure("- ce ce w ce", "");
+	scenario_options.invariant = checks_cluster_serves;
+	scenario_expect(UP, 0, "unreachable and was not cleaned");
+	scenario_assert(has_moved);
+}
+
+static void keeps_members_while_the_rest_has_no_quorum(void **state)
+{
+	(void)state;
+	world.hosts[2].troubles = ETCD_CRASHES;
+	world_crash(&world.hosts[2], "etcd");
+	scenario_configure("c ce ce w", "");
+	scenario_options.invariant = checks_cluster_serves;
+	scenario_expect(UP, EXIT_REFUSED, "removal would cause quorum loss");
+	assert_int_equal(world_count_members(world_live_etcd()), 3);
+}
+
+static void a_host_that_loses_the_role_keeps_its_data(void **state)
+{
+	(void)state;
+	scenario_configure("c ce ce w", "");
+	scenario_expect(UP, 0, "removing the member");
+	scenario_assert(checks_cluster_runs);
+	assert_int_equal(world_count_members(world_live_etcd()), 2);
+	assert_int_equal(world.hosts[0].data.hash, SCENARIO_LIVE_HASH);
+}
+
+static void never_starts_an_empty_etcd(void **state)
+{
+	(void)state;
+	scenario_configure("c c c w e", "");
+	scenario_expect(UP, EXIT_REFUSED, "continuing would lose all of it");
+	assert_null(world_running(&world.hosts[4], "etcd"));
+
+	for (int i = 0; i < 3; i++)
+		checks_power_off(&world.hosts[i]);
+	scenario_configure("- - - w ce", "");
+	scenario_expect(UP, EXIT_REFUSED, "continuing would lose all of it");
+	assert_null(world_running(&world.hosts[4], "etcd"));
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		SCENARIO(replaces_a_member_on_a_reinstalled_host),
+		SCENARIO(keeps_a_member_that_the_quorum_needs),
+		SCENARIO(counts_the_majority_of_an_even_cluster),
+		SCENARIO(refuses_a_host_that_is_not_a_reachable_member),
+		SCENARIO(refuses_to_join_a_split_brain),
+		SCENARIO(keeps_data_that_is_ahead_of_the_cluster),
+		SCENARIO(reports_a_learner_that_fails),
+		SCENARIO(replaces_a_lost_host),
+		SCENARIO(keeps_members_while_the_rest_has_no_quorum),
+		SCENARIO(a_host_that_loses_the_role_keeps_its_data),
+		SCENARIO(never_starts_an_empty_etcd),
+		SCENARIO(a_replacement_survives_every_fault),
+		SCENARIO(a_replacement_survives_faults_under_kubeadm),
+		SCENARIO(moving_a_member_survives_faults),
+	};
+
+	return cmocka_run_group_tests(tests, scenario_setup, scenario_teardown);
+}

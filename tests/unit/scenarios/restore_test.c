@@ -1,0 +1,391 @@
+/* restore_test.c - `restore cluster` never makes things worse, wherever it
+ * fails or is killed. */
+#include "tests/unit/support/fake/checks.h"
+
+#define RESTORE "restore cluster ./sample.db"
+#define ABORT "restore cluster --abort"
+#define LEASE "/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/" \
+	"kube-scheduler"
+#define SKIPS_WORKER "its kubelet will not be restarted"
+
+/* The world in which the first restore of a test started. */
+static struct world before;
+
+/* ---- checks ---- */
+
+/* Data that is staged or being swapped. */
+static _Bool has_unfinished_swap(const struct host *h)
+{
+	for (int i = 0; i < SWAPS; i++)
+		if (h->swaps[i].id != NULL &&
+		    h->swaps[i].phase != DIR_SWAP_ENDED)
+			return 1;
+	return 0;
+}
+
+static _Bool has_staged(const struct host *h)
+{
+	for (int i = 0; i < SWAPS; i++)
+		if (h->swaps[i].new.cluster_id != 0)
+			return 1;
+	return h->data.hash != SCENARIO_LIVE_HASH;
+}
+
+static const char *keeps_old_data(void)
+{
+	for (int i = 0; i < 3; i++)
+		if (!checks_has_data(&world.hosts[i], &before.hosts[i].data))
+			return "the old data is lost";
+	return NULL;
+}
+
+static const char *follows_the_order(void)
+{
+	unsigned staged = 0, moved = 0, untouched = 0;
+
+	for (int i = 0; i < 3; i++) {
+		staged += has_staged(&world.hosts[i]);
+		moved += world.hosts[i].data.hash != SCENARIO_LIVE_HASH;
+		for (const char *const *name = checks_control_plane;
+		     *name != NULL; name++)
+			untouched += checks_is_untouched(&before, i, *name);
+	}
+	if (moved > 0 && untouched > 0)
+		return "data is swapped while the control plane still runs";
+	/* This is the first of the 12 components to stop. */
+	if (untouched == 11 && staged < 3)
+		return "a component is stopped before all data is staged";
+	return NULL;
+}
+
+/* An old kubelet would report restored pods as terminated. */
+static const char *starts_the_api_before_the_kubelets(void)
+{
+	for (int i = 0; i < 3; i++)
+		if (world.hosts[i].data.hash != SCENARIO_LIVE_HASH &&
+		    world_running(&world.hosts[i], "kube-apiserver") != NULL &&
+		    checks_is_untouched(&before, 3, "kubelet"))
+			return "an old kubelet can reach the restored API";
+	return NULL;
+}
+
+static const char *is_safe(void)
+{
+	const char *problem = keeps_old_data();
+
+	return problem != NULL ? problem : follows_the_order();
+}
+
+/* A restore continues without a worker that does not respond, and says so. */
+static const char *cluster_runs(void)
+{
+	const char *roles = world.hosts[3].roles, *problem;
+
+	if (checks_output_has(SKIPS_WORKER) == NULL)
+		world.hosts[3].roles = NULL;
+	problem = checks_cluster_runs();
+	world.hosts[3].roles = roles;
+	return problem;
+}
+
+static const char *is_restored(void)
+{
+	int nodes = checks_output_has(SKIPS_WORKER) == NULL ? 3 : 4;
+
+	for (int i = 0; i < 3; i++) {
+		const struct host *h = &world.hosts[i];
+
+		if (h->data.hash == SCENARIO_LIVE_HASH)
+			return "a member still has the old data";
+		if (h->data.revision <= before.hosts[i].data.revision)
+			return "the revision went backwards";
+		if (h->data.cluster_id == before.hosts[i].data.cluster_id)
+			return "members of the old cluster could rejoin";
+		if (has_unfinished_swap(h))
+			return "the restore is not committed";
+		if (h->snapshots_taken == 0)
+			return "the restored cluster has no snapshot";
+	}
+	/* These cache the old objects. */
+	for (int i = 0; i < nodes; i++)
+		if (checks_is_untouched(&before, i, "kubelet") ||
+		    checks_is_untouched(&before, i, "kube-proxy"))
+			return "a node was not restarted";
+	return cluster_runs();
+}
+
+static const char *is_rolled_back(void)
+{
+	for (int i = 0; i < 3; i++) {
+		if (world.hosts[i].data.hash != SCENARIO_LIVE_HASH)
+			return "a member does not have the old data";
+		if (has_unfinished_swap(&world.hosts[i]))
+			return "staged data remains";
+	}
+	return cluster_runs();
+}
+
+/* From every intermediate state, both ways out must work. */
+static const char *resume_or_abort(void)
+{
+	static struct world interrupted;
+	int exit_code;
+
+	interrupted = world;
+	scenario_options.invariant = keeps_old_data;
+	scenario_expect(RESTORE, 0, "the cluster is restored to revision 8");
+	scenario_assert(is_restored);
+
+	world = interrupted;
+	exit_code = scenario_run(ABORT);
+	if (exit_code == EXIT_REFUSED)
+		return checks_output_has("the data is restored");
+	if (exit_code == EXIT_MISSING &&
+	    world.hosts[0].data.hash != SCENARIO_LIVE_HASH)
+		return has_unfinished_swap(world.hosts)
+		       ? "--abort overlooks the restore" : NULL;
+	if (exit_code != 0 && exit_code != EXIT_MISSING)
+		return "--abort fails";
+	/* A rollback that failed only on the worker leaves that to `up`. */
+	if (exit_code == EXIT_MISSING && checks_cluster_runs() != NULL &&
+	    strstr(checks_cluster_runs(), "node4") != NULL)
+		scenario_expect(UP, 0, "the cluster is up");
+	return is_rolled_back();
+}
+
+static int reset(void **state)
+{
+	(void)scenario_reset(state);
+	before = world;
+	scenario_options.invariant = is_safe;
+	return 0;
+}
+
+static void explore_restore(unsigned call_stride, unsigned recovery_stride)
+{
+	scenario_explore(&(struct exploration){
+		.command = RESTORE, .succeeded = is_restored,
+		.recover = resume_or_abort,
+		.call_stride = call_stride, .recovery_stride = recovery_stride,
+	});
+}
+
+/* ---- a fault at every call ---- */
+
+static void survives_every_fault(void **state)
+{
+	(void)state;
+	explore_restore(1, 5);
+}
+
+static void survives_faults_under_kubeadm(void **state)
+{
+	(void)state;
+	scenario_options.invariant = NULL;
+	scenario_configure("ce ce ce w", "engine: kubeadm");
+	scenario_expect(UP, 0, "the cluster is up");
+	before = world;
+	scenario_options.invariant = is_safe;
+	explore_restore(11, 13);
+}
+
+static void a_rollback_survives_faults(void **state)
+{
+	(void)state;
+	scenario_options.kill_after = "/kube-apiserver/start";
+	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
+	scenario_explore(&(struct exploration){
+		.command = ABORT, .succeeded = is_rolled_back,
+		.recover = resume_or_abort,
+		.call_stride = 7, .recovery_stride = 13,
+	});
+}
+
+/* ---- checks before anything stops ---- */
+
+static void stops_nothing_unless_all_hosts_are_staged(void **state)
+{
+	(void)state;
+	world.hosts[2].troubles = DISK_FULL;
+	scenario_expect_no_change(RESTORE, EXIT_REFUSED, "not enough disk");
+	world.hosts[2].troubles = STAGES_OTHER_DATA;
+	scenario_expect_no_change(RESTORE, EXIT_DAMAGED, "staged data differs");
+	world.hosts[2].troubles = 0;
+	scenario_options.fail_at = "\"data-dir\"";
+	scenario_expect_no_change(RESTORE, 1, "no service was stopped");
+}
+
+static void needs_all_control_plane_nodes_but_no_worker(void **state)
+{
+	(void)state;
+	world.hosts[2].troubles = UNREACHABLE;
+	scenario_expect_no_change(RESTORE, 1, "192.0.2.3: no route to host");
+	world.hosts[2].troubles = 0;
+	world.hosts[3].troubles = UNREACHABLE;
+	scenario_expect(RESTORE, 0, SKIPS_WORKER);
+}
+
+static void refuses_expired_certificates(void **state)
+{
+	const int64_t now_ms = world_now_ms;
+
+	(void)state;
+	world_now_ms += INT64_C(20) * 365 * 86400 * 1000;
+	scenario_expect_no_change(RESTORE, EXIT_REFUSED, "has expired");
+	world_now_ms = now_ms;
+}
+
+static void a_dry_run_changes_nothing(void **state)
+{
+	(void)state;
+	scenario_expect_no_change(RESTORE " --dry-run", 0,
+	                          "ready to restore revision 8");
+	scenario_options.kill_after = "\"forth\"";
+	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
+	checks_remove_helpers();
+	scenario_expect_no_change(RESTORE " --dry-run", EXIT_BUSY,
+	                          "is unfinished");
+	scenario_expect_no_change(ABORT " --dry-run", 0, "nothing was changed");
+}
+
+/* ---- after the switch ---- */
+
+static void stops_the_kubelets_until_the_api_is_back(void **state)
+{
+	(void)state;
+	world_put_object(LEASE, "{}");
+	scenario_options.invariant = starts_the_api_before_the_kubelets;
+	scenario_expect(RESTORE, 0, "the old data is kept");
+	assert_null(world_object(LEASE));
+}
+
+static void rolls_back_if_a_member_has_other_data(void **state)
+{
+	(void)state;
+	world.hosts[1].troubles = CORRUPTS_STAGED_DATA;
+	scenario_expect(RESTORE, EXIT_DAMAGED, "rolled back to its old data");
+	scenario_assert(is_rolled_back);
+}
+
+static void rolls_back_if_a_member_does_not_start(void **state)
+{
+	(void)state;
+	scenario_options.fail_at = "/etcd/start";
+	scenario_expect(RESTORE, 1, "rolled back to its old data");
+	scenario_assert(is_rolled_back);
+}
+
+static void reports_a_node_that_does_not_return(void **state)
+{
+	(void)state;
+	world.hosts[3].troubles = NODE_STAYS_UNREADY;
+	scenario_expect(RESTORE, 1, "node 'node4' is not ready");
+}
+
+static void reports_a_failed_first_snapshot(void **state)
+{
+	(void)state;
+	world.hosts[1].troubles = SNAPSHOT_FAILS;
+	scenario_expect(RESTORE, 1, "taking a new snapshot failed");
+}
+
+static void resumes_only_with_the_same_snapshot(void **state)
+{
+	(void)state;
+	scenario_options.kill_after = "\"forth\"";
+	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
+	checks_remove_helpers();
+	scenario_expect_no_change(
+		world_text("restore cluster %s", scenario_source(
+			"tests/data/released/d060d2d/zip-3.4.23.zip")),
+		EXIT_BUSY, "is unfinished");
+	scenario_expect("restore cluster latest", 0, "restored to revision 8");
+	scenario_assert(is_restored);
+}
+
+/* The second run discards the staged data, by which --abort finds the first. */
+static void reports_what_an_earlier_run_may_have_stopped(void **state)
+{
+	(void)state;
+	scenario_options.invariant = keeps_old_data;
+	scenario_options.kill_after = "/etcd/stop";
+	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
+	scenario_expect("restore cluster misspelled", EXIT_MISSING,
+	                "run 'lifeboat cluster up' to start");
+	scenario_expect(UP, 0, "the cluster is up");
+	scenario_assert(is_rolled_back);
+}
+
+static void cannot_abort_what_is_absent_or_committed(void **state)
+{
+	(void)state;
+	scenario_expect_no_change(ABORT, EXIT_MISSING, "no interrupted");
+	scenario_options.kill_after = "\"end\"";
+	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
+	checks_remove_helpers();
+	scenario_expect_no_change(ABORT, EXIT_REFUSED, "the data is restored");
+}
+
+/* ---- lost hosts ---- */
+
+/* An API server that knew a lost member could read stale data from it. */
+static void restores_on_the_remaining_host(void **state)
+{
+	const struct process *api, *proxy;
+
+	(void)state;
+	scenario_options.invariant = NULL;
+	checks_power_off(&world.hosts[1]);
+	checks_power_off(&world.hosts[2]);
+	scenario_configure("ce - - w", "");
+	scenario_expect(RESTORE, 0, "the cluster is restored");
+	assert_int_equal(world_count_members(world_live_etcd()), 1);
+	api = world_running(&world.hosts[0], "kube-apiserver");
+	assert_string_equal(world_flag(api, "--etcd-servers"),
+	                    "https://192.0.2.1:2379");
+	proxy = world_running(&world.hosts[3], "nginx-proxy");
+	assert_null(strstr(proxy->config, "192.0.2.2"));
+}
+
+static void rebuilds_only_on_empty_hosts(void **state)
+{
+	(void)state;
+	scenario_options.invariant = NULL;
+	scenario_expect_no_change("restore rebuild ./sample.db", EXIT_REFUSED,
+	                          "a rebuild needs empty hosts");
+	(void)memset(world.hosts, 0, sizeof(world.hosts));
+	scenario_configure("ce ce ce", "");
+	scenario_expect("restore rebuild ./sample.db", 0, "is restored");
+	assert_int_equal(world_count_members(world_live_etcd()), 3);
+	assert_int_equal(world_count_healthy("kube-apiserver"), 3);
+	assert_int_equal(world_count_healthy("kubelet"), 3);
+	assert_null(world_object("/api/v1/nodes/node4"));
+	assert_non_null(world_object("/api/v1/nodes/node3"));
+}
+
+#define TEST(name) cmocka_unit_test_setup(name, reset)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(stops_nothing_unless_all_hosts_are_staged),
+		TEST(needs_all_control_plane_nodes_but_no_worker),
+		TEST(refuses_expired_certificates),
+		TEST(a_dry_run_changes_nothing),
+		TEST(stops_the_kubelets_until_the_api_is_back),
+		TEST(rolls_back_if_a_member_has_other_data),
+		TEST(rolls_back_if_a_member_does_not_start),
+		TEST(reports_a_node_that_does_not_return),
+		TEST(reports_a_failed_first_snapshot),
+		TEST(resumes_only_with_the_same_snapshot),
+		TEST(reports_what_an_earlier_run_may_have_stopped),
+		TEST(cannot_abort_what_is_absent_or_committed),
+		TEST(restores_on_the_remaining_host),
+		TEST(rebuilds_only_on_empty_hosts),
+		TEST(survives_every_fault),
+		TEST(survives_faults_under_kubeadm),
+		TEST(a_rollback_survives_faults),
+	};
+
+	return cmocka_run_group_tests(tests, scenario_setup, scenario_teardown);
+}

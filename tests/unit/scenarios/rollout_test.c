@@ -1,0 +1,327 @@
+/* rollout_test.c - `cluster up` changes a cluster while it keeps serving. */
+#include "tests/unit/support/fake/checks.h"
+
+#define ROLES "ce ce ce w"
+
+/* These flags make `up` replace components. */
+#define CHANGED "--fake-change"
+#define CHANGE(service) "  " service ": {extra_args: {fake-change: '1'}}\n"
+#define CRASH(service) "  " service ": {extra_args: {" CRASH_FLAG ": '1'}}\n"
+#define CHANGE_ALL "services:\n" CHANGE("etcd") CHANGE("kube-api") \
+	CHANGE("kube-controller") CHANGE("scheduler") CHANGE("kubelet")
+
+static const char *const services[] = {
+	"etcd", "kube-api", "kube-controller", "scheduler", "kubelet", NULL,
+};
+
+/* ---- checks ---- */
+
+/* Without faults, no two instances of a component are down together. */
+static const char *replaces_one_at_a_time(void)
+{
+	for (int i = 0; checks_control_plane[i] != NULL; i++)
+		if (world_count_healthy(checks_control_plane[i]) < 2)
+			return world_text("two instances of %s are down",
+			                  checks_control_plane[i]);
+	for (int i = 0; i < HOSTS; i++)
+		if (world.hosts[i].roles != NULL && !checks_is_cordoned(i) &&
+		    world_running(&world.hosts[i], "kubelet") == NULL)
+			return "a node without a kubelet is not cordoned";
+	return checks_cluster_serves();
+}
+
+static const char *is_updated(void)
+{
+	for (int i = 0; checks_control_plane[i] != NULL; i++)
+		if (checks_count_with(checks_control_plane[i], CHANGED) != 3)
+			return "a component has its old flags";
+	if (checks_count_with("kubelet", CHANGED) != 4)
+		return "a kubelet has its old flags";
+	for (int i = 0; i < 3; i++)
+		if (world_container(&world.hosts[i], "old-etcd") != NULL)
+			return "a replaced container remains";
+	return checks_cluster_runs();
+}
+
+static void use_kubeadm(void)
+{
+	scenario_configure(ROLES, "engine: kubeadm");
+	scenario_expect(UP, 0, "the cluster is up");
+}
+
+/* ---- creating and updating ---- */
+
+static void a_second_run_changes_nothing(void **state)
+{
+	(void)state;
+	scenario_assert(checks_cluster_runs);
+	scenario_expect_no_change(UP, 0, "nothing was changed");
+	use_kubeadm();
+	scenario_expect_no_change(UP, 0, "nothing was changed");
+}
+
+static void creation_survives_faults(void **state)
+{
+	(void)state;
+	(void)memset(&world, 0, sizeof(world));
+	scenario_configure("ce w", "");
+	scenario_explore(&(struct exploration){
+		.command = UP, .succeeded = checks_cluster_runs,
+		.call_stride = 11, .recovery_stride = 7,
+	});
+}
+
+static void updates_one_instance_at_a_time(void **state)
+{
+	(void)state;
+	scenario_options.invariant = replaces_one_at_a_time;
+	scenario_configure(ROLES, CHANGE_ALL);
+	scenario_expect(UP, 0, "the cluster is up");
+	scenario_assert(is_updated);
+	/* The leader was replaced last, and handed over first. */
+	assert_int_equal(world_live_etcd()->elections, 0);
+	assert_true(strstr(scenario_output(), "192.0.2.3        etcd repl") <
+	            strstr(scenario_output(), "192.0.2.1        etcd repl"));
+}
+
+static void an_update_survives_faults(void **state)
+{
+	(void)state;
+	scenario_options.invariant = checks_cluster_serves;
+	scenario_configure(ROLES, CHANGE_ALL);
+	scenario_explore(&(struct exploration){
+		.command = UP, .succeeded = is_updated,
+		.call_stride = 7, .recovery_stride = 11,
+	});
+}
+
+static void an_update_survives_faults_under_kubeadm(void **state)
+{
+	(void)state;
+	use_kubeadm();
+	scenario_options.invariant = checks_cluster_serves;
+	scenario_configure(ROLES, "engine: kubeadm\n" CHANGE_ALL);
+	scenario_explore(&(struct exploration){
+		.command = UP, .succeeded = is_updated,
+		.call_stride = 29, .recovery_stride = 13,
+	});
+}
+
+static void starts_what_has_stopped(void **state)
+{
+	(void)state;
+	for (int i = 0; i < 3; i++)
+		world_crash(&world.hosts[i], "etcd");
+	world_crash(&world.hosts[3], "kubelet");
+	scenario_expect(UP, 0, "etcd starting");
+	scenario_assert(checks_cluster_runs);
+	scenario_assert(checks_cluster_serves);
+}
+
+/* ---- components that fail ---- */
+
+static void expect_reverts(const char *engine)
+{
+	scenario_options.invariant = replaces_one_at_a_time;
+	for (const char *const *s = services; *s != NULL; s++) {
+		const char *output;
+
+		scenario_configure(ROLES, world_text("%s\nservices:\n"
+		                                     CRASH("%s"), engine, *s));
+		scenario_expect(UP, 1, "so the old one was restarted");
+		scenario_assert(checks_cluster_runs);
+		/* The other hosts are left alone. */
+		output = strstr(scenario_output(), " replacing\n");
+		assert_null(strstr(output + 1, " replacing\n"));
+	}
+}
+
+static void reverts_a_container_that_fails(void **state)
+{
+	(void)state;
+	expect_reverts("");
+}
+
+static void reverts_a_kubeadm_component_that_fails(void **state)
+{
+	(void)state;
+	use_kubeadm();
+	expect_reverts("engine: kubeadm");
+}
+
+static void keeps_a_member_that_the_quorum_needs(void **state)
+{
+	(void)state;
+	checks_power_off(&world.hosts[2]);
+	scenario_options.invariant = checks_cluster_serves;
+	scenario_configure(ROLES, "services:\n" CHANGE("etcd"));
+	scenario_expect(UP, EXIT_REFUSED, "restart would cause quorum loss");
+	assert_int_equal(checks_count_with("etcd", CHANGED), 0);
+}
+
+static void stops_at_a_node_that_stays_unready(void **state)
+{
+	(void)state;
+	world.hosts[1].troubles = NODE_STAYS_UNREADY;
+	scenario_configure(ROLES, "services:\n" CHANGE("kubelet"));
+	scenario_expect(UP, 1, "node 'node2' is not ready");
+	assert_int_equal(checks_count_with("kubelet", CHANGED), 2);
+}
+
+/* ---- workers ---- */
+
+static unsigned most_unavailable;
+
+static const char *limits_unavailable_nodes(void)
+{
+	unsigned cordoned = 0;
+
+	for (int i = 0; i < HOSTS; i++)
+		cordoned += checks_is_cordoned(i);
+	return cordoned > most_unavailable ? "too many nodes are cordoned" : 0;
+}
+
+static void respects_max_unavailable(void **state)
+{
+	(void)state;
+	scenario_options.invariant = limits_unavailable_nodes;
+	most_unavailable = 1;
+	scenario_configure(ROLES, "services:\n" CHANGE("kubelet"));
+	scenario_expect(UP, 0, "the cluster is up");
+	most_unavailable = 2;
+	scenario_configure(ROLES,
+	                   "upgrade_strategy: {max_unavailable_worker: 50%}");
+	scenario_expect(UP, 0, "the cluster is up");
+}
+
+static const char *drains_first(void)
+{
+	struct host *h = &world.hosts[3];
+
+	return h->has_pod && world_running(h, "kubelet") == NULL
+	       ? "the kubelet is stopped before the node is drained" : NULL;
+}
+
+static void drains_only_on_request_or_for_removal(void **state)
+{
+	(void)state;
+	world.hosts[3].has_pod = 1;
+	scenario_configure(ROLES, "services:\n" CHANGE("kubelet"));
+	scenario_expect(UP, 0, "the cluster is up");
+	assert_true(world.hosts[3].has_pod);
+
+	scenario_options.invariant = drains_first;
+	scenario_configure(ROLES, "upgrade_strategy: {drain: true}");
+	scenario_expect(UP, 0, "the cluster is up");
+	assert_false(world.hosts[3].has_pod);
+
+	world.hosts[3].has_pod = 1;
+	scenario_configure("ce ce ce", "");
+	scenario_expect(UP, 0, "node4 leaving");
+	assert_null(world_running(&world.hosts[3], "kubelet"));
+}
+
+static void leaves_foreign_nodes_and_cordons_alone(void **state)
+{
+	(void)state;
+	world_put_object("/api/v1/nodes/node6", "{\"metadata\":{\"name\":"
+	                 "\"node6\",\"annotations\":{\"rke.cattle.io/"
+	                 "external-ip\":\"192.0.2.6\"}}}");
+	world_put_object("/api/v1/nodes/node4", "{\"metadata\":{\"name\":"
+	                 "\"node4\"},\"spec\":{\"podCIDR\":\"10.42.3.0/24\","
+	                 "\"unschedulable\":true}}");
+	scenario_configure(ROLES, "services:\n" CHANGE("kubelet"));
+	scenario_expect(UP, 0, "the cluster is up");
+	assert_non_null(world_object("/api/v1/nodes/node6"));
+	assert_true(checks_is_cordoned(3));
+}
+
+/* ---- hosts ---- */
+
+static void reports_an_unreachable_host(void **state)
+{
+	(void)state;
+	world.hosts[3].troubles = UNREACHABLE;
+	scenario_expect_no_change(UP, 1, "1 of 4 hosts could not be reached");
+}
+
+static void removes_the_keys_of_a_lost_role(void **state)
+{
+	static const char key[] = "/etc/kubernetes/ssl/kube-apiserver-key.pem";
+
+	(void)state;
+	assert_non_null(world_file(&world.hosts[2], key));
+	scenario_configure("ce ce ew w", "");
+	scenario_expect(UP, 0, "kube-apiserver removing");
+	scenario_assert(checks_cluster_runs);
+	assert_null(world_file(&world.hosts[2], key));
+	assert_non_null(world_file(&world.hosts[2],
+	                           "/etc/kubernetes/ssl/kube-ca.pem"));
+}
+
+static void refuses_hosts_of_another_cluster(void **state)
+{
+	struct host *h = &world.hosts[3];
+	struct file *ca = world_file(h, "/etc/kubernetes/ssl/kube-ca.pem");
+	const char *own = ca->data;
+
+	(void)state;
+	ca->data = world_file(h, "/etc/kubernetes/ssl/kube-proxy.pem")->data;
+	scenario_expect_no_change(UP, EXIT_REFUSED, "to another cluster");
+	scenario_expect_no_change("restore cluster ./sample.db", EXIT_REFUSED,
+	                          "to another cluster");
+	scenario_expect_no_change("cluster remove --force", EXIT_REFUSED,
+	                          "to another cluster");
+	ca->data = own;
+	(void)world_write_file(h, (struct file){
+		.path = "/etc/kubernetes/manifests/etcd.yaml", .data = own,
+	});
+	scenario_expect_no_change(UP, EXIT_REFUSED, "is managed by kubeadm");
+}
+
+static void refuses_a_running_cluster_without_its_state(void **state)
+{
+	(void)state;
+	world.state_file = NULL;
+	scenario_expect_no_change(UP, EXIT_REFUSED, "has no state file");
+}
+
+static void remove_deletes_components_data_and_keys(void **state)
+{
+	(void)state;
+	world.lock_quorum = 0;          /* it releases the lock host by host */
+	scenario_expect("cluster remove --force", 0, "removing");
+	for (struct host *h = world.hosts; h < world.hosts + HOSTS; h++) {
+		for (int i = 0; i < CONTAINERS; i++)
+			assert_null(h->containers[i].name);
+		for (int i = 0; i < FILES; i++)
+			assert_null(h->files[i].path);
+		assert_int_equal(h->data.cluster_id, 0);
+	}
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		SCENARIO(a_second_run_changes_nothing),
+		SCENARIO(updates_one_instance_at_a_time),
+		SCENARIO(starts_what_has_stopped),
+		SCENARIO(reverts_a_container_that_fails),
+		SCENARIO(reverts_a_kubeadm_component_that_fails),
+		SCENARIO(keeps_a_member_that_the_quorum_needs),
+		SCENARIO(stops_at_a_node_that_stays_unready),
+		SCENARIO(respects_max_unavailable),
+		SCENARIO(drains_only_on_request_or_for_removal),
+		SCENARIO(leaves_foreign_nodes_and_cordons_alone),
+		SCENARIO(reports_an_unreachable_host),
+		SCENARIO(removes_the_keys_of_a_lost_role),
+		SCENARIO(refuses_hosts_of_another_cluster),
+		SCENARIO(refuses_a_running_cluster_without_its_state),
+		SCENARIO(remove_deletes_components_data_and_keys),
+		SCENARIO(creation_survives_faults),
+		SCENARIO(an_update_survives_faults),
+		SCENARIO(an_update_survives_faults_under_kubeadm),
+	};
+
+	return cmocka_run_group_tests(tests, scenario_setup, scenario_teardown);
+}

@@ -1,0 +1,345 @@
+/* agent.c - Lifeboat's programs on a fake host. */
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "backup/changelog/recovery_points.h"
+#include "backup/snapshot/verify.h"
+#include "backup/store/local_store.h"
+#include "servers.h"
+#include "util/files/file.h"
+
+#define DATA_DIR "/var/lib/etcd"
+
+static const struct etcd_data no_data;
+
+static _Bool is(const char *a, const char *b)
+{
+	return strcmp(a, b) == 0;
+}
+
+static int fail(struct program *p, enum err_kind kind, const char *why)
+{
+	buf_puts(&p->output, why);
+	return err_exit_code(kind);
+}
+
+const char *agent_uploaded(const struct program *p, const char *path)
+{
+	for (const struct file *f = p->files; f->path != NULL; f++)
+		if (is(f->path, path))
+			return f->data;
+	return NULL;
+}
+
+/* Return the value of the argument that starts with `prefix`, or "". */
+static const char *option(const struct program *p, const char *prefix)
+{
+	for (const char *const *arg = p->args; *arg != NULL; arg++)
+		if (strncmp(*arg, prefix, strlen(prefix)) == 0)
+			return *arg + strlen(prefix);
+	return "";
+}
+
+/* ---- files ---- */
+
+static int install(struct program *p)
+{
+	world_require_lock("install");
+	for (const struct file *f = p->files; f->path != NULL; f++) {
+		struct file copy = *f;
+
+		copy.path = world_text("%s", f->path + strlen("/stage"));
+		if (world_write_file(p->host, copy))
+			buf_printf(&p->output, "%s\n", copy.path);
+	}
+	return 0;
+}
+
+/* An etcd that is only enabled would start after a reboot. */
+static void require_stopped_etcd(struct host *h)
+{
+	const struct process *container = world_container(h, "etcd");
+
+	if (world_running(h, "etcd") != NULL ||
+	    (container != NULL && container->starts_at_boot))
+		world_violate("the data on node%d is moved under a running "
+		              "etcd", world_number(h) + 1);
+}
+
+static int clean(struct program *p)
+{
+	world_require_lock("clean");
+	for (const char *const *path = p->args + 1; *path != NULL; path++) {
+		EACH(f, p->host->files)
+			if (f->path != NULL && world_is_below(f->path, *path))
+				(void)memset(f, 0, sizeof(*f));
+		if (world_is_below(DATA_DIR "/member", *path)) {
+			require_stopped_etcd(p->host);
+			p->host->data = no_data;
+		}
+	}
+	return 0;
+}
+
+static int print_facts(struct program *p)
+{
+	buf_printf(&p->output, "{\"memoryBytes\":8000000000,\"etcdData\":%s,"
+	           "\"disks\":[{\"folder\":\"/\",\"freeBytes\":%s}]}",
+	           p->host->data.cluster_id != 0 ? "true" : "false",
+	           p->host->troubles & DISK_FULL ? "70000000" : "90000000000");
+	return 0;
+}
+
+/* ---- swapping etcd's data, as in dir_swap.h ---- */
+
+static struct swap *find_swap(struct host *h, const char *id)
+{
+	EACH(s, h->swaps)
+		if (s->id != NULL && is(s->id, id))
+			return s;
+	return NULL;
+}
+
+static int list_swaps(struct program *p)
+{
+	buf_puts(&p->output, "[");
+	EACH(s, p->host->swaps)
+		if (s->id != NULL)
+			buf_printf(&p->output,
+			           "%s{\"id\":\"%s\",\"phase\":\"%s\"}",
+			           p->output.len > 1 ? "," : "", s->id,
+			           dir_swap_phase_word(s->phase));
+	buf_puts(&p->output, "]");
+	return 0;
+}
+
+static int begin_swap(struct program *p, const char *id)
+{
+	struct swap *unused = NULL;
+
+	EACH(s, p->host->swaps) {
+		if (s->phase == DIR_SWAP_ASIDE)
+			s->phase = DIR_SWAP_ENDED;
+		if (s->id == NULL && unused == NULL)
+			unused = s;
+		if (s->id != NULL && !is(s->id, id) &&
+		    s->phase != DIR_SWAP_ENDED)
+			return fail(p, ERR_BUSY, "another swap is unfinished");
+	}
+	assert(unused != NULL);
+	if (find_swap(p->host, id) == NULL)
+		unused->id = world_text("%s", id);
+	return 0;
+}
+
+static void move_data(struct host *h, struct etcd_data *from,
+                      struct etcd_data *to)
+{
+	require_stopped_etcd(h);
+	*to = *from;
+	*from = no_data;
+}
+
+/* The next three functions stop halfway if the call fails. */
+static int swap_forth(struct program *p, struct swap *s)
+{
+	if (s->phase == DIR_SWAP_BEGUN && s->new.cluster_id == 0)
+		return fail(p, ERR_REFUSED, "there is no new data");
+	if (s->phase == DIR_SWAP_REENTERING)
+		return fail(p, ERR_REFUSED, "the swap is being rolled back");
+	if (s->phase == DIR_SWAP_BEGUN) {
+		move_data(p->host, &p->host->data, &s->old);
+		s->phase = DIR_SWAP_ENTERING;
+	}
+	if (s->phase == DIR_SWAP_ENTERING && !p->fails) {
+		move_data(p->host, &s->new, &p->host->data);
+		s->phase = DIR_SWAP_DONE;
+	}
+	return 0;
+}
+
+static int swap_back(struct program *p, struct swap *s)
+{
+	if (s->phase == DIR_SWAP_ENDED)
+		return fail(p, ERR_REFUSED, "the swap is already complete");
+	if (s->phase == DIR_SWAP_DONE)
+		move_data(p->host, &p->host->data, &s->new);
+	if (s->phase != DIR_SWAP_BEGUN)
+		s->phase = DIR_SWAP_REENTERING;
+	if (s->phase == DIR_SWAP_REENTERING && !p->fails) {
+		move_data(p->host, &s->old, &p->host->data);
+		s->phase = DIR_SWAP_BEGUN;
+	}
+	return 0;
+}
+
+static int swap_aside(struct program *p, const char *id)
+{
+	int status = begin_swap(p, id);
+	struct swap *s = find_swap(p->host, id);
+
+	if (status != 0 || s->phase != DIR_SWAP_BEGUN)
+		return status;
+	move_data(p->host, &p->host->data, &s->old);
+	s->phase = p->fails ? DIR_SWAP_ASIDE : DIR_SWAP_ENDED;
+	return 0;
+}
+
+static int swap(struct program *p)
+{
+	const char *verb = p->args[1], *id = p->args[2];
+	struct swap *s = find_swap(p->host, id);
+
+	if (!is(p->args[3], "/host" DATA_DIR))
+		world_violate("'%s' is not etcd's directory", p->args[3]);
+	if (is(verb, "list"))
+		return list_swaps(p);
+	world_require_lock("swap");
+	if (is(verb, "aside"))
+		return swap_aside(p, id);
+	if (s != NULL && is(verb, "forth"))
+		return swap_forth(p, s);
+	if (s != NULL && is(verb, "back"))
+		return swap_back(p, s);
+	if (p->fails)
+		return 1;
+	if (is(verb, "begin"))
+		return begin_swap(p, id);
+	if (s == NULL && (is(verb, "back") || is(verb, "drop")))
+		return 0;
+	if (s == NULL)
+		return fail(p, ERR_MISSING, "there is no such swap");
+	if (is(verb, "drop") && s->phase == DIR_SWAP_BEGUN)
+		(void)memset(s, 0, sizeof(*s));
+	else if (is(verb, "end") && (s->phase == DIR_SWAP_DONE ||
+	                             s->phase == DIR_SWAP_ENDED))
+		s->phase = DIR_SWAP_ENDED;
+	else
+		return fail(p, ERR_REFUSED, "the swap is in another phase");
+	return 0;
+}
+
+/* ---- building a data directory ---- */
+
+static void read_snapshot(const char *data, struct etcd_data *out)
+{
+	const struct verify_options o = { .spill_dir = "/tmp" };
+	struct verify_report v = VERIFY_REPORT_INIT;
+	int fd = memfd_create("snapshot", MFD_CLOEXEC);
+	struct err e = ERR_INIT;
+
+	if (file_write_at(fd, data, world_length(data), 0) < 0 ||
+	    verify_file(fd, &o, &v, &e) < 0 || !v.ok)
+		world_violate("a damaged snapshot was sent to a host");
+	out->revision = v.sum.revision;
+	out->keys = v.sum.rows.served_keys;
+	out->hash = v.hash_kv;
+	verify_clear(&v);
+	(void)close(fd);
+}
+
+static int build_data_dir(struct program *p)
+{
+	const char *at = option(p, "--data-dir=/host" DATA_DIR "/"
+	                        DIR_SWAP_AREA "/");
+	struct swap *s = find_swap(p->host, world_keep(at, strcspn(at, "/")));
+	unsigned troubles = p->host->troubles;
+	_Bool compacted = 0;
+
+	world_require_lock("data-dir");
+	if (s == NULL || s->new.cluster_id != 0)
+		return fail(p, ERR_REFUSED, "the directory is not a new swap");
+	for (const char *const *arg = p->args; *arg != NULL; arg++)
+		compacted |= is(*arg, "--mark-compacted");
+	if (!compacted)
+		world_violate("watchers would miss the restore, because the "
+		              "revision is not marked as compacted");
+	s->new = etcd_bootstrap(p->host, option(p, "--initial-cluster="),
+	                        option(p, "--initial-cluster-token="));
+	read_snapshot(agent_uploaded(p, "/stage/file"), &s->new);
+	s->new.revision += strtoull(option(p, "--bump-revision="), NULL, 10);
+	s->new.hash += (troubles & STAGES_OTHER_DATA) != 0;
+	buf_printf(&p->output, "{\"revision\":\"%" PRIu64 "\",\"hash_kv\":%"
+	           PRIu64 ",\"keys\":%" PRIu64 "}", s->new.revision,
+	           s->new.hash, s->new.keys);
+	s->new.hash += (troubles & CORRUPTS_STAGED_DATA) != 0;
+	return 0;
+}
+
+/* ---- snapshots ---- */
+
+static int find_recovery_path(struct program *p)
+{
+	const struct recovery_points_request w = {
+		.at_ms = strtoll(p->args[2], NULL, 10),
+		.revision = strtoull(p->args[3], NULL, 10),
+		.from = strtoull(p->args[4], NULL, 10),
+		.cluster_id = strtoull(p->args[5], NULL, 10),
+		.timeline = p->args[6][0] != '\0' ? p->args[6] : NULL,
+	};
+	struct catalog list = CATALOG_INIT;
+	struct err e = ERR_INIT;
+	struct store *s = NULL;
+	int status = 0;
+
+	if (local_store_open(&s, p->host->snapshot_dir, &e) < 0 ||
+	    catalog_read(&list, s, &e) < 0 ||
+	    recovery_points_print_path(s, &list, &w, &p->output, &e) < 0)
+		status = fail(p, e.kind, e.text);
+	catalog_clear(&list);
+	store_close(s);
+	return status;
+}
+
+static int run_snapshotd(struct program *p)
+{
+	struct host *h = p->host;
+
+	if (is(p->args[0], "list")) {
+		buf_puts(&p->output,
+		         h->snapshot_list != NULL ? h->snapshot_list : "[]");
+	} else if (is(p->args[0], "verify")) {
+		h->snapshots_verified++;
+	} else if ((h->troubles & SNAPSHOT_FAILS) != 0 ||
+	           !world_is_healthy(h, "etcd")) {
+		return fail(p, ERR_REMOTE, "cannot take a snapshot");
+	} else {
+		h->snapshots_taken++;
+	}
+	return 0;
+}
+
+int agent_serve(struct program *p)
+{
+	const char *command = p->args[0];
+
+	if (is(command, "swap"))
+		return swap(p);
+	if (p->fails)
+		return 1;
+	if (is(p->name, "lifeboat-snapshotd"))
+		return run_snapshotd(p);
+	if (is(command, "data-dir"))
+		return build_data_dir(p);
+	if (is(command, "kubeadm"))
+		return kubeadm_serve(p);
+	if (is(command, "install"))
+		return install(p);
+	if (is(command, "clean"))
+		return clean(p);
+	if (is(command, "look"))
+		return print_facts(p);
+	if (is(command, "way"))
+		return find_recovery_path(p);
+	/* The host has no custom files, firewall or network to clean up. */
+	if (is(command, "custom"))
+		buf_puts(&p->output, "[]");
+	else if (!is(command, "reach") && !is(command, "host") &&
+	         !is(p->name, "sh"))
+		world_violate("unknown program %s %s", p->name, command);
+	return 0;
+}
