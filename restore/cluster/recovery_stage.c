@@ -36,8 +36,8 @@ static uint64_t revision_bump(uint64_t revision)
 static int check_free_space(const struct recovery *r, struct fleet_host *h,
                             struct err *e)
 {
-	const char *args[] = { "look", "/host", r->of[h->number].etcd.is.data,
-	                       NULL };
+	const char *args[] = { "look", AGENT_ROOT,
+	                       r->of[h->number].etcd.is.data, NULL };
 	const struct agent o = { .args = args };
 	struct json *j = NULL;
 	uint64_t left = 0, needed = r->image_bytes + 2 * WAL_BYTES;
@@ -70,10 +70,11 @@ static void add_args(const struct staging *j, const struct recovery_host *own,
 	strvec_add(out, "data-dir");
 	strvec_add(out, "/stage/file");
 	strvec_add(out, "--json");
-	strvec_add(out, "--data-dir=/host%s/lifeboat-restore/%s/new", m->data,
-	           id);
+	strvec_add(out, "--data-dir=" AGENT_ROOT "%s/lifeboat-restore/%s/new",
+	           m->data, id);
 	if (m->wal[0] != '\0')
-		strvec_add(out, "--wal-dir=/host%s/lifeboat-restore/%s/new",
+		strvec_add(out,
+		           "--wal-dir=" AGENT_ROOT "%s/lifeboat-restore/%s/new",
 		           m->wal, id);
 	strvec_add(out, "--name=%s", m->name);
 	strvec_add(out, "--initial-advertise-peer-urls=%s", m->peer_urls);

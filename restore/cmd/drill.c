@@ -7,10 +7,7 @@
 
 #include "backup/snapshot/sidecar.h"
 #include "cluster/backups/snapshots_mark.h"
-#include "cluster/docker/container_spec.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/lease.h"
-#include "cluster/hosts/orphans.h"
 #include "cluster/rollout/component_health.h"
 #include "db/etcd/etcd_digest.h"
 #include "db/etcd/etcd_exit.h"
@@ -23,8 +20,7 @@
 #include "util/formats/jsonout.h"
 
 /* The drill container has no network, and its data is in a volume that is
- * removed with it. A killed drill leaves it behind as an orphan
- * (hosts/orphans.h). */
+ * removed with it. A killed drill leaves it behind as an orphan. */
 #define NAME_PREFIX "lifeboat-drill."
 #define DIRECTORY "/drill"
 #define CLIENTS "http://127.0.0.1:2379"
@@ -79,39 +75,28 @@ static int prepare_host(struct drill *j, struct err *e)
 	struct fleet *f = &j->r.session.fleet;
 
 	/* A killed drill may have used a different host. */
-	for (size_t i = 0; i < f->count; i++)
-		if (f->hosts[i].up &&
-		    orphans_remove(&f->hosts[i], events, e) < 0)
-			reporter_warn(events, f->hosts[i].node->address,
-			              "cannot "
-			              "remove leftover containers: %.300s",
-			              e->text);
+	for (struct fleet_host *h = f->hosts; h < f->hosts + f->count; h++)
+		if (h->up && h->transport->remove_orphans(h, events, e) < 0)
+			reporter_warn(events, h->node->address, "cannot remove "
+			              "leftover containers: %.300s", e->text);
 	(void)snprintf(j->name, sizeof(j->name), NAME_PREFIX "%s",
 	               j->h->run_id);
 	if (agent_bundle_send(j->h, &j->r.session.own, e) < 0)
 		return -1;
-	return lease_take(j->h, e);
+	return j->h->transport->lease(j->h, e);
 }
 
 /* ---- the isolated etcd ---- */
 
 static int create(struct drill *j, struct err *e)
 {
-	static const char *const program[] = { DESIRED_ETCD, NULL };
-	static const char *const args[] = {
-		"--name=drill", "--data-dir=" DIRECTORY "/data",
+	static const char *const command[] = {
+		DESIRED_ETCD, "--name=drill", "--data-dir=" DIRECTORY "/data",
 		"--listen-client-urls=" CLIENTS,
 		"--advertise-client-urls=" CLIENTS,
 		"--listen-peer-urls=" PEERS,
 		"--initial-advertise-peer-urls=" PEERS,
 		"--quota-backend-bytes=17179869184", NULL,
-	};
-	struct container_spec spec = {
-		.entrypoint = program, .args = args, .volume = DIRECTORY,
-		.network = "none",
-		/* The host's own etcd has priority for the CPU. */
-		.cpu_shares = 128,
-		.labels = { { LEASE_LABEL, j->h->lease } },
 	};
 	struct desired d = { .count = 0 };
 	int rc = desired_node(&j->r.session.c, &j->r.session.k, j->h->number,
@@ -120,10 +105,10 @@ static int create(struct drill *j, struct err *e)
 
 	if (rc == 0)
 		etcd = desired_find(&d, "etcd");
-	if (etcd != NULL)
-		spec.image = etcd->image;
 	if (rc == 0)
-		rc = docker_create(&j->h->docker, j->name, &spec, e);
+		rc = j->h->services->create_temporary(
+			j->h, j->name, etcd != NULL ? etcd->image : NULL,
+			command, DIRECTORY, e);
 	desired_clear(&d);
 	return rc;
 }
@@ -155,7 +140,7 @@ static int build(struct drill *j, struct err *e)
 	if (rc == 0 &&
 	    (json_get_u64(result, "revision", &j->want.revision, e) < 0 ||
 	     json_get_u64(result, "hash_kv", &j->want.hash, e) < 0))
-		rc = docker_bad_response(&j->h->docker, e);
+		rc = agent_bad_response(j->h, e);
 	j->built_ms = clock_monotonic_ms() - begun;
 	json_free(result);
 	return rc;
@@ -171,7 +156,7 @@ static int compare(struct drill *j, const struct json *reply, struct err *e)
 	    json_get_u64(reply, "hash", &j->is.hash, e) < 0 ||
 	    json_get_u64(reply, "keys", &j->is.keys, e) < 0 ||
 	    json_get_str(reply, "version", &version, e) < 0)
-		return docker_bad_response(&j->h->docker, e);
+		return agent_bad_response(j->h, e);
 	(void)snprintf(j->is.version, sizeof(j->is.version), "%s", version);
 	j->want.keys = j->r.keys;
 	return etcd_digest_compare(&j->is, &j->want, e) == 0 ? 0
@@ -182,28 +167,21 @@ static int compare(struct drill *j, const struct json *reply, struct err *e)
  * only set if the data may have caused the exit. */
 static int check_running(struct drill *j, struct err *e)
 {
-	struct json *is = NULL;
-	int64_t code = 0;
-	_Bool running = 1, out_of_memory = 0;
-	int rc = docker_inspect(&j->h->docker, j->name, &is, e);
+	struct service_state state;
 
-	if (rc == 0 &&
-	    (json_get_bool(is, "State.Running", &running, e) < 0 ||
-	     json_opt_i64(is, "State.ExitCode", &code, e) < 0 ||
-	     json_opt_bool(is, "State.OOMKilled", &out_of_memory, e) < 0))
-		rc = docker_bad_response(&j->h->docker, e);
-	json_free(is);
-	if (rc < 0 || running)
-		return rc;
+	if (j->h->services->state(j->h, j->name, &state, e) < 0)
+		return -1;
+	if (state.running)
+		return 0;
 	/* This only adds the reason from etcd's log. */
 	if (component_health_check_state(j->h, j->name, e) == 0)
 		(void)err_set(e, ERR_REMOTE, "%s: etcd exited",
 		              j->h->node->address);
-	j->data_fault = !out_of_memory && e->kind != ERR_STOPPED &&
-	           etcd_exit_blames_data((int)code, e->text);
+	j->data_fault = !state.out_of_memory && e->kind != ERR_STOPPED &&
+	           etcd_exit_blames_data((int)state.exit_code, e->text);
 	if (j->data_fault)
 		return -1;
-	return err_wrap(e, ETCD_EXIT_INCONCLUSIVE, (int)code);
+	return err_wrap(e, ETCD_EXIT_INCONCLUSIVE, (int)state.exit_code);
 }
 
 static int check_content(struct drill *j, struct err *e)
@@ -238,8 +216,8 @@ static int check_content(struct drill *j, struct err *e)
 
 static int drill_one(struct drill *j, struct err *e)
 {
-	struct docker *d = &j->h->docker;
-	int rc = docker_remove(d, j->name, e);
+	struct fleet_host *h = j->h;
+	int rc = h->services->remove(h, j->name, e);
 
 	if (rc == 0)
 		rc = create(j, e);
@@ -251,11 +229,11 @@ static int drill_one(struct drill *j, struct err *e)
 	if (rc == 0) {
 		reporter_change(&j->r.session.events, j->h->node->address,
 		                "etcd", "starting without network access");
-		rc = docker_start(d, j->name, e);
+		rc = h->services->start(h, j->name, e);
 	}
 	if (rc == 0)
 		rc = check_content(j, e);
-	docker_tidy(d, j->name);
+	h->services->discard(h, j->name);
 	return rc;
 }
 

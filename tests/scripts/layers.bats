@@ -62,6 +62,16 @@ finds() {
 	finds 'lib/db/raft/log.c:1: db/raft includes its neighbour backup/store: "backup/store/store.h"'
 }
 
+@test "only the Docker implementations may include Docker's headers" {
+	add lib/cluster/docker/docker.c '#include "cluster/docker/docker.h"'
+	add lib/cluster/hosts/transport_docker.h '#include "cluster/docker/docker.h"'
+	add lib/cluster/hosts/lease_docker.c '#include "cluster/hosts/transport_docker.h"'
+	add lib/cluster/hosts/fleet.h '#include "cluster/docker/docker.h"'
+	finds 'lib/cluster/hosts/fleet.h:1: "cluster/docker/docker.h" is for Docker implementations only'
+	add lib/cluster/hosts/fleet.h '#include "transport_docker.h"'
+	finds 'lib/cluster/hosts/fleet.h:1: "transport_docker.h" is for Docker implementations only'
+}
+
 @test "includes of a program and relative includes are reported" {
 	add restore/plan.h '#include "snapshotd/schedule.h"'
 	finds 'restore/plan.h:1: restore includes the program snapshotd: "snapshotd/schedule.h"'

@@ -43,11 +43,11 @@ static int push(void *arg, const void *data, size_t len, struct err *e)
 static void *request(void *arg)
 {
 	struct transfer *f = arg;
-	const struct docker_sink tar = { .write = push, .arg = f };
+	const struct stream_sink tar = { .write = push, .arg = f };
 	char path[600];
 
-	(void)snprintf(path, sizeof(path), "/host%s", f->d->path);
-	f->rc = agent_read(f->h, path, &tar, &f->err);
+	(void)snprintf(path, sizeof(path), AGENT_ROOT "%s", f->d->path);
+	f->rc = f->h->transport->read(f->h, NULL, path, &tar, &f->err);
 	(void)close(f->in);
 	return NULL;
 }

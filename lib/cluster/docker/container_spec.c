@@ -1,5 +1,4 @@
-/* container_spec.c - build the request that creates a container, and read an
- * existing container's configuration. */
+/* container_spec.c - build the request that creates a container. */
 #include "cluster/docker/container_spec.h"
 
 #include "util/formats/jsonout.h"
@@ -7,8 +6,6 @@
 /* CPU shares of a low-priority container. Process priorities are not enough,
  * because they apply only within one container. */
 enum { LOW_SHARES = 102 };
-
-/* ---- creating a container ---- */
 
 static void print_list(struct jsonout *o, const char *key,
                        const char *const *list)
@@ -103,23 +100,8 @@ struct container_spec container_spec_planned(
 		.host_pid = c->host_pid, .privileged = c->privileged,
 		.confined = c->confined, .restarts = c->runs,
 		.labels = {
-			/* RKE identifies its containers by this label. */
-			{ "io.rancher.rke.container.name", c->name },
+			{ CONTAINER_SPEC_NAME_LABEL, c->name },
 			{ DESIRED_DIGEST, files_digest },
 		},
 	};
-}
-
-/* ---- inspecting a container ---- */
-
-int container_spec_read(struct docker *d, const char *name,
-                        struct observed *out, struct err *e)
-{
-	struct buf text = BUF_INIT(OBSERVED_TEXT_MAX);
-	int rc = docker_inspect_text(d, name, &text, e);
-
-	if (rc == 0)
-		rc = observed_read(out, text.data, text.len, e);
-	buf_close(&text);
-	return rc;
 }

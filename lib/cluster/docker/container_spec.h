@@ -1,11 +1,12 @@
-/* container_spec.h - build the request that creates a container, and read an
- * existing container's configuration. */
+/* container_spec.h - build the request that creates a container. */
 #ifndef DOCKER_CONTAINER_SPEC_H
 #define DOCKER_CONTAINER_SPEC_H
 
 #include "cluster/docker/docker.h"
 #include "cluster/plan/desired.h"
-#include "cluster/plan/observed.h"
+
+/* RKE identifies its containers by this label. */
+#define CONTAINER_SPEC_NAME_LABEL "io.rancher.rke.container.name"
 
 /* Lists are NULL-terminated. A field that is NULL or 0 takes the default of
  * Docker or of the image. */
@@ -29,15 +30,10 @@ struct container_spec {
 
 /* Append the body of "POST /containers/create"; docker_create() sends it. */
 void container_spec_print(const struct container_spec *s, struct buf *out);
-/* Return the spec of a planned container. `group` comes from cgroup_of(). All
+/* Return the spec of a planned container. `group` is its parent cgroup. All
  * three arguments must outlive the spec. */
 struct container_spec container_spec_planned(
 	const struct desired_container *c, const char *files_digest,
 	const char *group);
-
-/* Inspect the container `name` and add it to `out`. Fails with ERR_MISSING if
- * it does not exist. Call observed_clear() even on failure. */
-int container_spec_read(struct docker *d, const char *name,
-                        struct observed *out, struct err *e) MUST_USE;
 
 #endif

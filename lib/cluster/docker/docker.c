@@ -31,8 +31,8 @@ static unsigned minor_of(const struct json *j, const char *key)
 	       : (unsigned)strtoul(text + 2, NULL, 10);
 }
 
-static void copy_string(const struct json *j, const char *key, char *out,
-                        size_t size)
+void docker_copy_text(const struct json *j, const char *key, char *out,
+                      size_t size)
 {
 	const char *text = json_text(json_member(j, key));
 
@@ -48,8 +48,8 @@ static int negotiate_version(struct docker *d, struct err *e)
 		return -1;
 	newest = minor_of(v, "ApiVersion");
 	oldest = minor_of(v, "MinAPIVersion");
-	copy_string(v, "Version", d->version, sizeof(d->version));
-	copy_string(v, "Arch", d->processor, sizeof(d->processor));
+	docker_copy_text(v, "Version", d->version, sizeof(d->version));
+	docker_copy_text(v, "Arch", d->processor, sizeof(d->processor));
 	d->oldest_api = oldest;
 	json_free(v);
 	chosen = newest < NEWEST ? newest : NEWEST;
@@ -99,14 +99,6 @@ int docker_inspect(struct docker *d, const char *name, struct json **out,
                    struct err *e)
 {
 	struct docker_call c = { .out = out };
-
-	return docker_call_for(d, &c, "/containers/", name, "/json", e);
-}
-
-int docker_inspect_text(struct docker *d, const char *name, struct buf *out,
-                        struct err *e)
-{
-	struct docker_call c = { .text = out };
 
 	return docker_call_for(d, &c, "/containers/", name, "/json", e);
 }
@@ -179,61 +171,11 @@ int docker_create_exclusive(struct docker *d, const char *name,
 	return 0;
 }
 
-static int post(struct docker *d, const char *name, const char *what,
-                struct err *e)
+int docker_start(struct docker *d, const char *name, struct err *e)
 {
 	struct docker_call c = { .method = "POST" };
 
-	return docker_call_for(d, &c, "/containers/", name, what, e);
-}
-
-int docker_start(struct docker *d, const char *name, struct err *e)
-{
-	return post(d, name, "/start", e);
-}
-
-int docker_stop(struct docker *d, const char *name, unsigned grace_s,
-                struct err *e)
-{
-	struct docker_call c = { .method = "POST", .extra_ms = grace_s * 1000 };
-	char what[32];
-
-	(void)snprintf(what, sizeof(what), "/stop?t=%u", grace_s);
-	return docker_call_for(d, &c, "/containers/", name, what, e);
-}
-
-int docker_signal(struct docker *d, const char *name, const char *signal,
-                  struct err *e)
-{
-	char what[32];
-
-	(void)snprintf(what, sizeof(what), "/kill?signal=%.8s", signal);
-	return post(d, name, what, e);
-}
-
-int docker_rename(struct docker *d, const char *name, const char *to,
-                  struct err *e)
-{
-	char what[200];
-
-	(void)snprintf(what, sizeof(what), "/rename?name=%.180s", to);
-	return post(d, name, what, e);
-}
-
-int docker_keep(struct docker *d, const char *name, _Bool keep, struct err *e)
-{
-	struct buf body = BUF_INIT(BUF_MAX_LINE);
-	struct docker_call c = { .method = "POST", .json = &body };
-	int rc;
-
-	buf_printf(&body, "{\"RestartPolicy\":{\"Name\":\"%s\"}}",
-	           keep ? "always" : "no");
-	rc = buf_check(&body, e);
-	if (rc == 0)
-		rc = docker_call_for(d, &c, "/containers/", name, "/update",
-		                     e);
-	buf_close(&body);
-	return rc;
+	return docker_call_for(d, &c, "/containers/", name, "/start", e);
 }
 
 /* Wait for a removal that an interrupted call has started. Do not remove the
@@ -356,16 +298,8 @@ static int archive(struct docker *d, struct docker_call *c, const char *name,
 	return rc;
 }
 
-int docker_get(struct docker *d, const char *name, const char *path,
-               struct buf *tar, struct err *e)
-{
-	struct docker_call c = { .text = tar };
-
-	return archive(d, &c, name, path, e);
-}
-
 int docker_read(struct docker *d, const char *name, const char *path,
-                const struct docker_sink *tar, struct err *e)
+                const struct stream_sink *tar, struct err *e)
 {
 	struct docker_call c = { .sink = tar };
 
@@ -373,7 +307,7 @@ int docker_read(struct docker *d, const char *name, const char *path,
 }
 
 int docker_put(struct docker *d, const char *name, const char *directory,
-               const struct docker_source *tar, struct err *e)
+               const struct stream_source *tar, struct err *e)
 {
 	struct docker_call c = { .method = "PUT", .tar = tar };
 

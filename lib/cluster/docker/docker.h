@@ -10,6 +10,7 @@
 #include <signal.h>
 
 #include "util/base/buf.h"
+#include "util/base/stream.h"
 #include "util/base/wait.h"
 #include "util/formats/json.h"
 
@@ -30,20 +31,6 @@ struct docker {
 };
 #define DOCKER_INIT { .http = NULL }
 
-/* The source of a request body. `read` fills up to `room` bytes and reports a
- * length of 0 at the end. */
-struct docker_source {
-	int (*read)(void *arg, void *to, size_t room, size_t *out_len,
-	            struct err *e);
-	void *arg;
-};
-
-/* The receiver of a response body. */
-struct docker_sink {
-	int (*write)(void *arg, const void *data, size_t len, struct err *e);
-	void *arg;
-};
-
 /* Connect to `socket` and negotiate the API version. Release the client with
  * docker_close(). */
 int docker_open(struct docker *d, const char *socket, const char *host,
@@ -52,15 +39,15 @@ void docker_close(struct docker *d);
 /* Turn the parse error in `e` into ERR_REMOTE, and return -1: a malformed
  * response must not pass for damaged data. */
 int docker_bad_response(const struct docker *d, struct err *e);
+/* Copy a string member of a response, or "" if there is none. */
+void docker_copy_text(const struct json *j, const char *key, char *out,
+                      size_t size);
 
 /* Get the output of `docker info` or `docker inspect`; free it with
  * json_free(). */
 int docker_info(struct docker *d, struct json **out, struct err *e) MUST_USE;
 int docker_inspect(struct docker *d, const char *name, struct json **out,
                    struct err *e) MUST_USE;
-/* Append the unparsed output of `docker inspect`. */
-int docker_inspect_text(struct docker *d, const char *name, struct buf *out,
-                        struct err *e) MUST_USE;
 /* List all containers, running or not, with their `Names` and `Labels`. */
 int docker_list(struct docker *d, struct json **out, struct err *e) MUST_USE;
 /* Check whether the container exists, running or not. */
@@ -75,20 +62,8 @@ int docker_create(struct docker *d, const char *name,
 int docker_create_exclusive(struct docker *d, const char *name,
                             const struct container_spec *spec,
                             char out_id[DOCKER_ID], struct err *e) MUST_USE;
-/* Start or stop a container; it is not an error if it is already in that state.
- * Docker kills a container that has not exited after `grace_s`. */
+/* It is not an error if the container is already running. */
 int docker_start(struct docker *d, const char *name, struct err *e) MUST_USE;
-int docker_stop(struct docker *d, const char *name, unsigned grace_s,
-                struct err *e) MUST_USE;
-/* Send a signal, such as "HUP", to the container's main process. */
-int docker_signal(struct docker *d, const char *name, const char *signal,
-                  struct err *e) MUST_USE;
-int docker_rename(struct docker *d, const char *name, const char *to,
-                  struct err *e) MUST_USE;
-/* Set the restart policy. With `keep`, Docker restarts the container whenever
- * it exits and when Docker itself starts. */
-int docker_keep(struct docker *d, const char *name, _Bool keep,
-                struct err *e) MUST_USE;
 /* Kill a container and remove it with its anonymous volumes. A missing
  * container is not an error. */
 int docker_remove(struct docker *d, const char *name, struct err *e) MUST_USE;
@@ -103,14 +78,11 @@ int docker_wait(struct docker *d, const char *name, enum wait_limit limit,
 enum { DOCKER_STDOUT = 1, DOCKER_STDERR = 2 };
 int docker_logs(struct docker *d, const char *name, unsigned which,
                 unsigned lines, struct buf *out, struct err *e) MUST_USE;
-/* Read the file or directory `path` of a container as a tar archive. */
-int docker_get(struct docker *d, const char *name, const char *path,
-               struct buf *tar, struct err *e) MUST_USE;
-/* Like docker_get(), but streamed, for files that are too large for memory. */
+/* Stream the file or directory `path` of a container as a tar archive. */
 int docker_read(struct docker *d, const char *name, const char *path,
-                const struct docker_sink *tar, struct err *e) MUST_USE;
+                const struct stream_sink *tar, struct err *e) MUST_USE;
 /* Extract a tar archive into a directory of a container. */
 int docker_put(struct docker *d, const char *name, const char *directory,
-               const struct docker_source *tar, struct err *e) MUST_USE;
+               const struct stream_source *tar, struct err *e) MUST_USE;
 
 #endif

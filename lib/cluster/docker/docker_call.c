@@ -23,7 +23,7 @@ struct transfer {
 static int on_data(void *arg, const void *data, size_t len, struct err *e)
 {
 	const struct transfer *b = arg;
-	const struct docker_sink *sink = b->c->sink;
+	const struct stream_sink *sink = b->c->sink;
 
 	/* The body of an error response must not end up in a file. */
 	if (sink != NULL && b->h->status < 300)
@@ -35,7 +35,7 @@ static int on_data(void *arg, const void *data, size_t len, struct err *e)
 static int on_body(void *arg, void *to, size_t room, size_t *out_len,
                    struct err *e)
 {
-	const struct docker_source *tar =
+	const struct stream_source *tar =
 		((const struct transfer *)arg)->c->tar;
 
 	return tar->read(tar->arg, to, room, out_len, e);

@@ -1,5 +1,4 @@
-/* docker_call.h - a single Docker API request, for use within this
- * directory. */
+/* docker_call.h - a single Docker API request. */
 #ifndef DOCKER_DOCKER_CALL_H
 #define DOCKER_DOCKER_CALL_H
 
@@ -20,10 +19,10 @@ struct docker_call {
 	const char *method;             /* NULL: GET */
 	const char *path;               /* without the version */
 	const struct buf *json;         /* request body, or */
-	const struct docker_source *tar;        /* streamed request body */
+	const struct stream_source *tar;        /* streamed request body */
 	const char *auth;               /* registry credentials */
 	struct buf *text;               /* receives the raw response, or */
-	const struct docker_sink *sink; /* the streamed response, or */
+	const struct stream_sink *sink; /* the streamed response, or */
 	struct json **out;              /* the parsed one; all NULL: discard */
 	enum docker_limit lasts;
 	unsigned extra_ms;              /* see enum docker_limit */

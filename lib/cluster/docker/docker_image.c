@@ -37,7 +37,7 @@ static int check_stream(const struct docker *d, const struct buf *text,
 }
 
 static int stream(struct docker *d, struct buf *path,
-                  const struct docker_source *tar, const char *auth,
+                  const struct stream_source *tar, const char *auth,
                   enum err_kind kind, struct err *e)
 {
 	struct buf text = BUF_INIT(DOCKER_ANSWER_MAX);
@@ -77,7 +77,7 @@ int docker_image_remove(struct docker *d, const char *image, struct err *e)
 	return -1;
 }
 
-int docker_image_load(struct docker *d, const struct docker_source *tar,
+int docker_image_load(struct docker *d, const struct stream_source *tar,
                       struct err *e)
 {
 	struct buf path = BUF_INIT(BUF_MAX_LINE);
@@ -111,7 +111,7 @@ static void append_name(struct buf *path, const char *image,
 }
 
 int docker_image_import(struct docker *d, const char *image, const char *change,
-                        const struct docker_source *tar, struct err *e)
+                        const struct stream_source *tar, struct err *e)
 {
 	struct buf path = BUF_INIT(BUF_MAX_LINE);
 

@@ -8,7 +8,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cluster/docker/docker_image.h"
 #include "util/base/digest.h"
 #include "util/base/proc.h"
 #include "util/pack/tarball.h"
@@ -255,64 +254,7 @@ void agent_bundle_tar_close(struct agent_bundle_tar *t)
 	tar_stream_close(&t->files);
 }
 
-/* ---- sending ---- */
-
-static _Bool has_image(struct fleet_host *h, const struct agent_bundle *o)
-{
-	struct err ignored = ERR_INIT;
-	struct json *j = NULL;
-	const char *label;
-	_Bool same;
-
-	if (docker_image_find(&h->docker, o->name, &j, &ignored) < 0)
-		return 0;
-	label = json_text(json_member(json_find(j, "Config.Labels"),
-	                              "lifeboat.digest"));
-	same = label != NULL && strcmp(label, o->digest) == 0;
-	json_free(j);
-	return same;
-}
-
-/* The local binaries must be able to run on the host. */
-static int check_architecture(const struct fleet_host *h, struct err *e)
-{
-#if defined(__x86_64__)
-	const char *local = "amd64";
-#elif defined(__aarch64__)
-	const char *local = "arm64";
-#else
-	const char *local = h->docker.processor;
-#endif
-
-	if (h->docker.processor[0] == '\0' ||
-	    strcmp(h->docker.processor, local) == 0)
-		return 0;
-	(void)err_set(e, ERR_REFUSED, "%s: the host's CPU architecture is %s, "
-	              "but the local Lifeboat binaries, which must run there, "
-	              "are built for %s", h->node->address, h->docker.processor,
-	              local);
-	return err_hint(e, "run Lifeboat on a machine with the same "
-	                "architecture as the hosts");
-}
-
 int agent_bundle_send(struct fleet_host *h, void *arg, struct err *e)
 {
-	const struct agent_bundle *o = arg;
-	struct agent_bundle_tar t;
-	const struct docker_source tar = {
-		.read = agent_bundle_tar_read, .arg = &t,
-	};
-	char label[100];
-	int rc;
-
-	if (check_architecture(h, e) < 0)
-		return -1;
-	if (has_image(h, o))
-		return 0;
-	(void)snprintf(label, sizeof(label), "LABEL lifeboat.digest=%s",
-	               o->digest);
-	agent_bundle_tar_open(&t, o);
-	rc = docker_image_import(&h->docker, o->name, label, &tar, e);
-	agent_bundle_tar_close(&t);
-	return rc;
+	return h->transport->install(h, arg, e);
 }

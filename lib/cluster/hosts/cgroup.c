@@ -1,4 +1,4 @@
-/* cgroup.c - the cgroup of the cluster's own containers on a host. */
+/* cgroup.c - remove the cgroup limits that an earlier kubelet set. */
 #include "cluster/hosts/cgroup.h"
 
 #include <stdio.h>
@@ -7,25 +7,6 @@
 #include "cluster/config/reservations.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/hosts/component.h"
-
-int cgroup_of(struct fleet_host *h, const char **out, struct err *e)
-{
-	struct json *info = NULL;
-	const char *driver;
-
-	if (h->group == NULL) {
-		if (docker_info(&h->docker, &info, e) < 0)
-			return -1;
-		driver = json_text(json_member(info, "CgroupDriver"));
-		h->group = driver != NULL && strcmp(driver, "systemd") == 0
-		           ? DESIRED_SLICE : "";
-		json_free(info);
-	}
-	*out = h->group;
-	return 0;
-}
-
-/* ---- removing obsolete limits ---- */
 
 /* A script for the host's shell. It also updates systemd, which would otherwise
  * restore the limits. It takes three arguments per cgroup: the name used in the

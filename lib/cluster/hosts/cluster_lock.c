@@ -2,14 +2,9 @@
  * whichever machine it is started on. */
 #include "cluster/hosts/cluster_lock.h"
 
-#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "cluster/hosts/lease.h"
 #include "util/base/wait.h"
-
-#define NAME "lifeboat-lock"
 
 /* The holder is reported only after this many tries, which take a second or
  * two: the lock of a run that has just exited is still being removed. */
@@ -20,74 +15,41 @@ struct lock_attempt {
 	unsigned role;                  /* of the hosts that carry the lock */
 	struct wait deadline;
 	unsigned tries;
-	char idle_id[DOCKER_ID];        /* a lock container that does not run */
+	char idle_id[TRANSPORT_LOCK_ID];        /* a lock that is not held */
 	struct wait idle;               /* until that counts as abandoned */
-};
-
-/* The lock container of one host. */
-struct holder {
-	_Bool exists, idle, is_this_run;
-	char id[DOCKER_ID];
-	char who[200];
 };
 
 /* ---- waiting for another run ---- */
 
-static int read_holder(struct fleet_host *h, struct holder *out, struct err *e)
-{
-	const struct json *labels;
-	const char *who, *id, *run_id;
-	struct json *j = NULL;
-
-	*out = (struct holder){ .who = "another run", .id = NAME };
-	if (docker_inspect(&h->docker, NAME, &j, e) < 0)
-		return e->kind == ERR_MISSING ? 0 : -1;
-	labels = json_find(j, "Config.Labels");
-	who = json_text(json_member(labels, LEASE_HOLDER_LABEL));
-	run_id = json_text(json_member(labels, LEASE_RUN_LABEL));
-	id = json_text(json_member(j, "Id"));
-	if (who != NULL)
-		(void)snprintf(out->who, sizeof(out->who), "%s", who);
-	if (id != NULL)
-		(void)snprintf(out->id, sizeof(out->id), "%s", id);
-	out->exists = 1;
-	out->is_this_run = run_id != NULL && strcmp(run_id, h->run_id) == 0;
-	out->idle = json_is_text(j, "State.Status", "created") ||
-	            json_is_text(j, "State.Status", "exited") ||
-	            json_is_text(j, "State.Status", "dead");
-	json_free(j);
-	return 0;
-}
-
-/* A run that is killed between creating and starting the container leaves it
- * behind.  If the removal fails, the wait for the holder times out. */
+/* A run that is killed while it takes the lock can leave it behind.  If the
+ * removal fails, the wait for the holder times out. */
 static void remove_if_abandoned(struct lock_attempt *a, struct fleet_host *h,
-                                const struct holder *holder)
+                                const struct transport_lock *lock)
 {
-	if (!holder->idle)
+	if (!lock->idle)
 		return;
-	if (strcmp(a->idle_id, holder->id) != 0) {
-		(void)strcpy(a->idle_id, holder->id);
+	if (strcmp(a->idle_id, lock->id) != 0) {
+		(void)strcpy(a->idle_id, lock->id);
 		a->idle = wait_begin_ms(wait_ms(WAIT_LOCK_START));
 	} else if (wait_left(&a->idle) == 0) {
-		docker_tidy(&h->docker, holder->id);
+		h->transport->break_lock(h, lock->id);
 		a->idle_id[0] = '\0';
 	}
 }
 
 /* Pause before the next attempt, or fail on a timeout or a signal. */
 static int wait_for(struct lock_attempt *a, struct fleet_host *h,
-                    const struct holder *holder, struct err *e)
+                    const struct transport_lock *lock, struct err *e)
 {
 	const volatile sig_atomic_t *stop = a->session->fleet.options.stop;
 
-	remove_if_abandoned(a, h, holder);
+	remove_if_abandoned(a, h, lock);
 	if (++a->tries == QUIET_TRIES)
 		reporter_warn(&a->session->events, h->node->address,
-		              "waiting for %s", holder->who);
+		              "waiting for %s", lock->holder);
 	if (!wait_more(&a->deadline)) {
 		(void)err_set(e, ERR_BUSY, "%s: the cluster is locked by %s",
-		              h->node->address, holder->who);
+		              h->node->address, lock->holder);
 		return err_hint(e, "try again when that command has finished");
 	}
 	if (stop != NULL && *stop != 0)
@@ -98,12 +60,12 @@ static int wait_for(struct lock_attempt *a, struct fleet_host *h,
 static int wait_until_free(struct lock_attempt *a, struct fleet_host *h,
                            struct err *e)
 {
-	struct holder holder;
+	struct transport_lock lock;
 
-	while (read_holder(h, &holder, e) == 0) {
-		if (!holder.exists)
+	while (h->transport->read_lock(h, &lock, e) == 0) {
+		if (!lock.exists)
 			return 0;
-		if (wait_for(a, h, &holder, e) < 0)
+		if (wait_for(a, h, &lock, e) < 0)
 			return -1;
 	}
 	return -1;
@@ -114,15 +76,16 @@ static int wait_until_free(struct lock_attempt *a, struct fleet_host *h,
 static int lock_host(struct lock_attempt *a, struct fleet_host *h,
                      struct err *e)
 {
-	struct holder holder;
+	struct transport_lock lock;
 
-	while (lease_hold(h, NAME, &h->claim, h->claim_id, e) < 0) {
-		if (e->kind != ERR_BUSY || read_holder(h, &holder, e) < 0)
+	while (h->transport->lock(h, e) < 0) {
+		if (e->kind != ERR_BUSY ||
+		    h->transport->read_lock(h, &lock, e) < 0)
 			return -1;
 		/* The cluster.yml lists this host under two addresses. */
-		if (holder.is_this_run)
+		if (lock.is_this_run)
 			return 0;
-		if (wait_for(a, h, &holder, e) < 0)
+		if (wait_for(a, h, &lock, e) < 0)
 			return -1;
 	}
 	return 0;
@@ -155,8 +118,8 @@ static int lock_all(struct lock_attempt *a, struct err *e)
 {
 	struct fleet_host *h;
 
-	/* The lock container needs Lifeboat's image.  Sending it would replace
-	 * the image that the holder is using, so wait for the holder first. */
+	/* The lock needs the agent bundle.  Sending it would replace the one
+	 * that the holder is using, so wait for the holder first. */
 	for (h = next_host(a, NULL); h != NULL; h = next_host(a, h))
 		if (wait_until_free(a, h, e) < 0)
 			return -1;
@@ -226,15 +189,4 @@ int cluster_lock_take(struct session *session, struct err *e)
 	if (e->kind == ERR_BUSY || e->kind == ERR_STOPPED)
 		return -1;
 	return err_wrap(e, "cannot lock the cluster");
-}
-
-int cluster_lock_drop(struct fleet_host *h, struct err *e)
-{
-	if (h->claim < 0)
-		return 0;
-	if (docker_remove(&h->docker, h->claim_id, e) < 0)
-		return -1;
-	(void)close(h->claim);
-	h->claim = -1;
-	return 0;
 }

@@ -1,9 +1,9 @@
 /* cluster_lock.h - a lock that lets only one run at a time change a cluster,
  * whichever machine it is started on.
  *
- * The lock is a held container (lease.h) named `lifeboat-lock` on every
- * reachable etcd host, and these must be a majority of the etcd hosts in
- * cluster.yml. With an external etcd, the control plane nodes are used instead.
+ * The transport locks every reachable etcd host, and these must be a majority
+ * of the etcd hosts in cluster.yml. With an external etcd, the control plane
+ * nodes are used instead.
  *
  * The majority excludes a run that reaches other hosts of the same cluster.yml.
  * Locking all reachable hosts also excludes a run whose cluster.yml lists fewer
@@ -20,7 +20,5 @@
  * that holder.  Any other error on a reachable host is a failure, too.  The
  * lock, or the part that was taken, is held until fleet_close(). */
 int cluster_lock_take(struct session *session, struct err *e) MUST_USE;
-/* Release the lock on one host early; does nothing on a host without it. */
-int cluster_lock_drop(struct fleet_host *h, struct err *e) MUST_USE;
 
 #endif

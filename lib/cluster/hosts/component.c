@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/docker/container_spec.h"
 #include "cluster/hosts/kubeadm_host.h"
 
 /* Find kubeadm's component of that name; *out is NULL if there is none. */
@@ -31,23 +30,23 @@ static int find_any(struct fleet_host *h, const char *name,
 static int find_active(struct fleet_host *h, const char *name,
                        const struct json **out, struct err *e)
 {
-	struct json *container = NULL;
+	struct observed container = OBSERVED_INIT;
 	struct err why = ERR_INIT;
+	int rc;
 
 	if (find_any(h, name, out, e) < 0)
 		return -1;
 	if (*out == NULL || json_is_text(*out, "State.Status", "running"))
 		return 0;
-	if (docker_inspect(&h->docker, name, &container, &why) < 0 &&
-	    why.kind != ERR_MISSING) {
-		*e = why;
-		return -1;
-	}
-	if (json_is_text(container, "State.Status", "running") ||
-	    json_is_text(container, "HostConfig.RestartPolicy.Name", "always"))
+	rc = h->services->read(h, name, &container, &why);
+	if (rc == 0 && (strcmp(container.list[0].state, "running") == 0 ||
+	                strcmp(container.list[0].restart, "always") == 0))
 		*out = NULL;
-	json_free(container);
-	return 0;
+	observed_clear(&container);
+	if (rc == 0 || why.kind == ERR_MISSING)
+		return 0;
+	*e = why;
+	return -1;
 }
 
 int component_is_kubeadms(struct fleet_host *h, const char *name, _Bool *out,
@@ -65,7 +64,7 @@ int component_has(struct fleet_host *h, const char *name, _Bool *out,
 {
 	if (component_is_kubeadms(h, name, out, e) < 0)
 		return -1;
-	return *out ? 0 : docker_has(&h->docker, name, out, e);
+	return *out ? 0 : h->services->has(h, name, out, e);
 }
 
 int component_read(struct fleet_host *h, const char *name, struct observed *out,
@@ -78,7 +77,7 @@ int component_read(struct fleet_host *h, const char *name, struct observed *out,
 	if (rc < 0)
 		return -1;
 	if (j == NULL)
-		return container_spec_read(&h->docker, name, out, e);
+		return h->services->read(h, name, out, e);
 	json_print(j, &text, 0);
 	rc = buf_check(&text, e) < 0 ? -1
 	     : observed_read(out, text.data, text.len, e);
@@ -110,9 +109,9 @@ int component_stop(struct fleet_host *h, const char *name, unsigned grace_s,
 		return -1;
 	if (kubeadm)
 		return kubeadm_host_call(h, "stop", name, seconds, NULL, e);
-	if (docker_keep(&h->docker, name, 0, e) < 0)
+	if (h->services->enable(h, name, 0, e) < 0)
 		return -1;
-	return docker_stop(&h->docker, name, grace_s, e);
+	return h->services->stop(h, name, grace_s, e);
 }
 
 int component_pause(struct fleet_host *h, const char *name, unsigned grace_s,
@@ -123,7 +122,7 @@ int component_pause(struct fleet_host *h, const char *name, unsigned grace_s,
 	if (component_is_kubeadms(h, name, &kubeadm, e) < 0)
 		return -1;
 	if (!kubeadm)
-		return docker_stop(&h->docker, name, grace_s, e);
+		return h->services->stop(h, name, grace_s, e);
 	if (strcmp(name, "kubelet") != 0)
 		return component_stop(h, name, grace_s, e);
 	return kubeadm_host_call(h, "pause", NULL, NULL, NULL, e);
@@ -137,9 +136,9 @@ int component_start(struct fleet_host *h, const char *name, struct err *e)
 		return -1;
 	if (kubeadm)
 		return kubeadm_host_call(h, "start", name, NULL, NULL, e);
-	if (docker_keep(&h->docker, name, 1, e) < 0)
+	if (h->services->enable(h, name, 1, e) < 0)
 		return -1;
-	return docker_start(&h->docker, name, e);
+	return h->services->start(h, name, e);
 }
 
 /* Remove the container first, because it would become the active component once
@@ -149,7 +148,7 @@ int component_remove(struct fleet_host *h, const char *name, struct err *e)
 	const struct json *j = NULL;
 
 	if (find_any(h, name, &j, e) < 0 ||
-	    docker_remove(&h->docker, name, e) < 0)
+	    h->services->remove(h, name, e) < 0)
 		return -1;
 	return j == NULL ? 0
 	       : kubeadm_host_call(h, "remove", name, NULL, NULL, e);

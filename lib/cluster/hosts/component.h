@@ -18,7 +18,8 @@ int component_has(struct fleet_host *h, const char *name, _Bool *out,
                   struct err *e) MUST_USE;
 int component_runs(struct fleet_host *h, const char *name, _Bool *out,
                    struct err *e) MUST_USE;
-/* As container_spec_read(). */
+/* Add the component's settings to `out`, or fail with ERR_MISSING. Call
+ * observed_clear() even on failure. */
 int component_read(struct fleet_host *h, const char *name, struct observed *out,
                    struct err *e) MUST_USE;
 

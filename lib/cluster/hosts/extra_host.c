@@ -4,8 +4,6 @@
 
 #include <string.h>
 
-#include "cluster/hosts/orphans.h"
-
 static const struct config_node *first_control_plane(const struct config *c)
 {
 	for (size_t i = 0; i < c->count; i++)
@@ -39,7 +37,8 @@ int extra_host_open(struct extra_host *l, const struct session *session,
 		return -1;
 	if (!o.changes)
 		return 0;
-	return orphans_remove(l->fleet.hosts, &session->events, e);
+	return l->fleet.hosts->transport->remove_orphans(l->fleet.hosts,
+	                                                 &session->events, e);
 }
 
 void extra_host_close(struct extra_host *l)

@@ -128,18 +128,18 @@ static int fetch(struct fleet_host *h, const char *path, struct buf *tar,
 	static const char *const containers[] = {
 		"kubelet", "etcd", DESIRED_BALANCER,
 	};
-	const struct docker_sink to = { .write = buf_collect, .arg = tar };
+	const struct stream_sink to = { .write = buf_collect, .arg = tar };
 	char there[400];
 	int rc = -1;
 
 	/* With kubeadm there may be no such container, or only ones that mount
 	 * the old files. */
-	(void)snprintf(there, sizeof(there), "/host%s", path);
+	(void)snprintf(there, sizeof(there), AGENT_ROOT "%s", path);
 	if (h->kubeadm)
-		return agent_read(h, there, &to, e);
+		return h->transport->read(h, NULL, there, &to, e);
 	for (int i = 0; i < 3 && rc < 0; i++) {
 		buf_clear(tar);
-		rc = docker_get(&h->docker, containers[i], path, tar, e);
+		rc = h->transport->read(h, containers[i], path, &to, e);
 		if (rc < 0 && e->kind != ERR_MISSING)
 			break;
 	}
@@ -181,12 +181,13 @@ int file_sync_read_host(struct fleet_host *h, const char *prefix,
                         const char *inside, struct buf *out, struct err *e)
 {
 	struct buf tar = BUF_INIT(BUF_MAX_STATE);
-	const struct docker_sink to = { .write = buf_collect, .arg = &tar };
+	const struct stream_sink to = { .write = buf_collect, .arg = &tar };
 	char path[400];
 	int rc;
 
-	(void)snprintf(path, sizeof(path), "/host%.150s%.200s", prefix, inside);
-	rc = agent_read(h, path, &to, e);
+	(void)snprintf(path, sizeof(path), AGENT_ROOT "%.150s%.200s", prefix,
+	               inside);
+	rc = h->transport->read(h, NULL, path, &to, e);
 	if (rc == 0)
 		rc = extract_file(&tar, out, e);
 	file_wipe(&tar);
@@ -228,11 +229,11 @@ static int send(struct fleet_host *h, const struct list *l, _Bool plugins,
                 _Bool *out_changed, struct err *e)
 {
 	static const char *const args[] = {
-		"install", "/stage", "/host", NULL,
+		"install", "/stage", AGENT_ROOT, NULL,
 	};
 	/* The CNI plugins are in our image, at /cni. */
 	static const char *const with_plugins[] = {
-		"install", "/cni", "/stage", "/host", NULL,
+		"install", "/cni", "/stage", AGENT_ROOT, NULL,
 	};
 	struct memtar p = MEMTAR_INIT;
 	const struct agent o = {
@@ -388,8 +389,9 @@ static int find_ca_key(struct fleet_host *h, const struct node_files *files,
 	int found = -1;
 
 	if (!node_files_have(files, CA_KEY) &&
-	    (docker_has(&h->docker, "kubelet", &kubelet, e) < 0 ||
-	     (kubelet && agent_find(h, "kubelet", key, 1, &found, e) < 0)))
+	    (h->services->has(h, "kubelet", &kubelet, e) < 0 ||
+	     (kubelet &&
+	      h->transport->find(h, "kubelet", key, 1, &found, e) < 0)))
 		return -1;
 	*out = found == 0;
 	return 0;

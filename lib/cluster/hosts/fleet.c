@@ -7,10 +7,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include "cluster/hosts/fleet_connect.h"
-#include "cluster/hosts/lease.h"
 #include "util/base/parallel.h"
 #include "util/base/wait.h"
 
@@ -29,9 +27,6 @@ static int make_dirs(struct fleet *f, struct err *e)
 		(void)snprintf(h->dir, sizeof(h->dir), "%s/%zu", f->dir.path,
 		               i);
 		(void)snprintf(h->run_id, sizeof(h->run_id), "%s", run_id);
-		(void)snprintf(h->helper, sizeof(h->helper), "%s%s",
-		               h->exclusive ? FLEET_HELPER_EXCLUSIVE
-		               : FLEET_HELPER_SHARED, run_id);
 		if (mkdir(h->dir, 0700) < 0)
 			return err_sys(e, "cannot create directory '%s'",
 			               h->dir);
@@ -39,20 +34,11 @@ static int make_dirs(struct fleet *f, struct err *e)
 	return 0;
 }
 
-/* A fleet_step. A host whose Docker does not respond is treated as down. */
-static int open_docker(struct fleet_host *h, void *arg, struct err *e)
+static int open_transport(struct fleet_host *h, void *arg, struct err *e)
 {
-	const struct fleet *f = arg;
-	char path[108];
-
-	ssh_socket(h->dir, FLEET_DOCKER, path);
-	if (docker_open(&h->docker, path, h->node->address, f->options.stop,
-	                e) == 0)
-		return 0;
-	/* ssh may have printed why the connection to Docker was refused. */
-	(void)ssh_refused(&h->ssh, e);
-	h->up = 0;
-	return -1;
+	(void)arg;
+	h->up = h->transport->open(h, e) == 0;
+	return h->up ? 0 : -1;
 }
 
 int fleet_open(struct fleet *f, const struct config *c,
@@ -68,24 +54,22 @@ int fleet_open(struct fleet *f, const struct config *c,
 	for (size_t i = 0; i < f->count; i++)
 		f->hosts[i] = (struct fleet_host){
 			.node = &c->nodes[i], .number = i, .ssh = SSH_INIT,
-			.claim = -1, .exclusive = o->changes,
+			.stop = o->stop, .exclusive = o->changes,
 			.kubeadm = o->kubeadm &&
 			           c->nodes[i].roles != CONFIG_BALANCER,
 		};
 	if (make_dirs(f, e) < 0 || fleet_connect(f, e) < 0)
 		return -1;
-	(void)fleet_each(f, ~0U, open_docker, f);
+	(void)fleet_each(f, ~0U, open_transport, NULL);
 	return 0;
 }
 
 void fleet_close(struct fleet *f)
 {
 	for (size_t i = 0; f->hosts != NULL && i < f->count; i++) {
-		lease_release(&f->hosts[i]);
-		if (f->hosts[i].claim >= 0)
-			(void)close(f->hosts[i].claim);
+		if (f->hosts[i].transport != NULL)
+			f->hosts[i].transport->close(&f->hosts[i]);
 		json_free(f->hosts[i].look);
-		docker_close(&f->hosts[i].docker);
 		proc_dismiss(&f->hosts[i].ssh.proc);
 	}
 	for (size_t i = 0; f->hosts != NULL && i < f->count; i++)

@@ -6,10 +6,15 @@
 #ifndef HOSTS_FLEET_H
 #define HOSTS_FLEET_H
 
+#include <signal.h>
+
 #include "cluster/config/config.h"
-#include "cluster/docker/docker.h"
+#include "cluster/hosts/image_store.h"
+#include "cluster/hosts/service_manager.h"
 #include "cluster/hosts/ssh.h"
+#include "cluster/hosts/transport.h"
 #include "util/files/tempdir.h"
+#include "util/formats/json.h"
 
 /* The SSH tunnels to each host. The socket in `dir` is named by this number. */
 enum fleet_tunnel {
@@ -19,26 +24,18 @@ enum fleet_tunnel {
 	FLEET_TUNNELS,
 };
 
-/* A run's helper container is named by one of these prefixes and the run ID:
- * the first if the run holds the cluster lock, the second if it only reads. */
-#define FLEET_HELPER "lifeboat-onhost"
-#define FLEET_HELPER_EXCLUSIVE FLEET_HELPER "-"
-#define FLEET_HELPER_SHARED FLEET_HELPER "."
-
 struct fleet_host {
 	const struct config_node *node;
 	size_t number;                  /* index in cluster.yml */
 	struct ssh ssh;
-	struct docker docker;
+	const struct transport *transport;
+	const struct service_manager *services;
+	const struct image_store *images;
+	void *link;                     /* private to those three */
+	const volatile sig_atomic_t *stop;      /* or NULL */
 	char dir[96];                   /* directory of its sockets */
-	char run_id[16];                /* random suffix of container names */
+	char run_id[16];                /* random; unique to this run */
 	_Bool exclusive;                /* the run takes the cluster lock */
-	char helper[40];                /* name of the helper container */
-	const char *group;              /* cached by cgroup_of(), or NULL */
-	int claim;                      /* holds the cluster lock, or -1 */
-	char claim_id[DOCKER_ID];       /* the container that `claim` holds */
-	char lease[40];                 /* its name, or "" (lease.h) */
-	int lease_fd;
 	_Bool kubeadm;                  /* kubeadm may run components here */
 	struct json *look;              /* cached by kubeadm_host_look() */
 	_Bool up;

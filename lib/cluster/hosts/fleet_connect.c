@@ -151,6 +151,9 @@ int fleet_connect(struct fleet *f, struct err *e)
 	for (size_t i = 0; i < f->count; i++) {
 		struct fleet_host *h = &f->hosts[i];
 
+		h->transport = &transport_docker;
+		h->services = &service_manager_docker;
+		h->images = &image_store_docker;
 		q.all[i] = (struct connection){
 			.host = h, .login = SSH_CONFIG_INIT,
 			.phase = f->options.roles == 0 ||

@@ -7,8 +7,9 @@
 
 #include "cluster/hosts/fleet.h"
 
-/* Connect to each host that f->options selects. Fails only if out of memory;
- * check `up` and `err` of each host. */
+/* Choose each host's transport, service manager and image store, and log in to
+ * those that f->options selects. Fails only if out of memory; check `up` and
+ * `err` of each host. */
 int fleet_connect(struct fleet *f, struct err *e) MUST_USE;
 
 #endif

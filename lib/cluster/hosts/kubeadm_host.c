@@ -185,13 +185,3 @@ int kubeadm_host_lacks(struct fleet_host *h, const char *runtime,
 	strvec_clear(&args);
 	return rc;
 }
-
-int kubeadm_host_import(struct fleet_host *h, const char *runtime,
-                        const char *image, struct err *e)
-{
-	const char *const words[] = { runtime, image, NULL };
-
-	return agent_shell(h, "docker save \"$2\" | ctr --address "
-	                   "\"${1#unix://}\" --namespace k8s.io images import "
-	                   "- >/dev/null", words, e);
-}

@@ -33,8 +33,5 @@ int kubeadm_host_phase(struct fleet_host *h, const struct buf *config,
 int kubeadm_host_lacks(struct fleet_host *h, const char *runtime,
                        const struct strvec *images, struct buf *out,
                        struct err *e) MUST_USE;
-/* Copy an image from the host's Docker to its containerd. */
-int kubeadm_host_import(struct fleet_host *h, const char *runtime,
-                        const char *image, struct err *e) MUST_USE;
 
 #endif

@@ -1,6 +1,8 @@
 /* ownership.c - determine which cluster a host belongs to. */
 #include "cluster/hosts/ownership.h"
 
+#include <string.h>
+
 #include "cluster/hosts/agent.h"
 #include "cluster/hosts/file_sync.h"
 #include "cluster/hosts/kubeadm_host.h"
@@ -12,20 +14,20 @@ int ownership_kubeadm(struct fleet_host *h, const char **out, struct err *e)
 	/* Kubelet containers, like our helper, mount the host's /etc at
 	 * /host/etc. */
 	static const char *const files[] = {
-		"/host/etc/kubernetes/manifests/etcd.yaml",
-		"/host/etc/kubernetes/manifests/kube-apiserver.yaml",
-		"/host/etc/kubernetes/kubelet.conf",
+		AGENT_ROOT "/etc/kubernetes/manifests/etcd.yaml",
+		AGENT_ROOT "/etc/kubernetes/manifests/kube-apiserver.yaml",
+		AGENT_ROOT "/etc/kubernetes/kubelet.conf",
 	};
 	_Bool kubelet = 0;
 	int found = -1;
 
 	/* If a kubelet container exists, kubelet.conf alone is not evidence:
 	 * kubeadm may have left it behind. */
-	if (docker_has(&h->docker, "kubelet", &kubelet, e) < 0 ||
-	    agent_find(h, kubelet ? "kubelet" : NULL, files, kubelet ? 2 : 3,
-	               &found, e) < 0)
+	if (h->services->has(h, "kubelet", &kubelet, e) < 0 ||
+	    h->transport->find(h, kubelet ? "kubelet" : NULL, files,
+	                       kubelet ? 2 : 3, &found, e) < 0)
 		return -1;
-	*out = found < 0 ? NULL : files[found] + 5;
+	*out = found < 0 ? NULL : files[found] + strlen(AGENT_ROOT);
 	return 0;
 }
 
@@ -75,8 +77,7 @@ static int read_ca(struct fleet_host *h, _Bool include_leftover,
 	_Bool kubelet = 0;
 
 	if (kubeadm_host_look(h, &look, e) < 0 ||
-	    (look != NULL && docker_has(&h->docker, "kubelet", &kubelet,
-	                                e) < 0))
+	    (look != NULL && h->services->has(h, "kubelet", &kubelet, e) < 0))
 		return -1;
 	text = json_text(json_member(look, "authority"));
 	if (text != NULL && (include_leftover ||
@@ -116,7 +117,7 @@ static int send_image(struct fleet_host *h, void *arg, struct err *e)
 {
 	_Bool kubelet = 0;
 
-	if (docker_has(&h->docker, "kubelet", &kubelet, e) < 0)
+	if (h->services->has(h, "kubelet", &kubelet, e) < 0)
 		return -1;
 	return kubelet ? 0 : agent_bundle_send(h, arg, e);
 }

@@ -15,7 +15,6 @@
 #include "cluster/hosts/cluster_lock.h"
 #include "cluster/hosts/component.h"
 #include "cluster/hosts/kubeadm_host.h"
-#include "cluster/hosts/orphans.h"
 #include "cluster/hosts/ownership.h"
 #include "cluster/plan/host_facts.h"
 #include "util/base/clock.h"
@@ -75,11 +74,11 @@ static int inspect_host(struct fleet_host *h, void *arg, struct err *e)
 	struct config_host *out = &s->c.nodes[h->number].host;
 	struct observed runs = OBSERVED_INIT;
 	const struct json *look = NULL;
-	struct json *info = NULL;
-	int rc = docker_info(&h->docker, &info, e);
+	struct transport_facts facts;
+	int rc = h->transport->facts(h, &facts, e);
 
 	if (rc == 0 && h->exclusive)
-		rc = orphans_remove(h, &s->events, e);
+		rc = h->transport->remove_orphans(h, &s->events, e);
 	if (rc == 0 && h->kubeadm)
 		rc = agent_bundle_send(h, &s->own, e) < 0 ? -1
 		     : kubeadm_host_look(h, &look, e);
@@ -89,11 +88,11 @@ static int inspect_host(struct fleet_host *h, void *arg, struct err *e)
 			rc = -1;
 	if (rc == 0) {
 		host_facts_by_containers(out, &runs);
-		host_facts_by_docker(out, info);
+		host_facts_by_docker(out, facts.docker_root,
+		                     facts.cgroup_driver, facts.architecture);
 		host_facts_by_agent(out, look);
 	}
 	h->up = rc == 0;
-	json_free(info);
 	observed_clear(&runs);
 	return rc;
 }

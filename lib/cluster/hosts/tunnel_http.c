@@ -199,7 +199,7 @@ static int run(const struct fleet_host *h, struct http *http,
 		call.body = c->body->data;
 		call.body_len = c->body->len;
 	}
-	rc = http_run(http, &call, h->docker.stop, e);
+	rc = http_run(http, &call, h->stop, e);
 	c->status = call.status;
 	if (rc == 0 && c->status >= 400)
 		rc = status_error(name, c, response, e);

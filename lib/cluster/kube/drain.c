@@ -4,10 +4,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/docker/docker_call.h"
 #include "cluster/kube/kube_api.h"
 #include "util/base/wait.h"
 #include "util/formats/jsonout.h"
+#include "util/net/url.h"
 
 /* Marks the nodes that Lifeboat cordoned; it uncordons only those. */
 #define CORDONED "lifeboat.closed"
@@ -70,9 +70,9 @@ static int evict(const struct session *session, const struct json *pod,
 	int rc;
 
 	buf_puts(&path, "/api/v1/namespaces/");
-	docker_call_escape(&path, namespace == NULL ? "" : namespace);
+	url_escape(&path, namespace == NULL ? "" : namespace, "/");
 	buf_puts(&path, "/pods/");
-	docker_call_escape(&path, name == NULL ? "" : name);
+	url_escape(&path, name == NULL ? "" : name, "/");
 	buf_puts(&path, "/eviction");
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "apiVersion", session->k.version.minor < POLICY_V1_SINCE

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/docker/docker_call.h"
 #include "cluster/kube/kube_api.h"
 #include "util/base/wait.h"
+#include "util/net/url.h"
 
 /* ---- finding an object's API path ---- */
 
@@ -58,11 +58,11 @@ static int find_path(const struct session *session, const struct kube_object *o,
 	buf_puts(out, base);
 	if (namespaced) {
 		buf_puts(out, "/namespaces/");
-		docker_call_escape(out, o->space[0] == '\0' ? "default"
-		                   : o->space);
+		url_escape(out, o->space[0] == '\0' ? "default"
+		           : o->space, "/");
 	}
 	buf_printf(out, "/%s/", plural);
-	docker_call_escape(out, o->name);
+	url_escape(out, o->name, "/");
 	return buf_check(out, e);
 }
 

@@ -16,7 +16,7 @@ struct survey {
 static int check_data(struct fleet_host *h, struct survey *j, struct err *e)
 {
 	struct etcd_paths planned;
-	const char *const args[] = { "look", "/host", planned.data, NULL };
+	const char *const args[] = { "look", AGENT_ROOT, planned.data, NULL };
 	const struct agent o = { .args = args };
 	struct json *host = NULL;
 	_Bool data = 0;

@@ -16,7 +16,7 @@ struct etcd_client *member_client(const struct fleet_host *h,
 	const struct etcd_client_options o = {
 		.endpoints = url, .unix_socket = socket,
 		.ca_file = id->etcd.ca.path, .cert_file = id->etcd.cert.path,
-		.key_file = id->etcd.key.path, .stop = h->docker.stop,
+		.key_file = id->etcd.key.path, .stop = h->stop,
 	};
 
 	ssh_socket(h->dir, FLEET_ETCD, socket);
@@ -121,7 +121,7 @@ int member_swap(struct fleet_host *h, const struct member *m, const char *what,
 	};
 	const struct agent o = { .args = args };
 
-	(void)snprintf(data, sizeof(data), "/host%s", m->is.data);
-	(void)snprintf(wal, sizeof(wal), "/host%s", m->is.wal);
+	(void)snprintf(data, sizeof(data), AGENT_ROOT "%s", m->is.data);
+	(void)snprintf(wal, sizeof(wal), AGENT_ROOT "%s", m->is.wal);
 	return agent_run(h, &o, output, e);
 }

@@ -33,25 +33,24 @@ static int remove_containers(struct cleanup *j, struct fleet_host *h,
                              struct err *e)
 {
 	struct desired d = { .count = 0 };
-	struct json *all = NULL;
+	struct service_names names = { .all = STRVEC_INIT };
 	int rc = desired_node(&j->session->c, &j->session->k, h->number, &d, e);
 
 	if (rc == 0)
-		rc = docker_list(&h->docker, &all, e);
-	for (size_t i = 0; rc == 0 && i < json_count(all); i++) {
-		const char *name = json_text(json_find(json_item(all, i),
-		                                       "Names[0]"));
+		rc = h->services->list(h, &names, e);
+	for (size_t i = 0; rc == 0 && i < names.all.count; i++) {
+		const char *name = names.all.list[i];
 		const struct desired_container *want;
 
-		if (name == NULL || !drift_is_rke(++name))
+		if (!drift_is_rke(name))
 			continue;
 		want = desired_find(&d, name);
 		if (want != NULL && want->kind == DESIRED_CONTAINER)
 			continue;
 		report(j, h->node->address, name);
-		rc = j->dry ? 0 : docker_remove(&h->docker, name, e);
+		rc = j->dry ? 0 : h->services->remove(h, name, e);
 	}
-	json_free(all);
+	service_names_clear(&names);
 	desired_clear(&d);
 	return rc;
 }

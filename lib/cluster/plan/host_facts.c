@@ -38,17 +38,14 @@ void host_facts_by_containers(struct config_host *h, const struct observed *r)
 	}
 }
 
-void host_facts_by_docker(struct config_host *h, const struct json *info)
+void host_facts_by_docker(struct config_host *h, const char *root,
+                          const char *cgroup_driver, const char *architecture)
 {
-	const char *root = json_text(json_member(info, "DockerRootDir"));
-	const char *arch = json_text(json_member(info, "Architecture"));
-	const char *driver = json_text(json_member(info, "CgroupDriver"));
-
-	h->docker_systemd = driver != NULL && strcmp(driver, "systemd") == 0;
-	if (root != NULL)
+	h->docker_systemd = strcmp(cgroup_driver, "systemd") == 0;
+	if (root[0] != '\0')
 		(void)snprintf(h->docker_root, sizeof(h->docker_root), "%s",
 		               root);
-	h->arm64 = arch != NULL && strcmp(arch, "aarch64") == 0;
+	h->arm64 = strcmp(architecture, "aarch64") == 0;
 }
 
 void host_facts_by_agent(struct config_host *h, const struct json *report)

@@ -8,8 +8,9 @@
 
 /* Use the host's containers, if it has any. */
 void host_facts_by_containers(struct config_host *h, const struct observed *r);
-/* Use the output of `docker info`. */
-void host_facts_by_docker(struct config_host *h, const struct json *info);
+/* Use values of `docker info`, which are "" if unknown. */
+void host_facts_by_docker(struct config_host *h, const char *root,
+                          const char *cgroup_driver, const char *architecture);
 /* Use the output of `lifeboat-onhost kubeadm look`, which may be NULL. */
 void host_facts_by_agent(struct config_host *h, const struct json *report);
 

@@ -27,7 +27,8 @@ enum { SYNC_SLOW_US = 10000, SKEW_MS = 500, SKEW_BAD_MS = 60000,
 enum { ETCD, API_SERVER, KUBELET, COMPONENTS };
 
 struct facts {
-	struct json *host, *docker;     /* from lifeboat-onhost and Docker */
+	struct json *host;              /* from lifeboat-onhost */
+	struct transport_facts system;
 	int64_t skew_ms;                /* beyond the request's duration */
 	_Bool runs[COMPONENTS];
 	struct etcd_paths etcd;         /* where its data would be stored */
@@ -71,17 +72,15 @@ static int find_components(struct fleet_host *h, struct facts *f, struct err *e)
 }
 
 /* The host read its clock between our two readings. */
-static int read_docker(struct fleet_host *h, struct facts *f, struct err *e)
+static int read_system(struct fleet_host *h, struct facts *f, struct err *e)
 {
-	struct err ignored = ERR_INIT;
 	int64_t before = clock_wall_ns(), after, there;
-	const char *text;
 
-	if (docker_info(&h->docker, &f->docker, e) < 0)
+	if (h->transport->facts(h, &f->system, e) < 0)
 		return -1;
 	after = clock_wall_ns();
-	text = json_text(json_member(f->docker, "SystemTime"));
-	if (text == NULL || clock_parse(text, &there, &ignored) != 0)
+	there = f->system.now_ns;
+	if (there == 0)
 		return 0;
 	if (there < before)
 		f->skew_ms = (there - before) / 1000000;
@@ -99,17 +98,15 @@ static int read_host_facts(const struct preflight *j, struct fleet_host *h,
 {
 	struct facts *f = &j->of[h->number];
 	const char *args[] = {
-		"look", "/host", f->etcd.data, "/var/lib/docker",
+		"look", AGENT_ROOT, f->etcd.data, "/var/lib/docker",
 		"/opt/rke/etcd-snapshots", NULL,
 	};
 	const struct agent o = { .args = args };
-	const char *root;
 
 	if (etcd_paths_planned(&f->etcd, j->f->c, j->k, h->number, e) < 0)
 		return -1;
-	root = json_text(json_member(f->docker, "DockerRootDir"));
-	if (root != NULL)
-		args[3] = root;
+	if (f->system.docker_root[0] != '\0')
+		args[3] = f->system.docker_root;
 	return agent_ask(h, &o, &f->host, e);
 }
 
@@ -118,7 +115,7 @@ static int read_all(struct fleet_host *h, void *arg, struct err *e)
 	const struct preflight *j = arg;
 	struct facts *f = &j->of[h->number];
 
-	if (read_docker(h, f, e) < 0 || find_components(h, f, e) < 0 ||
+	if (read_system(h, f, e) < 0 || find_components(h, f, e) < 0 ||
 	    (!h->kubeadm && ownership_kubeadm(h, &f->kubeadm, e) < 0))
 		return -1;
 	return read_host_facts(j, h, e);
@@ -135,7 +132,7 @@ static int read_running_host(struct fleet_host *h, void *arg, struct err *e)
 	const struct preflight *j = arg;
 	struct facts *f = &j->of[h->number];
 
-	if (read_docker(h, f, e) < 0 ||
+	if (read_system(h, f, e) < 0 ||
 	    component_has(h, components[KUBELET], &f->runs[KUBELET], e) < 0)
 		return -1;
 	if (f->runs[KUBELET] || !is_node(h))
@@ -292,11 +289,11 @@ static void check_machine_id(const struct preflight *j, size_t host)
 static void check_driver(const struct preflight *j, size_t host,
                          const struct facts *f)
 {
-	const char *have = json_text(json_member(f->docker, "CgroupDriver"));
+	const char *have = f->system.cgroup_driver;
 	const char *want = config_text(j->f->c, "services.kubelet.extra_args."
 	                               "cgroup-driver");
 
-	if (!j->k->kubeadm && have != NULL && want[0] != '\0' &&
+	if (!j->k->kubeadm && have[0] != '\0' && want[0] != '\0' &&
 	    strcmp(have, want) != 0)
 		note(j, host, DIAG_WARNING, "the kubelet uses Docker's cgroup "
 		     "driver, %s; cgroup-driver in extra_args (%s) is ignored",
@@ -335,29 +332,30 @@ static void check_limit(const struct preflight *j, size_t host,
 
 /* The kubelet talks to Docker through cri-dockerd from rke-tools. Versions
  * before 0.3.16 support the Docker API only up to 1.43. */
-_Bool preflight_old_tools(const struct docker *d, const struct k8s_release *k,
-                          char out[PREFLIGHT_TEXT])
+_Bool preflight_old_tools(const struct transport_facts *d,
+                          const struct k8s_release *k, char out[PREFLIGHT_TEXT])
 {
 	enum { KNOWN_API = 43, NEWER_TOOLS = 108 };
 	const char *image = k->images[K8S_RELEASE_TOOLS];
 	struct version v;
 
-	if (d->oldest_api <= KNOWN_API || strstr(image, "/rke-tools:") ==
-	    NULL || !version_of_image(image, &v) || v.major > 0 ||
-	    v.minor > 1 || v.patch >= NEWER_TOOLS)
+	if (d->docker_oldest_api <= KNOWN_API ||
+	    strstr(image, "/rke-tools:") == NULL ||
+	    !version_of_image(image, &v) || v.major > 0 || v.minor > 1 ||
+	    v.patch >= NEWER_TOOLS)
 		return 0;
 	(void)snprintf(out, PREFLIGHT_TEXT, "Docker %s requires API version "
 	               "1.%u or later, but the kubelet of Kubernetes %s uses "
 	               "an older client (%.80s); set \"min-api-version\": "
-	               "\"1.24\" in /etc/docker/daemon.json", d->version,
-	               d->oldest_api, k->version.text, image);
+	               "\"1.24\" in /etc/docker/daemon.json", d->docker_version,
+	               d->docker_oldest_api, k->version.text, image);
 	return 1;
 }
 
 static void check_tools(const struct preflight *j, size_t host,
                         enum diag_level level)
 {
-	const struct docker *d = &j->f->hosts[host].docker;
+	const struct transport_facts *d = &j->of[host].system;
 	char text[PREFLIGHT_TEXT];
 
 	if (!j->k->kubeadm && preflight_old_tools(d, j->k, text))
@@ -365,11 +363,11 @@ static void check_tools(const struct preflight *j, size_t host,
 	/* These kubelets use the newest API version, in which images lack a
 	 * field that they need. */
 	if (j->k->source != K8S_RELEASE_GUESS && j->k->version.minor <= 18 &&
-	    strtol(d->version, NULL, 10) >= 25)
+	    strtol(d->docker_version, NULL, 10) >= 25)
 		note(j, host, DIAG_WARNING,
 		     "the kubelet of Kubernetes %s cannot start pods with "
 		     "Docker %s; it requires Docker 24 or older",
-		     j->k->version.text, d->version);
+		     j->k->version.text, d->docker_version);
 }
 
 _Bool preflight_wants_bridge(const struct config *c,
@@ -401,7 +399,7 @@ static void check_node(const struct preflight *j, size_t host)
 {
 	const struct facts *f = &j->of[host];
 	const struct json *disks = json_member(f->host, "disks");
-	const char *arch = json_text(json_member(f->docker, "Architecture"));
+	const char *arch = f->system.architecture;
 
 	for (size_t i = 0; i < json_count(disks); i++)
 		check_disk(j, host, json_item(disks, i));
@@ -412,7 +410,7 @@ static void check_node(const struct preflight *j, size_t host)
 	check_limit(j, host, f);
 	check_tools(j, host, DIAG_ERROR);
 	check_bridge(j, host, f);
-	if (arch != NULL && strcmp(arch, "x86_64") != 0 &&
+	if (arch[0] != '\0' && strcmp(arch, "x86_64") != 0 &&
 	    strcmp(arch, "aarch64") != 0)
 		note(j, host, DIAG_WARNING, "Kubernetes images are not built "
 		     "for its CPU architecture (%s)", arch);
@@ -443,10 +441,8 @@ static int begin(struct preflight *j, struct session *session,
 
 static void finish(struct preflight *j)
 {
-	for (size_t i = 0; i < j->f->count; i++) {
+	for (size_t i = 0; i < j->f->count; i++)
 		json_free(j->of[i].host);
-		json_free(j->of[i].docker);
-	}
 	free(j->of);
 }
 

@@ -22,7 +22,8 @@ int preflight_running(struct session *session, struct diag *notes,
  * kubelet's client, and whether the pod network requires br_netfilter, as
  * flannel does since 0.26. */
 enum { PREFLIGHT_TEXT = 340 };
-_Bool preflight_old_tools(const struct docker *d, const struct k8s_release *k,
+_Bool preflight_old_tools(const struct transport_facts *d,
+                          const struct k8s_release *k,
                           char out[PREFLIGHT_TEXT]);
 _Bool preflight_wants_bridge(const struct config *c,
                              const struct k8s_release *k);

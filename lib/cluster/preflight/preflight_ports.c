@@ -41,13 +41,13 @@ static int start_listeners(struct fleet_host *h, void *arg, struct err *e)
 	const struct agent o = { .args = args };
 
 	(void)arg;
-	return agent_start(h, &o, e);
+	return h->transport->start(h, &o, e);
 }
 
 static int stop_listeners(struct fleet_host *h, void *arg, struct err *e)
 {
 	(void)arg;
-	return agent_stop(h, e);
+	return h->transport->stop(h, e);
 }
 
 static const char *port_name(const char *port)

@@ -97,20 +97,14 @@ static int read_crash_log(struct fleet_host *h, const char *name,
                           struct buf *log, struct err *e)
 {
 	struct err ignored = ERR_INIT;
-	struct json *j = NULL;
-	uint64_t restarts = 0;
-	_Bool runs = 1;
+	struct service_state state;
 
-	if (docker_inspect(&h->docker, name, &j, e) < 0)
+	if (h->services->state(h, name, &state, e) < 0)
 		return -1;
-	(void)!json_opt_u64(j, "RestartCount", &restarts, &ignored);
-	(void)!json_opt_bool(j, "State.Running", &runs, &ignored);
-	json_free(j);
-	if (runs && restarts < CRASHES)
+	if (state.running && state.restarts < CRASHES)
 		return 0;
 	buf_puts(log, "\n");
-	(void)!docker_logs(&h->docker, name, DOCKER_STDOUT | DOCKER_STDERR,
-	                   LAST_LINES, log, &ignored);
+	(void)!h->services->logs(h, name, 1, LAST_LINES, log, &ignored);
 	return 0;
 }
 

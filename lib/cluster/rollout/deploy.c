@@ -6,10 +6,7 @@
 #include <string.h>
 
 #include "cluster/config/reservations.h"
-#include "cluster/docker/container_spec.h"
-#include "cluster/docker/docker_image.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/cgroup.h"
 #include "cluster/hosts/component.h"
 #include "cluster/hosts/kubeadm_host.h"
 #include "cluster/rollout/component_health.h"
@@ -44,17 +41,13 @@ static int is_newest(struct fleet_host *h, const struct desired_container *want,
                      const struct observed_container *r, _Bool *out,
                      struct err *e)
 {
-	struct json *image = NULL;
-	const char *id = "";
-	int rc = docker_image_find(&h->docker, want->image, &image, e);
+	char id[IMAGE_STORE_ID] = "";
 
-	if (rc == 0)
-		rc = json_get_str(image, "Id", &id, e);
-	else if (e->kind == ERR_MISSING)
-		rc = 0;
+	if (h->images->find(h, want->image, id, e) < 0 &&
+	    e->kind != ERR_MISSING)
+		return -1;
 	*out = r->image_id[0] == '\0' || strcmp(id, r->image_id) == 0;
-	json_free(image);
-	return rc;
+	return 0;
 }
 
 /* Check whether one of our containers is in the cgroup that the kubelet limits,
@@ -74,7 +67,7 @@ static int is_limited(const struct session *session, struct fleet_host *h,
 	for (int i = 0; i < n; i++) {
 		if (!reservations_is_systems(&all[i]))
 			continue;
-		if (cgroup_of(h, &group, e) < 0)
+		if (h->services->cgroup(h, &group, e) < 0)
 			return -1;
 		*out = group[0] != '\0';
 	}
@@ -117,17 +110,6 @@ int deploy_compare(const struct session *session, struct fleet_host *h,
 
 /* ---- Docker containers ---- */
 
-static int create(const struct update *j, struct err *e)
-{
-	struct container_spec spec;
-	const char *group = "";
-
-	if (cgroup_of(j->h, &group, e) < 0)
-		return -1;
-	spec = container_spec_planned(j->want, j->digest, group);
-	return docker_create(&j->h->docker, j->want->name, &spec, e);
-}
-
 _Bool deploy_migrates(const struct deploy *p)
 {
 	return p->proof.run != NULL;
@@ -149,12 +131,13 @@ static int wait_healthy(const struct update *j, enum drift_verdict v,
 /* Create the container if necessary, start it, and wait until it is healthy. */
 static int bring_up(const struct update *j, enum drift_verdict v, struct err *e)
 {
-	if ((v == DRIFT_DIFFERENT || v == DRIFT_MISSING) && create(j, e) < 0)
+	if ((v == DRIFT_DIFFERENT || v == DRIFT_MISSING) &&
+	    j->h->services->create(j->h, j->want, j->digest, e) < 0)
 		return -1;
 	if (!j->want->runs)
 		return 0;
 	if (v != DRIFT_SAME &&
-	    docker_start(&j->h->docker, j->want->name, e) < 0)
+	    j->h->services->start(j->h, j->want->name, e) < 0)
 		return -1;
 	return wait_healthy(j, v, e);
 }
@@ -168,14 +151,14 @@ unsigned deploy_stop_s(const char *name)
  * because two instances must never run together. */
 static int retire_old(const struct update *j, struct err *e)
 {
-	struct docker *d = &j->h->docker;
+	struct fleet_host *h = j->h;
 	const char *name = j->want->name;
 
-	if (docker_remove(d, j->old_name, e) < 0 ||
-	    docker_keep(d, name, 0, e) < 0 ||
-	    docker_stop(d, name, j->stop_s, e) < 0)
+	if (h->services->remove(h, j->old_name, e) < 0 ||
+	    h->services->enable(h, name, 0, e) < 0 ||
+	    h->services->stop(h, name, j->stop_s, e) < 0)
 		return -1;
-	return docker_rename(d, name, j->old_name, e);
+	return h->services->rename(h, name, j->old_name, e);
 }
 
 /* Add the outcome of the revert (`rc` and `why`) to the failure in `e`. */
@@ -194,11 +177,11 @@ static int report_revert(const struct update *j, int rc, const struct err *why,
 /* Remove the new container and start the old one. */
 static int restore_old(const struct update *j, struct err *e)
 {
-	struct docker *d = &j->h->docker;
+	struct fleet_host *h = j->h;
 	const char *name = j->want->name;
 
-	return docker_remove(d, name, e) < 0 ||
-	       docker_rename(d, j->old_name, name, e) < 0 ||
+	return h->services->remove(h, name, e) < 0 ||
+	       h->services->rename(h, j->old_name, name, e) < 0 ||
 	       (j->want->runs && component_start(j->h, name, e) < 0) ? -1 : 0;
 }
 
@@ -211,11 +194,11 @@ static int apply_container(const struct update *j, enum drift_verdict v,
 	/* Even if nothing is replaced now, an interrupted run may have left an
 	 * old container. */
 	if ((v == DRIFT_DIFFERENT ? retire_old(j, e)
-	     : docker_has(&j->h->docker, j->old_name, &has_old, e)) < 0)
+	     : j->h->services->has(j->h, j->old_name, &has_old, e)) < 0)
 		return -1;
 	if (bring_up(j, v, e) == 0)
-		return has_old ? docker_remove(&j->h->docker, j->old_name, e)
-			       : 0;
+		return !has_old ? 0
+		       : j->h->services->remove(j->h, j->old_name, e);
 	return has_old ? report_revert(j, restore_old(j, &why), &why, e) : -1;
 }
 
@@ -278,15 +261,15 @@ static int apply_kubeadm(const struct update *j, enum drift_verdict v,
  * migration is not reused, because its keys and flags are outdated. */
 static int roll_back(const struct update *j, struct err *e)
 {
-	struct docker *d = &j->h->docker;
+	struct fleet_host *h = j->h;
 	struct err why = ERR_INIT;
 	int rc;
 
-	if (stop_old(j, e) < 0 || docker_remove(d, j->want->name, e) < 0)
+	if (stop_old(j, e) < 0 || h->services->remove(h, j->want->name, e) < 0)
 		return report_revert(j, call(j, "start", &why), &why, e);
 	if (call(j, "remove", e) == 0 && bring_up(j, DRIFT_DIFFERENT, e) == 0)
 		return 0;
-	rc = docker_remove(d, j->want->name, &why);
+	rc = h->services->remove(h, j->want->name, &why);
 	clear_new_runtime(j);
 	return report_revert(j, rc < 0 ? -1 : call(j, "undo", &why), &why, e);
 }

@@ -9,12 +9,9 @@
 #include <unistd.h>
 
 #include "cluster/config/kubeadm.h"
-#include "cluster/docker/docker_image.h"
-#include "cluster/docker/registry_auth.h"
 #include "cluster/hosts/kubeadm_host.h"
 #include "cluster/plan/desired.h"
 #include "util/base/strsplit.h"
-#include "util/files/file.h"
 #include "util/pack/tarball.h"
 
 /* ---- reading archives ---- */
@@ -152,24 +149,12 @@ static int read_file(void *arg, void *to, size_t room, size_t *out_len,
 static int load(struct fleet_host *h, const char *path, struct err *e)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC), rc;
-	const struct docker_source tar = { .read = read_file, .arg = &fd };
+	const struct stream_source tar = { .read = read_file, .arg = &fd };
 
 	if (fd < 0)
 		return err_sys(e, "cannot open image archive '%s'", path);
-	rc = docker_image_load(&h->docker, &tar, e);
+	rc = h->images->load(h, &tar, e);
 	(void)close(fd);
-	return rc;
-}
-
-static int pull_image(struct fleet_host *h, const struct images *im,
-                      const char *image, struct err *e)
-{
-	struct buf auth = BUF_INIT(BUF_MAX_LINE);
-	int rc = registry_auth_header(im->c, image, &auth, e);
-
-	if (rc == 0)
-		rc = docker_image_pull(&h->docker, image, auth.data, e);
-	file_wipe(&auth);
 	return rc;
 }
 
@@ -180,8 +165,8 @@ static int get(struct fleet_host *h, struct images *im, const char *image,
 
 	reporter_change(im->events, h->node->address, image,
 	                a != NULL ? "sending" : "pulling");
-	if ((a != NULL ? load(h, a->path, e) : pull_image(h, im, image, e)) ==
-	    0)
+	if ((a != NULL ? load(h, a->path, e)
+	     : h->images->pull(h, im->c, image, e)) == 0)
 		return 0;
 	if (strstr(e->text, "no space left") != NULL) {
 		(void)err_set(e, ERR_REFUSED, "%s: not enough disk space in "
@@ -199,13 +184,12 @@ static int get(struct fleet_host *h, struct images *im, const char *image,
 int images_one(struct fleet_host *h, struct images *im, const char *image,
                _Bool *out_sent, struct err *e)
 {
-	struct json *j = NULL;
+	char id[IMAGE_STORE_ID];
 	int rc;
 
 	if (strcmp(image, DESIRED_OWN_IMAGE) == 0)
 		return 0;                       /* agent_bundle sends it */
-	rc = docker_image_find(&h->docker, image, &j, e);
-	json_free(j);
+	rc = h->images->find(h, image, id, e);
 	if (rc == 0 || e->kind != ERR_MISSING)
 		return rc;
 	*out_sent = 1;
@@ -234,7 +218,7 @@ int images_for_pods(struct fleet_host *h, struct images *im,
 		*out_sent = 1;
 		reporter_change(im->events, h->node->address, image,
 		                "importing into containerd");
-		rc = kubeadm_host_import(h, runtime, image, e);
+		rc = h->images->share(h, runtime, image, e);
 	}
 	buf_close(&missing);
 	return rc;

@@ -150,7 +150,7 @@ static int run_nginx(struct balancer *j, struct fleet_host *h,
 	describe(j, image, &d);
 	rc = deploy_one(h, &j->deploy, &d, "", e);
 	if (rc == 0 && j->deploy.changed == 0 && !j->files[1].there)
-		rc = docker_signal(&h->docker, DESIRED_BALANCER, "HUP", e);
+		rc = h->services->reload(h, DESIRED_BALANCER, e);
 	strvec_clear(&d.entrypoint);
 	strvec_clear(&d.args);
 	strvec_clear(&d.binds);
@@ -239,7 +239,7 @@ static int set_up_again(struct fleet_host *h, void *arg, struct err *e)
 {
 	_Bool there = 0;
 
-	if (docker_has(&h->docker, DESIRED_BALANCER, &there, e) < 0)
+	if (h->services->has(h, DESIRED_BALANCER, &there, e) < 0)
 		return -1;
 	return there ? set_up(h, arg, e) : 0;
 }

@@ -219,8 +219,8 @@ static void warn_if_remains(const struct session *session, struct fleet_host *h,
 	struct err why = ERR_INIT;
 	int found = -1;
 
-	(void)snprintf(path, sizeof(path), "/host%s", directory);
-	if (agent_find(h, NULL, paths, 1, &found, &why) < 0)
+	(void)snprintf(path, sizeof(path), AGENT_ROOT "%s", directory);
+	if (h->transport->find(h, NULL, paths, 1, &found, &why) < 0)
 		reporter_warn(&session->events, h->node->address,
 		              "cannot check "
 		              "whether %s, which contains Secrets, remains on "

@@ -31,7 +31,7 @@ static int count_existing(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct setup *setup = arg;
 	_Bool exists = 0;
-	int rc = docker_has(&h->docker, NAME, &exists, e);
+	int rc = h->services->has(h, NAME, &exists, e);
 
 	(void)__atomic_add_fetch(&setup->ours, exists, __ATOMIC_RELAXED);
 	return rc;
@@ -158,7 +158,7 @@ static int read_result(struct fleet_host *h, struct err *e)
 	int rc;
 
 	do
-		rc = docker_logs(&h->docker, NAME, DOCKER_STDOUT, 1, &line, e);
+		rc = h->services->logs(h, NAME, 0, 1, &line, e);
 	while (rc == 0 && line.len == 0 && wait_more(&w));
 	if (rc < 0)
 		rc = err_wrap(e, "status unknown");

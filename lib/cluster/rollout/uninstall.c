@@ -7,9 +7,7 @@
 
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/pod_network.h"
-#include "cluster/docker/docker_image.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/cluster_lock.h"
 #include "cluster/hosts/component.h"
 #include "cluster/hosts/file_sync.h"
 #include "cluster/hosts/kubeadm_host.h"
@@ -42,68 +40,36 @@
 
 /* ---- containers ---- */
 
-static _Bool is_pod(const struct json *c)
-{
-	return json_member(json_member(c, "Labels"), "io.kubernetes.pod.uid")
-	       != NULL;
-}
-
-static const char *name_of(const struct json *c)
-{
-	const char *name = json_text(json_item(json_member(c, "Names"), 0));
-
-	return name == NULL ? "" : name + (name[0] == '/');
-}
-
-/* RKE and Lifeboat label their containers alike; the names above are those that
- * may lack the label. */
-static _Bool is_own(const struct json *c)
-{
-	static const char *const names[] = {
-		"etcd-rolling-snapshots", DESIRED_NETWORK, DESIRED_BALANCER,
-	};
-
-	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-		if (strcmp(name_of(c), names[i]) == 0)
-			return 1;
-	return json_member(json_member(c, "Labels"),
-	                   "io.rancher.rke.container.name") != NULL;
-}
-
 int uninstall_look(struct fleet_host *h, struct uninstall_count *out,
                    struct err *e)
 {
+	struct service_names names = { .all = STRVEC_INIT };
 	const struct json *look = NULL;
-	struct json *all = NULL;
 	int rc = kubeadm_host_look(h, &look, e) < 0 ? -1
-	         : docker_list(&h->docker, &all, e);
+	         : h->services->list(h, &names, e);
 
-	out->own += json_count(json_member(look, "components"));
-	for (size_t i = 0; rc == 0 && i < json_count(all); i++) {
-		out->pods += is_pod(json_item(all, i));
-		out->own += is_own(json_item(all, i));
-	}
-	json_free(all);
+	out->own += json_count(json_member(look, "components")) +
+	            names.managed.count;
+	out->pods += names.pods.count;
+	service_names_clear(&names);
 	return rc;
 }
 
-static int remove_all(struct fleet_host *h,
-                      _Bool (*matches)(const struct json *c), struct err *e)
+static int remove_all(struct fleet_host *h, _Bool pods, struct err *e)
 {
-	struct json *all = NULL;
-	int rc = docker_list(&h->docker, &all, e);
+	struct service_names names = { .all = STRVEC_INIT };
+	const struct strvec *chosen = pods ? &names.pods : &names.managed;
+	int rc = h->services->list(h, &names, e);
 
-	for (size_t i = 0; rc == 0 && i < json_count(all); i++)
-		if (matches(json_item(all, i)))
-			rc = docker_remove(&h->docker,
-			                   name_of(json_item(all, i)), e);
-	json_free(all);
+	for (size_t i = 0; rc == 0 && i < chosen->count; i++)
+		rc = h->services->remove(h, chosen->list[i], e);
+	service_names_clear(&names);
 	return rc;
 }
 
 int uninstall_pods(struct fleet_host *h, struct err *e)
 {
-	return remove_all(h, is_pod, e);
+	return remove_all(h, 1, e);
 }
 
 /* Errors are ignored: if the pod network is already gone, containerd reports an
@@ -133,8 +99,8 @@ static int remove_kubeadm_kubelet(struct fleet_host *h, struct err *e)
 static int remove_containers(struct fleet_host *h, struct err *e)
 {
 	if (remove_kubeadm_kubelet(h, e) < 0 ||
-	    docker_remove(&h->docker, "kubelet", e) < 0 ||
-	    remove_all(h, is_own, e) < 0)
+	    h->services->remove(h, "kubelet", e) < 0 ||
+	    remove_all(h, 0, e) < 0)
 		return -1;
 	return uninstall_pods(h, e);
 }
@@ -153,14 +119,11 @@ static int clean_network(struct fleet_host *h, const struct uninstall *c,
 		.image = c->session->k.images[K8S_RELEASE_KUBERNETES],
 		.program = "/bin/sh", .args = args,
 	};
-	struct json *image = NULL;
-	int rc;
+	char id[IMAGE_STORE_ID];
 
 	if (h->kubeadm)
 		return agent_shell(h, CLEAN_NETWORK, args + 3, e);
-	rc = docker_image_find(&h->docker, o.image, &image, e);
-	json_free(image);
-	if (rc < 0)
+	if (h->images->find(h, o.image, id, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
 	return agent_run(h, &o, NULL, e);
 }
@@ -233,14 +196,14 @@ static void begin_dirs(const struct uninstall *c, struct strvec *out)
 static int remove_images(struct fleet_host *h, const struct uninstall *c,
                          struct err *e)
 {
-	int rc = cluster_lock_drop(h, e) < 0 ||
-	         docker_image_remove(&h->docker, DESIRED_PROBE_IMAGE, e) < 0
-	         ? -1 : docker_image_remove(&h->docker, DESIRED_OWN_IMAGE, e);
+	int rc = h->transport->unlock(h, e) < 0 ||
+	         h->images->remove(h, DESIRED_PROBE_IMAGE, e) < 0
+	         ? -1 : h->images->remove(h, DESIRED_OWN_IMAGE, e);
 
 	for (int i = 0; c->purge && i < K8S_RELEASE_IMAGES && rc == 0; i++)
 		if (c->session->k.images[i][0] != '\0' &&
-		    docker_image_remove(&h->docker, c->session->k.images[i],
-		                        e) < 0 && e->kind != ERR_REFUSED)
+		    h->images->remove(h, c->session->k.images[i], e) < 0 &&
+		    e->kind != ERR_REFUSED)
 			rc = -1;
 	return rc;
 }
@@ -286,12 +249,14 @@ static void warn_if_data_remains(struct fleet_host *h,
                                  const struct uninstall *c)
 {
 	static const char *const files[] = {
-		"/host/var/lib/etcd/member", "/host/opt/rke/etcd-snapshots",
+		AGENT_ROOT "/var/lib/etcd/member",
+		AGENT_ROOT "/opt/rke/etcd-snapshots",
 	};
 	struct err e = ERR_INIT;
 	int found = -1;
 
-	if (agent_find(h, NULL, files, c->purge ? 2 : 1, &found, &e) < 0)
+	if (h->transport->find(h, NULL, files, c->purge ? 2 : 1, &found,
+	                       &e) < 0)
 		reporter_warn(&c->session->events, h->node->address,
 		              "cannot check "
 		              "whether etcd data remains: %.200s",
@@ -299,7 +264,7 @@ static void warn_if_data_remains(struct fleet_host *h,
 	else if (found >= 0)
 		reporter_warn(&c->session->events, h->node->address,
 		              "%s was kept because its cluster is unknown",
-		              files[found] + 5);
+		              files[found] + strlen(AGENT_ROOT));
 }
 
 static int wipe_host(struct fleet_host *h, const struct uninstall *c,
@@ -376,7 +341,7 @@ int uninstall_balancer(struct fleet_host *h, void *arg, struct err *e)
 	if (rc == 0)
 		report(h, c);
 	if (rc == 0 && (agent_bundle_send(h, &c->session->own, e) < 0 ||
-	                docker_remove(&h->docker, DESIRED_BALANCER, e) < 0 ||
+	                h->services->remove(h, DESIRED_BALANCER, e) < 0 ||
 	                agent_clean(h, &directories, e) < 0 ||
 	                remove_images(h, c, e) < 0))
 		rc = -1;

@@ -12,6 +12,7 @@
 #include <cmocka.h>
 
 #include "cluster/hosts/cluster_lock.h"
+#include "cluster/hosts/transport_docker.h"
 #include "tests/unit/support/tempdir.h"
 
 /* A mock Docker in which the lock container disappears before its first
@@ -106,8 +107,12 @@ static int set_up(void **state)
  * now has the name would steal the other run's lock. */
 static void lost_lock_is_acquired_again(void **state)
 {
-	const struct config_node node = { .roles = CONFIG_ETCD };
-	struct fleet_host h = { .node = &node, .claim = -1, .up = 1 };
+	const struct config_node node = {
+		.address = "m1", .roles = CONFIG_ETCD,
+	};
+	struct fleet_host h = {
+		.node = &node, .transport = &transport_docker, .up = 1,
+	};
 	struct session s = SESSION_INIT;
 	struct err e = ERR_INIT;
 	pthread_t server;
@@ -118,16 +123,14 @@ static void lost_lock_is_acquired_again(void **state)
 	s.fleet.hosts = &h;
 	s.fleet.count = 1;
 	assert_int_equal(pthread_create(&server, NULL, serve, NULL), 0);
-	assert_int_equal(docker_open(&h.docker, tempdir_path("0"), "m1", NULL,
-	                             &e), 0);
+	assert_int_equal(h.transport->open(&h, &e), 0);
 	if (cluster_lock_take(&s, &e) < 0)
 		fail_msg("%s", e.text);
-	assert_true(h.claim >= 0);
+	assert_true(link_of(&h)->lock_fd >= 0);
 	assert_int_equal(docker.created, 2);
 	assert_int_equal(docker.started, 2);
 	assert_int_equal(docker.removed, 0);
-	(void)close(h.claim);
-	docker_close(&h.docker);
+	h.transport->close(&h);
 	(void)shutdown(docker.listener, SHUT_RDWR);
 	assert_int_equal(pthread_join(server, NULL), 0);
 	(void)close(docker.attached);

@@ -103,16 +103,10 @@ static void host_settings_are_preserved(void **state)
 
 static void docker_info_gives_host_facts(void **state)
 {
-	static const char info[] = "{\"DockerRootDir\": \"/data/docker\", "
-	                           "\"Architecture\": \"aarch64\"}";
 	struct config_host h = { .admission = 1 };
-	struct json *j = NULL;
-	struct err e = ERR_INIT;
 
 	(void)state;
-	assert_int_equal(json_parse(&j, info, strlen(info), 1000, &e), 0);
-	host_facts_by_docker(&h, j);
-	json_free(j);
+	host_facts_by_docker(&h, "/data/docker", "", "aarch64");
 	assert_string_equal(h.docker_root, "/data/docker");
 	assert_true(h.arm64 && h.admission);
 }

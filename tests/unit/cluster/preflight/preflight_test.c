@@ -6,6 +6,7 @@
 #include <string.h>
 #include <cmocka.h>
 
+#include "cluster/hosts/transport_docker.h"
 #include "cluster/preflight/preflight.h"
 
 static void read_config(struct config *c, struct k8s_release *k,
@@ -38,8 +39,9 @@ static void old_tools_fail_with_a_new_docker(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++) {
-		const struct docker d = {
-			.version = "29.0.4", .oldest_api = t[i].oldest_api,
+		const struct transport_facts d = {
+			.docker_version = "29.0.4",
+			.docker_oldest_api = t[i].oldest_api,
 		};
 		struct config c;
 		struct k8s_release k;
@@ -91,8 +93,9 @@ static void new_flannel_needs_br_netfilter(void **state)
 static void wrong_cpu_is_refused_before_sending(void **state)
 {
 	const struct config_node node = { .address = "10.0.0.1" };
+	struct docker_link link = { .api = { .processor = "riscv64" } };
 	struct fleet_host h = {
-		.node = &node, .docker = { .processor = "riscv64" },
+		.node = &node, .transport = &transport_docker, .link = &link,
 	};
 	struct agent_bundle o = AGENT_BUNDLE_INIT;
 	struct err e = ERR_INIT;

@@ -41,7 +41,9 @@ static void *serve(void *arg)
 static void expect(char *container, const char *want)
 {
 	const struct config_node node = { .address = "m2" };
-	struct fleet_host h = { .node = &node };
+	struct fleet_host h = {
+		.node = &node, .services = &service_manager_docker,
+	};
 	struct sockaddr_un to = { .sun_family = AF_UNIX };
 	struct err e = ERR_INIT;
 	pthread_t server;
@@ -51,11 +53,11 @@ static void expect(char *container, const char *want)
 	assert_int_equal(bind(listener, (struct sockaddr *)&to, sizeof(to)), 0);
 	assert_int_equal(listen(listener, 4), 0);
 	assert_int_equal(pthread_create(&server, NULL, serve, container), 0);
-	assert_int_equal(docker_open(&h.docker, to.sun_path, "m2", NULL, &e),
-	                 0);
+	(void)snprintf(h.dir, sizeof(h.dir), "%s", tempdir);
+	assert_int_equal(transport_docker.open(&h, &e), 0);
 	(void)err_set(&e, ERR_REMOTE, "failed");
 	component_health_hint_etcd(&h, &e);
-	docker_close(&h.docker);
+	transport_docker.close(&h);
 	(void)shutdown(listener, SHUT_RDWR);
 	assert_int_equal(pthread_join(server, NULL), 0);
 	(void)close(listener);

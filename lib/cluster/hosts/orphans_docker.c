@@ -1,9 +1,17 @@
-/* orphans.c - remove the containers that killed runs left on a host. */
-#include "cluster/hosts/orphans.h"
+/* orphans_docker.c - remove the containers that killed runs left on a host.
+ *
+ * Every run gives its containers names of its own, and never removes those of a
+ * run that is still alive.  A container is an orphan if
+ *
+ *   - it is labelled with a lease that is gone;
+ *   - it is the helper of a run that held the cluster lock, and this run holds
+ *     the lock now; or
+ *   - it has no lease and is older than any run would keep it. */
+#include "cluster/hosts/transport_docker.h"
 
 #include <string.h>
 
-#include "cluster/hosts/lease.h"
+#include "cluster/hosts/reporter.h"
 #include "util/base/clock.h"
 
 /* A short helper is removed within seconds of its creation or exit.  Older
@@ -15,36 +23,29 @@ static _Bool starts_with(const char *text, const char *prefix)
 	return strncmp(text, prefix, strlen(prefix)) == 0;
 }
 
-static const char *name_of(const struct json *container)
-{
-	const char *name = json_text(json_find(container, "Names[0]"));
-
-	return name == NULL ? "" : name + (name[0] == '/');
-}
-
 static _Bool lease_exists(const struct json *all, const char *lease)
 {
 	for (size_t i = 0; i < json_count(all); i++)
-		if (strcmp(name_of(json_item(all, i)), lease) == 0)
+		if (strcmp(container_name(json_item(all, i)), lease) == 0)
 			return 1;
 	return 0;
 }
 
-/* Older releases used FLEET_HELPER without a suffix. */
+/* Older releases used HELPER_NAME without a suffix. */
 static _Bool is_lock_holders(const char *name)
 {
-	return strcmp(name, FLEET_HELPER) == 0 ||
-	       starts_with(name, FLEET_HELPER_EXCLUSIVE);
+	return strcmp(name, HELPER_NAME) == 0 ||
+	       starts_with(name, HELPER_EXCLUSIVE);
 }
 
 /* The age at which a container without a lease is an orphan; 0 for never. */
 static int64_t max_age_s(const struct json *container)
 {
-	const char *name = name_of(container);
+	const char *name = container_name(container);
 
 	if (strcmp(name, "lifeboat-drill") == 0)
 		return UNLEASED_DRILL_MAX_S;
-	if ((starts_with(name, FLEET_HELPER_SHARED) ||
+	if ((starts_with(name, HELPER_SHARED) ||
 	     starts_with(name, LEASE_PREFIX)) &&
 	    !json_is_text(container, "State", "running"))
 		return IDLE_MAX_S;
@@ -58,12 +59,12 @@ static int read_age_s(struct fleet_host *h, const struct json *container,
 	struct json *info = NULL;
 	const char *now = "";
 	int64_t now_ns = 0, created_s = 0;
-	int rc = docker_info(&h->docker, &info, e);
+	int rc = docker_info(docker_of(h), &info, e);
 
 	if (rc == 0 && (json_get_str(info, "SystemTime", &now, e) < 0 ||
 	                clock_parse(now, &now_ns, e) < 0 ||
 	                json_get_i64(container, "Created", &created_s, e) < 0))
-		rc = docker_bad_response(&h->docker, e);
+		rc = docker_bad_response(docker_of(h), e);
 	json_free(info);
 	*out = now_ns / CLOCK_NS - created_s;
 	return rc;
@@ -79,7 +80,7 @@ static int is_orphan(struct fleet_host *h, const struct json *all,
 	*out = 0;
 	if (lease != NULL) {
 		*out = !lease_exists(all, lease);
-	} else if (is_lock_holders(name_of(container))) {
+	} else if (is_lock_holders(container_name(container))) {
 		*out = h->exclusive;
 	} else if (limit_s > 0) {
 		if (read_age_s(h, container, &age_s, e) < 0)
@@ -96,24 +97,24 @@ static int remove_if_orphan(struct fleet_host *h, const struct json *all,
 	_Bool orphan = 0;
 
 	if (is_orphan(h, all, container, &orphan, e) < 0 ||
-	    (orphan && id != NULL && docker_remove(&h->docker, id, e) < 0))
+	    (orphan && id != NULL && docker_remove(docker_of(h), id, e) < 0))
 		return err_wrap(e, "cannot remove the leftover container '%s'",
-		                name_of(container));
+		                container_name(container));
 	return 0;
 }
 
 static _Bool may_change_host(const struct json *container)
 {
-	return is_lock_holders(name_of(container)) &&
+	return is_lock_holders(container_name(container)) &&
 	       (json_is_text(container, "State", "running") ||
 	        json_is_text(container, "State", "paused"));
 }
 
-int orphans_remove(struct fleet_host *h, const struct reporter *events,
-                   struct err *e)
+int orphans_docker_remove(struct fleet_host *h, const struct reporter *events,
+                          struct err *e)
 {
 	struct json *all = NULL;
-	int rc = docker_list(&h->docker, &all, e);
+	int rc = docker_list(docker_of(h), &all, e);
 
 	for (size_t i = 0; rc == 0 && i < json_count(all); i++) {
 		const struct json *container = json_item(all, i);

@@ -1,0 +1,33 @@
+/* image_store.h - the interface for a host's container images. */
+#ifndef HOSTS_IMAGE_STORE_H
+#define HOSTS_IMAGE_STORE_H
+
+#include "cluster/config/config.h"
+#include "util/base/stream.h"
+
+enum { IMAGE_STORE_ID = 160 };
+
+struct fleet_host;
+
+struct image_store {
+	/* Get the ID that the name refers to, or fail with ERR_MISSING. */
+	int (*find)(struct fleet_host *h, const char *image,
+	            char out_id[IMAGE_STORE_ID], struct err *e) MUST_USE;
+	/* Pull an image with the credentials of `private_registries`. */
+	int (*pull)(struct fleet_host *h, const struct config *c,
+	            const char *image, struct err *e) MUST_USE;
+	/* Load a `docker save` archive; ERR_CORRUPT if it is invalid. */
+	int (*load)(struct fleet_host *h, const struct stream_source *tar,
+	            struct err *e) MUST_USE;
+	/* Make an image of this store available to the containerd at the
+	 * endpoint `runtime`. */
+	int (*share)(struct fleet_host *h, const char *runtime,
+	             const char *image, struct err *e) MUST_USE;
+	/* Remove an image, if it exists; ERR_REFUSED if it is in use. */
+	int (*remove)(struct fleet_host *h, const char *image,
+	              struct err *e) MUST_USE;
+};
+
+extern const struct image_store image_store_docker;
+
+#endif

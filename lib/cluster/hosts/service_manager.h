@@ -1,0 +1,84 @@
+/* service_manager.h - the interface for a host's long-running programs.
+ *
+ * Services are Lifeboat's own daemons and, with the RKE engine, the components.
+ * An operation on a service that does not exist fails with ERR_MISSING, unless
+ * its comment says otherwise. */
+#ifndef HOSTS_SERVICE_MANAGER_H
+#define HOSTS_SERVICE_MANAGER_H
+
+#include "cluster/plan/desired.h"
+#include "cluster/plan/observed.h"
+#include "util/base/buf.h"
+
+struct fleet_host;
+
+struct service_state {
+	_Bool running, out_of_memory;
+	int64_t exit_code;
+	uint64_t restarts;
+};
+
+/* The names of all services, of those that RKE or Lifeboat created, and of the
+ * containers of pods.  Call service_names_clear() even on failure. */
+struct service_names {
+	struct strvec all, managed, pods;
+};
+
+static inline void service_names_clear(struct service_names *n)
+{
+	strvec_clear(&n->all);
+	strvec_clear(&n->managed);
+	strvec_clear(&n->pods);
+}
+
+struct service_manager {
+	int (*has)(struct fleet_host *h, const char *name, _Bool *out,
+	           struct err *e) MUST_USE;
+	int (*list)(struct fleet_host *h, struct service_names *out,
+	            struct err *e) MUST_USE;
+	/* Add its settings to `out`; call observed_clear() even on failure. */
+	int (*read)(struct fleet_host *h, const char *name,
+	            struct observed *out, struct err *e) MUST_USE;
+	int (*state)(struct fleet_host *h, const char *name,
+	             struct service_state *out, struct err *e) MUST_USE;
+	/* Append the last lines of its output, and optionally of its errors. */
+	int (*logs)(struct fleet_host *h, const char *name, _Bool with_stderr,
+	            unsigned lines, struct buf *out, struct err *e) MUST_USE;
+	/* Get the parent cgroup of new services, or "" for the default. */
+	int (*cgroup)(struct fleet_host *h, const char **out,
+	              struct err *e) MUST_USE;
+
+	/* Create a stopped service, which is enabled if want->runs is set.
+	 * `digest` covers the files that it reads. */
+	int (*create)(struct fleet_host *h,
+	              const struct desired_container *want, const char *digest,
+	              struct err *e) MUST_USE;
+	/* Create a stopped service with a low CPU priority, no network, and a
+	 * private directory at `volume`.  The run must hold a lease. */
+	int (*create_temporary)(struct fleet_host *h, const char *name,
+	                        const char *image, const char *const *command,
+	                        const char *volume, struct err *e) MUST_USE;
+	/* An enabled service starts at boot and whenever it exits. */
+	int (*enable)(struct fleet_host *h, const char *name, _Bool enabled,
+	              struct err *e) MUST_USE;
+	/* Both succeed if the service is already in that state.  It is killed
+	 * if it has not exited after `grace_s`. */
+	int (*start)(struct fleet_host *h, const char *name,
+	             struct err *e) MUST_USE;
+	int (*stop)(struct fleet_host *h, const char *name, unsigned grace_s,
+	            struct err *e) MUST_USE;
+	/* Send SIGHUP to its main process. */
+	int (*reload)(struct fleet_host *h, const char *name,
+	              struct err *e) MUST_USE;
+	int (*rename)(struct fleet_host *h, const char *name, const char *to,
+	              struct err *e) MUST_USE;
+	/* Kill and remove a service, if it exists.  discard() does so for a
+	 * temporary one, even after a stop signal, or leaves an orphan. */
+	int (*remove)(struct fleet_host *h, const char *name,
+	              struct err *e) MUST_USE;
+	void (*discard)(struct fleet_host *h, const char *name);
+};
+
+extern const struct service_manager service_manager_docker;
+
+#endif

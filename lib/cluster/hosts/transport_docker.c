@@ -1,0 +1,367 @@
+/* transport_docker.c - the transport that runs each program in a temporary
+ * container, whose image is the agent bundle. */
+#include "cluster/hosts/transport_docker.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster/docker/container_spec.h"
+#include "cluster/docker/docker_image.h"
+#include "cluster/hosts/agent.h"
+#include "cluster/hosts/agent_bundle.h"
+#include "util/base/clock.h"
+#include "util/files/file.h"
+
+#define BACKGROUND_PREFIX "lifeboat-beside."
+
+enum { NAME_SIZE = 40, LAST_LINES = 20 };
+
+/* ---- the connection ---- */
+
+static int open_link(struct fleet_host *h, struct err *e)
+{
+	struct docker_link *l = h->link = calloc(1, sizeof(*l));
+	char path[108];
+
+	if (l == NULL)
+		return err_nomem(e);
+	l->lock_fd = -1;
+	(void)snprintf(l->helper, sizeof(l->helper), "%s%s",
+	               h->exclusive ? HELPER_EXCLUSIVE : HELPER_SHARED,
+	               h->run_id);
+	ssh_socket(h->dir, FLEET_DOCKER, path);
+	if (docker_open(&l->api, path, h->node->address, h->stop, e) == 0)
+		return 0;
+	/* ssh may have printed why the connection to Docker was refused. */
+	(void)ssh_refused(&h->ssh, e);
+	return -1;
+}
+
+static void close_link(struct fleet_host *h)
+{
+	struct docker_link *l = link_of(h);
+
+	if (l == NULL)
+		return;
+	lease_docker_release(h);
+	if (l->lock_fd >= 0)
+		(void)close(l->lock_fd);
+	docker_close(&l->api);
+	free(l);
+	h->link = NULL;
+}
+
+static int read_facts(struct fleet_host *h, struct transport_facts *out,
+                      struct err *e)
+{
+	struct docker *d = docker_of(h);
+	struct err ignored = ERR_INIT;
+	struct json *info = NULL;
+	char now[64];
+
+	*out = (struct transport_facts){ .docker_oldest_api = d->oldest_api };
+	if (docker_info(d, &info, e) < 0)
+		return -1;
+	(void)strcpy(out->docker_version, d->version);
+	docker_copy_text(info, "Architecture", out->architecture,
+	                 sizeof(out->architecture));
+	docker_copy_text(info, "CgroupDriver", out->cgroup_driver,
+	                 sizeof(out->cgroup_driver));
+	docker_copy_text(info, "DockerRootDir", out->docker_root,
+	                 sizeof(out->docker_root));
+	docker_copy_text(info, "SystemTime", now, sizeof(now));
+	if (clock_parse(now, &out->now_ns, &ignored) < 0)
+		out->now_ns = 0;
+	json_free(info);
+	return 0;
+}
+
+/* ---- sending the bundle ---- */
+
+static _Bool has_image(struct fleet_host *h, const struct agent_bundle *o)
+{
+	struct err ignored = ERR_INIT;
+	struct json *j = NULL;
+	const char *label;
+	_Bool same;
+
+	if (docker_image_find(docker_of(h), o->name, &j, &ignored) < 0)
+		return 0;
+	label = json_text(json_member(json_find(j, "Config.Labels"),
+	                              "lifeboat.digest"));
+	same = label != NULL && strcmp(label, o->digest) == 0;
+	json_free(j);
+	return same;
+}
+
+/* The local binaries must be able to run on the host. */
+static int check_architecture(const struct fleet_host *h, struct err *e)
+{
+	const char *remote = docker_of(h)->processor;
+#if defined(__x86_64__)
+	const char *local = "amd64";
+#elif defined(__aarch64__)
+	const char *local = "arm64";
+#else
+	const char *local = remote;
+#endif
+
+	if (remote[0] == '\0' || strcmp(remote, local) == 0)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "%s: the host's CPU architecture is %s, "
+	              "but the local Lifeboat binaries, which must run there, "
+	              "are built for %s", h->node->address, remote, local);
+	return err_hint(e, "run Lifeboat on a machine with the same "
+	                "architecture as the hosts");
+}
+
+static int install(struct fleet_host *h, const struct agent_bundle *o,
+                   struct err *e)
+{
+	struct agent_bundle_tar t;
+	const struct stream_source tar = {
+		.read = agent_bundle_tar_read, .arg = &t,
+	};
+	char label[100];
+	int rc;
+
+	if (check_architecture(h, e) < 0)
+		return -1;
+	if (has_image(h, o))
+		return 0;
+	(void)snprintf(label, sizeof(label), "LABEL lifeboat.digest=%s",
+	               o->digest);
+	agent_bundle_tar_open(&t, o);
+	rc = docker_image_import(docker_of(h), o->name, label, &tar, e);
+	agent_bundle_tar_close(&t);
+	return rc;
+}
+
+/* ---- running programs ---- */
+
+static int create(struct fleet_host *h, const struct agent *o,
+                  const char *name, struct err *e)
+{
+	struct docker_link *l = link_of(h);
+	char program[80], directory[2 * PATH_MAX + 2], network[80] = "host";
+	const char *const entrypoint[] = { program, NULL };
+	const char *const binds[] = {
+		"/:" AGENT_ROOT, o->directory != NULL ? directory : NULL, NULL,
+	};
+	struct container_spec spec = {
+		.image = o->image != NULL ? o->image : DESIRED_OWN_IMAGE,
+		.entrypoint = entrypoint, .args = o->args, .binds = binds,
+		.network = network, .volumes_from = o->volumes_of,
+		.host_pid = o->host_pid,
+		/* SELinux or missing capabilities would block it. */
+		.privileged = 1,
+		/* Its output is read by docker_logs(). */
+		.log_driver = "json-file",
+		/* stop() is never called if this run is killed. */
+		.removes_itself = name != l->helper,
+	};
+
+	if (l->lease[0] != '\0') {
+		spec.labels[0].name = LEASE_LABEL;
+		spec.labels[0].value = l->lease;
+	}
+	if (h->services->cgroup(h, &spec.group, e) < 0)
+		return -1;
+	(void)snprintf(program, sizeof(program), "%s%s",
+	               o->image != NULL ? "" : "/usr/bin/",
+	               o->program != NULL ? o->program : "lifeboat-onhost");
+	if (o->directory != NULL)
+		(void)snprintf(directory, sizeof(directory), "%s:%s",
+		               o->directory, o->directory);
+	if (o->network_of != NULL)
+		(void)snprintf(network, sizeof(network), "container:%s",
+		               o->network_of);
+	return docker_create(docker_of(h), name, &spec, e);
+}
+
+/* A helper that is not running while a file is transferred would look like an
+ * orphan to other runs, unless the cluster lock keeps those away. */
+static int protect_transfer(struct fleet_host *h, struct err *e)
+{
+	return h->exclusive ? 0 : lease_docker_take(h, e);
+}
+
+static int send_files(struct docker_link *l, const struct memtar *files,
+                      struct err *e)
+{
+	struct memtar_reader r = { .p = files };
+	const struct stream_source tar = { .read = memtar_read, .arg = &r };
+
+	return files == NULL ? 0 : docker_put(&l->api, l->helper, "/", &tar, e);
+}
+
+static int send_file(struct docker_link *l, const struct agent *o,
+                     struct err *e)
+{
+	const char *const paths[] = { o->file, NULL };
+	static const char *const names[] = { "stage/file" };
+	struct tar_stream t = TAR_STREAM_INIT(paths, names, 0600);
+	const struct stream_source tar = { .read = tar_stream_read, .arg = &t };
+	int rc;
+
+	if (o->file == NULL)
+		return 0;
+	t.bar = o->bar;
+	rc = docker_put(&l->api, l->helper, "/", &tar, e);
+	tar_stream_close(&t);
+	return rc;
+}
+
+static enum err_kind kind_of(int status)
+{
+	static const enum err_kind kinds[] = {
+		ERR_CORRUPT, ERR_REFUSED, ERR_BUSY, ERR_MISSING,
+	};
+
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+		if (err_exit_code(kinds[i]) == status)
+			return kinds[i];
+	return ERR_REMOTE;
+}
+
+static int run_helper(struct fleet_host *h, const struct agent *o,
+                      struct buf *output, struct err *e)
+{
+	struct docker_link *l = link_of(h);
+	struct buf why = BUF_INIT(BUF_MAX_TEXT);
+	/* Programs other than lifeboat-onhost process whole databases. */
+	enum wait_limit limit = o->program == NULL ? WAIT_HELPER
+	                        : WAIT_DATA_JOB;
+	int status = 0;
+
+	if (o->file != NULL && protect_transfer(h, e) < 0)
+		return -1;
+	if (create(h, o, l->helper, e) < 0 || send_files(l, o->files, e) < 0 ||
+	    send_file(l, o, e) < 0 ||
+	    docker_start(&l->api, l->helper, e) < 0 ||
+	    docker_wait(&l->api, l->helper, limit, &status, e) < 0 ||
+	    (output != NULL &&
+	     docker_logs(&l->api, l->helper, DOCKER_STDOUT, 0, output,
+	                 e) < 0))
+		return -1;
+	if (status == 0)
+		return output == NULL ? 0 : buf_check(output, e);
+	if (docker_logs(&l->api, l->helper, DOCKER_STDERR, LAST_LINES, &why,
+	                e) == 0) {
+		while (why.len > 0 && why.data[why.len - 1] == '\n')
+			why.data[--why.len] = '\0';
+		(void)err_set(e, kind_of(status), "%s: %.400s",
+		              h->node->address, why.len == 0
+		              ? "the helper failed" : why.data);
+	}
+	buf_close(&why);
+	return -1;
+}
+
+static int run(struct fleet_host *h, const struct agent *o, struct buf *output,
+               struct err *e)
+{
+	struct docker_link *l = link_of(h);
+	int rc = docker_remove(&l->api, l->helper, e);
+
+	if (rc == 0)
+		rc = run_helper(h, o, output, e);
+	docker_tidy(&l->api, l->helper);
+	return rc;
+}
+
+/* ---- reading files ---- */
+
+/* Create a container without starting it; Docker can still read its files. */
+static int create_idle(struct fleet_host *h, struct err *e)
+{
+	static const char *const args[] = { NULL };
+	const struct agent o = { .args = args };
+	struct docker_link *l = link_of(h);
+
+	return docker_remove(&l->api, l->helper, e) < 0 ? -1
+	       : create(h, &o, l->helper, e);
+}
+
+static int find_path(struct fleet_host *h, const char *in,
+                     const char *const *paths, int n, int *out, struct err *e)
+{
+	struct docker_link *l = link_of(h);
+	struct buf tar = BUF_INIT(BUF_MAX_STATE);
+	const struct stream_sink to = { .write = buf_collect, .arg = &tar };
+	int rc = in == NULL ? create_idle(h, e) : 0;
+
+	*out = -1;
+	for (int i = 0; rc == 0 && *out < 0 && i < n; i++) {
+		if (docker_read(&l->api, in != NULL ? in : l->helper, paths[i],
+		                &to, e) == 0)
+			*out = i;
+		else if (e->kind != ERR_MISSING)
+			rc = -1;
+	}
+	file_wipe(&tar);
+	if (in == NULL)
+		docker_tidy(&l->api, l->helper);
+	return rc;
+}
+
+static int read_path(struct fleet_host *h, const char *in, const char *path,
+                     const struct stream_sink *tar, struct err *e)
+{
+	struct docker_link *l = link_of(h);
+	int rc = -1;
+
+	if (in != NULL)
+		return docker_read(&l->api, in, path, tar, e);
+	if (protect_transfer(h, e) == 0 && create_idle(h, e) == 0)
+		rc = docker_read(&l->api, l->helper, path, tar, e);
+	docker_tidy(&l->api, l->helper);
+	return rc;
+}
+
+/* ---- background programs ---- */
+
+static void background_name(const struct fleet_host *h, char out[NAME_SIZE])
+{
+	(void)snprintf(out, NAME_SIZE, BACKGROUND_PREFIX "%s", h->run_id);
+}
+
+static int start(struct fleet_host *h, const struct agent *o, struct err *e)
+{
+	char name[NAME_SIZE];
+
+	background_name(h, name);
+	if (lease_docker_take(h, e) < 0 ||
+	    docker_remove(docker_of(h), name, e) < 0 ||
+	    create(h, o, name, e) < 0)
+		return -1;
+	return docker_start(docker_of(h), name, e);
+}
+
+static int stop(struct fleet_host *h, struct err *e)
+{
+	char name[NAME_SIZE];
+
+	background_name(h, name);
+	if (docker_remove(docker_of(h), name, e) < 0)
+		return -1;
+	lease_docker_release(h);
+	return orphans_docker_remove(h, NULL, e);
+}
+
+static void break_lock(struct fleet_host *h, const char *id)
+{
+	docker_tidy(docker_of(h), id);
+}
+
+const struct transport transport_docker = {
+	.name = "Docker", .open = open_link, .close = close_link,
+	.facts = read_facts, .install = install, .run = run, .start = start,
+	.stop = stop, .read = read_path, .find = find_path,
+	.lock = lease_docker_lock, .unlock = lease_docker_unlock,
+	.read_lock = lease_docker_read_lock, .break_lock = break_lock,
+	.lease = lease_docker_take, .remove_orphans = orphans_docker_remove,
+};
