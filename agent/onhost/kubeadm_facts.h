@@ -4,7 +4,7 @@
 
 #include "util/base/err.h"
 
-/* Print the "components" in `docker inspect` format, the CA that they trust
+/* Print the "components" for observed_add(), the CA that they trust
  * ("authority"), the "containerd" settings, and whether systemd-resolved is in
  * use ("resolved"). */
 int kubeadm_facts_run(int argc, char **argv, struct err *e) MUST_USE;

@@ -102,7 +102,7 @@ static void describe_digest(struct jsonout *o)
 	struct err ignored = ERR_INIT;
 	size_t n = strlen(start);
 
-	jsonout_object(o, "Labels");
+	jsonout_object(o, "labels");
 	if (file_read(UNIT, &text, &ignored) == 0 && text.len > n &&
 	    strncmp(text.data, start, n) == 0)
 		jsonout_text(o, DESIRED_DIGEST, text.data + n,
@@ -120,18 +120,13 @@ void kubelet_describe(struct jsonout *o)
 	/* Missing flags count as drift, so `up` rewrites the files. */
 	(void)read_flags(&flags, &(struct err)ERR_INIT);
 	jsonout_object(o, NULL);
-	jsonout_str(o, "Name", "kubelet");
-	jsonout_bool(o, "Kubeadm", 1);
-	jsonout_object(o, "State");
-	jsonout_str(o, "Status", kubelet_runs() ? "running" : "exited");
-	jsonout_end(o);
-	jsonout_object(o, "Config");
-	jsonout_list(o, "Cmd");
+	jsonout_str(o, "name", "kubelet");
+	jsonout_str(o, "state", kubelet_runs() ? "running" : "exited");
+	jsonout_list(o, "args");
 	for (size_t i = 0; i < flags.count; i++)
 		jsonout_str(o, NULL, flags.list[i]);
 	jsonout_end(o);
 	describe_digest(o);
-	jsonout_end(o);
 	jsonout_end(o);
 	strvec_clear(&flags);
 }

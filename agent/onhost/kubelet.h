@@ -14,7 +14,7 @@ _Bool kubelet_runs(void);
  * if its files cannot be read: in the wrong runtime a running pod would look
  * stopped. */
 int kubelet_runtime(char out[KUBELET_RUNTIME], struct err *e) MUST_USE;
-/* Describe the kubelet in `docker inspect` format, if it is configured. */
+/* Describe the kubelet for observed_add(), if it is configured. */
 void kubelet_describe(struct jsonout *o);
 
 int kubelet_place(struct err *e) MUST_USE;

@@ -7,7 +7,7 @@
 
 #include "util/formats/jsonout.h"
 
-/* Describe the pod in `docker inspect` format, if it exists. */
+/* Describe the pod for observed_add(), if it exists. */
 int static_pod_describe(const char *name, struct jsonout *o,
                         struct err *e) MUST_USE;
 

@@ -7,9 +7,9 @@
 
 #include "cluster/certs/pki.h"
 #include "cluster/config/kubeadm.h"
-#include "cluster/hosts/component.h"
-#include "cluster/hosts/custom_files.h"
-#include "cluster/hosts/file_sync.h"
+#include "cluster/engine/component.h"
+#include "cluster/session/custom_files.h"
+#include "cluster/session/file_sync.h"
 #include "provision/cmd/adopt_api.h"
 #include "provision/cmd/adopt_file.h"
 #include "provision/conf/settings.h"

@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "cluster/hosts/component.h"
+#include "cluster/engine/component.h"
 #include "cluster/migrate/migrate.h"
 #include "cluster/migrate/rke_cleanup.h"
 #include "provision/conf/settings.h"
@@ -26,8 +26,10 @@ static int check(struct session *session, struct err *e)
 {
 	_Bool unfinished = 0;
 
-	if (!session->state.kubeadm || !session->k.kubeadm) {
-		(void)err_set(e, ERR_REFUSED, "%s", session->state.kubeadm
+	if (session->state.engine == ENGINE_RKE ||
+	    session->k.engine == ENGINE_RKE) {
+		(void)err_set(e, ERR_REFUSED, "%s",
+		              session->state.engine == ENGINE_KUBEADM
 		              ? "cluster.yml requests a rollback to RKE"
 		              : "this cluster still runs on RKE's containers");
 		return err_hint(e, "set 'engine: kubeadm' and run 'lifeboat "

@@ -320,7 +320,7 @@ static void find_version(struct plan *p, const char *file)
 	};
 	char warning[K8S_RELEASE_UNTESTED];
 
-	if (!p->state.kubeadm)
+	if (p->state.engine == ENGINE_RKE)
 		k8s_release_keep_engine(&p->k, &p->c, p->state.kubernetes);
 	k8s_release_take_running(&p->k, &p->c, &runs, p->state.kubernetes);
 	find_steps(p, observed_find(&runs, "kube-apiserver"));
@@ -463,7 +463,7 @@ static int print_json(struct plan *p, struct err *e)
 
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "kubernetesVersion", p->k.version.text);
-	jsonout_str(&o, "engine", p->k.kubeadm ? "kubeadm" : "rke");
+	jsonout_str(&o, "engine", engine_id_name(p->k.engine));
 	append_steps(&o, p);
 	jsonout_list(&o, "nodes");
 	rc = each_node(p, &o, e);
@@ -499,7 +499,7 @@ static int print_text(struct plan *p, struct err *e)
 static _Bool changes_engine(const struct plan *p)
 {
 	return p->hosts == NULL && p->state.kubernetes[0] != '\0' &&
-	       p->k.kubeadm != p->state.kubeadm;
+	       p->k.engine != p->state.engine;
 }
 
 int provision_cmd_plan(void *config, int argc, char **argv)

@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "cluster/config/kubeadm.h"
+#include "cluster/engine/runtime_switch.h"
 #include "cluster/migrate/migrate.h"
 #include "cluster/migrate/precheck.h"
-#include "cluster/rollout/runtime_switch.h"
 #include "util/base/interrupt.h"
 #include "util/formats/jsonout.h"
 
@@ -33,10 +33,8 @@ static int list_steps(const struct migrate *h, const struct fleet_host *host,
                       struct strvec *out, struct err *e)
 {
 	const struct session *session = h->session;
-	const char *runtime =
-		kubeadm_is_docker(runtime_switch_of(session, host->node))
-			? "Docker"
-			: "containerd";
+	struct engine_cluster cluster = session_for_engine(session);
+	const char *runtime = runtime_switch_of(cluster, host->node);
 	struct desired d = { .count = 0 };
 	int rc = desired_node(&session->c, &session->k, host->number, &d, e);
 
@@ -44,10 +42,11 @@ static int list_steps(const struct migrate *h, const struct fleet_host *host,
 		if (change_of(h, &d.list[i]) != NULL)
 			strvec_add(out, "%s %s", d.list[i].name,
 			           change_of(h, &d.list[i]));
-	if (runtime_switch_changes(session, host))
+	if (runtime_switch_changes(cluster, host))
 		strvec_add(out,
 		           "the node is drained, and its pods restart in %s",
-		           runtime);
+		           kubeadm_is_docker(runtime) ? "Docker"
+		           : "containerd");
 	else if (host->up)
 		strvec_add(out, "its pods keep running in %s", runtime);
 	desired_clear(&d);
@@ -140,7 +139,7 @@ static int print_json(const struct migrate *h, const struct diag *notes,
 
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "kubernetesVersion", h->session->k.version.text);
-	jsonout_str(&o, "engine", h->session->k.kubeadm ? "kubeadm" : "rke");
+	jsonout_str(&o, "engine", engine_id_name(h->session->k.engine));
 	jsonout_object(&o, "handover");
 	if (put_hosts(h, &o, e) < 0) {
 		buf_close(&text);
@@ -169,7 +168,7 @@ int plan_engine_print(const struct settings *s, const char *file, struct err *e)
 	             ? -1
 	             : migrate_find(&h, &session, e);
 	/* This also applies if no host with RKE's containers is reachable. */
-	if (session.k.kubeadm)
+	if (session.k.engine == ENGINE_KUBEADM)
 		h.way = MIGRATE_TO_KUBEADM;
 	if (rc == 0 && migrate_is_new(&h))
 		rc = precheck_find(&session, &notes, e);

@@ -6,10 +6,10 @@
 
 #include "cluster/backups/snapshots.h"
 #include "cluster/backups/snapshots_take.h"
-#include "cluster/hosts/ownership.h"
 #include "cluster/members/quorum.h"
 #include "cluster/rollout/load_balancer.h"
 #include "cluster/rollout/uninstall.h"
+#include "cluster/session/ownership.h"
 #include "provision/conf/settings.h"
 #include "util/base/interrupt.h"
 #include "util/formats/jsonout.h"

@@ -7,11 +7,11 @@
 #include "cluster/certs/pki.h"
 #include "cluster/config/nginx_conf.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/custom_files.h"
 #include "cluster/kube/system_pods.h"
 #include "cluster/rollout/deploy.h"
 #include "cluster/rollout/load_balancer.h"
 #include "cluster/rollout/rke_state.h"
+#include "cluster/session/custom_files.h"
 #include "util/base/clock.h"
 
 /* ---- hosts ---- */

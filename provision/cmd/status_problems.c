@@ -264,7 +264,7 @@ static void check_engine(const struct session *session, struct strvec *out)
 {
 	_Bool named = kubeadm_is_named(&session->c);
 
-	if (named && !session->state.kubeadm)
+	if (named && session->state.engine == ENGINE_RKE)
 		strvec_add(out, "the cluster still runs on RKE's containers: "
 		           "'lifeboat cluster up' migrates it to kubeadm");
 	if (!named &&

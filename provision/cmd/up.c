@@ -9,9 +9,7 @@
 #include "cluster/certs/state_file.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/validate.h"
-#include "cluster/hosts/component.h"
-#include "cluster/hosts/custom_files.h"
-#include "cluster/hosts/ownership.h"
+#include "cluster/engine/component.h"
 #include "cluster/kube/kubelet_rbac.h"
 #include "cluster/kube/secrets_reencrypt.h"
 #include "cluster/migrate/migrate.h"
@@ -24,6 +22,8 @@
 #include "cluster/rollout/node_remove.h"
 #include "cluster/rollout/rke_state.h"
 #include "cluster/rollout/route_network.h"
+#include "cluster/session/custom_files.h"
+#include "cluster/session/ownership.h"
 #include "provision/cmd/commands.h"
 #include "provision/cmd/up_rotate.h"
 #include "provision/cmd/up_upgrade.h"
@@ -107,7 +107,8 @@ static int preflight(struct up *u, _Bool exists, struct err *e)
 		diag_clear(&n);
 		return -1;
 	}
-	if (exists && u->session.k.kubeadm && u->session.state.kubeadm)
+	if (exists && u->session.k.engine == ENGINE_KUBEADM &&
+	    u->session.state.engine == ENGINE_KUBEADM)
 		preflight_kubeadm_check(&u->session.fleet, &u->session.k, 0,
 		                        &n);
 	return report_findings(u, &n, failed, e);
@@ -258,7 +259,8 @@ static void grant_early(struct up *u)
 {
 	struct err ignored = ERR_INIT;
 
-	if (u->session.k.kubeadm && kubeadm_is_plain(&u->session.c))
+	if (u->session.k.engine == ENGINE_KUBEADM &&
+	    kubeadm_is_plain(&u->session.c))
 		(void)!kubelet_rbac_put(&u->session, &u->rollout.changed,
 		                        &ignored);
 }

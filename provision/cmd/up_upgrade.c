@@ -1,7 +1,7 @@
 /* up_upgrade.c - checks and warnings before a Kubernetes upgrade. */
 #include "provision/cmd/up_upgrade.h"
 
-#include "cluster/hosts/component.h"
+#include "cluster/engine/component.h"
 #include "cluster/kube/kube_api.h"
 #include "cluster/plan/upgrade_path.h"
 #include "cluster/rollout/rolling_update.h"
@@ -38,7 +38,7 @@ int up_upgrade_check(struct session *session, struct version *out,
 	if (find_running(session, out, e) < 0)
 		return err_wrap(e, "cannot determine the running version of "
 		                "Kubernetes");
-	if (session->state.kubeadm && out->text[0] != '\0' &&
+	if (session->state.engine == ENGINE_KUBEADM && out->text[0] != '\0' &&
 	    session->k.version.minor > out->minor + 1) {
 		(void)err_set(e, ERR_REFUSED,
 		              "kubeadm upgrades by one minor "

@@ -3,7 +3,7 @@
 #ifndef PROVISION_UP_UPGRADE_H
 #define PROVISION_UP_UPGRADE_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 /* Find the running version; its text is "" if there is none. ERR_REFUSED if
  * cluster.yml specifies an older minor version. */

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "cluster/certs/pki.h"
-#include "cluster/hosts/cluster_lock.h"
-#include "cluster/hosts/component.h"
+#include "cluster/engine/component.h"
+#include "cluster/session/cluster_lock.h"
 #include "util/base/array.h"
 #include "util/base/clock.h"
 #include "util/files/dir_swap.h"
@@ -177,7 +177,7 @@ static int inspect_host(struct fleet_host *h, void *arg, struct err *e)
 static const char *last_component(const struct recovery *r,
                                   const struct fleet_host *h)
 {
-	if (!r->session.k.kubeadm)
+	if (r->session.k.engine == ENGINE_RKE)
 		return "kube-proxy";
 	if ((h->node->roles & CONFIG_CONTROL) != 0)
 		return "kube-scheduler";

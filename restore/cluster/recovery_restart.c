@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cluster/backups/snapshots_take.h"
-#include "cluster/hosts/component.h"
+#include "cluster/engine/component.h"
 #include "cluster/kube/kube_api.h"
 #include "cluster/rollout/addons.h"
 #include "cluster/rollout/component_health.h"
@@ -99,7 +99,8 @@ static int restart(struct recovery *r, struct fleet_host *h, const char *name,
 		return -1;
 	/* Leave a kube-proxy that was migrated to kubeadm alone. */
 	if (runs ? r->task == RECOVERY_UNDO_REST
-	    : !exists || (r->session.k.kubeadm && !desired_is_component(name)))
+	    : !exists || (r->session.k.engine == ENGINE_KUBEADM &&
+	                  !desired_is_component(name)))
 		return 0;
 	reporter_change(&r->session.events, h->node->address, name, "starting");
 	return runs && component_pause(h, name, STOP_S, e) < 0 ? -1

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/hosts/component.h"
+#include "cluster/engine/component.h"
 #include "cluster/members/member.h"
 #include "cluster/rollout/component_health.h"
 #include "db/etcd/etcd_kv.h"

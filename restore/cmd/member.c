@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "cluster/certs/state_file.h"
-#include "cluster/hosts/component.h"
+#include "cluster/engine/component.h"
 #include "cluster/rollout/member_join.h"
 #include "cluster/rollout/rollout.h"
 #include "restore/member/member_replace.h"

@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 #include "util/files/file.h"
 
 typedef int (*api_host_step)(struct session *s, struct err *e);

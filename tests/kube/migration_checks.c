@@ -8,7 +8,7 @@ static int run(struct session *s, struct err *e)
 {
 	struct postcheck p = POSTCHECK_INIT;
 	struct deploy_check check;
-	int rc = postcheck_open(&p, s, !s->k.kubeadm, &check, e);
+	int rc = postcheck_open(&p, s, s->k.engine == ENGINE_RKE, &check, e);
 
 	if (rc == 0)
 		rc = check.run(s->fleet.hosts, "kube-apiserver", check.arg, e);

@@ -7,8 +7,8 @@
 #define BACKUPS_SNAPSHOTS_H
 
 #include "backup/snapshot/catalog.h"
-#include "cluster/hosts/session.h"
 #include "cluster/plan/node_files_s3.h"
+#include "cluster/session/session.h"
 #include "util/files/atomic_file.h"
 
 #define SNAPSHOTS_DIR "/opt/rke/etcd-snapshots"

@@ -3,7 +3,7 @@
 #ifndef BACKUPS_SNAPSHOTS_MARK_H
 #define BACKUPS_SNAPSHOTS_MARK_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 /* Record that a snapshot from `host` (or from the store, if `host` is past the
  * last host) is damaged for the reason `why`; see sidecar.h. A host verifies

@@ -2,7 +2,7 @@
 #ifndef BACKUPS_SNAPSHOTS_TAKE_H
 #define BACKUPS_SNAPSHOTS_TAKE_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 /* Take a snapshot on every etcd host now, even right after a restore. `name`
  * may be NULL. With `local_only` no copies are uploaded, so that an unreachable

@@ -376,7 +376,7 @@ static _Bool is_shared(const struct issuer *j, const char *own)
 {
 	char why[160];
 
-	return !j->s->kubeadm && state_get(j->s, own) == NULL &&
+	return j->s->engine == ENGINE_RKE && state_get(j->s, own) == NULL &&
 	       state_get(j->s, "kube-node") != NULL &&
 	       !is_stale(j, "kube-node", NULL, why);
 }

@@ -195,7 +195,7 @@ static int parse_lifeboat(struct state *s, const struct json *root,
 	    json_opt_str(root, "encryptionNext", &next, e) < 0 ||
 	    json_opt_str(root, "handedOver", &rke, e) < 0)
 		return -1;
-	s->kubeadm = schema == SCHEMA_KUBEADM;
+	s->engine = schema == SCHEMA_KUBEADM ? ENGINE_KUBEADM : ENGINE_RKE;
 	(void)snprintf(s->rke, sizeof(s->rke), "%s", rke);
 	(void)snprintf(s->encryption_next, sizeof(s->encryption_next), "%s",
 	               next);
@@ -287,7 +287,7 @@ int state_recover(const char *path, const char *identity, struct state *out,
 
 static unsigned schema_of(const struct state *s)
 {
-	if (s->kubeadm)
+	if (s->engine == ENGINE_KUBEADM)
 		return SCHEMA_KUBEADM;
 	return state_get(s, PKI_ETCD_CA) == NULL ? SCHEMA : SCHEMA_ETCD_CA;
 }

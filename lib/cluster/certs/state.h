@@ -10,6 +10,7 @@
 #include "cluster/certs/cert.h"
 #include "cluster/certs/state_files.h"
 #include "cluster/certs/state_nodes.h"
+#include "cluster/config/engine_id.h"
 
 enum { STATE_NAME = 96, STATE_ENTRIES_MAX = 40000 };
 
@@ -27,7 +28,7 @@ struct state {
 	 * rewritten with it (see encryption_rotate.h); otherwise "". */
 	char encryption_next[64];
 	struct config_hardening doors;  /* fixed when the cluster is created */
-	_Bool kubeadm;                  /* kubeadm may run some components */
+	enum engine_id engine;          /* kubeadm, once it may run anything */
 	/* the version migrated to kubeadm, while a rollback is possible;
 	 * otherwise "" */
 	char rke[64];

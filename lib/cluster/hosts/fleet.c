@@ -55,8 +55,8 @@ int fleet_open(struct fleet *f, const struct config *c,
 		f->hosts[i] = (struct fleet_host){
 			.node = &c->nodes[i], .number = i, .ssh = SSH_INIT,
 			.stop = o->stop, .exclusive = o->changes,
-			.kubeadm = o->kubeadm &&
-			           c->nodes[i].roles != CONFIG_BALANCER,
+			.engine = c->nodes[i].roles == CONFIG_BALANCER
+			          ? ENGINE_RKE : o->engine,
 		};
 	if (make_dirs(f, e) < 0 || fleet_connect(f, e) < 0)
 		return -1;

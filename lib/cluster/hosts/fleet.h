@@ -36,7 +36,7 @@ struct fleet_host {
 	char dir[96];                   /* directory of its sockets */
 	char run_id[16];                /* random; unique to this run */
 	_Bool exclusive;                /* the run takes the cluster lock */
-	_Bool kubeadm;                  /* kubeadm may run components here */
+	enum engine_id engine;          /* kubeadm, if it may run anything */
 	struct json *look;              /* cached by kubeadm_host_look() */
 	_Bool up;
 	struct err err;                 /* why it is down or a step failed */
@@ -47,7 +47,7 @@ struct fleet_options {
 	_Bool accept_new;               /* accept unknown SSH host keys */
 	_Bool changes;                  /* take the cluster lock */
 	_Bool removes;                  /* the lock needs no majority */
-	_Bool kubeadm;                  /* kubeadm may run components */
+	enum engine_id engine;          /* of the nodes; see fleet_host */
 	const volatile sig_atomic_t *stop;
 };
 

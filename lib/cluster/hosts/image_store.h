@@ -11,21 +11,21 @@ struct fleet_host;
 
 struct image_store {
 	/* Get the ID that the name refers to, or fail with ERR_MISSING. */
-	int (*find)(struct fleet_host *h, const char *image,
-	            char out_id[IMAGE_STORE_ID], struct err *e) MUST_USE;
+	MUST_USE int (*find)(struct fleet_host *h, const char *image,
+	                     char out_id[IMAGE_STORE_ID], struct err *e);
 	/* Pull an image with the credentials of `private_registries`. */
-	int (*pull)(struct fleet_host *h, const struct config *c,
-	            const char *image, struct err *e) MUST_USE;
+	MUST_USE int (*pull)(struct fleet_host *h, const struct config *c,
+	                     const char *image, struct err *e);
 	/* Load a `docker save` archive; ERR_CORRUPT if it is invalid. */
-	int (*load)(struct fleet_host *h, const struct stream_source *tar,
-	            struct err *e) MUST_USE;
+	MUST_USE int (*load)(struct fleet_host *h,
+	                     const struct stream_source *tar, struct err *e);
 	/* Make an image of this store available to the containerd at the
 	 * endpoint `runtime`. */
-	int (*share)(struct fleet_host *h, const char *runtime,
-	             const char *image, struct err *e) MUST_USE;
+	MUST_USE int (*share)(struct fleet_host *h, const char *runtime,
+	                      const char *image, struct err *e);
 	/* Remove an image, if it exists; ERR_REFUSED if it is in use. */
-	int (*remove)(struct fleet_host *h, const char *image,
-	              struct err *e) MUST_USE;
+	MUST_USE int (*remove)(struct fleet_host *h, const char *image,
+	                       struct err *e);
 };
 
 extern const struct image_store image_store_docker;

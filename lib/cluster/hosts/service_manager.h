@@ -32,50 +32,52 @@ static inline void service_names_clear(struct service_names *n)
 }
 
 struct service_manager {
-	int (*has)(struct fleet_host *h, const char *name, _Bool *out,
-	           struct err *e) MUST_USE;
-	int (*list)(struct fleet_host *h, struct service_names *out,
-	            struct err *e) MUST_USE;
+	MUST_USE int (*has)(struct fleet_host *h, const char *name, _Bool *out,
+	                    struct err *e);
+	MUST_USE int (*list)(struct fleet_host *h, struct service_names *out,
+	                     struct err *e);
 	/* Add its settings to `out`; call observed_clear() even on failure. */
-	int (*read)(struct fleet_host *h, const char *name,
-	            struct observed *out, struct err *e) MUST_USE;
-	int (*state)(struct fleet_host *h, const char *name,
-	             struct service_state *out, struct err *e) MUST_USE;
+	MUST_USE int (*read)(struct fleet_host *h, const char *name,
+	                     struct observed *out, struct err *e);
+	MUST_USE int (*state)(struct fleet_host *h, const char *name,
+	                      struct service_state *out, struct err *e);
 	/* Append the last lines of its output, and optionally of its errors. */
-	int (*logs)(struct fleet_host *h, const char *name, _Bool with_stderr,
-	            unsigned lines, struct buf *out, struct err *e) MUST_USE;
+	MUST_USE int (*logs)(struct fleet_host *h, const char *name,
+	                     _Bool with_stderr, unsigned lines, struct buf *out,
+	                     struct err *e);
 	/* Get the parent cgroup of new services, or "" for the default. */
-	int (*cgroup)(struct fleet_host *h, const char **out,
-	              struct err *e) MUST_USE;
+	MUST_USE int (*cgroup)(struct fleet_host *h, const char **out,
+	                       struct err *e);
 
 	/* Create a stopped service, which is enabled if want->runs is set.
 	 * `digest` covers the files that it reads. */
-	int (*create)(struct fleet_host *h,
-	              const struct desired_container *want, const char *digest,
-	              struct err *e) MUST_USE;
+	MUST_USE int (*create)(struct fleet_host *h,
+	                       const struct desired_container *want,
+	                       const char *digest, struct err *e);
 	/* Create a stopped service with a low CPU priority, no network, and a
 	 * private directory at `volume`.  The run must hold a lease. */
-	int (*create_temporary)(struct fleet_host *h, const char *name,
-	                        const char *image, const char *const *command,
-	                        const char *volume, struct err *e) MUST_USE;
+	MUST_USE int (*create_temporary)(struct fleet_host *h, const char *name,
+	                                 const char *image,
+	                                 const char *const *command,
+	                                 const char *volume, struct err *e);
 	/* An enabled service starts at boot and whenever it exits. */
-	int (*enable)(struct fleet_host *h, const char *name, _Bool enabled,
-	              struct err *e) MUST_USE;
+	MUST_USE int (*enable)(struct fleet_host *h, const char *name,
+	                       _Bool enabled, struct err *e);
 	/* Both succeed if the service is already in that state.  It is killed
 	 * if it has not exited after `grace_s`. */
-	int (*start)(struct fleet_host *h, const char *name,
-	             struct err *e) MUST_USE;
-	int (*stop)(struct fleet_host *h, const char *name, unsigned grace_s,
-	            struct err *e) MUST_USE;
+	MUST_USE int (*start)(struct fleet_host *h, const char *name,
+	                      struct err *e);
+	MUST_USE int (*stop)(struct fleet_host *h, const char *name,
+	                     unsigned grace_s, struct err *e);
 	/* Send SIGHUP to its main process. */
-	int (*reload)(struct fleet_host *h, const char *name,
-	              struct err *e) MUST_USE;
-	int (*rename)(struct fleet_host *h, const char *name, const char *to,
-	              struct err *e) MUST_USE;
+	MUST_USE int (*reload)(struct fleet_host *h, const char *name,
+	                       struct err *e);
+	MUST_USE int (*rename)(struct fleet_host *h, const char *name,
+	                       const char *to, struct err *e);
 	/* Kill and remove a service, if it exists.  discard() does so for a
 	 * temporary one, even after a stop signal, or leaves an orphan. */
-	int (*remove)(struct fleet_host *h, const char *name,
-	              struct err *e) MUST_USE;
+	MUST_USE int (*remove)(struct fleet_host *h, const char *name,
+	                       struct err *e);
 	void (*discard)(struct fleet_host *h, const char *name);
 };
 

@@ -35,55 +35,57 @@ struct transport {
 	const char *name;               /* for messages */
 	/* open() follows the SSH login; if it fails, the host is down.  close()
 	 * releases the lock and the lease, and accepts an unopened host. */
-	int (*open)(struct fleet_host *h, struct err *e) MUST_USE;
+	MUST_USE int (*open)(struct fleet_host *h, struct err *e);
 	void (*close)(struct fleet_host *h);
-	int (*facts)(struct fleet_host *h, struct transport_facts *out,
-	             struct err *e) MUST_USE;
+	MUST_USE int (*facts)(struct fleet_host *h, struct transport_facts *out,
+	                      struct err *e);
 	/* Send the bundle, unless the host has it.  Programs, the lock, the
 	 * lease, and reading files with `in` NULL require it. */
-	int (*install)(struct fleet_host *h, const struct agent_bundle *bundle,
-	               struct err *e) MUST_USE;
+	MUST_USE int (*install)(struct fleet_host *h,
+	                        const struct agent_bundle *bundle,
+	                        struct err *e);
 
 	/* See agent_run(). */
-	int (*run)(struct fleet_host *h, const struct agent *o,
-	           struct buf *output, struct err *e) MUST_USE;
+	MUST_USE int (*run)(struct fleet_host *h, const struct agent *o,
+	                    struct buf *output, struct err *e);
 	/* Start a program in the background; a run has at most one on each
 	 * host.  stop() also releases the lease and removes orphans. */
-	int (*start)(struct fleet_host *h, const struct agent *o,
-	             struct err *e) MUST_USE;
-	int (*stop)(struct fleet_host *h, struct err *e) MUST_USE;
+	MUST_USE int (*start)(struct fleet_host *h, const struct agent *o,
+	                      struct err *e);
+	MUST_USE int (*stop)(struct fleet_host *h, struct err *e);
 
 	/* Paths are those that the service `in` sees, or the agent if `in` is
 	 * NULL.  read() streams a file or directory as a tar archive, or fails
 	 * with ERR_MISSING.  find() sets *out to the index of the first of `n`
 	 * paths that exists, or to -1. */
-	int (*read)(struct fleet_host *h, const char *in, const char *path,
-	            const struct stream_sink *tar, struct err *e) MUST_USE;
-	int (*find)(struct fleet_host *h, const char *in,
-	            const char *const *paths, int n, int *out,
-	            struct err *e) MUST_USE;
+	MUST_USE int (*read)(struct fleet_host *h, const char *in,
+	                     const char *path, const struct stream_sink *tar,
+	                     struct err *e);
+	MUST_USE int (*find)(struct fleet_host *h, const char *in,
+	                     const char *const *paths, int n, int *out,
+	                     struct err *e);
 
 	/* Take the host's part of the cluster lock, or fail with ERR_BUSY.  The
 	 * host releases it when this process exits, even if it is killed.
 	 * unlock() does nothing if this run does not hold it. */
-	int (*lock)(struct fleet_host *h, struct err *e) MUST_USE;
-	int (*unlock)(struct fleet_host *h, struct err *e) MUST_USE;
-	int (*read_lock)(struct fleet_host *h, struct transport_lock *out,
-	                 struct err *e) MUST_USE;
+	MUST_USE int (*lock)(struct fleet_host *h, struct err *e);
+	MUST_USE int (*unlock)(struct fleet_host *h, struct err *e);
+	MUST_USE int (*read_lock)(struct fleet_host *h,
+	                          struct transport_lock *out, struct err *e);
 	/* Try to remove an abandoned lock, if it still has that ID. */
 	void (*break_lock)(struct fleet_host *h, const char *id);
 
 	/* Take a lease, unless the run has one.  It shows other runs that this
 	 * run's programs and temporary services are still in use. */
-	int (*lease)(struct fleet_host *h, struct err *e) MUST_USE;
+	MUST_USE int (*lease)(struct fleet_host *h, struct err *e);
 	/* Remove what killed runs left on the host.  If h->exclusive is set,
 	 * the caller must hold the cluster lock.  Fails if the orphans cannot
 	 * be listed, or if a program of the previous lock holder may still be
 	 * changing the host.  Others must not block a restore: they are left to
 	 * the next run, with a warning unless `events` is NULL. */
-	int (*remove_orphans)(struct fleet_host *h,
-	                      const struct reporter *events,
-	                      struct err *e) MUST_USE;
+	MUST_USE int (*remove_orphans)(struct fleet_host *h,
+	                               const struct reporter *events,
+	                               struct err *e);
 };
 
 extern const struct transport transport_docker;

@@ -2,7 +2,7 @@
 #ifndef KUBE_KUBE_API_H
 #define KUBE_KUBE_API_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 /* The path prefix of core objects in kube-system. */
 #define KUBE_API_SYSTEM "/api/v1/namespaces/kube-system/"

@@ -3,7 +3,7 @@
 #define KUBE_KUBE_APPLY_H
 
 #include "cluster/config/kube_manifests.h"
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 /* Create or update an object. Fields that other clients set are kept unless the
  * manifest also sets them. An unknown kind gives ERR_MISSING. With

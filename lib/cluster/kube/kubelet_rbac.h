@@ -4,7 +4,7 @@
 #ifndef KUBE_KUBELET_RBAC_H
 #define KUBE_KUBELET_RBAC_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 /* Create the roles and bindings under RKE's names. Existing ones are left
  * unchanged. */

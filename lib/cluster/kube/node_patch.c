@@ -240,8 +240,10 @@ static void write_list(struct map_patch *m, const char *key,
 #define RUNTIME "kubeadm.alpha.kubernetes.io/cri-socket"
 
 _Bool node_patch(const struct config *c, const struct config_node *n,
-                 _Bool kubeadm, const struct json *current, struct buf *out)
+                 enum engine_id engine, const struct json *current,
+                 struct buf *out)
 {
+	_Bool kubeadm = engine == ENGINE_KUBEADM;
 	struct jsonout o = JSONOUT_INIT(out, 0);
 	struct map_patch labels = {
 		.o = &o, .current = json_find(current, "metadata.labels"),

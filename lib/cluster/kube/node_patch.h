@@ -3,11 +3,13 @@
 #define KUBE_NODE_PATCH_H
 
 #include "cluster/config/config.h"
+#include "cluster/config/engine_id.h"
 #include "util/formats/json.h"
 
 /* Append the merge patch that makes the Node object `current` match
  * cluster.yml. Returns false if nothing needs to change. */
 _Bool node_patch(const struct config *c, const struct config_node *n,
-                 _Bool kubeadm, const struct json *current, struct buf *out);
+                 enum engine_id engine, const struct json *current,
+                 struct buf *out);
 
 #endif

@@ -379,7 +379,7 @@ static int patch_node(const struct session *session,
 
 	(void)snprintf(path, sizeof(path), "/api/v1/nodes/%s", name);
 	*out_changed =
-		node_patch(&session->c, n, session->k.kubeadm, is, &patch);
+		node_patch(&session->c, n, session->k.engine, is, &patch);
 	if (*out_changed)
 		rc = buf_check(&patch, e) < 0 ? -1
 		                              : kube_api_call(session, &c, e);

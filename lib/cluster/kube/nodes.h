@@ -2,7 +2,7 @@
 #ifndef KUBE_NODES_H
 #define KUBE_NODES_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 #include "util/base/wait.h"
 
 struct nodes_one {

@@ -3,7 +3,7 @@
 #ifndef KUBE_SAN_CHECK_H
 #define KUBE_SAN_CHECK_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 /* Query each connected API server under every name in `authentication.sans` and
  * under the load balancer's name. Waits for servers that have not loaded a new

@@ -3,7 +3,7 @@
 #ifndef KUBE_SECRETS_REENCRYPT_H
 #define KUBE_SECRETS_REENCRYPT_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 /* Their contents do not change. It is safe to run this again. */
 int secrets_reencrypt_rewrite(const struct session *session, struct err *e)

@@ -3,7 +3,7 @@
 #ifndef KUBE_SYSTEM_PODS_H
 #define KUBE_SYSTEM_PODS_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 /* Append a line for each Deployment and DaemonSet in kube-system that has fewer
  * ready pods than desired. */

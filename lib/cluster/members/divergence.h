@@ -3,7 +3,7 @@
 #ifndef MEMBERS_DIVERGENCE_H
 #define MEMBERS_DIVERGENCE_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 #include "db/etcd/etcd_cluster.h"
 #include "db/etcd/etcd_compaction.h"
 #include "db/etcd/etcd_maintenance.h"

@@ -2,8 +2,8 @@
  * cluster. */
 #include "cluster/members/empty_etcd_guard.h"
 
+#include "cluster/engine/component.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/component.h"
 #include "cluster/plan/etcd_paths.h"
 
 struct survey {

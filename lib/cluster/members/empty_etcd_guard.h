@@ -4,7 +4,7 @@
 #ifndef MEMBERS_EMPTY_ETCD_GUARD_H
 #define MEMBERS_EMPTY_ETCD_GUARD_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 /* Call this when no member responds. Fails with ERR_REFUSED if cluster
  * components exist but no host with the etcd role has the data. */

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "cluster/config/version.h"
+#include "cluster/engine/component.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/component.h"
 
 struct etcd_client *member_client(const struct fleet_host *h,
                                   const struct tunnel_http_identity *id,

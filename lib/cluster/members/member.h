@@ -2,8 +2,8 @@
 #ifndef MEMBERS_MEMBER_H
 #define MEMBERS_MEMBER_H
 
-#include "cluster/hosts/session.h"
 #include "cluster/plan/etcd_paths.h"
+#include "cluster/session/session.h"
 #include "db/etcd/etcd_client.h"
 #include "db/etcd/etcd_maintenance.h"
 

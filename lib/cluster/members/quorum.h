@@ -3,7 +3,7 @@
 #ifndef MEMBERS_QUORUM_H
 #define MEMBERS_QUORUM_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 #include "db/etcd/etcd_cluster.h"
 
 /* Check whether any etcd member has a leader, and whether any API server is

@@ -6,9 +6,9 @@
 
 #include "cluster/backups/snapshots_take.h"
 #include "cluster/config/kubeadm.h"
+#include "cluster/engine/component.h"
+#include "cluster/engine/kubeadm_host.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/component.h"
-#include "cluster/hosts/kubeadm_host.h"
 #include "cluster/plan/node_files_kubeadm.h"
 #include "cluster/rollout/kubeadm_objects.h"
 #include "cluster/rollout/rolling_update.h"
@@ -67,10 +67,10 @@ int migrate_find(struct migrate *h, struct session *session, struct err *e)
 	_Bool unfinished = 0;
 
 	h->session = session;
-	if (!session->k.kubeadm) {
-		h->way = session->state.kubeadm ? MIGRATE_ROLLBACK
-		                                : MIGRATE_NONE;
-		if (session->state.kubeadm &&
+	if (session->k.engine == ENGINE_RKE) {
+		h->way = session->state.engine == ENGINE_KUBEADM
+		         ? MIGRATE_ROLLBACK : MIGRATE_NONE;
+		if (session->state.engine == ENGINE_KUBEADM &&
 		    !migrate_can_roll_back(&session->state,
 		                           &session->k.version))
 			return refuse_rollback(session, e);
@@ -84,7 +84,8 @@ int migrate_find(struct migrate *h, struct session *session, struct err *e)
 
 _Bool migrate_is_new(const struct migrate *h)
 {
-	return h->way == MIGRATE_TO_KUBEADM && !h->session->state.kubeadm;
+	return h->way == MIGRATE_TO_KUBEADM &&
+	       h->session->state.engine == ENGINE_RKE;
 }
 
 /* ---- before anything changes ---- */
@@ -94,14 +95,13 @@ _Bool migrate_is_new(const struct migrate *h)
 int migrate_begin(struct migrate *h, struct err *e)
 {
 	struct session *session = h->session;
-	_Bool wanted = session->k.kubeadm;
+	enum engine_id wanted = session->k.engine;
 	int rc;
 
 	if (h->way != MIGRATE_ROLLBACK && !migrate_is_new(h))
 		return 0;
 	reporter_step(&session->events, "snapshot");
-	k8s_release_set_engine(&session->k, &session->c,
-	                       session->state.kubeadm);
+	k8s_release_set_engine(&session->k, &session->c, session->state.engine);
 	snapshots_take(session, NULL, 1, NULL);
 	k8s_release_set_engine(&session->k, &session->c, wanted);
 	rc = fleet_failure(&session->fleet, CONFIG_ETCD, e);
@@ -124,7 +124,7 @@ int migrate_begin(struct migrate *h, struct err *e)
 
 static int stage_all(struct fleet_host *h, void *arg, struct err *e)
 {
-	return kubeadm_host_stage(arg, h, NULL, e);
+	return kubeadm_host_stage(session_for_engine(arg), h, NULL, e);
 }
 
 int migrate_kubelets(struct migrate *h, struct rollout *r, struct err *e)
@@ -181,7 +181,7 @@ int migrate_end(struct migrate *h, struct rollout *r, struct err *e)
 		return 0;
 	if (fleet_all(&session->fleet, ~0U, clean, NULL, e) < 0)
 		return -1;
-	session->state.kubeadm = 0;
+	session->state.engine = ENGINE_RKE;
 	session->state.rke[0] = '\0';
 	r->changed++;
 	return session_save(session, e) < 0 ? -1 : rollout_files(r, e);

@@ -6,13 +6,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/hosts/component.h"
+#include "cluster/engine/component.h"
+#include "cluster/engine/runtime_switch.h"
 #include "cluster/kube/kube_api.h"
 #include "cluster/kube/nodes.h"
 #include "cluster/members/quorum.h"
 #include "cluster/rollout/images.h"
 #include "cluster/rollout/rolling_update.h"
-#include "cluster/rollout/runtime_switch.h"
 #include "util/base/wait.h"
 #include "util/files/file.h"
 #include "util/formats/jsonout.h"
@@ -232,6 +232,7 @@ static int probe_node(struct fleet_host *h, void *arg, struct err *e)
 		.seconds = BEFORE_S, .limit = WAIT_PROBE,
 		.by_name = p->has_dns && !drains_dns(p->session, h),
 	};
+	struct engine_cluster cluster = session_for_engine(p->session);
 	_Bool runs = 0, by_kubeadm = 0;
 
 	if (component_runs(h, "kubelet", &runs, e) < 0 ||
@@ -246,8 +247,8 @@ static int probe_node(struct fleet_host *h, void *arg, struct err *e)
 		return 0;
 	if (agent_bundle_send(h, &p->image, e) < 0 ||
 	    send_image(p, h, h->node->host.runtime, e) < 0 ||
-	    (runtime_switch_changes(p->session, h) &&
-	     send_image(p, h, runtime_switch_of(p->session, h->node), e) < 0) ||
+	    (runtime_switch_changes(cluster, h) &&
+	     send_image(p, h, runtime_switch_of(cluster, h->node), e) < 0) ||
 	    run_pod(p, h, &a, e) < 0)
 		return -1;
 	p->pods[h->number] = by_kubeadm ? POSTCHECK_NOTHING : a.result;

@@ -2,7 +2,7 @@
 #ifndef MIGRATE_PRECHECK_H
 #define MIGRATE_PRECHECK_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 /* Check the hosts, etcd and the API, and add all findings to `notes`, without
  * changing anything. `session` must be logged in and set to the kubeadm

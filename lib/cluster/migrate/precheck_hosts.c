@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/hosts/component.h"
-#include "cluster/hosts/file_sync.h"
+#include "cluster/engine/component.h"
 #include "cluster/members/member.h"
 #include "cluster/migrate/precheck.h"
+#include "cluster/session/file_sync.h"
 #include "util/files/file.h"
 
 #define REFUSE(...) diag_add(j->notes, DIAG_ERROR, 0, 0, j->h->node->address, \

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/file_sync.h"
 #include "cluster/kube/kube_api.h"
 #include "cluster/plan/drift.h"
+#include "cluster/session/file_sync.h"
 
 #define BINDINGS "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/"
 #define JOB(name) "/apis/batch/v1/namespaces/kube-system/jobs/rke-" name \

@@ -3,7 +3,7 @@
 #ifndef MIGRATE_RKE_CLEANUP_H
 #define MIGRATE_RKE_CLEANUP_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 /* Remove them, or only report them if `dry` is set; *out_count is their number.
  * Anything that kubeadm or cluster.yml still needs is kept. */

@@ -25,7 +25,7 @@ int desired_node(const struct config *c, const struct k8s_release *k,
 	*out = (struct desired){ .count = 0 };
 	if ((p.node->roles & CONFIG_ETCD) != 0)
 		desired_etcd(&p);
-	if (!k->kubeadm)
+	if (k->engine == ENGINE_RKE)
 		add_sidekick(&p);
 	if ((p.node->roles & CONFIG_CONTROL) != 0)
 		desired_control(&p);

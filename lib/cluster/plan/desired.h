@@ -67,6 +67,11 @@ struct desired_container {
 	char health[80];                /* health check URL */
 };
 
+static inline enum engine_id desired_engine(const struct desired_container *c)
+{
+	return c->kind == DESIRED_CONTAINER ? ENGINE_RKE : ENGINE_KUBEADM;
+}
+
 struct desired {
 	struct desired_container list[DESIRED_MAX];
 	size_t count;

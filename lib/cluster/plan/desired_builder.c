@@ -78,7 +78,7 @@ void desired_builder_cloud(const struct desired_builder *p,
 void desired_builder_flags(const struct desired_builder *p,
                            const char *component, struct strvec *flags)
 {
-	if (!p->k->kubeadm || !kubeadm_is_plain(p->c))
+	if (p->k->engine == ENGINE_RKE || !kubeadm_is_plain(p->c))
 		k8s_release_flags(p->k, component, flags);
 	else if (strcmp(component, "kube-apiserver") == 0)
 		strvec_set(flags, "enable-admission-plugins",
@@ -126,7 +126,7 @@ void desired_builder_finish(const struct desired_builder *p,
 {
 	struct strvec more = STRVEC_INIT;
 
-	if (p->k->kubeadm) {
+	if (p->k->engine == ENGINE_KUBEADM) {
 		desired_kubeadm_begin(p, d, flags);
 		to = &d->args;
 	}
@@ -140,7 +140,7 @@ void desired_builder_finish(const struct desired_builder *p,
 	d->args.failed |= flags->failed || more.failed;
 	strvec_clear(&more);
 	strvec_clear(flags);
-	if (p->k->kubeadm)
+	if (p->k->engine == ENGINE_KUBEADM)
 		desired_kubeadm_end(d);
 }
 

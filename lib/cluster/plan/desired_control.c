@@ -205,7 +205,7 @@ static void add_api(const struct desired_builder *p)
 	desired_builder_finish(p, d, "kube-api", &flags, &d->entrypoint);
 	(void)snprintf(d->health, sizeof(d->health),
 	               "https://localhost:6443/%s",
-	               p->k->kubeadm ? "readyz" : "healthz");
+	               p->k->engine == ENGINE_KUBEADM ? "readyz" : "healthz");
 }
 
 /* Since 1.22, the scheduler and controller manager also use the kubeconfig to

@@ -278,13 +278,15 @@ static void add_nginx(const struct desired_builder *p)
 
 void desired_worker(const struct desired_builder *p)
 {
-	_Bool has_endpoint = p->k->kubeadm && kubeadm_is_plain(p->c) &&
+	_Bool has_endpoint = p->k->engine == ENGINE_KUBEADM &&
+	                kubeadm_is_plain(p->c) &&
 	                config_find(p->c, "kubeadm.control_plane_endpoint") !=
 	                NULL;
 
 	if ((p->node->roles & CONFIG_CONTROL) == 0 && !has_endpoint)
 		add_nginx(p);
 	add_kubelet(p);
-	if (!p->k->kubeadm || config_bool(p->c, "kubeadm.kube_proxy"))
+	if (p->k->engine == ENGINE_RKE ||
+	    config_bool(p->c, "kubeadm.kube_proxy"))
 		add_proxy(p);
 }

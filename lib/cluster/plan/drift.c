@@ -194,8 +194,9 @@ static void compare_kubeadm(const struct desired_container *d,
                             const struct observed_container *r,
                             struct strvec *reasons)
 {
-	if (r->kubeadm != (d->kind != DESIRED_CONTAINER)) {
-		strvec_add(reasons, r->kubeadm ? "it is rolled back to Docker"
+	if (r->engine != desired_engine(d)) {
+		strvec_add(reasons, r->engine == ENGINE_KUBEADM
+		           ? "it is rolled back to Docker"
 		           : "it is migrated to kubeadm");
 		return;
 	}
@@ -275,7 +276,7 @@ static int check_one(const struct desired_container *d,
 		out->verdict = DRIFT_MISSING;
 		return 0;
 	}
-	if (r->kubeadm || d->kind != DESIRED_CONTAINER)
+	if (r->engine == ENGINE_KUBEADM || d->kind != DESIRED_CONTAINER)
 		compare_kubeadm(d, r, &out->reasons);
 	else if (compare(d, r, &out->reasons, e) < 0)
 		return -1;

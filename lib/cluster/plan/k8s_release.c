@@ -187,12 +187,12 @@ static void resolve(struct k8s_release *k, const struct config *c)
 	               k->version.text[0] == 'v' ? "" : "v", k->version.text);
 	row = find_row(name);
 	if (!k->engine_set)
-		k->kubeadm = wants_kubeadm(k, c);
+		k->engine = wants_kubeadm(k, c) ? ENGINE_KUBEADM : ENGINE_RKE;
 	if (row != NULL)
 		k->source = K8S_RELEASE_TABLES;
 	else if (names_all(c))
 		k->source = K8S_RELEASE_FILE;
-	else if (k->kubeadm)
+	else if (k->engine == ENGINE_KUBEADM)
 		k->source = K8S_RELEASE_KUBEADM;
 	else
 		k->source = K8S_RELEASE_GUESS;
@@ -260,10 +260,10 @@ int k8s_release_open(struct k8s_release *k, const struct config *c,
 /* ---- kubeadm ---- */
 
 void k8s_release_set_engine(struct k8s_release *k, const struct config *c,
-                            _Bool kubeadm)
+                            enum engine_id engine)
 {
 	k->engine_set = 1;
-	k->kubeadm = kubeadm;
+	k->engine = engine;
 	resolve(k, c);
 }
 
@@ -271,7 +271,7 @@ void k8s_release_keep_engine(struct k8s_release *k, const struct config *c,
                              const char *last)
 {
 	if (last[0] != '\0' && !kubeadm_is_named(c))
-		k8s_release_set_engine(k, c, 0);
+		k8s_release_set_engine(k, c, ENGINE_RKE);
 }
 
 void k8s_release_repository(const struct config *c, char out[128])
@@ -337,8 +337,8 @@ static void set_images(struct k8s_release *k, const struct observed *runs,
 		runs, "service-sidekick");
 	const char *const images[] = {
 		[K8S_RELEASE_ETCD] = etcd == NULL ? NULL : etcd->image,
-		[K8S_RELEASE_KUBERNETES] = kubernetes->kubeadm ? NULL
-		                           : kubernetes->image,
+		[K8S_RELEASE_KUBERNETES] = kubernetes->engine == ENGINE_RKE
+		                           ? kubernetes->image : NULL,
 		[K8S_RELEASE_TOOLS] = tools == NULL ? NULL : tools->image,
 		[K8S_RELEASE_PAUSE] = find_pause(runs),
 	};
@@ -394,7 +394,7 @@ static _Bool has_own_flags(const struct k8s_release *k)
 {
 	struct version like;
 
-	if (k->kubeadm)
+	if (k->engine == ENGINE_KUBEADM)
 		return k->version.major == 1 &&
 		       k->version.minor <= KUBEADM_NEWEST;
 	return version_parse(k->like, &like) &&
@@ -437,7 +437,7 @@ int k8s_release_check(const struct k8s_release *k, struct err *e)
 		return err_hint(e, "set 'kubernetes_version' to the running "
 		                "version");
 	}
-	if (k->kubeadm && k->version.minor < KUBEADM_OLDEST) {
+	if (k->engine == ENGINE_KUBEADM && k->version.minor < KUBEADM_OLDEST) {
 		(void)err_set(e, ERR_USAGE, "kubeadm requires Kubernetes 1.%d "
 		              "or later, not %s",
 		              KUBEADM_OLDEST, k->version.text);

@@ -38,7 +38,7 @@ enum k8s_release_source {       /* where the essential images come from */
 struct k8s_release {
 	struct version version;
 	enum k8s_release_source source;
-	_Bool kubeadm;                  /* false: RKE's containers */
+	enum engine_id engine;
 	_Bool engine_set;               /* by k8s_release_set_engine() */
 	_Bool named;                    /* cluster.yml sets the version */
 	_Bool assumed;                  /* the version is only a default */
@@ -73,7 +73,7 @@ void k8s_release_take_running(struct k8s_release *k, const struct config *c,
                               const struct observed *runs, const char *last);
 /* Plan for this engine, regardless of cluster.yml. */
 void k8s_release_set_engine(struct k8s_release *k, const struct config *c,
-                            _Bool kubeadm);
+                            enum engine_id engine);
 /* Keep a cluster on RKE's containers unless cluster.yml names kubeadm. `last`
  * is the version that it has run in them, or "" for a new cluster. */
 void k8s_release_keep_engine(struct k8s_release *k, const struct config *c,

@@ -228,7 +228,7 @@ static int add_file(const struct lister *j, const char *path, const char *owner,
 
 	if (node_files_have(j->out, path))
 		return 0;
-	if (j->text.k->kubeadm && node_files_kubeadm_has(path))
+	if (j->text.k->engine == ENGINE_KUBEADM && node_files_kubeadm_has(path))
 		rc = add_kubeadm(j, path, e);
 	else if (is_kubeconfig(path))
 		rc = add_kubeconfig(j, path, e);

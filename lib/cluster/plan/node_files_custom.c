@@ -115,7 +115,7 @@ int node_files_custom_request(const struct config *c,
 	if (desired_node(c, k, node, &d, e) < 0 ||
 	    node_files_list(c, k, node, &d, &managed, e) < 0)
 		goto out;
-	if (k->kubeadm)
+	if (k->engine == ENGINE_KUBEADM)
 		node_files_kubeadm_list(&b.skip);
 	for (size_t i = 0; i < managed.count; i++)
 		strvec_add(&b.skip, "%s%s", config_prefix(c),
@@ -124,8 +124,8 @@ int node_files_custom_request(const struct config *c,
 		if (desired_is_component(d.list[i].name) &&
 		    strcmp(d.list[i].name, "kubelet") != 0)
 			add_container(&b, &d.list[i]);
-	if (k->kubeadm || out->files > 0)
-		join(&b, k->kubeadm, &out->words);
+	if (k->engine == ENGINE_KUBEADM || out->files > 0)
+		join(&b, k->engine == ENGINE_KUBEADM, &out->words);
 	out->words.failed |= b.skip.failed || b.words.failed;
 	rc = strvec_check(&out->words, e);
 out:

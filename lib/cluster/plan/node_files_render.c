@@ -236,7 +236,7 @@ static void write_keys(const struct node_files_render *t, struct buf *out)
 	char cert[160];
 
 	desired_builder_etcd_cert(t->node, cert);
-	if (t->k->kubeadm)
+	if (t->k->engine == ENGINE_KUBEADM)
 		buf_puts(out, "cacert: " KUBEADM_PKI "etcd/ca.crt\n"
 		         "cert: " KUBEADM_PKI "etcd/server.crt\n"
 		         "key: " KUBEADM_PKI "etcd/server.key\n");

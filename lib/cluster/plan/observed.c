@@ -1,19 +1,20 @@
-/* observed.c - parse the output of `docker inspect`. */
+/* observed.c - parse the output of `docker inspect`, and the agent's
+ * description of kubeadm's components. */
 #include "cluster/plan/observed.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "util/base/array.h"
-#include "util/formats/json.h"
 
-/* Read the string at `path`; "" if there is none. */
+/* Read the string at `path`; "" if there is none.  Like the other paths below,
+ * it depends on the engine, and is NULL if that has no such setting. */
 static int read_text(struct observed_container *c, const struct json *j,
                      const char *path, const char **out, struct err *e)
 {
 	const char *text = "";
 
-	if (json_opt_str(j, path, &text, e) < 0)
+	if (path != NULL && json_opt_str(j, path, &text, e) < 0)
 		return -1;
 	strvec_add(&c->own, "%s", text);
 	if (strvec_check(&c->own, e) < 0)
@@ -26,22 +27,24 @@ static int read_texts(struct observed_container *c, const struct json *j,
                       struct err *e)
 {
 	const struct {
-		const char *path;
+		const char *path[2];    /* by engine */
 		const char **to;
 	} fields[] = {
-		{ "Name", &c->name }, { "Image", &c->image_id },
-		{ "Config.Image", &c->image }, { "Config.User", &c->user },
-		{ "Config.Hostname", &c->hostname },
-		{ "HostConfig.NetworkMode", &c->network },
-		{ "HostConfig.PidMode", &c->pid },
-		{ "HostConfig.CgroupParent", &c->group },
-		{ "HostConfig.RestartPolicy.Name", &c->restart },
-		{ "State.Status", &c->state },
-		{ "HostnamePath", &c->hostname_file },
+		{ { "Name", "name" }, &c->name }, { { "Image" }, &c->image_id },
+		{ { "Config.Image", "image" }, &c->image },
+		{ { "Config.User", "user" }, &c->user },
+		{ { "Config.Hostname" }, &c->hostname },
+		{ { "HostConfig.NetworkMode" }, &c->network },
+		{ { "HostConfig.PidMode" }, &c->pid },
+		{ { "HostConfig.CgroupParent" }, &c->group },
+		{ { "HostConfig.RestartPolicy.Name" }, &c->restart },
+		{ { "State.Status", "state" }, &c->state },
+		{ { "HostnamePath" }, &c->hostname_file },
 	};
 
 	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
-		if (read_text(c, j, fields[i].path, fields[i].to, e) < 0)
+		if (read_text(c, j, fields[i].path[c->engine], fields[i].to,
+		              e) < 0)
 			return -1;
 	c->name += c->name[0] == '/';
 	return 0;
@@ -63,7 +66,7 @@ static int read_list(const struct json *j, const char *path, struct strvec *to,
 	const struct json *list = NULL;
 	size_t bytes = 0;
 
-	if (json_opt_list(j, path, &list, e) < 0)
+	if (path != NULL && json_opt_list(j, path, &list, e) < 0)
 		return -1;
 	for (size_t i = 0; i < json_count(list); i++) {
 		const char *text = json_text(json_item(list, i));
@@ -84,24 +87,27 @@ static int read_lists(struct observed_container *c, const struct json *j,
                       struct err *e)
 {
 	const struct {
-		const char *path;
+		const char *path[2];    /* by engine */
 		struct strvec *to;
 	} fields[] = {
-		{ "Config.Entrypoint", &c->entrypoint },
-		{ "Config.Cmd", &c->args }, { "Config.Env", &c->env },
-		{ "HostConfig.Binds", &c->binds },
-		{ "HostConfig.VolumesFrom", &c->volumes_from },
+		{ { "Config.Entrypoint" }, &c->entrypoint },
+		{ { "Config.Cmd", "args" }, &c->args },
+		{ { "Config.Env", "env" }, &c->env },
+		{ { "HostConfig.Binds", "binds" }, &c->binds },
+		{ { "HostConfig.VolumesFrom" }, &c->volumes_from },
 	};
 
 	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
-		if (read_list(j, fields[i].path, fields[i].to, e) < 0)
+		if (read_list(j, fields[i].path[c->engine], fields[i].to,
+		              e) < 0)
 			return -1;
 	return 0;
 }
 
-static int read_labels(const struct json *j, struct strvec *to, struct err *e)
+static int read_labels(const struct json *j, const char *path,
+                       struct strvec *to, struct err *e)
 {
-	const struct json *value, *all = json_find(j, "Config.Labels");
+	const struct json *value, *all = json_find(j, path);
 	const char *name;
 	size_t bytes = 0;
 	void *it = NULL;
@@ -110,7 +116,7 @@ static int read_labels(const struct json *j, struct strvec *to, struct err *e)
 		const char *text = json_text(value);
 
 		bytes += strlen(name) + (text == NULL ? 0 : strlen(text));
-		if (check_limits("Config.Labels", to->count + 1, bytes, e) < 0)
+		if (check_limits(path, to->count + 1, bytes, e) < 0)
 			return -1;
 		strvec_add(to, "%s=%s", name, text == NULL ? "" : text);
 	}
@@ -131,16 +137,17 @@ static void clear_container(struct observed_container *c)
 static int read_container(struct observed_container *c, const struct json *j,
                           struct err *e)
 {
+	_Bool docker = c->engine == ENGINE_RKE;
 	const struct json *config;
 	const char *name;
 
 	/* Networks and volumes also have a Name, so require Config. */
-	if (json_get_str(j, "Name", &name, e) < 0 ||
-	    json_get_object(j, "Config", &config, e) < 0)
+	if (docker && (json_get_str(j, "Name", &name, e) < 0 ||
+	               json_get_object(j, "Config", &config, e) < 0))
 		return -1;
 	if (read_texts(c, j, e) < 0 || read_lists(c, j, e) < 0 ||
-	    read_labels(j, &c->labels, e) < 0 ||
-	    json_opt_bool(j, "Kubeadm", &c->kubeadm, e) < 0)
+	    read_labels(j, docker ? "Config.Labels" : "labels", &c->labels,
+	                e) < 0)
 		return -1;
 	return json_opt_bool(j, "HostConfig.Privileged", &c->privileged, e);
 }
@@ -160,9 +167,10 @@ static int grow(struct observed *r, struct err *e)
 	return 0;
 }
 
-static int add(struct observed *r, const struct json *j, struct err *e)
+int observed_add(struct observed *r, const struct json *j,
+                 enum engine_id engine, struct err *e)
 {
-	struct observed_container c = { .name = "" };
+	struct observed_container c = { .name = "", .engine = engine };
 	int rc = grow(r, e);
 
 	if (rc == 0)
@@ -182,12 +190,12 @@ static int add_all(struct observed *r, const struct json *j, struct err *e)
 	const struct json *list;
 
 	if (json_find(j, "Name") != NULL)
-		return add(r, j, e);
+		return observed_add(r, j, ENGINE_RKE, e);
 	if (json_get_list(j, "", &list, e) < 0)
 		return err_set(e, ERR_CORRUPT, "not a list of containers in "
 		               "'docker inspect' format");
 	for (size_t i = 0; i < json_count(list); i++)
-		if (add(r, json_item(list, i), e) < 0)
+		if (observed_add(r, json_item(list, i), ENGINE_RKE, e) < 0)
 			return err_wrap(e, "container %zu", i + 1);
 	return 0;
 }

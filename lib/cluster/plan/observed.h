@@ -1,4 +1,4 @@
-/* observed.h - the containers on a host, as reported by Docker.
+/* observed.h - the containers on a host, and kubeadm's components.
  *
  * `docker inspect` and the Engine API's GET /containers/ID/json return the same
  * data. It is untrusted: sizes are limited, and malformed input is rejected
@@ -6,7 +6,9 @@
 #ifndef PLAN_OBSERVED_H
 #define PLAN_OBSERVED_H
 
+#include "cluster/config/engine_id.h"
 #include "util/base/strvec.h"
+#include "util/formats/json.h"
 
 enum {
 	OBSERVED_TEXT_MAX = 64 << 20,   /* bytes per response */
@@ -15,7 +17,7 @@ enum {
 	OBSERVED_WORDS_BYTES = 1 << 20,  /* bytes per list */
 };
 
-/* Fields that Docker does not report are empty. Settings inherited from the
+/* Fields that are not reported are empty. Settings inherited from the
  * image (PATH, a user) cannot be distinguished from explicit ones. */
 struct observed_container {
 	const char *name;               /* without the leading slash */
@@ -27,8 +29,7 @@ struct observed_container {
 	const char *hostname_file;      /* "/var/lib/docker/containers/..." */
 	const char *state;              /* "running", "exited" ... */
 	_Bool privileged;
-	_Bool kubeadm;                  /* a static pod or systemd service,
-	                                 * described in Docker's format */
+	enum engine_id engine;
 	struct strvec entrypoint, args, env, binds, volumes_from;
 	struct strvec labels;           /* "NAME=VALUE" */
 	struct strvec own;              /* storage for the strings above */
@@ -45,6 +46,10 @@ struct observed {
  * input mixes hosts. Call observed_clear() on `out` even on failure. */
 int observed_read(struct observed *out, const char *text, size_t len,
                   struct err *e) MUST_USE;
+/* Add one container or, for ENGINE_KUBEADM, one of the "components" that
+ * `lifeboat-onhost kubeadm look` prints. */
+int observed_add(struct observed *r, const struct json *j,
+                 enum engine_id engine, struct err *e) MUST_USE;
 /* Return the named container, or NULL. */
 const struct observed_container *observed_find(const struct observed *r,
                                                const char *name);

@@ -1,4 +1,4 @@
-/* observed_pod.c - convert a pod manifest to `docker inspect` format. */
+/* observed_pod.c - describe a static pod from its manifest. */
 #include "cluster/plan/observed_pod.h"
 
 #include <string.h>
@@ -17,7 +17,7 @@ static void put_words(struct jsonout *o, const struct yaml_node *container)
 {
 	static const char *const keys[] = { "command", "args" };
 
-	jsonout_list(o, "Cmd");
+	jsonout_list(o, "args");
 	for (int i = 0; i < 2; i++)
 		for (const struct yaml_node *n = first_of(container, keys[i]);
 		     n != NULL; n = n->next)
@@ -33,23 +33,21 @@ static void put_config(struct jsonout *o, const struct yaml_node *pod,
 	const char *digest = config_text_in(yaml_get(yaml_get(
 		pod, "metadata"), "annotations"), DESIRED_DIGEST, NULL);
 
-	jsonout_object(o, "Config");
-	jsonout_str(o, "Image", config_text_in(container, "image", ""));
+	jsonout_str(o, "image", config_text_in(container, "image", ""));
 	if (yaml_get(user, "runAsUser") != NULL)
-		jsonout_fmt(o, "User", "%s:%s",
+		jsonout_fmt(o, "user", "%s:%s",
 		            config_text_in(user, "runAsUser", "0"),
 		            config_text_in(user, "runAsGroup", "0"));
 	put_words(o, container);
-	jsonout_list(o, "Env");
+	jsonout_list(o, "env");
 	for (const struct yaml_node *n = first_of(container, "env"); n != NULL;
 	     n = n->next)
 		jsonout_fmt(o, NULL, "%s=%s", config_text_in(n, "name", ""),
 		            config_text_in(n, "value", ""));
 	jsonout_end(o);
-	jsonout_object(o, "Labels");
+	jsonout_object(o, "labels");
 	if (digest != NULL)
 		jsonout_str(o, DESIRED_DIGEST, digest);
-	jsonout_end(o);
 	jsonout_end(o);
 }
 
@@ -67,8 +65,7 @@ static const char *dir_of(const struct yaml_node *spec, const char *name)
 static void put_binds(struct jsonout *o, const struct yaml_node *spec,
                       const struct yaml_node *container)
 {
-	jsonout_object(o, "HostConfig");
-	jsonout_list(o, "Binds");
+	jsonout_list(o, "binds");
 	for (const struct yaml_node *n = first_of(container, "volumeMounts");
 	     n != NULL; n = n->next) {
 		const char *from = dir_of(spec, config_text_in(n, "name",
@@ -79,7 +76,6 @@ static void put_binds(struct jsonout *o, const struct yaml_node *spec,
 			            config_text_in(n, "mountPath", ""));
 	}
 	jsonout_end(o);
-	jsonout_end(o);
 }
 
 void observed_pod_put(struct jsonout *o, const char *name,
@@ -89,11 +85,8 @@ void observed_pod_put(struct jsonout *o, const char *name,
 	const struct yaml_node *container = first_of(spec, "containers");
 
 	jsonout_object(o, NULL);
-	jsonout_str(o, "Name", name);
-	jsonout_bool(o, "Kubeadm", 1);
-	jsonout_object(o, "State");
-	jsonout_str(o, "Status", runs ? "running" : "exited");
-	jsonout_end(o);
+	jsonout_str(o, "name", name);
+	jsonout_str(o, "state", runs ? "running" : "exited");
 	put_config(o, pod, container);
 	put_binds(o, spec, container);
 	jsonout_end(o);

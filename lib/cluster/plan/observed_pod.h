@@ -1,5 +1,4 @@
-/* observed_pod.h - describe a static pod in `docker inspect` format, so that
- * observed.h can read both. */
+/* observed_pod.h - describe a static pod in the JSON of observed_add(). */
 #ifndef PLAN_OBSERVED_POD_H
 #define PLAN_OBSERVED_POD_H
 

@@ -9,12 +9,12 @@
 #include "cluster/config/pod_network.h"
 #include "cluster/config/reservations.h"
 #include "cluster/config/version.h"
+#include "cluster/engine/component.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/component.h"
-#include "cluster/hosts/ownership.h"
 #include "cluster/plan/etcd_paths.h"
 #include "cluster/preflight/preflight_kubeadm.h"
 #include "cluster/preflight/preflight_ports.h"
+#include "cluster/session/ownership.h"
 #include "util/base/clock.h"
 #include "util/base/strvec.h"
 #include "util/base/units.h"
@@ -116,7 +116,8 @@ static int read_all(struct fleet_host *h, void *arg, struct err *e)
 	struct facts *f = &j->of[h->number];
 
 	if (read_system(h, f, e) < 0 || find_components(h, f, e) < 0 ||
-	    (!h->kubeadm && ownership_kubeadm(h, &f->kubeadm, e) < 0))
+	    (h->engine == ENGINE_RKE &&
+	     ownership_kubeadm(h, &f->kubeadm, e) < 0))
 		return -1;
 	return read_host_facts(j, h, e);
 }
@@ -293,7 +294,7 @@ static void check_driver(const struct preflight *j, size_t host,
 	const char *want = config_text(j->f->c, "services.kubelet.extra_args."
 	                               "cgroup-driver");
 
-	if (!j->k->kubeadm && have[0] != '\0' && want[0] != '\0' &&
+	if (j->k->engine == ENGINE_RKE && have[0] != '\0' && want[0] != '\0' &&
 	    strcmp(have, want) != 0)
 		note(j, host, DIAG_WARNING, "the kubelet uses Docker's cgroup "
 		     "driver, %s; cgroup-driver in extra_args (%s) is ignored",
@@ -358,7 +359,7 @@ static void check_tools(const struct preflight *j, size_t host,
 	const struct transport_facts *d = &j->of[host].system;
 	char text[PREFLIGHT_TEXT];
 
-	if (!j->k->kubeadm && preflight_old_tools(d, j->k, text))
+	if (j->k->engine == ENGINE_RKE && preflight_old_tools(d, j->k, text))
 		note(j, host, level, "%s", text);
 	/* These kubelets use the newest API version, in which images lack a
 	 * field that they need. */
@@ -481,7 +482,7 @@ int preflight_run(struct session *session, _Bool check_exposure,
 	preflight_ports_free(j.f);
 	(void)fleet_each(j.f, ~0U, read_all, &j);
 	preflight_ports_check(j.f, check_exposure, notes);
-	if (j.k->kubeadm)
+	if (j.k->engine == ENGINE_KUBEADM)
 		preflight_kubeadm_check(j.f, j.k, 0, notes);
 	for (size_t i = 0; i < j.f->count; i++) {
 		note_failure(&j, i);

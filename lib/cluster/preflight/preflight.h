@@ -6,7 +6,7 @@
 #define PREFLIGHT_PREFLIGHT_H
 
 #include "cluster/config/diag.h"
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 /* Add findings to `notes`, with the host's address as their path. Unreachable
  * hosts are findings, too. For `check_exposure`, see

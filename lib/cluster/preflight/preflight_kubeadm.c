@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "cluster/config/kubeadm.h"
-#include "cluster/hosts/component.h"
-#include "cluster/hosts/kubeadm_host.h"
+#include "cluster/engine/component.h"
+#include "cluster/engine/kubeadm_host.h"
 #include "cluster/plan/host_facts.h"
 #include "util/base/units.h"
 

@@ -3,7 +3,7 @@
 #define ROLLOUT_ADDONS_LOAD_H
 
 #include "cluster/config/kube_manifests.h"
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 struct addons_load {
 	struct buf *list;               /* texts that `objects` points into */

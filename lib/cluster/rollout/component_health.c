@@ -5,15 +5,11 @@
 #include <string.h>
 
 #include "cluster/config/kubeadm.h"
-#include "cluster/hosts/component.h"
-#include "cluster/hosts/kubeadm_host.h"
+#include "cluster/engine/component.h"
 #include "cluster/members/member.h"
 #include "util/base/clock.h"
 #include "util/base/wait.h"
 
-/* A crashing kubelet prints its error followed by some 6,000 lines of stack
- * traces. */
-enum { CRASHES = 3, LAST_LINES = 10000 };
 /* Checking a kubeadm component is slower, because it needs a helper
  * container. */
 enum { STATE_MS = 1000, STATE_KUBEADM_MS = 4000 };
@@ -91,35 +87,16 @@ static void find_error(char *log, const char **out)
 	}
 }
 
-/* If the container has exited or keeps crashing, append its log tail, which is
- * at least one line. */
-static int read_crash_log(struct fleet_host *h, const char *name,
-                          struct buf *log, struct err *e)
-{
-	struct err ignored = ERR_INIT;
-	struct service_state state;
-
-	if (h->services->state(h, name, &state, e) < 0)
-		return -1;
-	if (state.running && state.restarts < CRASHES)
-		return 0;
-	buf_puts(log, "\n");
-	(void)!h->services->logs(h, name, 1, LAST_LINES, log, &ignored);
-	return 0;
-}
-
 int component_health_check_state(struct fleet_host *h, const char *name,
                                  struct err *e)
 {
 	struct buf log = BUF_INIT(BUF_MAX_RPC);
-	_Bool by_kubeadm = 0;
+	const struct engine *engine;
 	const char *why;
-	int rc = component_is_kubeadms(h, name, &by_kubeadm, e);
+	int rc = component_engine(h, name, &engine, e);
 
 	if (rc == 0)
-		rc = by_kubeadm ? kubeadm_host_call(h, "why", name, NULL, &log,
-		                                    e)
-		     : read_crash_log(h, name, &log, e);
+		rc = engine->crash_log(h, name, &log, e);
 	if (rc == 0 && log.len > 0) {
 		/* This matches the output of `lifeboat-onhost kubeadm why`. */
 		if (strstr(log.data, KUBEADM_NO_KUBELET) == log.data)
@@ -152,7 +129,7 @@ int component_health_wait(struct fleet_host *h,
                           const struct desired_container *c, struct err *e)
 {
 	const struct component *is = find_component(c->health);
-	int64_t every = h->kubeadm ? STATE_KUBEADM_MS : STATE_MS;
+	int64_t every = h->engine == ENGINE_RKE ? STATE_MS : STATE_KUBEADM_MS;
 	int64_t next_check = clock_monotonic_ms() + every;
 	struct err why = ERR_INIT;
 	struct wait w;

@@ -7,8 +7,8 @@
 #ifndef ROLLOUT_DEPLOY_H
 #define ROLLOUT_DEPLOY_H
 
-#include "cluster/hosts/session.h"
 #include "cluster/plan/drift.h"
+#include "cluster/session/session.h"
 
 /* Checks that a migrated component must pass in addition to its health
  * check. */

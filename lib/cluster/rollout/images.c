@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "cluster/config/kubeadm.h"
-#include "cluster/hosts/kubeadm_host.h"
+#include "cluster/engine/kubeadm_host.h"
 #include "cluster/plan/desired.h"
 #include "util/base/strsplit.h"
 #include "util/pack/tarball.h"
@@ -243,7 +243,7 @@ int images_host(struct fleet_host *h, void *arg, struct err *e)
 			rc = images_one(h, im, one->image, &sent, e);
 	}
 	/* RKE's kubelets need their own pause image to start pods. */
-	if (rc == 0 && im->k->kubeadm)
+	if (rc == 0 && im->k->engine == ENGINE_KUBEADM)
 		rc = images_for_pods(h, im, kubeadm_runtime(im->c, h->node),
 		                     &pod_images, &sent, e);
 	else if (rc == 0)

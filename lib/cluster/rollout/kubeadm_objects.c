@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "cluster/certs/pki.h"
-#include "cluster/hosts/component.h"
-#include "cluster/hosts/kubeadm_host.h"
+#include "cluster/engine/component.h"
+#include "cluster/engine/kubeadm_host.h"
 #include "cluster/kube/kube_api.h"
 #include "cluster/plan/kubeadm_config.h"
 #include "cluster/rollout/component_health.h"
@@ -264,11 +264,11 @@ int kubeadm_objects_rollout(struct rollout *r, _Bool early, struct err *e)
 
 	/* A restore may also have brought back objects from when kubeadm ran
 	 * the cluster. */
-	if (rc == 0 && !session->k.kubeadm && j.kept != NULL &&
-	    (session->state.kubeadm ||
+	if (rc == 0 && session->k.engine == ENGINE_RKE && j.kept != NULL &&
+	    (session->state.engine == ENGINE_KUBEADM ||
 	     annotation(&j, DESIRED_DIGEST)[0] != '\0'))
 		rc = remove_all(&j, e);
-	if (rc == 0 && session->k.kubeadm) {
+	if (rc == 0 && session->k.engine == ENGINE_KUBEADM) {
 		if (plan(&j, e) < 0 || put(&j, e) < 0)
 			rc = -1;
 		else if (j.proxy[0] != '\0')

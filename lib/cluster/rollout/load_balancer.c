@@ -6,8 +6,8 @@
 
 #include "cluster/config/nginx_conf.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/extra_host.h"
 #include "cluster/rollout/component_health.h"
+#include "cluster/session/extra_host.h"
 #include "util/base/wait.h"
 
 #define CONF DESIRED_BALANCER_FILES "/nginx.conf"

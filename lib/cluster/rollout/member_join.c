@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/hosts/component.h"
+#include "cluster/engine/component.h"
 #include "cluster/members/divergence.h"
 #include "cluster/members/member.h"
 #include "cluster/members/quorum.h"

@@ -3,7 +3,7 @@
 #ifndef ROLLOUT_MEMBER_JOIN_H
 #define ROLLOUT_MEMBER_JOIN_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 /* The host's previous member is removed from the cluster, and its data is moved
  * aside within the data directory. The new member joins as a learner and is

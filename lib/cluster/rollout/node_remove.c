@@ -5,14 +5,14 @@
 #include <string.h>
 
 #include "cluster/backups/snapshots.h"
+#include "cluster/engine/component.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/component.h"
-#include "cluster/hosts/extra_host.h"
 #include "cluster/kube/drain.h"
 #include "cluster/kube/nodes.h"
 #include "cluster/members/member.h"
 #include "cluster/members/quorum.h"
 #include "cluster/rollout/uninstall.h"
+#include "cluster/session/extra_host.h"
 #include "db/etcd/etcd_membership.h"
 
 struct removal {

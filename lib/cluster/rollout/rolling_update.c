@@ -7,13 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/hosts/cgroup.h"
-#include "cluster/hosts/component.h"
+#include "cluster/engine/component.h"
+#include "cluster/engine/runtime_switch.h"
 #include "cluster/kube/drain.h"
 #include "cluster/members/quorum.h"
 #include "cluster/plan/upgrade_path.h"
+#include "cluster/rollout/cgroup.h"
 #include "cluster/rollout/load_balancer.h"
-#include "cluster/rollout/runtime_switch.h"
 #include "util/base/wait.h"
 
 #define DRAIN "upgrade_strategy.drain"
@@ -93,7 +93,8 @@ _Bool rolling_update_drains(const struct session *session,
 {
 	if (config_find(&session->c, DRAIN) != NULL)
 		return config_bool(&session->c, DRAIN);
-	return (h != NULL && runtime_switch_changes(session, h)) ||
+	return (h != NULL &&
+	        runtime_switch_changes(session_for_engine(session), h)) ||
 	       (from != NULL &&
 	        upgrade_path_restart(from, &session->k.version) &&
 	        config_count(&session->c, CONFIG_WORKER) > 1);
@@ -119,7 +120,8 @@ static int begin_turn(struct update *j, struct fleet_host *h, struct err *e)
 
 	/* With kubeadm, the control plane depends on the kubelets of its
 	 * nodes. */
-	t->alone = h->kubeadm && h->node->roles != CONFIG_WORKER;
+	t->alone = h->engine == ENGINE_KUBEADM &&
+	           h->node->roles != CONFIG_WORKER;
 	if (t->alone)
 		(void)pthread_mutex_lock(&j->cp_lock);
 	t->counts = !t->alone || counts(j, h);
@@ -202,7 +204,8 @@ static int may_stop(struct fleet_host *h, const char *container, void *arg,
 	if (strcmp(container, "kubelet") != 0)
 		return 0;
 	t->new_kubelet = 1;
-	if ((t->restarts || runtime_switch_changes(j->session, h)) &&
+	if ((t->restarts ||
+	     runtime_switch_changes(session_for_engine(j->session), h)) &&
 	    stop_static_pods(j, h, e) < 0)
 		return -1;
 	return cgroup_free(j->session, h, e);

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cluster/config/pod_network.h"
-#include "cluster/hosts/component.h"
+#include "cluster/engine/component.h"
 #include "cluster/kube/drain.h"
 #include "cluster/kube/kubelet_rbac.h"
 #include "cluster/kube/nodes.h"
@@ -72,7 +72,8 @@ static int deploy_all(struct rollout *r, unsigned roles, struct deploy *p,
 static _Bool blocks_kubelet(const struct session *session,
                             const struct fleet_host *h)
 {
-	return h->kubeadm && config_count(&session->c, CONFIG_ETCD) < 3;
+	return h->engine == ENGINE_KUBEADM &&
+	       config_count(&session->c, CONFIG_ETCD) < 3;
 }
 
 static int switch_servers(struct session *session, _Bool run, struct err *e)

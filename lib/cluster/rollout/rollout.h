@@ -6,10 +6,10 @@
 #ifndef ROLLOUT_ROLLOUT_H
 #define ROLLOUT_ROLLOUT_H
 
-#include "cluster/hosts/file_sync.h"
-#include "cluster/hosts/session.h"
 #include "cluster/rollout/deploy.h"
 #include "cluster/rollout/images.h"
+#include "cluster/session/file_sync.h"
+#include "cluster/session/session.h"
 
 struct rollout {
 	struct session *session;

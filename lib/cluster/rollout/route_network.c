@@ -114,7 +114,7 @@ static void describe(const struct setup *setup, struct desired_container *d)
 	*d = (struct desired_container){
 		.name = NAME, .host_network = 1, .privileged = 1, .runs = 1,
 	};
-	if (setup->r->session->k.kubeadm) {
+	if (setup->r->session->k.engine == ENGINE_KUBEADM) {
 		/* The kubeadm images lack the required tools, so use the
 		 * host's. */
 		(void)snprintf(d->image, sizeof(d->image), DESIRED_OWN_IMAGE);
@@ -252,7 +252,8 @@ int route_network_rollout(struct rollout *r, struct err *e)
 		.deploy = { .session = r->session },
 	};
 	_Bool ours = 0;
-	int rc = r->session->k.kubeadm && kubeadm_has_no_range(&r->session->c)
+	int rc = r->session->k.engine == ENGINE_KUBEADM &&
+	         kubeadm_has_no_range(&r->session->c)
 	         ? nodes_read(&setup.nodes, r->session, e)
 	         : nodes_wait(&setup.nodes, r->session, NODES_RANGED, NULL,
 	                      WAIT_NODE_SEEN, e);

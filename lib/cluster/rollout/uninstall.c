@@ -7,12 +7,12 @@
 
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/pod_network.h"
+#include "cluster/engine/component.h"
+#include "cluster/engine/kubeadm_host.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/component.h"
-#include "cluster/hosts/file_sync.h"
-#include "cluster/hosts/kubeadm_host.h"
-#include "cluster/hosts/ownership.h"
 #include "cluster/members/member.h"
+#include "cluster/session/file_sync.h"
+#include "cluster/session/ownership.h"
 #include "util/files/dir_swap.h"
 
 /* Remove the links, routes and iptables rules that kubelets, kube-proxy and pod
@@ -55,23 +55,6 @@ int uninstall_look(struct fleet_host *h, struct uninstall_count *out,
 	return rc;
 }
 
-static int remove_all(struct fleet_host *h, _Bool pods, struct err *e)
-{
-	struct service_names names = { .all = STRVEC_INIT };
-	const struct strvec *chosen = pods ? &names.pods : &names.managed;
-	int rc = h->services->list(h, &names, e);
-
-	for (size_t i = 0; rc == 0 && i < chosen->count; i++)
-		rc = h->services->remove(h, chosen->list[i], e);
-	service_names_clear(&names);
-	return rc;
-}
-
-int uninstall_pods(struct fleet_host *h, struct err *e)
-{
-	return remove_all(h, 1, e);
-}
-
 /* Errors are ignored: if the pod network is already gone, containerd reports an
  * error but still removes the pods. */
 static int remove_kubeadm_kubelet(struct fleet_host *h, struct err *e)
@@ -100,9 +83,9 @@ static int remove_containers(struct fleet_host *h, struct err *e)
 {
 	if (remove_kubeadm_kubelet(h, e) < 0 ||
 	    h->services->remove(h, "kubelet", e) < 0 ||
-	    remove_all(h, 0, e) < 0)
+	    component_remove_containers(h, 0, e) < 0)
 		return -1;
-	return uninstall_pods(h, e);
+	return component_remove_containers(h, 1, e);
 }
 
 /* ---- the network ---- */
@@ -121,7 +104,7 @@ static int clean_network(struct fleet_host *h, const struct uninstall *c,
 	};
 	char id[IMAGE_STORE_ID];
 
-	if (h->kubeadm)
+	if (h->engine == ENGINE_KUBEADM)
 		return agent_shell(h, CLEAN_NETWORK, args + 3, e);
 	if (h->images->find(h, o.image, id, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
@@ -148,7 +131,7 @@ static void add_dirs(const struct uninstall *c, struct strvec *out)
 	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
 		strvec_add(out, "%s", others[i]);
 	/* With kubeadm, the plugins belong to a package. */
-	if (!c->session->k.kubeadm)
+	if (c->session->k.engine == ENGINE_RKE)
 		strvec_add(out, "/opt/cni");
 	if (!c->keep_data)
 		strvec_add(out, "%s/var/lib/etcd", prefix);
@@ -185,8 +168,8 @@ static void begin_dirs(const struct uninstall *c, struct strvec *out)
 	if (c->keep_owner) {
 		strvec_add(out, "--keep");
 		strvec_add(out, "%s%s", config_prefix(&c->session->c),
-		           c->session->k.kubeadm ? KUBEADM_PKI "ca.crt"
-		           : OWNERSHIP_CA);
+		           c->session->k.engine == ENGINE_KUBEADM
+		           ? KUBEADM_PKI "ca.crt" : OWNERSHIP_CA);
 	}
 }
 

@@ -2,7 +2,7 @@
 #ifndef ROLLOUT_UNINSTALL_H
 #define ROLLOUT_UNINSTALL_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 struct uninstall {
 	struct session *session;
@@ -31,7 +31,5 @@ int uninstall_host(struct fleet_host *h, void *arg, struct err *e);
 /* Remove only the load balancer, because its host may also be a node of another
  * cluster. A load balancer that forwards to none of our nodes is kept. */
 int uninstall_balancer(struct fleet_host *h, void *arg, struct err *e);
-/* Remove the Docker containers of all pods on the host. */
-int uninstall_pods(struct fleet_host *h, struct err *e) MUST_USE;
 
 #endif

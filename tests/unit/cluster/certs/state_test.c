@@ -106,13 +106,13 @@ static void state_survives_a_round_trip(void **state)
 	assert_null(state_get(&again, "kube"));
 	assert_int_equal(state_write(&s, path, 0, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
-	assert_false(again.kubeadm);
+	assert_int_equal(again.engine, ENGINE_RKE);
 	state_clear(&again);
-	s.kubeadm = 1;
+	s.engine = ENGINE_KUBEADM;
 	(void)strcpy(s.rke, "v1.30.3");
 	assert_int_equal(state_write(&s, path, 1, &e), 0);
 	assert_int_equal(state_read(&again, path, &e), 0);
-	assert_true(again.kubeadm);
+	assert_int_equal(again.engine, ENGINE_KUBEADM);
 	assert_string_equal(again.rke, "v1.30.3");
 	state_clear(&s);
 	state_clear(&again);

@@ -48,7 +48,7 @@ static void expect(const char *own, const char *is, const char *want)
 	if (config_read(&c, path, &n, &e) < 0 ||
 	    json_parse(&node, is, strlen(is), BUF_MAX_TEXT, &e) < 0)
 		fail_msg("%s", e.text);
-	if (node_patch(&c, &c.nodes[0], 0, node, &out))
+	if (node_patch(&c, &c.nodes[0], ENGINE_RKE, node, &out))
 		assert_string_equal(out.data, want);
 	else
 		assert_string_equal("", want);

@@ -8,6 +8,7 @@
 #include <cmocka.h>
 
 #include "cluster/plan/observed.h"
+#include "cluster/plan/observed_pod.h"
 #include "util/base/buf.h"
 
 static int parse(struct observed *r, const char *text, struct err *e)
@@ -139,11 +140,53 @@ static void oversized_input_is_rejected(void **state)
 	buf_close(&b);
 }
 
+static void a_static_pod_is_read_from_its_description(void **state)
+{
+	static const char pod[] =
+		"metadata: {annotations: {lifeboat.files: 0f}}\n"
+		"spec:\n"
+		"  volumes: [{name: data, hostPath: {path: /a}}]\n"
+		"  containers:\n"
+		"  - {image: 'etcd:3', command: [etcd], args: [--name=a],\n"
+		"     env: [{name: A, value: b}],\n"
+		"     securityContext: {runAsUser: 1, runAsGroup: 2},\n"
+		"     volumeMounts: [{name: data, mountPath: /b}]}\n";
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct jsonout o = JSONOUT_INIT(&text, 0);
+	struct observed r = OBSERVED_INIT;
+	struct err e = ERR_INIT;
+	struct yaml *y = NULL;
+	struct json *j = NULL;
+	const struct observed_container *c;
+
+	(void)state;
+	assert_int_equal(yaml_parse(&y, "pod", pod, strlen(pod), &e), 0);
+	observed_pod_put(&o, "etcd", yaml_root(y), 1);
+	assert_int_equal(json_parse(&j, text.data, text.len, text.max, &e), 0);
+	assert_int_equal(observed_add(&r, j, ENGINE_KUBEADM, &e), 0);
+	c = observed_find(&r, "etcd");
+	assert_non_null(c);
+	assert_int_equal(c->engine, ENGINE_KUBEADM);
+	assert_string_equal(c->state, "running");
+	assert_string_equal(c->image, "etcd:3");
+	assert_string_equal(c->user, "1:2");
+	assert_string_equal(c->restart, "");
+	assert_string_equal(strvec_get(&c->args, "--name"), "a");
+	assert_string_equal(strvec_get(&c->env, "A"), "b");
+	assert_string_equal(strvec_get(&c->labels, "lifeboat.files"), "0f");
+	assert_true(strvec_has(&c->binds, "/a:/b"));
+	observed_clear(&r);
+	json_free(j);
+	yaml_free(y);
+	buf_close(&text);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(container_fields_are_read),
 		cmocka_unit_test(flags_are_found_in_both_lists),
+		cmocka_unit_test(a_static_pod_is_read_from_its_description),
 		cmocka_unit_test(errors_name_the_bad_field),
 		cmocka_unit_test(oversized_input_is_rejected),
 	};

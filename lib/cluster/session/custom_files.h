@@ -3,10 +3,10 @@
  *
  * A node that runs its components is the source of truth: the state follows its
  * files.  No function here overwrites or removes a file on a host. */
-#ifndef HOSTS_CUSTOM_FILES_H
-#define HOSTS_CUSTOM_FILES_H
+#ifndef SESSION_CUSTOM_FILES_H
+#define SESSION_CUSTOM_FILES_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 /* Update session->state from the reachable nodes, and set *out_changed if the
  * caller must save it. Files that cannot be saved are reported as warnings; a

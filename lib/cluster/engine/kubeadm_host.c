@@ -1,6 +1,6 @@
 /* kubeadm_host.c - drive kubeadm on a host through `lifeboat-onhost
  * kubeadm`. */
-#include "cluster/hosts/kubeadm_host.h"
+#include "cluster/engine/kubeadm_host.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -23,7 +23,8 @@ static int query(struct fleet_host *h, const char *verb, struct json **out,
 int kubeadm_host_look(struct fleet_host *h, const struct json **out,
                       struct err *e)
 {
-	if (h->kubeadm && h->look == NULL && query(h, "look", &h->look, e) < 0)
+	if (h->engine == ENGINE_KUBEADM && h->look == NULL &&
+	    query(h, "look", &h->look, e) < 0)
 		return -1;
 	*out = h->look;
 	return 0;
@@ -67,7 +68,7 @@ static int add(struct memtar *p, const char *path, struct buf *text,
 	return rc;
 }
 
-static int add_patches(const struct session *session,
+static int add_patches(struct engine_cluster cluster,
                        const struct fleet_host *h,
                        const struct desired_container *want, struct memtar *p,
                        struct err *e)
@@ -75,7 +76,7 @@ static int add_patches(const struct session *session,
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	char digest[65], path[160];
 
-	if (file_contents_digest(&session->contents, &session->c, &session->k,
+	if (file_contents_digest(cluster.contents, cluster.c, cluster.k,
 	                         h->number, want, digest, e) < 0)
 		return -1;
 	if (want->kind == DESIRED_SERVICE) {
@@ -87,7 +88,7 @@ static int add_patches(const struct session *session,
 	               want->name);
 	if (add(p, path, &text, e) < 0)
 		return -1;
-	kubeadm_patch_flags(&session->k, want, &text);
+	kubeadm_patch_flags(cluster.k, want, &text);
 	(void)snprintf(path, sizeof(path), KUBEADM_PATCHES "/%s1+json.json",
 	               want->name);
 	return add(p, path, &text, e);
@@ -95,12 +96,12 @@ static int add_patches(const struct session *session,
 
 /* `d` is a shallow copy, in which `want` replaces the entry of the same
  * name. */
-static int pack(const struct session *session, const struct fleet_host *h,
+static int pack(struct engine_cluster cluster, const struct fleet_host *h,
                 struct desired d, const struct desired_container *want,
                 struct memtar *p, struct strvec *names, struct err *e)
 {
 	const struct kubeadm_config t = {
-		.c = &session->c, .k = &session->k, .node = h->node, .d = &d,
+		.c = cluster.c, .k = cluster.k, .node = h->node, .d = &d,
 	};
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
@@ -113,7 +114,7 @@ static int pack(const struct session *session, const struct fleet_host *h,
 		if (want != NULL)
 			*one = *want;
 		strvec_add(names, "%s", one->name);
-		if (add_patches(session, h, one, p, e) < 0)
+		if (add_patches(cluster, h, one, p, e) < 0)
 			return -1;
 	}
 	if (kubeadm_config_print(&t, &text, e) < 0) {
@@ -124,19 +125,19 @@ static int pack(const struct session *session, const struct fleet_host *h,
 	       : memtar_finish(p, e);
 }
 
-int kubeadm_host_stage(const struct session *session, struct fleet_host *h,
+int kubeadm_host_stage(struct engine_cluster cluster, struct fleet_host *h,
                        const struct desired_container *want, struct err *e)
 {
 	struct desired d = { .count = 0 };
 	struct memtar files = MEMTAR_INIT;
 	struct strvec args = STRVEC_INIT;
 	struct agent o = { .files = &files, .host_pid = 1 };
-	int rc = desired_node(&session->c, &session->k, h->number, &d, e);
+	int rc = desired_node(cluster.c, cluster.k, h->number, &d, e);
 
 	strvec_add(&args, "kubeadm");
 	strvec_add(&args, "stage");
 	if (rc == 0)
-		rc = pack(session, h, d, want, &files, &args, e);
+		rc = pack(cluster, h, d, want, &files, &args, e);
 	o.args = (const char *const *)args.list;
 	if (rc == 0)
 		rc = strvec_check(&args, e) < 0 ? -1

@@ -1,12 +1,12 @@
 /* ownership.h - determine which cluster a host belongs to.
  *
  * The host's CA certificate is compared with the one in the cluster state. */
-#ifndef HOSTS_OWNERSHIP_H
-#define HOSTS_OWNERSHIP_H
+#ifndef SESSION_OWNERSHIP_H
+#define SESSION_OWNERSHIP_H
 
 #include "cluster/certs/pki.h"
-#include "cluster/hosts/session.h"
 #include "cluster/plan/desired_builder.h"
+#include "cluster/session/session.h"
 
 /* The CA certificate that a host trusts, relative to `prefix_path`. */
 #define OWNERSHIP_CA DESIRED_SSL PKI_CA ".pem"

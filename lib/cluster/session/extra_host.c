@@ -1,6 +1,6 @@
 /* extra_host.c - connect to a host that is not a node in cluster.yml, as a
  * fleet of one. */
-#include "cluster/hosts/extra_host.h"
+#include "cluster/session/extra_host.h"
 
 #include <string.h>
 

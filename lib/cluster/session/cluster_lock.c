@@ -1,6 +1,6 @@
 /* cluster_lock.c - a lock that lets only one run at a time change a cluster,
  * whichever machine it is started on. */
-#include "cluster/hosts/cluster_lock.h"
+#include "cluster/session/cluster_lock.h"
 
 #include <string.h>
 

@@ -1,6 +1,6 @@
 /* file_contents.h - the contents of the files that a node should have. */
-#ifndef HOSTS_FILE_CONTENTS_H
-#define HOSTS_FILE_CONTENTS_H
+#ifndef ENGINE_FILE_CONTENTS_H
+#define ENGINE_FILE_CONTENTS_H
 
 #include "cluster/plan/node_files.h"
 

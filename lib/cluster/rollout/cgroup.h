@@ -1,8 +1,8 @@
 /* cgroup.h - remove the cgroup limits that an earlier kubelet set. */
-#ifndef HOSTS_CGROUP_H
-#define HOSTS_CGROUP_H
+#ifndef ROLLOUT_CGROUP_H
+#define ROLLOUT_CGROUP_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 /* Limits outlive the kubelet that set them. Before replacing a kubelet, remove
  * those that cluster.yml no longer requests; the new kubelet sets its own. */

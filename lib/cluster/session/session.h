@@ -1,12 +1,11 @@
 /* session.h - a connection to a cluster: its cluster.yml, its state and its
  * hosts. */
-#ifndef HOSTS_SESSION_H
-#define HOSTS_SESSION_H
+#ifndef SESSION_SESSION_H
+#define SESSION_SESSION_H
 
 #include "cluster/certs/state_file.h"
+#include "cluster/engine/engine.h"
 #include "cluster/hosts/agent_bundle.h"
-#include "cluster/hosts/file_contents.h"
-#include "cluster/hosts/reporter.h"
 #include "cluster/hosts/tunnel_http.h"
 #include "cluster/plan/k8s_release.h"
 #include "cluster/plan/s3_flags.h"
@@ -67,6 +66,7 @@ int session_open(struct session *s, const char *file,
  * connected. */
 int session_etcd_host(struct session *s, const char *name,
                       struct fleet_host **out, struct err *e) MUST_USE;
+struct engine_cluster session_for_engine(const struct session *s);
 void session_close(struct session *s);
 
 #endif

@@ -8,10 +8,10 @@
  * The majority excludes a run that reaches other hosts of the same cluster.yml.
  * Locking all reachable hosts also excludes a run whose cluster.yml lists fewer
  * hosts, as after quorum loss, and older releases, which lock only one host. */
-#ifndef HOSTS_CLUSTER_LOCK_H
-#define HOSTS_CLUSTER_LOCK_H
+#ifndef SESSION_CLUSTER_LOCK_H
+#define SESSION_CLUSTER_LOCK_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 #define CLUSTER_LOCK_LOST_HOST_HINT \
 	"if a host is permanently lost, remove it from the cluster.yml first"

@@ -1,5 +1,5 @@
 /* file_sync.c - write a node's files to its host. */
-#include "cluster/hosts/file_sync.h"
+#include "cluster/session/file_sync.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,8 +7,8 @@
 
 #include "cluster/certs/pki.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/custom_files.h"
 #include "cluster/plan/desired_builder.h"
+#include "cluster/session/custom_files.h"
 #include "util/files/file.h"
 #include "util/pack/tarball.h"
 
@@ -135,7 +135,7 @@ static int fetch(struct fleet_host *h, const char *path, struct buf *tar,
 	/* With kubeadm there may be no such container, or only ones that mount
 	 * the old files. */
 	(void)snprintf(there, sizeof(there), AGENT_ROOT "%s", path);
-	if (h->kubeadm)
+	if (h->engine == ENGINE_KUBEADM)
 		return h->transport->read(h, NULL, there, &to, e);
 	for (int i = 0; i < 3 && rc < 0; i++) {
 		buf_clear(tar);
@@ -277,7 +277,7 @@ int file_sync_files(struct fleet_host *h, struct file_sync *in,
 
 	/* Compare on the host, because kubeadm may keep full copies of the etcd
 	 * data in the same directory. */
-	if (h->kubeadm) {
+	if (h->engine == ENGINE_KUBEADM) {
 		rc = send(h, &l, in->plugins, &changed, e);
 		if (changed)
 			report(h, in);

@@ -1,12 +1,12 @@
 /* cgroup.c - remove the cgroup limits that an earlier kubelet set. */
-#include "cluster/hosts/cgroup.h"
+#include "cluster/rollout/cgroup.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "cluster/config/reservations.h"
+#include "cluster/engine/component.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/component.h"
 
 /* A script for the host's shell. It also updates systemd, which would otherwise
  * restore the limits. It takes three arguments per cgroup: the name used in the

@@ -8,7 +8,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 #include "tests/unit/support/tempdir.h"
 
 static void open_fails(const char *file, struct err *e)

@@ -2,10 +2,10 @@
  *
  * Existing files are read through an existing container, so a host that is up
  * to date is not modified at all. */
-#ifndef HOSTS_FILE_SYNC_H
-#define HOSTS_FILE_SYNC_H
+#ifndef SESSION_FILE_SYNC_H
+#define SESSION_FILE_SYNC_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 #include "util/pack/tar_entry.h"
 
 struct file_sync {

@@ -1,9 +1,9 @@
 /* extra_host.h - connect to a host that is not a node in cluster.yml, as a
  * fleet of one. */
-#ifndef HOSTS_EXTRA_HOST_H
-#define HOSTS_EXTRA_HOST_H
+#ifndef SESSION_EXTRA_HOST_H
+#define SESSION_EXTRA_HOST_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 struct extra_host {
 	struct config c;                /* cluster.yml with only this host */

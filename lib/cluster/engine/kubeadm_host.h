@@ -1,10 +1,10 @@
 /* kubeadm_host.h - drive kubeadm on a host through `lifeboat-onhost kubeadm`.
  * The subcommands are documented in agent/. The host must have Lifeboat's
  * image. */
-#ifndef HOSTS_KUBEADM_HOST_H
-#define HOSTS_KUBEADM_HOST_H
+#ifndef ENGINE_KUBEADM_HOST_H
+#define ENGINE_KUBEADM_HOST_H
 
-#include "cluster/hosts/session.h"
+#include "cluster/engine/engine.h"
 
 /* Get the output of `look`, cached until the host is changed. *out is NULL if
  * the cluster does not use kubeadm. */
@@ -21,7 +21,7 @@ int kubeadm_host_call(struct fleet_host *h, const char *verb, const char *word,
 
 /* Have kubeadm generate the files of `want`, or of all the node's components if
  * it is NULL. The files are staged and do not take effect yet. */
-int kubeadm_host_stage(const struct session *session, struct fleet_host *h,
+int kubeadm_host_stage(struct engine_cluster cluster, struct fleet_host *h,
                        const struct desired_container *want,
                        struct err *e) MUST_USE;
 /* Run `kubeadm init phase` with the given configuration. `part` may be NULL. */

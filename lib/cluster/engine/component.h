@@ -1,16 +1,17 @@
 /* component.h - control etcd, the control plane and the kubelet on a host,
- * whether Docker or kubeadm runs them.
+ * whichever engine runs them.
  *
- * A migrated host has both variants. The Docker container is the active one if
- * it is running or set to restart while kubeadm's is not running. Any other
- * name refers to a Docker container. */
-#ifndef HOSTS_COMPONENT_H
-#define HOSTS_COMPONENT_H
+ * A migrated host has both variants. RKE's container is the active one if it is
+ * running or set to restart while kubeadm's is not running. Any other name
+ * refers to a service, which the RKE engine treats like a component. */
+#ifndef ENGINE_COMPONENT_H
+#define ENGINE_COMPONENT_H
 
-#include "cluster/hosts/fleet.h"
-#include "cluster/plan/observed.h"
+#include "cluster/engine/engine.h"
 
-/* Check whether kubeadm's variant is the active one. */
+/* Get the engine of the active variant; it is RKE's if there is none. */
+int component_engine(struct fleet_host *h, const char *name,
+                     const struct engine **out, struct err *e) MUST_USE;
 int component_is_kubeadms(struct fleet_host *h, const char *name, _Bool *out,
                           struct err *e) MUST_USE;
 /* Check whether the component exists, running or not. */
@@ -38,5 +39,11 @@ int component_start(struct fleet_host *h, const char *name,
 /* Remove both variants of a stopped component, if they exist. */
 int component_remove(struct fleet_host *h, const char *name,
                      struct err *e) MUST_USE;
+/* Remove the containers of all pods, or else all of RKE and Lifeboat. */
+int component_remove_containers(struct fleet_host *h, _Bool pods,
+                                struct err *e) MUST_USE;
+/* Add the outcome of a revert (`rc` and `why`) to `e`, and return -1. */
+int component_report_revert(const char *name, int rc, const struct err *why,
+                            struct err *e);
 
 #endif

@@ -1,6 +1,6 @@
 /* session.c - a connection to a cluster: its cluster.yml, its state and its
  * hosts. */
-#include "cluster/hosts/session.h"
+#include "cluster/session/session.h"
 
 #include <errno.h>
 #include <pthread.h>
@@ -12,11 +12,11 @@
 #include "cluster/certs/pki.h"
 #include "cluster/certs/state_file.h"
 #include "cluster/config/validate.h"
-#include "cluster/hosts/cluster_lock.h"
-#include "cluster/hosts/component.h"
-#include "cluster/hosts/kubeadm_host.h"
-#include "cluster/hosts/ownership.h"
+#include "cluster/engine/component.h"
+#include "cluster/engine/kubeadm_host.h"
 #include "cluster/plan/host_facts.h"
+#include "cluster/session/cluster_lock.h"
+#include "cluster/session/ownership.h"
 #include "util/base/clock.h"
 #include "util/files/file.h"
 
@@ -79,7 +79,7 @@ static int inspect_host(struct fleet_host *h, void *arg, struct err *e)
 
 	if (rc == 0 && h->exclusive)
 		rc = h->transport->remove_orphans(h, &s->events, e);
-	if (rc == 0 && h->kubeadm)
+	if (rc == 0 && h->engine == ENGINE_KUBEADM)
 		rc = agent_bundle_send(h, &s->own, e) < 0 ? -1
 		     : kubeadm_host_look(h, &look, e);
 	for (int i = 0; i < 2 && rc == 0; i++)
@@ -155,16 +155,22 @@ static int open_fleet(struct session *s, const struct fleet_options *o,
 	return search.rc < 0 ? -1 : rc;
 }
 
+/* During a migration and during its rollback, hosts have both engines. */
+static enum engine_id engine_in_use(const struct session *s)
+{
+	return s->k.engine == ENGINE_KUBEADM ? ENGINE_KUBEADM : s->state.engine;
+}
+
 int session_connect(struct session *s, const struct fleet_options *o,
                     struct err *e)
 {
 	struct fleet_options own = *o;
 
 	if (s->state.count > 0 && !s->may_migrate)
-		k8s_release_set_engine(&s->k, &s->c, s->state.kubeadm);
-	else if (!s->state.kubeadm)
+		k8s_release_set_engine(&s->k, &s->c, s->state.engine);
+	else if (s->state.engine == ENGINE_RKE)
 		k8s_release_keep_engine(&s->k, &s->c, s->state.kubernetes);
-	own.kubeadm = s->k.kubeadm || s->state.kubeadm;
+	own.engine = engine_in_use(s);
 	if (open_fleet(s, &own, e) < 0)
 		return -1;
 	/* Lock first, because anything read earlier could be stale. */
@@ -193,10 +199,10 @@ int session_settle(struct session *s, enum cert_key key,
 	struct pki_changes made = PKI_CHANGES_INIT;
 	char *built = s->state.kubernetes;
 	_Bool other = strcmp(built, s->k.version.text) != 0 ||
-	              s->k.kubeadm > s->state.kubeadm;
+	              engine_in_use(s) != s->state.engine;
 	int rc;
 
-	s->state.kubeadm |= s->k.kubeadm;
+	s->state.engine = engine_in_use(s);
 	rc = pki_update(&s->state, &s->c, key, clock_wall_ns() / CLOCK_NS, 1,
 	                &made, e);
 	(void)snprintf(built, sizeof(s->state.kubernetes), "%s",
@@ -266,6 +272,14 @@ int session_etcd_host(struct session *s, const char *name,
 	}
 	return err_set(e, ERR_MISSING, "host '%s' not found in '%s'", name,
 	               s->file);
+}
+
+struct engine_cluster session_for_engine(const struct session *s)
+{
+	return (struct engine_cluster){
+		.c = &s->c, .k = &s->k, .contents = &s->contents,
+		.events = &s->events,
+	};
 }
 
 void session_close(struct session *s)

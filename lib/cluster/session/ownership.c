@@ -1,11 +1,11 @@
 /* ownership.c - determine which cluster a host belongs to. */
-#include "cluster/hosts/ownership.h"
+#include "cluster/session/ownership.h"
 
 #include <string.h>
 
+#include "cluster/engine/kubeadm_host.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/file_sync.h"
-#include "cluster/hosts/kubeadm_host.h"
+#include "cluster/session/file_sync.h"
 
 /* ---- hosts managed by kubeadm ---- */
 
@@ -36,7 +36,8 @@ static int check_kubeadm(const struct session *session, struct fleet_host *h,
 {
 	const char *file = NULL;
 
-	if (!session->state.kubeadm && ownership_kubeadm(h, &file, e) < 0)
+	if (session->state.engine == ENGINE_RKE &&
+	    ownership_kubeadm(h, &file, e) < 0)
 		return -1;
 	if (file == NULL)
 		return 0;

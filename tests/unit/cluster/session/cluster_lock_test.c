@@ -11,8 +11,8 @@
 #include <unistd.h>
 #include <cmocka.h>
 
-#include "cluster/hosts/cluster_lock.h"
 #include "cluster/hosts/transport_docker.h"
+#include "cluster/session/cluster_lock.h"
 #include "tests/unit/support/tempdir.h"
 
 /* A mock Docker in which the lock container disappears before its first

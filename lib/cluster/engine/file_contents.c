@@ -1,5 +1,5 @@
 /* file_contents.c - the contents of the files that a node should have. */
-#include "cluster/hosts/file_contents.h"
+#include "cluster/engine/file_contents.h"
 
 #include <string.h>
 

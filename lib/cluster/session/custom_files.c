@@ -1,15 +1,15 @@
 /* custom_files.c - collect the custom files (certs/state_files.h) of control
  * plane and etcd nodes, and restore them. */
-#include "cluster/hosts/custom_files.h"
+#include "cluster/session/custom_files.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "cluster/engine/component.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/component.h"
-#include "cluster/hosts/file_sync.h"
 #include "cluster/plan/node_files_custom.h"
+#include "cluster/session/file_sync.h"
 
 /* What is known about the custom files of one node. */
 struct host_files {
@@ -76,7 +76,8 @@ static int scan(struct host_files *n, struct fleet_host *h,
 	if (n->request.words.count == 0)
 		return 0;
 	/* Hosts of a kubeadm cluster got the image when they were connected. */
-	if ((h->kubeadm || agent_bundle_send(h, &image, e) == 0) &&
+	if ((h->engine == ENGINE_KUBEADM ||
+	     agent_bundle_send(h, &image, e) == 0) &&
 	    run(h, "scan", &n->request.words, NULL, &list, e) == 0)
 		rc = node_files_scan_read(&n->found, list, e);
 	json_free(list);

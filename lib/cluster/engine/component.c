@@ -1,0 +1,122 @@
+/* component.c - control a component through the engine that runs it. */
+#include "cluster/engine/component.h"
+
+#include <string.h>
+
+int component_engine(struct fleet_host *h, const char *name,
+                     const struct engine **out, struct err *e)
+{
+	enum engine_presence kubeadm = ENGINE_ABSENT, rke = ENGINE_ABSENT;
+
+	if (engine_kubeadm.find(h, name, &kubeadm, e) < 0 ||
+	    (kubeadm == ENGINE_STOPPED &&
+	     engine_rke.find(h, name, &rke, e) < 0))
+		return -1;
+	*out = kubeadm == ENGINE_ABSENT || rke == ENGINE_ACTIVE ? &engine_rke
+	       : &engine_kubeadm;
+	return 0;
+}
+
+int component_is_kubeadms(struct fleet_host *h, const char *name, _Bool *out,
+                          struct err *e)
+{
+	const struct engine *engine = NULL;
+	int rc = component_engine(h, name, &engine, e);
+
+	*out = engine == &engine_kubeadm;
+	return rc;
+}
+
+int component_has(struct fleet_host *h, const char *name, _Bool *out,
+                  struct err *e)
+{
+	if (component_is_kubeadms(h, name, out, e) < 0)
+		return -1;
+	return *out ? 0 : h->services->has(h, name, out, e);
+}
+
+int component_read(struct fleet_host *h, const char *name, struct observed *out,
+                   struct err *e)
+{
+	const struct engine *engine;
+
+	if (component_engine(h, name, &engine, e) < 0)
+		return -1;
+	return engine->read(h, name, out, e);
+}
+
+int component_runs(struct fleet_host *h, const char *name, _Bool *out,
+                   struct err *e)
+{
+	struct observed r = OBSERVED_INIT;
+	int rc = component_read(h, name, &r, e);
+
+	*out = rc == 0 && strcmp(r.list[0].state, "running") == 0;
+	observed_clear(&r);
+	return rc == 0 || e->kind == ERR_MISSING ? 0 : -1;
+}
+
+/* ---- stopping, starting and removing ---- */
+
+int component_stop(struct fleet_host *h, const char *name, unsigned grace_s,
+                   struct err *e)
+{
+	const struct engine *engine;
+
+	if (component_engine(h, name, &engine, e) < 0)
+		return -1;
+	return engine->stop(h, name, grace_s, e);
+}
+
+int component_pause(struct fleet_host *h, const char *name, unsigned grace_s,
+                    struct err *e)
+{
+	const struct engine *engine;
+
+	if (component_engine(h, name, &engine, e) < 0)
+		return -1;
+	return engine->pause(h, name, grace_s, e);
+}
+
+int component_start(struct fleet_host *h, const char *name, struct err *e)
+{
+	const struct engine *engine;
+
+	if (component_engine(h, name, &engine, e) < 0)
+		return -1;
+	return engine->start(h, name, e);
+}
+
+/* Remove the container first, because it would become the active component once
+ * kubeadm's is gone. */
+int component_remove(struct fleet_host *h, const char *name, struct err *e)
+{
+	enum engine_presence kubeadm = ENGINE_ABSENT;
+
+	if (engine_kubeadm.find(h, name, &kubeadm, e) < 0 ||
+	    engine_rke.remove(h, name, e) < 0)
+		return -1;
+	return kubeadm == ENGINE_ABSENT ? 0 : engine_kubeadm.remove(h, name, e);
+}
+
+int component_remove_containers(struct fleet_host *h, _Bool pods, struct err *e)
+{
+	struct service_names names = { .all = STRVEC_INIT };
+	const struct strvec *chosen = pods ? &names.pods : &names.managed;
+	int rc = h->services->list(h, &names, e);
+
+	for (size_t i = 0; rc == 0 && i < chosen->count; i++)
+		rc = h->services->remove(h, chosen->list[i], e);
+	service_names_clear(&names);
+	return rc;
+}
+
+int component_report_revert(const char *name, int rc, const struct err *why,
+                            struct err *e)
+{
+	if (rc == 0)
+		return err_wrap(e, "the new %s failed, so the old one was "
+		                "restarted", name);
+	return err_wrap(e, "the new %s failed, and the old one could not be "
+	                "restarted (%.100s)", name, why->text);
+}
