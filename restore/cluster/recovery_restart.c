@@ -44,15 +44,14 @@ static int compare_hosts(const struct recovery *r, const struct fleet_host *h,
                          const struct observed_container *is, const char *flag,
                          _Bool *out, struct err *e)
 {
-	const char *has = observed_flag(&is->entrypoint, &is->args, flag);
-	const char *wants = NULL;
+	const char *has = observed_flag(is, flag);
+	const char *wants;
 	const struct desired_container *want;
 	struct desired d = { .count = 0 };
 	int rc = desired_node(&r->session.c, &r->session.k, h->number, &d, e);
 
 	want = rc == 0 ? desired_find(&d, is->name) : NULL;
-	if (want != NULL)
-		wants = observed_flag(&want->entrypoint, &want->args, flag);
+	wants = desired_flag(want, flag);
 	if (want != NULL && (has == NULL || wants == NULL))
 		*out = has != wants;
 	else if (want != NULL)

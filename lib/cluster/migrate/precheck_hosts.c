@@ -24,17 +24,10 @@ struct host_check {
 	struct desired want;
 };
 
-static const char *flag_of(const struct host_check *j, const char *name,
-                           const char *flag)
-{
-	const struct observed_container *c = observed_find(&j->is, name);
-
-	return c == NULL ? NULL : observed_flag(&c->entrypoint, &c->args, flag);
-}
-
 static void check_name(const struct host_check *j)
 {
-	const char *name = flag_of(j, "kubelet", "--hostname-override");
+	const char *name = observed_flag(
+		observed_find(&j->is, "kubelet"), "--hostname-override");
 
 	if (name != NULL && strcmp(name, j->h->node->name) != 0)
 		REFUSE("the Node is named %.100s, but cluster.yml has %.100s; "
@@ -70,7 +63,8 @@ static void check_components(struct host_check *j)
 
 static void check_issuer(struct host_check *j)
 {
-	const char *is = flag_of(j, "kube-apiserver", ISSUER);
+	const char *is = observed_flag(
+		observed_find(&j->is, "kube-apiserver"), ISSUER);
 	const struct desired_container *api = desired_find(&j->want,
 	                                                   "kube-apiserver");
 	char flag[400];
@@ -122,7 +116,8 @@ static _Bool has_keys(char *host_config, const struct buf *saved)
 static int check_secrets(struct host_check *j, struct err *e)
 {
 #define AT "services.kube-api.secrets_encryption_config."
-	const char *file = flag_of(j, "kube-apiserver", ENCRYPTION);
+	const char *file = observed_flag(
+		observed_find(&j->is, "kube-apiserver"), ENCRYPTION);
 	const struct desired_container *api = desired_find(&j->want,
 	                                                   "kube-apiserver");
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "cluster/config/pod_network.h"
+#include "cluster/plan/network_manifest.h"
 #include "util/base/embed.h"
 
 EMBED_FILE(builtin_dns, "share/kubernetes/coredns.yml");
@@ -39,21 +40,6 @@ const struct default_addons default_addons_all[DEFAULT_ADDONS_COUNT] = {
 			"kube-flannel",
 	},
 };
-
-/* Write the flannel backend from RKE's options. Only vxlan has a VNI and
- * port. */
-static void write_backend(const struct config *c, struct buf *out)
-{
-	const struct yaml_node *o = config_find(c, "network.options");
-	const char *type = config_text_in(o, "flannel_backend_type", "vxlan");
-
-	buf_printf(out, "{\"Type\": \"%s\"", type);
-	if (strcmp(type, "vxlan") == 0)
-		buf_printf(out, ", \"VNI\": %s, \"Port\": %s",
-		           config_text_in(o, "flannel_backend_vni", "1"),
-		           config_text_in(o, "flannel_backend_port", "8472"));
-	buf_puts(out, "}");
-}
 
 static void write_interface(const struct config *c, struct buf *out)
 {
@@ -91,7 +77,7 @@ static void write_word(const char *word, size_t len, const struct config *c,
 		buf_puts(out, config_text(c, "services.kube-controller."
 		                          "cluster_cidr"));
 	else if (strncmp(word, "BACKEND", len) == 0)
-		write_backend(c, out);
+		network_manifest_backend(c, "flannel", out);
 	else if (strncmp(word, "INTERFACE", len) == 0)
 		write_interface(c, out);
 	else if (strncmp(word, "DOMAIN", len) == 0)

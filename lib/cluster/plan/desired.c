@@ -40,12 +40,22 @@ int desired_node(const struct config *c, const struct k8s_release *k,
 	return 0;
 }
 
-struct desired_container *desired_find(struct desired *d, const char *name)
+struct desired_container *desired_find(const struct desired *d,
+                                       const char *name)
 {
 	for (size_t i = 0; i < d->count; i++)
 		if (strcmp(d->list[i].name, name) == 0)
-			return &d->list[i];
+			return (struct desired_container *)&d->list[i];
 	return NULL;
+}
+
+const char *desired_flag(const struct desired_container *c, const char *flag)
+{
+	const char *value = c == NULL ? NULL : strvec_get(&c->args, flag);
+
+	if (value != NULL || c == NULL)
+		return value;
+	return strvec_get(&c->entrypoint, flag);
 }
 
 void desired_clear(struct desired *d)

@@ -83,7 +83,10 @@ int desired_node(const struct config *c, const struct k8s_release *k,
                  size_t node, struct desired *out, struct err *e) MUST_USE;
 void desired_clear(struct desired *d);
 /* Return the named container, or NULL. */
-struct desired_container *desired_find(struct desired *d, const char *name);
+struct desired_container *desired_find(const struct desired *d,
+                                       const char *name);
+/* Like observed_flag(). */
+const char *desired_flag(const struct desired_container *c, const char *flag);
 /* The components that kubeadm can install, in start order; NULL-terminated. */
 extern const char *const desired_components[];
 _Bool desired_is_component(const char *name);

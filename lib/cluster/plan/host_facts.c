@@ -4,30 +4,24 @@
 #include <stdio.h>
 #include <string.h>
 
-static _Bool has(const struct observed_container *c, const char *flag)
-{
-	return observed_flag(&c->entrypoint, &c->args, flag) != NULL;
-}
-
 void host_facts_by_containers(struct config_host *h, const struct observed *r)
 {
 	const struct observed_container *api =
 		observed_find(r, "kube-apiserver");
 	const struct observed_container *kubelet = observed_find(r, "kubelet");
-	const char *runtime = kubelet == NULL ? NULL : observed_flag(
-		&kubelet->entrypoint, &kubelet->args,
-		"--container-runtime-endpoint");
-	const char *driver = kubelet == NULL ? NULL : observed_flag(
-		&kubelet->entrypoint, &kubelet->args, "--cgroup-driver");
+	const char *runtime =
+		observed_flag(kubelet, "--container-runtime-endpoint");
+	const char *driver = observed_flag(kubelet, "--cgroup-driver");
 
 	(void)snprintf(h->runtime, sizeof(h->runtime), "%s",
 	               runtime == NULL ? "" : runtime);
 	/* A fallback until containerd reports its cgroup driver. */
 	h->containerd_systemd = driver == NULL ||
 	                        strcmp(driver, "systemd") == 0;
-	h->admission = api != NULL &&
-	               has(api, "--admission-control-config-file");
-	h->unnamed = kubelet != NULL && !has(kubelet, "--hostname-override");
+	h->admission =
+		observed_flag(api, "--admission-control-config-file") != NULL;
+	h->unnamed = kubelet != NULL &&
+	             observed_flag(kubelet, "--hostname-override") == NULL;
 	for (size_t i = 0; i < r->count; i++) {
 		const char *file = r->list[i].hostname_file;
 		const char *end = strstr(file, "/containers/");

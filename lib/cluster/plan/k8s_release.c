@@ -321,14 +321,6 @@ static _Bool is_same_release(const struct version *a, const struct version *b)
 	       a->patch == b->patch;
 }
 
-static const char *find_pause(const struct observed *runs)
-{
-	const struct observed_container *c = observed_find(runs, "kubelet");
-
-	return c == NULL ? NULL : observed_flag(&c->entrypoint, &c->args,
-	                                        "--pod-infra-container-image");
-}
-
 static void set_images(struct k8s_release *k, const struct observed *runs,
                        const struct observed_container *kubernetes)
 {
@@ -340,7 +332,9 @@ static void set_images(struct k8s_release *k, const struct observed *runs,
 		[K8S_RELEASE_KUBERNETES] = kubernetes->engine == ENGINE_RKE
 		                           ? kubernetes->image : NULL,
 		[K8S_RELEASE_TOOLS] = tools == NULL ? NULL : tools->image,
-		[K8S_RELEASE_PAUSE] = find_pause(runs),
+		[K8S_RELEASE_PAUSE] = observed_flag(
+			observed_find(runs, "kubelet"),
+			"--pod-infra-container-image"),
 	};
 
 	for (size_t i = 0; i < sizeof(images) / sizeof(images[0]); i++)

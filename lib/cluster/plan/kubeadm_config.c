@@ -13,24 +13,6 @@
 #include "util/base/strsplit.h"
 #include "util/formats/yamlout.h"
 
-static const struct desired_container *find(const struct kubeadm_config *t,
-                                            const char *name)
-{
-	for (size_t i = 0; i < t->d->count; i++)
-		if (strcmp(t->d->list[i].name, name) == 0)
-			return &t->d->list[i];
-	return NULL;
-}
-
-/* Return the value of a flag, or NULL if it or the component is missing. */
-static const char *flag_of(const struct kubeadm_config *t, const char *name,
-                           const char *flag)
-{
-	const struct desired_container *d = find(t, name);
-
-	return d == NULL ? NULL : strvec_get(&d->args, flag);
-}
-
 static void put_given(struct jsonout *o, const char *key, const char *value)
 {
 	if (value != NULL)
@@ -120,7 +102,7 @@ static int put_init(const struct kubeadm_config *t, struct jsonout *o,
 	jsonout_str(o, "name", t->node->name);
 	jsonout_str(o, "criSocket", kubeadm_runtime(t->c, t->node));
 	jsonout_raw(o, "taints", "[]");
-	put_flags(t, o, "kubeletExtraArgs", find(t, "kubelet"));
+	put_flags(t, o, "kubeletExtraArgs", desired_find(t->d, "kubelet"));
 	jsonout_end(o);
 	jsonout_object(o, "patches");
 	jsonout_str(o, "directory", KUBEADM_PATCHES);
@@ -135,7 +117,7 @@ static int put_init(const struct kubeadm_config *t, struct jsonout *o,
  * different name, the patch sets it. */
 static void put_etcd(const struct kubeadm_config *t, struct jsonout *o)
 {
-	const struct desired_container *d = find(t, "etcd");
+	const struct desired_container *d = desired_find(t->d, "etcd");
 	const char *image = t->k->images[K8S_RELEASE_ETCD];
 	const char *name = strstr(image, "/etcd:");
 	struct version v;
@@ -151,7 +133,7 @@ static void put_etcd(const struct kubeadm_config *t, struct jsonout *o)
 		            v.patch);
 	}
 	if (d != NULL) {
-		jsonout_str(o, "dataDir", flag_of(t, "etcd", "--data-dir"));
+		jsonout_str(o, "dataDir", desired_flag(d, "--data-dir"));
 		put_flags(t, o, "extraArgs", d);
 	}
 	jsonout_end(o);
@@ -161,7 +143,7 @@ static void put_etcd(const struct kubeadm_config *t, struct jsonout *o)
 static void put_control(const struct kubeadm_config *t, struct jsonout *o,
                         const char *key, const char *name)
 {
-	const struct desired_container *d = find(t, name);
+	const struct desired_container *d = desired_find(t->d, name);
 	const struct yaml_node *sans = config_find(t->c, "authentication.sans");
 
 	if (d == NULL)
@@ -190,16 +172,20 @@ static int put_cluster(const struct kubeadm_config *t, struct jsonout *o,
 	jsonout_str(o, "controlPlaneEndpoint",
 	            server[0] != '\0' ? server : "127.0.0.1:6443");
 	jsonout_object(o, "networking");
-	put_given(o, "serviceSubnet", flag_of(t, "kube-apiserver",
-	                                      "--service-cluster-ip-range"));
-	put_given(o, "podSubnet", flag_of(t, "kube-controller-manager",
-	                                  "--cluster-cidr"));
-	jsonout_str(o, "dnsDomain", flag_of(t, "kubelet", "--cluster-domain"));
+	put_given(o, "serviceSubnet", desired_flag(
+		desired_find(t->d, "kube-apiserver"),
+		"--service-cluster-ip-range"));
+	put_given(o, "podSubnet", desired_flag(
+		desired_find(t->d, "kube-controller-manager"),
+		"--cluster-cidr"));
+	jsonout_str(o, "dnsDomain", desired_flag(
+		desired_find(t->d, "kubelet"), "--cluster-domain"));
 	jsonout_end(o);
 	/* Otherwise `kubeadm upgrade` would replace Lifeboat's CoreDNS. */
 	if (kubeadm_patch_has_lists(t->k) && !kubeadm_is_plain(t->c))
 		jsonout_raw(o, "dns", "{\"disabled\":true}");
-	if (kubeadm_patch_has_lists(t->k) && find(t, "kube-proxy") == NULL)
+	if (kubeadm_patch_has_lists(t->k) &&
+	    desired_find(t->d, "kube-proxy") == NULL)
 		jsonout_raw(o, "proxy", "{\"disabled\":true}");
 	put_etcd(t, o);
 	put_control(t, o, "apiServer", "kube-apiserver");
@@ -237,7 +223,7 @@ static int put_kubelet(const struct kubeadm_config *t, struct jsonout *o,
 static int put_proxy(const struct kubeadm_config *t, struct jsonout *o,
                      struct err *e)
 {
-	const struct desired_container *d = find(t, "kube-proxy");
+	const struct desired_container *d = desired_find(t->d, "kube-proxy");
 
 	return d == NULL ? 0 : kubeadm_proxy_put(t->c, d, o, e);
 }

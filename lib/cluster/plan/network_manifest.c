@@ -75,19 +75,27 @@ static const char *option(const struct config *c, const char *network,
 	return config_text_in(all, key, missing);
 }
 
-/* Print flanneld's net-conf.json. */
-static void print_flannel(const struct config *c, const char *network,
-                          struct buf *out)
+void network_manifest_backend(const struct config *c, const char *network,
+                              struct buf *out)
 {
 	const char *type = option(c, network, "flannel_backend_type", "vxlan");
 
-	buf_printf(out, "{\"Network\": \"%s\", \"Backend\": {\"Type\": \"%s\"",
-	           config_text(c, PODS), type);
+	buf_printf(out, "{\"Type\": \"%s\"", type);
 	if (strcmp(type, "vxlan") == 0)
 		buf_printf(out, ", \"VNI\": %s, \"Port\": %s",
 		           option(c, network, "flannel_backend_vni", "1"),
 		           option(c, network, "flannel_backend_port", "8472"));
-	buf_puts(out, "}}");
+	buf_puts(out, "}");
+}
+
+/* Print flanneld's net-conf.json. */
+static void print_flannel(const struct config *c, const char *network,
+                          struct buf *out)
+{
+	buf_printf(out, "{\"Network\": \"%s\", \"Backend\": ",
+	           config_text(c, PODS));
+	network_manifest_backend(c, network, out);
+	buf_puts(out, "}");
 }
 
 /* Print the value for a ConfigMap key, or nothing to keep the upstream

@@ -25,6 +25,9 @@ _Bool network_manifest_find(const struct config *c, const struct k8s_release *k,
 /* Append all inputs of network_manifest_set(). If this text is unchanged, so is
  * the result. */
 void network_manifest_settings(const struct config *c, struct buf *out);
+/* Append the JSON of the flannel backend that RKE's options select. */
+void network_manifest_backend(const struct config *c, const char *network,
+                              struct buf *out);
 /* Write the pod CIDR, MTU, backend and images into the objects. Fails with
  * ERR_USAGE if the manifest has no setting for the pod CIDR. */
 int network_manifest_set(const struct network_manifest *m,

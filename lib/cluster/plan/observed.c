@@ -225,13 +225,14 @@ const struct observed_container *observed_find(const struct observed *r,
 	return NULL;
 }
 
-const char *observed_flag(const struct strvec *entrypoint,
-                          const struct strvec *args, const char *flag)
+const char *observed_flag(const struct observed_container *c, const char *flag)
 {
-	const char *value = strvec_get(args, flag);
+	const char *value = c == NULL ? NULL : strvec_get(&c->args, flag);
 
 	/* The arguments follow the entrypoint, and the last value wins. */
-	return value != NULL ? value : strvec_get(entrypoint, flag);
+	if (value != NULL || c == NULL)
+		return value;
+	return strvec_get(&c->entrypoint, flag);
 }
 
 void observed_clear(struct observed *r)

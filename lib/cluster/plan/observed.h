@@ -53,10 +53,9 @@ int observed_add(struct observed *r, const struct json *j,
 /* Return the named container, or NULL. */
 const struct observed_container *observed_find(const struct observed *r,
                                                const char *name);
-/* Return the value of "--name=value" for the `flag` "--name", or NULL. Both
- * lists are searched, because images differ in which one has the flags. */
-const char *observed_flag(const struct strvec *entrypoint,
-                          const struct strvec *args, const char *flag);
+/* Return the value of "--name=value" for the `flag` "--name", or NULL if it is
+ * not set or `c` is NULL. Images differ in which list has the flags. */
+const char *observed_flag(const struct observed_container *c, const char *flag);
 void observed_clear(struct observed *r);
 
 #endif

@@ -58,14 +58,6 @@ static void add_group(struct strvec *args, const char *group)
 	strvec_add(args, "%s", path);
 }
 
-/* Return the value of a flag in a container's command, or "". */
-static const char *flag_of(const struct observed_container *r, const char *flag)
-{
-	const char *value = observed_flag(&r->entrypoint, &r->args, flag);
-
-	return value == NULL ? "" : value;
-}
-
 static void find_obsolete(const struct session *session,
                           const struct observed_container *r,
                           struct strvec *args)
@@ -73,7 +65,7 @@ static void find_obsolete(const struct session *session,
 	static const char *const flags[] = {
 		"system-reserved", "kube-reserved",
 	};
-	const char *enforced = flag_of(r, "--enforce-node-allocatable");
+	const char *enforced = observed_flag(r, "--enforce-node-allocatable");
 	struct reservations_limit now[RESERVATIONS_LIMITS];
 	int count = reservations_limits(&session->c, now);
 	char flag[40];
@@ -83,7 +75,9 @@ static void find_obsolete(const struct session *session,
 		_Bool same = 0;
 
 		(void)snprintf(flag, sizeof(flag), "--%s-cgroup", flags[i]);
-		group = flag_of(r, flag);
+		group = observed_flag(r, flag);
+		if (enforced == NULL || group == NULL)
+			continue;
 		for (int k = 0; k < count; k++)
 			same = same || strcmp(now[k].group, group) == 0;
 		if (!same && group[0] != '\0' &&

@@ -67,15 +67,18 @@ static void flags_are_found_in_both_lists(void **state)
 {
 	char *entry[] = { "kubelet", "--a=1", "--b=2", "--ab=3" };
 	char *more[] = { "--b=4", "--c" };
-	const struct strvec entrypoint = { .list = entry, .count = 4 };
-	const struct strvec args = { .list = more, .count = 2 };
+	const struct observed_container c = {
+		.entrypoint = { .list = entry, .count = 4 },
+		.args = { .list = more, .count = 2 },
+	};
 
 	(void)state;
-	assert_string_equal(observed_flag(&entrypoint, &args, "--a"), "1");
-	assert_string_equal(observed_flag(&entrypoint, &args, "--b"), "4");
-	assert_string_equal(observed_flag(&args, &entrypoint, "--ab"), "3");
-	assert_null(observed_flag(&entrypoint, &args, "--c"));
-	assert_null(observed_flag(&entrypoint, &args, "a"));
+	assert_string_equal(observed_flag(&c, "--a"), "1");
+	assert_string_equal(observed_flag(&c, "--b"), "4");
+	assert_string_equal(observed_flag(&c, "--ab"), "3");
+	assert_null(observed_flag(&c, "--c"));
+	assert_null(observed_flag(&c, "a"));
+	assert_null(observed_flag(NULL, "--a"));
 }
 
 static void errors_name_the_bad_field(void **state)
