@@ -27,7 +27,6 @@ struct docker {
 	char version[32];               /* Docker version: "27.5.1" */
 	char processor[16];             /* Go architecture: "amd64", or "" */
 	unsigned oldest_api;            /* oldest API 1.x that it accepts */
-	unsigned requests, changes;     /* counters */
 };
 #define DOCKER_INIT { .http = NULL }
 

@@ -137,8 +137,6 @@ int docker_call(struct docker *d, struct docker_call *c, struct err *e)
 	b.h = &h;
 	rc = buf_check(&url, e);
 	h.url = url.data;
-	d->requests++;
-	d->changes += c->method != NULL;
 	if (rc == 0)
 		rc = http_run(d->http, &h, ignores_stop(d, c) ? NULL : d->stop,
 		              e);
