@@ -54,7 +54,7 @@ static int disable_rollback(struct session *session, struct err *e)
 
 	session->state.rke[0] = '\0';
 	state_remove(&session->state, "kube-node");
-	return session_save(session, e) < 0 ? -1 : rollout_files(&r, e);
+	return session_save(session, e) < 0 ? -1 : rollout_steps_files(&r, e);
 }
 
 static void report(const struct session *session, _Bool dry, size_t count)

@@ -244,7 +244,7 @@ static int add_rest(struct rollout *r, struct err *e)
 		rc = node_remove_rollout(r, e);
 	if (step(r, "addons", addons_rollout, &why) == 0)
 		return rc < 0 || rke_state_remove(r, e) < 0 ? -1
-		       : rollout_network_ready(r, e);
+		       : rollout_steps_network_ready(r, e);
 	if (rc < 0)
 		reporter_warn(&r->session->events, "addons", "%s", why.text);
 	else
@@ -254,7 +254,7 @@ static int add_rest(struct rollout *r, struct err *e)
 
 /* An adopted cluster's API server presents our certificate to kubelets as soon
  * as it has the file. A failure is safe to ignore: the API may be down now, and
- * rollout_nodes() repeats the call and checks it. */
+ * rollout_steps_nodes() repeats the call and checks it. */
 static void grant_early(struct up *u)
 {
 	struct err ignored = ERR_INIT;
@@ -267,9 +267,9 @@ static void grant_early(struct up *u)
 
 static int roll_out_control_plane(struct rollout *r, struct err *e)
 {
-	return step(r, "etcd", rollout_etcd, e) < 0 ||
-	       step(r, "control plane", rollout_control, e) < 0 ? -1
-	       : step(r, "snapshots", rollout_snapshots, e);
+	return step(r, "etcd", rollout_steps_etcd, e) < 0 ||
+	       step(r, "control plane", rollout_steps_control, e) < 0 ? -1
+	       : step(r, "snapshots", rollout_steps_snapshots, e);
 }
 
 static int roll_out(struct up *u, struct err *e)
@@ -278,12 +278,12 @@ static int roll_out(struct up *u, struct err *e)
 
 	*r = (struct rollout){ .session = &u->session };
 	grant_early(u);
-	if (step(r, "images", rollout_images, e) < 0 ||
-	    step(r, "files", rollout_files, e) < 0 ||
+	if (step(r, "images", rollout_steps_images, e) < 0 ||
+	    step(r, "files", rollout_steps_files, e) < 0 ||
 	    migrate_kubelets(&u->migration, r, e) < 0 ||
 	    roll_out_control_plane(r, e) < 0 ||
-	    step(r, "nodes", rollout_workers, e) < 0 ||
-	    step(r, "ready", rollout_ready, e) < 0 || add_rest(r, e) < 0)
+	    step(r, "nodes", rollout_steps_workers, e) < 0 ||
+	    step(r, "ready", rollout_steps_ready, e) < 0 || add_rest(r, e) < 0)
 		return -1;
 	return migrate_end(&u->migration, r, e);
 }
@@ -299,7 +299,7 @@ static int restrict_etcd(struct up *u, struct err *e)
 	            0 ||
 	    session_log_in(session, u->path, e) < 0)
 		return -1;
-	return step(r, "files", rollout_files, e) < 0 ? -1
+	return step(r, "files", rollout_steps_files, e) < 0 ? -1
 	       : roll_out_control_plane(r, e);
 }
 
@@ -325,7 +325,7 @@ static int finish_secrets(struct up *u, struct err *e)
 		                "command again to re-encrypt the rest");
 	encryption_rotate_end(&session->state);
 	return session_save(session, e) < 0 ? -1
-	                                    : rollout_files(&u->rollout, e);
+	       : rollout_steps_files(&u->rollout, e);
 }
 
 /* Snapshots contain the state as it was when they were taken. */

@@ -2,7 +2,7 @@
 #ifndef PROVISION_UP_H
 #define PROVISION_UP_H
 
-#include "cluster/rollout/rollout.h"
+#include "cluster/rollout/rollout_steps.h"
 #include "provision/conf/settings.h"
 
 enum up_certs {

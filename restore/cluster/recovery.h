@@ -13,7 +13,7 @@
 #include "cluster/backups/snapshots.h"
 #include "cluster/kube/nodes.h"
 #include "cluster/members/member.h"
-#include "cluster/rollout/rollout.h"
+#include "cluster/rollout/rollout_steps.h"
 #include "util/files/atomic_file.h"
 
 /* The progress of a restore on one host. */

@@ -249,7 +249,7 @@ int recovery_restart(struct recovery *r, struct err *e)
 		delete_leader_leases(r);
 	(void)fleet_each(f, CONFIG_CONTROL, restart_controllers, r);
 	if (r->new_hosts == 0)
-		complete(r, "nodes", rollout_nodes);
+		complete(r, "nodes", rollout_steps_nodes);
 	/* A kubelet has restarted once its node status differs from the
 	 * restored one. */
 	nodes_clear(&r->before);
@@ -294,15 +294,15 @@ int recovery_restart_new_hosts(struct recovery *r, struct err *e)
 	if (r->new_hosts == 0)
 		return 0;
 	all->bare = r->new_hosts == r->session.fleet.count;
-	if (rollout_control(all, e) < 0 ||
+	if (rollout_steps_control(all, e) < 0 ||
 	    (all->bare && remove_lost_nodes(r, e) < 0) ||
-	    rollout_workers(all, e) < 0)
+	    rollout_steps_workers(all, e) < 0)
 		return -1;
 	/* The API is also reachable without the load balancer. */
 	if (load_balancer_rollout(all, &why) < 0)
 		reporter_warn(&r->session.events, "load balancer", "%.200s",
 		              why.text);
-	return rollout_snapshots(all, e);
+	return rollout_steps_snapshots(all, e);
 }
 
 /* ---- nodes ---- */
@@ -335,8 +335,8 @@ int recovery_restart_nodes(struct recovery *r, struct err *e)
 
 	if (rc == 0) {
 		warn_of_lost_nodes(r, &all);
-		complete(r, "nodes", rollout_nodes_rest);
-		complete(r, "nodes", rollout_ready);
+		complete(r, "nodes", rollout_steps_nodes_rest);
+		complete(r, "nodes", rollout_steps_ready);
 		complete(r, "addons", addons_rollout);
 	}
 	if (rc == 0 && r->rollout.wants_network)

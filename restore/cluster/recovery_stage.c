@@ -170,8 +170,8 @@ int recovery_stage_new_hosts(struct recovery *r, struct err *e)
 			r->new_hosts, r->new_hosts == 1 ? "" : "s");
 		return 0;
 	}
-	return rollout_images(&r->rollout, e) < 0 ? -1
-	       : rollout_files(&r->rollout, e);
+	return rollout_steps_images(&r->rollout, e) < 0 ? -1
+	       : rollout_steps_files(&r->rollout, e);
 }
 
 int recovery_stage(struct recovery *r, struct err *e)

@@ -7,7 +7,7 @@
 #include "cluster/certs/state_file.h"
 #include "cluster/engine/component.h"
 #include "cluster/rollout/member_join.h"
-#include "cluster/rollout/rollout.h"
+#include "cluster/rollout/rollout_steps.h"
 #include "restore/member/member_replace.h"
 #include "util/base/interrupt.h"
 
@@ -21,9 +21,9 @@ static int prepare(struct session *session, struct fleet_host *h, struct err *e)
 		return -1;
 	if (exists)
 		return 0;
-	if (rollout_images(&all, e) < 0)
+	if (rollout_steps_images(&all, e) < 0)
 		return -1;
-	return rollout_files(&all, e);
+	return rollout_steps_files(&all, e);
 }
 
 static int replace_host(const struct settings *s, struct err *e)

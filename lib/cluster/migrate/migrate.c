@@ -184,7 +184,7 @@ int migrate_end(struct migrate *h, struct rollout *r, struct err *e)
 	session->state.engine = ENGINE_RKE;
 	session->state.rke[0] = '\0';
 	r->changed++;
-	return session_save(session, e) < 0 ? -1 : rollout_files(r, e);
+	return session_save(session, e) < 0 ? -1 : rollout_steps_files(r, e);
 }
 
 void migrate_clear(struct migrate *h)

@@ -9,7 +9,7 @@
 #define MIGRATE_MIGRATE_H
 
 #include "cluster/migrate/postcheck.h"
-#include "cluster/rollout/rollout.h"
+#include "cluster/rollout/rollout_steps.h"
 
 enum migrate_direction { MIGRATE_NONE, MIGRATE_TO_KUBEADM, MIGRATE_ROLLBACK };
 

@@ -3,7 +3,7 @@
 #ifndef ROLLOUT_ADDONS_H
 #define ROLLOUT_ADDONS_H
 
-#include "cluster/rollout/rollout.h"
+#include "cluster/rollout/rollout_steps.h"
 
 /* Apply the addons if they changed since the last run, and delete those that
  * were removed. A rejected object does not keep the others from being

@@ -6,7 +6,7 @@
 #define ROLLOUT_ADDONS_NETWORK_H
 
 #include "cluster/config/kube_manifests.h"
-#include "cluster/rollout/rollout.h"
+#include "cluster/rollout/rollout_steps.h"
 
 /* For a new cluster, check before any host is changed that the manifest can be
  * read and matches its digest. An unreachable upstream URL is not an error at

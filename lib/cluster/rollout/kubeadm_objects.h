@@ -3,7 +3,7 @@
 #ifndef ROLLOUT_KUBEADM_OBJECTS_H
 #define ROLLOUT_KUBEADM_OBJECTS_H
 
-#include "cluster/rollout/rollout.h"
+#include "cluster/rollout/rollout_steps.h"
 
 /* Once all kubelets run, update the objects to match cluster.yml. With the RKE
  * engine, remove those that Lifeboat created. A node's old kube-proxy is

@@ -3,7 +3,7 @@
 #ifndef ROLLOUT_LOAD_BALANCER_H
 #define ROLLOUT_LOAD_BALANCER_H
 
-#include "cluster/rollout/rollout.h"
+#include "cluster/rollout/rollout_steps.h"
 
 /* Configure it for the API servers in cluster.yml. A new nginx.conf is tested
  * first, and then loaded without dropping connections. */

@@ -2,7 +2,7 @@
 #ifndef ROLLOUT_NODE_REMOVE_H
 #define ROLLOUT_NODE_REMOVE_H
 
-#include "cluster/rollout/rollout.h"
+#include "cluster/rollout/rollout_steps.h"
 
 /* Check that the unlisted etcd members can be removed. Fails with ERR_REFUSED
  * if the remaining members would have no quorum. */

@@ -6,7 +6,7 @@
 #ifndef ROLLOUT_RKE_STATE_H
 #define ROLLOUT_RKE_STATE_H
 
-#include "cluster/rollout/rollout.h"
+#include "cluster/rollout/rollout_steps.h"
 
 /* Check whether it exists. */
 int rke_state_find(const struct session *session, _Bool *out,

@@ -6,7 +6,7 @@
 #ifndef ROLLOUT_ROUTE_NETWORK_H
 #define ROLLOUT_ROUTE_NETWORK_H
 
-#include "cluster/rollout/rollout.h"
+#include "cluster/rollout/rollout_steps.h"
 
 /* Check the requirements for a new cluster. Fails with ERR_MISSING if the CNI
  * plugins are missing, and with ERR_USAGE if the cluster uses IPv6. */

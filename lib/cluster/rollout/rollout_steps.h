@@ -1,10 +1,10 @@
-/* rollout.h - the steps that turn connected hosts into a running cluster. Each
+/* rollout_steps.h - the steps that turn hosts into a running cluster. Each
  * step checks the health of what it deployed.
  *
  * All steps are idempotent: whatever is up to date is left alone, and the next
  * run finishes an interrupted one. */
-#ifndef ROLLOUT_ROLLOUT_H
-#define ROLLOUT_ROLLOUT_H
+#ifndef ROLLOUT_ROLLOUT_STEPS_H
+#define ROLLOUT_ROLLOUT_STEPS_H
 
 #include "cluster/rollout/deploy.h"
 #include "cluster/rollout/images.h"
@@ -25,21 +25,21 @@ struct rollout {
 	_Bool no_place;                 /* no node accepts pods */
 };
 
-int rollout_images(struct rollout *r, struct err *e) MUST_USE;
-int rollout_files(struct rollout *r, struct err *e) MUST_USE;
+int rollout_steps_images(struct rollout *r, struct err *e) MUST_USE;
+int rollout_steps_files(struct rollout *r, struct err *e) MUST_USE;
 /* On success, all members are healthy and form one cluster with one leader. */
-int rollout_etcd(struct rollout *r, struct err *e) MUST_USE;
-int rollout_control(struct rollout *r, struct err *e) MUST_USE;
+int rollout_steps_etcd(struct rollout *r, struct err *e) MUST_USE;
+int rollout_steps_control(struct rollout *r, struct err *e) MUST_USE;
 /* Set up the Nodes, their labels and taints, and the pod network. The first
  * function does what is possible before the kubelets start; the second does the
  * rest. */
-int rollout_nodes(struct rollout *r, struct err *e) MUST_USE;
-int rollout_nodes_rest(struct rollout *r, struct err *e) MUST_USE;
+int rollout_steps_nodes(struct rollout *r, struct err *e) MUST_USE;
+int rollout_steps_nodes_rest(struct rollout *r, struct err *e) MUST_USE;
 /* Run both functions, and deploy the kubelets in between. */
-int rollout_workers(struct rollout *r, struct err *e) MUST_USE;
-int rollout_ready(struct rollout *r, struct err *e) MUST_USE;
+int rollout_steps_workers(struct rollout *r, struct err *e) MUST_USE;
+int rollout_steps_ready(struct rollout *r, struct err *e) MUST_USE;
 /* Call this after the addons, which may include the pod network. */
-int rollout_network_ready(struct rollout *r, struct err *e) MUST_USE;
-int rollout_snapshots(struct rollout *r, struct err *e) MUST_USE;
+int rollout_steps_network_ready(struct rollout *r, struct err *e) MUST_USE;
+int rollout_steps_snapshots(struct rollout *r, struct err *e) MUST_USE;
 
 #endif

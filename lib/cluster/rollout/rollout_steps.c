@@ -1,5 +1,5 @@
-/* rollout.c - the steps that turn connected hosts into a running cluster. */
-#include "cluster/rollout/rollout.h"
+/* rollout_steps.c - the steps that turn hosts into a running cluster. */
+#include "cluster/rollout/rollout_steps.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -25,7 +25,7 @@ static int finish(const struct rollout *r, size_t failed, struct err *e)
 	return failed == 0 ? 0 : fleet_failure(&r->session->fleet, ~0U, e);
 }
 
-int rollout_images(struct rollout *r, struct err *e)
+int rollout_steps_images(struct rollout *r, struct err *e)
 {
 	struct images all = IMAGES_INIT;
 	size_t failed = 0;
@@ -45,7 +45,7 @@ int rollout_images(struct rollout *r, struct err *e)
 	return rc;
 }
 
-int rollout_files(struct rollout *r, struct err *e)
+int rollout_steps_files(struct rollout *r, struct err *e)
 {
 	struct file_sync in = { .session = r->session };
 	size_t failed =
@@ -104,7 +104,7 @@ static int may_stop_etcd(struct fleet_host *h, const char *name, void *arg,
 	return quorum_can_stop(h, arg, e);
 }
 
-/* rollout_control() starts the API servers again. */
+/* rollout_steps_control() starts the API servers again. */
 static int may_stop_live_etcd(struct fleet_host *h, const char *name, void *arg,
                               struct err *e)
 {
@@ -157,7 +157,7 @@ static int join_all(struct rollout *r, struct err *e)
 	return -1;
 }
 
-int rollout_etcd(struct rollout *r, struct err *e)
+int rollout_steps_etcd(struct rollout *r, struct err *e)
 {
 	static const char *const names[] = { "etcd", NULL };
 	struct deploy p = {
@@ -277,7 +277,7 @@ static size_t replace_control_plane(struct fleet *f, struct deploy *p)
 	return failed;
 }
 
-int rollout_control(struct rollout *r, struct err *e)
+int rollout_steps_control(struct rollout *r, struct err *e)
 {
 	static const char *const names[] = { SERVER, CONTROLLERS, NULL };
 	struct deploy p = {
@@ -307,7 +307,7 @@ int rollout_control(struct rollout *r, struct err *e)
 
 /* A kubelet reports its status every ten seconds. If its Node and the pod
  * network exist when it starts, its first report is already "ready". */
-int rollout_nodes(struct rollout *r, struct err *e)
+int rollout_steps_nodes(struct rollout *r, struct err *e)
 {
 	_Bool all = 0;
 
@@ -322,7 +322,7 @@ int rollout_nodes(struct rollout *r, struct err *e)
 	return route_network_rollout(r, e);
 }
 
-int rollout_nodes_rest(struct rollout *r, struct err *e)
+int rollout_steps_nodes_rest(struct rollout *r, struct err *e)
 {
 	if (r->unmade && (route_network_rollout(r, e) < 0 ||
 	                  nodes_mark(r->session, &r->changed, e) < 0))
@@ -330,7 +330,7 @@ int rollout_nodes_rest(struct rollout *r, struct err *e)
 	return kubeadm_objects_rollout(r, 0, e);
 }
 
-int rollout_workers(struct rollout *r, struct err *e)
+int rollout_steps_workers(struct rollout *r, struct err *e)
 {
 	static const char *const names[] = {
 		"service-sidekick", "nginx-proxy", "kubelet", "kube-proxy",
@@ -339,11 +339,11 @@ int rollout_workers(struct rollout *r, struct err *e)
 	struct deploy p = {
 		.session = r->session, .names = names, .proof = r->proof};
 
-	if (rollout_nodes(r, e) < 0 ||
+	if (rollout_steps_nodes(r, e) < 0 ||
 	    rolling_update_run(r->session, &p, e) < 0)
 		return -1;
 	r->changed += p.changed;
-	return rollout_nodes_rest(r, e);
+	return rollout_steps_nodes_rest(r, e);
 }
 
 /* A kubelet rejects pods while its node is short of resources, and only the
@@ -387,7 +387,7 @@ static void check_addresses(const struct rollout *r, const struct nodes *all)
 	}
 }
 
-int rollout_ready(struct rollout *r, struct err *e)
+int rollout_steps_ready(struct rollout *r, struct err *e)
 {
 	struct nodes all = NODES_INIT;
 	int rc = nodes_wait(&all, r->session, r->wants_network ? NODES_SEEN
@@ -407,7 +407,7 @@ int rollout_ready(struct rollout *r, struct err *e)
 	return rc;
 }
 
-int rollout_network_ready(struct rollout *r, struct err *e)
+int rollout_steps_network_ready(struct rollout *r, struct err *e)
 {
 	struct nodes all = NODES_INIT;
 	int rc;
@@ -422,7 +422,7 @@ int rollout_network_ready(struct rollout *r, struct err *e)
 	return rc;
 }
 
-int rollout_snapshots(struct rollout *r, struct err *e)
+int rollout_steps_snapshots(struct rollout *r, struct err *e)
 {
 	static const char *const names[] = {
 		DESIRED_PROGRAMS, "etcd-rolling-snapshots", NULL,
