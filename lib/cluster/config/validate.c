@@ -11,8 +11,8 @@
 #include "cluster/config/object_store.h"
 #include "cluster/config/pod_network.h"
 #include "cluster/config/reservations.h"
-#include "cluster/config/validate_deprecated.h"
 #include "cluster/config/validate_nodes.h"
+#include "cluster/config/validate_removed_features.h"
 #include "cluster/config/validate_security.h"
 #include "cluster/config/validate_values.h"
 #include "util/age/age_key.h"
@@ -423,7 +423,7 @@ void validate_check(const struct config *c, struct diag *notes)
 	validate_values(c, notes);
 	validate_security(c, notes);
 	check_manifest(&j);
-	validate_deprecated(c, notes);
+	validate_removed_features(c, notes);
 	kubeadm_check(c, notes);
 }
 

@@ -1,6 +1,6 @@
-/* validate_deprecated.c - the flags and features that Kubernetes has
+/* validate_removed_features.c - the flags and features that Kubernetes has
  * removed. */
-#include "cluster/config/validate_deprecated.h"
+#include "cluster/config/validate_removed_features.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -108,7 +108,7 @@ static void check_cloud(const struct config *c, unsigned minor,
 		         since);
 }
 
-void validate_deprecated(const struct config *c, struct diag *notes)
+void validate_removed_features(const struct config *c, struct diag *notes)
 {
 	static const char *const services[] = {
 		"kube-api", "kube-controller", "scheduler", "kubelet",
