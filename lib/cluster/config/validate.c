@@ -11,10 +11,10 @@
 #include "cluster/config/object_store.h"
 #include "cluster/config/pod_network.h"
 #include "cluster/config/reservations.h"
+#include "cluster/config/validate_interpolated_values.h"
 #include "cluster/config/validate_nodes.h"
 #include "cluster/config/validate_removed_features.h"
 #include "cluster/config/validate_security.h"
-#include "cluster/config/validate_values.h"
 #include "util/age/age_key.h"
 #include "util/base/strsplit.h"
 #include "util/base/units.h"
@@ -420,7 +420,7 @@ void validate_check(const struct config *c, struct diag *notes)
 	check_timeout_factor(&j);
 	check_mtu(&j);
 	check_routes(&j);
-	validate_values(c, notes);
+	validate_interpolated_values(c, notes);
 	validate_security(c, notes);
 	check_manifest(&j);
 	validate_removed_features(c, notes);

@@ -1,5 +1,5 @@
-/* validate_values.c - the characters that each inserted value may contain. */
-#include "cluster/config/validate_values.h"
+/* validate_interpolated_values.c - the characters that each value may have. */
+#include "cluster/config/validate_interpolated_values.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -115,7 +115,7 @@ static void check_credential(const struct config *c, const char *key,
 		         OBJECT_STORE_KEY, "'%s' must be a single line", key);
 }
 
-void validate_values(const struct config *c, struct diag *notes)
+void validate_interpolated_values(const struct config *c, struct diag *notes)
 {
 	const struct object_store store = object_store_of(c);
 
