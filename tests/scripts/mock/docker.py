@@ -203,11 +203,14 @@ class Docker(http.server.BaseHTTPRequestHandler):
         self.reply()
 
     def attach_(self, c):
-        self.reply()
-        self.rfile.read()
         self.close_connection = True
-        if c["State"]["Running"]:
-            self.server.containers.pop(c["Id"], None)
+        try:
+            # The client may have exited before reply() returns.
+            self.reply()
+            self.rfile.read()
+        finally:
+            if c["State"]["Running"]:
+                self.server.containers.pop(c["Id"], None)
 
     def start_(self, c):
         if "exit" in self.rule:
