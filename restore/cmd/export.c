@@ -7,11 +7,12 @@
 #include <stdlib.h>
 
 #include "backup/datadir/snapshot_export.h"
-#include "cluster/certs/k3s_bootstrap.h"
+#include "db/distro/distro.h"
 #include "restore/cmd/data_dir_report.h"
 #include "restore/cmd/export_steps.h"
 #include "restore/conf/print_notice.h"
 #include "restore/conf/settings.h"
+#include "restore/objects/secret_keys.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"
@@ -20,8 +21,26 @@
 struct export {
 	const struct settings *s;
 	struct k3s_bootstrap_token token;       /* `path` is NULL if unset */
+	char host_token[PATH_MAX];
 	struct snapshot_export_report r;
 };
+
+/* Without --token-file, a restore on this host would use its own token. */
+static void find_token(struct export *x)
+{
+	struct err why = ERR_INIT;
+	int found = secret_keys_host_token(&x->token, x->host_token, &why);
+
+	if (found == 1)
+		return;
+	if (found < 0) {
+		err_join_hints(&why);
+		buf_printf(&x->r.warnings, "%s\n", why.text);
+	}
+	buf_puts(&x->r.warnings, "the server token was not checked, and a "
+	         "restore with a wrong one fails after it has replaced the "
+	         "data; check it with --token-file\n");
+}
 
 /* k3s notices a wrong token only after it has replaced its data. */
 static int check_token(void *arg, const struct keyspace *v, struct err *e)
@@ -30,16 +49,15 @@ static int check_token(void *arg, const struct keyspace *v, struct err *e)
 	struct buf plain = BUF_INIT(BUF_MAX_RPC);
 	int rc;
 
-	if (x->token.path == NULL) {
-		if (k3s_bootstrap_exists(v))
-			buf_puts(&x->r.warnings, "the server token was not "
-			         "checked, and a restore with a wrong one "
-			         "fails after it has replaced the data; check "
-			         "it with --token-file\n");
+	if (x->s->token_file == NULL && k3s_bootstrap_exists(v))
+		find_token(x);
+	if (x->token.path == NULL)
 		return 0;
-	}
 	rc = k3s_bootstrap_open(v, &x->token, &plain, e);
 	file_wipe(&plain);
+	if (rc < 0 && x->s->token_file == NULL)
+		(void)err_hint(e, "to export without this check, set "
+		               DISTRO_ROOT_ENV "=off");
 	return rc;
 }
 

@@ -4,12 +4,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "db/distro/distro.h"
 #include "util/files/file.h"
 
 int secret_keys_open(struct secret_keys *k, const char *encryption_config,
                      const char *token_file, struct err *e)
 {
-	*k = (struct secret_keys){ .count = 0 };
+	*k = (struct secret_keys){
+		.search_host = encryption_config == NULL && token_file == NULL,
+	};
 	if (encryption_config != NULL &&
 	    encryption_config_read(&k->config, encryption_config, e) < 0)
 		return -1;
@@ -98,11 +101,60 @@ int secret_keys_load(struct secret_keys *k, struct database *first,
 	return k->token.path != NULL ? load_all(k, e) : 0;
 }
 
+/* ---- the files of this host ---- */
+
+static int read_token(const struct distro_etcd *d,
+                      struct k3s_bootstrap_token *out, char path[PATH_MAX],
+                      struct err *e)
+{
+	if (d->server_dir[0] == '\0')
+		return 0;
+	(void)snprintf(path, PATH_MAX, "%s/token", d->server_dir);
+	if (k3s_bootstrap_read_token(out, path, e) == 0)
+		return 1;
+	k3s_bootstrap_clear_token(out);
+	return -1;
+}
+
+int secret_keys_host_token(struct k3s_bootstrap_token *out, char path[PATH_MAX],
+                           struct err *e)
+{
+	struct distro_etcd d;
+	int found = distro_find(NULL, &d, e);
+
+	return found == 1 ? read_token(&d, out, path, e) : found;
+}
+
+/* The snapshot may be from another cluster, so a failure here matters only if a
+ * value cannot be decrypted.  secret_keys_hint() reports it then. */
+static void search_host(struct secret_keys *k)
+{
+	struct err *e = &k->host_error;
+	struct distro_etcd d;
+
+	k->search_host = 0;
+	if (distro_find(NULL, &d, e) != 1)
+		return;
+	*e = d.encryption_error;
+	if (d.encryption_config[0] != '\0' &&
+	    encryption_config_read(&k->config, d.encryption_config, e) == 0)
+		(void)fprintf(stderr, "using the encryption keys in %s\n",
+		              d.encryption_config);
+	if (read_token(&d, &k->token, k->host_token, e) == 1 &&
+	    load_all(k, e) == 0)
+		(void)fprintf(stderr, "using the server token in %s\n",
+		              k->host_token);
+}
+
+/* ---- decrypting ---- */
+
 int secret_keys_decrypt(struct secret_keys *k, const struct record *r,
                         struct buf *out, struct err *e)
 {
 	int rc;
 
+	if (k->search_host && k->count > 0)
+		search_host(k);
 	buf_clear(out);
 	rc = encryption_config_decrypt(&k->config, r->key, r->key_len, r->value,
 	                               r->value_len, out, e);
@@ -115,7 +167,12 @@ void secret_keys_hint(const struct secret_keys *k, struct err *e)
 	struct keyspace v = KEYSPACE_INIT;
 	struct err unused = ERR_INIT;   /* it only costs the hint */
 
-	if (k->failed && k->token.path == NULL && k->count > 0 &&
+	if (!k->failed)
+		return;
+	if (k->host_error.kind != ERR_NONE)
+		(void)err_hint(e, "this host's keys are unavailable: %s",
+		               k->host_error.text);
+	if (k->token.path == NULL && k->count > 0 &&
 	    open_view(&v, k->snapshots[0], &unused) == 0 &&
 	    k3s_bootstrap_exists(&v))
 		(void)err_hint(e, "this snapshot of k3s or RKE2 contains its "

@@ -1,9 +1,12 @@
 /* secret_keys.h - the keys for objects that are encrypted at rest.
  *
  * They come from --encryption-config and, for k3s and RKE2, from the bootstrap
- * data in the snapshots, which --token-file decrypts. */
+ * data in the snapshots, which --token-file decrypts.  Without either option,
+ * this host's files are used (distro.h) once an encrypted value is read. */
 #ifndef RESTORE_SECRET_KEYS_H
 #define RESTORE_SECRET_KEYS_H
+
+#include <limits.h>
 
 #include "backup/datadir/database.h"
 #include "cluster/certs/encryption_config.h"
@@ -16,6 +19,9 @@ struct secret_keys {
 	struct k3s_bootstrap_token token;       /* `path` is NULL if unset */
 	struct database *snapshots[SECRET_KEYS_SNAPSHOTS];
 	size_t count;
+	_Bool search_host;              /* not yet done, and no file is given */
+	char host_token[PATH_MAX];
+	struct err host_error;          /* of that search */
 	_Bool failed;                   /* a value could not be decrypted */
 };
 
@@ -30,9 +36,13 @@ int secret_keys_load(struct secret_keys *k, struct database *first,
 /* Replace the contents of `out` with the decrypted value of `r`. */
 int secret_keys_decrypt(struct secret_keys *k, const struct record *r,
                         struct buf *out, struct err *e) MUST_USE;
-/* If a value could not be decrypted and a server token would help, add a hint
- * to `e`. */
+/* If a value could not be decrypted, add hints to `e`. */
 void secret_keys_hint(const struct secret_keys *k, struct err *e);
 void secret_keys_clear(struct secret_keys *k);
+
+/* Read the token of this host's k3s or RKE2 server, and store its path in
+ * `path`, which `out` borrows.  Return 1, or 0 if there is no server. */
+int secret_keys_host_token(struct k3s_bootstrap_token *out, char path[PATH_MAX],
+                           struct err *e) MUST_USE;
 
 #endif

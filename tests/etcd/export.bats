@@ -276,6 +276,42 @@ k3s_serve() {
 	run -3 lifeboat snapshot export state.db out.db
 	[[ $output == *"it is a SQLite database"*--cluster-init* ]]
 	[ ! -e out.db ]
+
+	server=$PWD/host/var/lib/rancher/k3s/server
+	install -D state.db "$server/db/state.db"
+	LIFEBOAT_HOST_ROOT=$PWD/host run -6 lifeboat snapshot export \
+		"$server/db/snapshots/latest" out.db
+	[[ $output == *"k3s stores its data in SQLite"* ]]
+}
+
+@test "on a k3s server, the token and the keys need no option" {
+	k3s_serve
+	export LIFEBOAT_HOST_ROOT=$PWD/host
+	server=$PWD/host/var/lib/rancher/k3s/server
+	mkdir -p "$server"/{cred,db/etcd}
+	echo "listen-client-urls: $(etcd_url live)" >"$server/db/etcd/config"
+	run -0 lifeboat snapshot export one.db unchecked.db
+	[[ $output == *"$server/token"*"the server token was not checked"* ]]
+	cp token "$server"
+	run -0 lifeboat snapshot export one.db out.db
+	[[ $output == *"$server/token matches"* ]]
+	run -0 lifeboat undelete one.db -n shop
+	[[ $output == *"using the server token"*"password: b25l"* ]]
+
+	echo rotated >"$server/token"
+	run -4 lifeboat snapshot export one.db never.db
+	[[ $output == *"does not match"*LIFEBOAT_HOST_ROOT=off* && ! -e never.db ]]
+	LIFEBOAT_HOST_ROOT=off lifeboat snapshot export one.db forced.db
+	lifeboat snapshot export one.db old.db --token-file token
+	run -4 lifeboat undelete one.db -n shop
+	[[ $output == *"this host's keys are unavailable"*"does not match"* ]]
+	cp encryption-config.json "$server/cred"
+	run -0 lifeboat undelete one.db -n shop
+	[[ $output == *"using the encryption keys in $server/cred/"*"password: b25l"* ]]
+
+	rmdir "$folder"
+	run -6 lifeboat ls latest
+	[[ $output == *"--dir $server/db/snapshots"* ]]
 }
 
 @test "the commands of export.md work" {

@@ -16,6 +16,7 @@
 #include "backup/query/change_summary.h"
 #include "backup/snapshot/locator.h"
 #include "backup/snapshot/snapshot_file.h"
+#include "db/distro/distro.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/base/suffix.h"
@@ -408,6 +409,22 @@ static int continue_named(struct recovery *j, const char *name, struct err *e)
 	return find_route(j, e);
 }
 
+/* On a k3s or RKE2 server, point to its own snapshots, or say why it has none.
+ * They are never used unasked, because they lack the change log. */
+static void hint_k3s(struct err *e)
+{
+	struct err why = ERR_INIT;
+	struct distro_etcd d;
+	int found = distro_find(NULL, &d, &why);
+
+	if (found == 1 && d.server_dir[0] != '\0')
+		(void)err_hint(e, "by default, the snapshots that %s takes "
+		               "itself are in --dir %s/db/snapshots",
+		               d.distribution, d.server_dir);
+	else if (found < 0 && why.kind == ERR_REFUSED)
+		(void)err_hint(e, "%s", why.text);
+}
+
 /* List the snapshots and change logs that are stored with `path`. */
 static int read_store(struct recovery *j, const char *path,
                       char name[STORE_NAME_MAX + 1], struct err *e)
@@ -517,6 +534,9 @@ int pitr_open(const struct pitr *m, const char *path, const char *identity,
 		rc = pitr_refuse_timeline(path, e);
 	if (rc == 0 && (pitr_is_asked(m) || j.latest))
 		rc = recover(&j, path, identity, &fd, e);
+	if (rc < 0 && e->kind == ERR_MISSING && j.latest && j.store == NULL &&
+	    !locator_is_elsewhere(path))
+		hint_k3s(e);
 	if (j.points.damage.kind != ERR_NONE)
 		notice_send(notice, "warning: %s", j.points.damage.text);
 	if (rc < 0 && may_omit_changes(&j, e)) {
