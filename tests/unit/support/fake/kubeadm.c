@@ -33,15 +33,11 @@ FAKE(void, kubeadm_patch_pod, const struct desired_container *d,
 	struct jsonout o = JSONOUT_INIT(out, 0);
 
 	jsonout_object(&o, NULL);
-	jsonout_object(&o, "Config");
-	jsonout_str(&o, "Image", d->image);
-	put_list(&o, "Cmd", &d->args);
-	jsonout_object(&o, "Labels");
+	jsonout_str(&o, "image", d->image);
+	put_list(&o, "args", &d->args);
+	put_list(&o, "binds", &d->binds);
+	jsonout_object(&o, "labels");
 	jsonout_str(&o, DESIRED_DIGEST, digest);
-	jsonout_end(&o);
-	jsonout_end(&o);
-	jsonout_object(&o, "HostConfig");
-	put_list(&o, "Binds", &d->binds);
 	jsonout_end(&o);
 	jsonout_end(&o);
 }
@@ -94,9 +90,8 @@ static int print_components(struct program *p)
 		if (k->live.name == NULL)
 			continue;
 		buf_clear(&one);
-		buf_printf(&one, "{\"Name\":\"%s\",\"Kubeadm\":true,\"State\":"
-		           "{\"Status\":\"%s\"},%s", k->live.name,
-		           k->live.runs ? "running" : "exited",
+		buf_printf(&one, "{\"name\":\"%s\",\"state\":\"%s\",%s",
+		           k->live.name, k->live.runs ? "running" : "exited",
 		           k->live.config + 1);
 		jsonout_raw(&o, NULL, one.data);
 	}

@@ -38,7 +38,7 @@ enum {
 struct process {
 	const char *name;               /* NULL: it does not exist */
 	const char *component;          /* the name that it was created with */
-	const char *config;             /* "Config" of `docker inspect` */
+	const char *config;             /* Docker's "Config", or a manifest */
 	const char *host_config;        /* "HostConfig", without its braces */
 	const char *labels;
 	const char *output;             /* of a helper that has exited */
