@@ -6,6 +6,7 @@
 # make layers     check the include order and the exported names
 # make install    install; accepts DESTDIR= and PREFIX=/usr/local
 # make deb        build a Debian package into build/
+# make dist       build the static release files into build/dist/release/
 # V=1 shows commands; SAN=1 builds with ASan and UBSan; CC=clang works as well.
 
 PREFIX  ?= /usr/local
@@ -188,11 +189,15 @@ uninstall:
 deb: all
 	+$(Q)scripts/deb $(BUILD)
 
+# ARCHS=amd64 builds only one architecture.
+dist:
+	+$(Q)scripts/dist $(ARCHS)
+
 clean:
 	rm -rf $(BUILD)
 
 .PHONY: all lib check unit-tests fault fault-tests fuzz fuzz-tests fuzz-replay \
-        layers print-flags clean install uninstall deb libraries
+        layers print-flags clean install uninstall deb dist libraries
 .SECONDARY:
 .DELETE_ON_ERROR:
 -include $(shell find $(BUILD) -name '*.d' 2>/dev/null)

@@ -222,7 +222,7 @@ in_bucket() { "$restore" ls s3://bucket/latest 2>&1 | grep -q "$1"; } # KEY
 }
 
 @test "a cluster's certificates are recovered from a bucket" {
-	provision=$etcd_root/build/lifeboat-provision
+	provision=$etcd_root/${BUILD:-build}/lifeboat-provision
 	snap_store
 	mkdir "$D/lost" "$D/new"
 	cd "$D/lost" || return 1

@@ -72,7 +72,7 @@ f.seek(n); b = f.read(1)[0]; f.seek(n); f.write(bytes([b ^ 1]))' "$at"
 }
 
 @test "a lost cluster's certificates are recovered from an encrypted snapshot" {
-	provision=$etcd_root/build/lifeboat-provision
+	provision=$etcd_root/${BUILD:-build}/lifeboat-provision
 	echo 'nodes: [{address: 10.0.0.1, user: root, role: [etcd, controlplane]}]' \
 		>cluster.yml
 	"$provision" cert create --key-type ecdsa-p256

@@ -10,6 +10,7 @@ setup() {
 	source "$BATS_TEST_DIRNAME/snap.bash"
 	etcd_setup
 	snap_setup
+	snap_need_preload
 	share=$etcd_root/${BUILD:-build}/tests/etcd/share.so
 }
 

@@ -86,6 +86,7 @@ matches_local() { # NAME
 		etcd_kill peer
 		matches_local $each
 	done
+	snap_need_preload
 	start_peer silent
 	# Speed up the clock, so that the timeout expires sooner.
 	AWS_ENDPOINT_URL=$peer run -0 faketime -f '+0 x40' \
@@ -351,6 +352,7 @@ begin_upload() { # KEY
 }
 
 @test "only incomplete uploads that a killed run left behind are aborted" {
+	snap_need_preload
 	start_minio
 	begin_upload ours.tar.zst
 	begin_upload dump.tar
@@ -396,6 +398,7 @@ begin_upload() { # KEY
 	start_peer moved
 	AWS_ENDPOINT_URL=http://s3.us-east-1.localhost:${peer##*:} \
 		run -0 "$snapshotd" verify --place s3://bucket/b
+	snap_need_preload
 	for off in +2h -3d; do
 		run -0 faketime -f $off "$restore" status s3://bucket/b/theirs.tar.zst
 	done

@@ -152,7 +152,7 @@ hosts_empty() { # WORK BIN
 	local d
 
 	cd "$1" || return 1
-	PATH=$2:$hosts_root/build:$PATH
+	PATH=$2:$hosts_root/${BUILD:-build}:$PATH
 	host_addresses
 	for d in /etc /run /var/lib /opt /usr/lib/systemd; do
 		mount -t tmpfs tmpfs $d
@@ -179,7 +179,7 @@ hosts_up() { # WORK BIN
 	mkdir -p "$1/bin"
 	cp "$2"/etcd* "$1/bin"
 	host_stubs "$1"
-	PATH=$1/bin:$hosts_root/build:$PATH
+	PATH=$1/bin:$hosts_root/${BUILD:-build}:$PATH
 	host_addresses
 	# Discovery sees only the nodes' own files, and no socket of this machine.
 	mount -t tmpfs tmpfs /run

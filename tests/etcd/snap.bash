@@ -5,7 +5,7 @@
 # fills servers, and $folder is an empty snapshot directory.
 
 snap_setup() {
-	snapshotd=${SNAPSHOTD:-$etcd_root/build/lifeboat-snapshotd}
+	snapshotd=${SNAPSHOTD:-$etcd_root/${BUILD:-build}/lifeboat-snapshotd}
 	restore=$etcd_root/${BUILD:-build}/lifeboat-restore
 	probe=${PROBE:-$etcd_root/build/tests/etcd/probe}
 	folder=$BATS_TEST_TMPDIR/snapshots
@@ -128,10 +128,17 @@ snap_run() { # NAME ARG...
 	snap_register "$name" $daemon
 }
 
+# Skip a test that changes the behaviour of the programs with LD_PRELOAD.
+snap_need_preload() {
+	[[ $(readelf -l "$snapshotd") == *INTERP* ]] ||
+		skip "a static executable ignores LD_PRELOAD"
+}
+
 # Run COMMAND, a function or a program, with the clock shifted by OFFSET.
 snap_faketime() { # OFFSET COMMAND...
 	local lib
 
+	snap_need_preload
 	lib=$(find /usr/lib -name libfaketime.so.1 | head -n 1)
 	[ -n "$lib" ] || skip "libfaketime is not installed"
 	ASAN_OPTIONS=verify_asan_link_order=0 LD_PRELOAD=$lib \
