@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # The files of `make dist`, on systems that have none of this machine's libraries.
-# run and lib.sh set variables.
-# shellcheck disable=SC2154,SC1091
+# run and lib.sh set variables, and each test runs in a subshell.
+# shellcheck disable=SC2154,SC1091,SC2030,SC2031
 
 setup_file() {
 	source "$BATS_TEST_DIRNAME/../etcd/lib.sh"

@@ -22,7 +22,7 @@ setup() {
 	source "$BATS_TEST_DIRNAME/snap.bash"
 	source "$BATS_TEST_DIRNAME/pages.sh"
 	snap_setup
-	lifeboat=$etcd_root/build/lifeboat
+	lifeboat=$etcd_root/${BUILD:-build}/lifeboat
 	host=$BATS_TEST_TMPDIR/host pki=$etcd_dir/c/pki url=$(etcd_url one)
 	mkdir "$host"
 }

@@ -64,14 +64,15 @@ bench_tree() {
 	[[ $output == *"--smoke cluster: this machine cannot run the lab: not root"* ]]
 }
 
-@test "only --long includes the bench stage by default" {
+@test "only --long includes the slow stages by default" {
 	bench_tree
 	# Make every stage succeed at once.
 	sed -i 's/^--stage) .*/--stage) ;;/' tree/scripts/check
 	run -0 isolated tree/scripts/check
 	[[ $output == *$'\nunit '* && $output != *$'\nbench '* ]]
+	[[ $output != *$'\ndist '* && $output != *$'\narm64 '* ]]
 	run -0 isolated tree/scripts/check --long
-	[[ $output == *$'\nbench '* ]]
+	[[ $output == *$'\ndist '*$'\narm64 '*$'\nbench '* ]]
 }
 
 @test "the summary quotes the error messages of the lifeboat command" {
