@@ -118,6 +118,8 @@ $(BUILD)/agent/%/entry.o: agent/%/main.c | $(PB_C)
 # The compiler does not report embedded files (embed.h) as dependencies.
 $(patsubst %.c,$(BUILD)/%.o,$(shell grep -l '^EMBED_FILE' $(LIB_SRC))): \
     $(wildcard share/kubernetes/* share/hosts/*)
+$(BUILD)/snapshotd/work/install_plan.o: share/debian/snapshotd.yml \
+    share/systemd/lifeboat-snapshotd.service.in
 
 objects_in = $(patsubst %.c,$(BUILD)/%.o,$(wildcard $1/*.c $1/*/*.c))
 PROG_OBJ := $(foreach p,$(PARTS),$(call objects_in,$(p))) \

@@ -84,11 +84,7 @@ static const struct frontend_command commands[] = {
 	  .own = "cluster", .run = translate_status },
 	{ .cmd = {
 		.name = "snapshot save", .args = "[NAME]", .max_args = 1,
-		.example = "P=/etc/kubernetes/pki/etcd\n"
-		"lifeboat snapshot save first --endpoints "
-		"https://127.0.0.1:2379 \\\n"
-		"    --cacert $P/ca.crt --cert $P/server.crt --key "
-		"$P/server.key",
+		.example = "lifeboat snapshot save first",
 		.text = "The database is read from the most up-to-date "
 		"healthy voting member, checked for corruption, compared with "
 		"every voting member, and copied to the destinations. For a "
@@ -387,6 +383,22 @@ static const struct frontend_command commands[] = {
 		.without = "host",
 	  },
 	  .run = translate_member_replace },
+	{ .cmd = {
+		.name = "daemon install",
+		.example = "lifeboat daemon install",
+	  },
+	  .route = {
+		.backend = BACKEND_SNAPSHOTD, .command = "install",
+		.without = "config",
+	  } },
+	{ .cmd = {
+		.name = "daemon uninstall",
+		.example = "lifeboat daemon uninstall",
+	  },
+	  .route = {
+		.backend = BACKEND_SNAPSHOTD, .command = "uninstall",
+		.without = "config",
+	  } },
 	{ .cmd = {
 		.name = "daemon run",
 		.example = "lifeboat daemon run --config "

@@ -9,11 +9,12 @@
 
 enum {
 	RUN = 1, SAVE = 2, LIST = 4, VERIFY = 8, PRUNE = 16, PIN = 32,
-	DRILL = 64, PROVE = 128, STATUS = 256,
+	DRILL = 64, PROVE = 128, STATUS = 256, INSTALL = 512,
+	UNINSTALL = 1024,
 	TAKES = RUN | SAVE,
 	CONNECTS = TAKES | PROVE,
 	RETAINS = RUN | PRUNE,
-	ALL = 511,
+	ALL = 1023,
 };
 
 static const char *const formats[] = { "archive", "rke-zip", NULL };
@@ -30,7 +31,7 @@ static const char *const log_levels[] = {
 
 static const struct cli_opt opts[] = {
 	{ .name = "config", .letter = 'c', .type = CLI_PATH,
-	  .offset = AT(config), .arg = "FILE", .cmds = ALL,
+	  .offset = AT(config), .arg = "FILE", .cmds = ALL | UNINSTALL,
 	  .help = "path to snapshotd.yml (default $LIFEBOAT_CONFIG, then "
 	  "/etc/lifeboat/snapshotd.yml)" },
 	{ .name = "dir", .similar = "directory path snapshot_dir",
@@ -41,7 +42,7 @@ static const struct cli_opt opts[] = {
 	ETCD_FLAGS(AT(etcd), "127.0.0.1:2379", "etcd members to query; without "
 	           "this and the TLS files, the etcd of this host is "
 	           "discovered before the default is used",
-	           IN_FILE, ALL, CONNECTS),
+	           IN_FILE, ALL, CONNECTS | INSTALL),
 	{ .name = "host-root", .type = CLI_PATH, .offset = AT(host_root),
 	  .arg = "DIR", .yaml = "host_root", .cmds = CONNECTS,
 	  .help = "discover etcd in the host's files below this directory, or "
@@ -96,7 +97,7 @@ static const struct cli_opt opts[] = {
 	  .help = "compression level" },
 	{ .name = "recipients", .similar = "encrypt encryption age",
 	  .type = CLI_LIST, .offset = AT(recipients), .arg = "KEY,...",
-	  .yaml = "recipients", .cmds = TAKES,
+	  .yaml = "recipients", .cmds = TAKES | INSTALL,
 	  .help = "encrypt snapshots to these age public keys (age1...); "
 	  "this host cannot decrypt them" },
 	{ .name = "cluster-config", .type = CLI_PATH,
@@ -108,6 +109,12 @@ static const struct cli_opt opts[] = {
 	  .cmds = TAKES,
 	  .help = "include this cluster state file, with its private keys, "
 	  "in every snapshot" },
+	{ .name = "node-files", .type = CLI_TEXT, .offset = AT(node_files),
+	  .arg = "MODE", .yaml = "node_files", .cmds = TAKES | INSTALL,
+	  .help = "include the node's CA keys, service account key and static "
+	  "pods: 'auto' (the default) on a discovered kubeadm or kubespray "
+	  "node, 'on' or 'off'; 'plaintext' is 'on', and also allows "
+	  "unencrypted copies in destinations" },
 	{ .name = "reserve", .type = CLI_SIZE, .offset = AT(reserve_bytes),
 	  .dflt = "64MiB", .arg = "SIZE", .yaml = "reserve", .cmds = TAKES,
 	  .help = "disk space that must remain free after a snapshot" },
@@ -150,7 +157,7 @@ static const struct cli_opt opts[] = {
 	{ .name = "interval", .alias = "creation",
 	  .similar = "every period frequency", .type = CLI_SPAN,
 	  .offset = AT(creation_ms), .dflt = "12h", .arg = "TIME",
-	  .yaml = "interval", .cmds = RUN, .min = 1000,
+	  .yaml = "interval", .cmds = RUN | INSTALL, .min = 1000,
 	  .max = INT64_C(366) * 86400 * 1000, .yaml_alias = "creation",
 	  .help = "time between snapshots, aligned to the clock in UTC" },
 	{ .name = "interval-hours", .type = CLI_COUNT,
@@ -218,7 +225,7 @@ static const struct cli_opt opts[] = {
 
 	{ .name = "listen", .type = CLI_TEXT, .offset = AT(listen),
 	  .dflt = "127.0.0.1:9420", .arg = "ADDRESS", .yaml = "listen",
-	  .cmds = RUN | STATUS,
+	  .cmds = RUN | STATUS | INSTALL,
 	  .help = "address of the daemon's status page, /metrics and "
 	  "/healthz, or 'off'" },
 	/* No command accepts this secret as an argument. */
@@ -256,6 +263,9 @@ static const struct cli_opt opts[] = {
 	  .cmds = PRUNE,
 	  .help = "show what would be deleted and why, without deleting "
 	  "anything" },
+	{ .name = "dry-run", .type = CLI_FLAG, .offset = AT(dry_run),
+	  .cmds = INSTALL | UNINSTALL,
+	  .help = "show what would be changed, without changing anything" },
 	{ .name = NULL },
 };
 
@@ -280,6 +290,25 @@ static const struct cli_cmd cmds[] = {
 	  "metrics. It runs in the foreground.\n\n"
 	  "SIGTERM stops it cleanly, even during a snapshot. SIGHUP reloads "
 	  "the configuration. SIGUSR1 takes a snapshot immediately." },
+	{ .name = "install", .args = "", .bit = INSTALL,
+	  .run = snapshotd_cmd_install,
+	  .help = "install and start the backup daemon as a systemd service",
+	  .example = "lifeboat-snapshotd install",
+	  .text = "The command finds the etcd of this host, writes "
+	  "/etc/lifeboat/snapshotd.yml and the systemd unit, starts the "
+	  "service, waits for the first snapshot and prints the status. If a "
+	  "step fails, the earlier ones are rolled back. Without a package, "
+	  "the executable is copied to /usr/local/bin.\n\n"
+	  "Options are written to the configuration, unless that already has "
+	  "settings: it is never overwritten. The command is safe to "
+	  "repeat." },
+	{ .name = "uninstall", .args = "", .bit = UNINSTALL,
+	  .run = snapshotd_cmd_uninstall,
+	  .help = "stop the backup daemon and remove its service",
+	  .example = "lifeboat-snapshotd uninstall",
+	  .text = "The command stops and disables the service, and removes "
+	  "the unit and the executable if 'lifeboat daemon install' wrote "
+	  "them. Snapshots and the configuration are kept." },
 	{ .name = "save", .args = "", .bit = SAVE, .run = snapshotd_cmd_save,
 	  .help = "take a snapshot now",
 	  .example = "lifeboat-snapshotd save --name before-upgrade",

@@ -1,11 +1,9 @@
-# Configuration of the Lifeboat backup daemon.  Set the endpoints, then run:
-# $ lifeboat daemon check
-# $ systemctl enable --now lifeboat-snapshotd
-# /usr/share/lifeboat/snapshotd.yml.example lists all keys with their defaults.
+# Configuration of the Lifeboat backup daemon.  `lifeboat daemon install` starts
+# the service, and applies later changes to this file.  `lifeboat daemon check
+# --print-config` lists the other keys with their defaults.
 
-# The etcd members, their CA and a client certificate.  These paths are RKE's.
-# For kubeadm, use ca.crt, healthcheck-client.crt and healthcheck-client.key in
-# /etc/kubernetes/pki/etcd.
+# The etcd members, their CA and a client certificate.  Without these keys, the
+# daemon finds the etcd of this host; `lifeboat daemon check` shows the result.
 #endpoints: https://10.0.0.11:2379
 #cacert: /etc/kubernetes/ssl/kube-ca.pem
 #cert: /etc/kubernetes/ssl/kube-node.pem

@@ -6,6 +6,8 @@
 #define SNAPSHOTD_COMMANDS_H
 
 int snapshotd_cmd_run(void *config, int argc, char **argv);
+int snapshotd_cmd_install(void *config, int argc, char **argv);
+int snapshotd_cmd_uninstall(void *config, int argc, char **argv);
 
 int snapshotd_cmd_save(void *config, int argc, char **argv);
 int snapshotd_cmd_prove(void *config, int argc, char **argv);

@@ -78,6 +78,18 @@ static int check_password_alone(const struct settings *s, struct err *e)
 	             "a password file requires a user", e);
 }
 
+static int check_node_files(const struct settings *s, struct err *e)
+{
+	enum settings_node_files mode = settings_node_files(s);
+
+	if (mode == SETTINGS_NODE_FILES_INVALID)
+		return err_set(e, ERR_USAGE, "'node_files' must be auto, on, "
+		               "off or plaintext");
+	return mode < SETTINGS_NODE_FILES_ON || s->format == 0 ? 0
+	       : err_set(e, ERR_USAGE, "the RKE zip format cannot hold node "
+	                 "files");
+}
+
 static int check_zone(const struct settings *s, struct err *e)
 {
 	return s->cron == NULL || !is_given(s->timezone) ? 0
@@ -255,6 +267,7 @@ static const struct {
 	{ "user", PAIRS, check_user_alone },
 	{ "password-file", PAIRS, check_password_alone },
 	{ "recipients", TAKES, check_recipients },
+	{ "node-files", TAKES, check_node_files },
 	{ "cron", RUNS, check_cron },
 	{ "full-proof-at", RUNS, check_window },
 	{ "timezone", RUNS, check_zone },
@@ -277,11 +290,13 @@ static const struct {
 void config_check_config(struct cli *cli, void *config)
 {
 	struct settings *s = config;
-	_Bool runs = strcmp(cli->cmd->name, "run") == 0;
+	_Bool runs = strcmp(cli->cmd->name, "run") == 0 ||
+	             strcmp(cli->cmd->name, "install") == 0;
 	_Bool takes = runs || strcmp(cli->cmd->name, "save") == 0;
 	_Bool no_errors = cli->errors == 0;
 
 	s->config_read = cli->file;
+	s->cli = cli;
 	s->has_endpoints = cli_is_given(cli, "endpoints");
 	s->has_connection = s->has_endpoints || is_given(s->etcd.cacert) ||
 	                    is_given(s->etcd.cert) || is_given(s->etcd.key);

@@ -31,24 +31,23 @@ static _Bool is_default(const char *url)
 	       etcd_endpoints_is_loopback(url) && suffix_matches(url, ":2379");
 }
 
-static _Bool default_responds(const struct settings *s)
+int discovery_probe(const struct settings *s, struct err *e)
 {
 	struct buf password = BUF_INIT(BUF_MAX_LINE);
 	struct etcd_maintenance_status status;
-	struct err ignored = ERR_INIT;  /* a failure is the usual result */
 	struct etcd_client *c = NULL;
 	struct take_options o;
-	_Bool responds;
+	int rc = -1;
 
-	if (etcd_flags_password(&s->etcd, &password, &ignored) == 0) {
+	if (etcd_flags_password(&s->etcd, &password, e) == 0) {
 		settings_take(s, "", password.data, &o);
-		c = etcd_client_new(&o.etcd, &ignored);
+		c = etcd_client_new(&o.etcd, e);
 	}
-	responds = c != NULL &&
-	           etcd_maintenance_status(c, 0, &status, &ignored) == 0;
+	for (size_t i = 0; c != NULL && rc < 0 && i < etcd_client_count(c); i++)
+		rc = etcd_maintenance_status(c, i, &status, e);
 	etcd_client_free(c);
 	file_wipe(&password);
-	return responds;
+	return rc;
 }
 
 static int adopt(struct settings *s, struct err *e)
@@ -91,11 +90,11 @@ static int refuse_none(const char *root, struct err *e)
 	                "directory, or give --endpoints");
 }
 
-int discovery_apply(struct settings *s, struct err *e)
+static int discover(struct settings *s, struct err *e)
 {
 	struct settings_discovery *d = &s->discovery;
 	const char *root = distro_root(s->host_root);
-	struct err why = ERR_INIT;
+	struct err why = ERR_INIT, no_default = ERR_INIT;
 	int found;
 
 	if (s->has_connection || root == NULL)
@@ -106,7 +105,7 @@ int discovery_apply(struct settings *s, struct err *e)
 		return refuse_none(root, e);
 	if (found != 0 && strcmp(root, "/") == 0 &&
 	    (found < 0 || !is_default(d->etcd.endpoint)) &&
-	    default_responds(s)) {
+	    discovery_probe(s, &no_default) == 0) {
 		if (found == 1)
 			(void)err_set(&why, ERR_USAGE, "this host also has "
 			              "%.100s (%s)", d->etcd.endpoint,
@@ -120,6 +119,38 @@ int discovery_apply(struct settings *s, struct err *e)
 	if (found < 0)
 		*e = why;
 	return found;
+}
+
+_Bool discovery_wants_node_files(const struct settings *s)
+{
+	enum settings_node_files mode = settings_node_files(s);
+
+	if (mode != SETTINGS_NODE_FILES_AUTO)
+		return mode != SETTINGS_NODE_FILES_OFF;
+	return s->discovery.found && s->format == 0 &&
+	       cli_has_word("kubeadm kubespray",
+	                    s->discovery.etcd.distribution);
+}
+
+static int check_copies(const struct settings *s, struct err *e)
+{
+	_Bool copies = s->to != NULL ? s->to[0] != '\0' : s->dests.count > 0;
+
+	if (!copies || !discovery_wants_node_files(s) ||
+	    (s->recipients != NULL && s->recipients[0] != '\0') ||
+	    settings_node_files(s) == SETTINGS_NODE_FILES_PLAINTEXT)
+		return 0;
+	(void)err_set(e, ERR_USAGE, "snapshots of this node contain the "
+	              "cluster's CA and service account keys, and would be "
+	              "copied to a destination without encryption");
+	return err_hint(e, "set 'recipients' to an age public key; or set "
+	                "'node_files' to 'plaintext' to copy the keys anyway, "
+	                "or to 'off' to leave them out");
+}
+
+int discovery_apply(struct settings *s, struct err *e)
+{
+	return discover(s, e) < 0 ? -1 : check_copies(s, e);
 }
 
 _Bool discovery_has_changed(struct settings *s)
@@ -180,6 +211,9 @@ void discovery_print(const struct settings *s, FILE *to)
 		if (lines[i][1][0] != '\0')
 			(void)fprintf(to, "  %-12s %s\n", lines[i][0],
 			              lines[i][1]);
+	if (discovery_wants_node_files(s))
+		(void)fprintf(to, "snapshots include this node's files, with "
+		              "the cluster's CA and service account keys\n");
 	(void)fflush(to);
 }
 

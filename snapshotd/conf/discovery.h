@@ -12,8 +12,12 @@
 
 /* Run discovery, and record the result in s->discovery.  A failure that may
  * pass, such as an unreadable file, sets `pending` and keeps the default
- * endpoint. */
+ * endpoint.  Also fails if node files would reach a destination unencrypted. */
 int discovery_apply(struct settings *s, struct err *e) MUST_USE;
+/* Check that one of the endpoints responds. */
+int discovery_probe(const struct settings *s, struct err *e) MUST_USE;
+/* Do snapshots include the node files (work/node_backup.h)? */
+_Bool discovery_wants_node_files(const struct settings *s);
 /* Print the result to standard error in one line. */
 void discovery_report(const struct settings *s);
 /* Print every discovered setting. */

@@ -78,6 +78,17 @@ const char *settings_node(const struct settings *s, char out[256])
 	return out;
 }
 
+enum settings_node_files settings_node_files(const struct settings *s)
+{
+	static const char *const words[] = { "auto", "off", "on", "plaintext" };
+	enum settings_node_files mode = SETTINGS_NODE_FILES_AUTO;
+
+	while (s->node_files != NULL && mode < SETTINGS_NODE_FILES_INVALID &&
+	       strcmp(s->node_files, words[mode]) != 0)
+		mode++;
+	return mode;
+}
+
 /* Levels above 9 would take noticeable CPU time away from etcd. */
 static int zstd_level(int compression)
 {

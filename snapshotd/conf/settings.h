@@ -23,7 +23,14 @@ struct settings_discovery {
 	struct err warning;             /* why the default is used instead */
 };
 
+enum settings_node_files {
+	SETTINGS_NODE_FILES_AUTO, SETTINGS_NODE_FILES_OFF,
+	SETTINGS_NODE_FILES_ON, SETTINGS_NODE_FILES_PLAINTEXT,
+	SETTINGS_NODE_FILES_INVALID,
+};
+
 struct settings {
+	const struct cli *cli;          /* not valid after a reload */
 	char *config;                   /* path of snapshotd.yml */
 	const char *config_read;        /* the file that was read, or NULL */
 	/* etcd */
@@ -34,6 +41,7 @@ struct settings {
 	        idle_timeout_ms;
 	/* snapshots */
 	char *dir, *node, *name, *cluster_config, *cluster_state, *recipients;
+	char *node_files;
 	int format, compression;
 	uint64_t reserve_bytes;
 	_Bool allow_lower_revision, new_cluster, without_leader, low_priority;
@@ -71,6 +79,7 @@ extern volatile sig_atomic_t settings_stop;
 
 /* Return the configured node name, or the host name, which is put in `out`. */
 const char *settings_node(const struct settings *s, char out[256]);
+enum settings_node_files settings_node_files(const struct settings *s);
 /* Fill in the options for take_snapshot().  They borrow from the arguments. */
 void settings_take(const struct settings *s, const char *node,
                    const char *password, struct take_options *out);

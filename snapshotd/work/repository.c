@@ -12,6 +12,7 @@
 #include "backup/snapshot/name.h"
 #include "backup/store/local_store.h"
 #include "snapshotd/conf/destinations.h"
+#include "snapshotd/work/node_backup.h"
 #include "snapshotd/work/timeline_stamp.h"
 #include "util/base/clock.h"
 #include "util/base/wait.h"
@@ -227,6 +228,7 @@ int repository_save(const struct settings *s, const struct take_options *how,
 		.stamp = { .dir = s->dir, .snapshots = &list,
 		           .accept_reset = s->accept_reset },
 	};
+	struct memtar node_files = MEMTAR_INIT;
 	struct take_options o = *how;
 	int rc = -1;
 
@@ -247,9 +249,12 @@ int repository_save(const struct settings *s, const struct take_options *how,
 		if (o.format == TAKE_RKE_ZIP)
 			warn_about_rke(&list, &out->manifest);
 		consistency_pending_clear(s->dir, &list);
-		if (clear_leftovers(store, &list, e) == 0)
+		o.node_files = &node_files.tar;
+		if (clear_leftovers(store, &list, e) == 0 &&
+		    node_backup_collect(s, &node_files, &out->manifest, e) == 0)
 			rc = take_snapshot(&o, out, e);
 	}
+	memtar_clear(&node_files);
 	lock_drop(&lock);
 	catalog_clear(&list);
 	store_close(store);

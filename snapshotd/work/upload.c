@@ -8,6 +8,7 @@
 
 #include "backup/store/local_store.h"
 #include "snapshotd/work/changelog_retention.h"
+#include "snapshotd/work/node_backup.h"
 #include "snapshotd/work/repository.h"
 #include "util/base/clock.h"
 #include "util/base/wait.h"
@@ -80,11 +81,25 @@ static int copy_record(const struct upload *w, const struct catalog_entry *en,
 	return r.restored == 0 ? 0 : sidecar_restored(w->to, en->name, e);
 }
 
+static int check_allowed(const struct upload *w, const struct catalog_entry *en,
+                         struct err *e)
+{
+	int withheld = node_backup_is_withheld(w->s, w->from, en->name, e);
+
+	if (withheld <= 0)
+		return withheld;
+	return err_set(e, ERR_REFUSED, "'%s' is not copied, because it holds "
+	               "the cluster's keys and is not encrypted; take a new "
+	               "snapshot", en->name);
+}
+
 /* It is not an error if the snapshot was deleted after the listing. */
 static int copy(struct upload *w, const struct catalog_entry *en, struct err *e)
 {
 	int fd, rc;
 
+	if (check_allowed(w, en, e) < 0)
+		return -1;
 	if (store_open(w->from, en->name, &fd, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
 	rc = write_copy(w, en, fd, e);
@@ -170,6 +185,20 @@ static size_t list_remote(const struct settings *s,
 	return n;
 }
 
+/* Snapshots from before encryption was enabled may have to stay on this host.
+ * That is an error only while the destination lacks a newer one. */
+static _Bool stays_local(const struct upload *w, const struct catalog_entry *en)
+{
+	struct err ignored = ERR_INIT;  /* copy() reports it */
+
+	for (const struct catalog_entry *newer = en + 1;
+	     newer < w->local.entries + w->local.count; newer++)
+		if (newer->ours && catalog_is_snapshot(newer))
+			return node_backup_is_withheld(w->s, w->from, en->name,
+			                               &ignored) == 1;
+	return 0;
+}
+
 static int plan(struct upload *w, struct err *e)
 {
 	size_t capacity = w->local.count + w->remote.count + 1, n;
@@ -185,7 +214,7 @@ static int plan(struct upload *w, struct err *e)
 		if (en->ours && catalog_is_snapshot(en) &&
 		    en->verdict != VERDICT_DAMAGED &&
 		    en->history == history &&
-		    find(&w->remote, en->name) == NULL &&
+		    find(&w->remote, en->name) == NULL && !stays_local(w, en) &&
 		    repository_entry(w->s, en, history, &all[n]))
 			n++;
 	}

@@ -27,7 +27,7 @@ setup() {
 	mkdir "$host"
 }
 
-teardown() { [ ! -e "$etcd_dir/servers/docker" ] || etcd_kill docker; }
+teardown() { etcd_kill docker; etcd_kill daemon; }
 
 put() { install -D -m 600 /dev/stdin "$host$1"; } # PATH
 
@@ -253,6 +253,57 @@ while True:
 		user=(setpriv '--bounding-set=-dac_override,-dac_read_search')
 	run -1 "${user[@]}" "$lifeboat" snapshot save --host-root "$host" --dir "$folder"
 	[[ $output == *"healthcheck-client.key': Permission denied"*"as root"* ]]
+}
+
+node_files() { # SNAPSHOT
+	rm -rf "$BATS_TEST_TMPDIR/parts"
+	"$lifeboat" snapshot extract "$1" "$BATS_TEST_TMPDIR/parts" >/dev/null
+	tar -tvf "$BATS_TEST_TMPDIR/parts/node-files.tar"
+}
+
+@test "a discovered kubeadm node's snapshot has its keys, and no other has" {
+	kubeadm_files
+	echo secret | put /etc/kubernetes/ssl/sa.key
+	file=$(discover snapshot save)
+	run -0 node_files "$file"
+	[[ $output == *"-rw------- "*" 7 "*" etc/kubernetes/pki/sa.key"* ]]
+	[[ $output == *" etc/kubernetes/manifests/etcd.yaml"*" opt/enc/keys.yaml"* ]]
+	"$lifeboat" snapshot verify "$file"
+
+	rm "$host/opt/enc/keys.yaml"
+	run -0 discover snapshot save
+	[[ $output == *"incomplete: '/opt/enc/keys.yaml' does not exist"* ]]
+
+	snap_to one
+	run -2 node_files "$(discover snapshot save --node-files off)"
+	run -2 node_files "$(discover snapshot save "${to[@]}")"
+	run -0 node_files "$(discover snapshot save "${to[@]}" --node-files on)"
+}
+
+@test "the keys reach a destination only encrypted, or on request" {
+	local far=$BATS_TEST_TMPDIR/far config=$BATS_TEST_TMPDIR/c.yml
+
+	kubeadm_files
+	mkdir "$far"
+	run -2 discover snapshot save --to "$far"
+	[[ $output == *"CA and service account keys"*"'recipients'"* ]]
+	discover snapshot save
+
+	# The daemon does not copy the snapshot from before encryption.
+	age-keygen -o "$host/age.key"
+	echo "{destinations: [{url: $far}], listen: off, pitr_window: 0,
+	  recipients: $(age-keygen -y "$host/age.key")}" | tr -d '\t' >"$config"
+	to=(--host-root "$host" --config "$config")
+	snap_run daemon
+	until_true logged "holds the cluster's keys and is not encrypted"
+	kill -USR1 "$daemon"
+	until_true compgen -G "$far/*.age"
+	kill "$daemon"
+	snap_wait
+	run -1 compgen -G "$far/*.zst"
+
+	discover snapshot save --to "$far" --node-files plaintext
+	node_files "$far"/*.zst
 }
 
 # ---- in namespaces, with the real root and etcd's own ports

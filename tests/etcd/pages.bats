@@ -49,8 +49,8 @@ restore_and_undo() { # WORK BIN
 
 	hosts_up "$1" "$2"
 	hosts_wait_healthy m1 m2 m3
-	host_configure m1 "$(step 1 docs/quick-start.md kubeadm; echo jitter: 0)"
-	host_script m1 "$(step 1 docs/quick-start.md '2. Start the daemon')"
+	host_configure m1 "$(step 1 docs/backup.md 'Set the connection yourself'; echo jitter: 0)"
+	host_script m1 'systemctl enable --now lifeboat-snapshotd'
 	host_wait m1 'grep verdict=verified daemon.log && grep following daemon.log'
 	revision=$(host_put ConfigMap configmaps/shop/early)
 	host_put ConfigMap configmaps/shop/late
@@ -82,7 +82,7 @@ restore_and_undo() { # WORK BIN
 }
 
 quick_start() { # WORK BIN RKE_ZIP
-	local config revision script
+	local revision script
 
 	hosts_up "$1" "$2"
 	hosts_wait_healthy m1 m2 m3
@@ -90,19 +90,11 @@ quick_start() { # WORK BIN RKE_ZIP
 	host_put ConfigMap configmaps/shop/prices
 	host_script m1 "$(step 1 docs/discovery.md 'Check what is found')" |
 		grep -F 'found etcd (kubeadm)'
-	host_script m1 "$(step 2 README.md 'Quick start')"
+	# service.bats runs `daemon install`, which needs systemd.
+	host_script m1 "$(step 2 README.md 'Quick start' | grep -v 'daemon install')"
+	host_configure m1 ''
 
-	host_add_rke_files m1
-	host_script m1 'mkdir -p /etc/etcd; cd /etc/kubernetes/pki/etcd
-		cp ca.crt /etc/etcd; cp server.crt /etc/etcd/client.crt
-		cp server.key /etc/etcd/client.key'
-	for config in "$(step 1 docs/quick-start.md RKE)" \
-		"$(step 1 docs/quick-start.md 'Plain etcd')" \
-		"$(step 1 docs/quick-start.md kubeadm)"; do
-		host_configure m1 "$config"
-		host_script m1 'lifeboat snapshot save'
-	done
-	host_script m1 "$(step 1 docs/quick-start.md '2. Start the daemon')"
+	host_script m1 'systemctl enable --now lifeboat-snapshotd'
 	host_wait m1 'grep following daemon.log'
 	host_script m1 "$(step 1 docs/quick-start.md '3. Check the backup')"
 
@@ -150,7 +142,7 @@ backup_tasks() { # WORK BIN
 	host_put ConfigMap configmaps/shop/hours
 	host_script m1 "$(step 1 docs/runbook.md 'The database is full')"
 
-	config=$(step 1 docs/quick-start.md kubeadm)
+	config=$(step 1 docs/backup.md 'Set the connection yourself')
 	host_script m1 "cd /etc/lifeboat
 		cp ../kubernetes/pki/etcd/ca.crt minio-ca.pem
 		printf '%s\n' '[default]' 'aws_access_key_id = a' \

@@ -125,7 +125,6 @@ host_stubs() { # WORK
 	cat >"$1/bin/systemctl" <<-'END'
 	#!/bin/bash
 	case $* in
-	'enable lifeboat-snapshotd') ;;
 	'enable --now lifeboat-snapshotd')
 		lifeboat daemon run --config /etc/lifeboat/snapshotd.yml \
 			>>/root/daemon.log 2>&1 &
@@ -209,16 +208,6 @@ on() { # HOST COMMAND...
 	local pid=host_$1
 
 	nsenter --mount --wdns=/root --target "${!pid}" -- env HOME=/root "${@:2}"
-}
-
-# Copy the certificates to the paths that RKE uses.
-host_add_rke_files() { # HOST
-	# shellcheck disable=SC2016  # expanded by the node's shell
-	on "$1" sh -c 'mkdir -p /etc/kubernetes/ssl
-		cd /etc/kubernetes/pki/etcd
-		cp ca.crt ../../ssl/kube-ca.pem
-		cp server.crt ../../ssl/kube-node.pem
-		cp server.key ../../ssl/kube-node-key.pem'
 }
 
 host_etcdctl() { # HOST ARG...: run etcdctl against that node's member

@@ -62,7 +62,8 @@ interrupted() { # PHASE [ID]
 			found+="$program $command"$'\n'
 		done
 	done
-	diff <(printf %s "$found" | sort) \
+	# These two need systemd, and are tested in tests/etcd/service.bats.
+	diff <(printf %s "$found" | grep -vxE 'snapshotd (un)?install' | sort) \
 		<(sed -n 's/^@test "\([a-z]* [a-z-]*\): .*/\1/p' "$BATS_TEST_FILENAME" |
 			sort -u)
 }

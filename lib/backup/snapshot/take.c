@@ -100,22 +100,30 @@ static int open_file(struct take_run *t, struct err *e)
 	                        : snapshot_writer_encrypt(t->sink, &t->to, e);
 }
 
+static int add_part(struct take_run *t, enum tar_entry_role role,
+                    const struct buf *text, struct err *e)
+{
+	unsigned char sha256[DIGEST_LEN];
+
+	if (digest_of(text->data, text->len, sha256, e) < 0 ||
+	    snapshot_writer_whole(t->sink, role, t->started, text->data,
+	                          text->len, e) < 0)
+		return -1;
+	manifest_add_part(t->m, tar_entry_name(role), text->len, sha256);
+	return 0;
+}
+
 static int add_file(struct take_run *t, enum tar_entry_role role,
-                    const char *name, const char *path, struct err *e)
+                    const char *path, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_STATE);
-	unsigned char sha256[DIGEST_LEN];
-	int rc = -1;
+	int rc;
 
 	if (path == NULL || !snapshot_writer_takes(t->sink, role))
 		return 0;
-	if (file_read(path, &text, e) == 0 &&
-	    digest_of(text.data, text.len, sha256, e) == 0 &&
-	    snapshot_writer_whole(t->sink, role, t->started, text.data,
-	                          text.len, e) == 0) {
-		manifest_add_part(t->m, name, text.len, sha256);
-		rc = 0;
-	}
+	rc = file_read(path, &text, e);
+	if (rc == 0)
+		rc = add_part(t, role, &text, e);
 	file_wipe(&text);
 	return rc;
 }
@@ -195,10 +203,11 @@ static int run(struct take_run *t, struct take_result *out, struct err *e)
 	(void)snprintf(out->file, sizeof(out->file), "%s%s", t->m->name,
 	               suffix(t));
 	keep_rows(t, out);
-	if (add_file(t, TAR_ENTRY_CONFIG, TAR_ENTRY_NAME_CONFIG, o->config_file,
-	             e) < 0 ||
-	    add_file(t, TAR_ENTRY_STATE, TAR_ENTRY_NAME_STATE, o->state_file,
-	             e) < 0)
+	if (add_file(t, TAR_ENTRY_CONFIG, o->config_file, e) < 0 ||
+	    add_file(t, TAR_ENTRY_STATE, o->state_file, e) < 0)
+		return -1;
+	if (o->node_files != NULL && o->node_files->len > 0 &&
+	    add_part(t, TAR_ENTRY_NODE_FILES, o->node_files, e) < 0)
 		return -1;
 	set_times(t, begun_ms);
 	if (finish_file(t, e) < 0)

@@ -54,6 +54,7 @@ struct take_options {
 	_Bool full_compare;             /* download members that are too large
 	                                 * for HashKV */
 	const char *config_file, *state_file;   /* members to add, or NULL */
+	const struct buf *node_files;   /* a member to add, unless empty */
 	uint64_t reserve_bytes;         /* disk space to leave free */
 	struct take_previous previous;
 	/* Called before the snapshot is taken if etcd was restored under the

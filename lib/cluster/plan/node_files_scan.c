@@ -14,6 +14,7 @@
 #include "util/base/strsplit.h"
 #include "util/base/suffix.h"
 #include "util/files/file.h"
+#include "util/files/rooted.h"
 
 #define MANIFESTS KUBEADM_DIR "manifests"
 
@@ -24,6 +25,7 @@ struct scanner {
 	struct strvec skip;
 	struct strvec binds;            /* of the current container */
 	size_t bytes;
+	_Bool all_pods;                 /* the control plane is included */
 	struct node_files_scan *out;
 };
 
@@ -34,6 +36,7 @@ struct reference {
 	const char *source;
 	enum state_file_kind kind;
 	_Bool required;                 /* report it if it does not exist */
+	_Bool requested;                /* by name, so it is never excluded */
 };
 
 static int visit(struct scanner *s, const struct reference *r, struct err *e);
@@ -122,12 +125,6 @@ static _Bool is_config_directory(const char *path)
 	       !is_below_any(path, "/etc/ca-certificates /etc/pki "
 	                     "/etc/ssl/certs " MANIFESTS " " KUBEADM_DIR
 	                     "tmp");
-}
-
-static void under_root(const struct scanner *s, const char *path,
-                       char out[PATH_MAX])
-{
-	(void)snprintf(out, PATH_MAX, "%.1000s%.3000s", s->root, path);
 }
 
 /* ---- the result ---- */
@@ -260,7 +257,7 @@ static int visit_directory(struct scanner *s, const struct reference *r,
 	struct reference child = *r;
 	int count, rc = 0;
 
-	under_root(s, r->path, path);
+	rooted_path(s->root, r->path, path);
 	count = scandir(path, &names, is_visible, alphasort);
 	if (count < 0)
 		return errno == ENOENT || errno == ENOTDIR ? 0
@@ -314,6 +311,20 @@ static void add_mounts(struct scanner *s, const struct yaml_node *spec,
 			}
 }
 
+/* Outside /etc, an argument may name a log or a database. */
+static _Bool is_configuration(const struct scanner *s, const char *word,
+                              const char *path)
+{
+	char flag[64];
+
+	(void)snprintf(flag, sizeof(flag), "%.*s", (int)strcspn(word, "="),
+	               word);
+	return strncmp(path, "/etc/", 5) == 0 ||
+	       (s->all_pods && strstr(flag, "log-") == NULL &&
+	        (strstr(flag, "config") != NULL ||
+	         strstr(flag, "file") != NULL));
+}
+
 /* Visit a file that an argument names, as "/path" or "--flag=/path". */
 static int follow_arguments(struct scanner *s, const struct reference *pod,
                             const struct yaml_node *container, struct err *e)
@@ -330,12 +341,13 @@ static int follow_arguments(struct scanner *s, const struct reference *pod,
 			const struct reference r = {
 				.path = path, .source = pod->path,
 				.inside = equals == NULL ? word : equals + 1,
+				.required = s->all_pods && strstr(word,
+				    NODE_FILES_SCAN_ENCRYPTION_FLAG) == word,
 			};
 
-			/* Elsewhere it may be a log or a database. */
 			if (node_files_scan_to_host(&s->binds, r.inside,
 			                            path) &&
-			    strncmp(path, "/etc/", 5) == 0 &&
+			    is_configuration(s, word, path) &&
 			    visit(s, &r, e) < 0)
 				return -1;
 		}
@@ -391,7 +403,7 @@ static int scan_pods(struct scanner *s, struct err *e)
 		.kind = STATE_FILE_MANIFEST,
 	};
 
-	for (size_t i = 0; desired_components[i] != NULL; i++)
+	for (size_t i = 0; !s->all_pods && desired_components[i] != NULL; i++)
 		strvec_add(&s->skip, MANIFESTS "/%s.yaml",
 		           desired_components[i]);
 	return visit_directory(s, &r, 0, e);
@@ -443,6 +455,18 @@ static int read_access(char *path, char *target, const struct stat *st,
 	return 0;
 }
 
+/* Like rooted_path(), but do not follow a link in the last component. */
+static void rooted_entry(const char *root, const char *path, char out[PATH_MAX])
+{
+	const char *name = strrchr(path, '/');
+	char directory[PATH_MAX];
+
+	(void)snprintf(directory, sizeof(directory), "%.*s", (int)(name - path),
+	               path);
+	rooted_path(root, directory, out);
+	(void)snprintf(out + strlen(out), PATH_MAX - strlen(out), "%s", name);
+}
+
 /* Read the file into `text`.  Return why it cannot be saved, or NULL. */
 static const char *load(struct scanner *s, const struct reference *r,
                         const struct stat *st,
@@ -451,7 +475,7 @@ static const char *load(struct scanner *s, const struct reference *r,
 	char path[PATH_MAX], target[PATH_MAX];
 	struct err why = ERR_INIT;
 
-	under_root(s, r->path, path);
+	rooted_path(s->root, r->path, path);
 	if (s->out->count == NODE_FILES_SCAN_MAX)
 		return "and all further files exceed the limit of 256 files";
 	if (st->st_size > STATE_FILES_BYTES)
@@ -466,6 +490,7 @@ static const char *load(struct scanner *s, const struct reference *r,
 	    strlen(target) >= STATE_FILES_PATH)
 		return "has a path of 200 bytes or more";
 	(void)snprintf(item->target, sizeof(item->target), "%.199s", target);
+	rooted_entry(s->root, r->path, path);
 	if (read_access(path, target, st, &item->file) < 0) {
 		item->target[0] = '\0';
 		return "cannot be read";
@@ -475,7 +500,8 @@ static const char *load(struct scanner *s, const struct reference *r,
 }
 
 /* Parse a file that may name others.  Return its problem, or NULL. */
-static const char *parse(const struct reference *r, const struct buf *text,
+static const char *parse(const struct scanner *s, const struct reference *r,
+                         const struct buf *text,
                          struct node_files_scan_item *item, struct yaml **out)
 {
 	_Bool manifest = r->kind == STATE_FILE_MANIFEST;
@@ -489,8 +515,8 @@ static const char *parse(const struct reference *r, const struct buf *text,
 		       suffix_matches(r->path, ".yml")
 		       ? "is invalid YAML, so files that it names are not saved"
 		       : NULL;
-	if (!manifest || !desired_is_component(config_text_in(yaml_get(
-	    yaml_root(*out), "metadata"), "name", "")))
+	if (!manifest || s->all_pods || !desired_is_component(config_text_in(
+	    yaml_get(yaml_root(*out), "metadata"), "name", "")))
 		return NULL;
 	/* On a new host it would compete with the real manifest. */
 	item->target[0] = '\0';
@@ -507,10 +533,11 @@ static int visit(struct scanner *s, const struct reference *r, struct err *e)
 	struct stat st;
 	int rc;
 
-	if (s->out->count > NODE_FILES_SCAN_MAX || is_excluded(s, r->path) ||
+	if (s->out->count > NODE_FILES_SCAN_MAX ||
+	    (!r->requested && is_excluded(s, r->path)) ||
 	    node_files_scan_find(s->out, r->path) != NULL)
 		return 0;
-	under_root(s, r->path, path);
+	rooted_path(s->root, r->path, path);
 	if (stat(path, &st) < 0) {
 		item.missing = errno == ENOENT || errno == ENOTDIR;
 		if (!r->required && (item.missing || errno == ELOOP))
@@ -524,7 +551,7 @@ static int visit(struct scanner *s, const struct reference *r, struct err *e)
 		problem = load(s, r, &st, &item, &text);
 	}
 	if (problem == NULL)
-		problem = parse(r, &text, &item, &yaml);
+		problem = parse(s, r, &text, &item, &yaml);
 	file_wipe(&text);
 	(void)snprintf(item.file.path, STATE_FILES_PATH, "%s", r->path);
 	(void)snprintf(item.file.source, STATE_FILES_PATH, "%s", r->source);
@@ -581,6 +608,15 @@ static const char *after(const char *word, const char *prefix)
 	return strncmp(word, prefix, n) == 0 ? word + n : NULL;
 }
 
+static int scan_path(struct scanner *s, const char *path, struct err *e)
+{
+	const struct reference r = {
+		.path = path, .source = "the request", .requested = 1,
+	};
+
+	return visit(s, &r, e) < 0 ? -1 : visit_directory(s, &r, DEPTH_MAX, e);
+}
+
 static int scan_word(struct scanner *s, const char *word, struct err *e)
 {
 	const char *value;
@@ -589,7 +625,10 @@ static int scan_word(struct scanner *s, const char *word, struct err *e)
 		return scan_flag(s, value, e);
 	if (strcmp(word, NODE_FILES_SCAN_MOUNTS) == 0)
 		return scan_mounts(s, e);
-	if (strcmp(word, NODE_FILES_SCAN_PODS) == 0)
+	if ((value = after(word, NODE_FILES_SCAN_PATH)) != NULL)
+		return scan_path(s, value, e);
+	s->all_pods = strcmp(word, NODE_FILES_SCAN_ALL_PODS) == 0;
+	if (s->all_pods || strcmp(word, NODE_FILES_SCAN_PODS) == 0)
 		return scan_pods(s, e);
 	if ((value = after(word, NODE_FILES_SCAN_SKIP)) != NULL)
 		strvec_add(&s->skip, "%s", value);

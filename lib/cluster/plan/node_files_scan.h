@@ -17,6 +17,8 @@
 #define NODE_FILES_SCAN_FILE "file="    /* FLAG=PATH, a path in the container */
 #define NODE_FILES_SCAN_MOUNTS "mounts"  /* the binds that are single files */
 #define NODE_FILES_SCAN_PODS "pods"     /* static pods other than kubeadm's */
+#define NODE_FILES_SCAN_ALL_PODS "all-pods"     /* kubeadm's, too */
+#define NODE_FILES_SCAN_PATH "path="    /* a host file or directory, if any */
 
 #define NODE_FILES_SCAN_ENCRYPTION_FLAG "--encryption-provider-config"
 

@@ -9,6 +9,7 @@ static const char *const names[] = {
 	[TAR_ENTRY_CONFIG] = TAR_ENTRY_NAME_CONFIG,
 	[TAR_ENTRY_STATE] = TAR_ENTRY_NAME_STATE,
 	[TAR_ENTRY_MANIFEST] = TAR_ENTRY_NAME_MANIFEST,
+	[TAR_ENTRY_NODE_FILES] = TAR_ENTRY_NAME_NODE_FILES,
 };
 
 const char *tar_entry_name(enum tar_entry_role role)

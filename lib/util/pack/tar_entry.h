@@ -10,6 +10,7 @@ enum tar_entry_role {
 	TAR_ENTRY_CONFIG,       /* cluster.yml */
 	TAR_ENTRY_STATE,        /* cluster state with the PKI: secret */
 	TAR_ENTRY_MANIFEST,     /* Lifeboat's metadata for the snapshot */
+	TAR_ENTRY_NODE_FILES,   /* a tar of keys and static pods: secret */
 	TAR_ENTRY_OTHER,
 };
 
@@ -18,6 +19,7 @@ enum tar_entry_role {
 #define TAR_ENTRY_NAME_CONFIG "cluster.yml"
 #define TAR_ENTRY_NAME_STATE "cluster.state"
 #define TAR_ENTRY_NAME_MANIFEST "manifest.json"
+#define TAR_ENTRY_NAME_NODE_FILES "node-files.tar"
 
 /* Convert between roles and names. The name of TAR_ENTRY_OTHER is NULL. */
 const char *tar_entry_name(enum tar_entry_role role);

@@ -1,0 +1,164 @@
+#!/usr/bin/env bats
+# `lifeboat daemon install` on a booted copy of this machine, with a real systemd
+# and a real etcd.
+# shellcheck disable=SC2154,SC1091,SC2016,SC2317,SC2086
+
+setup() {
+	bats_require_minimum_version 1.5.0
+	source "$BATS_TEST_DIRNAME/lib.sh"
+	[ "$(id -u)" -eq 0 ] || skip "needs root"
+	unshare --mount --pid --fork true || skip "needs namespaces of its own"
+}
+
+# Run FUNCTION on a kubeadm node that has only a downloaded ./lifeboat.
+on_node() { # FUNCTION
+	tar -c -C "$etcd_root/build" lifeboat \
+		-C "$(etcd_bin "$(etcd_versions | tail -n 1)")" etcd \
+		-C "$etcd_root" tests/etcd/pages.sh docs |
+		"$etcd_root/tests/scripts/booted" bash -euxo pipefail -c "
+			$(declare -f node_up expect state "$1"); node_up; $1"
+}
+
+node_up() {
+	unit=/etc/systemd/system/lifeboat-snapshotd.service
+	config=/etc/lifeboat/snapshotd.yml dir=/opt/rke/etcd-snapshots
+	mkdir /tmp/download
+	cd /tmp/download || return 1
+	tar -x
+	source tests/etcd/pages.sh
+	PATH=/usr/local/bin:/usr/sbin:/usr/bin:/tmp/download
+	rm -rf /opt/rke /opt/bin /etc/{lifeboat,kubernetes,etcd.env} \
+		/var/lib/{etcd,rancher,k0s} /usr/{,local/}bin/lifeboat \
+		/usr/{,local/}lib/systemd/system/{lifeboat-snapshotd,etcd}.service
+	unset LIFEBOAT_HOST_ROOT
+	host_addresses
+	host_create_pki /etc/kubernetes/pki/etcd
+	mkdir -p /etc/kubernetes/manifests
+	host_manifest m1 | sed 's/,m2=.*//' >/tmp/etcd.yaml
+	mapfile -t args < <(sed -n 's/^    - \(--.*\)/\1/p' /tmp/etcd.yaml)
+	etcd "${args[@]}" --heartbeat-interval 20 --election-timeout 200 \
+		</dev/null >/tmp/etcd.log 2>&1 &
+	hosts_retry grep -q 'serving client' /tmp/etcd.log
+	cp /tmp/etcd.yaml /etc/kubernetes/manifests
+}
+
+# Run a command, and check its exit code and output.
+expect() { # CODE PATTERN COMMAND...
+	local code=0
+
+	out=$("${@:3}" 2>&1) || code=$?
+	[ $code -eq "$1" ]
+	# shellcheck disable=SC2053  # a pattern
+	[[ $out == *$2* ]]
+}
+
+state() {
+	find /etc/lifeboat /etc/systemd/system /{usr/local,opt}/bin/*lifeboat* \
+		! -type d -printf '%p %s\n' 2>/dev/null | sort || true
+	systemctl show -p MainPID,ActiveState,UnitFileState lifeboat-snapshotd
+}
+
+life() {
+	local before
+
+	before=$(state)
+	expect 0 "would create $unit" \
+		bash -ec "$(step 1 docs/quick-start.md '1. Check that etcd is found')"
+	[ "$(state)" = "$before" ]
+	[ ! -e /opt/rke ]
+
+	expect 0 'found etcd (kubeadm)*CA and service account keys*health*ok*tar.zst' \
+		bash -ec "$(step 1 docs/quick-start.md '2. Start the daemon')"
+	cmp lifeboat /usr/local/bin/lifeboat
+	systemctl is-enabled lifeboat-snapshotd
+	[ "$(stat -c %a $dir)" = 700 ]
+	tar --zstd -tf $dir/*.tar.zst | grep -x node-files.tar
+
+	echo 'interval: 6h' >>$config
+	before=$(state)
+	expect 0 'keeping the configuration*reloaded' ./lifeboat daemon install
+	expect 0 reloaded /usr/local/bin/lifeboat daemon install --interval 6h
+	expect 4 "its 'interval' differs" ./lifeboat daemon install --interval 1h
+	expect 0 'would remove' ./lifeboat daemon uninstall --dry-run
+	[ "$(state)" = "$before" ]
+
+	bash -ec "$(step 1 docs/backup.md 'Remove the service')"
+	[ "$(state | grep lifeboat | cut -d ' ' -f 1)" = $config ]
+	expect 3 inactive systemctl is-active lifeboat-snapshotd
+	expect 0 'not installed' ./lifeboat daemon uninstall
+	expect 0 verified ./lifeboat snapshot list
+}
+
+@test "a copied executable installs itself, can repeat that, and uninstalls" {
+	on_node life
+}
+
+refusals() {
+	local before m=/etc/kubernetes/manifests
+
+	before=$(state)
+	expect 4 'does not run systemd' unshare --mount sh -c \
+		'mount -t tmpfs tmpfs /run; ./lifeboat daemon install'
+	expect 4 'must be run as root' \
+		setpriv --reuid 1 --regid 1 --clear-groups ./lifeboat daemon install
+	mv /etc/kubernetes/pki/etcd/server.key .
+	expect 6 'cannot use its certificates' ./lifeboat daemon install
+	mv server.key /etc/kubernetes/pki/etcd
+	expect 1 "'/usr/local/bin': Read-only*'/opt': Read-only" unshare --mount sh -c \
+		'mount -o bind,ro /usr /usr; mount -o bind,ro /opt /opt
+		./lifeboat daemon install --dir /srv'
+	rm $m/etcd.yaml
+	expect 6 'no etcd found' ./lifeboat daemon install
+	install -D /dev/null /var/lib/rancher/k3s/server/db/state.db
+	expect 4 SQLite ./lifeboat daemon install
+	cp /tmp/etcd.yaml $m
+	sed 's/127.0.0.1:2379,//; s/11:2379/11:2479/' /tmp/etcd.yaml >$m/etcd-pod.yaml
+	expect 2 'more than one etcd' ./lifeboat daemon install
+	rm $m/etcd-pod.yaml
+
+	# The service cannot write below /usr.
+	expect 1 'Read-only file system*rolled back' \
+		./lifeboat daemon install --dir /usr/local/share
+	# A snapshot cannot leave the default reserve free here.
+	mount -t tmpfs -o size=1m tmpfs /srv
+	expect 1 'not enough space*first snapshot failed*rolled back' \
+		./lifeboat daemon install --dir /srv
+
+	mkdir -p $dir
+	./lifeboat daemon run </dev/null 2>log &
+	hosts_retry grep -q verdict=verified log
+	expect 5 'another Lifeboat daemon' ./lifeboat daemon install
+	install -D /dev/null /etc/kubernetes/lifeboat/snapshotd.yml
+	expect 0 'nothing to install*health' ./lifeboat daemon install
+	[ "$(state)" = "$before" ]
+}
+
+@test "each obstacle has its own message, and leaves nothing installed" {
+	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs with LIFEBOAT_LONG"
+	on_node refusals
+}
+
+read_only_then_package() {
+	mkdir /srv/backups
+	mount -o bind,ro /usr/local /usr/local
+	expect 0 'using /opt/bin instead' env -C /srv "$PWD/lifeboat" daemon install \
+		--dir backups
+	grep -x 'dir: "/srv/backups"' $config
+	grep ExecStart=/opt/bin/lifeboat $unit
+
+	cp lifeboat /usr/bin
+	sed '/^#/d; s|/opt/bin|/usr/bin|' $unit >/lib/systemd/system/${unit##*/}
+	expect 0 "using the package's*removed $unit" ./lifeboat daemon install
+	[ ! -e /opt/bin/lifeboat ]
+	[ "$(readlink "/proc/$(systemctl show -P MainPID ${unit##*/})/exe")" = \
+		/usr/bin/lifeboat ]
+	systemctl is-enabled lifeboat-snapshotd
+	./lifeboat daemon uninstall
+	[ -e /usr/bin/lifeboat ]
+	expect 1 disabled systemctl is-enabled lifeboat-snapshotd
+}
+
+@test "a read-only /usr is avoided, and a package takes over the service" {
+	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs with LIFEBOAT_LONG"
+	on_node read_only_then_package
+}
