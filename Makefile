@@ -63,7 +63,7 @@ UNIT     := $(patsubst %.c,$(BUILD)/%,$(wildcard tests/unit/*/*_test.c \
 # The man pages and the completions are generated from the option tables.
 all: $(foreach p,$(PROGRAMS:%=$(BUILD)/%),\
        $(p) $(p).8 $(p).bash $(p).zsh $(p).fish) \
-     $(HELPERS)
+     $(HELPERS) $(BUILD)/monitoring.yml
 lib: $(LIB)
 
 $(BUILD)/%.8: $(BUILD)/%
@@ -74,6 +74,11 @@ $(BUILD)/%.zsh: $(BUILD)/%
 	$(Q)$< --completion-zsh > $@
 $(BUILD)/%.fish: $(BUILD)/%
 	$(Q)$< --completion-fish > $@
+
+$(BUILD)/monitoring.yml: share/in-cluster/monitoring.yml.in \
+                         share/prometheus/lifeboat.rules.yml
+	$(Q)mkdir -p $(@D)
+	$(Q)(cat $< && sed '/^#/d; s/^./  &/' $(word 2,$^)) > $@
 
 $(LIB): $(LIB_OBJ)
 	$(call say,AR,$@)
@@ -176,6 +181,8 @@ install: all
 	    $(DESTDIR)$(UNITDIR)/lifeboat-snapshotd.service
 	$(Q)$(I) 644 -t $(DESTDIR)$(DATADIR) share/prometheus/lifeboat.rules.yml \
 	    share/snapshotd.yml.example share/systemd/50-dynamic-user.conf.example
+	$(Q)$(I) 644 -t $(DESTDIR)$(DATADIR)/in-cluster $(BUILD)/monitoring.yml \
+	    share/in-cluster/lifeboat.yml share/in-cluster/dashboard.json
 	$(Q)$(I) 644 -t $(DESTDIR)$(DOCDIR) \
 	    $(filter-out docs/contributing.md,$(wildcard docs/*.md)) \
 	    $(wildcard docs/*.svg)

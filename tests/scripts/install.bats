@@ -31,6 +31,7 @@ keys() { # FILE: print its YAML keys as dotted paths
 		share/doc/lifeboat/runbook.md \
 		lib/systemd/system/lifeboat-snapshotd.service \
 		share/lifeboat/lifeboat.rules.yml \
+		share/lifeboat/in-cluster/{lifeboat.yml,monitoring.yml,dashboard.json} \
 		share/lifeboat/50-dynamic-user.conf.example \
 		share/lifeboat/snapshotd.yml.example; do
 		[ -s "$dest/usr/$f" ] || { echo "missing: $f"; return 1; }
@@ -39,6 +40,11 @@ keys() { # FILE: print its YAML keys as dotted paths
 		"$dest/usr/lib/systemd/system/lifeboat-snapshotd.service"
 	run grep -rqE "@(BIN|DATA)DIR@" "$dest/usr/lib" "$dest/usr/share"
 	[ "$status" -eq 1 ]
+}
+
+@test "the DaemonSet names the image of this version" {
+	version=$("$dest/usr/bin/lifeboat" version | grep -oP '^lifeboat \K\S+')
+	grep -x " *image: lifeboat:$version" "$dest/usr/share/lifeboat/in-cluster/lifeboat.yml"
 }
 
 @test "systemd accepts the unit with any PREFIX" {

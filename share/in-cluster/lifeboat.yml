@@ -1,0 +1,114 @@
+# Runs the Lifeboat daemon on the control plane nodes of a kubeadm cluster.
+# Set the image before you apply it.  See in-cluster.md in the manual.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: lifeboat
+  labels:
+    # The other levels forbid hostPath volumes and the host network.
+    pod-security.kubernetes.io/enforce: privileged
+---
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: lifeboat
+  namespace: lifeboat
+data:
+  # Credentials and the ping URL belong in the Secret "lifeboat".
+  snapshotd.yml: |
+    listen: ":9420"
+    interval: 12h
+    retention: {age: 72h}
+---
+apiVersion: apps/v1
+kind: DaemonSet
+metadata:
+  name: lifeboat
+  namespace: lifeboat
+  labels:
+    app.kubernetes.io/name: lifeboat
+spec:
+  selector:
+    matchLabels:
+      app.kubernetes.io/name: lifeboat
+  # Each node records every change, so updating one at a time loses none.
+  minReadySeconds: 10
+  updateStrategy:
+    type: RollingUpdate
+    rollingUpdate: {maxUnavailable: 1}
+  template:
+    metadata:
+      labels:
+        app.kubernetes.io/name: lifeboat
+    spec:
+      nodeSelector:
+        node-role.kubernetes.io/control-plane: ""
+      # Backups matter most on a node that is in trouble.
+      tolerations:
+        - operator: Exists
+      priorityClassName: system-node-critical
+      # etcd listens on the node's loopback address.  The daemon depends on
+      # neither the pod network, the cluster's DNS nor the Kubernetes API.
+      hostNetwork: true
+      dnsPolicy: Default
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      terminationGracePeriodSeconds: 90
+      containers:
+        - name: lifeboat
+          image: lifeboat:0.1.0
+          command: [/usr/bin/lifeboat, daemon, run, --node=$(NODE_NAME)]
+          env:
+            - name: NODE_NAME
+              valueFrom:
+                fieldRef: {fieldPath: spec.nodeName}
+            - {name: LIFEBOAT_HOST_ROOT, value: /host}
+            - {name: TMPDIR, value: /var/tmp}
+          ports:
+            - {name: metrics, containerPort: 9420}
+          # Do not probe /healthz: a restart does not fix a failing backup.
+          startupProbe:
+            httpGet: {path: /livez, port: metrics}
+            periodSeconds: 5
+            timeoutSeconds: 5
+            failureThreshold: 120
+          readinessProbe:
+            httpGet: {path: /livez, port: metrics}
+            timeoutSeconds: 10
+          livenessProbe:
+            httpGet: {path: /livez, port: metrics}
+            periodSeconds: 20
+            timeoutSeconds: 10
+            failureThreshold: 6
+          resources:
+            requests: {cpu: 50m, memory: 64Mi}
+            limits: {cpu: "2", memory: 1Gi}
+          securityContext:
+            # Only root can read etcd's client key.
+            runAsUser: 0
+            runAsGroup: 0
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+            readOnlyRootFilesystem: true
+            seccompProfile: {type: RuntimeDefault}
+          volumeMounts:
+            - {name: config, mountPath: /etc/lifeboat, readOnly: true}
+            - {name: kubernetes, mountPath: /host/etc/kubernetes, readOnly: true}
+            - {name: snapshots, mountPath: /opt/rke/etcd-snapshots}
+            - {name: tmp, mountPath: /var/tmp}
+      volumes:
+        - name: config
+          projected:
+            # Lifeboat refuses credentials that other users can read.
+            defaultMode: 0400
+            sources:
+              - configMap: {name: lifeboat}
+              - secret: {name: lifeboat, optional: true}
+        # With the whole directory mounted, renewed certificates are visible.
+        - name: kubernetes
+          hostPath: {path: /etc/kubernetes, type: Directory}
+        # Not a PVC: the backups must be reachable while the cluster is down.
+        - name: snapshots
+          hostPath: {path: /opt/rke/etcd-snapshots, type: DirectoryOrCreate}
+        - name: tmp
+          emptyDir: {}

@@ -1,0 +1,67 @@
+#!/usr/bin/env bats
+# The Grafana dashboard's queries work on the metrics of a real daemon.
+# lib.sh and snap.bash set variables, and the dashboard has its own.
+# shellcheck disable=SC2154,SC1091,SC2016
+
+load one
+load ping
+
+queries() {
+	jq -r '.panels[].targets[].expr, (.templating.list[].query |
+		capture("label_values\\((?<series>.*), ").series)' \
+		"$etcd_root/share/in-cluster/dashboard.json" | sed 's/\$instance/m1/g'
+}
+
+exports() { # NAME...
+	local name
+
+	curl -fsS "$(metrics_url)/metrics" >"$D/metrics"
+	for name; do grep -q "^${name}[ {]" "$D/metrics" || return 1; done
+}
+
+# Run a daemon with every optional feature, and save its metrics in $D/metrics.
+scrape() {
+	mkdir "$D/copies"
+	ping_to /check
+	cat >>"$D/c.yml" <<-END
+	destinations: [{url: $D/copies}]
+	drill: {every: 1d, etcd: $etcd}
+	END
+	snap_run daemon --config "$D/c.yml" --listen 127.0.0.1:0
+	until_true logged verdict=verified
+	etcd_ctl_at one put another revision
+	kill -USR1 "$daemon"
+	until_true exports lifeboat_changes_verified lifeboat_drill_ok \
+		lifeboat_pitr_unbroken_timestamp_seconds \
+		lifeboat_destination_last_verified_timestamp_seconds
+}
+
+# Print a promtool test in which the saved metrics stay constant for 5 minutes.
+promtool_test() {
+	queries | jq -Rn --rawfile metrics "$D/metrics" '{tests: [{
+		interval: "1m",
+		input_series: [$metrics + "up 1" | splits("\n") |
+			capture("^(?<name>\\w+)({(?<labels>.*)})? (?<value>\\S+)$") |
+			{series: "\(.name){job=\"lifeboat\",instance=\"m1\",\(.labels // "")}",
+			 values: "\(.value)+0x5"}],
+		promql_expr_test: [inputs | {expr: "count(\(.)) > bool 0",
+			eval_time: "5m", exp_samples: [{labels: "{}", value: 1}]}]}]}'
+}
+
+@test "every query of the dashboard returns data" {
+	scrape
+	[ "$(queries | wc -l)" -ge 20 ]
+	for name in $(queries | grep -o 'lifeboat_[a-z_]*' | sort -u); do
+		exports "$name" || { echo "not exported: $name"; return 1; }
+	done
+	labels=$(grep -oP '(?<={{)\w+|(?<= by \()\w+' \
+		"$etcd_root/share/in-cluster/dashboard.json" | sort -u)
+	for label in $labels; do
+		[ "$label" = instance ] || grep -q "[{,]$label=" "$D/metrics"
+	done
+	promtool=$("$etcd_root/scripts/promtool" --list) ||
+		skip "only the names were checked; see scripts/promtool"
+	promtool_test >"$D/test.yml"
+	"$promtool" test rules "$D/test.yml"
+	"$promtool" check rules "$etcd_root/share/prometheus/lifeboat.rules.yml"
+}
