@@ -168,6 +168,8 @@ _Bool discovery_has_changed(struct settings *s)
 /* ---- reporting ---- */
 
 #define USING_DEFAULT "using the etcd at %s, because it responds without TLS"
+#define HAS_KEYS "snapshots include this node's files, with the cluster's CA " \
+                 "and service account keys"
 
 static void print_warning(const struct settings *s)
 {
@@ -184,8 +186,9 @@ void discovery_report(const struct settings *s)
 	/* Jobs that have always used the default must stay quiet. */
 	if (d->found && !s->quiet &&
 	    (!is_default(d->etcd.endpoint) || isatty(STDERR_FILENO)))
-		warnx("found etcd at %s (%s, from %s)", d->etcd.endpoint,
-		      d->etcd.distribution, d->etcd.source);
+		warnx("found etcd at %s (%s, from %s)%s", d->etcd.endpoint,
+		      d->etcd.distribution, d->etcd.source,
+		      discovery_wants_node_files(s) ? "; " HAS_KEYS : "");
 }
 
 void discovery_print(const struct settings *s, FILE *to)
@@ -212,8 +215,7 @@ void discovery_print(const struct settings *s, FILE *to)
 			(void)fprintf(to, "  %-12s %s\n", lines[i][0],
 			              lines[i][1]);
 	if (discovery_wants_node_files(s))
-		(void)fprintf(to, "snapshots include this node's files, with "
-		              "the cluster's CA and service account keys\n");
+		(void)fprintf(to, HAS_KEYS "\n");
 	(void)fflush(to);
 }
 
@@ -234,5 +236,6 @@ void discovery_log(const struct settings *s)
 		        LOG_TEXT("cert", d->etcd.cert),
 		        LOG_TEXT("data_dir", d->etcd.data_dir),
 		        LOG_TEXT("encryption_config",
-		                 d->etcd.encryption_config));
+		                 d->etcd.encryption_config),
+		        LOG_BOOL("node_files", discovery_wants_node_files(s)));
 }
