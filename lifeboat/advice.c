@@ -10,8 +10,8 @@ static const struct {
 	const char *words, *hint;
 } command_hints[] = {
 	{ "delete rm forget",
-	  "'lifeboat snapshot prune' deletes snapshots according to the "
-	  "retention rules; --dry-run shows which ones" },
+	  "'lifeboat snapshot delete' deletes snapshots by name, and "
+	  "'lifeboat snapshot prune' according to the retention rules" },
 	{ "backup etcd-snapshot snapshot-save",
 	  "'lifeboat snapshot save' takes a snapshot" },
 	{ "snapshots",

@@ -191,7 +191,7 @@ static const struct frontend_command commands[] = {
 	  .route = {
 		.backend = BACKEND_SNAPSHOTD, .command = "prove",
 	  },
-	  .run = translate_compare },
+	  .run = translate_in_store },
 	{ .cmd = {
 		.name = "snapshot drill", .args = "[SNAPSHOT]", .max_args = 1,
 		.example = "lifeboat snapshot drill --etcd "
@@ -224,6 +224,16 @@ static const struct frontend_command commands[] = {
 		.backend = BACKEND_SNAPSHOTD, .command = "prune",
 		.without = ETCD_OPTIONS,
 	  } },
+	{ .cmd = {
+		.name = "snapshot delete", .args = "SNAPSHOT...", .min_args = 1,
+		.max_args = -1,
+		.example = "lifeboat snapshot delete before-upgrade --dry-run",
+	  },
+	  .route = {
+		.backend = BACKEND_SNAPSHOTD, .command = "delete",
+		.without = ETCD_OPTIONS,
+	  },
+	  .run = translate_in_store },
 	{ .cmd = {
 		.name = "snapshot pin", .args = "SNAPSHOT...", .min_args = 1,
 		.max_args = -1,

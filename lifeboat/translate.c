@@ -342,7 +342,7 @@ int translate_pin(struct invocation *inv)
 	return run_in_store(inv);
 }
 
-int translate_compare(struct invocation *inv)
+int translate_in_store(struct invocation *inv)
 {
 	return run_in_store(inv);
 }

@@ -16,7 +16,7 @@ int translate_list(struct invocation *inv);
 int translate_fetch(struct invocation *inv);
 int translate_verify(struct invocation *inv);
 int translate_drill(struct invocation *inv);
-int translate_compare(struct invocation *inv);
+int translate_in_store(struct invocation *inv);
 int translate_pin(struct invocation *inv);
 /* Commands that read the database of their first argument. */
 int translate_read(struct invocation *inv);

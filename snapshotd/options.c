@@ -10,11 +10,11 @@
 enum {
 	RUN = 1, SAVE = 2, LIST = 4, VERIFY = 8, PRUNE = 16, PIN = 32,
 	DRILL = 64, PROVE = 128, STATUS = 256, INSTALL = 512,
-	UNINSTALL = 1024,
+	UNINSTALL = 1024, DELETE = 2048,
 	TAKES = RUN | SAVE,
 	CONNECTS = TAKES | PROVE,
 	RETAINS = RUN | PRUNE,
-	ALL = 1023,
+	ALL = 1023 | DELETE,
 };
 
 static const char *const formats[] = { "archive", "rke-zip", NULL };
@@ -206,7 +206,7 @@ static const struct cli_opt opts[] = {
 	  "ssh://host/path or s3://bucket/prefix; '' copies it nowhere" },
 	{ .name = "destination", .alias = "place", .type = CLI_TEXT,
 	  .offset = AT(dest), .arg = "DEST",
-	  .cmds = LIST | VERIFY | PIN | PRUNE,
+	  .cmds = LIST | VERIFY | PIN | PRUNE | DELETE,
 	  .help = "use this destination instead of the snapshot directory: "
 	  "a name from snapshotd.yml, or a URL" },
 
@@ -253,14 +253,15 @@ static const struct cli_opt opts[] = {
 	  "connection to etcd and write access to each destination, then "
 	  "exit" },
 	{ .name = "json", .type = CLI_FLAG, .offset = AT(json),
-	  .cmds = RUN | SAVE | STATUS | LIST | VERIFY | PRUNE | DRILL,
+	  .cmds = RUN | SAVE | STATUS | LIST | VERIFY | PRUNE | DELETE |
+	          DRILL,
 	  .help = "print the result as JSON" },
 	{ .name = "quiet", .letter = 'q', .type = CLI_FLAG, .offset = AT(quiet),
 	  .cmds = SAVE | LIST | VERIFY | DRILL,
 	  .help = "print only warnings and errors; in a listing, print only "
 	  "names" },
 	{ .name = "dry-run", .type = CLI_FLAG, .offset = AT(dry_run),
-	  .cmds = PRUNE,
+	  .cmds = DELETE | PRUNE,
 	  .help = "show what would be deleted and why, without deleting "
 	  "anything" },
 	{ .name = "dry-run", .type = CLI_FLAG, .offset = AT(dry_run),
@@ -364,6 +365,15 @@ static const struct cli_cmd cmds[] = {
 	  .text = "The output shows why each file is kept or deleted. Named "
 	  "snapshots and snapshots of other clusters are kept. A "
 	  "destination can have its own rules in snapshotd.yml." },
+	{ .name = "delete", .args = "NAME...", .min_args = 1, .max_args = -1,
+	  .bit = DELETE, .run = snapshotd_cmd_delete,
+	  .help = "delete snapshots by name",
+	  .example = "lifeboat-snapshotd delete before-upgrade --dry-run",
+	  .text = "Give whole names; 'latest' and prefixes are refused. The "
+	  "output shows which recovery window is lost. Nothing is deleted if "
+	  "one of the snapshots is pinned or was not written by Lifeboat, or "
+	  "if no verified snapshot would remain. Copies in other locations "
+	  "are kept." },
 	{ .name = "pin", .args = "NAME...", .min_args = 1, .max_args = -1,
 	  .bit = PIN, .run = snapshotd_cmd_pin,
 	  .help = "protect snapshots from deletion",

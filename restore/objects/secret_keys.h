@@ -41,7 +41,7 @@ void secret_keys_hint(const struct secret_keys *k, struct err *e);
 void secret_keys_clear(struct secret_keys *k);
 
 /* Read the token of this host's k3s or RKE2 server, and store its path in
- * `path`, which `out` borrows.  Return 1, or 0 if there is no server. */
+ * `path`, which must outlive `out`.  Return 1, or 0 on other hosts. */
 int secret_keys_host_token(struct k3s_bootstrap_token *out, char path[PATH_MAX],
                            struct err *e) MUST_USE;
 

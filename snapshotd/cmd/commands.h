@@ -17,6 +17,7 @@ int snapshotd_cmd_status(void *config, int argc, char **argv);
 int snapshotd_cmd_list(void *config, int argc, char **argv);
 int snapshotd_cmd_verify(void *config, int argc, char **argv);
 int snapshotd_cmd_prune(void *config, int argc, char **argv);
+int snapshotd_cmd_delete(void *config, int argc, char **argv);
 int snapshotd_cmd_pin(void *config, int argc, char **argv);
 int snapshotd_cmd_unpin(void *config, int argc, char **argv);
 

@@ -32,6 +32,7 @@ JSON_SECTIONS = {
     "restore/member/member_start_hint.c": "Progress events",
     "restore/member/*.c": "member list",
     "snapshotd/cmd/config_check.c": "daemon check",
+    "snapshotd/cmd/delete.c": "snapshot delete",
     "snapshotd/cmd/list.c": "snapshot list",
     "snapshotd/cmd/prune.c": "snapshot prune",
     "snapshotd/monitor/health.c": "status",

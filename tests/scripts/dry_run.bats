@@ -154,3 +154,10 @@ interrupted() { # PHASE [ID]
 	dry_run snapshotd prune "${options[@]}" --delete-named
 	[[ $output == *"would remove 1 of 2"* ]]
 }
+
+@test "snapshotd delete: no file is deleted or created" {
+	cp "${archive%/*}/zip-3.4.23.zip" "$MOCK_DIR/snapshots"
+	dry_run_with_flags snapshotd delete zip-3.4.23 --dir "$MOCK_DIR/snapshots"
+	dry_run snapshotd delete zip-3.4.23 --dir "$MOCK_DIR/snapshots"
+	[[ $output == *"would delete zip-3.4.23.zip"* ]]
+}

@@ -91,7 +91,7 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 2 "'lifeboat snapshot save b --dir /srv'" lifeboat snapshot save /srv/b.db
 	expect 2 "'lifeboat snapshot info'" lifeboat snapshot status x
 	expect 2 "'lifeboat restore data-dir'" lifeboat snapshot restore x
-	expect 2 "'lifeboat snapshot prune'" lifeboat snapshot delete x
+	expect 2 "'lifeboat snapshot prune'" lifeboat snapshot rm x
 	expect 2 "'lifeboat cluster up'" lifeboat up
 	expect 2 "did you mean 'snapshot list'?" lifeboat snapshot lsit
 	expect 2 "as the first argument" lifeboat restore cluster --snapshot latest

@@ -317,17 +317,18 @@ void recovery_points_add(struct recovery_points_spans *s,
 	(void)memcpy(s->list, all + over, s->count * sizeof(*all));
 }
 
-/* Add the recovery window of a chain, which starts at its first snapshot. */
-static void add_chain(const struct recovery_points *m,
-                      const struct changelog_index_chain *c,
-                      struct recovery_points_spans *out)
+void recovery_points_add_chain(const struct recovery_points *m,
+                               const struct changelog_index_chain *c,
+                               const _Bool *without,
+                               struct recovery_points_spans *out)
 {
 	struct recovery_points_span one = { INT64_MAX, c->until_ms };
 
 	for (size_t i = 0; i < m->snapshots->count; i++) {
 		const struct catalog_entry *en = &m->snapshots->entries[i];
 
-		if (recovery_points_is_base(m, en, c) &&
+		if ((without == NULL || !without[i]) &&
+		    recovery_points_is_base(m, en, c) &&
 		    en->taken * 1000 < one.from_ms)
 			one.from_ms = en->taken * 1000;
 	}
@@ -349,7 +350,7 @@ void recovery_points_spans(const struct recovery_points *m,
 	out->count = 0;
 	for (size_t i = 0; i < l->count; i++)
 		if (l->chains[i].cluster_id == l->chains[0].cluster_id)
-			add_chain(m, &l->chains[i], out);
+			recovery_points_add_chain(m, &l->chains[i], NULL, out);
 	out->goes_on = out->count > 0 && out->list[out->count - 1].until_ms ==
 	               l->chains[0].until_ms;
 }

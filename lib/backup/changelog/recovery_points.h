@@ -91,6 +91,12 @@ struct recovery_points_spans {
 /* Compute the recovery windows of the most recently recorded cluster. */
 void recovery_points_spans(const struct recovery_points *m,
                            struct recovery_points_spans *out);
+/* Add the window of one chain, which starts at its first snapshot.  `without`
+ * is NULL, or flags the entries of m->snapshots to ignore. */
+void recovery_points_add_chain(const struct recovery_points *m,
+                               const struct changelog_index_chain *c,
+                               const _Bool *without,
+                               struct recovery_points_spans *out);
 /* Add a window, merging it with any that it overlaps. */
 void recovery_points_add(struct recovery_points_spans *s,
                          struct recovery_points_span one);

@@ -1,0 +1,196 @@
+/* delete.c - `lifeboat snapshot delete`: delete snapshots by name. */
+#include "snapshotd/cmd/commands.h"
+
+#include <err.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "backup/changelog/recovery_loss.h"
+#include "snapshotd/conf/destinations.h"
+#include "snapshotd/work/repository.h"
+#include "util/base/escape.h"
+
+struct deletion {
+	const struct settings *s;
+	const char *where;
+	struct store *store;
+	struct catalog list;
+	_Bool *chosen;                  /* for each entry of `list` */
+	struct recovery_points_spans lost;
+};
+
+static int check_destination(const struct settings *s, struct err *e)
+{
+	struct destination p;
+
+	if (destinations_find(s, s->dest, &p, e) < 0)
+		return -1;
+	if (p.append_only)
+		return err_set(e, ERR_REFUSED, "cannot delete from destination "
+		               "'%s': it is append_only", destination_name(&p));
+	return 0;
+}
+
+/* "latest" and a prefix may select another file by the time the command is
+ * repeated without --dry-run, so only a whole name is accepted. */
+static int choose(struct deletion *d, const char *name, struct err *e)
+{
+	const struct catalog_entry *en = catalog_find(&d->list, name);
+
+	if (en == NULL) {
+		if (catalog_choose(&d->list, name, d->where, &en, e) < 0)
+			return -1;
+		return err_set(e, ERR_USAGE, "give the whole name of a "
+		               "snapshot to delete, such as '%s'", en->name);
+	}
+	if (en->kind == CATALOG_UNREADABLE)
+		return err_set(e, ERR_SYS, "cannot read '%s': %s", en->name,
+		               en->note);
+	if (!en->ours) {
+		(void)err_set(e, ERR_REFUSED, "cannot delete '%s': it is not "
+		              "recognised as a Lifeboat snapshot", en->name);
+		return err_hint(e, "if you do not need the file, remove it "
+		                "yourself");
+	}
+	if (en->pinned) {
+		(void)err_set(e, ERR_REFUSED, "cannot delete '%s': it is "
+		              "pinned", en->name);
+		return err_hint(e, "run 'lifeboat snapshot unpin' first");
+	}
+	d->chosen[en - d->list.entries] = 1;
+	return 0;
+}
+
+static int check_remaining(const struct deletion *d, struct err *e)
+{
+	const struct catalog_entry *en = NULL;
+	_Bool any = 0;
+
+	while ((en = catalog_newest(&d->list, CATALOG_CONFIRMED, en)) != NULL) {
+		if (!d->chosen[en - d->list.entries])
+			return 0;
+		any = 1;
+	}
+	if (!any)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "no verified snapshot would remain in "
+	              "'%s'", d->where);
+	return err_hint(e, "run 'lifeboat snapshot save' first");
+}
+
+static int find_loss(struct deletion *d, struct err *e)
+{
+	struct recovery_points points = RECOVERY_POINTS_INIT;
+	int rc = recovery_points_read(&points, d->store, &d->list, e);
+
+	if (rc == 0)
+		recovery_loss_find(&points, d->chosen, &d->lost);
+	if (points.damage.kind != ERR_NONE)
+		warnx("warning: %s", points.damage.text);
+	recovery_points_clear(&points);
+	return rc;
+}
+
+static int plan(struct deletion *d, int argc, char **argv, struct err *e)
+{
+	if (repository_open(d->s, &d->store, &d->list, e) < 0)
+		return -1;
+	d->chosen = calloc(d->list.count + 1, sizeof(*d->chosen));
+	if (d->chosen == NULL)
+		return err_nomem(e);
+	for (int i = 0; i < argc; i++)
+		if (choose(d, argv[i], e) < 0)
+			return -1;
+	if (check_remaining(d, e) < 0)
+		return -1;
+	return find_loss(d, e);
+}
+
+/* Stop at the first failure, and say how many snapshots are already gone. */
+static int remove_all(const struct deletion *d, struct err *e)
+{
+	size_t done = 0;
+
+	for (size_t i = 0; i < d->list.count; i++) {
+		const char *name = d->list.entries[i].name;
+
+		if (!d->chosen[i])
+			continue;
+		if (store_remove(d->store, name, e) < 0)
+			return err_wrap(e, "deleted %zu older snapshots, but "
+			                "not '%s'", done, name);
+		done++;
+	}
+	return 0;
+}
+
+static void format_text(const struct deletion *d, struct buf *out)
+{
+	char shown[ESCAPE_MAX];
+
+	for (size_t i = 0; i < d->list.count; i++)
+		if (d->chosen[i])
+			buf_printf(out, "%s %s\n",
+			           d->s->dry_run ? "would delete" : "deleted",
+			           escape_name(d->list.entries[i].name, shown));
+	if (d->lost.count == 0) {
+		buf_puts(out, "the recovery windows do not change\n");
+		return;
+	}
+	buf_printf(out, "recovery window %s: ",
+	           d->s->dry_run ? "that would be lost" : "lost");
+	recovery_points_print(&d->lost, out);
+}
+
+static void format_json(const struct deletion *d, struct buf *out)
+{
+	struct jsonout o = JSONOUT_INIT(out, 1);
+
+	jsonout_object(&o, NULL);
+	jsonout_bool(&o, "deleted", !d->s->dry_run);
+	jsonout_list(&o, "files");
+	for (size_t i = 0; i < d->list.count; i++)
+		if (d->chosen[i])
+			jsonout_str(&o, NULL, d->list.entries[i].name);
+	jsonout_end(&o);
+	recovery_points_print_json(&d->lost, "lostWindows", &o);
+	jsonout_end(&o);
+}
+
+static int run(struct deletion *d, int argc, char **argv, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_RPC);
+
+	if (plan(d, argc, argv, e) < 0 ||
+	    (!d->s->dry_run && remove_all(d, e) < 0))
+		return -1;
+	if (d->s->json)
+		format_json(d, &text);
+	else
+		format_text(d, &text);
+	return cli_print(&text, e);
+}
+
+int snapshotd_cmd_delete(void *config, int argc, char **argv)
+{
+	const struct settings *s = config;
+	struct deletion d = {
+		.s = s, .where = s->dest != NULL ? s->dest : s->dir,
+		.list = CATALOG_INIT,
+	};
+	struct lock lock = LOCK_INIT;
+	struct err e = ERR_INIT;
+	int rc = 0;
+
+	if (s->dest != NULL)
+		rc = check_destination(s, &e);
+	else if (!s->dry_run)
+		rc = repository_lock(&lock, s->dir, REPOSITORY_PRUNE, &e);
+	if (rc == 0)
+		rc = run(&d, argc, argv, &e);
+	free(d.chosen);
+	catalog_clear(&d.list);
+	store_close(d.store);
+	lock_drop(&lock);
+	return rc == 0 ? 0 : snapshotd_fail(&e);
+}

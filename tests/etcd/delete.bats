@@ -1,0 +1,73 @@
+#!/usr/bin/env bats
+# `snapshot delete` deletes only what it is given, and reports what is lost.
+# run and the sourced files set variables, and each test runs in a subshell.
+# shellcheck disable=SC2154,SC1091,SC2030,SC2031
+
+load one
+
+setup() {
+	one_setup
+	source "$BATS_TEST_DIRNAME/pages.sh"
+	PATH=$etcd_root/${BUILD:-build}:$PATH
+	cd "$D" || return 1
+	mkdir nas locked
+	printf '%s\n' "dir: $folder" 'destinations:' "- {name: nas, url: $D/nas}" \
+		"- {name: locked, url: $D/locked, append_only: true}" >snapshotd.yml
+	export LIFEBOAT_CONFIG=$D/snapshotd.yml
+}
+
+@test "one refusal keeps all snapshots, and copies are deleted separately" {
+	for name in before-upgrade held last; do
+		lifeboat snapshot save $name "${to[@]}"
+	done
+	lifeboat snapshot pin held
+	etcd_ctl_at one snapshot save "$folder/on-demand-a-1766000000"
+	before=$(sums "$folder")
+	refused() { # CODE MESSAGE SNAPSHOT...
+		run "-$1" lifeboat snapshot delete "${@:3}"
+		[[ $output == *"$2"* ]]
+		[ "$(sums "$folder")" = "$before" ]
+	}
+	refused 4 "it is pinned" before-upgrade held
+	refused 4 "not recognised as a Lifeboat" before-upgrade on-demand-a-1766000000
+	refused 6 "no snapshot 'absent'" before-upgrade absent
+	refused 2 "whole name" before
+	refused 2 "whole name" latest
+	refused 4 append_only locked:before-upgrade
+	refused 4 "no verified snapshot would remain" nas:{before-upgrade,held,last}
+
+	run -0 bash -euc "$(step 1 docs/retention.md 'Delete a snapshot')"
+	[[ $output == "would delete before-upgrade.tar.zst"*"deleted "*"do not change" ]]
+	[[ ! -e $folder/before-upgrade.tar.zst && -e nas/before-upgrade.tar.zst ]]
+	lifeboat snapshot delete nas:before-upgrade
+	[ "$(echo nas/*)" = "nas/held.tar.zst nas/last.tar.zst" ]
+}
+
+@test "the lost recovery window ends at the next snapshot" {
+	put() { etcd_ctl_at one put /k "$1" -w json | jq .header.revision; }
+	taken() {
+		lifeboat snapshot list --json |
+			jq -r --arg n "$1.tar.zst" '.[] | select(.file == $n) | .taken[:19]'
+	}
+	"$etcd_root/${BUILD:-build}/tests/etcd/follow" "$(etcd_url one)" "$folder" \
+		"$(put 0)" 99999999 >follow 2>&1 3>&- &
+	snap_register follow $!
+	disown $!
+	until_true test -s follow
+	# Snapshot times are whole seconds.
+	for name in a b c; do
+		sleep 1
+		put $name
+		save --name $name
+	done
+	until_true lifeboat get a /k -o raw --revision "$(put end)"
+	from=$(taken a) until=$(taken c)
+
+	run -0 lifeboat snapshot delete b
+	[[ $output == *"the recovery windows do not change" ]]
+	run -0 lifeboat snapshot delete a --dry-run
+	[[ $output == *"recovery window that would be lost: from "*" until "* ]]
+	run -0 lifeboat snapshot delete a --json
+	[ "$(jq -r '.files[], .deleted, (.lostWindows[] | .from[:19], .until[:19])' \
+		<<<"$output" | xargs)" = "a.tar.zst true $from $until" ]
+}
