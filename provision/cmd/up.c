@@ -146,7 +146,7 @@ static int check_new(struct up *u, struct err *e)
 	const struct fleet_host *found = NULL;
 
 	if (state_file_check_new(u->session.file, e) < 0 ||
-	    route_network_check_new(&u->session.c, e) < 0 ||
+	    route_network_check_new(&u->session, e) < 0 ||
 	    addons_network_check(&u->session, e) < 0)
 		return -1;
 	if (fleet_all(&u->session.fleet, ~0U, find_cluster, &found, e) < 0)

@@ -55,6 +55,7 @@ shows() { curl -s "$(metrics_url)$1" | grep -q -e "$2"; }
 	[ ! -s "$D/pings" ]
 	snap_to one
 	save
+	snap_need_preload
 	fast=(env "LD_PRELOAD=$(snap_faketime +0 printenv LD_PRELOAD)"
 		ASAN_OPTIONS=verify_asan_link_order=0 'FAKETIME=+0 x60')
 	etcd_run daemon - "$D" - "${fast[@]}" "$snapshotd" run --dir "$folder" \
@@ -64,6 +65,7 @@ shows() { curl -s "$(metrics_url)$1" | grep -q -e "$2"; }
 }
 
 @test "a silent service blocks nothing, and an undelivered ping is reported" {
+	snap_need_preload
 	ping_to /silent/SECRET
 	snap_run daemon --config "$D/c.yml" --pitr-window 0 --listen 127.0.0.1:0
 	until_true pinged /silent

@@ -9,8 +9,14 @@
 #include <unistd.h>
 
 #include "util/base/digest.h"
+#include "util/base/executable.h"
 #include "util/base/proc.h"
+#include "util/net/ca_bundle.h"
 #include "util/pack/tarball.h"
+
+#define PLUGINS "/usr/lib/cni"
+#define OR_NO_NETWORK \
+	"or set network.plugin to none and deploy your own pod network"
 
 enum { PIECE = 1 << 16 };
 
@@ -74,7 +80,7 @@ static int add_programs(struct agent_bundle *o, const char *const *programs,
 	char path[PATH_MAX], name[80];
 
 	for (; *programs != NULL; programs++) {
-		if (proc_find_own(*programs, path, e) < 0)
+		if (executable_find(*programs, path, e) < 0)
 			return -1;
 		(void)snprintf(name, sizeof(name), "usr/bin/%s", *programs);
 		add_file(o, path, name);
@@ -82,40 +88,63 @@ static int add_programs(struct agent_bundle *o, const char *const *programs,
 	return add_dependencies(o, e);
 }
 
-#define PLUGINS "/usr/lib/cni/"
-
-_Bool agent_bundle_has_network(void)
+/* Find the directory of the CNI plugins for `foreign`, or for this machine if
+ * that is NULL. */
+static int find_plugins(const char *foreign, char out[PATH_MAX], struct err *e)
 {
-	return access(PLUGINS "bridge", R_OK) == 0;
+	char name[80], bridge[PATH_MAX];
+
+	if (foreign == NULL) {
+		(void)snprintf(out, PATH_MAX, PLUGINS);
+		if (access(PLUGINS "/bridge", R_OK) == 0)
+			return 0;
+		(void)err_set(e, ERR_MISSING, "the CNI plugins are not "
+		              "installed on this machine");
+		return err_hint(e, "run 'apt install "
+		                "containernetworking-plugins', " OR_NO_NETWORK);
+	}
+	(void)snprintf(name, sizeof(name), "cni-linux-%s/bridge", foreign);
+	if (executable_find(name, bridge, e) < 0) {
+		(void)err_wrap(e, "cannot find the CNI plugins for %s",
+		               foreign);
+		return err_hint(e, "unpack them into that directory, "
+		                OR_NO_NETWORK);
+	}
+	*strrchr(bridge, '/') = '\0';
+	(void)snprintf(out, PATH_MAX, "%s", bridge);
+	return 0;
 }
 
-static void add_plugins(struct agent_bundle *o)
+int agent_bundle_check_network(const char *architecture, struct err *e)
+{
+	char dir[PATH_MAX];
+
+	return find_plugins(agent_bundle_foreign(architecture), dir, e);
+}
+
+static void add_plugins(struct agent_bundle *o, const char *foreign)
 {
 	static const char *const plugins[] = {
 		"bridge", "host-local", "loopback", "portmap",
 	};
-	char from[80], name[80];
+	struct err ignored = ERR_INIT;
+	char dir[PATH_MAX];
 
-	for (size_t i = 0; i < 4 && agent_bundle_has_network(); i++) {
-		(void)snprintf(from, sizeof(from), PLUGINS "%s", plugins[i]);
-		(void)snprintf(name, sizeof(name), "cni/opt/cni/bin/%s",
-		               plugins[i]);
-		add_file(o, from, name);
+	/* A cluster that needs them calls agent_bundle_check_network(). */
+	if (find_plugins(foreign, dir, &ignored) < 0)
+		return;
+	for (size_t i = 0; i < sizeof(plugins) / sizeof(plugins[0]); i++) {
+		strvec_add(&o->paths, "%s/%s", dir, plugins[i]);
+		strvec_add(&o->names, "cni/opt/cni/bin/%s", plugins[i]);
 	}
 }
 
-/* Add the system's CA bundle, for verifying S3 services.  The path that libcurl
- * reads depends on the distribution. */
+/* Add the system's CA bundle, for verifying S3 services. */
 static void add_cas(struct agent_bundle *o)
 {
-	static const char *const bundles[] = {
-		"/etc/ssl/certs/ca-certificates.crt",
-		"/etc/pki/tls/certs/ca-bundle.crt", "/etc/ssl/cert.pem",
-	};
-
-	for (size_t i = 0; i < sizeof(bundles) / sizeof(bundles[0]); i++)
-		if (access(bundles[i], R_OK) == 0)
-			add_file(o, bundles[i], bundles[i] + 1);
+	for (const char *const *path = ca_bundle_paths; *path != NULL; path++)
+		if (access(*path, R_OK) == 0)
+			add_file(o, *path, *path + 1);
 }
 
 /* ---- the digest ---- */
@@ -155,19 +184,26 @@ static int digest_files(struct agent_bundle *o, struct err *e)
 	return rc;
 }
 
-int agent_bundle_find(struct agent_bundle *o, struct err *e)
+/* ---- the bundles ---- */
+
+/* `single` is a static executable, or NULL for the local dynamic programs. */
+static int collect(struct agent_bundle *o, const char *single,
+                   const char *foreign, struct err *e)
 {
 	static const char *const programs[] = {
 		"lifeboat-onhost", "lifeboat", NULL,
 	};
 	static const char *const links[] = {
-		"lifeboat-snapshotd", "lifeboat-restore", NULL,
+		"lifeboat-onhost", "lifeboat-snapshotd", "lifeboat-restore",
+		NULL,
 	};
 
-	o->links = links;
-	if (add_programs(o, programs, e) < 0)
+	o->links = single != NULL ? links : links + 1;
+	if (single != NULL)
+		add_file(o, single, "usr/bin/lifeboat");
+	else if (add_programs(o, programs, e) < 0)
 		return -1;
-	add_plugins(o);
+	add_plugins(o, foreign);
 	add_cas(o);
 	/* Directories for temporary files; see tar_stream.h. */
 	add_file(o, "/dev/null", "tmp/");
@@ -175,12 +211,67 @@ int agent_bundle_find(struct agent_bundle *o, struct err *e)
 	return digest_files(o, e);
 }
 
-int agent_bundle_find_probe(struct agent_bundle *o, struct err *e)
+static int collect_probe(struct agent_bundle *o, const char *single,
+                         struct err *e)
 {
 	static const char *const programs[] = { "lifeboat-probe", NULL };
 
 	o->name = DESIRED_PROBE_IMAGE;
-	return add_programs(o, programs, e) < 0 ? -1 : digest_files(o, e);
+	if (single != NULL)
+		add_file(o, single, "usr/bin/lifeboat-probe");
+	else if (add_programs(o, programs, e) < 0)
+		return -1;
+	return digest_files(o, e);
+}
+
+static const char *self_if_static(void)
+{
+	return executable_is_static() ? EXECUTABLE_SELF : NULL;
+}
+
+int agent_bundle_find(struct agent_bundle *o, struct err *e)
+{
+	return collect(o, self_if_static(), NULL, e);
+}
+
+int agent_bundle_find_probe(struct agent_bundle *o, struct err *e)
+{
+	return collect_probe(o, self_if_static(), e);
+}
+
+const char *agent_bundle_foreign(const char *architecture)
+{
+	const char *local = executable_architecture();
+
+	if (strcmp(architecture, "x86_64") == 0)
+		architecture = "amd64";
+	else if (strcmp(architecture, "aarch64") == 0)
+		architecture = "arm64";
+	if (local[0] == '\0' || architecture[0] == '\0' ||
+	    strcmp(architecture, local) == 0)
+		return NULL;
+	return architecture;
+}
+
+int agent_bundle_find_foreign(struct agent_bundle *o,
+                              const struct agent_bundle *local,
+                              const char *foreign, struct err *e)
+{
+	struct err why = ERR_INIT;
+	char single[PATH_MAX];
+
+	if (executable_find_for(foreign, single, &why) < 0) {
+		(void)err_set(e, ERR_REFUSED, "the host's CPU architecture is "
+		              "%s, but the local Lifeboat binaries, which must "
+		              "run there, are built for %s: %s", foreign,
+		              executable_architecture(), why.text);
+		return err_hint(e, "install all executables from the release "
+		                "tarball, or run Lifeboat on a machine with "
+		                "the host's architecture");
+	}
+	if (strcmp(local->name, DESIRED_PROBE_IMAGE) == 0)
+		return collect_probe(o, single, e);
+	return collect(o, single, foreign, e);
 }
 
 void agent_bundle_clear(struct agent_bundle *o)

@@ -20,14 +20,22 @@ struct agent_bundle {
 #define AGENT_BUNDLE_INIT { .name = DESIRED_OWN_IMAGE, .paths = STRVEC_INIT, \
                             .names = STRVEC_INIT }
 
-/* Is Debian's containernetworking-plugins package installed locally?  If so,
- * the image includes its plugins for hosts that have a pod network. */
-_Bool agent_bundle_has_network(void);
+/* Return NULL if the local programs run on `architecture`, which is named as by
+ * Go or `uname -m`, or is "" if unknown.  Otherwise return its Go name. */
+const char *agent_bundle_foreign(const char *architecture);
+/* Fail unless the image for `architecture` includes the CNI plugins. */
+int agent_bundle_check_network(const char *architecture,
+                               struct err *e) MUST_USE;
 /* Collect the files of the image and compute their digest.  Call
  * agent_bundle_clear() afterwards, even on failure. */
 int agent_bundle_find(struct agent_bundle *o, struct err *e) MUST_USE;
 /* The same for the small image that contains only lifeboat-probe. */
 int agent_bundle_find_probe(struct agent_bundle *o, struct err *e) MUST_USE;
+/* The same for the counterpart of `local` on a `foreign` architecture.
+ * ERR_REFUSED if the static executable for it is not installed. */
+int agent_bundle_find_foreign(struct agent_bundle *o,
+                              const struct agent_bundle *local,
+                              const char *foreign, struct err *e) MUST_USE;
 void agent_bundle_clear(struct agent_bundle *o);
 
 /* The image as a tar archive: first the links, then the files. */

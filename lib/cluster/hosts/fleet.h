@@ -38,6 +38,7 @@ struct fleet_host {
 	_Bool exclusive;                /* the run takes the cluster lock */
 	enum engine_id engine;          /* kubeadm, if it may run anything */
 	struct json *look;              /* cached by kubeadm_host_look() */
+	char architecture[32];          /* as in `uname -m`; "": unknown */
 	_Bool up;
 	struct err err;                 /* why it is down or a step failed */
 };

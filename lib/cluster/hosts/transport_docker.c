@@ -97,29 +97,8 @@ static _Bool has_image(struct fleet_host *h, const struct agent_bundle *o)
 	return same;
 }
 
-/* The local binaries must be able to run on the host. */
-static int check_architecture(const struct fleet_host *h, struct err *e)
-{
-	const char *remote = docker_of(h)->processor;
-#if defined(__x86_64__)
-	const char *local = "amd64";
-#elif defined(__aarch64__)
-	const char *local = "arm64";
-#else
-	const char *local = remote;
-#endif
-
-	if (remote[0] == '\0' || strcmp(remote, local) == 0)
-		return 0;
-	(void)err_set(e, ERR_REFUSED, "%s: the host's CPU architecture is %s, "
-	              "but the local Lifeboat binaries, which must run there, "
-	              "are built for %s", h->node->address, remote, local);
-	return err_hint(e, "run Lifeboat on a machine with the same "
-	                "architecture as the hosts");
-}
-
-static int install(struct fleet_host *h, const struct agent_bundle *o,
-                   struct err *e)
+static int import_bundle(struct fleet_host *h, const struct agent_bundle *o,
+                         struct err *e)
 {
 	struct agent_bundle_tar t;
 	const struct stream_source tar = {
@@ -128,8 +107,6 @@ static int install(struct fleet_host *h, const struct agent_bundle *o,
 	char label[100];
 	int rc;
 
-	if (check_architecture(h, e) < 0)
-		return -1;
 	if (has_image(h, o))
 		return 0;
 	(void)snprintf(label, sizeof(label), "LABEL lifeboat.digest=%s",
@@ -137,6 +114,23 @@ static int install(struct fleet_host *h, const struct agent_bundle *o,
 	agent_bundle_tar_open(&t, o);
 	rc = docker_image_import(docker_of(h), o->name, label, &tar, e);
 	agent_bundle_tar_close(&t);
+	return rc;
+}
+
+static int install(struct fleet_host *h, const struct agent_bundle *local,
+                   struct err *e)
+{
+	const char *foreign = agent_bundle_foreign(docker_of(h)->processor);
+	struct agent_bundle other = AGENT_BUNDLE_INIT;
+	int rc;
+
+	if (foreign == NULL)
+		return import_bundle(h, local, e);
+	if (agent_bundle_find_foreign(&other, local, foreign, e) < 0)
+		rc = err_wrap(e, "%s", h->node->address);
+	else
+		rc = import_bundle(h, &other, e);
+	agent_bundle_clear(&other);
 	return rc;
 }
 

@@ -223,25 +223,28 @@ static int set_up(struct fleet_host *h, void *arg, struct err *e)
 	return rc;
 }
 
-static int need_plugins(struct err *e)
+static int need_plugins(const struct fleet *f, struct err *e)
 {
-	if (agent_bundle_has_network())
-		return 0;
-	(void)err_set(e, ERR_MISSING,
-	              "the CNI plugins are not installed on this machine");
-	return err_hint(e, "run 'apt install containernetworking-plugins', or "
-	                "set network.plugin to none and deploy your own pod "
-	                "network");
+	for (size_t i = 0; i < f->count; i++) {
+		const struct fleet_host *h = &f->hosts[i];
+
+		if (h->up && h->node->roles != CONFIG_BALANCER &&
+		    agent_bundle_check_network(h->architecture, e) < 0)
+			return -1;
+	}
+	return 0;
 }
 
-int route_network_check_new(const struct config *c, struct err *e)
+int route_network_check_new(const struct session *s, struct err *e)
 {
+	const struct config *c = &s->c;
+
 	if (pod_network_of(c) != NULL &&
 	    !pod_network_is(c, POD_NETWORK_ON_HOSTS))
 		return 0;
 	if (pod_network_check_routes(c, e) < 0)
 		return -1;
-	return need_plugins(e);
+	return need_plugins(&s->fleet, e);
 }
 
 int route_network_rollout(struct rollout *r, struct err *e)
@@ -261,7 +264,7 @@ int route_network_rollout(struct rollout *r, struct err *e)
 	if (rc == 0)
 		rc = is_managed(&setup, &ours, e);
 	if (rc == 0 && ours)
-		rc = need_plugins(e);
+		rc = need_plugins(&r->session->fleet, e);
 	if (rc == 0 && ours)
 		rc = fleet_all(&r->session->fleet, ~0U, set_up, &setup, e);
 	r->changed += setup.install.changed + setup.deploy.changed;

@@ -10,7 +10,7 @@
 
 /* Check the requirements for a new cluster. Fails with ERR_MISSING if the CNI
  * plugins are missing, and with ERR_USAGE if the cluster uses IPv6. */
-int route_network_check_new(const struct config *c, struct err *e) MUST_USE;
+int route_network_check_new(const struct session *s, struct err *e) MUST_USE;
 /* A rollout step that runs once all Node objects exist. A kubelet that starts
  * afterwards is ready at once. */
 int route_network_rollout(struct rollout *r, struct err *e) MUST_USE;

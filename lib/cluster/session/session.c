@@ -77,6 +77,9 @@ static int inspect_host(struct fleet_host *h, void *arg, struct err *e)
 	struct transport_facts facts;
 	int rc = h->transport->facts(h, &facts, e);
 
+	if (rc == 0)
+		(void)snprintf(h->architecture, sizeof(h->architecture), "%s",
+		               facts.architecture);
 	if (rc == 0 && h->exclusive)
 		rc = h->transport->remove_orphans(h, &s->events, e);
 	if (rc == 0 && h->engine == ENGINE_KUBEADM)
@@ -95,6 +98,25 @@ static int inspect_host(struct fleet_host *h, void *arg, struct err *e)
 	h->up = rc == 0;
 	observed_clear(&runs);
 	return rc;
+}
+
+/* A missing executable must not be noticed halfway through a change. */
+static int check_architectures(const struct session *s, struct err *e)
+{
+	for (size_t i = 0; i < s->fleet.count; i++) {
+		const struct fleet_host *h = &s->fleet.hosts[i];
+		const char *foreign = agent_bundle_foreign(h->architecture);
+		struct agent_bundle other = AGENT_BUNDLE_INIT;
+		int rc = 0;
+
+		if (foreign != NULL)
+			rc = agent_bundle_find_foreign(&other, &s->own, foreign,
+			                               e);
+		agent_bundle_clear(&other);
+		if (rc < 0)
+			return err_wrap(e, "%s", h->node->address);
+	}
+	return 0;
 }
 
 /* A host whose owner cannot be determined must not block a repair of the
@@ -177,6 +199,8 @@ int session_connect(struct session *s, const struct fleet_options *o,
 	if (o->changes && cluster_lock_take(s, e) < 0)
 		return -1;
 	(void)fleet_each(&s->fleet, ~0U, inspect_host, s);
+	if (o->changes && check_architectures(s, e) < 0)
+		return -1;
 	find_version(s);
 	return o->changes ? check_owner(s, e) : 0;
 }

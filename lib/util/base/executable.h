@@ -1,8 +1,13 @@
-/* executable.h - how the running executable was built. */
+/* executable.h - the running executable, and the files installed with it. */
 #ifndef BASE_EXECUTABLE_H
 #define BASE_EXECUTABLE_H
 
+#include <limits.h>
+
 #include "util/base/err.h"
+
+/* This path stays valid if the file is replaced during an upgrade. */
+#define EXECUTABLE_SELF "/proc/self/exe"
 
 /* Is it linked statically, like the result of `make dist`? */
 _Bool executable_is_static(void);
@@ -12,5 +17,19 @@ _Bool executable_is_static(void);
  * modules in nsswitch.conf belong to the host's C library, and loading one
  * aborts the process. */
 void executable_restrict_nss(void);
+
+/* Its CPU architecture: "amd64", "arm64", or "" for any other. */
+const char *executable_architecture(void);
+
+/* Find a file or directory next to it, or where 'make install' puts the agents.
+ * The last component of the result is always `name`.  ERR_MISSING if there is
+ * none. */
+int executable_find(const char *name, char out[PATH_MAX],
+                    struct err *e) MUST_USE;
+
+/* Find the static executable of this version for another architecture, under
+ * its release name.  Fail if it is truncated or built for another CPU. */
+int executable_find_for(const char *architecture, char out[PATH_MAX],
+                        struct err *e) MUST_USE;
 
 #endif

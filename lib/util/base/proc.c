@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "util/base/clock.h"
+#include "util/base/executable.h"
 
 enum { POLL_MS = 5 };
 
@@ -96,7 +97,7 @@ int proc_start(struct proc *p, const char *const *argv, struct err *e)
 
 int proc_start_self(struct proc *p, const char *const *argv, struct err *e)
 {
-	return start(p, "/proc/self/exe", argv, -1, e);
+	return start(p, EXECUTABLE_SELF, argv, -1, e);
 }
 
 int proc_talk(struct proc *p, const char *const *argv, int *out_fd,
@@ -187,27 +188,4 @@ void proc_stop(struct proc *p)
 	if (p->log >= 0)
 		(void)close(p->log);
 	p->log = -1;
-}
-
-int proc_find_own(const char *name, char out[PATH_MAX], struct err *e)
-{
-	static const char *const dirs[] = { "", "../lib/lifeboat/" };
-	char self[PATH_MAX], dir[PATH_MAX + 64], real[PATH_MAX];
-	ssize_t n = readlink("/proc/self/exe", self, sizeof(self) - 1);
-
-	if (n < 0)
-		return err_sys(e, "cannot locate the lifeboat executable");
-	self[n] = '\0';
-	*(strrchr(self, '/') + 1) = '\0';
-	for (size_t i = 0; i < sizeof(dirs) / sizeof(dirs[0]); i++) {
-		(void)snprintf(dir, sizeof(dir), "%s%s", self, dirs[i]);
-		/* Only the directory is resolved: `name` may be a link to
-		 * lifeboat, which behaves according to that name. */
-		if (realpath(dir, real) != NULL &&
-		    snprintf(out, PATH_MAX, "%s/%s", real, name) < PATH_MAX &&
-		    access(out, X_OK) == 0)
-			return 0;
-	}
-	return err_set(e, ERR_MISSING, "'%s' is not installed next to this "
-	               "program", name);
 }

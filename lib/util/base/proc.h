@@ -45,9 +45,4 @@ void proc_dismiss(struct proc *p);
 /* Send SIGTERM, then SIGKILL if necessary.  Accepts a PROC_INIT process. */
 void proc_stop(struct proc *p);
 
-/* Find another Lifeboat program, next to the running one or where 'make
- * install' puts it.  The last component of the result is always `name`. */
-int proc_find_own(const char *name, char out[PATH_MAX],
-                  struct err *e) MUST_USE;
-
 #endif

@@ -5,7 +5,8 @@
 Serves DIR/HOST.sock until it is killed.  Every request is appended to DIR/log
 as "HOST VERB CONTAINER ARGUMENTS...".  Helper containers exit at once with a
 plausible result.  All hosts have the snapshots in DIR/snapshots, and the
-interrupted restores in DIR/restores.json.
+interrupted restores in DIR/restores.json.  If DIR/images exists, the image that
+a host imports is stored there as HOST.tar.
 
 Each line of DIR/rules is a JSON object that changes how requests are handled:
 
@@ -102,10 +103,11 @@ class Docker(http.server.BaseHTTPRequestHandler):
     def read_body(self):
         if self.headers["Transfer-Encoding"] != "chunked":
             return self.rfile.read(int(self.headers["Content-Length"] or 0))
+        chunks = []
         while size := int(self.rfile.readline(), 16):
-            self.rfile.read(size + 2)
+            chunks.append(self.rfile.read(size + 2)[:size])
         self.rfile.readline()
-        return b""
+        return b"".join(chunks)
 
     def reply(self, body=b"", status=200):
         if not isinstance(body, bytes):
@@ -126,7 +128,7 @@ class Docker(http.server.BaseHTTPRequestHandler):
         self.query = dict(urllib.parse.parse_qsl(url.query))
         parts = re.sub(r"^/v[\d.]+", "", url.path).split("/")[1:]
         self.config, container, name = {}, None, ""
-        body = self.read_body()
+        self.body = body = self.read_body()
         if parts == ["containers", "create"]:
             verb, name = "create", self.query["name"]
             self.config = json.loads(body)
@@ -167,9 +169,13 @@ class Docker(http.server.BaseHTTPRequestHandler):
         self.reply({"SystemTime": now.isoformat()})
 
     def image_(self):
-        self.reply({"Config": {"Labels": {"lifeboat.digest": read(DIGEST)}}})
+        digest = "" if os.path.isdir("images") else read(DIGEST)
+        self.reply({"Config": {"Labels": {"lifeboat.digest": digest}}})
 
     def import_(self):
+        if os.path.isdir("images"):
+            with open(f"images/{self.server.host}.tar", "wb") as f:
+                f.write(self.body)
         with lock, open(DIGEST, "w") as f:
             f.write(self.query.get("changes", "").rpartition("=")[2])
         self.reply()

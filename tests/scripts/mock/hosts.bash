@@ -113,6 +113,18 @@ release() { : >"$MOCK_DIR/$1"; } # FILE
 requested() { grep -E -e "$1" "$MOCK_DIR/log"; } # PATTERN
 clear_log() { : >"$MOCK_DIR/log"; }
 
+# Let HOST report the architecture that this machine does not have, and set
+# $foreign to its name.
+make_foreign() { # HOST
+	local cpu=aarch64
+
+	foreign=arm64
+	[ "$(uname -m)" != aarch64 ] || cpu=x86_64 foreign=amd64
+	rule "$1 version" "body: ({ApiVersion: \"1.41\", Version: \"20.10.24\",
+		Arch: \"$foreign\"} | tojson)"
+	rule "$1 info" "body: ({Architecture: \"$cpu\", SystemTime: (now | todate)} | tojson)"
+}
+
 api() { # HOST PATH [CURL-OPTION...]
 	curl -fsS --noproxy '*' --unix-socket "$MOCK_DIR/$1.sock" "${@:3}" \
 		"http://docker$2"
