@@ -34,7 +34,9 @@ static int list_steps(const struct migrate *h, const struct fleet_host *host,
 {
 	const struct session *session = h->session;
 	struct engine_cluster cluster = session_for_engine(session);
-	const char *runtime = runtime_switch_of(cluster, host->node);
+	const char *runtime =
+		kubeadm_is_docker(runtime_switch_of(cluster, host->node))
+		? "Docker" : "containerd";
 	struct desired d = { .count = 0 };
 	int rc = desired_node(&session->c, &session->k, host->number, &d, e);
 
@@ -45,8 +47,7 @@ static int list_steps(const struct migrate *h, const struct fleet_host *host,
 	if (runtime_switch_changes(cluster, host))
 		strvec_add(out,
 		           "the node is drained, and its pods restart in %s",
-		           kubeadm_is_docker(runtime) ? "Docker"
-		           : "containerd");
+		           runtime);
 	else if (host->up)
 		strvec_add(out, "its pods keep running in %s", runtime);
 	desired_clear(&d);

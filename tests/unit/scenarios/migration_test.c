@@ -318,11 +318,20 @@ static void finishes_only_a_complete_migration(void **state)
 	expect_blocked("cannot be rolled back");
 }
 
+static void the_plan_names_the_runtime_of_the_pods(void **state)
+{
+	(void)state;
+	scenario_configure(ROLES, KUBEADM);
+	scenario_expect_no_change("cluster plan", 0,
+	                          "its pods keep running in Docker\n");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		SCENARIO(needs_healthy_and_prepared_hosts),
 		SCENARIO(needs_a_snapshot),
+		SCENARIO(the_plan_names_the_runtime_of_the_pods),
 		SCENARIO(refuses_other_changes_at_the_same_time),
 		SCENARIO(refuses_to_lose_data_or_tokens),
 		SCENARIO(refuses_to_lose_a_secrets_key),
