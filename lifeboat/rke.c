@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "util/base/env.h"
+#include "util/base/str.h"
 
 /* RKE's options that Lifeboat lacks.  Ignoring the first kind does not change
  * the outcome, so it only produces a warning.  The second kind is refused. */
@@ -52,19 +53,14 @@ static const struct cli_opt opts[] = {
 	{ .name = NULL },
 };
 
-static _Bool starts_with(const char *text, const char *prefix)
-{
-	return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 static int prepare(struct invocation *inv)
 {
 	const char *cluster = invocation_take(inv, "config");
 
 	for (const struct cli_opt *o = opts; o->name != NULL; o++) {
-		_Bool refused = starts_with(o->help, UNSUPPORTED_TEXT);
+		_Bool refused = str_has_prefix(o->help, UNSUPPORTED_TEXT);
 
-		if (!refused && !starts_with(o->help, NO_EFFECT_TEXT))
+		if (!refused && !str_has_prefix(o->help, NO_EFFECT_TEXT))
 			continue;
 		if (invocation_take(inv, o->name) == NULL ||
 		    (o->type == CLI_FLAG && !invocation_flag(inv, o->name)))

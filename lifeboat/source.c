@@ -14,7 +14,7 @@
 #include "lifeboat/fetch.h"
 #include "lifeboat/frontend.h"
 #include "util/base/escape.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/cli/cli_value.h"
 
 static _Bool is_bare(const char *arg)
@@ -37,7 +37,7 @@ _Bool source_is_on_hosts(const struct invocation *inv, const char *arg)
 static int locate_in_dir(struct source *out, const char *dir, const char *arg,
                          struct err *e)
 {
-	const char *slash = suffix_matches(dir, "/") ? "" : "/";
+	const char *slash = str_has_suffix(dir, "/") ? "" : "/";
 	const struct catalog_entry *entry = NULL;
 	struct catalog all = CATALOG_INIT;
 	struct store *store = NULL;
@@ -89,7 +89,7 @@ int source_locate(struct source *out, const struct invocation *inv,
 		return locate_in_dir(out, dir, arg, e);
 	if (store_url_is_remote(dest)) {
 		(void)snprintf(out->text, sizeof(out->text), "%s%s%s", dest,
-		               suffix_matches(dest, "/") ? "" : "/", arg);
+		               str_has_suffix(dest, "/") ? "" : "/", arg);
 		return 0;
 	}
 	if (strchr(dest, '/') != NULL)
@@ -209,8 +209,8 @@ void source_note_latest(const struct invocation *inv, const char *text)
 
 	if (invocation_flag(inv, "quiet") || access(text, F_OK) == 0 ||
 	    (strcmp(text, CATALOG_LATEST) != 0 &&
-	     !suffix_matches(text, "/" CATALOG_LATEST) &&
-	     !suffix_matches(text, ":" CATALOG_LATEST)))
+	     !str_has_suffix(text, "/" CATALOG_LATEST) &&
+	     !str_has_suffix(text, ":" CATALOG_LATEST)))
 		return;
 	if (!on_hosts) {
 		rc = locator_open(&store, text, name, NULL, &ignored);

@@ -13,7 +13,7 @@
 #include "lifeboat/source.h"
 #include "restore/cmd/commands.h"
 #include "util/base/env.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/formats/yaml.h"
 
 #define DEFAULT_CLUSTER "cluster.yml"
@@ -120,7 +120,7 @@ static _Bool is_file_name(const char *text)
 	};
 
 	for (size_t i = 0; i < sizeof(suffixes) / sizeof(suffixes[0]); i++)
-		if (suffix_matches(text, suffixes[i]))
+		if (str_has_suffix(text, suffixes[i]))
 			return 1;
 	return strchr(text, '/') != NULL;
 }
@@ -165,7 +165,7 @@ int translate_list(struct invocation *inv)
 	if (has(inv, "cluster") || has(inv, "dir") || has(inv, "destination"))
 		return invocation_refuse("'%s' cannot be combined with --dir, "
 		                         "--destination or --cluster", where);
-	if (suffix_matches(where, ":")) {
+	if (str_has_suffix(where, ":")) {
 		where[strlen(where) - 1] = '\0';
 		invocation_set(inv, "destination", where);
 	} else if (stat(where, &st) == 0 && S_ISDIR(st.st_mode)) {
@@ -331,7 +331,7 @@ int translate_verify(struct invocation *inv)
 	/* The backend resolves names and paths itself, in any mixture. */
 	for (int i = 0; i < inv->argc; i++)
 		if (locator_is_elsewhere(inv->argv[i]) ||
-		    suffix_matches(inv->argv[i], "/" CATALOG_LATEST))
+		    str_has_suffix(inv->argv[i], "/" CATALOG_LATEST))
 			plain = 0;
 	return plain ? run_route(inv) : run_in_store(inv);
 }

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "util/base/proc.h"
-#include "util/base/strsplit.h"
+#include "util/base/str.h"
 #include "util/files/fs_compat.h"
 
 #define PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:" \
@@ -37,7 +37,7 @@ _Bool host_ns_find(const char *name, char out[PATH_MAX])
 	const char *at = PATH, *directory;
 	size_t len;
 
-	while (strsplit_next(&at, ":", &directory, &len)) {
+	while (str_list_next(&at, ":", &directory, &len)) {
 		(void)snprintf(out, PATH_MAX, "%.*s/%s", (int)len, directory,
 		               name);
 		if (access(out, X_OK) == 0)

@@ -8,7 +8,7 @@
 #include "agent/onhost/host_ns.h"
 #include "cluster/cri/cri.h"
 #include "cluster/plan/desired.h"
-#include "util/base/strsplit.h"
+#include "util/base/str.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
 
@@ -65,7 +65,7 @@ static int read_flags(struct strvec *out, struct err *e)
 	strvec_add(out, "kubelet");
 	if (rc == 0 && text.data != NULL)
 		at = strstr(text.data, "--");
-	while (at != NULL && strsplit_next(&at, " \n", &word, &len))
+	while (at != NULL && str_list_next(&at, " \n", &word, &len))
 		strvec_add(out, "%.*s", (int)len, word);
 	if (rc == 0 && host_ns_has(SETTINGS) &&
 	    strvec_get(out, "--container-runtime-endpoint") == NULL)

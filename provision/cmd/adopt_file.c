@@ -9,7 +9,7 @@
 #include "cluster/config/yaml_json.h"
 #include "cluster/plan/desired_kubeadm.h"
 #include "cluster/plan/kubeadm_patch.h"
-#include "util/base/strsplit.h"
+#include "util/base/str.h"
 #include "util/formats/yamlout.h"
 
 #define FIELD_PATH "valueFrom.fieldRef.fieldPath"
@@ -123,7 +123,7 @@ static int put_node(const struct adopt_api *a, const struct json *node,
  * depending on the version. */
 static _Bool is_planned(const char *name)
 {
-	return strsplit_has(
+	return str_list_has(
 		"advertise-address advertise-client-urls cluster-cidr "
 		"etcd-servers experimental-initial-corrupt-check "
 		"experimental-watch-progress-notify-interval "
@@ -195,7 +195,7 @@ static void put_binds(const struct json *pod, struct jsonout *o)
 		if (dir_of(pod, name)[0] != '\0' &&
 		    strstr(name, "ca-certificates") == NULL &&
 		    strncmp(name, "etc-pki", 7) != 0 &&
-		    !strsplit_has(
+		    !str_list_has(
 			    "ca-certs etcd-certs flexvolume-dir k8s-certs "
 			    "kubeconfig",
 			    " ", name))
@@ -326,11 +326,11 @@ static _Bool has_value(const struct yaml_node *n)
 				return 1;
 		return 0;
 	}
-	if (yaml_is_null(n) || strsplit_has("apiVersion kind", " ", n->key))
+	if (yaml_is_null(n) || str_list_has("apiVersion kind", " ", n->key))
 		return 0;
 	return n->kind == YAML_LIST ||
 	       (n->text[0] != '\0' && strcmp(n->text, "0s") != 0) ||
-	       strsplit_has("clusterCIDR resolvConf tcpCloseWaitTimeout "
+	       str_list_has("clusterCIDR resolvConf tcpCloseWaitTimeout "
 	                    "tcpEstablishedTimeout", " ", n->key);
 }
 

@@ -9,7 +9,7 @@
 #include "cluster/plan/k8s_release.h"
 #include "provision/conf/settings.h"
 #include "util/base/buf.h"
-#include "util/base/strsplit.h"
+#include "util/base/str.h"
 #include "util/files/atomic_file.h"
 
 enum { LINE = 4096 };
@@ -38,7 +38,7 @@ static void append_nodes(struct buf *b, const char *addresses,
 	const char *address;
 	size_t len;
 
-	while (strsplit_next(&addresses, " \t,", &address, &len))
+	while (str_list_next(&addresses, " \t,", &address, &len))
 		buf_printf(b, "  - address: %.*s\n    user: %s\n"
 		           "    role: [%s]\n", (int)len, address, user, roles);
 }

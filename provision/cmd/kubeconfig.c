@@ -11,7 +11,7 @@
 #include "cluster/config/validate.h"
 #include "provision/conf/settings.h"
 #include "util/base/clock.h"
-#include "util/base/strsplit.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 
 enum { DAY_S = 86400, CLOCK_SKEW_S = 3600 };
@@ -31,7 +31,7 @@ static int make(const struct settings *s, const struct config *c,
 
 	if (s->user[0] == '\0')
 		return err_set(e, ERR_USAGE, "--user needs a name");
-	if (s->group != NULL && strsplit_has(s->group, ",", MASTERS))
+	if (s->group != NULL && str_list_has(s->group, ",", MASTERS))
 		(void)fprintf(stderr, "warning: for %u days, the " MASTERS " "
 		              "rights of '%s' cannot be revoked\n",
 		              (unsigned)s->days, s->user);

@@ -8,8 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "util/base/strsplit.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 
 enum { PATH_SIZE = 4096, NO_NODE = -1 };
@@ -143,7 +142,7 @@ static int read_host(struct plan_host *hosts, const struct config *c, int node,
 
 static int is_json(const struct dirent *d)
 {
-	return d->d_name[0] != '.' && suffix_matches(d->d_name, ".json");
+	return d->d_name[0] != '.' && str_has_suffix(d->d_name, ".json");
 }
 
 static int read_dir(struct plan_host *hosts, const struct config *c,
@@ -206,7 +205,7 @@ int plan_hosts_read(const char *list, const struct config *c,
 	*out = calloc(c->count + 1, sizeof(**out));
 	if (*out == NULL)
 		return err_nomem(e);
-	for (; rc == 0 && strsplit_next(&list, ",", &item, &len); items++) {
+	for (; rc == 0 && str_list_next(&list, ",", &item, &len); items++) {
 		(void)snprintf(path, sizeof(path), "%.*s", (int)len, item);
 		rc = read_item(*out, c, path, e);
 	}

@@ -21,7 +21,7 @@
 #include "util/base/clock.h"
 #include "util/base/colour.h"
 #include "util/base/escape.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/formats/jsonout.h"
 
 /* The change log of an idle etcd may be a minute behind.  An open-ended request
@@ -424,7 +424,7 @@ static int open_store(struct query *j, const char *text, struct err *e)
 	char name[STORE_NAME_MAX + 1], any[PATH_MAX];
 	_Bool remote = store_url_is_remote(text) &&
 	            name_stem(text) == strlen(text) &&
-	            !suffix_matches(text, "/" CATALOG_LATEST);
+	            !str_has_suffix(text, "/" CATALOG_LATEST);
 	const char *suffix = "";
 	struct stat st;
 	int rc;
@@ -433,7 +433,7 @@ static int open_store(struct query *j, const char *text, struct err *e)
 		return local_store_open(&j->store, text, e);
 	if (remote)
 		suffix = "/any";
-	else if (suffix_matches(text, ":"))
+	else if (str_has_suffix(text, ":"))
 		suffix = "any";
 	(void)snprintf(any, sizeof(any), "%s%s", text, suffix);
 	rc = locator_open_store(&j->store, any, name, NULL, e);

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "util/base/str.h"
+
 static const char *text(const struct json *j, const char *path)
 {
 	const char *found = json_text(json_find(j, path));
@@ -26,13 +28,6 @@ static const char *annotation(const struct json *j, const char *key)
 		json_find(j, "metadata.annotations"), key));
 
 	return found == NULL ? "" : found;
-}
-
-static _Bool is_one_of(const char *word, const char *const *list)
-{
-	while (*list != NULL && strcmp(*list, word) != 0)
-		list++;
-	return *list != NULL;
 }
 
 /* ---- objects that Kubernetes creates ---- */
@@ -96,7 +91,7 @@ static _Bool is_flow_of_server(const struct resource_key *n,
 	const char *kept = annotation(j, "apf.kubernetes.io/autoupdate-spec");
 
 	return kept[0] != '\0' ? strcmp(kept, "true") == 0
-	       : is_one_of(n->name, names);
+	       : str_is_one_of(n->name, names);
 }
 
 /* The controller creates the default ServiceAccount in every new namespace, so
@@ -126,8 +121,8 @@ static _Bool is_system_managed(const struct deleted_objects *m,
 		return annotation(j, "control-plane.alpha.kubernetes.io/"
 		                  "leader")[0] != '\0' || has_selector(m, r, n);
 	if (strcmp(n->resource, "endpointslices") == 0)
-		return is_one_of(label(j, "endpointslice.kubernetes.io/"
-		                       "managed-by"), controllers);
+		return str_is_one_of(label(j, "endpointslice.kubernetes.io/"
+		                           "managed-by"), controllers);
 	if (strcmp(n->resource, "apiservices.apiregistration.k8s.io") == 0)
 		return label(j, "kube-aggregator.kubernetes.io/automanaged")[0]
 		       != '\0';

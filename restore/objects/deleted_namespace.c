@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "backup/snapshot/locator.h"
-#include "util/base/strtrunc.h"
+#include "util/base/str.h"
 
 /* Each attempt steps back over one update of a Terminating Namespace. */
 enum { ATTEMPTS_MAX = 8 };
@@ -50,7 +50,7 @@ static void add_row(struct search *s, const struct revision *at,
 	    strcmp(n.name, s->name) != 0)
 		return;
 	s->seen = 1;
-	strtrunc_copy(s->key, sizeof(s->key), (const char *)r.key, r.key_len);
+	str_copy_upto(s->key, sizeof(s->key), (const char *)r.key, r.key_len);
 	if (!at->tombstone && !is_terminating(s, &r))
 		s->deleted = 0;
 	else if (s->deleted == 0)

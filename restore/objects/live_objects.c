@@ -15,7 +15,7 @@
 #include "db/objects/object.h"
 #include "restore/conf/print_notice.h"
 #include "util/base/array.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/formats/json.h"
 #include "util/formats/yaml.h"
@@ -120,7 +120,7 @@ static int add(struct live_objects *p, const struct item *i, struct err *e)
 
 	/* kubectl 1.30 prints the empty lists of some kinds as objects. */
 	if (i->kind != NULL && i->name == NULL &&
-	    suffix_matches(i->kind, "List"))
+	    str_has_suffix(i->kind, "List"))
 		return 0;
 	if (i->kind == NULL || i->name == NULL)
 		return err_set(e, ERR_FORM, "an object has no kind or name");

@@ -8,7 +8,7 @@
 #include "backup/query/selector.h"
 #include "db/objects/api_convert.h"
 #include "util/base/escape.h"
-#include "util/base/strtrunc.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/formats/yamlout.h"
 
@@ -81,7 +81,7 @@ static _Bool is_skipped(const char *line,
 	char owner[128] = "", key[128];
 
 	while (strchr(":\n", *line) == NULL) {
-		strtrunc_copy(key, sizeof(key), line, strcspn(line, ".[:\n"));
+		str_copy_upto(key, sizeof(key), line, strcspn(line, ".[:\n"));
 		if (skip(owner, key))
 			return 1;
 		(void)memcpy(owner, key, sizeof(owner));
@@ -122,7 +122,7 @@ void object_export_tell(struct object_export *d, const struct document *one,
 			              one->names.space[0] != '\0'
 			              ? " in namespace " : "",
 			              one->names.space);
-		strtrunc_copy(line, sizeof(line), at, n);
+		str_copy_upto(line, sizeof(line), at, n);
 		(void)fprintf(stderr, "  %s\n", escape_name(line, shown));
 		first = 0;
 	}

@@ -16,7 +16,7 @@
 #include "snapshotd/work/repository.h"
 #include "util/base/clock.h"
 #include "util/base/log.h"
-#include "util/base/strtrunc.h"
+#include "util/base/str.h"
 #include "util/files/dir_iter.h"
 
 enum {
@@ -61,7 +61,7 @@ static int find_last(const struct capture *f, char out[NAME_SIZE],
 	while ((name = dir_iter_next(&all)) != NULL)
 		if (capture_is_own(f->recorder.o.node, name) &&
 		    strcmp(name, out) > 0 && !is_headless(f, name))
-			strtrunc_copy(out, NAME_SIZE, name, strlen(name));
+			str_copy_upto(out, NAME_SIZE, name, strlen(name));
 	return dir_iter_close(&all, 0, e);
 }
 

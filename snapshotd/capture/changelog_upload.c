@@ -14,7 +14,7 @@
 #include "util/base/array.h"
 #include "util/base/clock.h"
 #include "util/base/log.h"
-#include "util/base/strtrunc.h"
+#include "util/base/str.h"
 #include "util/files/dir_iter.h"
 #include "util/files/file.h"
 
@@ -78,7 +78,7 @@ static int note_file(struct shipper *s, const char *name, size_t sorted,
 		s->files = f;
 		f += s->count++;
 		*f = (struct file){ .sent = 0 };
-		strtrunc_copy(f->name, sizeof(f->name), name, strlen(name));
+		str_copy_upto(f->name, sizeof(f->name), name, strlen(name));
 	}
 	f->seen = 1;
 	return 0;

@@ -10,7 +10,7 @@
 #include "db/etcd/etcd_maintenance.h"
 #include "util/base/clock.h"
 #include "util/base/log.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 
 enum { RETRY_MS = 5000 };
@@ -28,7 +28,7 @@ static int find(const struct settings *s, struct distro_etcd *out,
 static _Bool is_default(const char *url)
 {
 	return strncmp(url, "http:", 5) == 0 &&
-	       etcd_endpoints_is_loopback(url) && suffix_matches(url, ":2379");
+	       etcd_endpoints_is_loopback(url) && str_has_suffix(url, ":2379");
 }
 
 int discovery_probe(const struct settings *s, struct err *e)

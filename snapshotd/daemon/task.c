@@ -7,7 +7,7 @@
 
 #include "snapshotd/daemon/daemon.h"
 #include "util/base/clock.h"
-#include "util/base/strtrunc.h"
+#include "util/base/str.h"
 
 enum { RESTART_MS = 1000 };
 
@@ -52,7 +52,7 @@ void task_configure_all(struct daemon *d)
 			destination_name(destinations_at(d->settings, i));
 
 		m->dests[i] = (struct metrics_destination){ .verified = 0 };
-		strtrunc_copy(m->dests[i].name, METRICS_NAME, name,
+		str_copy_upto(m->dests[i].name, METRICS_NAME, name,
 		              strlen(name));
 	}
 	for (enum task_id id = 0; id < TASK_TYPES; id++)
@@ -204,7 +204,7 @@ void task_restart(struct task *t, int64_t max_ms, const char *event,
 	task_back_off(t, RESTART_MS, max_ms);
 	if (strncmp(t->error, e->text, sizeof(t->error) - 1) == 0)
 		return;
-	strtrunc_copy(t->error, sizeof(t->error), e->text, strlen(e->text));
+	str_copy_upto(t->error, sizeof(t->error), e->text, strlen(e->text));
 	task_log_error(t, LOG_WARN_LINE, event, e);
 }
 

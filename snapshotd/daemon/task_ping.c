@@ -7,7 +7,7 @@
 #include "snapshotd/daemon/directory.h"
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/monitor/ping.h"
-#include "util/base/strtrunc.h"
+#include "util/base/str.h"
 
 enum { EVERY_MS = 60000 };
 
@@ -76,7 +76,7 @@ static void finish(struct task *t, union task_result *r)
 
 	if (!r->any.ok && strncmp(t->error, error, sizeof(t->error) - 1) != 0)
 		task_log_error(t, LOG_WARN_LINE, "ping-failed", &r->any.err);
-	strtrunc_copy(t->error, sizeof(t->error), error, strlen(error));
+	str_copy_upto(t->error, sizeof(t->error), error, strlen(error));
 	(void)memcpy(m->why, t->error, sizeof(m->why));
 	m->failures = r->any.ok ? 0 : m->failures + 1;
 	if (r->any.ok)

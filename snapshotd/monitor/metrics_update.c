@@ -10,7 +10,7 @@
 #include "backup/snapshot/recency.h"
 #include "backup/snapshot/timeline_select.h"
 #include "snapshotd/work/repository.h"
-#include "util/base/strtrunc.h"
+#include "util/base/str.h"
 
 /* The verdicts that count as a snapshot for the schedule. */
 #define COMPLETE (CATALOG_VERIFIED | 1U << VERDICT_UNPROVEN | \
@@ -82,7 +82,7 @@ static void note_snapshot(struct metrics_snapshot *s,
 		.taken = en->taken, .verdict = en->verdict,
 		.revision = en->revision, .bytes = en->size,
 	};
-	strtrunc_copy(s->name, sizeof(s->name), en->name, strlen(en->name));
+	str_copy_upto(s->name, sizeof(s->name), en->name, strlen(en->name));
 }
 
 void metrics_update_dir(struct metrics *m, const struct catalog *list)
@@ -123,7 +123,7 @@ static void note_data_loss(struct metrics *m, const struct timelines *t)
 
 	if (timeline_select_check_loss(t, &e) < 0)
 		err_join_hints(&e);
-	strtrunc_copy(m->data_loss, sizeof(m->data_loss), e.text,
+	str_copy_upto(m->data_loss, sizeof(m->data_loss), e.text,
 	              strlen(e.text));
 }
 

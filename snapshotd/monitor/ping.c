@@ -7,7 +7,7 @@
 
 #include "snapshotd/monitor/metrics_update.h"
 #include "util/base/clock.h"
-#include "util/base/strtrunc.h"
+#include "util/base/str.h"
 #include "util/base/wait.h"
 #include "util/files/file.h"
 #include "util/files/lock.h"
@@ -25,14 +25,9 @@ _Bool ping_is_enabled(const struct settings *s)
 
 /* ---- the URL ---- */
 
-static _Bool starts_with(const char *text, const char *prefix)
-{
-	return strncmp(text, prefix, strlen(prefix)) == 0;
-}
-
 static int check_url(const char *url, struct err *e)
 {
-	if (!starts_with(url, "https://") && !starts_with(url, "http://"))
+	if (!str_has_prefix(url, "https://") && !str_has_prefix(url, "http://"))
 		return err_set(e, ERR_USAGE, "the ping URL must start with "
 		               "https:// or http://");
 	if (strcspn(strstr(url, "://") + 3, "/?#") == 0)
@@ -59,7 +54,7 @@ static void append_expanded(struct buf *out, const char *text, size_t len,
                             const char *node)
 {
 	for (const char *end = text + len; text < end;) {
-		if (starts_with(text, NODE)) {
+		if (str_has_prefix(text, NODE)) {
 			append_node(out, node);
 			text += strlen(NODE);
 		} else {
@@ -97,7 +92,7 @@ int ping_url(const struct settings *s, _Bool ok, struct buf *out, struct err *e)
 			               "name a file; set 'ping_url' to a URL");
 		rc = file_read_secret(s->ping_url_file, &text, e);
 		url = text.data == NULL ? "" : text.data;
-		url += starts_with(url, BOM) ? strlen(BOM) : 0;
+		url += str_has_prefix(url, BOM) ? strlen(BOM) : 0;
 	}
 	if (rc == 0)
 		rc = build_url(url, settings_node(s, node), ok, out, e);
@@ -121,11 +116,11 @@ static int keep_start(void *arg, const void *data, size_t len, struct err *e)
 static int check_response(int status, const char *text, struct err *e)
 {
 	/* healthchecks.io ignores these two kinds of ping with status 200. */
-	if (status == 404 || starts_with(text, "OK (not found)"))
+	if (status == 404 || str_has_prefix(text, "OK (not found)"))
 		return err_set(e, ERR_MISSING, "the ping service does not know "
 		               "this check; compare the ping URL with the one "
 		               "that the service shows");
-	if (status == 429 || starts_with(text, "OK (rate limited)"))
+	if (status == 429 || str_has_prefix(text, "OK (rate limited)"))
 		return err_set(e, ERR_LIMIT, "the ping service ignored the "
 		               "ping because of its rate limit; give each host "
 		               "its own check");
@@ -216,7 +211,7 @@ static void evaluate_save(const struct settings *s, const struct err *failure,
 	if (failure != NULL)
 		why = failure->text;
 	*out = (struct health){ .ok = 0 };
-	strtrunc_copy(out->why, sizeof(out->why), why, strlen(why));
+	str_copy_upto(out->why, sizeof(out->why), why, strlen(why));
 }
 
 int ping_after_save(const struct settings *s, const struct err *failure,

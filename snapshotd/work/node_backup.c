@@ -11,7 +11,7 @@
 #include "backup/snapshot/manifest_parse.h"
 #include "cluster/plan/node_files_scan.h"
 #include "snapshotd/conf/discovery.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/files/rooted.h"
 
@@ -121,7 +121,7 @@ int node_backup_is_withheld(const struct settings *s, struct store *store,
 	int fd, rc;
 
 	if (settings_node_files(s) == SETTINGS_NODE_FILES_PLAINTEXT ||
-	    !suffix_matches(name, ARCHIVE_OUT_SUFFIX))
+	    !str_has_suffix(name, ARCHIVE_OUT_SUFFIX))
 		return 0;
 	if (store_open(store, name, &fd, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;

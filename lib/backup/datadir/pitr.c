@@ -19,7 +19,7 @@
 #include "db/distro/distro.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 
 struct recovery {
 	const struct pitr *m;
@@ -514,8 +514,8 @@ static _Bool may_omit_changes(const struct recovery *j, const struct err *e)
 _Bool pitr_is_latest(const char *path)
 {
 	return (strcmp(path, CATALOG_LATEST) == 0 ||
-	        suffix_matches(path, ":" CATALOG_LATEST) ||
-	        suffix_matches(path, "/" CATALOG_LATEST)) &&
+	        str_has_suffix(path, ":" CATALOG_LATEST) ||
+	        str_has_suffix(path, "/" CATALOG_LATEST)) &&
 	       access(path, F_OK) < 0;
 }
 

@@ -10,7 +10,7 @@
 #include "backup/query/cluster_origin.h"
 #include "backup/snapshot/verify.h"
 #include "util/base/interrupt.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/files/atomic_file.h"
 
 struct exporter {
@@ -30,7 +30,7 @@ static int check_output(const char *path, struct err *e)
 		return err_set(e, ERR_USAGE, "cannot export to standard "
 		               "output, because the file is verified after it "
 		               "is written; give a file name");
-	if (suffix_matches(path, ".zip"))
+	if (str_has_suffix(path, ".zip"))
 		return err_set(e, ERR_USAGE, "the name '%.300s' ends in .zip, "
 		               "so k3s and RKE2 would try to unpack the file; "
 		               "use .db", path);

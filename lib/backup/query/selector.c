@@ -8,7 +8,7 @@
 
 #include "db/objects/json_peek.h"
 #include "db/objects/object.h"
-#include "util/base/strtrunc.h"
+#include "util/base/str.h"
 #include "util/base/suggest.h"
 
 /* ---- kinds ---- */
@@ -68,7 +68,7 @@ static void add_kind(struct selector *p, const char *word, size_t len)
 		return;
 	}
 	p->n_kinds++;
-	strtrunc_copy(k->word, sizeof(k->word), word, len);
+	str_copy_upto(k->word, sizeof(k->word), word, len);
 	drop_version(k->word);
 	k->custom = !is_builtin(k->word);
 	k->own = !k->custom &&

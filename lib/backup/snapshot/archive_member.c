@@ -6,12 +6,7 @@
 
 #include "backup/snapshot/rkezip_out.h"
 #include "util/base/buf.h"
-#include "util/base/suffix.h"
-
-static _Bool has_prefix(const char *s, const char *with)
-{
-	return strncmp(s, with, strlen(with)) == 0;
-}
+#include "util/base/str.h"
 
 /* Match RKE's two absolute member names. Some tools drop the leading slash. */
 static _Bool rke_role(const char *name, enum tar_entry_role *role)
@@ -23,11 +18,11 @@ static _Bool rke_role(const char *name, enum tar_entry_role *role)
 	if (slash == NULL || slash[1] == '\0' || strcmp(slash, "/..") == 0)
 		return 0;
 	if (dir == strlen(RKEZIP_OUT_DATABASE) - skip &&
-	    has_prefix(name, &RKEZIP_OUT_DATABASE[skip]))
+	    str_has_prefix(name, &RKEZIP_OUT_DATABASE[skip]))
 		*role = TAR_ENTRY_DATABASE;
 	else if (dir == strlen(RKEZIP_OUT_STATE) - skip &&
-	         has_prefix(name, &RKEZIP_OUT_STATE[skip]) &&
-	         suffix_matches(name, RKEZIP_OUT_STATE_SUFFIX))
+	         str_has_prefix(name, &RKEZIP_OUT_STATE[skip]) &&
+	         str_has_suffix(name, RKEZIP_OUT_STATE_SUFFIX))
 		*role = TAR_ENTRY_STATE;
 	else
 		return 0;

@@ -16,7 +16,7 @@
 #include "backup/snapshot/sidecar.h"
 #include "backup/store/local_store.h"
 #include "util/base/clock.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/base/suggest.h"
 #include "util/files/atomic_file.h"
 
@@ -51,7 +51,7 @@ _Bool catalog_is_snapshot(const struct catalog_entry *en)
 static _Bool has_snapshot_name(const struct catalog_entry *en)
 {
 	return name_stem(en->name) < strlen(en->name) ||
-	       suffix_matches(en->name, "_etcd");
+	       str_has_suffix(en->name, "_etcd");
 }
 
 _Bool catalog_is_unknown(const struct catalog_entry *en)
@@ -317,8 +317,8 @@ static _Bool is_helper(const char *name)
 
 	return name_parse_changes(name, &n) || local_store_is_pin(name) ||
 	       store_is_sidecar(name, NULL) || consistency_pending_is(name) ||
-	       (name[0] == '.' && (suffix_matches(name, ".lock") ||
-	                           suffix_matches(name, ".lifeboat-part") ||
+	       (name[0] == '.' && (str_has_suffix(name, ".lock") ||
+	                           str_has_suffix(name, ".lifeboat-part") ||
 	                           strcmp(name, TIMELINE_STATE_FILE) == 0 ||
 	                           strcmp(name, ".drill.json") == 0));
 }
@@ -343,7 +343,7 @@ static void fill(struct catalog_entry *en, const struct store_item *i,
 		mark_foreign(en, "not a regular file");
 	else if (atomic_file_is_leftover(i->name))
 		en->kind = CATALOG_LEFTOVER;
-	else if (suffix_matches(i->name, ".part"))
+	else if (str_has_suffix(i->name, ".part"))
 		mark_foreign(en, "incomplete file from another program");
 	else
 		inspect_file(en, i, s);

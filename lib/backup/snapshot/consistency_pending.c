@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "util/base/digest.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
 
@@ -38,7 +38,7 @@ static int path_of(const char *dir, const char *name, char out[PATH_SIZE],
 
 _Bool consistency_pending_is(const char *name)
 {
-	return name[0] == '.' && suffix_matches(name + 1, SUFFIX);
+	return name[0] == '.' && str_has_suffix(name + 1, SUFFIX);
 }
 
 /* Return the snapshot that a .rows file belongs to, or NULL. */

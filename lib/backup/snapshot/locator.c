@@ -14,8 +14,7 @@
 #include "backup/store/local_store.h"
 #include "backup/store/store_url.h"
 #include "util/base/env.h"
-#include "util/base/strtrunc.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/formats/yaml.h"
 
@@ -132,8 +131,8 @@ static int find_snapshot(const char *text, char out[PATH_MAX], struct err *e)
 
 	if (text[0] == '\0' || access(text, F_OK) == 0)
 		return 0;
-	if (suffix_matches(text, "/" CATALOG_LATEST)) {
-		strtrunc_copy(dir, sizeof(dir), text,
+	if (str_has_suffix(text, "/" CATALOG_LATEST)) {
+		str_copy_upto(dir, sizeof(dir), text,
 		              strlen(text) - strlen("/" CATALOG_LATEST));
 		text = CATALOG_LATEST;
 	} else if (strchr(text, '/') != NULL) {
@@ -262,7 +261,7 @@ static int complete_name(struct store *s, const char *text,
 		if (rc == 0 || e->kind != ERR_MISSING)
 			return rc;
 	}
-	strtrunc_copy(where, sizeof(where), text,
+	str_copy_upto(where, sizeof(where), text,
 	              strlen(text) - strlen(name) - 1);
 	rc = catalog_read(&all, s, e);
 	if (rc == 0)

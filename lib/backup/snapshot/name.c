@@ -7,8 +7,7 @@
 #include <string.h>
 #include <time.h>
 
-#include "util/base/strtrunc.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 
 enum { REVISION_DIGITS = 12 };
 
@@ -129,7 +128,7 @@ size_t name_stem(const char *file)
 	};
 
 	for (size_t i = 0; i < 3; i++)
-		if (suffix_matches(file, suffixes[i]))
+		if (str_has_suffix(file, suffixes[i]))
 			return strlen(file) - strlen(suffixes[i]);
 	return strlen(file);
 }
@@ -234,9 +233,9 @@ _Bool name_parse_changes(const char *file, struct name *out)
 	size_t len = strlen(file);
 	struct name n;
 
-	if (!suffix_matches(file, NAME_CHANGES))
+	if (!str_has_suffix(file, NAME_CHANGES))
 		return 0;
-	strtrunc_copy(stem, sizeof(stem), file, len - strlen(NAME_CHANGES));
+	str_copy_upto(stem, sizeof(stem), file, len - strlen(NAME_CHANGES));
 	if (!name_parse(stem, &n) || n.form != NAME_OURS)
 		return 0;
 	*out = n;
@@ -248,9 +247,9 @@ _Bool name_is_k3s(const char *file)
 	char stem[NAME_MAX_LEN + 1];
 	int64_t unused;
 
-	strtrunc_copy(stem, sizeof(stem), file, name_stem(file));
+	str_copy_upto(stem, sizeof(stem), file, name_stem(file));
 	return file[0] != '.' && unix_time(stem, &unused) &&
-	       (strcmp(file, stem) == 0 || suffix_matches(file, ".zip"));
+	       (strcmp(file, stem) == 0 || str_has_suffix(file, ".zip"));
 }
 
 _Bool name_is_given(const char *file)

@@ -7,7 +7,7 @@
 #include <strings.h>
 
 #include "util/base/env.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/formats/json.h"
 #include "util/net/http.h"
@@ -62,7 +62,7 @@ static void set_sts_url(const struct aws_role_sts *at, char out[URL_SIZE])
 	const char *own = env_get("AWS_ENDPOINT_URL_STS");
 
 	if (own == NULL && at->endpoint != NULL &&
-	    !suffix_matches(at->endpoint, ".amazonaws.com"))
+	    !str_has_suffix(at->endpoint, ".amazonaws.com"))
 		own = at->endpoint;
 	if (own == NULL)
 		(void)snprintf(out, URL_SIZE, "https://sts.%.60s%s"
@@ -72,7 +72,7 @@ static void set_sts_url(const struct aws_role_sts *at, char out[URL_SIZE])
 	else
 		(void)snprintf(out, URL_SIZE, "%s%s%s",
 		               strstr(own, "://") == NULL ? "https://" : "",
-		               own, suffix_matches(own, "/") ? "" : "/");
+		               own, str_has_suffix(own, "/") ? "" : "/");
 }
 
 static int set_form(struct buf *out, const char *role, const char *file,

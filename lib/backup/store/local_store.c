@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "util/base/digest.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/files/atomic_file.h"
 #include "util/files/dir_iter.h"
 #include "util/files/file.h"
@@ -32,7 +32,7 @@ static int fd_of(const struct store *s)
 
 _Bool local_store_is_pin(const char *name)
 {
-	return name[0] == '.' && suffix_matches(name + 1, ".pin");
+	return name[0] == '.' && str_has_suffix(name + 1, ".pin");
 }
 
 /* Hidden files, such as pins and locks, may be removed only if they are

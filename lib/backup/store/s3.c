@@ -10,7 +10,7 @@
 #include "util/base/base64.h"
 #include "util/base/clock.h"
 #include "util/base/digest.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/base/wait.h"
 #include "util/files/file.h"
 #include "util/net/http.h"
@@ -41,8 +41,8 @@ struct s3 {
 static _Bool uses_virtual_host(const char *endpoint, const char *bucket)
 {
 	return strchr(bucket, '.') == NULL &&
-	       (suffix_matches(endpoint, ".amazonaws.com") ||
-	        suffix_matches(endpoint, ".aliyuncs.com"));
+	       (str_has_suffix(endpoint, ".amazonaws.com") ||
+	        str_has_suffix(endpoint, ".aliyuncs.com"));
 }
 
 static int check_bucket(const char *name, struct err *e)

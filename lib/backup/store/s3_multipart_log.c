@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "util/base/digest.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/files/dir_iter.h"
 #include "util/files/file.h"
 
@@ -117,7 +117,7 @@ void s3_multipart_log_end(const char *dir, const char *store,
 	if (dir_iter_open(&all, fd, &ignored) == 0) {
 		while ((name = dir_iter_next(&all)) != NULL)
 			if (strncmp(name, PREFIX, strlen(PREFIX)) == 0 &&
-			    suffix_matches(name, SUFFIX))
+			    str_has_suffix(name, SUFFIX))
 				abort_if_stale(fd, name, store, end, arg);
 		(void)!dir_iter_close(&all, 0, &ignored);
 	}

@@ -9,7 +9,7 @@
 #include "backup/store/s3_get.h"
 #include "backup/store/s3_list.h"
 #include "util/base/array.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 
 #define FIRST ".first"
 
@@ -72,7 +72,7 @@ void s3_segments_name(struct store_list *l)
 		size_t len = strlen(it->name + 1);
 
 		if (it->name[0] != '.' || len <= strlen(FIRST) ||
-		    !suffix_matches(it->name, FIRST))
+		    !str_has_suffix(it->name, FIRST))
 			continue;
 		(void)memmove(it->name, it->name + 1, len);
 		it->name[len - strlen(FIRST)] = '\0';

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "util/base/array.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/files/tempfile.h"
 
@@ -30,7 +30,7 @@ static int by_name(const void *a, const void *b)
 
 _Bool store_is_sidecar(const char *name, char of[STORE_NAME_MAX + 1])
 {
-	if (name[0] != '.' || !suffix_matches(name + 1, SUFFIX))
+	if (name[0] != '.' || !str_has_suffix(name + 1, SUFFIX))
 		return 0;
 	if (of != NULL)
 		(void)snprintf(of, STORE_NAME_MAX + 1, "%.*s",

@@ -10,23 +10,16 @@
 #include "backup/store/s3_store.h"
 #include "backup/store/sftp_store.h"
 #include "util/base/env.h"
+#include "util/base/str.h"
 
 #define S3 "s3://"
 #define SSH "ssh://"
 
-/* Return the text after the prefix, or NULL if it does not match. */
-static const char *skip_prefix(const char *text, const char *prefix)
-{
-	size_t n = strlen(prefix);
-
-	return strncmp(text, prefix, n) == 0 ? text + n : NULL;
-}
-
 static const char *skip_ssh(const char *text)
 {
-	const char *at = skip_prefix(text, SSH);
+	const char *at = str_skip_prefix(text, SSH);
 
-	return at != NULL ? at : skip_prefix(text, "sftp://");
+	return at != NULL ? at : str_skip_prefix(text, "sftp://");
 }
 
 _Bool store_url_is_remote(const char *text)
@@ -36,7 +29,7 @@ _Bool store_url_is_remote(const char *text)
 
 _Bool store_url_is_bucket(const char *text)
 {
-	return skip_prefix(text, S3) != NULL;
+	return str_has_prefix(text, S3);
 }
 
 static const char *value_or_env(const char *text, const char *first,
@@ -56,7 +49,7 @@ _Bool store_url_lacks_tls(const char *text, const char *endpoint)
 {
 	endpoint = find_endpoint(endpoint);
 	return store_url_is_bucket(text) && endpoint != NULL &&
-	       skip_prefix(endpoint, "http://") != NULL;
+	       str_has_prefix(endpoint, "http://");
 }
 
 static int open_bucket(struct store **out, const struct store_url *a,
@@ -161,7 +154,7 @@ static _Bool has_dots(const char *path)
 
 int store_url_check(const char *text, struct err *e)
 {
-	const char *bucket = skip_prefix(text, S3);
+	const char *bucket = str_skip_prefix(text, S3);
 
 	if (bucket != NULL && (bucket[0] == '\0' || bucket[0] == '/'))
 		return err_set(e, ERR_USAGE, "'%.200s' has no bucket; expected "
@@ -184,7 +177,7 @@ int store_url_open(struct store **out, const struct store_url *a,
 
 	if (store_url_check(a->at, e) < 0)
 		return -1;
-	if (skip_prefix(a->at, S3) != NULL)
+	if (str_has_prefix(a->at, S3))
 		return open_bucket(out, a, stop, e);
 	if (host != NULL)
 		return open_ssh(out, host, stop, e);

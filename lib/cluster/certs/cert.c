@@ -8,7 +8,7 @@
 
 #include "cluster/certs/cert_pem.h"
 #include "cluster/config/config.h"
-#include "util/base/strsplit.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/net/pem.h"
 
@@ -93,7 +93,7 @@ static _Bool add_groups(X509_NAME *n, const char *groups)
 	char group[128];
 	size_t len;
 
-	while (strsplit_next(&at, ",", &one, &len)) {
+	while (str_list_next(&at, ",", &one, &len)) {
 		if (len >= sizeof(group))
 			return 0;
 		(void)snprintf(group, sizeof(group), "%.*s", (int)len, one);

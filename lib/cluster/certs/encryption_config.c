@@ -8,7 +8,7 @@
 #include "cluster/certs/secret_decrypt.h"
 #include "cluster/certs/state.h"
 #include "util/base/base64.h"
-#include "util/base/strtrunc.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/formats/yaml.h"
 
@@ -28,9 +28,9 @@ static int take_key(struct encryption_config *x, const char *provider,
 	if (x->count == ENCRYPTION_CONFIG_KEYS)
 		return err_set(e, ERR_LIMIT, "the encryption configuration has "
 		               "too many keys");
-	strtrunc_copy(k->provider, sizeof(k->provider), provider,
+	str_copy_upto(k->provider, sizeof(k->provider), provider,
 	              strlen(provider));
-	strtrunc_copy(k->name, sizeof(k->name), text_of(n, "name"),
+	str_copy_upto(k->name, sizeof(k->name), text_of(n, "name"),
 	              strlen(text_of(n, "name")));
 	/* A YAML block scalar ends with a newline. */
 	if (!base64_decode(secret, strcspn(secret, "=\r\n"), k->key,
@@ -166,7 +166,7 @@ int encryption_config_decrypt(const struct encryption_config *x,
 			return err_set(e, ERR_REFUSED,
 			               "unknown encryption format");
 	}
-	strtrunc_copy(provider, sizeof(provider), part[2],
+	str_copy_upto(provider, sizeof(provider), part[2],
 	              (size_t)(part[3] - part[2]) - 1);
 	if (strcmp(provider, "kms") == 0)
 		return err_set(e, ERR_REFUSED, "only the cluster's KMS "
@@ -191,7 +191,7 @@ int encryption_config_decrypt(const struct encryption_config *x,
 		return err_set(e, ERR_REFUSED, "the key '%s' of %s does not "
 		               "decrypt it: the secret differs, or the value "
 		               "is damaged", tried, provider);
-	strtrunc_copy(name, sizeof(name), part[4],
+	str_copy_upto(name, sizeof(name), part[4],
 	              guess_name_len(part[4], end));
 	return err_set(e, ERR_REFUSED, "it is encrypted with the key '%s' of "
 	               "%s; use --encryption-config with a file that has this "

@@ -7,7 +7,7 @@
 
 #include "util/base/array.h"
 #include "util/base/base64.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 
 enum { ENCODED_MAX = 2 * STATE_FILES_BYTES };
@@ -116,7 +116,7 @@ int state_files_read_header(struct state_file *f, const struct json *j,
 	    read_access(json_member(j, "directory"), &f->directory, e) < 0)
 		return -1;
 	if (f->path[0] != '/' || strstr(f->path, "/../") != NULL ||
-	    suffix_matches(f->path, "/.."))
+	    str_has_suffix(f->path, "/.."))
 		return err_set(e, ERR_CORRUPT, "invalid path");
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
 		if (json_is_text(j, "kind", kinds[i]))

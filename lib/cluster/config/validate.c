@@ -16,7 +16,7 @@
 #include "cluster/config/validate_removed_features.h"
 #include "cluster/config/validate_security.h"
 #include "util/age/age_key.h"
-#include "util/base/strsplit.h"
+#include "util/base/str.h"
 #include "util/base/units.h"
 #include "util/base/wait.h"
 
@@ -86,7 +86,7 @@ static void check_enums(const struct validator *j)
 	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
 		const char *word = config_text(j->c, known[i].path);
 
-		if (word[0] != '\0' && !strsplit_has(known[i].words, " ", word))
+		if (word[0] != '\0' && !str_list_has(known[i].words, " ", word))
 			report(j, known[i].level, known[i].path,
 			       "invalid value '%.60s': expected one of: %s",
 			       word, known[i].words);

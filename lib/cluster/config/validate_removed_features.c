@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "cluster/config/version.h"
-#include "util/base/strsplit.h"
+#include "util/base/str.h"
 
 struct removed {
 	unsigned since;                 /* Kubernetes minor version */
@@ -64,7 +64,7 @@ static unsigned find(const struct removed *all, size_t count, const char *of,
 {
 	for (size_t i = 0; i < count; i++)
 		if ((all[i].of == NULL || strcmp(all[i].of, of) == 0) &&
-		    strsplit_has(all[i].names, " ", name))
+		    str_list_has(all[i].names, " ", name))
 			return all[i].since;
 	return 0;
 }

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "util/base/base64.h"
-#include "util/base/strtrunc.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/formats/jsonout.h"
 
@@ -20,7 +20,7 @@ static void registry_of(const char *image, char *out, size_t size)
 			n = strlen(image);
 		}
 	}
-	strtrunc_copy(out, size, image, n);
+	str_copy_upto(out, size, image, n);
 }
 
 static const char *text(const struct yaml_node *map, const char *key)

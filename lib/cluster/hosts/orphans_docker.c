@@ -13,15 +13,11 @@
 
 #include "cluster/hosts/reporter.h"
 #include "util/base/clock.h"
+#include "util/base/str.h"
 
 /* A short helper is removed within seconds of its creation or exit.  Older
  * releases ran drills without a lease, and one of those may take hours. */
 enum { IDLE_MAX_S = 600, UNLEASED_DRILL_MAX_S = 6 * 3600 };
-
-static _Bool starts_with(const char *text, const char *prefix)
-{
-	return strncmp(text, prefix, strlen(prefix)) == 0;
-}
 
 static _Bool lease_exists(const struct json *all, const char *lease)
 {
@@ -35,7 +31,7 @@ static _Bool lease_exists(const struct json *all, const char *lease)
 static _Bool is_lock_holders(const char *name)
 {
 	return strcmp(name, HELPER_NAME) == 0 ||
-	       starts_with(name, HELPER_EXCLUSIVE);
+	       str_has_prefix(name, HELPER_EXCLUSIVE);
 }
 
 /* The age at which a container without a lease is an orphan; 0 for never. */
@@ -45,8 +41,8 @@ static int64_t max_age_s(const struct json *container)
 
 	if (strcmp(name, "lifeboat-drill") == 0)
 		return UNLEASED_DRILL_MAX_S;
-	if ((starts_with(name, HELPER_SHARED) ||
-	     starts_with(name, LEASE_PREFIX)) &&
+	if ((str_has_prefix(name, HELPER_SHARED) ||
+	     str_has_prefix(name, LEASE_PREFIX)) &&
 	    !json_is_text(container, "State", "running"))
 		return IDLE_MAX_S;
 	return 0;

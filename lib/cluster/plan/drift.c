@@ -8,6 +8,7 @@
 #include "cluster/plan/drift_change.h"
 #include "cluster/plan/drift_normalize.h"
 #include "util/base/array.h"
+#include "util/base/str.h"
 
 static const char peer_urls[] = "--initial-advertise-peer-urls=";
 
@@ -210,13 +211,6 @@ static void compare_kubeadm(const struct desired_container *d,
 
 /* ---- leftover RKE containers ---- */
 
-static _Bool is_one_of(const char *name, const char *const *list)
-{
-	while (*list != NULL && strcmp(*list, name) != 0)
-		list++;
-	return *list != NULL;
-}
-
 /* Return the reason to remove a container, or NULL if it is not one of
  * RKE's. */
 static const char *why_remove(const char *name, _Bool runs)
@@ -238,12 +232,12 @@ static const char *why_remove(const char *name, _Bool runs)
 		"rke-bundle-cert", "rke-selinux-checker", "kube-cleaner", NULL,
 	};
 
-	if (is_one_of(name, parts))
+	if (str_is_one_of(name, parts))
 		return "cluster.yml does not need it on this node";
-	if (is_one_of(name, helpers))
+	if (str_is_one_of(name, helpers))
 		return runs ? "a running RKE helper: 'rke' may be in progress"
 		            : "a leftover RKE helper";
-	if (strncmp(name, "old-", 4) == 0 && is_one_of(name + 4, parts))
+	if (strncmp(name, "old-", 4) == 0 && str_is_one_of(name + 4, parts))
 		return "an old container from an interrupted RKE update";
 	return NULL;
 }

@@ -10,7 +10,7 @@
 #include "cluster/plan/drift.h"
 #include "cluster/plan/kubeadm_patch.h"
 #include "cluster/plan/kubeadm_proxy.h"
-#include "util/base/strsplit.h"
+#include "util/base/str.h"
 #include "util/formats/yamlout.h"
 
 static void put_given(struct jsonout *o, const char *key, const char *value)
@@ -34,7 +34,7 @@ static void begin(const struct kubeadm_config *t, struct jsonout *o,
 static _Bool is_per_node(const char *flag, const char *name)
 {
 	return drift_is_for_first_start(flag) ||
-	       strsplit_has("name advertise-address advertise-client-urls "
+	       str_list_has("name advertise-address advertise-client-urls "
 	                    "listen-client-urls listen-peer-urls", " ", name);
 }
 

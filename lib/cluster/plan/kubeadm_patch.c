@@ -7,8 +7,7 @@
 #include <string.h>
 
 #include "util/base/crc32c.h"
-#include "util/base/strsplit.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/formats/jsonout.h"
 
 _Bool kubeadm_patch_has_lists(const struct k8s_release *k)
@@ -37,7 +36,7 @@ void kubeadm_patch_volume(const char *bind, struct kubeadm_patch_volume *out)
 	options = to + strcspn(to, ":");
 	(void)snprintf(out->to, sizeof(out->to), "%.*s", (int)(options - to),
 	               to);
-	out->read_only = strsplit_has(options, ":,", "ro");
+	out->read_only = str_list_has(options, ":,", "ro");
 	/* Keep the end of a long path, which is the more distinctive part. */
 	to = out->to + (strlen(out->to) > 63 ? strlen(out->to) - 63 : 0);
 	for (; *to != '\0'; to++)
@@ -135,7 +134,7 @@ static void put_value(struct jsonout *o, const char *value)
 	size_t n = strlen(KUBEADM_PATCH_FIELD);
 
 	if (strncmp(value, KUBEADM_PATCH_FIELD, n) != 0 ||
-	    !suffix_matches(value + n, ")")) {
+	    !str_has_suffix(value + n, ")")) {
 		jsonout_str(o, "value", value);
 		return;
 	}

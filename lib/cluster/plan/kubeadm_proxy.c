@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "cluster/config/yaml_json.h"
-#include "util/base/strsplit.h"
+#include "util/base/str.h"
 
 enum form { TEXT, NUMBER, SWITCH, LIST, GATES, HEALTH, METRICS };
 
@@ -81,7 +81,7 @@ static void put_items(struct jsonout *o, const struct row *r, const char *value)
 	size_t len;
 
 	(r->form == LIST ? jsonout_list : jsonout_object)(o, r->key);
-	while (strsplit_next(&value, ",", &item, &len)) {
+	while (str_list_next(&value, ",", &item, &len)) {
 		size_t n = strcspn(item, "=,");
 
 		(void)snprintf(name, sizeof(name), "%.*s", (int)n, item);

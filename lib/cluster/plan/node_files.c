@@ -13,7 +13,7 @@
 #include "cluster/plan/node_files_render.h"
 #include "cluster/plan/node_files_s3.h"
 #include "util/base/array.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 
 #define DIRECTORY "/etc/kubernetes/"
@@ -202,14 +202,14 @@ _Bool node_files_stale(const struct node_files *f, const char *path)
 static _Bool is_kubeconfig(const char *path)
 {
 	return strncmp(path, KUBECONFIG, strlen(KUBECONFIG)) == 0 &&
-	       suffix_matches(path, ".yaml");
+	       str_has_suffix(path, ".yaml");
 }
 
 static _Bool is_pem(const char *path)
 {
 	return strncmp(path, DESIRED_SSL "kube-",
 	               strlen(DESIRED_SSL "kube-")) == 0 &&
-	       suffix_matches(path, ".pem");
+	       str_has_suffix(path, ".pem");
 }
 
 _Bool node_files_stale_rke(const struct node_files *f, const char *path)

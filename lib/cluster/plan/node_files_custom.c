@@ -9,8 +9,7 @@
 #include "cluster/plan/kubeadm_patch.h"
 #include "cluster/plan/node_files.h"
 #include "cluster/plan/node_files_kubeadm.h"
-#include "util/base/strsplit.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 
 /* ---- the request ---- */
@@ -25,8 +24,8 @@ struct builder {
 /* The component writes these; they are not configuration. */
 static _Bool is_output(const char *flag)
 {
-	return suffix_matches(flag, "-dir") || suffix_matches(flag, "_DIR") ||
-	       strsplit_has("--audit-log-path --log-file --log-outputs "
+	return str_has_suffix(flag, "-dir") || str_has_suffix(flag, "_DIR") ||
+	       str_list_has("--audit-log-path --log-file --log-outputs "
 	                    "--write-config-to", " ", flag);
 }
 
@@ -62,7 +61,7 @@ static void add_settings(struct builder *b, const struct strvec *settings)
 		               word);
 		if (*at++ == '\0' || *at != '/')
 			continue;
-		while (strsplit_next(&at, ",:", &item, &len)) {
+		while (str_list_next(&at, ",:", &item, &len)) {
 			(void)snprintf(inside, sizeof(inside), "%.*s", (int)len,
 			               item);
 			add_path(b, flag, inside);

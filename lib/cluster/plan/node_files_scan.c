@@ -11,8 +11,7 @@
 #include "cluster/config/kubeadm.h"
 #include "cluster/plan/kubeadm_patch.h"
 #include "util/base/array.h"
-#include "util/base/strsplit.h"
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/files/rooted.h"
 
@@ -56,7 +55,7 @@ static _Bool is_below_any(const char *path, const char *directories)
 	const char *item;
 	size_t len;
 
-	while (strsplit_next(&directories, " ", &item, &len))
+	while (str_list_next(&directories, " ", &item, &len))
 		if (is_below(path, item, len))
 			return 1;
 	return 0;
@@ -121,7 +120,7 @@ static _Bool is_excluded(const struct scanner *s, const char *path)
 static _Bool is_config_directory(const char *path)
 {
 	return strncmp(path, "/etc/", 5) == 0 &&
-	       !strsplit_has("/etc/kubernetes /etc/ssl", " ", path) &&
+	       !str_list_has("/etc/kubernetes /etc/ssl", " ", path) &&
 	       !is_below_any(path, "/etc/ca-certificates /etc/pki "
 	                     "/etc/ssl/certs " MANIFESTS " " KUBEADM_DIR
 	                     "tmp");
@@ -201,8 +200,8 @@ void node_files_scan_clear(struct node_files_scan *s)
  * and scheduler configurations. */
 static _Bool is_path_key(const char *key)
 {
-	return suffix_matches(key, "File") ||
-	       strsplit_has("caBundle certificate-authority client-certificate "
+	return str_has_suffix(key, "File") ||
+	       str_list_has("caBundle certificate-authority client-certificate "
 	                    "client-key clientCert clientKey kubeconfig path",
 	                    " ", key);
 }
@@ -511,8 +510,8 @@ static const char *parse(const struct scanner *s, const struct reference *r,
 		return NULL;
 	if (yaml_parse_loose(out, r->path, text->data, text->len,
 	                     &(struct yaml_notes){ .tell = NULL }, &why) < 0)
-		return manifest || suffix_matches(r->path, ".yaml") ||
-		       suffix_matches(r->path, ".yml")
+		return manifest || str_has_suffix(r->path, ".yaml") ||
+		       str_has_suffix(r->path, ".yml")
 		       ? "is invalid YAML, so files that it names are not saved"
 		       : NULL;
 	if (!manifest || s->all_pods || !desired_is_component(config_text_in(
@@ -600,14 +599,6 @@ static int scan_mounts(struct scanner *s, struct err *e)
 	return 0;
 }
 
-/* Return the text after the prefix, or NULL if it does not match. */
-static const char *after(const char *word, const char *prefix)
-{
-	size_t n = strlen(prefix);
-
-	return strncmp(word, prefix, n) == 0 ? word + n : NULL;
-}
-
 static int scan_path(struct scanner *s, const char *path, struct err *e)
 {
 	const struct reference r = {
@@ -621,18 +612,18 @@ static int scan_word(struct scanner *s, const char *word, struct err *e)
 {
 	const char *value;
 
-	if ((value = after(word, NODE_FILES_SCAN_FILE)) != NULL)
+	if ((value = str_skip_prefix(word, NODE_FILES_SCAN_FILE)) != NULL)
 		return scan_flag(s, value, e);
 	if (strcmp(word, NODE_FILES_SCAN_MOUNTS) == 0)
 		return scan_mounts(s, e);
-	if ((value = after(word, NODE_FILES_SCAN_PATH)) != NULL)
+	if ((value = str_skip_prefix(word, NODE_FILES_SCAN_PATH)) != NULL)
 		return scan_path(s, value, e);
 	s->all_pods = strcmp(word, NODE_FILES_SCAN_ALL_PODS) == 0;
 	if (s->all_pods || strcmp(word, NODE_FILES_SCAN_PODS) == 0)
 		return scan_pods(s, e);
-	if ((value = after(word, NODE_FILES_SCAN_SKIP)) != NULL)
+	if ((value = str_skip_prefix(word, NODE_FILES_SCAN_SKIP)) != NULL)
 		strvec_add(&s->skip, "%s", value);
-	else if ((value = after(word, NODE_FILES_SCAN_BIND)) != NULL)
+	else if ((value = str_skip_prefix(word, NODE_FILES_SCAN_BIND)) != NULL)
 		strvec_add(&s->binds, "%s", value);
 	else if (strcmp(word, NODE_FILES_SCAN_CONTAINER) == 0)
 		strvec_clear(&s->binds);

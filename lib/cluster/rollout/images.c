@@ -11,7 +11,7 @@
 #include "cluster/config/kubeadm.h"
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/plan/desired.h"
-#include "util/base/strsplit.h"
+#include "util/base/str.h"
 #include "util/pack/tarball.h"
 
 /* ---- reading archives ---- */
@@ -210,7 +210,7 @@ int images_for_pods(struct fleet_host *h, struct images *im,
 		const char *image = all->list[i];
 
 		if (!docker && (missing.data == NULL ||
-		                !strsplit_has(missing.data, "\n", image)))
+		                !str_list_has(missing.data, "\n", image)))
 			continue;
 		rc = images_one(h, im, image, out_sent, e);
 		if (rc < 0 || docker)

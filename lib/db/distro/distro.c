@@ -9,7 +9,7 @@
 #include "db/distro/launch_read.h"
 #include "db/etcd/etcd_endpoints.h"
 #include "util/base/env.h"
-#include "util/base/strsplit.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/files/rooted.h"
 
@@ -369,7 +369,7 @@ static _Bool choose_url(struct candidate *c, const char *name, _Bool loopback)
 	char url[DISTRO_TEXT];
 	size_t len;
 
-	while (strsplit_next(&list, ",", &item, &len)) {
+	while (str_list_next(&list, ",", &item, &len)) {
 		(void)snprintf(url, sizeof(url), "%.*s", (int)len, item);
 		if (strncmp(url, "http", 4) != 0 ||
 		    (loopback && !etcd_endpoints_is_loopback(url)) ||

@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "util/base/str.h"
+
 #define BLANKS " \t\r\n"
 #define NAME_CHARS \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
@@ -14,14 +16,6 @@ enum { NAME_MAX_LEN = 200 };
 static const char *text_of(const struct buf *b)
 {
 	return b->data == NULL ? "" : b->data;
-}
-
-/* Return the text after the prefix, or NULL if it does not match. */
-static const char *after(const char *text, const char *prefix)
-{
-	size_t n = strlen(prefix);
-
-	return strncmp(text, prefix, n) == 0 ? text + n : NULL;
 }
 
 /* ---- words ---- */
@@ -115,7 +109,7 @@ static _Bool next_line(const char **text, struct buf *line)
 	_Bool more = 1;
 
 	buf_clear(line);
-	if (after(at, "\xef\xbb\xbf") != NULL)
+	if (str_skip_prefix(at, "\xef\xbb\xbf") != NULL)
 		at += 3;
 	while (more && *(at += strspn(at, BLANKS)) != '\0') {
 		size_t whole = strcspn(at, "\n"), len = whole;
@@ -166,7 +160,8 @@ void launch_add_env_file(struct launch *l, const char *text)
 	struct buf line = BUF_INIT(LAUNCH_TEXT_MAX);
 
 	while (next_line(&text, &line)) {
-		const char *exported = after(text_of(&line), "export ");
+		const char *exported = str_skip_prefix(text_of(&line),
+		                                       "export ");
 
 		l->too_long |= line.failed;
 		launch_add_variable(l, exported != NULL ? exported
@@ -246,7 +241,7 @@ const char *launch_flag(const struct launch *l, const char *name)
 	for (size_t i = l->args.count; i-- > 0; ) {
 		const char *word = l->args.list[i];
 		size_t dashes = strspn(word, "-");
-		const char *rest = after(word + dashes, name);
+		const char *rest = str_skip_prefix(word + dashes, name);
 
 		if (dashes == 0 || rest == NULL)
 			continue;
@@ -270,7 +265,7 @@ const char *launch_setting(const struct launch *l, const char *name)
 		*c = (char)(*c == '-' ? '_' : toupper((unsigned char)*c));
 	/* A script may export the variable just before it starts etcd. */
 	for (size_t i = l->args.count; i-- > 0; ) {
-		value = after(l->args.list[i], variable);
+		value = str_skip_prefix(l->args.list[i], variable);
 		if (value != NULL && *value == '=')
 			return value + 1;
 	}

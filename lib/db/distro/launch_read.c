@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/base/wait.h"
 #include "util/files/file.h"
 #include "util/files/rooted.h"
@@ -70,7 +70,7 @@ static int list_files(const char *root, const char *directory,
 		return errno == ENOENT || errno == ENOTDIR ? 0
 		       : err_sys(e, "cannot list '%s'", local);
 	for (int i = 0; i < count; i++) {
-		if (suffix_matches(names[i]->d_name, suffix))
+		if (str_has_suffix(names[i]->d_name, suffix))
 			strvec_add(out, "%s/%s", directory, names[i]->d_name);
 		free(names[i]);
 	}

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "db/etcd/rpc.pb-c.h"
-#include "util/base/strsplit.h"
+#include "util/base/str.h"
 #include "util/base/strvec.h"
 
 static void free_strings(char **list)
@@ -127,7 +127,7 @@ int etcd_cluster_add(struct etcd_client *c, const char *peer_urls,
 	size_t len;
 	int rc = 0;
 
-	while (strsplit_next(&peer_urls, ",", &url, &len))
+	while (str_list_next(&peer_urls, ",", &url, &len))
 		strvec_add(&urls, "%.*s", (int)len, url);
 	m.n_peer_urls = urls.count;
 	m.peer_urls = urls.list;

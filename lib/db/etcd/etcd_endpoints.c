@@ -8,7 +8,7 @@
 #include <strings.h>
 
 #include "db/etcd/etcd_client.h"
-#include "util/base/strsplit.h"
+#include "util/base/str.h"
 #include "util/base/utf8.h"
 
 #define PORT "2379"
@@ -198,7 +198,7 @@ int etcd_endpoints_parse(const char *list, _Bool tls,
 	const char *at = list == NULL ? "" : list, *from;
 	size_t count = 0, len;
 
-	while (strsplit_next(&at, ",; \t\r\n", &from, &len)) {
+	while (str_list_next(&at, ",; \t\r\n", &from, &len)) {
 		if (len >= sizeof(item))
 			return err_set(e, ERR_USAGE, "an endpoint is longer "
 			               "than %zu bytes", sizeof(item) - 1);

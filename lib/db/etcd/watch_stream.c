@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "db/mvcc/record.h"
-#include "util/base/strtrunc.h"
+#include "util/base/str.h"
 #include "util/formats/protobuf.h"
 
 /* Fields of etcd's WatchResponse, ResponseHeader and Event. */
@@ -147,7 +147,7 @@ static int take_field(struct watch_stream *s, const struct protobuf_field *f,
 		s->compacted = f->varint;
 		return 0;
 	case FIELD_REASON:
-		strtrunc_copy(s->reason, sizeof(s->reason), f->data, f->len);
+		str_copy_upto(s->reason, sizeof(s->reason), f->data, f->len);
 		return 0;
 	case FIELD_FRAGMENT:
 		s->fragment = f->varint != 0;

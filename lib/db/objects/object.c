@@ -6,7 +6,7 @@
 
 #include "db/objects/json_peek.h"
 #include "util/base/clock.h"
-#include "util/base/strtrunc.h"
+#include "util/base/str.h"
 #include "util/formats/protobuf.h"
 
 static const char magic[] = { 'k', '8', 's', '\0' };
@@ -19,10 +19,10 @@ static void read_type(struct object *o, const struct protobuf_field *type)
 
 	while (protobuf_next(&f, &at, type->data + type->len))
 		if (f.type == PROTOBUF_BYTES && f.number == 1)
-			strtrunc_copy(o->api_version, sizeof(o->api_version),
+			str_copy_upto(o->api_version, sizeof(o->api_version),
 			              f.data, f.len);
 		else if (f.type == PROTOBUF_BYTES && f.number == 2)
-			strtrunc_copy(o->kind, sizeof(o->kind), f.data, f.len);
+			str_copy_upto(o->kind, sizeof(o->kind), f.data, f.len);
 }
 
 /* Parse the runtime.Unknown envelope: the type, then the object's bytes. */
@@ -82,7 +82,7 @@ static void read_meta(struct object_meta *out,
 		const unsigned char *in = f.data;
 
 		if (f.type == PROTOBUF_BYTES && f.number == 5)
-			strtrunc_copy(out->uid, sizeof(out->uid), f.data,
+			str_copy_upto(out->uid, sizeof(out->uid), f.data,
 			              f.len);
 		out->ending |= f.type == PROTOBUF_BYTES && f.number == 9 &&
 		               f.len > 0;

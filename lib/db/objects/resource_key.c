@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "util/base/strtrunc.h"
+#include "util/base/str.h"
 
 /* ---- keys ---- */
 
@@ -28,7 +28,7 @@ static _Bool part(const char **at, const char *end, char *out, size_t size)
 		return 0;
 	slash = memchr(*at, '/', (size_t)(end - *at));
 	n = (size_t)((slash == NULL ? end : slash) - *at);
-	strtrunc_copy(out, size, *at, n);
+	str_copy_upto(out, size, *at, n);
 	*at += n + 1;
 	return n > 0 && n < size;
 }
@@ -85,7 +85,7 @@ static _Bool split_key(struct resource_key *out, const void *key, size_t len)
 	at++;
 	if (!part(&at, end, first, sizeof(first)))
 		return 0;
-	strtrunc_copy(out->resource, sizeof(out->resource), first,
+	str_copy_upto(out->resource, sizeof(out->resource), first,
 	              strlen(first));
 	/* Keys of non-core API groups start with the group. */
 	if (strchr(first, '.') != NULL || strcmp(first, "services") == 0) {
@@ -104,7 +104,7 @@ static _Bool split_key(struct resource_key *out, const void *key, size_t len)
 	if (memchr(at, '/', (size_t)(end - at)) != NULL &&
 	    !part(&at, end, out->space, sizeof(out->space)))
 		return 0;
-	strtrunc_copy(out->name, sizeof(out->name), at, (size_t)(end - at));
+	str_copy_upto(out->name, sizeof(out->name), at, (size_t)(end - at));
 	return out->name[0] != '\0';
 }
 

@@ -9,7 +9,7 @@
 #include "db/raft/peer_url.h"
 #include "util/base/bytes.h"
 #include "util/base/digest.h"
-#include "util/base/strsplit.h"
+#include "util/base/str.h"
 #include "util/base/utf8.h"
 
 /* ---- parsing ---- */
@@ -203,7 +203,7 @@ static int parse(struct initial_cluster *m, const char *text, struct err *e)
 
 	if (strlen(text) > INITIAL_CLUSTER_TEXT_MAX / 2)
 		return err_set(e, ERR_USAGE, "the value is too long");
-	while (strsplit_next(&text, ",", &item, &len))
+	while (str_list_next(&text, ",", &item, &len))
 		if (add_pair(m, item, len, e) < 0)
 			return -1;
 	if (m->n == 0)
@@ -239,7 +239,7 @@ static int compare_urls(const struct initial_cluster_one *one, const char *text,
 	size_t len;
 
 	(void)memcpy(given.name, one->name, sizeof(given.name));
-	while (strsplit_next(&text, ",", &item, &len))
+	while (str_list_next(&text, ",", &item, &len))
 		if (add_url(&given, item, len, e) < 0)
 			return err_wrap(e, "advertised peer URLs");
 	sort_urls(&given);

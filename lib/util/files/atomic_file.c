@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/files/fs_compat.h"
 
 /* Start write-back after this many bytes, so that the final fsync is short and
@@ -136,5 +136,5 @@ int atomic_file_save(const char *path, const struct buf *text, mode_t mode,
 
 _Bool atomic_file_is_leftover(const char *name)
 {
-	return name[0] == '.' && suffix_matches(name + 1, ".part");
+	return name[0] == '.' && str_has_suffix(name + 1, ".part");
 }

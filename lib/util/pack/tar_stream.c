@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "util/base/suffix.h"
+#include "util/base/str.h"
 #include "util/pack/tarball.h"
 
 static int open_next(struct tar_stream *t, struct err *e)
@@ -20,7 +20,7 @@ static int open_next(struct tar_stream *t, struct err *e)
 	t->fd = open(*t->paths, O_RDONLY | O_CLOEXEC);
 	if (t->fd < 0 || fstat(t->fd, &st) < 0)
 		return err_sys(e, "cannot open '%s'", *t->paths);
-	if (suffix_matches(*t->names, "/"))
+	if (str_has_suffix(*t->names, "/"))
 		p.mode = S_IFDIR | S_ISVTX | 0777;
 	t->left = p.size = (uint64_t)st.st_size;
 	t->padding = (TARBALL_BLOCK - p.size % TARBALL_BLOCK) % TARBALL_BLOCK;

@@ -1,4 +1,4 @@
-/* strsplit_test.c - tests list splitting. */
+/* str_test.c - tests list splitting. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -6,7 +6,7 @@
 #include <cmocka.h>
 
 #include "util/base/buf.h"
-#include "util/base/strsplit.h"
+#include "util/base/str.h"
 
 static void items_are_trimmed(void **state)
 {
@@ -27,7 +27,7 @@ static void items_are_trimmed(void **state)
 		size_t len;
 
 		buf_puts(&seen, "");
-		while (strsplit_next(&at, cases[i][1], &item, &len))
+		while (str_list_next(&at, cases[i][1], &item, &len))
 			buf_printf(&seen, "<%.*s>", (int)len, item);
 		assert_string_equal(seen.data, cases[i][2]);
 		buf_close(&seen);
@@ -37,10 +37,10 @@ static void items_are_trimmed(void **state)
 static void matches_whole_items_only(void **state)
 {
 	(void)state;
-	assert_true(strsplit_has("canal, calico", ",", "calico"));
-	assert_false(strsplit_has("canal, calico", ",", "cal"));
-	assert_false(strsplit_has("canal", ",", "canal2"));
-	assert_false(strsplit_has("", ",", ""));
+	assert_true(str_list_has("canal, calico", ",", "calico"));
+	assert_false(str_list_has("canal, calico", ",", "cal"));
+	assert_false(str_list_has("canal", ",", "canal2"));
+	assert_false(str_list_has("", ",", ""));
 }
 
 int main(void)
