@@ -14,13 +14,6 @@
 
 #define FIELD_PATH "valueFrom.fieldRef.fieldPath"
 
-static const char *text_at(const struct json *j, const char *path)
-{
-	const char *text = json_text(json_find(j, path));
-
-	return text == NULL ? "" : text;
-}
-
 /* Find the component's pod on `node`, or on any node if that is NULL. */
 static const struct json *find_pod(const struct adopt_api *a, const char *name,
                                    const char *node)
@@ -30,9 +23,9 @@ static const struct json *find_pod(const struct adopt_api *a, const char *name,
 	for (size_t i = 0; i < json_count(all); i++) {
 		const struct json *pod = json_item(all, i);
 
-		if (strcmp(text_at(pod, "metadata.labels.component"), name) == 0
-		    && (node == NULL ||
-		        strcmp(text_at(pod, "spec.nodeName"), node) == 0))
+		if (json_is_text(pod, "metadata.labels.component", name) &&
+		    (node == NULL ||
+		        strcmp(json_text_at(pod, "spec.nodeName"), node) == 0))
 			return pod;
 	}
 	return NULL;
@@ -44,7 +37,7 @@ static const char *flag_of(const struct json *pod, const char *start)
 	const struct json *all = json_find(pod, "spec.containers[0].command");
 
 	for (size_t i = 0; i < json_count(all); i++) {
-		const char *word = text_at(json_item(all, i), "");
+		const char *word = json_text_at(json_item(all, i), "");
 
 		if (strncmp(word, start, strlen(start)) == 0)
 			return word + strlen(start);
@@ -65,9 +58,9 @@ static const char *address_of(const struct json *node)
 	const struct json *all = json_find(node, "status.addresses");
 
 	for (size_t i = 0; i < json_count(all); i++)
-		if (strcmp(text_at(json_item(all, i), "type"),
+		if (strcmp(json_text_at(json_item(all, i), "type"),
 		           "InternalIP") == 0)
-			return text_at(json_item(all, i), "address");
+			return json_text_at(json_item(all, i), "address");
 	return "";
 }
 
@@ -87,7 +80,7 @@ static _Bool has_control_taint(const struct json *node)
 static int put_node(const struct adopt_api *a, const struct json *node,
                     const char *user, struct jsonout *o, struct err *e)
 {
-	const char *name = text_at(node, "metadata.name");
+	const char *name = json_text_at(node, "metadata.name");
 	const struct json *api = find_pod(a, "kube-apiserver", name);
 	const char *address = flag_of(api, "--advertise-address=");
 
@@ -144,7 +137,7 @@ static void put_flags(const struct json *pod, const char *component,
 	char name[160], last[160] = "";
 
 	for (size_t i = 1; i < json_count(all); i++) {
-		const char *word = text_at(json_item(all, i), "");
+		const char *word = json_text_at(json_item(all, i), "");
 		size_t n = strcspn(word, "=");
 
 		if (word[n] != '=' || n < 3)
@@ -173,8 +166,9 @@ static const char *dir_of(const struct json *pod, const char *volume)
 	const struct json *all = json_find(pod, "spec.volumes");
 
 	for (size_t i = 0; i < json_count(all); i++)
-		if (strcmp(text_at(json_item(all, i), "name"), volume) == 0)
-			return text_at(json_item(all, i), "hostPath.path");
+		if (strcmp(json_text_at(json_item(all, i), "name"),
+		           volume) == 0)
+			return json_text_at(json_item(all, i), "hostPath.path");
 	return "";
 }
 
@@ -187,7 +181,7 @@ static void put_binds(const struct json *pod, struct jsonout *o)
 	jsonout_list(o, "extra_binds");
 	for (size_t i = 0; i < json_count(all); i++) {
 		const struct json *m = json_item(all, i);
-		const char *name = text_at(m, "name");
+		const char *name = json_text_at(m, "name");
 		_Bool ro = 0;
 
 		/* The API server has validated the type. */
@@ -200,7 +194,8 @@ static void put_binds(const struct json *pod, struct jsonout *o)
 			    "kubeconfig",
 			    " ", name))
 			jsonout_fmt(o, NULL, "%s:%s%s", dir_of(pod, name),
-			            text_at(m, "mountPath"), ro ? ":ro" : "");
+			            json_text_at(m, "mountPath"),
+			            ro ? ":ro" : "");
 	}
 	jsonout_end(o);
 }
@@ -225,14 +220,15 @@ static void put_defaults(const struct json *pod, const char *component,
 
 static void put_variable(const struct json *variable, struct jsonout *o)
 {
-	const char *name = text_at(variable, "name");
-	const char *field = text_at(variable, FIELD_PATH);
+	const char *name = json_text_at(variable, "name");
+	const char *field = json_text_at(variable, FIELD_PATH);
 
 	if (field[0] != '\0')
 		jsonout_fmt(o, NULL, "%s=" KUBEADM_PATCH_FIELD "%s)", name,
 		            field);
 	else
-		jsonout_fmt(o, NULL, "%s=%s", name, text_at(variable, "value"));
+		jsonout_fmt(o, NULL, "%s=%s", name,
+		            json_text_at(variable, "value"));
 }
 
 /* The caller may add more keys, and must close the map. */
@@ -387,7 +383,7 @@ static int check_container(const struct json *container, struct err *e)
 		return err_set(e, ERR_REFUSED, "'args' is not supported: move "
 		               "the flags to 'command'");
 	for (size_t i = 1; i < json_count(words); i++) {
-		const char *word = text_at(json_item(words, i), "");
+		const char *word = json_text_at(json_item(words, i), "");
 
 		if (strncmp(word, "--", 2) != 0 || strchr(word, '=') == NULL)
 			return err_set(e, ERR_REFUSED, "argument '%.*s' is not "
@@ -402,7 +398,7 @@ static int check_container(const struct json *container, struct err *e)
 			return err_set(e, ERR_REFUSED, "variable %.100s: only "
 			               "'fieldRef' is supported in "
 			               "'valueFrom'; give it a fixed value",
-			               text_at(v, "name"));
+			               json_text_at(v, "name"));
 	}
 	return 0;
 }
@@ -416,7 +412,7 @@ static int check_pods(const struct adopt_api *a, struct err *e)
 		if (check_container(json_find(pod, "spec.containers[0]"),
 		                    e) < 0)
 			return err_wrap(e, "static pod %.100s",
-			                text_at(pod, "metadata.name"));
+			                json_text_at(pod, "metadata.name"));
 	}
 	return 0;
 }
@@ -426,7 +422,8 @@ static int check(const struct adopt_api *a, struct version *out, struct err *e)
 	const struct json *api = find_pod(a, "kube-apiserver", NULL);
 	const char *port = flag_of(api, "--secure-port=");
 
-	if (!version_of_image(text_at(api, "spec.containers[0].image"), out))
+	if (!version_of_image(json_text_at(api, "spec.containers[0].image"),
+	                      out))
 		return err_set(e, ERR_REFUSED, "cannot determine the "
 		               "Kubernetes version from the API server pods");
 	if (out->minor < KUBEADM_OLDEST)
@@ -458,8 +455,8 @@ static int put_all(const struct adopt_api *a, const char *user,
 			return -1;
 	jsonout_end(o);
 	jsonout_object(o, "system_images");
-	jsonout_str(o, "etcd", text_at(find_pod(a, "etcd", NULL),
-	                               "spec.containers[0].image"));
+	jsonout_str(o, "etcd", json_text_at(find_pod(a, "etcd", NULL),
+	                                    "spec.containers[0].image"));
 	jsonout_end(o);
 	/* Leave the existing addons alone. */
 	jsonout_raw(o, "network", "{\"plugin\":\"none\"}");
@@ -480,7 +477,7 @@ int adopt_file_print(const struct adopt_api *a, const char *user,
 	struct jsonout o = JSONOUT_INIT(&text, 0);
 	struct json *j = NULL;
 	int rc = put_all(a, user, &o, e) < 0 || buf_check(&text, e) < 0 ? -1
-	         : json_parse(&j, text.data, text.len, text.max, e);
+	         : json_parse_buf(&j, &text, e);
 
 	if (rc == 0) {
 		yamlout_json(out, j, NULL);

@@ -58,8 +58,7 @@ static void read_saved(struct fleet_host *h, const struct buf *output,
 	struct err why = ERR_INIT;
 	struct json *m = NULL;
 
-	if (json_parse(&m, output->data == NULL ? "" : output->data,
-	               output->len, output->max, &why) == 0 &&
+	if (json_parse_buf(&m, output, &why) == 0 &&
 	    json_get_str(m, "name", &out->name, &why) == 0 &&
 	    json_get_str(m, "verdict", &out->verdict, &why) == 0 &&
 	    json_get_u64(m, "database.revision", &out->revision, &why) == 0) {

@@ -70,8 +70,7 @@ static int find_traces(struct recovery *r, struct fleet_host *h, struct err *e)
 	int rc = recovery_swap(r, h, "list", "-", &output, e);
 
 	if (rc == 0)
-		rc = json_parse(&j, output.data == NULL ? "" : output.data,
-		                output.len, output.max, e);
+		rc = json_parse_buf(&j, &output, e);
 	for (size_t i = 0; rc == 0 && i < json_count(j); i++) {
 		const char *id = NULL, *phase = NULL;
 

@@ -144,7 +144,7 @@ static void print_members(const struct db_check *im)
 
 	buf_puts(&text, im->members.len == 0 ? "{" : im->members.data);
 	buf_puts(&text, "}");
-	if (json_parse(&all, text.data, text.len, text.max, &ignored) == 0)
+	if (json_parse_buf(&all, &text, &ignored) == 0)
 		while (json_each(all, &it, &m) != NULL) {
 			const char *name = json_text(json_member(m, "name"));
 

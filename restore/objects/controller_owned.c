@@ -7,13 +7,6 @@
 
 #include "util/base/str.h"
 
-static const char *text(const struct json *j, const char *path)
-{
-	const char *found = json_text(json_find(j, path));
-
-	return found == NULL ? "" : found;
-}
-
 static const char *label(const struct json *j, const char *key)
 {
 	const char *found = json_text(json_member(
@@ -66,8 +59,7 @@ static _Bool is_token_of_controller(const struct resource_key *n,
 		annotation(j, "kubernetes.io/service-account.name");
 	const size_t len = strlen(account);
 
-	return strcmp(text(j, "type"),
-	              "kubernetes.io/service-account-token") == 0 &&
+	return json_is_text(j, "type", "kubernetes.io/service-account-token") &&
 	       strncmp(n->name, account, len) == 0 &&
 	       strncmp(n->name + len, "-token-", 7) == 0 &&
 	       strlen(n->name + len + 7) == 5 &&
@@ -162,7 +154,7 @@ static _Bool is_created_once(const struct resource_key *n,
 	return (strcmp(n->resource, "secrets") == 0 ||
 	        strcmp(n->resource, "persistentvolumes") == 0 ||
 	        strcmp(n->resource, "persistentvolumeclaims") == 0) &&
-	       strcmp(text(owner, "kind"), "Pod") != 0;
+	       !json_is_text(owner, "kind", "Pod");
 }
 
 /* ---- finished objects ---- */
@@ -170,18 +162,18 @@ static _Bool is_created_once(const struct resource_key *n,
 static _Bool has_finished(const struct resource_key *n, const struct json *j)
 {
 	const struct json *all = json_find(j, "status.conditions");
-	const char *phase = text(j, "status.phase");
+	const char *phase = json_text_at(j, "status.phase");
 
 	if (strcmp(n->resource, "pods") == 0)
 		return strcmp(phase, "Succeeded") == 0 ||
 		       strcmp(phase, "Failed") == 0;
 	for (size_t i = 0; strcmp(n->resource, "jobs") == 0 &&
 	     i < json_count(all); i++) {
-		const char *type = text(json_item(all, i), "type");
+		const char *type = json_text_at(json_item(all, i), "type");
 
 		if ((strcmp(type, "Complete") == 0 ||
 		     strcmp(type, "Failed") == 0) &&
-		    strcmp(text(json_item(all, i), "status"), "True") == 0)
+		    json_is_text(json_item(all, i), "status", "True"))
 			return 1;
 	}
 	return 0;
@@ -198,7 +190,8 @@ int controller_owned_look(struct deleted_objects *m, const struct record *r,
 	if (m->pick.name != NULL)       /* requested by name */
 		return 0;
 	if (owner != NULL && !is_created_once(n, owner) &&
-	    deleted_objects_returns(m, text(owner, "uid"), &returns, e) < 0)
+	    deleted_objects_returns(m, json_text_at(owner, "uid"), &returns,
+	                            e) < 0)
 		return -1;
 	if (returns || is_system_managed(m, r, n, j))
 		*out = CONTROLLER_OWNED_BY_CLUSTER;

@@ -4,13 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-static const char *text_at(const struct json *j, const char *path)
-{
-	const char *text = json_text(json_find(j, path));
-
-	return text != NULL ? text : "";
-}
-
 static _Bool deletes_disk(const struct json *volume)
 {
 	return json_is_text(volume, "spec.persistentVolumeReclaimPolicy",
@@ -73,8 +66,8 @@ static int read_binding(struct deleted_objects *m,
 	char rest[700];
 
 	(void)snprintf(rest, sizeof(rest), "persistentvolumeclaims/%s/%s",
-	               text_at(volume->json, "spec.claimRef.namespace"),
-	               text_at(volume->json, "spec.claimRef.name"));
+	               json_text_at(volume->json, "spec.claimRef.namespace"),
+	               json_text_at(volume->json, "spec.claimRef.name"));
 	if (live_objects_describe(&m->now, &volume->at, &b->volume, e) < 0 ||
 	    describe(m, volume, rest, &b->claim, e) < 0)
 		return -1;
@@ -111,8 +104,8 @@ int volumes_plan_volume(struct deleted_objects *m,
 	if (out->omit) {
 		undelete_hints_deleted_disk(
 			t, name,
-			text_at(volume->json, "spec.claimRef.namespace"),
-			text_at(volume->json, "spec.claimRef.name"));
+			json_text_at(volume->json, "spec.claimRef.namespace"),
+			json_text_at(volume->json, "spec.claimRef.name"));
 		return 0;
 	}
 	if (is_at_risk(m, volume, &b))

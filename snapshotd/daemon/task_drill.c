@@ -33,7 +33,7 @@ static void read_record(struct daemon *d)
 	               d->settings->dir);
 	*m = (struct metrics_drill){ .at = 0 };
 	if (file_read(path, &text, &ignored) == 0 &&
-	    json_parse(&j, text.data, text.len, text.max, &ignored) == 0 &&
+	    json_parse_buf(&j, &text, &ignored) == 0 &&
 	    json_get_i64(j, "at", &m->at, &ignored) == 0 &&
 	    json_get_bool(j, "ok", &m->ok, &ignored) == 0 &&
 	    json_get_i64(j, "tookMs", &m->took_ms, &ignored) == 0 &&

@@ -62,8 +62,7 @@ int timeline_state_read(const char *dir, struct timeline_state *out,
 	int rc = file_read(path_in(dir, path), &text, &why);
 
 	if (rc == 0)
-		rc = json_parse(&j, text.data == NULL ? "" : text.data,
-		                text.len, text.max, &why);
+		rc = json_parse_buf(&j, &text, &why);
 	if (rc == 0)
 		rc = parse(j, &s, &why);
 	json_free(j);

@@ -190,8 +190,7 @@ static int read_keys(struct buf *response, struct buf *out, struct err *e)
 {
 	const char *access, *secret, *token;
 	struct json *j = NULL;
-	int rc = json_parse(&j, response->data, response->len, response->max,
-	                    e);
+	int rc = json_parse_buf(&j, response, e);
 
 	if (rc == 0 && (json_get_str(j, "AccessKeyId", &access, e) < 0 ||
 	                json_get_str(j, "SecretAccessKey", &secret, e) < 0 ||

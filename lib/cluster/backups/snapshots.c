@@ -34,27 +34,20 @@ static int list_host(struct fleet_host *h, void *arg, struct err *e)
 	return agent_ask(h, &o, &s->of[h->number], e);
 }
 
-static const char *text_of(const struct json *j, const char *key)
-{
-	const char *text = json_text(json_member(j, key));
-
-	return text == NULL ? "" : text;
-}
-
 static int read_one(struct snapshots_one *out, const struct json *j,
                     struct err *e)
 {
 	uint64_t hash = 0;
 
-	out->name = text_of(j, "file");
-	out->state = text_of(j, json_member(j, "verdict") != NULL ? "verdict"
-	                     : "kind");
-	out->note = text_of(j, "note");
-	out->spared = text_of(j, "spared");
-	out->exemption = text_of(j, "retentionExemption");
+	out->name = json_text_at(j, "file");
+	out->state = json_text_at(j, json_member(j, "verdict") != NULL
+	                          ? "verdict" : "kind");
+	out->note = json_text_at(j, "note");
+	out->spared = json_text_at(j, "spared");
+	out->exemption = json_text_at(j, "retentionExemption");
 	if (out->exemption[0] == '\0')
 		out->exemption = out->spared;
-	if (clock_parse(text_of(j, "taken"), &out->taken, e) < 0 ||
+	if (clock_parse(json_text_at(j, "taken"), &out->taken, e) < 0 ||
 	    json_opt_u64(j, "revision", &out->revision, e) < 0 ||
 	    json_opt_u64(j, "bytes", &out->bytes, e) < 0 ||
 	    json_opt_hex(j, "clusterId", &out->cluster_id, e) < 0 ||
@@ -70,10 +63,10 @@ static int read_one(struct snapshots_one *out, const struct json *j,
 	out->taken /= CLOCK_NS;
 	out->hash = (uint32_t)hash;
 	out->history = recency_history(out->cluster_id, out->restored);
-	out->node = text_of(j, "node");
-	out->origin = timeline_origin_parse(text_of(j, "timelineOrigin"));
+	out->node = json_text_at(j, "node");
+	out->origin = timeline_origin_parse(json_text_at(j, "timelineOrigin"));
 	/* Old snapshots have none. */
-	(void)timeline_parse(text_of(j, "nodeTimeline"), &out->timeline);
+	(void)timeline_parse(json_text_at(j, "nodeTimeline"), &out->timeline);
 	return 0;
 }
 

@@ -62,7 +62,7 @@ static int print_written(const struct yaml_node *root, struct buf *out,
 	yaml_json_print(root, &all);
 	rc = buf_check(&all, e);
 	if (rc == 0)
-		rc = json_parse(&j, all.data, all.len, all.max, e);
+		rc = json_parse_buf(&j, &all, e);
 	if (rc == 0)
 		yamlout_json(out, j, object_is_server_field);
 	json_free(j);

@@ -73,7 +73,7 @@ static int finish(const struct docker *d, struct docker_call *c,
 		return status_error(d, c, response, e);
 	if (c->out == NULL)
 		return 0;
-	if (json_parse(c->out, response->data == NULL ? "" : response->data,
+	if (json_parse(c->out, response->data,
 	               response->len, DOCKER_ANSWER_MAX, e) < 0)
 		return docker_bad_response(d, e);
 	return 0;

@@ -55,8 +55,7 @@ int agent_ask(struct fleet_host *h, const struct agent *o,
 	struct buf output = BUF_INIT(ANSWER_MAX);
 	int rc = agent_run(h, o, &output, e);
 
-	if (rc == 0 && json_parse(out, output.data == NULL ? "" : output.data,
-	                          output.len, output.max, e) < 0)
+	if (rc == 0 && json_parse_buf(out, &output, e) < 0)
 		rc = agent_bad_response(h, e);
 	buf_close(&output);
 	return rc;

@@ -205,7 +205,7 @@ static int run(const struct fleet_host *h, struct http *http,
 		rc = status_error(name, c, response, e);
 	if (rc == 0 && c->out != NULL)
 		rc = json_parse(c->out,
-		                response->data == NULL ? "" : response->data,
+		                response->data,
 		                response->len, RESPONSE_MAX, e);
 	buf_close(&own);
 	return rc;

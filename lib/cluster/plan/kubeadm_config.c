@@ -257,7 +257,7 @@ int kubeadm_config_print(const struct kubeadm_config *t, struct buf *out,
 
 		rc = parts[i](t, &o, e) < 0 ? -1 : buf_check(&text, e);
 		if (rc == 0 && text.len > 0)
-			rc = json_parse(&j, text.data, text.len, text.max, e);
+			rc = json_parse_buf(&j, &text, e);
 		if (j != NULL) {
 			buf_puts(out, i > 0 ? "---\n" : "");
 			yamlout_json(out, j, NULL);

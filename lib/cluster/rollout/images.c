@@ -47,7 +47,7 @@ static int read_names(struct tarball_in *t, struct strvec *names, struct err *e)
 	if (rc == 0)
 		rc = buf_check(&text, e);
 	if (rc == 0)
-		rc = json_parse(&j, text.data == NULL ? "" : text.data,
+		rc = json_parse(&j, text.data,
 		                text.len, BUF_MAX_TEXT, e);
 	for (size_t i = 0; rc == 0 && i < json_count(j); i++) {
 		tags = json_member(json_item(j, i), "RepoTags");

@@ -94,6 +94,11 @@ int json_parse(struct json **out, const char *text, size_t len, size_t max,
 	                                  &je), &je, e);
 }
 
+int json_parse_buf(struct json **out, const struct buf *text, struct err *e)
+{
+	return json_parse(out, text->data, text->len, text->max, e);
+}
+
 /* Copy the text, appending ".0" to each integer that exceeds 64 bits, so that
  * Jansson parses it as a real number. */
 static void widen_numbers(const char *text, size_t len, struct buf *out)
@@ -193,6 +198,13 @@ _Bool json_is_text(const struct json *j, const char *path, const char *text)
 	const char *has = json_text(json_find(j, path));
 
 	return has != NULL && strcmp(has, text) == 0;
+}
+
+const char *json_text_at(const struct json *j, const char *path)
+{
+	const char *text = json_text(json_find(j, path));
+
+	return text == NULL ? "" : text;
 }
 
 size_t json_text_len(const struct json *j)

@@ -25,6 +25,9 @@ enum { JSON_DEPTH_MAX = 64 };
  * which may be secret. */
 int json_parse(struct json **out, const char *text, size_t len, size_t max,
                struct err *e) MUST_USE;
+/* Parse the contents of a buffer, within its own size limit. */
+int json_parse_buf(struct json **out, const struct buf *text,
+                   struct err *e) MUST_USE;
 /* Parse JSON as stored by Kubernetes. Strings may contain NUL, so use
  * json_text_len() for their length. Integers beyond 64 bits become
  * floating-point numbers, as they do in the API server. */
@@ -46,6 +49,8 @@ const char *json_each(const struct json *j, void **it,
                       const struct json **value);
 /* The text of a string, NULL when `j` is NULL or not a string. */
 const char *json_text(const struct json *j);
+/* The text of the string at `path`, or "" if there is none. */
+const char *json_text_at(const struct json *j, const char *path);
 /* Return the length of a string in bytes, or 0 for other types. */
 size_t json_text_len(const struct json *j);
 /* Return whether the value at `path` is the string `text`. */
