@@ -5,20 +5,7 @@
 
 #include "backup/snapshot/sidecar.h"
 #include "backup/store/local_store.h"
-#include "util/base/wait.h"
 #include "util/files/lock.h"
-
-/* The daemon holds this lock while it prunes snapshots. */
-static int wait_for_lock(struct lock *l, const char *dir, struct err *e)
-{
-	struct wait w = wait_begin(WAIT_SIDECAR_LOCK);
-	int rc;
-
-	while ((rc = lock_take(l, dir, SIDECAR_LOCK, e)) < 0 &&
-	       e->kind == ERR_BUSY && wait_more(&w))
-		;
-	return rc;
-}
 
 int cmd_mark_run(int argc, char **argv, struct err *e)
 {
@@ -34,7 +21,7 @@ int cmd_mark_run(int argc, char **argv, struct err *e)
 		               "name and an optional failure reason");
 	if (argc == 3)
 		(void)snprintf(f.text, sizeof(f.text), "%s", argv[2]);
-	rc = wait_for_lock(&lock, argv[0], e);
+	rc = sidecar_lock(&lock, argv[0], NULL, e);
 	if (rc == 0)
 		rc = local_store_open(&s, argv[0], e);
 	if (rc == 0)

@@ -250,20 +250,6 @@ static int follow(struct capture *f, struct err *e)
 
 /* ---- the process ---- */
 
-/* The capture process of a killed daemon may still be writing its last
- * section. */
-static int wait_for_lock(struct capture *f, struct err *e)
-{
-	struct wait w = wait_begin(WAIT_FOLLOW);
-	int rc;
-
-	while ((rc = lock_take(&f->lock, f->task->settings->dir,
-	                       REPOSITORY_CHANGES, e)) < 0 &&
-	       e->kind == ERR_BUSY && settings_stop == 0 && wait_more(&w))
-		continue;
-	return rc;
-}
-
 static int open_all(struct capture *f, struct buf *password, char node[256],
                     struct err *e)
 {
@@ -279,7 +265,10 @@ static int open_all(struct capture *f, struct buf *password, char node[256],
 	if (f->dir < 0)
 		return err_sys(e, "cannot open directory '%s'", s->dir);
 	f->baseline = backlog_load_baseline(f->dir);
-	if (wait_for_lock(f, e) < 0)
+	/* The capture process of a killed daemon may still be writing its last
+	 * section. */
+	if (lock_wait(&f->lock, s->dir, REPOSITORY_CHANGES, WAIT_FOLLOW,
+	              &settings_stop, e) < 0)
 		return -1;
 	backlog_save_baseline(&f->lock, f->baseline);
 	f->recorder.o.dir = f->dir;

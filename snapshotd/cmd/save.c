@@ -108,14 +108,6 @@ static void warn_about_copies(const struct settings *s)
 
 /* ---- the snapshot ---- */
 
-static void on_progress(void *arg, uint64_t done, uint64_t total)
-{
-	struct progress *p = arg;
-
-	p->total_bytes = total;
-	progress_add(p, done - p->done_bytes);
-}
-
 static void report_warnings(const struct manifest *m)
 {
 	char label[ETCD_CLUSTER_LABEL];
@@ -191,7 +183,7 @@ static int save(struct settings *s, const char *password, struct take_result *r,
 	discovery_report(s);
 	settings_take(s, settings_node(s, node), password, &o);
 	progress_start(&bar, 2, "save", 0, 0);
-	o.progress = on_progress;
+	o.progress = progress_report;
 	o.arg = &bar;
 	rc = repository_save(s, &o, r, e);
 	progress_end(&bar);

@@ -6,7 +6,6 @@
 
 #include "snapshotd/conf/settings.h"
 #include "util/base/digest.h"
-#include "util/base/wait.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
 #include "util/files/lock.h"
@@ -160,14 +159,11 @@ static int store(const char *dir, const struct timeline_state *s, struct err *e)
 int timeline_state_replace(const char *dir, struct timeline_id seen,
                            struct timeline_state *s, struct err *e)
 {
-	struct wait w = wait_begin(WAIT_SIDECAR_LOCK);
 	struct lock lock = LOCK_INIT;
 	struct timeline_state current;
-	int rc;
+	int rc = lock_wait(&lock, dir, LOCK_NAME, WAIT_SIDECAR_LOCK,
+	                   &settings_stop, e);
 
-	while ((rc = lock_take(&lock, dir, LOCK_NAME, e)) < 0 &&
-	       e->kind == ERR_BUSY && settings_stop == 0 && wait_more(&w))
-		continue;
 	if (rc == 0)
 		rc = timeline_state_read(dir, &current, e);
 	if (rc == 0 && timeline_is_same(current.id, seen)) {

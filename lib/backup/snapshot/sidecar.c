@@ -7,7 +7,6 @@
 #include <unistd.h>
 
 #include "util/base/clock.h"
-#include "util/base/wait.h"
 #include "util/files/file.h"
 #include "util/formats/json.h"
 #include "util/formats/jsonout.h"
@@ -176,14 +175,7 @@ enum verdict sidecar_judge(const struct sidecar *r, enum verdict written,
 int sidecar_lock(struct lock *l, const char *dir,
                  const volatile sig_atomic_t *stop, struct err *e)
 {
-	struct wait w = wait_begin(WAIT_SIDECAR_LOCK);
-	int rc;
-
-	while ((rc = lock_take(l, dir, SIDECAR_LOCK, e)) < 0 &&
-	       e->kind == ERR_BUSY && (stop == NULL || *stop == 0) &&
-	       wait_more(&w))
-		continue;
-	return rc;
+	return lock_wait(l, dir, SIDECAR_LOCK, WAIT_SIDECAR_LOCK, stop, e);
 }
 
 static void print_finding(struct jsonout *o, const char *key,

@@ -6,14 +6,6 @@
 #include "util/base/escape.h"
 #include "util/base/progress.h"
 
-static void on_progress(void *arg, uint64_t done, uint64_t total)
-{
-	struct progress *p = arg;
-
-	p->total_bytes = total;
-	progress_add(p, done - p->done_bytes);
-}
-
 int verify_print_progress(int fd, const struct verify_options *o,
                           struct verify_report *out, struct err *e)
 {
@@ -21,7 +13,7 @@ int verify_print_progress(int fd, const struct verify_options *o,
 	struct verify_options with = *o;
 	int rc;
 
-	with.progress = on_progress;
+	with.progress = progress_report;
 	with.arg = &bar;
 	progress_start_brief(&bar, 2, "verify", 0, 0);
 	rc = verify_file(fd, &with, out, e);

@@ -206,6 +206,14 @@ void progress_add(struct progress *p, uint64_t bytes)
 	(void)pthread_mutex_unlock(&lock);
 }
 
+void progress_report(void *p, uint64_t done, uint64_t total)
+{
+	struct progress *bar = p;
+
+	bar->total_bytes = total;
+	progress_add(bar, done - bar->done_bytes);
+}
+
 void progress_hide(struct progress *p, _Bool hidden)
 {
 	(void)pthread_mutex_lock(&lock);

@@ -35,6 +35,8 @@ void progress_start_brief(struct progress *p, int fd, const char *label,
 void progress_expect(struct progress *p, uint64_t bytes);
 /* Add `bytes` to the amount completed. */
 void progress_add(struct progress *p, uint64_t bytes);
+/* Set both amounts, in the form of a callback; `p` is the struct progress. */
+void progress_report(void *p, uint64_t done, uint64_t total);
 /* Hide or show the bar. A hidden bar keeps counting, so a thread can continue
  * to work while results are printed. */
 void progress_hide(struct progress *p, _Bool hidden);

@@ -133,6 +133,19 @@ int lock_take(struct lock *l, const char *dir, const char *name,
 	return 0;
 }
 
+int lock_wait(struct lock *l, const char *dir, const char *name,
+              enum wait_limit limit, const volatile sig_atomic_t *stop,
+              struct err *e)
+{
+	struct wait w = wait_begin(limit);
+
+	while (lock_take(l, dir, name, e) < 0)
+		if (e->kind != ERR_BUSY || (stop != NULL && *stop != 0) ||
+		    !wait_more(&w))
+			return -1;
+	return 0;
+}
+
 void lock_drop(struct lock *l)
 {
 	/* close() alone would not unlock while a child holds a copy. */

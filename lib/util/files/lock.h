@@ -12,7 +12,10 @@
 #ifndef FILES_LOCK_H
 #define FILES_LOCK_H
 
+#include <signal.h>
+
 #include "util/base/err.h"
+#include "util/base/wait.h"
 
 struct lock {
 	int fd, directory;              /* `directory`: the fallback, or -1 */
@@ -22,6 +25,11 @@ struct lock {
 /* Fails with ERR_BUSY, naming the holder and its start time, if the lock is
  * held. */
 int lock_take(struct lock *l, const char *dir, const char *name,
+              struct err *e) MUST_USE;
+/* Like lock_take(), but wait up to `limit` for the holder, or until `*stop` is
+ * set. `stop` may be NULL. */
+int lock_wait(struct lock *l, const char *dir, const char *name,
+              enum wait_limit limit, const volatile sig_atomic_t *stop,
               struct err *e) MUST_USE;
 /* Release the lock. Safe on a LOCK_INIT value. */
 void lock_drop(struct lock *l);
