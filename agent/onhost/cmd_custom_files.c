@@ -1,5 +1,5 @@
 /* cmd_custom_files.c - scan and restore custom files on the host. */
-#include "agent/onhost/cmd_custom_files.h"
+#include "agent/onhost/commands.h"
 
 #include <errno.h>
 #include <stdio.h>

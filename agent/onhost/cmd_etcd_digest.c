@@ -1,5 +1,5 @@
 /* cmd_etcd_digest.c - the "ask" command: print a digest of etcd's data. */
-#include "agent/onhost/cmd_etcd_digest.h"
+#include "agent/onhost/commands.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,5 @@
 /* cmd_facts.c - the "look" command: collect host facts for preflight checks. */
-#include "agent/onhost/cmd_facts.h"
+#include "agent/onhost/commands.h"
 
 #include <ctype.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* cmd_lock.c - the "hold" command, which runs in the cluster lock container. */
-#include "agent/onhost/cmd_lock.h"
+#include "agent/onhost/commands.h"
 
 #include <errno.h>
 #include <poll.h>

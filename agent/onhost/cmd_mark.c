@@ -1,5 +1,5 @@
 /* cmd_mark.c - the "remark" command: update a verification record. */
-#include "agent/onhost/cmd_mark.h"
+#include "agent/onhost/commands.h"
 
 #include <stdio.h>
 

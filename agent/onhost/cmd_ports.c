@@ -1,5 +1,5 @@
 /* cmd_ports.c - the "listen" and "reach" commands. */
-#include "agent/onhost/cmd_ports.h"
+#include "agent/onhost/commands.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -1,5 +1,5 @@
 /* cmd_recovery_points.c - the "way" command: find the files for a PITR. */
-#include "agent/onhost/cmd_recovery_points.h"
+#include "agent/onhost/commands.h"
 
 #include <stdlib.h>
 

@@ -1,5 +1,5 @@
 /* cmd_remove.c - the "clean" command: unmount and delete directories. */
-#include "agent/onhost/cmd_remove.h"
+#include "agent/onhost/commands.h"
 
 #include <errno.h>
 #include <mntent.h>

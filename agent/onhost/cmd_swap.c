@@ -1,5 +1,5 @@
 /* cmd_swap.c - the "swap" command and its subcommands. */
-#include "agent/onhost/cmd_swap.h"
+#include "agent/onhost/commands.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -3,17 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agent/onhost/cmd_custom_files.h"
-#include "agent/onhost/cmd_etcd_digest.h"
-#include "agent/onhost/cmd_facts.h"
 #include "agent/onhost/cmd_install.h"
 #include "agent/onhost/cmd_kubeadm.h"
-#include "agent/onhost/cmd_lock.h"
-#include "agent/onhost/cmd_mark.h"
-#include "agent/onhost/cmd_ports.h"
-#include "agent/onhost/cmd_recovery_points.h"
-#include "agent/onhost/cmd_remove.h"
-#include "agent/onhost/cmd_swap.h"
+#include "agent/onhost/commands.h"
 #include "agent/onhost/host_ns.h"
 
 int main(int argc, char **argv)

@@ -1,0 +1,64 @@
+/* commands.h - the subcommands of lifeboat-onhost. Those that also have
+ * helpers for other files are in cmd_install.h and cmd_kubeadm.h. */
+#ifndef AGENT_COMMANDS_H
+#define AGENT_COMMANDS_H
+
+#include "util/base/err.h"
+
+/* Handle the operator's own files on a control plane node.
+ * argv is one of the following.  Both print a JSON list.
+ *
+ *	scan WORD...    run a request of plan/node_files_scan.h
+ *	create DIRECTORY=MODE:UID:GID...
+ *	                create these directories, then the files below /stage
+ *	                and /pods, unless they exist; list the new files */
+int cmd_custom_files_run(int argc, char **argv, struct err *e) MUST_USE;
+
+/* Report the key count and hash of an etcd server.
+ * argv: the etcd URL and a revision. Prints the digest at that revision as
+ * JSON. */
+int cmd_etcd_digest_run(int argc, char **argv, struct err *e) MUST_USE;
+
+/* Print facts about the host as JSON.
+ * argv: the host's root directory, then the directories whose disks are
+ * checked, starting with the etcd data directory. */
+int cmd_facts_run(int argc, char **argv, struct err *e) MUST_USE;
+
+/* Keep a container running while its client is connected.
+ * Run until standard input is closed. A dot is written periodically, so that a
+ * dead connection is detected. */
+int cmd_lock_run(int argc, char **argv, struct err *e);
+
+/* Record the result of a drill for a snapshot on this host.
+ * argv: the directory, the file name, and the reason why etcd failed to start
+ * from the snapshot. Without a reason, the snapshot is recorded as intact. */
+int cmd_mark_run(int argc, char **argv, struct err *e) MUST_USE;
+
+/* Test TCP connectivity between hosts.
+ * argv: ports. Listens on those that are free, prints "ready", and accepts
+ * connections until it is killed or WAIT_PORTS expires. */
+int cmd_ports_listen(int argc, char **argv, struct err *e) MUST_USE;
+/* argv: "host port" pairs. Connects to all in parallel, and prints a line with
+ * the reason for each one that is unreachable. */
+int cmd_ports_reach(int argc, char **argv, struct err *e) MUST_USE;
+
+/* Find the snapshot and change log files that lead to a point in time.
+ * argv: the snapshot directory, then the time, revision, starting revision,
+ * cluster ID and timeline of a struct recovery_points_request. Prints the
+ * result of recovery_points_print_path(). */
+int cmd_recovery_points_run(int argc, char **argv, struct err *e) MUST_USE;
+
+/* Remove directories from the host.
+ * argv: an optional "--keep FILE", then host directories. Mounts under a
+ * directory are unmounted first, and their contents are kept. A directory whose
+ * name ends in "/" is only emptied. Requires the host's PID namespace. */
+int cmd_remove_run(int argc, char **argv, struct err *e) MUST_USE;
+
+/* Swap the directories of an etcd member during a restore.
+ * argv: a subcommand, a restore ID and the directories. "aside", "begin",
+ * "forth", "back", "end" and "drop" call the functions in dir_swap.h. Two take
+ * the ID "-": "clean" deletes the old data of finished restores and prints
+ * their IDs, and "list" prints all restores as JSON. */
+int cmd_swap_run(int argc, char **argv, struct err *e) MUST_USE;
+
+#endif
