@@ -7,30 +7,9 @@
 #include "cluster/config/reservations.h"
 #include "cluster/engine/component.h"
 #include "cluster/hosts/agent.h"
+#include "util/base/embed.h"
 
-/* A script for the host's shell. It also updates systemd, which would otherwise
- * restore the limits. It takes three arguments per cgroup: the name used in the
- * kubelet flag, the slice, and the slice's path. It handles cgroup v1 first,
- * then v2. */
-#define REMOVE_LIMITS \
-	"put() { [ ! -e \"$2\" ] || echo \"$1\" >\"$2\"; }\n" \
-	"cd /sys/fs/cgroup\n" \
-	"all='MemoryLimit=infinity CPUShares=1024'\n" \
-	"[ ! -e cgroup.controllers ] ||\n" \
-	"\tall='MemoryMax=infinity CPUWeight=100'\n" \
-	"while [ $# -gt 0 ]; do\n" \
-	"\tfor at in \"$1\" \"$3\"; do\n" \
-	"\t\tput -1 \"memory/$at/memory.limit_in_bytes\"\n" \
-	"\t\tput 1024 \"cpu/$at/cpu.shares\"\n" \
-	"\t\tput max \"pids/$at/pids.max\"\n" \
-	"\t\tput max \"./$at/memory.max\"\n" \
-	"\t\tput 100 \"./$at/cpu.weight\"\n" \
-	"\t\tput max \"./$at/pids.max\"\n" \
-	"\tdone\n" \
-	"\t[ ! -d /run/systemd/system ] || systemctl set-property \\\n" \
-	"\t\t--runtime \"$2\" $all TasksMax=infinity\n" \
-	"\tshift 3\n" \
-	"done\n"
+EMBED_FILE(remove_limits_script, "share/hosts/remove_limits.sh");
 
 /* Add the arguments for one cgroup. systemd maps "/a-b" to "a-b.slice", which
  * is nested in a.slice. */
@@ -95,8 +74,8 @@ static void remove_limits(const struct session *session, struct fleet_host *h,
 
 	reporter_change(&session->events, h->node->address, "control groups",
 	                "removing old limits");
-	if (agent_shell(h, REMOVE_LIMITS, (const char *const *)args->list,
-	                &why) < 0)
+	if (agent_shell(h, remove_limits_script,
+	                (const char *const *)args->list, &why) < 0)
 		reporter_warn(&session->events, h->node->address,
 		              "cannot remove the previous kubelet's limits; "
 		              "they apply until the host reboots: %.200s",

@@ -13,30 +13,10 @@
 #include "cluster/members/member.h"
 #include "cluster/session/file_sync.h"
 #include "cluster/session/ownership.h"
+#include "util/base/embed.h"
 #include "util/files/dir_swap.h"
 
-/* Remove the links, routes and iptables rules that kubelets, kube-proxy and pod
- * networks leave behind. Rules that jump to their chains go first, because a
- * referenced chain cannot be deleted. */
-#define CLEAN_NETWORK \
-	"pods=$1 own='\\(KUBE\\|CNI\\|cali\\|FLANNEL\\)-'\n" \
-	"ip -o link | sed -n 's/^[0-9]*: \\([^:@]*\\).*/\\1/p' |\n" \
-	"while read -r link; do case $link in\n" \
-	"cni0|flannel*|cali*|vxlan.calico|kube-ipvs0|kube-bridge)\n" \
-	"\tip link delete \"$link\" ;;\n" \
-	"esac; done\n" \
-	"ip route flush root \"$pods\"\n" \
-	"for table in filter nat mangle raw; do\n" \
-	"\tall=$(iptables-save -t $table) || continue\n" \
-	"\t{\n" \
-	"\t\techo \"*$table\"\n" \
-	"\t\techo \"$all\" | sed -n \"/^-A $own/d\n" \
-	"\t\t\t/ -j $own/s/^-A/-D/p; \\\\# $pods #s/^-A/-D/p\"\n" \
-	"\t\techo \"$all\" | sed -n \"s/^:\\($own[^ ]*\\).*/-F \\1/p\"\n" \
-	"\t\techo \"$all\" | sed -n \"s/^:\\($own[^ ]*\\).*/-X \\1/p\"\n" \
-	"\t\techo COMMIT\n" \
-	"\t} | iptables-restore -w --noflush\n" \
-	"done\n"
+EMBED_FILE(clean_network_script, "share/hosts/clean_network.sh");
 
 /* ---- containers ---- */
 
@@ -95,7 +75,7 @@ static int clean_network(struct fleet_host *h, const struct uninstall *c,
                          struct err *e)
 {
 	const char *args[] = {
-		"-c", CLEAN_NETWORK, "sh",
+		"-c", clean_network_script, "sh",
 		pod_network_cidr(&c->session->c), NULL,
 	};
 	const struct agent o = {
@@ -105,7 +85,7 @@ static int clean_network(struct fleet_host *h, const struct uninstall *c,
 	char id[IMAGE_STORE_ID];
 
 	if (h->engine == ENGINE_KUBEADM)
-		return agent_shell(h, CLEAN_NETWORK, args + 3, e);
+		return agent_shell(h, clean_network_script, args + 3, e);
 	if (h->images->find(h, o.image, id, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
 	return agent_run(h, &o, NULL, e);
