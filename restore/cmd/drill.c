@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup/snapshot/sidecar.h"
+#include "backup/snapshot/drill_failure.h"
 #include "cluster/backups/snapshots_mark.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/rollout/component_health.h"
@@ -30,15 +30,6 @@
  * one. */
 enum { TRIES = 6 };
 
-/* A snapshot that etcd could not start from. recovery_source() records
- * snapshots that fail verification itself. */
-struct bad {
-	size_t from;                    /* number of its host or store */
-	char name[STORE_NAME_MAX + 1];
-	char why[SIDECAR_TEXT_MAX + 1];
-	_Bool damaged;                  /* the file itself is corrupt */
-};
-
 struct drill {
 	struct recovery r;              /* only used to select the snapshot */
 	struct fleet_host *h;
@@ -50,7 +41,9 @@ struct drill {
 	uint64_t replayed;              /* revisions after the snapshot */
 	_Bool data_fault;               /* etcd exited because of its data */
 	unsigned failed;                /* newer snapshots that failed */
-	struct bad bad[TRIES];
+	/* recovery_source() itself records snapshots that fail verification. */
+	struct drill_failure bad[TRIES];
+	size_t bad_from[TRIES];         /* numbers of their hosts or stores */
 	unsigned bad_count;
 };
 
@@ -237,17 +230,6 @@ static int drill_one(struct drill *j, struct err *e)
 	return rc;
 }
 
-static void note_bad(struct drill *j, const struct err *why)
-{
-	struct bad *b = &j->bad[j->bad_count++];
-
-	b->from = j->r.from;
-	(void)strcpy(b->name, j->r.name);
-	(void)snprintf(b->why, sizeof(b->why), "%.*s",
-	               (int)strcspn(why->text, "\n"), why->text);
-	b->damaged = why->kind == ERR_CORRUPT;
-}
-
 /* Test the named snapshot. For "latest", try one after another until etcd
  * starts; a restore would use that snapshot. */
 static int drill_newest(struct drill *j, const char *name, struct err *e)
@@ -264,13 +246,14 @@ static int drill_newest(struct drill *j, const char *name, struct err *e)
 			return 0;
 		if (j->failed == 0)
 			*e = why;
-		/* Other failures, such as Docker errors, say nothing about the
-		 * snapshot. */
 		if (j->r.name[0] == '\0' ||
-		    (why.kind != ERR_CORRUPT && !j->data_fault))
+		    !drill_failure_is_blamed(&why, j->data_fault))
 			return -1;
-		if (chosen)
-			note_bad(j, &why);
+		if (chosen) {
+			j->bad_from[j->bad_count] = j->r.from;
+			drill_failure_set(&j->bad[j->bad_count++], j->r.name,
+			                  &why);
+		}
 		if (!any || ++j->failed == TRIES)
 			return -1;
 		reporter_warn(&j->r.session.events, j->r.name,
@@ -298,13 +281,12 @@ static int drill_changes(struct drill *j, struct err *e)
 	                "failed");
 }
 
-/* Record the failed snapshots on their hosts. If etcd started from another
- * snapshot, the host is not the cause of the failures. */
+/* Record the failed snapshots on their hosts. */
 static void record_results(struct drill *j, _Bool ok, const char *name)
 {
 	for (unsigned i = 0; i < j->bad_count; i++)
-		if (ok || j->bad[i].damaged)
-			snapshots_mark_drilled(&j->r.session, j->bad[i].from,
+		if (drill_failure_is_confirmed(&j->bad[i], ok))
+			snapshots_mark_drilled(&j->r.session, j->bad_from[i],
 			                       j->bad[i].name, j->bad[i].why);
 	/* The snapshot may have been marked as damaged before. */
 	if (ok && name != NULL && j->r.name[0] != '\0')

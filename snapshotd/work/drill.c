@@ -300,14 +300,6 @@ static int choose(const struct settings *s, const struct catalog *list,
 	                      s->dir, out, e);
 }
 
-/* Can the snapshot be the cause?  A full disk, a timeout or a killed process is
- * no evidence against it. */
-static _Bool is_blamed(const struct drill *w, const struct err *e)
-{
-	return e->kind == ERR_CORRUPT ||
-	       (w->bad_data && e->kind != ERR_STOPPED);
-}
-
 static _Bool has_space(const struct drill *w, const struct catalog_entry *en)
 {
 	struct statvfs fs;
@@ -365,25 +357,18 @@ static int try_all(struct drill *w, struct store *store,
 		return -1;
 	}
 	while (en != NULL && try_one(w, en, 0, &why) < 0) {
-		struct drill_bad *bad = &out->bad[out->bad_count];
-
 		if (out->bad_count == 0)
 			*e = why;
-		if (!is_blamed(w, &why))
+		if (!drill_failure_is_blamed(&why, w->bad_data))
 			return -1;
-		out->bad_count++;
-		(void)strcpy(bad->name, en->name);
-		(void)snprintf(bad->why, sizeof(bad->why), "%.*s",
-		               (int)strcspn(why.text, "\n"), why.text);
-		bad->damaged = why.kind == ERR_CORRUPT;
+		drill_failure_set(&out->bad[out->bad_count++], en->name, &why);
 		en = name == NULL && out->bad_count < DRILL_TRIES
 		     ? catalog_newest(list, CATALOG_CONFIRMED, en) : NULL;
 	}
 	return en != NULL ? 0 : -1;
 }
 
-/* Mark the failed snapshots as damaged. If etcd started from another snapshot,
- * etcd itself was not the cause. */
+/* Mark the failed snapshots as damaged. */
 static void record_results(struct drill *w, struct store *store)
 {
 	struct sidecar_finding f = {
@@ -392,10 +377,10 @@ static void record_results(struct drill *w, struct store *store)
 	struct err e = ERR_INIT;
 
 	for (size_t i = 0; i < w->out->bad_count; i++) {
-		const struct drill_bad *bad = &w->out->bad[i];
+		const struct drill_failure *bad = &w->out->bad[i];
 
 		(void)strcpy(f.text, bad->why);
-		if ((w->out->ok || bad->damaged) &&
+		if (drill_failure_is_confirmed(bad, w->out->ok) &&
 		    repository_record(w->s, store, bad->name, &f, &e) < 0)
 			(void)snapshotd_fail(&e);
 	}

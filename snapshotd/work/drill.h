@@ -3,24 +3,17 @@
 #ifndef SNAPSHOTD_DRILL_H
 #define SNAPSHOTD_DRILL_H
 
-#include "backup/snapshot/sidecar.h"
-#include "backup/store/store.h"
+#include "backup/snapshot/drill_failure.h"
 #include "snapshotd/conf/settings.h"
 #include "util/base/progress.h"
 
 enum { DRILL_TRIES = 3 };               /* snapshots tried before giving up */
 
-struct drill_bad {
-	char name[STORE_NAME_MAX + 1];
-	char why[SIDECAR_TEXT_MAX + 1];
-	_Bool damaged;                  /* corrupt, regardless of etcd */
-};
-
 struct drill_result {
 	_Bool ok;
 	struct err err;                 /* the first error, unless `ok` */
 	/* Newer snapshots from which etcd did not start. */
-	struct drill_bad bad[DRILL_TRIES];
+	struct drill_failure bad[DRILL_TRIES];
 	size_t bad_count;
 	char name[STORE_NAME_MAX + 1];  /* of the snapshot */
 	char version[32];               /* of etcd */
