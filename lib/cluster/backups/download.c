@@ -70,34 +70,19 @@ static int pull(void *arg, const void **out_data, size_t *out_len,
 
 static int unpack(struct transfer *f, struct err *e)
 {
-	struct tarball_in *t;
 	const void *data;
-	uint64_t size = 0;
 	size_t len;
-	struct tar_entry p;
-	_Bool found = 0;
-	int rc;
+	_Bool found;
 
-	if (tarball_in_stream(&t, pull, f, e) < 0)
+	if (tarball_read_one(pull, f, f->d->write, f->d->arg, &found, e) < 0)
 		return -1;
-	rc = tarball_in_next(t, &p, &found, e);
-	if (rc == 0 && !found)
-		rc = err_set(e, ERR_REMOTE, "%s: '%s' is not a regular file",
-		             f->h->node->address, f->d->path);
-	while (rc == 0 && (rc = tarball_in_read(t, &data, &len, e)) == 0 &&
-	       len > 0) {
-		rc = f->d->write(f->d->arg, data, len, e);
-		size += len;
-	}
-	if (rc == 0 && size != p.size)
-		rc = err_set(e, ERR_REMOTE,
-		             "%s: the download of '%s' is truncated",
-		             f->h->node->address, f->d->path);
+	if (!found)
+		return err_set(e, ERR_REMOTE, "%s: '%s' is not a regular file",
+		               f->h->node->address, f->d->path);
 	/* Drain the pipe so that the request can finish. */
-	while (rc == 0 && pull(f, &data, &len, e) == 0 && len > 0)
+	while (pull(f, &data, &len, e) == 0 && len > 0)
 		;
-	tarball_in_free(t);
-	return rc;
+	return 0;
 }
 
 int download_run(struct fleet_host *h, const struct download *d, struct err *e)

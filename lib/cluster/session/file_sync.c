@@ -149,20 +149,11 @@ static int fetch(struct fleet_host *h, const char *path, struct buf *tar,
 /* Append the content of the only file of `tar`. */
 static int extract_file(struct buf *tar, struct buf *out, struct err *e)
 {
-	struct tarball_in *t = NULL;
-	struct tar_entry p;
-	_Bool found = 0;
-	size_t len = 0;
-	const void *data;
-	int rc = tarball_in_stream(&t, pull, tar, e);
+	_Bool found;
 
-	if (rc == 0)
-		rc = tarball_in_next(t, &p, &found, e);
-	while (rc == 0 && found &&
-	       (rc = tarball_in_read(t, &data, &len, e)) == 0 && len > 0)
-		buf_append(out, data, len);
-	tarball_in_free(t);
-	return rc == 0 ? buf_check(out, e) : -1;
+	if (tarball_read_one(pull, tar, buf_collect, out, &found, e) < 0)
+		return -1;
+	return buf_check(out, e);
 }
 
 int file_sync_read(struct fleet_host *h, const char *inside, struct buf *out,

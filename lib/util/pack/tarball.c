@@ -459,3 +459,21 @@ void tarball_in_free(struct tarball_in *t)
 	free(t->data);
 	free(t);
 }
+
+int tarball_read_one(tarball_pull pull, void *from, tarball_put put, void *to,
+                     _Bool *found, struct err *e)
+{
+	struct tarball_in *t = NULL;
+	struct tar_entry entry;
+	const void *data = NULL;
+	size_t len = 0;
+	int rc = tarball_in_stream(&t, pull, from, e);
+
+	if (rc == 0)
+		rc = tarball_in_next(t, &entry, found, e);
+	while (rc == 0 && *found &&
+	       (rc = tarball_in_read(t, &data, &len, e)) == 0 && len > 0)
+		rc = put(to, data, len, e);
+	tarball_in_free(t);
+	return rc;
+}

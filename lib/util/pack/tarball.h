@@ -66,4 +66,9 @@ int tarball_in_read(struct tarball_in *t, const void **out_data,
                     size_t *out_len, struct err *e) MUST_USE;
 void tarball_in_free(struct tarball_in *t);
 
+/* Pass the content of the first regular file of a plain tar stream to `put`.
+ * *found is false if there is none. */
+int tarball_read_one(tarball_pull pull, void *from, tarball_put put, void *to,
+                     _Bool *found, struct err *e) MUST_USE;
+
 #endif
