@@ -443,18 +443,6 @@ _Bool cert_has_subject(const struct buf *cert, const char *name,
 	return ok;
 }
 
-_Bool cert_is_signed_by(const struct buf *cert, const struct buf *ca)
-{
-	X509 *x = cert_pem_read(cert->data, cert->len);
-	X509 *signer = cert_pem_read(ca->data, ca->len);
-	_Bool ok = x != NULL && signer != NULL &&
-	           X509_verify(x, X509_get0_pubkey(signer)) == 1;
-
-	X509_free(x);
-	X509_free(signer);
-	return ok;
-}
-
 _Bool cert_is_same(const struct buf *a, const struct buf *b)
 {
 	X509 *x = cert_pem_read(a->data, a->len);

@@ -64,8 +64,6 @@ _Bool cert_is_for(const char *pem, size_t len, const char *host);
  * organization.  A NULL `group` is not checked. */
 _Bool cert_has_subject(const struct buf *cert, const char *name,
                        const char *group);
-/* Return true if `cert` was signed with the key of `ca`. */
-_Bool cert_is_signed_by(const struct buf *cert, const struct buf *ca);
 /* Return true if both chains begin with the same certificate. */
 _Bool cert_is_same(const struct buf *a, const struct buf *b);
 /* Return true if any certificate in `a` has the same key as one in `b`. */

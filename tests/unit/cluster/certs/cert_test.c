@@ -7,6 +7,7 @@
 #include <cmocka.h>
 
 #include "cluster/certs/cert.h"
+#include "tests/unit/support/signature.h"
 
 enum { FROM = 1700000000, DAY = 86400 };
 
@@ -44,7 +45,7 @@ static void a_root_ca_is_self_signed(void **state)
 	assert_int_equal(i.bits, 2048);
 	assert_int_equal(i.from, FROM);
 	assert_int_equal(i.until, FROM + 3650 * (int64_t)DAY);
-	assert_true(cert_is_signed_by(&ca.cert, &ca.cert));
+	assert_true(is_signed_by(&ca.cert, &ca.cert));
 	assert_true(cert_matches(&ca));
 	assert_memory_equal(ca.key.data, "-----BEGIN RSA PRIVATE KEY-----", 31);
 }
@@ -74,8 +75,8 @@ static void a_ca_issues_for_given_names(void **state)
 		assert_true(cert_is_for(p.cert.data, p.cert.len, hosts[k]));
 	assert_false(cert_is_for(p.cert.data, p.cert.len, "10.0.0.12"));
 	assert_false(cert_is_for(p.cert.data, p.cert.len, "m1"));
-	assert_true(cert_is_signed_by(&p.cert, &ca.cert));
-	assert_false(cert_is_signed_by(&ca.cert, &p.cert));
+	assert_true(is_signed_by(&p.cert, &ca.cert));
+	assert_false(is_signed_by(&ca.cert, &p.cert));
 	assert_true(cert_matches(&p));
 	mixed = (struct cert_pair){ p.cert, ca.key };
 	assert_false(cert_matches(&mixed));

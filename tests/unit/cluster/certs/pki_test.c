@@ -12,6 +12,7 @@
 
 #include "cluster/certs/ca_rotate.h"
 #include "cluster/certs/pki.h"
+#include "tests/unit/support/signature.h"
 #include "tests/unit/support/tempdir.h"
 
 enum { NOW = 1800000000 };
@@ -90,7 +91,7 @@ static void check_pair(const struct state *s, const char *name, const char *ca,
 
 	assert_non_null(p);
 	assert_true(cert_matches(p));
-	assert_true(cert_is_signed_by(&p->cert, &state_get(s, ca)->cert));
+	assert_true(is_signed_by(&p->cert, &state_get(s, ca)->cert));
 	assert_int_equal(cert_read(p->cert.data, p->cert.len, &i, &e), 0);
 	assert_string_equal(i.name, cn);
 	assert_string_equal(i.group, group);

@@ -4,6 +4,7 @@
 
 #include "cluster/certs/cert.h"
 #include "servers.h"
+#include "tests/unit/support/signature.h"
 
 /* Return the cached result of `call`, which `key` identifies. */
 #define CACHED(call, ...) \
