@@ -1,7 +1,6 @@
 /* cmd_facts.c - the "look" command: collect host facts for preflight checks. */
 #include "agent/onhost/commands.h"
 
-#include <ctype.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -138,13 +137,13 @@ static uint64_t cgroup_value(const char *root, const char *file,
 	struct err ignored = ERR_INIT;
 	char path[4096];
 	const char *at = NULL;
-	uint64_t v;
+	uint64_t v = 0;
 
 	(void)snprintf(path, sizeof(path), "%s/sys/fs/cgroup/%s", root, file);
 	if (file_read(path, &text, &ignored) == 0 && text.data != NULL)
 		at = key == NULL ? text.data : strstr(text.data, key);
-	v = at == NULL ? 0
-	    : strtoull(at + (key == NULL ? 0 : strlen(key)), NULL, 10);
+	if (at != NULL)
+		v = strtoull(at + (key == NULL ? 0 : strlen(key)), NULL, 10);
 	buf_close(&text);
 	return v;
 }

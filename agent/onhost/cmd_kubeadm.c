@@ -62,22 +62,25 @@ static int call_phase(const char *kubeadm, const char *file, const char *phase,
 	return host_ns_call(argv, NULL, e);
 }
 
+static int stage_one(const char *kubeadm, const char *name, struct err *e)
+{
+	const char *file = KUBEADM_HOST_FILE;
+
+	if (is_kubelet(name))
+		return call_phase(kubeadm, file, "kubelet-start", NULL, e);
+	if (strcmp(name, "etcd") == 0)
+		return call_phase(kubeadm, file, "etcd", "local", e);
+	return call_phase(kubeadm, file, "control-plane",
+	                  name + strlen("kube-"), e);
+}
+
 static int stage(int argc, char **argv, struct err *e)
 {
 	char kubeadm[PATH_MAX];
 	int rc = confine(kubeadm, e);
 
-	for (int i = 0; rc == 0 && i < argc; i++) {
-		_Bool etcd = strcmp(argv[i], "etcd") == 0;
-
-		rc = is_kubelet(argv[i])
-		     ? call_phase(kubeadm, KUBEADM_HOST_FILE, "kubelet-start",
-		                  NULL, e)
-		     : call_phase(kubeadm, KUBEADM_HOST_FILE,
-		                  etcd ? "etcd" : "control-plane",
-		                  etcd ? "local" : argv[i] + strlen("kube-"),
-		                  e);
-	}
+	for (int i = 0; rc == 0 && i < argc; i++)
+		rc = stage_one(kubeadm, argv[i], e);
 	return rc;
 }
 
@@ -85,9 +88,10 @@ static int phase(int argc, char **argv, struct err *e)
 {
 	char kubeadm[PATH_MAX];
 
-	return confine(kubeadm, e) < 0 ? -1
-	       : call_phase(kubeadm, KUBEADM_CLUSTER_FILE, argv[0],
-	                    argc > 1 ? argv[1] : NULL, e);
+	if (confine(kubeadm, e) < 0)
+		return -1;
+	return call_phase(kubeadm, KUBEADM_CLUSTER_FILE, argv[0],
+	                  argc > 1 ? argv[1] : NULL, e);
 }
 
 /* ---- the container runtime ---- */

@@ -2,7 +2,6 @@
 #include "cluster/config/cidr.h"
 
 #include <arpa/inet.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

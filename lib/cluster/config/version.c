@@ -2,7 +2,6 @@
 #include "cluster/config/version.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* Parse up to three digits. Return the text after them, or NULL. */

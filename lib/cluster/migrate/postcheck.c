@@ -301,11 +301,12 @@ static int check_kubelet(struct postcheck *p, const struct fleet_host *h,
 	if (run_pod(p, h, &a, e) < 0)
 		return -1;
 	p->started[h->number] = a.result >= before;
-	return a.result >= before ? 0
-	       : err_set(e, ERR_REMOTE, "%s: a new pod %s%s%s",
-	                 h->node->address, fails[a.result],
-	                 a.result == POSTCHECK_NOTHING ? ": " : "",
-	                 a.result == POSTCHECK_NOTHING ? a.why : "");
+	if (a.result >= before)
+		return 0;
+	return err_set(e, ERR_REMOTE, "%s: a new pod %s%s%s",
+	               h->node->address, fails[a.result],
+	               a.result == POSTCHECK_NOTHING ? ": " : "",
+	               a.result == POSTCHECK_NOTHING ? a.why : "");
 }
 
 /* During a rollback no probe has run yet, and its image may be gone. */

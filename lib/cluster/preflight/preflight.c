@@ -16,7 +16,6 @@
 #include "cluster/preflight/preflight_ports.h"
 #include "cluster/session/ownership.h"
 #include "util/base/clock.h"
-#include "util/base/strvec.h"
 #include "util/base/units.h"
 
 #define GIB (UINT64_C(1) << 30)

@@ -2,7 +2,6 @@
 #include "cluster/rollout/uninstall.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cluster/config/kubeadm.h"
