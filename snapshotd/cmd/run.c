@@ -130,7 +130,7 @@ static void loop(struct daemon *d)
 			done = handle_signal(d);
 		if (!done && discovery_has_changed(d->settings)) {
 			reload(d);
-			d->snapshot.requested = d->settings->discovery.found;
+			d->snapshot.requested |= d->settings->discovery.found;
 		}
 		if (d->httpd != NULL) {
 			directory_refresh(d);
