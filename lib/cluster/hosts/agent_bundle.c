@@ -205,7 +205,7 @@ static int collect(struct agent_bundle *o, const char *single,
 		return -1;
 	add_plugins(o, foreign);
 	add_cas(o);
-	/* Directories for temporary files; see tar_stream.h. */
+	/* Directories for temporary files; see tar_from_files.h. */
 	add_file(o, "/dev/null", "tmp/");
 	add_file(o, "/dev/null", "var/tmp/");
 	return digest_files(o, e);
@@ -315,9 +315,9 @@ void agent_bundle_tar_open(struct agent_bundle_tar *t,
 {
 	*t = (struct agent_bundle_tar){
 		.links = BUF_INIT(BUF_MAX_TEXT),
-		.files = TAR_STREAM_INIT((const char *const *)o->paths.list,
-		                         (const char *const *)o->names.list,
-		                         0755),
+		.files = TAR_FROM_FILES_INIT((const char *const *)o->paths.list,
+		                             (const char *const *)o->names.list,
+		                             0755),
 	};
 	for (size_t i = 0; o->links != NULL && o->links[i] != NULL; i++)
 		append_link(&t->links, o->links[i]);
@@ -332,7 +332,7 @@ int agent_bundle_tar_read(void *arg, void *to, size_t size, size_t *out_len,
 	if (buf_check(&t->links, e) < 0)
 		return -1;
 	if (left == 0)
-		return tar_stream_read(&t->files, to, size, out_len, e);
+		return tar_from_files_read(&t->files, to, size, out_len, e);
 	*out_len = left < size ? left : size;
 	(void)memcpy(to, t->links.data + t->sent, *out_len);
 	t->sent += *out_len;
@@ -342,7 +342,7 @@ int agent_bundle_tar_read(void *arg, void *to, size_t size, size_t *out_len,
 void agent_bundle_tar_close(struct agent_bundle_tar *t)
 {
 	buf_close(&t->links);
-	tar_stream_close(&t->files);
+	tar_from_files_close(&t->files);
 }
 
 int agent_bundle_send(struct fleet_host *h, void *arg, struct err *e)

@@ -9,7 +9,7 @@
 #include "cluster/hosts/fleet.h"
 #include "cluster/plan/desired.h"
 #include "util/base/strvec.h"
-#include "util/pack/tar_stream.h"
+#include "util/pack/tar_from_files.h"
 
 struct agent_bundle {
 	const char *name;
@@ -42,11 +42,11 @@ void agent_bundle_clear(struct agent_bundle *o);
 struct agent_bundle_tar {
 	struct buf links;               /* tar headers */
 	size_t sent;                    /* bytes of `links` */
-	struct tar_stream files;
+	struct tar_from_files files;
 };
 void agent_bundle_tar_open(struct agent_bundle_tar *t,
                            const struct agent_bundle *o);
-/* Read like tar_stream_read(); `arg` is the struct agent_bundle_tar. */
+/* Read like tar_from_files_read(); `arg` is the struct agent_bundle_tar. */
 int agent_bundle_tar_read(void *arg, void *to, size_t size, size_t *out_len,
                           struct err *e);
 void agent_bundle_tar_close(struct agent_bundle_tar *t);

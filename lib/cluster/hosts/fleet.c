@@ -18,7 +18,7 @@ static int make_dirs(struct fleet *f, struct err *e)
 {
 	const char *run_id;
 
-	if (tempdir_open(&f->dir, e) < 0)
+	if (socket_dir_open(&f->dir, e) < 0)
 		return -1;
 	run_id = strrchr(f->dir.path, '.') + 1;
 	for (size_t i = 0; i < f->count; i++) {
@@ -45,7 +45,8 @@ int fleet_open(struct fleet *f, const struct config *c,
                const struct fleet_options *o, struct err *e)
 {
 	*f = (struct fleet){
-		.c = c, .options = *o, .count = c->count, .dir = TEMPDIR_INIT,
+		.c = c, .options = *o, .count = c->count,
+		.dir = SOCKET_DIR_INIT,
 	};
 	wait_set_default_factor((unsigned)config_number(c, "patience"));
 	f->hosts = calloc(c->count + 1, sizeof(*f->hosts));
@@ -75,7 +76,7 @@ void fleet_close(struct fleet *f)
 	for (size_t i = 0; f->hosts != NULL && i < f->count; i++)
 		ssh_close(&f->hosts[i].ssh);
 	free(f->hosts);
-	tempdir_close(&f->dir);
+	socket_dir_close(&f->dir);
 	*f = (struct fleet)FLEET_INIT;
 }
 

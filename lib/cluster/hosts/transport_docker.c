@@ -197,15 +197,17 @@ static int send_file(struct docker_link *l, const struct agent *o,
 {
 	const char *const paths[] = { o->file, NULL };
 	static const char *const names[] = { "stage/file" };
-	struct tar_stream t = TAR_STREAM_INIT(paths, names, 0600);
-	const struct stream_source tar = { .read = tar_stream_read, .arg = &t };
+	struct tar_from_files t = TAR_FROM_FILES_INIT(paths, names, 0600);
+	const struct stream_source tar = {
+		.read = tar_from_files_read, .arg = &t,
+	};
 	int rc;
 
 	if (o->file == NULL)
 		return 0;
 	t.bar = o->bar;
 	rc = docker_put(&l->api, l->helper, "/", &tar, e);
-	tar_stream_close(&t);
+	tar_from_files_close(&t);
 	return rc;
 }
 

@@ -1,5 +1,5 @@
-/* tar_stream.c - generates a tar stream from local files. */
-#include "util/pack/tar_stream.h"
+/* tar_from_files.c - generates a tar stream from local files. */
+#include "util/pack/tar_from_files.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -10,7 +10,7 @@
 #include "util/base/str.h"
 #include "util/pack/tarball.h"
 
-static int open_next(struct tar_stream *t, struct err *e)
+static int open_next(struct tar_from_files *t, struct err *e)
 {
 	struct tar_entry p = { .mode = t->mode };
 	struct stat st;
@@ -33,7 +33,7 @@ static int open_next(struct tar_stream *t, struct err *e)
 	return tarball_header(&t->head, *t->names++, &p, e);
 }
 
-static int read_file(struct tar_stream *t, void *to, size_t cap,
+static int read_file(struct tar_from_files *t, void *to, size_t cap,
                      size_t *out_len, struct err *e)
 {
 	ssize_t n;
@@ -53,10 +53,10 @@ static int read_file(struct tar_stream *t, void *to, size_t cap,
 	return 0;
 }
 
-int tar_stream_read(void *arg, void *to, size_t cap, size_t *out_len,
-                    struct err *e)
+int tar_from_files_read(void *arg, void *to, size_t cap, size_t *out_len,
+                        struct err *e)
 {
-	struct tar_stream *t = arg;
+	struct tar_from_files *t = arg;
 	size_t n;
 
 	if (t->at == t->head.len && t->left == 0 && t->padding == 0 &&
@@ -78,7 +78,7 @@ int tar_stream_read(void *arg, void *to, size_t cap, size_t *out_len,
 	return 0;
 }
 
-void tar_stream_close(struct tar_stream *t)
+void tar_from_files_close(struct tar_from_files *t)
 {
 	if (t->fd >= 0)
 		(void)close(t->fd);

@@ -1,4 +1,4 @@
-/* tar_stream_test.c - tests tar streams. */
+/* tar_from_files_test.c - tests tar streams. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -6,13 +6,13 @@
 #include <stdio.h>
 #include <cmocka.h>
 
-#include "util/pack/tar_stream.h"
+#include "util/pack/tar_from_files.h"
 
 static void a_trailing_slash_makes_a_temporary_directory(void **state)
 {
 	const char *const paths[] = { "/dev/null", NULL };
 	const char *const names[] = { "var/tmp/" };
-	struct tar_stream t = TAR_STREAM_INIT(paths, names, 0755);
+	struct tar_from_files t = TAR_FROM_FILES_INIT(paths, names, 0755);
 	FILE *tar = popen("tar -tv | grep -q '^drwxrwxrwt .* var/tmp/$'", "w");
 	struct err e = ERR_INIT;
 	char piece[512];
@@ -21,12 +21,12 @@ static void a_trailing_slash_makes_a_temporary_directory(void **state)
 	(void)state;
 	assert_non_null(tar);
 	do {
-		assert_int_equal(tar_stream_read(&t, piece, sizeof(piece), &len,
-		                                 &e), 0);
+		assert_int_equal(tar_from_files_read(&t, piece, sizeof(piece),
+		                                     &len, &e), 0);
 		assert_int_equal(fwrite(piece, 1, len, tar), len);
 	} while (len > 0);
 	assert_int_equal(pclose(tar), 0);
-	tar_stream_close(&t);
+	tar_from_files_close(&t);
 }
 
 int main(void)

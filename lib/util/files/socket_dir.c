@@ -1,5 +1,5 @@
-/* tempdir.c - creates socket directories and removes stale ones. */
-#include "util/files/tempdir.h"
+/* socket_dir.c - creates socket directories and removes stale ones. */
+#include "util/files/socket_dir.h"
 
 #include <dirent.h>
 #include <fcntl.h>
@@ -77,11 +77,11 @@ static void remove_leftovers(const char *parent)
 		(void)closedir(d);
 }
 
-int tempdir_open(struct tempdir *t, struct err *e)
+int socket_dir_open(struct socket_dir *t, struct err *e)
 {
 	const char *parent = find_parent(sizeof(t->path));
 
-	*t = (struct tempdir)TEMPDIR_INIT;
+	*t = (struct socket_dir)SOCKET_DIR_INIT;
 	remove_leftovers(parent);
 	/* A concurrent cleanup may lock the new directory before we do. */
 	for (int i = 0; i < TRIES && t->fd < 0; i++) {
@@ -95,9 +95,9 @@ int tempdir_open(struct tempdir *t, struct err *e)
 	                                "directory in '%s'", parent);
 }
 
-void tempdir_close(struct tempdir *t)
+void socket_dir_close(struct socket_dir *t)
 {
 	if (t->fd >= 0)
 		remove_dir(t->fd, t->path);
-	*t = (struct tempdir)TEMPDIR_INIT;
+	*t = (struct socket_dir)SOCKET_DIR_INIT;
 }

@@ -1,6 +1,6 @@
-/* tar_stream.h - reads a set of local files as one tar stream. */
-#ifndef PACK_TAR_STREAM_H
-#define PACK_TAR_STREAM_H
+/* tar_from_files.h - reads a set of local files as one tar stream. */
+#ifndef PACK_TAR_FROM_FILES_H
+#define PACK_TAR_FROM_FILES_H
 
 #include <stdint.h>
 
@@ -9,7 +9,7 @@
 
 /* A name that ends in '/' becomes an empty directory with the mode of /tmp; its
  * path must be "/dev/null". */
-struct tar_stream {
+struct tar_from_files {
 	const char *const *paths;       /* regular files; NULL-terminated */
 	const char *const *names;       /* their names in the archive */
 	unsigned mode;                  /* mode of all files */
@@ -19,15 +19,15 @@ struct tar_stream {
 	struct buf head;
 	struct progress *bar;           /* counts the files' bytes; or NULL */
 };
-#define TAR_STREAM_INIT(paths_, names_, mode_) { .paths = (paths_), \
+#define TAR_FROM_FILES_INIT(paths_, names_, mode_) { .paths = (paths_), \
 	.names = (names_), .mode = (mode_), .fd = -1, \
 	.head = BUF_INIT(BUF_MAX_TEXT) }
 
 /* Read up to `cap` bytes, and set `*out_len` to 0 at the end. `arg` is the
- * struct tar_stream. Fails if a file shrinks while it is read. Call
- * tar_stream_close() afterwards. */
-int tar_stream_read(void *arg, void *to, size_t cap, size_t *out_len,
-                    struct err *e);
-void tar_stream_close(struct tar_stream *t);
+ * struct tar_from_files. Fails if a file shrinks while it is read. Call
+ * tar_from_files_close() afterwards. */
+int tar_from_files_read(void *arg, void *to, size_t cap, size_t *out_len,
+                        struct err *e);
+void tar_from_files_close(struct tar_from_files *t);
 
 #endif
