@@ -290,7 +290,7 @@ static const struct frontend_command commands[] = {
 	  .route = {
 		.backend = BACKEND_RESTORE, .command = "log",
 	  },
-	  .own = LOCATION, .run = translate_log },
+	  .own = LOCATION_OR_CLUSTER, .run = translate_log },
 	{ .cmd = {
 		.name = "undelete", .args = "A [B] [KIND[/NAME]]",
 		.min_args = 1, .max_args = 4,
@@ -623,8 +623,8 @@ static const struct cli_section sections[] = {
 	  "etcd hosts of --cluster. Without these options, it is looked up "
 	  "in the snapshot directory that snapshotd.yml sets; 'restore "
 	  "cluster', 'restore rebuild' and 'snapshot fetch' use the hosts "
-	  "of cluster.yml instead. In a directory and on the hosts, a "
-	  "unique prefix of the name is enough.\n\n"
+	  "of cluster.yml instead. The extension may be omitted. In a "
+	  "snapshot directory or destination, a unique prefix is enough.\n\n"
 	  "In every location, 'latest' is the newest recoverable state: the "
 	  "newest verified snapshot plus the change log. Commands that work "
 	  "on the snapshot file alone (verify, extract, fetch, pin and "

@@ -9,6 +9,7 @@
 
 #include "backup/snapshot/locator.h"
 #include "backup/snapshot/verify.h"
+#include "cluster/backups/changelog_hosts.h"
 #include "restore/cluster/recovery.h"
 #include "util/base/interrupt.h"
 #include "util/base/units.h"
@@ -18,15 +19,15 @@
 /* ---- from the hosts ---- */
 
 /* An unreachable host may have newer data than the one that is used. */
-static void warn_of_hosts(const struct session *session)
+static void warn_of_hosts(const struct session *session, const char *what)
 {
 	for (size_t i = 0; i < session->fleet.count; i++) {
 		const struct fleet_host *h = &session->fleet.hosts[i];
 
 		if ((h->node->roles & CONFIG_ETCD) != 0 &&
 		    h->err.kind != ERR_NONE)
-			(void)fprintf(stderr, "lifeboat: warning: the "
-			              "snapshots on one host are unknown: %s\n",
+			(void)fprintf(stderr, "lifeboat: warning: the %s on "
+			              "one host are unknown: %s\n", what,
 			              h->err.text);
 	}
 }
@@ -71,7 +72,7 @@ int fetch_from_hosts(const struct fetch_request *request, int *out_fd,
 	rc = session_open(&r.session, request->cluster, &options, e);
 	if (rc == 0) {
 		rc = download(&r, request, e);
-		warn_of_hosts(&r.session);
+		warn_of_hosts(&r.session, "snapshots");
 	}
 	if (rc == 0)
 		rc = file_open(r.path, out_fd, e);
@@ -80,6 +81,67 @@ int fetch_from_hosts(const struct fetch_request *request, int *out_fd,
 	(void)signal(SIGINT, SIG_DFL);
 	(void)signal(SIGTERM, SIG_DFL);
 	return rc < 0 ? -1 : interrupt_check(e);
+}
+
+/* Choose between the hosts and the bucket.  Without any change log, a host that
+ * could not be queried is an error, because it may have one. */
+static int choose_logs(struct session *session, struct snapshots *all,
+                       struct store *on_hosts, _Bool *out_in_bucket,
+                       struct err *e)
+{
+	struct store_list files = STORE_LIST_INIT;
+	size_t count;
+
+	if (store_list(on_hosts, &files, e) < 0)
+		return -1;
+	count = files.count;
+	store_list_clear(&files);
+	if (count == 0 && all->store == NULL)
+		snapshots_add_store(all, session);
+	*out_in_bucket = count == 0 && all->stored.count > 0;
+	if (count == 0 && !*out_in_bucket)
+		return fleet_failure(&session->fleet, CONFIG_ETCD, e);
+	warn_of_hosts(session, "change logs");
+	if (*out_in_bucket)
+		(void)fprintf(stderr, "lifeboat: no change log was found on "
+		              "the hosts; reading %s\n", all->address);
+	return 0;
+}
+
+int fetch_change_logs(const struct fetch_request *request,
+                      int (*use)(void *arg, struct store *logs,
+                                 const struct catalog *snapshots),
+                      void *arg, struct err *e)
+{
+	const struct fleet_options options = {
+		.roles = CONFIG_ETCD, .stop = interrupt_by_signal(),
+	};
+	struct session session = SESSION_INIT;
+	struct snapshots all = SNAPSHOTS_INIT;
+	struct catalog snapshots = CATALOG_INIT;
+	const struct snapshots_one *named;
+	struct store *logs = NULL;
+	_Bool in_bucket;
+	int rc = -1;
+
+	if (session_open(&session, request->cluster, &options, e) < 0 ||
+	    snapshots_read(&all, &session, e) < 0)
+		goto out;
+	/* As in a directory, a name must exist, although it selects nothing. */
+	if (strcmp(request->name, CATALOG_LATEST) != 0 &&
+	    snapshots_search(&all, &session, request->name, &named, e) < 0)
+		goto out;
+	if (changelog_hosts_open(&logs, &snapshots, &session, &all, e) < 0 ||
+	    choose_logs(&session, &all, logs, &in_bucket, e) < 0)
+		goto out;
+	rc = in_bucket ? use(arg, all.store, &all.stored)
+	               : use(arg, logs, &snapshots);
+out:
+	store_close(logs);
+	catalog_clear(&snapshots);
+	snapshots_clear(&all);
+	session_close(&session);
+	return rc;
 }
 
 /* ---- from a destination ---- */

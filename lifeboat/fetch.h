@@ -3,6 +3,7 @@
 #define LIFEBOAT_FETCH_H
 
 #include "backup/datadir/pitr.h"
+#include "backup/snapshot/catalog.h"
 
 struct fetch_request {
 	const char *cluster;    /* path of cluster.yml */
@@ -17,6 +18,14 @@ struct fetch_request {
  * file.  Nothing on the hosts is stopped.  The caller closes *out_fd. */
 int fetch_from_hosts(const struct fetch_request *request, int *out_fd,
                      struct err *e) MUST_USE;
+
+/* Call `use` with the change logs of a cluster's etcd hosts, and with their
+ * snapshots.  If the hosts have none, those in the cluster's S3 bucket are
+ * used.  Return the result of `use`, which must not be negative, or -1. */
+int fetch_change_logs(const struct fetch_request *request,
+                      int (*use)(void *arg, struct store *logs,
+                                 const struct catalog *snapshots),
+                      void *arg, struct err *e) MUST_USE;
 
 /* Copy the snapshot that `text` names (see locator.h) to the file or directory
  * `output`, which is the current directory if NULL, and print its path.  The

@@ -276,6 +276,34 @@ int translate_extract(struct invocation *inv)
 	return read_snapshots(inv, &inv->command->route, 1, SOURCE_FILE);
 }
 
+static int run_log(void *arg, struct store *logs,
+                   const struct catalog *snapshots)
+{
+	int code;
+
+	restore_cmd_log_read_from(logs, snapshots);
+	code = run_route(arg);
+	restore_cmd_log_read_from(NULL, NULL);
+	return code;
+}
+
+static int log_on_hosts(struct invocation *inv)
+{
+	const struct fetch_request request = {
+		.cluster = invocation_get(inv, "cluster"), .name = inv->argv[0],
+	};
+	struct err e = ERR_INIT;
+	char label[PATH_MAX];
+	int code;
+
+	(void)snprintf(label, sizeof(label), "%s", request.cluster);
+	inv->argv[0] = label;
+	take_location(inv);
+	code = fetch_change_logs(&request, run_log, inv, &e);
+	inv->argv[0] = NULL;
+	return code < 0 ? cli_fail(&e) : code;
+}
+
 int translate_log(struct invocation *inv)
 {
 	char latest[] = CATALOG_LATEST, *argv[] = { latest, NULL };
@@ -285,7 +313,11 @@ int translate_log(struct invocation *inv)
 		inv->argc = 1;
 		inv->argv = argv;
 	}
-	code = translate_read(inv);
+	if (has(inv, "cluster") && source_is_on_hosts(inv, inv->argv[0]) &&
+	    !str_has_suffix(inv->argv[0], ":"))
+		code = log_on_hosts(inv);
+	else
+		code = translate_read(inv);
 	inv->argv = NULL;
 	return code;
 }

@@ -1,11 +1,14 @@
-/* cmd_recovery_points.c - the "way" command: find the files for a PITR. */
+/* cmd_recovery_points.c - "way" and "heads": find the files for a PITR. */
 #include "agent/onhost/commands.h"
 
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "backup/changelog/recovery_points.h"
 #include "backup/store/local_store.h"
+#include "util/base/digest.h"
 #include "util/cli/cli.h"
+#include "util/files/file.h"
 
 int cmd_recovery_points_run(int argc, char **argv, struct err *e)
 {
@@ -33,4 +36,56 @@ int cmd_recovery_points_run(int argc, char **argv, struct err *e)
 	catalog_clear(&list);
 	store_close(s);
 	return rc;
+}
+
+/* An unreadable header is left out.  The caller then downloads the file, and
+ * reports the error. */
+static void put_head(struct jsonout *o, struct store *s,
+                     const struct store_item *item)
+{
+	unsigned char head[CHANGELOG_FORMAT_HEAD];
+	char hex[2 * sizeof(head) + 1];
+	struct err unused = ERR_INIT;
+	int fd;
+
+	if (store_open(s, item->name, &fd, &unused) < 0)
+		return;
+	if (file_read_at(fd, head, sizeof(head), 0) == (ssize_t)sizeof(head)) {
+		digest_hex(head, sizeof(head), hex);
+		jsonout_str(o, "head", hex);
+	}
+	(void)close(fd);
+}
+
+int cmd_recovery_points_heads(int argc, char **argv, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_RPC);
+	struct jsonout o = JSONOUT_INIT(&text, 0);
+	struct store_list all = STORE_LIST_INIT;
+	struct store *s = NULL;
+	struct name parsed;
+
+	if (argc != 1)
+		return err_set(e, ERR_USAGE, "heads needs a directory");
+	if (local_store_open(&s, argv[0], e) < 0 ||
+	    store_list(s, &all, e) < 0) {
+		store_close(s);
+		return -1;
+	}
+	jsonout_object(&o, NULL);
+	for (size_t i = 0; i < all.count; i++) {
+		const struct store_item *item = &all.items[i];
+
+		if (item->type != STORE_FILE ||
+		    !name_parse_changes(item->name, &parsed))
+			continue;
+		jsonout_object(&o, item->name);
+		jsonout_u64(&o, "bytes", item->size);
+		put_head(&o, s, item);
+		jsonout_end(&o);
+	}
+	jsonout_end(&o);
+	store_list_clear(&all);
+	store_close(s);
+	return cli_print(&text, e);
 }

@@ -47,6 +47,9 @@ int cmd_ports_reach(int argc, char **argv, struct err *e) MUST_USE;
  * cluster ID and timeline of a struct recovery_points_request. Prints the
  * result of recovery_points_print_path(). */
 int cmd_recovery_points_run(int argc, char **argv, struct err *e) MUST_USE;
+/* argv: the snapshot directory. Prints a JSON map from the name of each change
+ * log to its size, "bytes", and its header in hex, "head". */
+int cmd_recovery_points_heads(int argc, char **argv, struct err *e) MUST_USE;
 
 /* Remove directories from the host.
  * argv: an optional "--keep FILE", then host directories. Mounts under a

@@ -16,6 +16,7 @@ int main(int argc, char **argv)
 	} cmds[] = {
 		{ "ask", cmd_etcd_digest_run }, { "clean", cmd_remove_run },
 		{ "custom", cmd_custom_files_run },
+		{ "heads", cmd_recovery_points_heads },
 		{ "hold", cmd_lock_run }, { "host", host_ns_run },
 		{ "install", cmd_install_run }, { "kubeadm", cmd_kubeadm_run },
 		{ "listen", cmd_ports_listen }, { "look", cmd_facts_run },

@@ -32,10 +32,16 @@ static void set_path(struct recovery *r, int fd)
 	(void)snprintf(r->path, sizeof(r->path), "/proc/self/fd/%d", fd);
 }
 
+/* The download is never published, so only the writer of `stage` is used. */
 static int open_download(struct recovery *r, struct err *e)
 {
-	if (atomic_file_open_path(&r->stage, "lifeboat-restore", 0600, e) < 0)
+	struct tempfile t = TEMPFILE_INIT;
+	int rc = tempfile_open(&t, tempfile_dir(), e);
+
+	if (tempfile_keep(&t, rc, &r->stage.fd, e) < 0)
 		return -1;
+	(void)snprintf(r->stage.name, sizeof(r->stage.name),
+	               "%.200s/(download)", tempfile_dir());
 	set_path(r, r->stage.fd);
 	return 0;
 }

@@ -33,4 +33,11 @@ typedef int (*restore_cmd_resolver)(void *arg, const char **name,
  * is, it is passed to `resolve`, unless that is NULL. */
 void restore_cmd_undelete_resolve_with(restore_cmd_resolver resolve, void *arg);
 
+/* Make `log` read this store, unless it is NULL.  Its first argument is then
+ * only a label for messages.  Both values are borrowed. */
+struct store;
+struct catalog;
+void restore_cmd_log_read_from(struct store *store,
+                               const struct catalog *snapshots);
+
 #endif

@@ -21,6 +21,7 @@
 #include "util/base/clock.h"
 #include "util/base/colour.h"
 #include "util/base/escape.h"
+#include "util/base/interrupt.h"
 #include "util/base/str.h"
 #include "util/formats/jsonout.h"
 
@@ -34,7 +35,7 @@ struct query {
 	struct time_parse_range range;  /* requested */
 	int64_t now_ms;
 	struct store *store;
-	struct catalog snapshots;
+	const struct catalog *snapshots;        /* of the store */
 	struct recovery_points points;
 	const struct timelines_one *timeline;   /* that is being printed */
 	struct age_keys own;            /* decrypt the change log */
@@ -159,7 +160,9 @@ static int list_file(struct query *j, int fd, struct err *e)
 		    it.revision.main <= j->printed ||
 		    it.time_ms < j->range.since_ms)
 			continue;
-		rc = list_entry(j, &it, e);
+		rc = interrupt_check(e);
+		if (rc == 0)
+			rc = list_entry(j, &it, e);
 	}
 	changelog_reader_free(c);
 	return rc;
@@ -378,8 +381,7 @@ static int list_all(struct query *j, const char *where, struct err *e)
 	const struct timelines_one *only = NULL;
 	struct changelog_index *l = &j->points.changes;
 
-	if (catalog_read(&j->snapshots, j->store, e) < 0 ||
-	    recovery_points_read(&j->points, j->store, &j->snapshots, e) < 0)
+	if (recovery_points_read(&j->points, j->store, j->snapshots, e) < 0)
 		return -1;
 	l->own = &j->own;
 	if (l->count == 0)
@@ -473,11 +475,25 @@ static int summarize(const struct query *j, struct err *e)
 	return 0;
 }
 
+static struct {
+	struct store *store;
+	const struct catalog *snapshots;
+} given;
+
+void restore_cmd_log_read_from(struct store *store,
+                               const struct catalog *snapshots)
+{
+	given.store = store;
+	given.snapshots = snapshots;
+}
+
 int restore_cmd_log(void *config, int argc, char **argv)
 {
+	struct catalog snapshots = CATALOG_INIT;
 	struct query j = {
 		.s = config,
-		.snapshots = CATALOG_INIT,
+		.store = given.store,
+		.snapshots = given.store != NULL ? given.snapshots : &snapshots,
 		.points = RECOVERY_POINTS_INIT,
 		.now_ms = clock_wall_ns() / CLOCK_MS,
 		.line = BUF_INIT(BUF_MAX_TEXT),
@@ -492,15 +508,18 @@ int restore_cmd_log(void *config, int argc, char **argv)
 		                      &j.range, &e);
 	if (rc == 0 && j.s->identity != NULL)
 		rc = age_key_read(&j.own, j.s->identity, &e);
-	if (rc == 0)
+	if (rc == 0 && given.store == NULL)
 		rc = open_store(&j, argv[0], &e);
+	if (rc == 0 && given.store == NULL)
+		rc = catalog_read(&snapshots, j.store, &e);
 	if (rc == 0)
 		rc = list_all(&j, argv[0], &e);
 	if (rc == 0)
 		rc = summarize(&j, &e);
 	recovery_points_clear(&j.points);
-	catalog_clear(&j.snapshots);
-	store_close(j.store);
+	catalog_clear(&snapshots);
+	if (j.store != given.store)
+		store_close(j.store);
 	age_key_clear(&j.own);
 	buf_close(&j.line);
 	return rc == 0 ? 0 : restore_fail(&e);

@@ -138,6 +138,36 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 2 "different locations" lifeboat snapshot pin s/one nas:one -c c.yml
 }
 
+@test "log reads the change logs of the hosts" {
+	expect 6 "'cluster.yml' has no change log" lifeboat log --cluster cluster.yml
+	MOCK_UNREACHABLE=$h2 expect 1 "$h2" lifeboat log --cluster cluster.yml
+	rm "$MOCK_DIR"/snapshots/*
+	cp "$root"/tests/data/released/6c1e28a/restored/* "$MOCK_DIR/snapshots"
+	# The last warning contains the current time.
+	lifeboat log --dir "$MOCK_DIR/snapshots" 2>&1 | sed '$d' >want
+	[ "$(grep -c '^--- ' want)" -eq 2 ]
+	lifeboat log --cluster cluster.yml 2>&1 | sed '$d' | diff want -
+	MOCK_UNREACHABLE=$h1 expect 0 "the change logs on one host are unknown" \
+		lifeboat log latest --cluster cluster.yml
+	[[ $output == *"$(cat want)"* ]]
+	expect 6 absent lifeboat log absent --cluster cluster.yml
+	expect 2 "cannot be combined" lifeboat log -d . --cluster cluster.yml
+}
+
+@test "a download from the hosts goes to TMPDIR, and leaves other runs alone" {
+	hide_cluster
+	mkdir tmp gone
+	# Not even root can create a file in a deleted directory.
+	cd gone && rmdir ../gone
+	cluster=$BATS_TEST_TMPDIR/alice/prod/cluster.yml
+	export TMPDIR=$BATS_TEST_TMPDIR/alice/tmp
+	lifeboat ls one configmaps --cluster "$cluster" >"$BATS_TEST_TMPDIR/ls.out" 3>&- &
+	expect 0 configmaps/c14 lifeboat ls one configmaps --cluster "$cluster"
+	wait $!
+	printed ls configmaps/c14
+	[ -z "$(ls -A "$TMPDIR")" ]
+}
+
 @test "fetch writes neither a damaged snapshot nor over a file" {
 	head -c 2000 "$archive" >cut.tar.zst
 	run -3 lifeboat snapshot fetch ./cut.tar.zst copy

@@ -94,6 +94,15 @@ static int fetch(struct fleet_host *h, const char *name, struct file *out,
 	       : download_run(h, &d, e);
 }
 
+int changelog_fetch_file(struct fleet_host *h, const char *name, int *out_fd,
+                         struct err *e)
+{
+	struct file f = { .item.size = 0 };
+	int rc = fetch(h, name, &f, e);
+
+	return tempfile_keep(&f.copy, rc, out_fd, e);
+}
+
 int changelog_fetch_open(struct store **out, struct fleet_host *h,
                          const struct json *names, struct err *e)
 {

@@ -11,5 +11,8 @@
  * temporary files, which store_close() releases. */
 int changelog_fetch_open(struct store **out, struct fleet_host *h,
                          const struct json *names, struct err *e) MUST_USE;
+/* Download one file to an anonymous temporary file. The caller closes it. */
+int changelog_fetch_file(struct fleet_host *h, const char *name, int *out_fd,
+                         struct err *e) MUST_USE;
 
 #endif

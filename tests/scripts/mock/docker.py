@@ -77,9 +77,9 @@ def output_of(args):
         return subprocess.check_output(
             [BUILD + "/lifeboat-snapshotd", *args[:2], "--dir=snapshots"],
             text=True)
-    if args[:1] == ["way"]:
+    if args[:1] in (["way"], ["heads"]):
         return subprocess.check_output(
-            [BUILD + "/lifeboat-onhost", "way", "snapshots", *args[2:]],
+            [BUILD + "/lifeboat-onhost", args[0], "snapshots", *args[2:]],
             text=True)
     if args[:1] in (["data-dir"], ["ask"]):
         with open("content.json") as f:

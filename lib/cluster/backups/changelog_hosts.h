@@ -1,0 +1,17 @@
+/* changelog_hosts.h - the change logs of all etcd hosts as one read-only store.
+ *
+ * The hosts list their files with the headers.  A file is downloaded only when
+ * it is opened, so the session must outlive the store. */
+#ifndef BACKUPS_CHANGELOG_HOSTS_H
+#define BACKUPS_CHANGELOG_HOSTS_H
+
+#include "cluster/backups/snapshots.h"
+
+/* `all` is the result of snapshots_read().  `*out_snapshots` describes those
+ * snapshots as far as timelines need it; call catalog_clear() even on failure.
+ * A host that fails keeps its error in the fleet. */
+int changelog_hosts_open(struct store **out, struct catalog *out_snapshots,
+                         struct session *session, const struct snapshots *all,
+                         struct err *e) MUST_USE;
+
+#endif
