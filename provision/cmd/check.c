@@ -154,6 +154,20 @@ static int check_encryption(const struct config *c, const struct state *s,
 	return rc;
 }
 
+/* Only RKE puts the certificates for an external etcd into the state. */
+static void check_external_etcd(const struct config *c, const struct state *s,
+                                struct diag *n)
+{
+	static const char key[] = "services.etcd.external_urls";
+	const struct yaml_node *at = config_find(c, key);
+
+	if (at != NULL && (state_get(s, "kube-etcd-client") == NULL ||
+	                   state_get(s, "kube-etcd-client-ca") == NULL))
+		diag_add(n, DIAG_ERROR, at->line, at->column, key, "the "
+		         "cluster state has no certificates for this etcd; "
+		         "an external etcd requires RKE's cluster.rkestate");
+}
+
 /* Warn of certificates that expire within 90 days. */
 static int check_keys(const char *file, const struct config *c, struct diag *n,
                       struct err *e)
@@ -163,8 +177,12 @@ static int check_keys(const char *file, const struct config *c, struct diag *n,
 	char path[4096], day[CLOCK_TEXT];
 	int rc;
 
-	if (state_file_read(file, &s, path, e) < 0)
-		return e->kind == ERR_MISSING ? 0 : -1;
+	rc = state_file_read(file, &s, path, e);
+	if (rc < 0 && e->kind != ERR_MISSING)
+		return -1;
+	check_external_etcd(c, &s, n);
+	if (rc < 0)
+		return 0;
 	check_readers(path, n);
 	for (size_t i = 0; i < s.count; i++) {
 		const struct buf *cert = &s.list[i]->pair.cert;

@@ -97,15 +97,27 @@ static void check_enums(const struct validator *j)
 
 static void check_external_etcd(const struct validator *j)
 {
-	static const char *const needed[] = {
+	if (config_find(j->c, "services.etcd.path") == NULL)
+		report(j, DIAG_ERROR, "services.etcd.external_urls",
+		       "an external etcd also requires services.etcd.path");
+}
+
+/* RKE copies these into its state, and Lifeboat reads only the state. */
+static void check_etcd_certificates(const struct validator *j, _Bool external)
+{
+	static const char *const keys[] = {
 		"services.etcd.ca_cert", "services.etcd.cert",
-		"services.etcd.key", "services.etcd.path",
+		"services.etcd.key",
 	};
 
-	for (size_t i = 0; i < sizeof(needed) / sizeof(needed[0]); i++)
-		if (config_find(j->c, needed[i]) == NULL)
-			report(j, DIAG_ERROR, "services.etcd.external_urls",
-			       "an external etcd also requires %s", needed[i]);
+	for (size_t i = 0; i < sizeof(keys) / sizeof(keys[0]); i++)
+		if (config_find(j->c, keys[i]) != NULL)
+			report(j, DIAG_WARNING, keys[i], "this setting is "
+			       "ignored: %s", external
+			       ? "the API servers use the copy that RKE saved "
+			         "in the cluster state"
+			       : "etcd's certificates are kept in the cluster "
+			         "state");
 }
 
 static void check_duration(const struct validator *j, const char *key)
@@ -160,6 +172,8 @@ static void check_store(const struct validator *j)
 
 static void check_snapshots(const struct validator *j)
 {
+	static const char enabled[] = "services.etcd.backup_config.enabled";
+
 	check_duration(j, "services.etcd.creation");
 	check_duration(j, "services.etcd.retention");
 	check_duration(j, "services.etcd.drill");
@@ -168,9 +182,14 @@ static void check_snapshots(const struct validator *j)
 
 	if (!config_bool(j->c, "services.etcd.snapshot"))
 		report(j, DIAG_WARNING, "services.etcd.snapshot",
-		       "scheduled snapshots are disabled%s", config_bool(j->c,
-		       "services.etcd.backup_config.enabled")
+		       "scheduled snapshots are disabled%s",
+		       config_bool(j->c, enabled)
 		       ? ", though backup_config.enabled is true" : "");
+	else if (config_find(j->c, enabled) != NULL &&
+	         !config_bool(j->c, enabled))
+		report(j, DIAG_WARNING, enabled, "this setting is ignored, and "
+		       "snapshots are taken; to stop them, set "
+		       "services.etcd.snapshot: false");
 	check_store(j);
 }
 
@@ -182,6 +201,7 @@ static void check_members(const struct validator *j)
 
 	if (external)
 		check_external_etcd(j);
+	check_etcd_certificates(j, external);
 	if (external && members > 0)
 		report(j, DIAG_ERROR, "services.etcd.external_urls",
 		       "etcd is external, but %u nodes have the etcd role",

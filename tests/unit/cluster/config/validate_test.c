@@ -242,6 +242,10 @@ static void disabled_snapshots_are_reported(void **state)
 	       "    backup_config: {enabled: true}\n",
 	       "W 7:15 services.etcd.snapshot: scheduled snapshots are "
 	       "disabled, though backup_config.enabled is true\n");
+	expect(NODE "services:\n  etcd:\n    backup_config: {enabled: false}\n",
+	       "W 7:30 services.etcd.backup_config.enabled: this setting is "
+	       "ignored, and snapshots are taken; to stop them, set "
+	       "services.etcd.snapshot: false\n");
 	expect(NODE "services:\n  etcd:\n    backup_config:\n"
 	       "      s3backupconfig: {endpoint: s3, access_key: k}\n",
 	       "E 8:23 services.etcd.backup_config.s3backupconfig: "
