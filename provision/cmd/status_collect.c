@@ -164,6 +164,20 @@ static int collect_certs(struct status_collect *l, struct err *e)
 
 /* ---- everything ---- */
 
+/* Do members respond, but none of them knows a leader?  An API server then
+ * accepts requests and lets them time out. */
+static _Bool is_leaderless(const struct status_collect *l)
+{
+	_Bool any = 0;
+
+	for (size_t i = 0; i < l->session.fleet.count; i++) {
+		if (l->etcd[i].answers && l->etcd[i].is.leader_id != 0)
+			return 0;
+		any |= l->etcd[i].answers;
+	}
+	return any;
+}
+
 int status_collect(struct status_collect *l, struct err *e)
 {
 	size_t n = l->session.fleet.count + 1;
@@ -172,10 +186,12 @@ int status_collect(struct status_collect *l, struct err *e)
 	l->etcd = calloc(n, sizeof(*l->etcd));
 	if (l->hosts == NULL || l->etcd == NULL)
 		return err_nomem(e);
-	collect_nodes(l);
+	divergence_read(&l->session, l->etcd, &l->members);
+	l->leaderless = is_leaderless(l);
+	if (!l->leaderless)
+		collect_nodes(l);
 	if (nginx_conf_wanted(&l->session.c))
 		(void)!load_balancer_check(&l->session, &l->no_balancer);
-	divergence_read(&l->session, l->etcd, &l->members);
 	(void)fleet_each(&l->session.fleet, ~0U, collect_host, l);
 	return collect_certs(l, e) < 0 || collect_snapshots(l, e) < 0 ? -1
 	       : collect_changes(l, e);

@@ -1,5 +1,6 @@
 /* status_problems.c - derive the list of problems from the collected status. */
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "cluster/config/kubeadm.h"
@@ -142,19 +143,44 @@ static void check_member(const struct status_collect *l, size_t i,
 			h->node->address, h->node->address);
 }
 
+#define SLOW "--command-timeout=10m"
+
+/* etcdctl is not installed on the hosts, but etcd's container has it, and its
+ * environment names the certificates.  Without --physical, the defragmentation
+ * could start before the compaction has freed anything. */
+static void advise_on_full(const struct status_collect *l, size_t host,
+                           struct strvec *out)
+{
+	const struct config_node *node = &l->session.c.nodes[host];
+	char where[300] = "", etcdctl[400] = "docker exec etcd etcdctl";
+
+	if (l->session.state.engine == ENGINE_KUBEADM)
+		(void)snprintf(etcdctl, sizeof(etcdctl), "kubectl -n "
+		               "kube-system exec etcd-%s -- etcdctl",
+		               node->name);
+	else
+		(void)snprintf(where, sizeof(where), "on %s, ", node->address);
+	strvec_add(out, "etcd is full and rejects writes (NOSPACE alarm): "
+	           "%srun '%s compact %" PRIu64 " --physical " SLOW "', then "
+	           "'%s defrag --cluster " SLOW "', then '%s alarm disarm'",
+	           where, etcdctl, (uint64_t)l->etcd[host].is.revision, etcdctl,
+	           etcdctl);
+}
+
 /* Each member reports the alarms of the whole cluster. */
 static void check_alarms(const struct status_collect *l, struct strvec *out)
 {
-	_Bool full = 0, corrupt = 0;
+	const size_t none = l->session.fleet.count;
+	size_t full = none;
+	_Bool corrupt = 0;
 
 	for (size_t i = 0; i < l->session.fleet.count; i++) {
-		full |= l->etcd[i].is.no_space;
+		if (full == none && l->etcd[i].is.no_space)
+			full = i;
 		corrupt |= l->etcd[i].is.corrupt;
 	}
-	if (full)
-		strvec_add(out,
-		           "etcd is full and rejects writes (NOSPACE alarm): "
-		           "run 'etcdctl defrag', then 'etcdctl alarm disarm'");
+	if (full != none)
+		advise_on_full(l, full, out);
 	if (corrupt)
 		strvec_add(
 			out,
@@ -279,6 +305,9 @@ void status_problems(const struct status_collect *l, struct strvec *out)
 	if (!l->has_api && fleet_count(&l->session.fleet, CONFIG_CONTROL) == 0)
 		strvec_add(out, "the state of the API servers and nodes is "
 		           "unknown: no control plane host could be queried");
+	else if (l->leaderless)
+		strvec_add(out, "the API servers and nodes were not queried, "
+		           "because etcd has no leader");
 	else if (!l->has_api)
 		add_err(out, "no API server responds: ", "", &l->no_api);
 	if (l->no_balancer.kind != ERR_NONE)

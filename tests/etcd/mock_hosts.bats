@@ -1,0 +1,83 @@
+#!/usr/bin/env bats
+# Cluster commands on mock hosts, with a real etcd or a real object store.
+# shellcheck disable=SC2154,SC2030,SC2031  # set by run, lib.sh and hosts.bash
+
+load ../scripts/mock/hosts
+load lib.sh
+
+# Let the ssh tunnel to etcd on the first host end at a real server.
+start_etcd() { # OPTION...
+	local etcd peer
+
+	etcd=$(etcd_bin "$(etcd_versions | tail -n 1)")
+	read -r -d '' port peer < <(etcd_ports 2) || true
+	jq -r ".certificates[\"kube-etcd-${h1//./-}\"] | .cert, .key" \
+		cluster.lifeboat >etcd.pem
+	"$etcd/etcd" --data-dir data --unsafe-no-fsync \
+		--listen-client-urls "unixs://localhost:1,http://127.0.0.1:$port" \
+		--advertise-client-urls "http://127.0.0.1:$port" \
+		--listen-peer-urls "http://127.0.0.1:$peer" \
+		--cert-file etcd.pem --key-file etcd.pem "$@" >etcd.log 2>&1 3>&- &
+	started+=("$!")
+	mkdir bin
+	cat >bin/ssh <<-END
+	#!/bin/bash
+	mapfile -t sockets < <(printf '%s\n' "\$@" | sed -n 's/^-L\([^:]*\):.*/\1/p')
+	[ "\${*: -1}" != $h1 ] || ln -s "$PWD/localhost:1" "\${sockets[1]}"
+	exec "$root/tests/scripts/mock/ssh" "\$@"
+	END
+	chmod +x bin/ssh
+	PATH=$PWD/bin:$etcd:$PATH
+	export ETCDCTL_ENDPOINTS=http://127.0.0.1:$port MOCK_UNREACHABLE="$h2 $h3"
+	await etcdctl put ready 1
+}
+
+fill() { ! head -c 200000 /dev/zero | etcdctl put big; }
+
+@test "the advice for a full etcd makes it writable again" {
+	start_etcd --quota-backend-bytes 2000000
+	await fill
+	run -1 "$bin/lifeboat" cluster status
+	advice=$(grep 'NOSPACE alarm' <<<"$output")
+	[[ $advice == *"on $h1, run 'docker exec etcd etcdctl compact "* ]]
+	run ! etcdctl put ready 2
+	grep -oP "'docker exec etcd \K[^']*" <<<"$advice" >steps
+	bash -ex steps
+	head -c 200000 /dev/zero | etcdctl put big
+}
+
+lost_leader() { etcdctl endpoint status -w fields | grep -qx '"Leader" : 0'; }
+
+@test "without a leader, status does not wait for the API servers" {
+	start_etcd --heartbeat-interval 20 --election-timeout 200
+	etcdctl member add absent --peer-urls "http://127.0.0.1:$(etcd_ports 1)"
+	await lost_leader
+	run -1 "$bin/lifeboat" cluster status
+	[[ $output == *"$h1: etcd has no leader"* ]]
+	[[ $output == *"API servers and nodes were not queried"* ]]
+	[[ $output != *"no API server responds"* ]]
+}
+
+@test "log reads the bucket if no host can be reached" {
+	store=$("$root/scripts/object-store" --list) ||
+		skip "there is no object store; see scripts/object-store"
+	port=$(etcd_ports 1)
+	mkdir -p store/bucket
+	cp "$root"/tests/data/released/6c1e28a/changes/* store/bucket
+	make_pki "$PWD/pki"
+	RCLONE_CONFIG=rclone.conf "$store/rclone" serve s3 --addr "127.0.0.1:$port" \
+		--auth-key known,secret --cert pki/server.crt --key pki/server.key \
+		store >store.log 2>&1 3>&- &
+	started+=("$!")
+	await grep -q 'Starting s3 server' store.log
+	echo "services: {etcd: {backup_config: {s3backupconfig: {
+		endpoint: '127.0.0.1:$port', bucket_name: bucket, access_key: known,
+		secret_key: secret, custom_ca: $(jq -Rs . pki/ca.crt)}}}}" |
+		tr '\t' ' ' >>cluster.yml
+	"$bin/lifeboat" log --json store/bucket >want
+	[ -s want ]
+	MOCK_UNREACHABLE="$h1 $h2 $h3" run -0 --separate-stderr \
+		"$bin/lifeboat" log --json --cluster cluster.yml
+	[ "$output" = "$(cat want)" ]
+	[[ $stderr == *"no change log was found on the hosts; reading "* ]]
+}
