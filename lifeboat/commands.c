@@ -12,7 +12,7 @@
 
 /* The options that say where a snapshot is; see source.h. */
 #define LOCATION "config dir destination"
-#define LOCATION_OR_CLUSTER LOCATION " cluster"
+#define LOCATION_OR_CLUSTER LOCATION " cluster accept-new-hosts"
 /* Every command of the snapshotd backend accepts these, but few use them. */
 #define ETCD_OPTIONS "endpoints cacert cert key"
 /* The options of the provision backend's "cert" command, by action. */
@@ -183,7 +183,7 @@ static const struct frontend_command commands[] = {
 	  .cluster_route = {
 		.backend = BACKEND_RESTORE, .command = "verify",
 	  },
-	  .own = "cluster", .run = translate_verify },
+	  .own = "cluster accept-new-hosts", .run = translate_verify },
 	{ .cmd = {
 		.name = "snapshot compare", .args = "[SNAPSHOT]", .max_args = 1,
 		.example = "lifeboat snapshot compare --wait-compare 15m",

@@ -60,6 +60,7 @@ int fetch_from_hosts(const struct fetch_request *request, int *out_fd,
 {
 	const struct fleet_options options = {
 		.roles = CONFIG_ETCD, .stop = interrupt_by_signal(),
+		.accept_new = request->accept_new_hosts,
 	};
 	struct recovery r = RECOVERY_INIT;
 	int rc;
@@ -115,6 +116,7 @@ int fetch_change_logs(const struct fetch_request *request,
 {
 	const struct fleet_options options = {
 		.roles = CONFIG_ETCD, .stop = interrupt_by_signal(),
+		.accept_new = request->accept_new_hosts,
 	};
 	struct session session = SESSION_INIT;
 	struct snapshots all = SNAPSHOTS_INIT;

@@ -11,7 +11,7 @@ struct fetch_request {
 	const char *identity;   /* age identity file, or NULL */
 	struct pitr time;       /* a point in time, if one is set */
 	_Bool with_changes;     /* "latest" includes the change log */
-	_Bool quiet;
+	_Bool accept_new_hosts, quiet;
 };
 
 /* Download from the etcd hosts or the S3 bucket of a cluster to an unnamed

@@ -123,6 +123,7 @@ int source_open(struct source *out, struct invocation *inv, const char *arg,
 		.cluster = invocation_get(inv, "cluster"), .name = arg,
 		.identity = invocation_get(inv, "identity"),
 		.with_changes = need != SOURCE_FILE,
+		.accept_new_hosts = invocation_flag(inv, "accept-new-hosts"),
 		.quiet = invocation_flag(inv, "quiet"),
 	};
 

@@ -46,6 +46,14 @@ static void take_location(struct invocation *inv)
 	(void)invocation_take(inv, "destination");
 }
 
+/* The same for a command that the front end downloads from the hosts for. */
+static void take_source_options(struct invocation *inv)
+{
+	take_location(inv);
+	if (has(inv, "cluster"))
+		(void)invocation_take(inv, "accept-new-hosts");
+}
+
 /* ---- options of all commands ---- */
 
 /* lifeboat-restore and RKE take the cluster.yml as --config.  Ignoring such a
@@ -227,7 +235,7 @@ static int read_snapshots(struct invocation *inv, const struct backend_route *r,
 		if (need == SOURCE_AT_TIME)
 			need = SOURCE_NEWEST;
 	}
-	take_location(inv);
+	take_source_options(inv);
 	code = rc < 0 ? cli_fail(&e) : invocation_run(inv, r);
 	source_close(&sources[0]);
 	source_close(&sources[1]);
@@ -291,6 +299,7 @@ static int log_on_hosts(struct invocation *inv)
 {
 	const struct fetch_request request = {
 		.cluster = invocation_get(inv, "cluster"), .name = inv->argv[0],
+		.accept_new_hosts = invocation_flag(inv, "accept-new-hosts"),
 	};
 	struct err e = ERR_INIT;
 	char label[PATH_MAX];
@@ -298,7 +307,7 @@ static int log_on_hosts(struct invocation *inv)
 
 	(void)snprintf(label, sizeof(label), "%s", request.cluster);
 	inv->argv[0] = label;
-	take_location(inv);
+	take_source_options(inv);
 	code = fetch_change_logs(&request, run_log, inv, &e);
 	inv->argv[0] = NULL;
 	return code < 0 ? cli_fail(&e) : code;

@@ -21,7 +21,7 @@ static const char *word_of(const struct etcd_cluster_member *m,
 	if (m->learner)
 		return "learner";
 	if (!s->answers)
-		return "no answer";
+		return "unreachable";
 	if (s->is.leader_id == 0 || s->is.no_leader)
 		return "no leader";
 	return etcd_maintenance_leads(&s->is) ? "leader" : "follower";

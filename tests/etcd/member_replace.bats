@@ -241,7 +241,7 @@ refused() { # EXIT TEXT ARG...
 	[[ $output == *"3 of 3 members respond: the cluster is healthy" ]]
 	etcd_kill m2
 	run -1 --separate-stderr "${list[@]}"
-	[[ $output == *$'\nm2      no answer '*" http://127.0.0.1:"* ]]
+	[[ $output == *$'\nm2      unreachable '*" http://127.0.0.1:"* ]]
 	[[ $output == *"2 of 3 members respond: etcd has quorum"* ]]
 	[[ $output == *"  m2: "*"Connection refused"* ]]
 	etcd_kill m3

@@ -28,7 +28,7 @@ refused() { # EXIT TEXT
 @test "check --hosts tests the hosts and the ports between them" {
 	run provision check --hosts
 	[ "$status" -eq 0 ]
-	[[ $output == *" warning: 192.168.0.14: this worker can reach etcd (1 workers can)"* ]]
+	[[ $output == *" warning: 192.168.0.14: this worker can reach etcd (1 worker in total)"* ]]
 	"$lab" ssh root@m1 iptables -I INPUT -s 192.168.0.14 -p tcp \
 		--dport 2379:2380 -j DROP
 	"$lab" ssh root@m1 'iptables -I INPUT -p tcp --dport 6443 -j DROP

@@ -80,7 +80,7 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 @test "the man page can be searched and copied from" {
 	lifeboat --man >page.8
 	MANWIDTH=60 man -E UTF-8 -l page.8 >page
-	run ! grep -e '‐$' page
+	run ! grep -e '‐$' -e Etcd page
 	sed -n '/^\.SH OPTIONS/,/print\\-config/p' page.8 | sed '$d' | tr -d "\\" |
 		sed -nE 's/^(fB-.fR, )?fB--([a-z0-9-]*)fR.*/\2/p' >options
 	[ "$(wc -l <options)" -gt 100 ]
@@ -134,6 +134,8 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 6 "'one (from the hosts)'" lifeboat ls one pods --cluster cluster.yml
 	expect 2 "cannot be combined" lifeboat ls one -d s --cluster cluster.yml
 	expect 6 "snapshot directory 'gone' does not exist" lifeboat ls latest -d gone
+	expect 6 "there is also no snapshot 'eno' in 's'" lifeboat ls eno -c c.yml
+	expect 6 "cannot open 'no/file'" lifeboat log no/file
 	expect 2 "'tape' is not defined" lifeboat ls latest --destination tape -c c.yml
 	expect 2 "different locations" lifeboat snapshot pin s/one nas:one -c c.yml
 }
@@ -150,6 +152,7 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	MOCK_UNREACHABLE=$h1 expect 0 "the change logs on one host are unknown" \
 		lifeboat log latest --cluster cluster.yml
 	[[ $output == *"$(cat want)"* ]]
+	expect 0 "" lifeboat log --cluster cluster.yml --accept-new-hosts
 	expect 6 absent lifeboat log absent --cluster cluster.yml
 	expect 2 "cannot be combined" lifeboat log -d . --cluster cluster.yml
 }
@@ -180,6 +183,8 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 @test "cluster and cert commands use --cluster" {
 	hide_cluster
 	c=(--cluster prod/cluster.yml)
+	expect 6 "pass --cluster FILE" lifeboat restore cluster one
+	expect 6 "pass --cluster FILE" lifeboat cluster up
 	lifeboat cluster init --cluster new.yml </dev/null
 	[ -s new.yml ]
 	expect 0 "" lifeboat cluster check "${c[@]}"
@@ -197,6 +202,21 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	rm prod/cluster.lifeboat
 	expect 0 "" lifeboat cert recover "$archive" "${c[@]}"
 	[ -s prod/cluster.lifeboat ]
+}
+
+@test "cluster check names the source of an external etcd's certificates" {
+	sed -i 's/, etcd]/]/' cluster.yml
+	echo 'services: {etcd: {external_urls: ["https://192.0.2.9:2379"], path: /k}}' \
+		>>cluster.yml
+	expect 2 "the cluster state has no certificates for this etcd" \
+		lifeboat cluster check
+	[[ $output == *" 1 error,"* ]]
+	jq '.certificates |= . + {"kube-etcd-client": .["kube-admin"],
+		"kube-etcd-client-ca": .["kube-ca"]}' cluster.lifeboat >state
+	cat state >cluster.lifeboat
+	expect 0 " 0 errors" lifeboat cluster check
+	sed -i 's/path:/ca_cert: PEM, path:/' cluster.yml
+	expect 0 "services.etcd.ca_cert: this setting is ignored" lifeboat cluster check
 }
 
 @test "commands that change hosts reach them" {

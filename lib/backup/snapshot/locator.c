@@ -118,6 +118,23 @@ static int find_dir(char out[PATH_MAX], struct err *e)
 	return 0;
 }
 
+static int fail_no_file(const char *text, struct err *e)
+{
+	(void)err_set(e, ERR_MISSING, "cannot open '%s': %s", text,
+	              strerror(ENOENT));
+	e->sys = ENOENT;
+	return -1;
+}
+
+/* `e` says that the snapshot directory does not have `text` either. */
+static void blame_both(const char *text, struct err *e)
+{
+	const struct err why = *e;
+
+	(void)fail_no_file(text, e);
+	(void)err_hint(e, "there is also %s", why.text);
+}
+
 /* Resolve "DIR/latest", or a bare name that is not a file in the current
  * directory.  Return 1 with the path in `out`, or 0 if nothing matches. */
 static int find_snapshot(const char *text, char out[PATH_MAX], struct err *e)
@@ -159,7 +176,7 @@ static int find_snapshot(const char *text, char out[PATH_MAX], struct err *e)
 	                                en->name) < PATH_MAX)
 		rc = 1;
 	else if (rc < 0 && e->kind == ERR_MISSING && !must_exist)
-		rc = 0;
+		blame_both(text, e);
 	catalog_clear(&all);
 	store_close(s);
 	return rc;
@@ -230,7 +247,8 @@ static int open_plain(struct store **out, const char *text,
 		return -1;
 	if (!store_url_is_remote(text) &&
 	    realpath(found ? own : text, directory) == NULL)
-		return err_sys(e, "cannot find '%s'", text);
+		return errno == ENOENT ? fail_no_file(text, e)
+		       : err_sys(e, "cannot find '%s'", text);
 	if (store_url_is_remote(text))
 		(void)snprintf(directory, sizeof(directory), "%s", text);
 	slash = strrchr(directory, '/');

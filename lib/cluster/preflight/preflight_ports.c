@@ -174,10 +174,10 @@ void preflight_ports_check(struct fleet *f, _Bool exposure, struct diag *notes)
 	(void)pthread_mutex_destroy(&j.lock);
 	if (j.exposed > 0)
 		diag_add(notes, DIAG_WARNING, 0, 0, j.example,
-		         "this worker can reach etcd (%zu workers can); use a "
-		         "firewall to restrict ports 2379 and 2380 to etcd and "
-		         "control plane nodes",
-		         j.exposed);
+		         "this worker can reach etcd (%zu worker%s in total); "
+		         "use a firewall to restrict ports 2379 and 2380 to "
+		         "etcd and control plane nodes",
+		         j.exposed, j.exposed == 1 ? "" : "s");
 }
 
 void preflight_ports_free(struct fleet *f)

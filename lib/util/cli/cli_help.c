@@ -52,7 +52,9 @@ static void describe(const struct cli_opt *o, struct buf *text)
 
 void cli_help_option(const struct cli_opt *o, struct buf *b)
 {
-	buf_printf(b, "%c", toupper((unsigned char)o->help[0]));
+	/* The name of etcd is never capitalised. */
+	buf_printf(b, "%c", strncmp(o->help, "etcd", 4) == 0
+	           ? 'e' : toupper((unsigned char)o->help[0]));
 	describe_rest(o, b);
 	buf_puts(b, ".");
 }
