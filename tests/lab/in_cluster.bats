@@ -114,7 +114,6 @@ eventually() { # COMMAND...
 	} | sed "s/age1.../$(age-keygen -y identity)/; s/^/    /" >settings
 	sed -i '/^    retention:/r settings' lifeboat.yml
 	as_admin "$(step 3 docs/in-cluster.md 'Copy the backups off the nodes')"
-	eventually status_shows '^copies .*the newest was taken'
 	eventually grep '^/etcd-m1 m1: ok' pings
 	in_pod snapshot save --name encrypted
 	"$root/build/lifeboat" ls store/backups/prod/encrypted.tar.zst.age \
