@@ -111,6 +111,8 @@ log_shows() { "$lifeboat" log 2>/dev/null | grep -q "$1"; }
 }
 
 @test "a URL gets the settings of the destination that has it" {
+	mkdir -p store/bucket/a
+	cp -r "$etcd_root/tests/data/released/6c1e28a/changes" store/bucket/a/old
 	snap_store
 	printf '%s\n' '[default]' aws_access_key_id=known \
 		aws_secret_access_key=secret >keys
@@ -128,6 +130,12 @@ log_shows() { "$lifeboat" log 2>/dev/null | grep -q "$1"; }
 	[[ $output == *prices* ]]
 	"$lifeboat" snapshot fetch s3://bucket/a/latest
 	"$lifeboat" restore data-dir s3://bucket/a/first --data-dir data
+	# log cannot tell from the URL whether its last part is a snapshot.
+	"$lifeboat" log --json store/bucket/a/old >want
+	[ -s want ]
+	"$lifeboat" log --json s3://bucket/a/old | diff want -
+	"$lifeboat" log 20261226T155256Z-m1-r000000000001 --json \
+		--destination s3://bucket/a/old | diff want -
 	echo "- {name: other, $entry}" >>c.yml
 	run -2 "$lifeboat" ls s3://bucket/a/first
 	[[ $output == *"several destinations have the URL 's3://bucket/a'"* ]]

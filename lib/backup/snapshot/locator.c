@@ -202,9 +202,23 @@ _Bool locator_is_elsewhere(const char *text)
 	return is_elsewhere(text, &ignored) != 0;
 }
 
-/* Open a URL with the settings of the destination that has it, if any.  Only a
- * bucket has such settings.  A URL must stay usable in an emergency, so an
- * unreadable configuration file is skipped. */
+/* Find the destination that has `url`, or else the nearest prefix above it. */
+static int find_enclosing(struct destination *out, const char *path,
+                          const char *url, struct err *e)
+{
+	char prefix[PATH_MAX], *slash;
+	int found;
+
+	(void)snprintf(prefix, sizeof(prefix), "%s", url);
+	while ((found = destination_find_url(out, path, prefix, e)) == 0 &&
+	       (slash = strrchr(strstr(prefix, "://") + 3, '/')) != NULL)
+		*slash = '\0';
+	return found;
+}
+
+/* Open a URL with the settings of the destination that contains it, if any.
+ * Only a bucket has such settings.  A URL must stay usable in an emergency, so
+ * an unreadable configuration file is skipped. */
 static int open_url(struct store **out, const char *url,
                     const volatile sig_atomic_t *stop, struct err *e)
 {
@@ -219,9 +233,14 @@ static int open_url(struct store **out, const char *url,
 	if (config_path(&path, e) < 0)
 		return -1;
 	if (!is_absent(path))
-		found = destination_find_url(&dest, path, url, &why);
+		found = find_enclosing(&dest, path, url, &why);
 	if (found == 1) {
-		rc = destination_open(out, &dest, NULL, stop, e);
+		struct destination inner = dest;
+		char at[PATH_MAX];
+
+		(void)snprintf(at, sizeof(at), "%s", url);
+		inner.at = at;
+		rc = destination_open(out, &inner, NULL, stop, e);
 	} else if (dest.at != NULL) {
 		*e = why;
 		rc = -1;

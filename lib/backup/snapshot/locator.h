@@ -4,7 +4,7 @@
  * "DESTINATION:NAME" for a destination in snapshotd.yml, or a name in the
  * snapshot directory.  Except in a path, a name may be abbreviated (see
  * catalog_choose()).  In every location, "latest" is the newest verified
- * snapshot.  A URL gets the settings of the destination that has it. */
+ * snapshot.  A URL gets the settings of the destination that contains it. */
 #ifndef SNAPSHOT_LOCATOR_H
 #define SNAPSHOT_LOCATOR_H
 
