@@ -17,7 +17,8 @@ int changelog_index_head(struct store *s, const struct store_item *i,
                          struct changelog_format_head *out, struct err *e)
 {
 	unsigned char head[CHANGELOG_FORMAT_HEAD];
-	/* In S3, the first segment may contain only the header. */
+	/* Read only the header. In S3, a growing file is a series of objects
+	 * (s3_segments.h), and the first may contain nothing else. */
 	struct store_item begin = *i;
 	ssize_t n;
 	int fd, rc;
@@ -135,8 +136,10 @@ static int measure(struct changelog_index *l, size_t i,
 	       : changelog_reader_measure(l->files[i].fd, out, e);
 }
 
-/* If a log ends with a backlog, etcd may have had later revisions when that
- * arrived.  Any earlier time is reported as uncertain. */
+/* Return the last time for which the file is known to have every change. If its
+ * final changes were received late, etcd may already have had more at `end_ms`,
+ * so that instant is excluded. Earlier times are covered, but recovering to one
+ * of them may give a warning. */
 static int64_t covered_until_ms(const struct changelog_reader_extent *x)
 {
 	return x->complete_ms < x->end_ms ? x->end_ms - 1 : x->end_ms;
@@ -319,8 +322,8 @@ int changelog_index_find(struct changelog_index *l,
 
 	if (search_from(l, c, i, time_ms, revision, out, e) < 0)
 		return -1;
-	/* If the file starts at that revision, its time is in the previous
-	 * file. */
+	/* If the revision found is the one that this file starts after, only
+	 * the previous file records its time. */
 	if (out->revision != l->files[i].head.after || i == c->first)
 		return 0;
 	buf_close(&out->record);

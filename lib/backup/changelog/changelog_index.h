@@ -19,7 +19,8 @@ struct changelog_index_file {
 	 * changes are missing after it. */
 	struct changelog_reader_extent intact;
 	_Bool checked, broken;
-	const struct timelines_one *timeline;   /* by recovery_points_read() */
+	/* Set by recovery_points_read(). */
+	const struct timelines_one *timeline;
 };
 
 struct changelog_index_chain {
@@ -32,7 +33,7 @@ struct changelog_index_chain {
 	uint64_t after, last;
 	uint32_t last_crc;              /* of the rows of `last`; 0: unknown */
 	int64_t from_ms, until_ms;      /* since 1970 */
-	_Bool damaged;                  /* it ends at damage */
+	_Bool damaged;                  /* cut short by damage */
 };
 
 struct changelog_index {
@@ -93,8 +94,8 @@ int changelog_index_around(struct changelog_index *l,
                            const struct changelog_index_chain *c,
                            int64_t time_ms, uint64_t out[2], struct err *e)
 	MUST_USE;
-/* The changes of a chain that were received after `time_ms`, but may have
- * happened before it.  Needs no key. */
+/* Find the changes of a chain that were received after `time_ms`, but may have
+ * happened before it. Needs no decryption key. */
 int changelog_index_late(struct changelog_index *l,
                          const struct changelog_index_chain *c, int64_t time_ms,
                          struct changelog_reader_late *out, struct err *e)
@@ -107,14 +108,14 @@ int changelog_index_fd(struct changelog_index *l, size_t i, int *out_fd,
 _Bool changelog_index_needs(const struct changelog_index *l,
                             const struct changelog_index_chain *c, size_t i,
                             uint64_t from, uint64_t to);
-/* Verify the files for that range. Fails with ERR_CORRUPT if one is damaged or
- * missing. The chain is then split there, which invalidates all pointers into
- * `chains`. */
+/* Verify the files that hold the revisions after `from`, up to `to`. Fails with
+ * ERR_CORRUPT if one is damaged or missing. The chain is then split there,
+ * which invalidates all pointers into `chains`. */
 int changelog_index_check(struct changelog_index *l,
                           const struct changelog_index_chain *c, uint64_t from,
                           uint64_t to, struct err *e) MUST_USE;
-/* Open the files for that range. The caller frees the array but does not close
- * the descriptors. */
+/* Open the files that hold the revisions after `from`, up to `to`. The caller
+ * frees the array but does not close the descriptors. */
 int changelog_index_open(struct changelog_index *l,
                          const struct changelog_index_chain *c, uint64_t from,
                          uint64_t to, int **out_fds, size_t *out_n,

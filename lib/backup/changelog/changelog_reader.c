@@ -148,9 +148,10 @@ static _Bool is_zeroed(const struct cursor *p, uint64_t at)
 	       memcmp(bytes, zeros, sizeof(bytes)) == 0;
 }
 
-/* Judge the bytes from `p` to `size`.  An interrupted write leaves one section
- * that is too short or, after a power cut, begins or ends with zeros.  A
- * section that is intact by now was being written while the file was read. */
+/* Decide whether the bytes from `p` to `size` are damage or an unfinished write
+ * `p` to `size`. An interrupted write leaves one section that is too short or,
+ * after a power cut, begins or ends with zeros. A section that is intact by now
+ * was being written while the file was read. */
 static int is_damaged(const struct cursor *p, uint64_t size, _Bool *out,
                       struct err *e)
 {

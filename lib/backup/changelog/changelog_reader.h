@@ -26,7 +26,7 @@ struct changelog_reader_extent {
 	                                 * section */
 	uint64_t rest;                  /* truncated or damaged bytes after
 	                                 * it */
-	/* The rest is damage, not an interrupted or ongoing write. */
+	/* The `rest` bytes are damage, not an interrupted or ongoing write. */
 	_Bool damaged;
 };
 
@@ -41,8 +41,8 @@ struct changelog_reader_item {
 	const unsigned char *value;
 	size_t len;
 	int64_t lease, ttl_s;           /* a lease */
-	/* first revision of its section; a lease is in or after the first
-	 * section that uses it */
+	/* The first revision of the item's section. A lease is recorded in the
+	 * first section that uses it, or in a later one. */
 	uint64_t section_first;
 };
 
@@ -65,8 +65,8 @@ struct changelog_reader_late {
 	_Bool done;                     /* later files cannot add any */
 };
 
-/* Add those of one file to `out`, which starts with all zeros.  Reads only the
- * headers. */
+/* Add this file's changes that were received after `time_ms`, but may precede
+ * it, to `out`, which starts with all zeros. Reads only the headers. */
 int changelog_reader_late(int fd, int64_t time_ms,
                           struct changelog_reader_late *out, struct err *e)
 	MUST_USE;

@@ -215,7 +215,8 @@ static int verify_chains(struct recovery_points *m,
 			return -1;
 		reaches_next |= j.next != NULL;
 	}
-	/* A skipped file may contain the changes that follow. */
+	/* If no chain reaches the next snapshot, the missing changes may be in
+	 * a file that could not be indexed, so report that file. */
 	return reaches_next ? 0 : changelog_index_check_skipped(&m->changes, e);
 }
 

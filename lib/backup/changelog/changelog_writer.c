@@ -107,7 +107,9 @@ static int begin(struct changes_out *c, struct err *e)
 	return buf_check(&c->section, e);
 }
 
-/* Records hold their time as a 32-bit offset, which covers 49 days. */
+/* Choose the file's start time: the end of the previous file, but at most 24
+ * days ago, because records store their time as a 32-bit offset in
+ * milliseconds. */
 static int64_t start_ms(const struct changelog_writer_options *o,
                         int64_t now_ms)
 {

@@ -30,7 +30,8 @@ static int group(struct recovery_points *m, struct err *e)
 	}
 	if (timelines_group(&m->timelines, clock_wall_ns() / CLOCK_MS, e) < 0)
 		return -1;
-	/* Damage splits a chain later, so each file remembers its timeline. */
+	/* Store the timeline in each file, because the chains are rebuilt if
+	 * damage is found later. */
 	items = m->timelines.items;
 	for (size_t i = 0; i < l->count; i++)
 		for (size_t k = 0; k < l->chains[i].count; k++)
@@ -60,8 +61,8 @@ const struct timelines_one *recovery_points_timeline(
 	return m->changes.files[c->first].timeline;
 }
 
-/* Unproven snapshots are accepted: with etcd down, they can never be
- * compared. */
+/* Accept snapshots that were not compared with the members ("unproven"),
+ * because that comparison is impossible once etcd is down. */
 _Bool recovery_points_is_base(const struct recovery_points *m,
                               const struct catalog_entry *en,
                               const struct changelog_index_chain *c)
@@ -216,8 +217,9 @@ static void note_damage(struct recovery_points *m, const struct err *e)
 		m->damage = *e;
 }
 
-/* The result is the newest state, or nothing was found.  Either is true only if
- * no damaged or unreadable file hides a part of the history. */
+/* Call this after finding the newest state, or no path at all. Either result
+ * may be wrong if part of the change log cannot be read, so record a warning
+ * for a damaged file, and fail for an unreadable one. */
 static int check_complete(struct recovery_points *m,
                           const struct recovery_points_request *w,
                           const struct recovery_points_path *path,
@@ -255,7 +257,8 @@ static int find_intact(struct recovery_points *m,
 	for (;;) {
 		if (choose(m, w, timeline, out, e) < 0)
 			return -1;
-		/* For a time, the next revision must be known to be later. */
+		/* For a request by time, also check the next revision: its time
+		 * shows that nothing else happened before the target. */
 		if (out->chain == NULL ||
 		    changelog_index_check(&m->changes, out->chain, out->from,
 		                          out->to + (w->at_ms != 0), e) == 0)
@@ -470,7 +473,8 @@ static int print_answer(struct recovery_points *m,
 	struct recovery_points_path path;
 	int rc = recovery_points_find(m, w, &path, e);
 
-	/* A timeline was selected unless the request itself is the problem. */
+	/* A refusal to select a timeline is reported in the JSON. Any other
+	 * error fails the call. */
 	if (rc < 0 && (e->kind != ERR_REFUSED || path.timeline != NULL))
 		return -1;
 	recovery_points_spans(m, &spans);

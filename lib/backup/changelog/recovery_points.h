@@ -12,7 +12,7 @@
 struct recovery_points {
 	const struct catalog *snapshots;
 	struct changelog_index changes;
-	struct timelines timelines;     /* of both */
+	struct timelines timelines;     /* of the snapshots and logs */
 	struct err damage;              /* the first damage found, if any */
 };
 #define RECOVERY_POINTS_INIT { .changes = CHANGELOG_INDEX_INIT, \
@@ -31,9 +31,9 @@ const struct timelines_one *recovery_points_timeline(
 _Bool recovery_points_is_base(const struct recovery_points *m,
                               const struct catalog_entry *en,
                               const struct changelog_index_chain *c);
-/* May a snapshot with that timeline ID be combined with the chain when their
- * rows cannot be compared?  It may if the IDs are equal, or if the cluster has
- * only one timeline here. */
+/* Return true if a snapshot with the timeline ID `snapshot` may be combined
+ * with the chain even when they have no rows to compare: the IDs are equal, or
+ * the store has only one timeline of that cluster. */
 _Bool recovery_points_is_trusted(const struct recovery_points *m,
                                  struct timeline_id snapshot,
                                  const struct changelog_index_chain *c);
@@ -61,8 +61,9 @@ struct recovery_points_path {
 	/* The changes in this range were read and are intact. The requested
 	 * point is at `to`, or for a time possibly just before it. */
 	uint64_t from, to;
-	/* By time: later changes that may precede the requested time.  A chain
-	 * without any is preferred. */
+	/* For a request by time: the changes that were received after that
+	 * time, but may have happened before it. A chain without any is
+	 * preferred. */
 	struct changelog_reader_late late;
 };
 

@@ -48,7 +48,7 @@ struct replay_state {
 	size_t done;                    /* rows that have their content */
 	uint32_t number;                /* sequence number of the next row */
 	struct leases granted, named;
-	size_t unknown;                 /* named leases without a TTL */
+	size_t unknown;                 /* leases in use with unknown TTL */
 	/* CRC32C of revision `from` in the snapshot and the log; 0: unknown. */
 	uint32_t base_crc, crc;
 	/* The logged rows up to revision `from` are compared with the
@@ -210,8 +210,9 @@ static struct revision base_revision(const struct keyspace_item *row)
 	return at;
 }
 
-/* Where both cover a revision, the snapshot has no row that the log lacks, and
- * it lacks a logged row only because of compaction. */
+/* Compare a logged row with the snapshot. In the revisions that both cover,
+ * their rows must be equal, except for those that the snapshot has compacted.
+ * Any other difference means that they are from different timelines. */
 static int compare_row(struct replay_state *j,
                        const struct changelog_reader_item *it, struct err *e)
 {
@@ -287,8 +288,10 @@ static int load_value(struct replay_state *j,
 	return 0;
 }
 
-/* A log that begins at the snapshot's revision has only the CRC of its rows.  A
- * compaction at that revision may have removed some of them. */
+/* Check that the change log continues the snapshot. If it begins exactly at the
+ * snapshot's revision, only the CRC of that revision's rows can be compared. A
+ * mismatch is inconclusive if the snapshot was compacted at that revision,
+ * which may have removed some of the rows. */
 static int check_history(const struct replay_state *j, struct err *e)
 {
 	_Bool known = j->crc != 0 && j->base_crc != 0;
@@ -376,8 +379,8 @@ static void resolve(struct replay_state *j, uint64_t id, int64_t ttl_s)
 	}
 }
 
-/* These files are not needed for the data, so an error merely leaves TTLs
- * unknown, which the caller reports. */
+/* Look for the missing lease TTLs in one change log. An error merely leaves
+ * them unknown, which the caller reports. */
 static void resolve_from(struct replay_state *j, int fd)
 {
 	struct err ignored = ERR_INIT;
@@ -393,8 +396,9 @@ static void resolve_from(struct replay_state *j, int fd)
 	changelog_reader_free(c);
 }
 
-/* The follower requests a TTL after it has seen the lease.  With many leases
- * the answer is recorded after the requested revision, or in a later file. */
+/* Find the TTL of each lease in use. The daemon requests a TTL only after it
+ * has seen the lease in a change, so the TTL may be recorded after the target
+ * revision, or even in a later file. */
 static void resolve_leases(struct replay_state *j)
 {
 	const struct replay_options *o = j->o;

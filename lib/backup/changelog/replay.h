@@ -28,9 +28,9 @@ struct replay_options {
 	void *later_arg;
 	/* Optional: receives the number of leases that got REPLAY_TTL. */
 	size_t *out_unknown_leases;
-	/* Set this when nothing else shows that the changes belong to the
-	 * snapshot.  At least one of their rows must then be found in it; this
-	 * is the hint of the error if none is. */
+	/* Set this if the timeline IDs do not show that the change log
+	 * continues the snapshot. The two must then have a row in common;
+	 * otherwise the replay fails with this text as the hint. */
 	const char *unmatched_hint;
 };
 

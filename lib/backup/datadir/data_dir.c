@@ -125,7 +125,9 @@ static int write_database(struct builder *j, struct err *e)
 
 /* ---- the Raft files ---- */
 
-/* A single member has no peers to keep out, and gets etcd's own cluster ID. */
+/* With several members, derive the cluster ID from the data too, so that
+ * members restored from different data reject each other. A single member gets
+ * the ID that etcd would compute. */
 static int write_raft(struct builder *j, struct err *e)
 {
 	unsigned char data[DIGEST_LEN];

@@ -21,8 +21,9 @@ static int add_keys(struct digest *d, struct db_check *im, struct err *e)
 	const struct db_check_summary *s = &im->sum;
 	uint32_t hash = 0;
 
-	/* As if compacted at the newest revision, HashKV covers the live keys
-	 * only; without any, it would cover the whole history. */
+	/* Compute HashKV as if etcd had compacted at the newest revision, so
+	 * that it covers only the live keys. Skip it if there are none, because
+	 * it would then cover the whole history. */
 	if (s->rows.served_keys > 0 &&
 	    db_check_hash_kv(im, s->revision, (int64_t)s->revision, &hash, e) <
 	            0)

@@ -83,8 +83,9 @@ static int make_file(const struct data_dir_layout *l, int at, const char *name,
 
 /* ---- cleaning up after a killed run ---- */
 
-/* Remove the WAL file if the note identifies it by device and inode, or if it
- * is the empty placeholder that fs_compat_rename_new() creates on some file
+/* Remove the WAL file that a killed restore left. `note` is the content of its
+ * WAL_NOTE file, with the WAL's device and inode. An empty file is removed too:
+ * it is the placeholder that fs_compat_rename_new() creates on some file
  * systems. */
 static int drop_wal(const char *note, const char *wal_dir, struct err *e)
 {

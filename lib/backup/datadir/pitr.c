@@ -104,7 +104,8 @@ static int find_route(struct recovery *j, struct err *e)
 
 /* ---- reporting ---- */
 
-/* A lease renewal as the next change does not help to confirm the choice.  On
+/* The change after the target is shown so that the operator can confirm the
+ * target. Skip lease renewals and events, which do not help with that. On
  * failure the immediate next change is shown, which is still correct. */
 static void skip_routine(struct recovery *j)
 {
@@ -247,8 +248,9 @@ static void hint_override(const struct recovery *j, char *out, size_t size)
 	               pitr_is_asked(j->m) ? "" : " --at latest");
 }
 
-/* The files after the requested revision.  If one cannot be opened, TTLs remain
- * unknown, and warn_uncertain() reports that. */
+/* Open the next change log after the target revision, to find lease TTLs in it,
+ * or return -1. If one cannot be opened, TTLs remain unknown, and
+ * warn_uncertain() reports that. */
 static int later_file(void *arg)
 {
 	struct recovery *j = arg;
@@ -394,7 +396,8 @@ static int choose_latest(struct recovery *j, const char *path, struct err *e)
 	return 0;
 }
 
-/* A snapshot that is named is continued on its own timeline. */
+/* Find the changes to replay onto the snapshot that the user named. Unless
+ * --timeline is given, they come from the snapshot's own timeline. */
 static int continue_named(struct recovery *j, const char *name, struct err *e)
 {
 	const struct catalog_entry *en = catalog_find(&j->all, name);
@@ -409,8 +412,9 @@ static int continue_named(struct recovery *j, const char *name, struct err *e)
 	return find_route(j, e);
 }
 
-/* On a k3s or RKE2 server, point to its own snapshots, or say why it has none.
- * They are never used unasked, because they lack the change log. */
+/* On a k3s or RKE2 server, add a hint with the directory of the distribution's
+ * own snapshots, or the reason why it has none. They are not used by default,
+ * because they have no change log. */
 static void hint_k3s(struct err *e)
 {
 	struct err why = ERR_INIT;
@@ -438,7 +442,8 @@ static int read_store(struct recovery *j, const char *path,
 	return recovery_points_read(&j->points, j->store, &j->all, e);
 }
 
-/* Among the snapshots of k3s or RKE2, "latest" only stands for a file name. */
+/* In a directory of k3s or RKE2 snapshots, which has no change log, resolve
+ * "latest" to the newest file. */
 static int choose_k3s(struct recovery *j, const char *path, struct err *e)
 {
 	const struct catalog_entry *en = catalog_newest_k3s(&j->all);

@@ -24,8 +24,8 @@ struct pitr {
 	                                 * snapshot's other entries */
 	struct store *changes;          /* holds the change log; NULL: the
 	                                 * snapshot's own store */
-	/* With `changes`: the chain that was selected there, and whether
-	 * recovery_points_is_trusted() holds for it. */
+	/* If `changes` is set: the ID of the chain of change logs to use from
+	 * that store, and the result of recovery_points_is_trusted() for it. */
 	uint64_t chain;
 	_Bool trusted;
 	/* cancels a download, or NULL */

@@ -59,7 +59,8 @@ static int write_database(struct exporter *x, struct err *e)
 	                      e) < 0)
 		return -1;
 	database_rewrite_warnings(&x->db, &x->r->warnings);
-	row_index_close(&x->in.image.rows);     /* the read-back has its own */
+	/* read_back() builds its own index, so free this one. */
+	row_index_close(&x->in.image.rows);
 	return 0;
 }
 
@@ -138,7 +139,8 @@ static int read_back(struct exporter *x, struct err *e)
 	return rc;
 }
 
-/* Another export to the same name replaces the temporary file with its own. */
+/* A concurrent export to the same name would have replaced our temporary file
+ * with its own, so check the inode before the rename. */
 static int publish(struct exporter *x, struct err *e)
 {
 	struct atomic_file *f = &x->file;

@@ -12,7 +12,7 @@
 enum {
 	HOUR_S = 3600,
 	DAY_S = 24 * HOUR_S,
-	/* A time of day that is further ahead means yesterday. */
+	/* A time of day more than this far in the future means yesterday's. */
 	AHEAD_MAX_S = 12 * HOUR_S,
 	/* "00:01" typed at 23:59 is slightly ahead, not a day ago. */
 	PAST_MIDNIGHT_S = HOUR_S,
@@ -139,8 +139,9 @@ static int from_date(const struct typed *t, int64_t *out_ms, struct err *e)
 	return 0;
 }
 
-/* The result may be in the future.  It is not yesterday's if that would be
- * before `since_ms`. */
+/* Resolve a time of day such as "14:32" to the day that the user most likely
+ * means. The result may be in the future. Yesterday is not chosen if that would
+ * be before `since_ms`. */
 static int from_time_of_day(const struct typed *t, int64_t now_ms,
                             int64_t since_ms, int64_t *out_ms, struct err *e)
 {

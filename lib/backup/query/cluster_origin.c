@@ -41,7 +41,8 @@ static size_t count_nodes(const struct keyspace *v, const char *text)
 	return count;
 }
 
-/* Both store the addresses of their API servers under their own name. */
+/* k3s and RKE2 each store their API server addresses under a key with their own
+ * name. If that does not decide it, return both. */
 static unsigned k3s_or_rke2(const struct keyspace *v)
 {
 	const _Bool k3s = has_keys(v, "k3s/apiaddresses");

@@ -13,8 +13,8 @@ enum cluster_origin {
 	CLUSTER_ORIGIN_TALOS = 8,
 };
 
-/* Return the distributions that may have written the sorted view of all keys.
- * The set is never empty. */
+/* Return the set of distributions that may have written `v`, a sorted view of
+ * all keys. The set is never empty. */
 unsigned cluster_origin_of(const struct keyspace *v);
 /* Does the view contain a Kubernetes cluster? */
 _Bool cluster_origin_is_kubernetes(const struct keyspace *v);

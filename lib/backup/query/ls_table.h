@@ -28,8 +28,8 @@ struct ls_table {
 
 /* `size` is the size of the database. Call ls_table_close() even on failure. */
 int ls_table_open(struct ls_table *t, size_t size, struct err *e) MUST_USE;
-/* Add a row. The table overwrites the items of the view that were already
- * visited, so call this at most once per item. */
+/* Add a row. To save memory, the table reuses the start of v->items for its own
+ * array, so call this in the order of `v`, and at most once per item. */
 int ls_table_add(struct ls_table *t, const struct keyspace *v,
                  const struct record *r, const struct ls_table_note *n,
                  struct err *e) MUST_USE;

@@ -53,8 +53,9 @@ void selector_note_kind(struct selector *p, const char *resource);
  * occur.  If `strict`, a probable typo is ERR_MISSING instead. */
 int selector_check_kinds(const struct selector *p, _Bool strict,
                          notice_fn notice, struct err *e) MUST_USE;
-/* Should the whole key be displayed?  "/app/jobs/1" has the form of an object
- * key, but under a custom prefix only the value shows that it is one. */
+/* Return true if the record is not a Kubernetes object, and is therefore shown
+ * by its whole key. Outside the default registry prefix, a key such as
+ * "/app/jobs/1" may only look like an object's, so the value decides. */
 _Bool selector_is_plain_key(const struct record *r);
 /* Format the display name: "deployments/web", or the key of a non-object. */
 void selector_title(const struct record *r, const struct resource_key *n,

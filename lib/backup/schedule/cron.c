@@ -235,8 +235,9 @@ static const char *expand(const char *text)
 	return NULL;
 }
 
-/* Reject six fields, or seven with a year. Either the first field is meant for
- * seconds, or there is one too many. */
+/* Reject an expression with more than five fields. The hint offers both
+ * corrections: dropping a leading seconds field, or dropping the last
+ * fields. */
 static int refuse_seconds(const char *text, struct err *e)
 {
 	const char *second = NULL, *fifth = text, *end = text, *p = text;

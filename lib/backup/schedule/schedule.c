@@ -11,7 +11,8 @@
 
 #define DAY ((int64_t)86400)
 
-enum { LATE_S = 60 };                   /* a later slot counts as missed */
+/* A slot that is more overdue than this counts as missed. */
+enum { LATE_S = 60 };
 
 static int64_t min_i64(int64_t a, int64_t b)
 {

@@ -1,15 +1,15 @@
 /* archive_in.h - read a snapshot file of any supported type.
  *
- * The file type (file_type.h) and the database member are detected from the
- * content. Supported are Lifeboat archives, other tar or zip files that contain
- * a database, and raw databases, with or without compression and a trailing
- * checksum. Members ("parts") are returned in file order and their data in
- * blocks. Directories, links and devices are skipped.
+ * The file type (file_type.h) and the entry that holds the database are
+ * detected from the content. Supported are Lifeboat archives, other tar or zip
+ * files that contain a database, and raw databases, with or without compression
+ * and a trailing checksum. Archive entries ("parts") are returned in file order
+ * and their data in blocks. Directories, links and devices are skipped.
  *
- * The input is untrusted. Duplicate roles, more than ARCHIVE_IN_PARTS members
- * and oversized members (archive_member.h) give ERR_REFUSED. Damage and
+ * The input is untrusted. Duplicate roles, more than ARCHIVE_IN_PARTS entries
+ * and oversized entries (archive_member.h) give ERR_REFUSED. Damage and
  * truncation give ERR_CORRUPT. A file that is neither an archive nor a database
- * gives ERR_FORM. Nothing is extracted, so member names are never used as
+ * gives ERR_FORM. Nothing is extracted, so entry names are never used as
  * paths. */
 #ifndef SNAPSHOT_ARCHIVE_IN_H
 #define SNAPSHOT_ARCHIVE_IN_H
@@ -29,15 +29,15 @@ struct archive_in;
 /* Start reading the regular file `fd`, which is borrowed. On success, call
  * archive_in_close(). */
 int archive_in_open(struct archive_in **out, int fd, struct err *e) MUST_USE;
-/* Return the file type. For a zip, it is final only after the database member
+/* Return the file type. For a zip, it is final only after the database entry
  * has been reached. */
 enum file_type archive_in_form(const struct archive_in *a);
-/* Return the next member, valid until the next call, and skip any unread data.
- * *out is NULL after the last member, once the end of the file has been
+/* Return the next archive entry, valid until the next call, and skip any unread
+ * data. *out is NULL after the last entry, once the end of the file has been
  * verified. */
 int archive_in_next(struct archive_in *a, const struct tar_entry **out,
                     struct err *e) MUST_USE;
-/* Return the next block of the member, valid until the next call on `a`. The
+/* Return the next block of the entry, valid until the next call on `a`. The
  * length is 0 after exactly part->size bytes. */
 int archive_in_read(struct archive_in *a, const void **out_data,
                     size_t *out_len, struct err *e) MUST_USE;
@@ -50,7 +50,7 @@ int archive_in_slurp(struct archive_in *a, struct buf *b,
 void archive_in_close(struct archive_in *a);
 
 /* Append the manifest to `b`, using the index at the end of `fd` so that no
- * other member is read. Fails with ERR_MISSING if there is no index. */
+ * other entry is read. Fails with ERR_MISSING if there is no index. */
 int archive_in_manifest_fast(int fd, struct buf *b, struct err *e) MUST_USE;
 
 #endif

@@ -1,4 +1,5 @@
-/* archive_member.c - roles and size limits of archive members. */
+/* archive_member.c - roles and size limits of the files in a snapshot
+ * archive. */
 #include "backup/snapshot/archive_member.h"
 
 #include <inttypes.h>
@@ -8,7 +9,8 @@
 #include "util/base/buf.h"
 #include "util/base/str.h"
 
-/* Match RKE's two absolute member names. Some tools drop the leading slash. */
+/* Match RKE's two absolute paths in a zip. Some tools drop the leading
+ * slash. */
 static _Bool rke_role(const char *name, enum tar_entry_role *role)
 {
 	const char *slash = strrchr(name, '/');

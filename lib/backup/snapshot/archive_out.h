@@ -3,7 +3,7 @@
  * The archive is one tar stream split into zstd frames: the database;
  * cluster.yml and cluster.state, if present; and manifest.json with the
  * end-of-archive marker. The index (archive_index.h) follows. Stock `tar --zstd
- * -xf` and `zstd -t` can read it. Members must be written in this order. The
+ * -xf` and `zstd -t` can read it. Entries must be written in this order. The
  * manifest is last because its values are known only at the end of the
  * stream. */
 #ifndef SNAPSHOT_ARCHIVE_OUT_H

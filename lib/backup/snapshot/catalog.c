@@ -121,7 +121,7 @@ static void from_manifest(struct catalog_entry *en, enum catalog_kind kind,
 	}
 }
 
-/* An archive from another program is a snapshot if its first member is a
+/* An archive from another program is a snapshot if its first entry is a
  * database. */
 static void inspect_packed(struct catalog_entry *en, int fd)
 {
@@ -167,7 +167,7 @@ static void inspect_archive(struct catalog_entry *en, int fd)
 	manifest_clear(&m);
 }
 
-/* In a zip that Lifeboat wrote, the manifest is the last member. */
+/* In a zip that Lifeboat wrote, the manifest is the last entry. */
 static int inspect_members(struct catalog_entry *en, struct archive_in *a,
                            struct err *e)
 {
@@ -360,9 +360,10 @@ static int by_time(const void *a, const void *b)
 	return strcmp(x->name, y->name);
 }
 
-/* Reuse the local entry for a remote copy. Local damage does not apply to the
- * copy, which has its own verification record. Records of equal size are
- * assumed to be identical. */
+/* Describe a file in a destination by the entry of its local original, to avoid
+ * a download. Damage to the local file does not apply to the remote one, which
+ * has its own verification record. Records of equal size are assumed to be
+ * identical. */
 static _Bool fill_known(struct catalog_entry *en, const struct store_item *i,
                         const struct catalog *known)
 {
@@ -521,7 +522,8 @@ int catalog_choose(const struct catalog *c, const char *name, const char *where,
 	return 0;
 }
 
-/* A file that Lifeboat may have written counts even if it is unreadable. */
+/* Return true if Lifeboat wrote the file, or may have: a damaged or unreadable
+ * file is judged by its name. */
 static _Bool may_be_ours(const struct catalog_entry *en)
 {
 	return en->ours || (catalog_has_verdict(en) && has_snapshot_name(en) &&
@@ -532,7 +534,9 @@ const struct catalog_entry *catalog_newest_k3s(const struct catalog *c)
 {
 	const struct catalog_entry *found = NULL;
 
-	/* While k3s compresses NAME, it sorts before the unfinished zip. */
+	/* On equal times, keep the first entry. While k3s compresses a
+	 * snapshot, the complete file NAME sorts before the unfinished
+	 * NAME.zip. */
 	for (size_t i = 0; i < c->count; i++) {
 		const struct catalog_entry *en = &c->entries[i];
 

@@ -49,7 +49,8 @@ struct catalog_entry {
 	enum catalog_source taken_by;
 	char node[64];                  /* "" when unknown */
 	uint64_t cluster_id;            /* 0 when unknown */
-	_Bool restored;                 /* etcd was later restored, same ID */
+	/* etcd was restored after this snapshot, and kept its cluster ID. */
+	_Bool restored;
 	uint64_t history;               /* recency_history(); 0 when unknown */
 	struct timeline_id timeline;    /* as recorded in the file */
 	enum timeline_origin origin;
@@ -67,7 +68,8 @@ struct catalog_entry {
 	/* The manifest's verdict, updated by the verification record
 	 * (sidecar.h). Without a manifest it is not-checked. */
 	enum verdict verdict;
-	enum verdict compared;          /* ignoring damage to this copy */
+	/* The verdict without any damage that is recorded for this file. */
+	enum verdict compared;
 	uint64_t sidecar_size;          /* 0: no verification record */
 	_Bool early;                    /* the consistency check is deferred */
 	_Bool quorum;                   /* a quorum of members confirms it */
@@ -85,8 +87,8 @@ struct catalog {
 /* List `s`. On success, call catalog_clear(). */
 int catalog_read(struct catalog *out, struct store *s,
                  struct err *e) MUST_USE;
-/* List a remote store that has copies of the snapshots in `known`. Files with a
- * known name and size are not read. */
+/* Like catalog_read(), for a destination. A file with the same name and size as
+ * an entry of the local catalog `known` reuses that entry and is not read. */
 int catalog_read_copies(struct catalog *out, struct store *s,
                         const struct catalog *known, struct err *e) MUST_USE;
 /* Inspect a single file. Fails with ERR_MISSING if it does not exist. */

@@ -27,10 +27,10 @@ struct consistency_member {
 	enum manifest_match result;
 };
 
-/* Compare each of `n` members with the finished image at `revision`.  The
- * verdict is verified if all are equal.  If one differs, it is verified as long
- * as a majority is equal, and diverged otherwise.  Anything else is unproven,
- * including no member at all. */
+/* Compare each of `n` members with the fully checked database `im` at
+ * `revision`. The verdict is verified if all are equal. If one differs, it is
+ * verified as long as a majority is equal, and diverged otherwise. Anything
+ * else is unproven, including no member at all. */
 int consistency_compare(struct db_check *im, uint64_t revision,
                         struct consistency_member *members, size_t n,
                         enum verdict *out_verdict, struct err *e) MUST_USE;

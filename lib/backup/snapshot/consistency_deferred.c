@@ -41,7 +41,8 @@ static int visit(void *arg, struct etcd_discovery_member *m,
 	return -1;
 }
 
-/* The peer port reports no status, so that of the member `local` stands in. */
+/* Get a member's compaction hashes from its peer URL. That port reports neither
+ * version nor revision, so use those of the member `local`. */
 static int visit_peer(const struct visit *v, struct etcd_discovery_member *m,
                       const struct consistency_deferred_member *local,
                       struct err *e)
@@ -53,7 +54,8 @@ static int visit_peer(const struct visit *v, struct etcd_discovery_member *m,
 		.cluster_id = v->out->cluster_id,
 	};
 
-	/* Without a hash here, `from` may be the newest compaction. */
+	/* If `local` has no hash, `from` may be the newest compaction, whose
+	 * hash must not be requested (etcd_compaction.h). */
 	if (m->done || peer.url == NULL || local->count == 0)
 		return 0;
 	m->why[0] = '\0';

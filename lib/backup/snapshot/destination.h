@@ -30,8 +30,8 @@ extern const struct cli_opt destination_options[];
 const char *destination_name(const struct destination *p);
 /* Check the settings without connecting.  Fails with ERR_USAGE. */
 int destination_check(const struct destination *p, struct err *e) MUST_USE;
-/* Open the destination.  `notes` is the local directory that the copies come
- * from (see s3_store.h).  `notes` and `stop` may be NULL. */
+/* Open the destination. `notes` is the local directory in which S3 multipart
+ * uploads are tracked (s3_multipart_log.h). `notes` and `stop` may be NULL. */
 int destination_open(struct store **out, const struct destination *p,
                      const char *notes, const volatile sig_atomic_t *stop,
                      struct err *e) MUST_USE;
@@ -39,7 +39,8 @@ int destination_open(struct store **out, const struct destination *p,
  * 0 if there is none.  Call destination_clear() afterwards, even on failure. */
 int destination_find(struct destination *out, const char *path,
                      const char *name, struct err *e) MUST_USE;
-/* The same by URL.  It is an error if several destinations have that URL. */
+/* Like destination_find(), but by URL. It is an error if several destinations
+ * have that URL. */
 int destination_find_url(struct destination *out, const char *path,
                          const char *url, struct err *e) MUST_USE;
 /* Return 0 if the URLs are equal apart from trailing slashes. */

@@ -12,7 +12,8 @@
 struct drill_failure {
 	char name[STORE_NAME_MAX + 1];
 	char why[SIDECAR_TEXT_MAX + 1];
-	_Bool corrupt;                  /* regardless of etcd */
+	/* Lifeboat's own check found corruption, so etcd is not the cause. */
+	_Bool corrupt;
 };
 
 /* Can the snapshot be the cause of `why`? A full disk, a timeout or a killed

@@ -158,7 +158,8 @@ static int find_snapshot(const char *text, char out[PATH_MAX], struct err *e)
 		return err_wrap(e, "file '%s' not found, and the snapshot "
 		                "directory is unknown", text);
 	}
-	/* Any other name may just as well be a mistyped file name. */
+	/* Report a missing snapshot directory only if the user clearly meant
+	 * it. Otherwise `text` may simply be a mistyped file name. */
 	must_exist = configured.dir != NULL ||
 	             strcmp(text, CATALOG_LATEST) == 0;
 	if (is_absent(dir) && must_exist)

@@ -33,8 +33,8 @@ _Bool locator_is_elsewhere(const char *text);
 int locator_open(struct store **out, const char *text,
                  char name[STORE_NAME_MAX + 1],
                  const volatile sig_atomic_t *stop, struct err *e) MUST_USE;
-/* The same, but a name in a destination or URL is neither completed nor
- * required to exist. */
+/* Like locator_open(), but a name in a destination or URL is neither completed
+ * nor required to exist. */
 int locator_open_store(struct store **out, const char *text,
                        char name[STORE_NAME_MAX + 1],
                        const volatile sig_atomic_t *stop,

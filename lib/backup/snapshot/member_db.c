@@ -67,7 +67,7 @@ static _Bool is_in_use(const char *path)
 	_Bool locked;
 
 	if (fd < 0)
-		return 0;               /* then the comparison decides */
+		return 0;               /* assume that etcd is stopped */
 	locked = flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
 	(void)close(fd);
 	return locked;
@@ -100,8 +100,10 @@ static int open_keys(struct unapplied *u, struct err *e)
 	return keyspace_open(&u->keys, &u->tree, &newest, e);
 }
 
-/* The database shows the state that a request meets only up to the first write.
- * After that, every request that could be a write counts. */
+/* Record a WAL entry that the database has not applied, if it changes data.
+ * Until the first such write, the database shows whether a request would have
+ * any effect. After it that state is unknown, so every possible write
+ * counts. */
 static int note_entry(void *arg, const struct wal_tail_entry *entry,
                       struct err *e)
 {
@@ -147,7 +149,8 @@ static void report_writes(struct member_db *db, const struct wal_tail *t,
 static void report_wal(struct member_db *db, const struct wal_tail *t,
                        const struct unapplied *u, uint64_t snapshot_index)
 {
-	/* The log need not reach back to the entries before a snapshot. */
+	/* etcd may discard WAL entries that precede a Raft snapshot, so also
+	 * compare the database with the newest snapshot's index. */
 	if (t->snapshot_index > snapshot_index)
 		snapshot_index = t->snapshot_index;
 	if (u->count > 0)

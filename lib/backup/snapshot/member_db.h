@@ -15,7 +15,8 @@ struct member_db {
 	struct check_errors losses;
 	/* Damage that loses no known data, or "". */
 	char warning[320];
-	/* Whether the WAL was compared, as a clause for people. */
+	/* A phrase for messages that says whether the database was compared
+	 * with its WAL, and with what result. */
 	const char *wal_note;
 };
 #define MEMBER_DB_INIT { .losses = CHECK_ERRORS_INIT, .wal_note = "" }

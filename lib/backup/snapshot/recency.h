@@ -34,9 +34,9 @@ _Bool recency_is_newer(int64_t a, int64_t b, int64_t now);
  * same directory wins regardless of the time. */
 void recency_see(struct recency *n, int64_t taken, uint64_t history,
                  struct timeline_id timeline);
-/* Step 2: call this for every snapshot that is not marked as restored. Such a
- * snapshot supersedes the marked ones of its cluster, regardless of the
- * time. */
+/* Step 2: call this for every snapshot that is not marked as predating a
+ * restore. If its cluster also has marked snapshots, the unmarked ones become
+ * the current history, regardless of their times. */
 void recency_mark_current(struct recency *n, uint64_t cluster_id);
 /* Step 3: return true if snapshot `a` ranks before `b`. */
 _Bool recency_is_first(const struct recency *n, int64_t a, uint64_t a_history,

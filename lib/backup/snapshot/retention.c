@@ -24,7 +24,9 @@ struct series {
 	const struct retention_rules *rules;
 	unsigned at_least;
 	int64_t age_s;          /* 0: no such rule */
-	int64_t now, step;      /* the longest gap that counts */
+	/* `step` is the most that one interval between snapshots adds to an
+	 * age. */
+	int64_t now, step;
 	_Bool by_period;        /* an hourly to monthly rule is set */
 };
 

@@ -3,7 +3,7 @@
  * `<name>.zip` contains `/backup/<name>` (the database) and
  * `/etc/kubernetes/<name>.rkestate` (the cluster state), deflated and with
  * leading slashes. RKE derives both paths from the file name, so the file must
- * never be renamed. The last member is `manifest.json`, which RKE ignores and
+ * never be renamed. The last entry is `manifest.json`, which RKE ignores and
  * which marks the zip as Lifeboat's. The format cannot store cluster.yml. */
 #ifndef SNAPSHOT_RKEZIP_OUT_H
 #define SNAPSHOT_RKEZIP_OUT_H

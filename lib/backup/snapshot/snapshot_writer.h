@@ -1,11 +1,12 @@
 /* snapshot_writer.h - write a snapshot file in any output format.
  *
  * archive_out_new() or rkezip_out_new() creates a writer for an open temporary
- * file. For each member, call snapshot_writer_begin(), snapshot_writer_write()
- * any number of times, and snapshot_writer_end(). Then call
- * snapshot_writer_finish(), atomic_file_sync() and snapshot_writer_readback().
- * snapshot_writer_free() may be called at any point, and is the only call
- * allowed after a failure. The file is borrowed and must outlive the writer. */
+ * file. For each archive entry, call snapshot_writer_begin(),
+ * snapshot_writer_write() any number of times, and snapshot_writer_end(). Then
+ * call snapshot_writer_finish(), atomic_file_sync() and
+ * snapshot_writer_readback(). snapshot_writer_free() may be called at any
+ * point, and is the only call allowed after a failure. The file is borrowed and
+ * must outlive the writer. */
 #ifndef SNAPSHOT_SNAPSHOT_WRITER_H
 #define SNAPSHOT_SNAPSHOT_WRITER_H
 
@@ -42,26 +43,26 @@ struct snapshot_writer {
 	uint32_t crc;
 	uint64_t raw;                   /* uncompressed bytes received */
 	uint64_t packed;                /* bytes written to the file */
-	struct tar_entry part;          /* the current member */
+	struct tar_entry part;          /* the current archive entry */
 	uint64_t left;                  /* its remaining bytes */
 	_Bool open, finished;
 	struct encrypted *encrypted;    /* NULL without encryption */
 };
 
-/* Return true if the format stores members with this role. An RKE zip stores
+/* Return true if the format stores entries with this role. An RKE zip stores
  * only the database and the state. */
 _Bool snapshot_writer_takes(const struct snapshot_writer *s,
                             enum tar_entry_role role);
-/* Start a member with the role, size, mode and mtime of `p`. The format chooses
- * its name. */
+/* Start an archive entry with the role, size, mode and mtime of `p`. The format
+ * chooses its name. */
 int snapshot_writer_begin(struct snapshot_writer *s, const struct tar_entry *p,
                           struct err *e) MUST_USE;
-/* Append data to the member. Exceeding its declared size is an error. */
+/* Append data to the entry. Exceeding its declared size is an error. */
 int snapshot_writer_write(struct snapshot_writer *s, const void *data,
                           size_t len, struct err *e) MUST_USE;
-/* End the member, which must have reached its declared size. */
+/* End the entry, which must have reached its declared size. */
 int snapshot_writer_end(struct snapshot_writer *s, struct err *e) MUST_USE;
-/* Write a complete member in one call. */
+/* Write a complete archive entry in one call. */
 int snapshot_writer_whole(struct snapshot_writer *s, enum tar_entry_role role,
                           int64_t mtime, const void *data, size_t len,
                           struct err *e) MUST_USE;

@@ -57,8 +57,9 @@ static void make_name(struct take_run *t)
 	}
 }
 
-/* A zip needs its name now, because its member names depend on it. A generated
- * archive name contains the revision, so it is chosen after the download. */
+/* A zip needs its name now, because the paths inside it contain the name. A
+ * generated archive name contains the revision, so it is chosen after the
+ * download. */
 static int choose_name(struct take_run *t, struct err *e)
 {
 	if (t->o->name != NULL) {

@@ -29,9 +29,10 @@ struct take_previous {
 /* What the caller needs to find the timeline of a snapshot. */
 struct take_facts {
 	const struct row_index *rows;
-	/* A revision that the cluster had reached before the snapshot.  If it
-	 * is below `timeline_revision`, a quorum has confirmed that there was
-	 * no higher one; it is 0 if no quorum did. */
+	/* A revision that the cluster had reached before the snapshot. A value
+	 * below take_options.timeline_revision means that a quorum confirmed
+	 * that etcd has gone back. It is 0 if the member was behind and no
+	 * quorum responded. */
 	uint64_t confirmed_revision;
 };
 
@@ -53,8 +54,10 @@ struct take_options {
 	_Bool without_leader;           /* for use after quorum loss */
 	_Bool full_compare;             /* download members that are too large
 	                                 * for HashKV */
-	const char *config_file, *state_file;   /* members to add, or NULL */
-	const struct buf *node_files;   /* a member to add, unless empty */
+	/* Files to add to the archive, or NULL. */
+	const char *config_file, *state_file;
+	/* A tar file to add to the archive, unless it is empty. */
+	const struct buf *node_files;
 	uint64_t reserve_bytes;         /* disk space to leave free */
 	struct take_previous previous;
 	/* Called before the snapshot is taken if etcd was restored under the

@@ -82,7 +82,8 @@ static int choose(struct take_run *t,
 		fill_source(&all[i], etcd_client_url(t->client, i),
 		            &results[i]);
 		t->answered_by[i] = all[i].member_id;
-		/* The member with the highest index is preferred. */
+		/* Avoid a member that a quorum disagreed with: the choice
+		 * prefers a high applied index, so 0 ranks it last. */
 		if (all[i].member_id == t->outvoted)
 			all[i].applied_index = 0;
 	}

@@ -152,8 +152,9 @@ static int visit(void *arg, struct etcd_discovery_member *m,
 	return 0;
 }
 
-/* The peer port offers neither the member's size nor its database.  Members
- * hold the same keys, so the size of the source member stands in. */
+/* Request a member's hash through its peer URL. That port does not report the
+ * database size, so the source member's size decides whether hashing is quick
+ * enough. A full comparison is not possible there. */
 static int visit_peer(struct poll *l, struct etcd_discovery_member *m,
                       struct err *e)
 {

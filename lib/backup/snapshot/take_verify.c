@@ -65,8 +65,8 @@ static int copy_members(struct etcd_cluster *out, const struct json *list,
 	return 0;
 }
 
-/* If a proxy hides the members, read them from the database. In some 3.5
- * releases it has no client URLs. */
+/* If a proxy hides the members, read the member list from the snapshot. In some
+ * 3.5 releases, that list has no client URLs. */
 static int find_members(struct take_run *t, struct err *e)
 {
 	struct etcd_cluster list = ETCD_CLUSTER_INIT;

@@ -7,12 +7,13 @@
 #include <string.h>
 
 enum {
-	/* etcd 3.5.0 to 3.5.2 can store an index before its entry is applied,
-	 * and a live member reports the index after it has applied the entry.
-	 */
+	/* The tolerance for comparing Raft indexes. etcd 3.5.0 to 3.5.2 can
+	 * store an index before its entry is applied, and a live member reports
+	 * the index after it has applied the entry. */
 	INDEX_SLACK = 2,
-	/* A new or restored cluster adds a member, elects it, publishes it and
-	 * sets the cluster version. */
+	/* The Raft entries that a new or restored cluster uses before any
+	 * write: to add a member, elect it, publish it and set the cluster
+	 * version. */
 	BOOTSTRAP_ENTRIES = 4,
 };
 
@@ -72,8 +73,9 @@ enum timeline_origin timeline_origin_parse(const char *word)
 	return TIMELINE_UNKNOWN;
 }
 
-/* Every revision takes a Raft entry of its own, and a restore restarts the
- * Raft log at index 1. */
+/* Return true if the revision grew by more than the Raft index did. That is
+ * impossible within one history, where every revision uses a Raft entry, but
+ * happens after a restore, which restarts the Raft log at index 1. */
 static _Bool outruns_log(struct timeline_position earlier,
                          struct timeline_position later)
 {
@@ -97,7 +99,7 @@ uint64_t timeline_earliest_start(struct timeline_position p)
 	return p.index != 0 && p.revision > writes ? p.revision - writes : 1;
 }
 
-/* An empty etcd is at revision 1. */
+/* An empty etcd starts at revision 1, so a higher start means existing data. */
 _Bool timeline_is_seeded(struct timeline_position p)
 {
 	return timeline_earliest_start(p) > 1;

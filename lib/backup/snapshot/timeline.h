@@ -57,13 +57,14 @@ _Bool timeline_contradicts(struct timeline_position a,
                            struct timeline_position b);
 /* Does the position prove that etcd was started from existing data? */
 _Bool timeline_is_seeded(struct timeline_position p);
-/* Is an etcd that was not seeded so far behind its earlier state that it must
- * have started empty?  A copy of its data directory keeps the Raft log, too,
- * but has most of the revisions and keys. */
+/* For an etcd that timeline_is_seeded() does not recognise: has it so few
+ * revisions or keys, compared with its earlier state, that it must have started
+ * empty? A copied data directory is not recognised as seeded either, because it
+ * keeps its Raft log, but it has most of the revisions and keys. */
 _Bool timeline_is_reset(uint64_t revision, uint64_t keys,
                         uint64_t earlier_revision, uint64_t earlier_keys);
-/* The lowest revision at which the history with that position can have been
- * started: every later one has taken a Raft entry. */
+/* Return the lowest revision that etcd can have started from, given that it is
+ * now at `p`. Each revision since then has used at least one Raft entry. */
 uint64_t timeline_earliest_start(struct timeline_position p);
 
 #endif

@@ -44,8 +44,9 @@ static _Bool is_newer(const struct timelines *t, int64_t a_ms, int64_t b_ms)
 	return recency_is_newer(a_ms / 1000, b_ms / 1000, t->now_ms / 1000);
 }
 
-/* Change logs without any snapshot may belong to another cluster that shares
- * the location.  They count only if they have replaced an earlier timeline. */
+/* Can `one` be the current timeline? If it has change logs but no usable
+ * snapshot, it may belong to another cluster that shares the store, so it
+ * qualifies only if it has replaced an earlier timeline. */
 static _Bool is_candidate(const struct timelines *t,
                           const struct timelines_one *one)
 {
@@ -112,7 +113,8 @@ const struct timelines_one *timeline_select_lost(const struct timelines *t)
 	const struct timelines_one *one = find_current(t);
 	size_t i = t->count;
 
-	/* Only a snapshot shows that a new timeline has the data again. */
+	/* Go back from the current timeline to the last one with a snapshot,
+	 * because only a snapshot can show that lost data has been restored. */
 	while (i > 0 && t->list[i - 1] != one)
 		i--;
 	while (i > 0 && t->list[i - 1]->newest == NULL)

@@ -27,7 +27,8 @@ int timeline_select(const struct timelines *t,
 /* The timeline that began with a loss of data, unless etcd has been restored
  * since or the operator has accepted the loss; else NULL. */
 const struct timelines_one *timeline_select_lost(const struct timelines *t);
-/* ERR_REFUSED if there is one, naming the last state that had the data. */
+/* Fail with ERR_REFUSED if timeline_select_lost() finds a loss of data. The
+ * hint names the last state that still had the data. */
 int timeline_select_check_loss(const struct timelines *t,
                                struct err *e) MUST_USE;
 /* Append "timeline 2-9c1d2a3f: revisions 3 to 12, FROM to UNTIL, restored". */

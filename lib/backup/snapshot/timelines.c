@@ -45,10 +45,11 @@ static _Bool has_comparable_hash(const struct timelines_item *a,
 	       a->hash_compact_revision == b->hash_compact_revision;
 }
 
-/* A node that is new since a restore has no record of the old timeline, and its
- * first snapshot can look like an early one of it.  Only their order in time
- * distinguishes them.  A wrong clock would have to be off by half the cluster's
- * age, and it could only keep files apart, never combine them. */
+/* Return true if the later snapshot has less than half the Raft index of the
+ * earlier one, which indicates a restore. A node added after the restore has no
+ * record of the old timeline, so only the time distinguishes its first snapshot
+ * from an early one of that timeline. A wrong clock would have to be off by
+ * half the cluster's age, and could only separate files, never combine them. */
 static _Bool log_restarted(const struct timelines_item *earlier,
                            const struct timelines_item *later)
 {
@@ -98,14 +99,16 @@ static _Bool conflict(const struct timelines_item *a,
 		return 0;
 	if (!a->is_log)
 		return snapshots_conflict(a, b);
-	/* One node receives each revision of a history only once. */
+	/* A node logs each revision of a timeline only once, so its change logs
+	 * are from different timelines if their revisions overlap. */
 	return a->first < b->last && b->first < a->last &&
 	       strcmp(a->node, b->node) == 0;
 }
 
 /* ---- grouping ---- */
 
-/* Files with one ID join a timeline together. */
+/* Files with the same timeline ID are assigned to a timeline as a group.
+ * `leader` is the file that represents the group. */
 static _Bool goes_with(const struct timelines_item *it,
                        const struct timelines_item *leader)
 {
@@ -131,13 +134,15 @@ static _Bool began_with_restore(const struct timelines_one *one)
 	        timeline_is_seeded(position(one->oldest)));
 }
 
-/* Resuming a timeline needs the evidence of a Raft index.  A usable snapshot
- * has one.  A change log has the result of its writer's comparison, because a
- * shared destination does not receive the snapshots of every node.
+/* May the files of `leader`, which have a newer timeline ID, rejoin the earlier
+ * timeline `one`? Only a Raft index can show that etcd returned to it. A usable
+ * snapshot records that index. A change log instead records the daemon's
+ * conclusion in `resumed`, because a shared destination may lack that node's
+ * snapshots.
  *
- * After a restore the index proves too little, because another restore to an
- * earlier revision reaches the same revisions with a higher index.  The files
- * of another node must then show that the timeline continued. */
+ * If `one` began with a restore, the index is not enough: a second restore to
+ * an earlier revision reaches the same revisions with a higher index. The files
+ * of another node must then show that `one` continued. */
 static _Bool can_resume(const struct timelines *t,
                         const struct timelines_one *one,
                         const struct timelines_item *leader)
@@ -211,7 +216,8 @@ static struct timelines_one *find_timeline(const struct timelines *t,
 	return best;
 }
 
-/* A timeline without an ID gets a name that depends on its first file. */
+/* Start a timeline. Until a file with an ID joins it, its ID is derived from
+ * the name of its first file. */
 static struct timelines_one *begin(struct timelines *t,
                                    const struct timelines_item *leader)
 {
@@ -321,8 +327,8 @@ static _Bool is_all_restored(const struct timelines *t,
 	return one->newest != NULL;
 }
 
-/* Has the directory of `id` left the timeline before it wrote `id`, without
- * returning afterwards? */
+/* Return true if the snapshot directory that issued `id` was on the timeline
+ * `one` before that, and never returned to it. */
 static _Bool was_left_for(const struct timelines *t,
                           const struct timelines_one *one,
                           struct timeline_id id)
@@ -344,8 +350,9 @@ static _Bool replaces(const struct timelines *t,
                       const struct timelines_one *later,
                       const struct timelines_one *one)
 {
-	/* A node that follows a damaged member begins a timeline that never
-	 * gets a snapshot, while the other nodes continue the old one. */
+	/* If `later` has no usable snapshot and `one` continued long after it
+	 * began, `later` probably comes from a node that watched a damaged
+	 * member. */
 	if (later->newest == NULL &&
 	    one->until_ms > later->from_ms + RECENCY_SLACK * INT64_C(1000))
 		return 0;
@@ -398,15 +405,17 @@ static _Bool has_same_data(const struct timelines *t,
 	return 0;
 }
 
-/* The daemon records the origin when it sees a timeline begin.  Old files and
- * the files of a new node have none, but the snapshots can still show it. */
+/* Infer from the snapshots whether a timeline began with a restore or a loss of
+ * data. The daemon records this when it sees a timeline begin, but files from
+ * older releases or from a new node lack that record. */
 static void infer_origin(const struct timelines *t, size_t at)
 {
 	struct timelines_one *one = t->list[at];
 	const struct timelines_item *first = one->oldest;
 	const struct timelines_one *before = NULL;
 
-	/* A timeline that was resumed is listed after one that began later. */
+	/* Find the preceding timeline. Check the start times too, because a
+	 * resumed timeline is listed after one that began later. */
 	for (size_t i = 0; i < at; i++)
 		if (t->list[i]->cluster_id == one->cluster_id &&
 		    t->list[i]->from_ms <= one->from_ms &&

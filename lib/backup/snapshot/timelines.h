@@ -28,8 +28,9 @@ struct timelines_item {
 	int64_t from_ms, until_ms;
 	_Bool is_log;
 
-	/* Change logs only.  The number of an earlier timeline of the same
-	 * series, if the writer saw etcd return to it; otherwise 0. */
+	/* Change logs only. If the daemon saw etcd return to an earlier
+	 * timeline, as after a rolled-back restore, the number of that
+	 * timeline; otherwise 0. */
 	uint32_t resumed;
 
 	/* Snapshots only. */

@@ -12,7 +12,8 @@
 #include "util/base/digest.h"
 #include "util/base/digest_thread.h"
 
-/* The size and checksum of a member, kept until the manifest has been read. */
+/* The size and checksum of an archive entry, kept until the manifest has been
+ * read. */
 struct seen {
 	enum tar_entry_role role;
 	uint64_t size;
@@ -458,7 +459,8 @@ int verify_file(int fd, const struct verify_options *o,
 	/* Move the findings to the report before the image is closed. */
 	out->findings = v.image.findings;
 	v.image.findings = (struct check_errors)CHECK_ERRORS_INIT;
-	digest_thread_close(&v.hasher); /* it reads what `in` has mapped */
+	/* Stop the hasher first, because it reads memory that `v.in` maps. */
+	digest_thread_close(&v.hasher);
 	archive_in_close(v.in);
 	db_check_close(&v.image);
 	return rc;

@@ -19,7 +19,7 @@
 	X(VERIFY_FILE, "file")          /* container format and trailer */ \
 	X(VERIFY_DIGEST, "sha256")      /* database checksum */ \
 	X(VERIFY_PAGES, "database")     /* pages, buckets, records */ \
-	X(VERIFY_PARTS, "parts")        /* member checksums */ \
+	X(VERIFY_PARTS, "parts")        /* entry checksums */ \
 	X(VERIFY_MANIFEST, "manifest")  /* against the database */ \
 	X(VERIFY_HASH_KV, "hash_kv")    /* HashKV in the manifest */
 

@@ -185,8 +185,8 @@ static _Bool has_method(const struct s3_call *c, const char *method)
 	return c->method != NULL && strcmp(c->method, method) == 0;
 }
 
-/* The start of a multipart upload decides how the object is encrypted.  Its
- * other requests, and all reads, must not have the encryption headers. */
+/* Return true for the requests that take the encryption headers: a plain PUT,
+ * and the start of a multipart upload. All others must not have them. */
 static _Bool creates_object(const struct s3_call *c)
 {
 	if (c->query == NULL || c->query->count == 0)

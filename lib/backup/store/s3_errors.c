@@ -123,8 +123,8 @@ enum s3_next s3_errors_judge(const struct s3_refusal *r, const char *name,
 		kind = ERR_USAGE;
 		hint = "check the destination's 'sse' and 'sse_kms_key_id'";
 	}
-	/* Many responses name a region, but only these mean that it is
-	 * wrong. */
+	/* Many responses name a region, but only these status codes mean that
+	 * the request went to the wrong one. */
 	if (r->region[0] != '\0' && (r->status == 301 || r->status == 307 ||
 	                             r->status == 400))
 		next = S3_OTHER_REGION;

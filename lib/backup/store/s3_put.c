@@ -258,8 +258,9 @@ int s3_put_file(struct s3 *s, const char *key, int fd, const char *notes,
 	return rc < 0 ? -1 : 0;
 }
 
-/* MinIO confirms the encryption only for a part, and AWS needs a further KMS
- * permission for one. */
+/* Upload an empty part to test server-side encryption. Starting the upload is
+ * not enough: MinIO confirms encryption only in the response to a part, and on
+ * AWS a part needs an additional KMS permission. */
 static int check_encryption(struct transfer *j, struct err *warning,
                             struct err *e)
 {

@@ -29,8 +29,9 @@ void s3_segments_name(struct store_list *l);
 
 int s3_segments_put(const struct s3_segments *p, const struct store_bytes *b,
                     struct err *e) MUST_USE;
-/* Get the file's size and time, and its content unless `to` is NULL. Fails with
- * ERR_MISSING if it has no segments or they are deleted concurrently. */
+/* Get the size and time of a file that is stored as segments, and its content
+ * unless `to` is NULL. Fails with ERR_MISSING if there are no segments, or they
+ * are deleted concurrently. */
 int s3_segments_get(const struct s3_segments *p, const struct tempfile *to,
                     struct store_item *out, struct err *e) MUST_USE;
 /* Delete all segments. Succeeds if there are none. */

@@ -43,8 +43,9 @@ static struct s3_segments segments(const struct store *s, const char *name)
 	return (struct s3_segments){ of(s)->s3, of(s)->prefix, name };
 }
 
-/* After the error `e` for a missing object, look for its segments. Returns 1 if
- * they exist, and 0 with `e` set otherwise. */
+/* If `e` says that the object `name` is missing, look for the file as a series
+ * of smaller objects (s3_segments.h). Returns 1 if it exists in that form, and
+ * 0 with `e` set otherwise. */
 static int try_segments(const struct store *s, const char *name,
                         const struct tempfile *to, struct store_item *out,
                         struct err *e)
@@ -123,8 +124,9 @@ static int item(struct store *s, const char *name, struct store_item *out,
 
 /* ---- reading ---- */
 
-/* Download a file. Its segments are deleted once it has been uploaded in full,
- * which may happen concurrently. */
+/* Download a file, as one object or as segments (s3_segments.h). The uploader
+ * may replace the segments with one object during the download, so check for
+ * that object again afterwards. */
 static int fetch(const struct store *s, const char *name,
                  const struct tempfile *to, struct err *e)
 {
@@ -269,8 +271,8 @@ static int note(struct store *s, const char *name, const struct buf *text,
 /* No object of this name is ever created. */
 #define CHECK_NAME ".lifeboat-check"
 
-/* Reading a missing object does not always need s3:GetObject, so an existing
- * one is preferred. */
+/* Test read access on an existing object if there is one, because a request for
+ * a missing object does not always need s3:GetObject. */
 static int check_read(struct store *s, struct err *e)
 {
 	struct store_list all = STORE_LIST_INIT;

@@ -31,8 +31,8 @@ struct store_item {
 	int64_t mtime;          /* seconds since 1970 */
 	_Bool pinned;
 	uint64_t sidecar_size;  /* 0 if there is no sidecar */
-	/* The file is stored in segments (store_append). A listing then reports
-	 * only the size of the first. */
+	/* The file is stored as several S3 objects, one for each
+	 * store_append(). A listing then reports only the size of the first. */
 	_Bool in_pieces;
 };
 
@@ -76,7 +76,8 @@ struct store_ops {
 /* The first field of each backend's struct. */
 struct store {
 	const struct store_ops *ops;
-	_Bool remote;                   /* store_open_ends() is partial */
+	/* store_open_ends() fetches only the ends of a file. */
+	_Bool remote;
 	const char *path;               /* of a local directory; else NULL */
 };
 
@@ -106,10 +107,11 @@ int store_put(struct store *s, const char *name, int fd,
  * detects that earlier bytes are missing. */
 int store_append(struct store *s, const char *name, const struct store_bytes *b,
                  struct err *e) MUST_USE;
-/* Return true if each store_append() creates a separate segment, as in S3. */
+/* Return true if each store_append() creates a separate object (a "segment"),
+ * as in S3. */
 _Bool store_uses_segments(const struct store *s);
-/* For such a store, upload the finished file `fd` as one object. With `tidy`,
- * delete its segments. */
+/* If store_uses_segments(), upload the finished file `fd` as one object. With
+ * `tidy`, then delete its segments. */
 int store_join(struct store *s, const char *name, int fd, _Bool tidy,
                struct err *e) MUST_USE;
 /* Durably remove a file or a leftover temporary file, and then its sidecar.
