@@ -228,7 +228,7 @@ static const struct cli_opt opts[] = {
 	  .cmds = RUN | STATUS | INSTALL,
 	  .help = "address of the daemon's status page, /metrics and "
 	  "/healthz, or 'off'" },
-	/* No command accepts this secret as an argument. */
+	/* The URL is a secret, so no command accepts it as an argument. */
 	{ .name = "ping-url", .similar = "ping heartbeat healthchecks",
 	  .type = CLI_SECRET, .offset = AT(ping_url), .yaml = "ping_url",
 	  .hidden = 1,

@@ -22,17 +22,19 @@
 enum { BACKLOG_MAX_REVISIONS = 5000, BACKLOG_MAX_BYTES = 16 << 20 };
 
 struct backlog {
-	const struct changelog_reader_extent *log;  /* its last file */
-	uint64_t revision;                      /* etcd's current one */
-	uint64_t in_use;                        /* bytes of its database */
-	uint64_t baseline;                      /* the same, earlier; or 0 */
+	/* The last file of the change log. */
+	const struct changelog_reader_extent *log;
+	uint64_t revision;                      /* etcd's current revision */
+	uint64_t in_use;                        /* database bytes in use now */
+	/* `in_use` when the change log was last up to date; 0 if unknown. */
+	uint64_t baseline;
 };
 
 _Bool backlog_is_small(const struct backlog *b);
 
-/* The baseline survives restarts in the change log's lock file.  Load it before
- * taking the lock, which empties the file.  Both calls ignore errors: without a
- * baseline the estimate is merely higher. */
+/* The baseline database size survives restarts in the change log's lock file.
+ * Load it before taking the lock, which empties the file. Both calls ignore
+ * errors: without a baseline the estimate is merely higher. */
 uint64_t backlog_load_baseline(int dir);
 void backlog_save_baseline(const struct lock *l, uint64_t in_use);
 

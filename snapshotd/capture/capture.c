@@ -22,7 +22,8 @@
 
 enum {
 	SECTION_MS = 500,
-	ARRIVE_MS = 200,                /* wait for the checkpoint's rows */
+	/* How long to wait for the watch to deliver etcd's current revision. */
+	ARRIVE_MS = 200,
 	LEASES_MS = 200,                /* time for TTL requests per round */
 	BASELINE_MS = 5000,             /* between requests for etcd's size */
 	LAG_MAX = 2 * BACKLOG_MAX_REVISIONS,
@@ -60,7 +61,8 @@ static int queue_lease(void *leases, int64_t id, struct err *e)
 	return lease_cache_add(leases, id, e);
 }
 
-/* The previous process may have ended before it had requested every TTL. */
+/* Queue a TTL request for every lease in etcd, because the previous capture
+ * process may have exited before it had recorded them all. */
 static void queue_all_leases(struct capture *f)
 {
 	struct err e = ERR_INIT;
@@ -70,8 +72,9 @@ static void queue_all_leases(struct capture *f)
 		log_leases(f, &e);
 }
 
-/* With the CRC of its starting revision, a chain can be continued even if the
- * process ends before it has recorded anything. */
+/* Begin a new chain of change log files at etcd's current revision. Record the
+ * CRC of that revision's rows, so that the next process can resume the chain
+ * even if this one exits before it has logged a change. */
 static int begin_chain(struct capture *f, struct err *e)
 {
 	struct capture_state *state = f->task->state;
@@ -132,7 +135,8 @@ static int take_rows(struct capture *f, struct err *e)
 	const struct recorder *r = &f->recorder;
 	struct watch_thread_row row;
 
-	/* A member that has the checkpoint and keeps sending is healthy. */
+	/* Extend the deadline if the member has reported its current revision
+	 * and is still sending rows: it is catching up, not stuck. */
 	if (r->checkpoint.revision != 0 && f->rows.at < f->rows.data.len)
 		f->deadline = wait_begin(WAIT_FOLLOW);
 	while (watch_thread_next(&f->rows, &row))
@@ -142,8 +146,8 @@ static int take_rows(struct capture *f, struct err *e)
 	return 0;
 }
 
-/* What remains queued is requested in later rounds, so that leases never keep
- * changes from the disk for long. */
+/* Request the TTLs of queued leases for at most LEASES_MS, so that this does
+ * not delay writing changes to disk. The rest wait for the next round. */
 static int request_leases(struct capture *f, struct err *e)
 {
 	struct recorder *r = &f->recorder;
@@ -165,8 +169,10 @@ static int request_leases(struct capture *f, struct err *e)
 	return 0;
 }
 
-/* The log is up to date.  If the request fails, the old baseline stays, and the
- * next round notices a member that no longer responds. */
+/* Record etcd's database size while the change log is up to date. After a
+ * restart, the growth since then estimates how much was missed (backlog.h). If
+ * the request fails, the old size is kept, and the next round notices a member
+ * that no longer responds. */
 static void update_baseline(struct capture *f)
 {
 	struct etcd_maintenance_status status;
@@ -216,7 +222,8 @@ static int record_round(struct capture *f, _Bool end, struct err *e)
 		return -1;
 	if (!f->rows.cut && recorder_flush(r, end, e) < 0)
 		return -1;
-	/* After a stall, etcd would serve the watch from its history. */
+	/* Restart if the watch is far behind. etcd would serve it from its
+	 * history, which blocks writes (backlog.h). */
 	if (!end && r->checkpoint.revision > r->last + LAG_MAX)
 		return err_set(e, ERR_REMOTE, "the watch has fallen %" PRIu64
 		               " revisions behind, and is restarted",

@@ -28,8 +28,9 @@ struct capture_state {
 	_Atomic int64_t safe_ms;
 	/* capture_mark() of the file being written; 0 if unknown. */
 	_Atomic uint64_t file;
-	/* Attempts since the log was last up to date that were costly for etcd
-	 * or are bound to fail again. After a few, a gap is accepted. */
+	/* Failed or costly attempts to catch up with etcd since the change log
+	 * was last up to date. After a few, the missed revisions are given up
+	 * and a new chain begins, which leaves a gap. */
 	_Atomic unsigned attempts;
 	_Atomic _Bool new_chain;             /* do not resume the last chain */
 };

@@ -39,7 +39,7 @@ static int measure(const struct capture *f, const char *name,
 	return rc < 0 ? err_wrap(e, "'%s'", name) : 0;
 }
 
-/* A crash while a file is being created leaves it without a head. */
+/* A crash while a file is being created leaves it without a header. */
 static _Bool is_headless(const struct capture *f, const char *name)
 {
 	struct stat st;
@@ -48,7 +48,7 @@ static _Bool is_headless(const struct capture *f, const char *name)
 	       st.st_size < CHANGELOG_FORMAT_HEAD;
 }
 
-/* Names of one node sort by time. */
+/* Find this node's newest change log. Its file names sort by time. */
 static int find_last(const struct capture *f, char out[NAME_SIZE],
                      struct err *e)
 {
@@ -86,7 +86,8 @@ static int find_later(const struct capture *f,
 	return dir_iter_close(&all, 0, e);
 }
 
-/* A file that cannot be read ends its chain, but not the change log. */
+/* Find where this node's change log ends. If the last file is unreadable,
+ * recording continues in a new chain, after a gap. */
 static int read_last(struct capture *f, struct err *e)
 {
 	char name[NAME_SIZE];
@@ -113,8 +114,9 @@ static int end_chain(struct capture *f, enum chain how)
 	return 0;
 }
 
-/* Does the source continue the logged history?  `crc` is that of its rows at
- * the last logged revision, and `all_rows` says that none was compacted. */
+/* Check whether etcd's history continues the change log. `crc` is the CRC of
+ * etcd's rows at the last logged revision, and `all_rows` says that none of
+ * them was compacted. */
 static enum chain compare(struct capture *f, uint32_t crc, _Bool all_rows)
 {
 	const struct changelog_reader_extent *last = &f->last;
@@ -146,7 +148,8 @@ static int catch_up_by_watch(struct capture *f, struct err *e)
 	rc = after == 1 ? capture_watch_from(f, 2, e)
 	                : capture_watch_after(f, after, &crc, e);
 	if (rc < 0) {
-		/* If all its rows are gone, the watch skips that revision. */
+		/* If a compaction has removed all rows of revision `after`, the
+		 * watch skips it. Do not fail then: compare() reports a gap. */
 		if (all_rows || after == 1 || settings_stop != 0 ||
 		    (e->kind != ERR_CORRUPT &&
 		     f->recorder.checkpoint.revision > after))
@@ -172,7 +175,8 @@ static int fill_row(void *arg, const struct keyspace_row *row, struct err *e)
 	                    fill->at_ms, e);
 }
 
-/* Copy the revisions up to `until`, which existed by `at_ms`. */
+/* Copy the missed revisions up to `until` from the snapshot to the change log.
+ * Their exact times are unknown, but none is later than `at_ms`. */
 static int fill(struct capture *f, struct backfill *b, uint64_t until,
                 int64_t at_ms, const char *source, struct err *e)
 {
@@ -190,7 +194,8 @@ static int fill(struct capture *f, struct backfill *b, uint64_t until,
 	return 0;
 }
 
-/* Unencrypted data must not reach a directory of encrypted snapshots. */
+/* Choose where the temporary, unencrypted database is stored. If snapshots are
+ * encrypted, it must stay out of the snapshot directory. */
 static struct backfill new_backfill(const struct capture *f)
 {
 	struct backfill b = BACKFILL_INIT;
@@ -224,7 +229,8 @@ static int fetch_and_fill(struct capture *f, struct backfill *b, struct err *e)
 	            e);
 }
 
-/* The watch starts first, so that no new backlog builds up meanwhile. */
+/* Read the missed revisions from a new snapshot. Start the watch first, so that
+ * the changes made during the download are not missed as well. */
 static int catch_up_by_snapshot(struct capture *f, struct err *e)
 {
 	struct backfill b = new_backfill(f);
@@ -240,7 +246,9 @@ static int catch_up_by_snapshot(struct capture *f, struct err *e)
 	return rc;
 }
 
-/* A snapshot of an abandoned history can match the end of the log, too. */
+/* Can the snapshot supply the revisions after the end of the change log? It
+ * must be on the current timeline, because one from before a restore can match
+ * the end of the log too. */
 static _Bool may_continue(const struct capture *f,
                           const struct catalog_entry *en)
 {
@@ -281,8 +289,9 @@ static int fill_from_file(struct capture *f, struct store *store,
 	return measure(f, changelog_writer_name(f->recorder.out), &f->last, e);
 }
 
-/* Snapshots that were taken in the meantime may have what etcd has compacted.
- * They are unreadable here if they are encrypted. */
+/* Recover revisions that etcd has compacted from snapshots that were taken
+ * while nothing was logged. This is skipped if snapshots are encrypted, because
+ * the daemon has no private key. */
 static int fill_from_directory(struct capture *f, struct err *e)
 {
 	struct catalog list = CATALOG_INIT;
@@ -315,7 +324,7 @@ static int find_history(struct capture *f, struct err *e)
 		log_say(LOG_WARN_LINE, "backfill-failed",
 		        LOG_TEXT("cause", err_word(failed.kind)),
 		        LOG_TEXT("error", failed.text));
-	/* Filling may have taken long. */
+	/* Reading the snapshots may have taken a while, so ask etcd again. */
 	if (capture_watch_checkpoint(f, e) < 0 ||
 	    etcd_watch_is_compacted(f->client, f->endpoint, f->last.last,
 	                            &compacted, e) < 0)
@@ -328,7 +337,8 @@ static int find_history(struct capture *f, struct err *e)
 	return end_chain(f, CHAIN_GAP);
 }
 
-/* The checks that need no rows. */
+/* Decide whether the last chain can be resumed, as far as that is possible
+ * without reading rows from etcd. */
 static enum chain check_position(struct capture *f, uint64_t cluster_id)
 {
 	const struct changelog_reader_extent *last = &f->last;
@@ -405,6 +415,7 @@ int capture_resume(struct capture *f, struct err *e)
 		return 0;
 	if (capture_watch_checkpoint(f, e) < 0 || resume(f, e) < 0)
 		return -1;
-	/* Only the rows may have shown that etcd has left the timeline. */
+	/* If resume() found that etcd's history differs from the change log,
+	 * determine the timeline again with that knowledge. */
 	return f->chain == CHAIN_DIVERGED ? find_timeline(f, e) : 0;
 }

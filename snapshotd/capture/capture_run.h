@@ -44,8 +44,9 @@ struct capture {
 
 /* Ask for etcd's current revision, and make it the recorder's checkpoint. */
 int capture_watch_checkpoint(struct capture *f, struct err *e) MUST_USE;
-/* Start a watch in place of any earlier one.  A watch from 0 delivers what
- * follows the checkpoint, which moves to the member's current revision. */
+/* Start a watch at revision `from`, replacing any earlier watch. If `from` is
+ * 0, the watch starts after the member's current revision, which becomes the
+ * recorder's checkpoint. */
 int capture_watch_from(struct capture *f, uint64_t from,
                        struct err *e) MUST_USE;
 /* Watch from `revision` and compute the CRC of its rows.  Later rows stay in

@@ -1,4 +1,5 @@
-/* capture_watch.c - start watches and take checkpoints for the change log. */
+/* capture_watch.c - the capture process's requests to etcd: start a watch, read
+ * the current revision, and check for compaction. */
 #include "snapshotd/capture/capture_run.h"
 
 #include "db/etcd/etcd_kv.h"

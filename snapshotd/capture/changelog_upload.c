@@ -27,7 +27,8 @@ enum {
 struct file {
 	char name[STORE_NAME_MAX + 1];
 	uint64_t sent;                  /* bytes at the destination */
-	_Bool known;                    /* `sent` was read from there */
+	/* `sent` was initialised from the destination's listing. */
+	_Bool known;
 	_Bool in_pieces;
 	_Bool done, seen;               /* fully uploaded; still exists
 	                                 * locally */
@@ -106,9 +107,11 @@ static int read_dir(struct shipper *s, struct err *e)
 	return dir_iter_close(&all, rc, e);
 }
 
-/* ---- the state of a copy ---- */
+/* ---- how much the destination already has ---- */
 
-/* A file's header identifies its chain by a random number. */
+/* Check that the remote file is an upload of the local one, and not another
+ * daemon's file with the same name: compare the random chain ID and the time in
+ * their headers. */
 static int check_head(struct shipper *s, const struct store_item *remote,
                       int fd, struct err *e)
 {
@@ -147,7 +150,7 @@ static int read_progress(struct shipper *s, struct file *f, int fd,
 		return -1;
 	if (remote->in_pieces)
 		f->sent = item.size;
-	/* The last write may not have reached the remote disk. */
+	/* The last block may not have reached the remote disk: resend it. */
 	else if (!store_uses_segments(s->to))
 		f->sent = f->sent > STORE_BYTES_MAX + CHANGELOG_FORMAT_HEAD
 		          ? f->sent - STORE_BYTES_MAX : CHANGELOG_FORMAT_HEAD;
@@ -156,8 +159,9 @@ static int read_progress(struct shipper *s, struct file *f, int fd,
 
 /* ---- uploading ---- */
 
-/* Upload only data that is durable locally, because after a power loss the next
- * file resumes from there. */
+/* Sync the local file before uploading from it. Otherwise a power loss could
+ * leave the destination with changes that the local file lacks, and the next
+ * file, which resumes where the local one ends, would overlap them. */
 static int send_rest(struct shipper *s, struct file *f, int fd, uint64_t size,
                      struct err *e)
 {
@@ -182,7 +186,9 @@ static int send_rest(struct shipper *s, struct file *f, int fd, uint64_t size,
 	return 0;
 }
 
-/* Merge the segments. If the destination refuses, they remain usable. */
+/* In S3, a growing file is uploaded as many small objects (s3_segments.h).
+ * Replace them with one object now that the file is complete. If that fails,
+ * they remain usable. */
 static void join(struct shipper *s, const struct file *f, int fd)
 {
 	const struct destination *p = s->task->dest;
@@ -222,7 +228,8 @@ static int ship_open(struct shipper *s, struct file *f, int fd, _Bool grows,
 	return 0;
 }
 
-/* A file that was just deleted needs no copy. */
+/* Upload the new part of one file. It is not an error if the file was just
+ * pruned. */
 static int ship(struct shipper *s, struct file *f, _Bool grows, struct err *e)
 {
 	int rc, fd = openat(s->dir, f->name, O_RDONLY | O_NOFOLLOW |
@@ -244,8 +251,10 @@ static int ship_all(struct shipper *s, struct err *e)
 
 	if (read_dir(s, e) < 0)
 		return -1;
-	/* Read this after the listing, so that all other files are complete. If
-	 * it is unknown, the last file by name may still grow. */
+	/* Find out which file is being written only after listing the
+	 * directory, so that all other listed files are complete. If that is
+	 * unknown, assume that the last file, and any partly uploaded one, may
+	 * still grow. */
 	growing = from->file;
 	for (size_t i = 0; i < s->count; i++) {
 		struct file *f = &s->files[i];

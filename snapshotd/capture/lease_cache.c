@@ -58,7 +58,8 @@ int lease_cache_add(struct lease_cache *l, int64_t id, struct err *e)
 int lease_cache_note_put(struct lease_cache *l, const struct record *r,
                          struct err *e)
 {
-	/* The low bits of an ID are a counter, the high bits a member ID. */
+	/* Mix all bits of the lease ID: the low ones are a counter, and the
+	 * high ones a member ID. */
 	uint64_t hash = (uint64_t)r->lease * 0x9e3779b97f4a7c15u;
 	struct lease_cache_seen *seen =
 		&l->cache[hash >> (64 - LEASE_CACHE_BITS)];

@@ -18,7 +18,8 @@ enum { LEASE_CACHE_BITS = 15 };
 struct lease_cache {
 	struct lease_cache_seen {
 		int64_t id;             /* 0: free */
-		uint64_t deletes;       /* the count when it was queued */
+		/* The cache's `deletes` when this ID was queued. */
+		uint64_t deletes;
 	} cache[1 << LEASE_CACHE_BITS];
 	uint64_t deletes;
 	int64_t *queue;
@@ -30,8 +31,9 @@ int lease_cache_add(struct lease_cache *l, int64_t id, struct err *e) MUST_USE;
 /* Queue the lease of a put, unless it was queued recently. */
 int lease_cache_note_put(struct lease_cache *l, const struct record *r,
                          struct err *e) MUST_USE;
-/* A key was deleted.  Its lease may have been revoked, and a client may grant
- * the same ID again with another TTL. */
+/* Note that a key was deleted. Its lease may have been revoked and granted
+ * again with another TTL, so the next key that is created with a cached lease
+ * ID causes a new request. */
 void lease_cache_note_delete(struct lease_cache *l);
 /* The next ID to request, or 0.  It stays queued until lease_cache_done(). */
 int64_t lease_cache_next(const struct lease_cache *l);

@@ -89,8 +89,10 @@ static _Bool is_late(const struct recorder *r)
 	       r->last_ms - r->complete_ms > LATE_MS;
 }
 
-/* A section's time claims that nothing before it is missing, so it is never the
- * current time: the member may have stopped responding since. */
+/* Write the pending changes as a section. Readers assume that the log has every
+ * change up to a section's timestamp. So use the last time at which etcd
+ * confirmed that, and not the current time: a member that has stopped
+ * responding may be withholding newer changes. */
 static int write_section(struct recorder *r, struct err *e)
 {
 	struct capture_state *state = r->task->state;
@@ -135,8 +137,9 @@ int recorder_flush(struct recorder *r, _Bool force, struct err *e)
 	return 0;
 }
 
-/* Sections stay small however much etcd sends in one message, and the backlog
- * shares none with later changes, whose times are known more precisely. */
+/* Return true if a new section must start before the row `next`. This limits
+ * the size of a section, and separates the changes that were caught up after a
+ * restart from live ones, whose times are known more precisely. */
 static _Bool ends_section(const struct recorder *r, const struct revision *next)
 {
 	return next->sub == 0 && (r->last == r->backlog_until ||

@@ -29,7 +29,9 @@ struct recorder {
 	struct recorder_checkpoint checkpoint;
 	struct lease_cache leases;
 	struct changes_out *out;
-	int64_t file_ms, section_ms;    /* when they were created; monotonic */
+	/* Monotonic times at which the file and its last section were
+	 * written. */
+	int64_t file_ms, section_ms;
 	uint64_t last;                  /* revision of the last row... */
 	int64_t last_ms;                /* ...and when it was received */
 	int64_t complete_ms;            /* of the last checkpoint on disk */

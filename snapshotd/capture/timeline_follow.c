@@ -58,7 +58,8 @@ int timeline_follow_find(const struct timeline_follow *f,
 		*out_resumed = s.resumed;
 		return 0;
 	}
-	/* If a snapshot has begun a timeline meanwhile, it is this one. */
+	/* Begin a new timeline. If a concurrent snapshot has already begun one
+	 * for the same event, `s` receives that one instead. */
 	if (timeline_state_begin(&s, reached, cluster_id, now, e) < 0 ||
 	    timeline_state_replace(f->dir, seen, &s, e) < 0)
 		return -1;

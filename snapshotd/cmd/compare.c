@@ -1,5 +1,5 @@
-/* compare.c - `lifeboat snapshot compare`: finish deferred consistency checks.
- */
+/* compare.c - `lifeboat snapshot compare`: compare snapshots with the live etcd
+ * members, if that check was deferred when they were taken. */
 #include "snapshotd/cmd/compare.h"
 
 #include <stdio.h>

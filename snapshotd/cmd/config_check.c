@@ -37,8 +37,8 @@ static int check_endpoints(const struct settings *s, struct err *e)
 	                            s->etcd.cert != NULL, NULL, NULL, e);
 }
 
-/* Errors point to the option that is set, so each half of a pair has its own
- * check. */
+/* Fail with `text` if `one` is set without `other`. An error is reported for
+ * the option that is set, so each option of a pair has its own check. */
 static int needs(const char *one, const char *other, const char *text,
                  struct err *e)
 {

@@ -69,7 +69,8 @@ static const char *split_path(char *path, struct settings *s)
 	return slash + 1;
 }
 
-/* An empty etcd would pass the drill. */
+/* Fail if etcd has lost its data. Its newest snapshot is then empty, but would
+ * still pass the drill. */
 static int check_data_loss(const struct settings *s, struct err *e)
 {
 	struct recovery_points m = RECOVERY_POINTS_INIT;

@@ -59,7 +59,8 @@ static int check_service(struct install *in, struct err *e)
 	return 0;
 }
 
-/* lock_take() would write to the file, even in a dry run. */
+/* Check whether a daemon holds the lock of `dir`. This avoids lock_take(),
+ * which would write to the lock file even in a dry run. */
 static _Bool has_daemon(const char *dir)
 {
 	char path[PATH_MAX];
@@ -168,7 +169,9 @@ static int start(struct install *in, struct err *e)
 		return -1;
 	(void)printf("%s " SYSTEMD_SERVICE "\n",
 	             in->restarts ? "started" : "reloaded");
-	/* A new daemon takes a snapshot by itself only if it has none. */
+	/* Request a snapshot to test the service if it was started and already
+	 * has one, or was only reloaded and has none. A daemon that starts
+	 * without any snapshot takes one by itself. */
 	if (in->restarts == (in->previous[0] != '\0') && now.pid > 0 &&
 	    kill(now.pid, SIGUSR1) < 0)
 		return err_sys(e, "cannot request a snapshot");
@@ -179,7 +182,9 @@ static int start(struct install *in, struct err *e)
 static int poll_service(const struct install *in, struct err *e)
 {
 	struct buf log = BUF_INIT(BUF_MAX_TEXT);
-	struct err ignored = ERR_INIT;  /* the timeout replaces the journal */
+	/* If the journal is unreadable, a failed snapshot shows as a
+	 * timeout. */
+	struct err ignored = ERR_INIT;
 	char newest[STORE_NAME_MAX + 1];
 	struct systemd_state now;
 	_Bool failed;
@@ -236,7 +241,8 @@ static int roll_back(struct install *in, struct err *e)
 	if (touched && in->restarts) {
 		rc |= systemd_control("stop", &why);
 		print_log(in);
-		/* This fails for a unit that has not failed. */
+		/* Ignore errors: reset-failed can fail if the unit is not in
+		 * the failed state. */
 		(void)!systemd_control("reset-failed", &ignored);
 	}
 	if (touched && !in->before.enabled)

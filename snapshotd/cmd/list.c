@@ -21,8 +21,9 @@ static const char *state_of(const struct catalog_entry *en)
 	       : catalog_word(en->kind);
 }
 
-/* Several clusters may share a destination, and the local cluster's history is
- * not always known. */
+/* Return why retention exempts the snapshot, or NULL. In a shared destination
+ * the local cluster may be unknown (`history` is 0); no snapshot is then
+ * labelled as being from another cluster. */
 static const char *exemption(const struct settings *s,
                              const struct catalog_entry *en, uint64_t history)
 {
@@ -30,7 +31,8 @@ static const char *exemption(const struct settings *s,
 	                            history != 0 ? history : en->history);
 }
 
-/* The JSON field "spared" keeps its released values. */
+/* Return the wording that earlier releases used in the JSON field "spared",
+ * which scripts may depend on. */
 static const char *legacy_exemption(const char *reason)
 {
 	if (reason != NULL && strcmp(reason, REPOSITORY_BEFORE_RESTORE) == 0)
@@ -47,8 +49,9 @@ static uint64_t find_history(const struct settings *s,
 	                       : catalog_history(list);
 }
 
-/* "timeline" is the same for all nodes of a location; "nodeTimeline" is the ID
- * in the file itself. */
+/* Each node numbers its timelines itself. "nodeTimeline" is that ID, as stored
+ * in the file; "timeline" is the ID of the group that the files of all nodes
+ * were merged into (timelines.h). */
 static void print_timeline_json(const struct timelines_item *it,
                                 struct jsonout *o)
 {

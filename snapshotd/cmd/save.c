@@ -26,7 +26,7 @@
 #include "util/files/file.h"
 #include "util/process/child.h"
 
-/* ---- copies ---- */
+/* ---- copying to the destinations ---- */
 
 struct copy_task {
 	const struct settings *s;
@@ -222,7 +222,7 @@ static int wait_for_check(const struct settings *s, struct take_result *r,
 	else if (check.verified > 0)
 		r->manifest.verdict = VERDICT_VERIFIED;
 	*differs |= check.different > 0;
-	/* Pass the new verdict on to the copies. */
+	/* If the verdict has changed, update it in the destinations too. */
 	return s->json || r->manifest.verdict == first ? 0
 	       : copy_to_destinations(s, r->file, e);
 }
@@ -238,7 +238,8 @@ static int fail_diverged(enum verdict verdict, struct err *e)
 	                "replace NAME'");
 }
 
-/* The service notices a lost ping by itself, so that is only a warning. */
+/* Report the outcome to the dead man's switch service. A failure to send is
+ * only a warning, because that service alerts when a ping is missing. */
 static void send_ping(const struct settings *s, const struct err *failure)
 {
 	struct err e = ERR_INIT;

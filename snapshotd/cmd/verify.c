@@ -48,7 +48,8 @@ static int open_target(const struct batch *b, const char *name,
 	const struct settings *s = b->s;
 
 	t->entry = catalog_find(&b->list, name);
-	/* A local file says nothing about the copy in a destination. */
+	/* Accept a local path only without --destination: verifying a local
+	 * file would say nothing about the one in the destination. */
 	if (t->entry == NULL && s->dest == NULL &&
 	    (access(name, F_OK) == 0 || errno == EACCES))
 		return verify_record_open(&t->file, name, &settings_stop,
@@ -70,7 +71,8 @@ static int open_target(const struct batch *b, const char *name,
 	return store_open(b->store, t->entry->name, out_fd, e);
 }
 
-/* A user who may only read the snapshot gets a warning. */
+/* Store the result in the snapshot's verification record. A failure to write it
+ * is only a warning, so that users with read-only access can still verify. */
 static void record(const struct batch *b, const struct target *t,
                    const struct verify_report *r, const struct err *failure)
 {
@@ -124,7 +126,8 @@ static void check_one(struct batch *b, const char *name)
 		rc = verify_print_progress(fd, &o, &r, &e);
 	record(b, &t, &r, rc < 0 ? &e : NULL);
 	verify_record_close(&t.file);
-	/* Members may have been compared since it was written. */
+	/* Use the catalog's verdict, which includes any consistency check that
+	 * finished after the manifest was written. */
 	if (rc == 0 && r.ok && t.entry != NULL && t.entry->ours) {
 		r.verdict = t.entry->compared;
 		rc = check_changes(b, t.entry, &rows, &r, &e);

@@ -22,7 +22,8 @@ void settings_remember(const struct cli_program *program, int argc, char **argv)
 	line.argv = argv;
 }
 
-/* The daemon holds a lock in `dir`, and monitoring depends on `listen`. */
+/* Refuse a reload that changes `dir` or `listen`: the daemon holds a lock in
+ * that directory, and monitoring depends on that address. */
 static int check_fixed(const struct settings *s, const struct settings *fresh,
                        struct err *e)
 {

@@ -16,7 +16,8 @@
 
 /* The result of discovery_apply(). */
 struct settings_discovery {
-	_Bool found;                    /* the connection is that of `etcd` */
+	/* The connection settings were taken from the field `etcd` below. */
+	_Bool found;
 	_Bool pending;                  /* an etcd may still appear */
 	int64_t checked_ms;
 	struct distro_etcd etcd;
@@ -71,7 +72,7 @@ struct settings {
 	int log_format, log_level;
 	_Bool json, dry_run, check, quiet;
 	_Bool has_endpoints;            /* endpoints were set explicitly */
-	_Bool has_connection;           /* endpoints or a TLS file were */
+	_Bool has_connection;           /* endpoints or a TLS file were set */
 };
 
 /* Set by SIGTERM and SIGINT to cancel the running operation. */

@@ -22,7 +22,7 @@ struct daemon {
 	char hostname[256];             /* metrics.node may point here */
 	struct daemon_shared *shared;
 	struct task tasks[TASK_TYPES][DESTINATIONS_MAX];
-	/* Children release these first. */
+	/* Each child process closes its copies of the next four fields. */
 	struct lock lock;
 	struct notify notify;
 	struct httpd *httpd;            /* NULL if 'listen' is off */
@@ -30,7 +30,8 @@ struct daemon {
 
 	struct {
 		int64_t read_ms;        /* when it was last read */
-		uint64_t logged;        /* the change log's revision by then */
+		/* The last revision in the change log at that time. */
+		uint64_t logged;
 		/* Of the newest verified snapshot, or zeros. */
 		uint64_t cluster_id, revision;
 		uint32_t timeline;
@@ -42,7 +43,8 @@ struct daemon {
 		_Bool planned;
 		struct maintenance_window window;
 		_Bool requested;        /* by SIGUSR1 */
-		_Bool full_compare;     /* requested by the window */
+		/* Requested by the maintenance window. */
+		_Bool full_compare;
 		int64_t taken_ms;       /* the last success */
 		unsigned chains;        /* chains that have a base snapshot */
 	} snapshot;

@@ -151,7 +151,8 @@ void task_stop(struct daemon *d, enum task_id id)
 	                                              : WAIT_END);
 	struct task *all = d->tasks[id];
 
-	/* The first child is signalled below.  All share one deadline. */
+	/* Signal the other children now, so that all stop in parallel within
+	 * one deadline. child_stop() signals the first. */
 	for (size_t i = 1; i < count(d, id); i++)
 		if (all[i].child.pid != 0)
 			(void)kill(all[i].child.pid, SIGTERM);

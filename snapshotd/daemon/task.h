@@ -63,7 +63,9 @@ struct task {
 struct task_type {
 	_Bool per_destination;
 	enum { TASK_NORMAL, TASK_CONFIGURABLE, TASK_LOW } priority;
-	_Bool flushes;                  /* uses WAIT_LAST_CHANGES to stop */
+	/* When stopped, the task gets WAIT_LAST_CHANGES to finish its
+	 * uploads. */
+	_Bool flushes;
 	/* Optional: set up after startup and after each reload. */
 	void (*configure)(struct daemon *d);
 	/* Return the time until an idle task is due, or TASK_NEVER.  It is

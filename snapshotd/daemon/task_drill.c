@@ -127,8 +127,9 @@ static const char *find_error(const struct drill_result *r)
 	return r->bad_count > 0 ? r->bad[0].why : r->changes.text;
 }
 
-/* The drill has failed even if an older snapshot worked.  It is repeated soon,
- * with the newest snapshot that is not marked as damaged. */
+/* The drill counts as failed if the newest snapshot failed, even if an older
+ * one passed. It is then repeated soon, with the newest snapshot that is not
+ * marked as damaged. */
 static void finish(struct task *t, union task_result *result)
 {
 	const struct drill_result *r = &result->drill;

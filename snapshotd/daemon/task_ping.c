@@ -45,8 +45,9 @@ static int64_t until_due(struct task *t)
 	metrics_update_refresh(&d->metrics);
 	task_refresh_all(d);
 	health_evaluate(&d->metrics, &h);
-	/* The grace period is not a success: a daemon that keeps restarting
-	 * would never leave it. */
+	/* Send no ping during the startup grace period, before any snapshot is
+	 * verified. A daemon that keeps restarting would otherwise report
+	 * success forever. */
 	if (h.ok && h.age_s < 0)
 		return TASK_NEVER;
 	if (h.ok != d->ping.health.ok)

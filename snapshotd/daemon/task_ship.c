@@ -13,7 +13,8 @@ static _Bool is_enabled(const struct daemon *d, size_t i)
 	       !destinations_at(d->settings, i)->snapshots_only;
 }
 
-/* Return until when the destination has all changes; now, if it is new. */
+/* Return the monotonic time up to which the destination has all changes, or the
+ * current time for a new destination. */
 static int64_t find_safe_ms(const struct daemon *d, const char *name)
 {
 	for (size_t i = 0; i < DESTINATIONS_MAX; i++)
@@ -23,8 +24,8 @@ static int64_t find_safe_ms(const struct daemon *d, const char *name)
 	return clock_monotonic_ms();
 }
 
-/* A destination keeps its time at risk across a reload, which may reorder the
- * destinations. */
+/* Carry each destination's upload lag over a reload. Match destinations by
+ * name, because the reload may reorder them. */
 static void configure(struct daemon *d)
 {
 	const struct metrics *m = &d->metrics;

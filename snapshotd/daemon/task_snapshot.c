@@ -14,7 +14,9 @@
 
 enum {
 	CAPTURE_WAIT_MS = 5000,         /* for the change log, at startup */
-	BASE_SHARE = 20,                /* base snapshots take 5% of the time */
+	/* Snapshots for new change log chains may use at most 1/20 of the
+	 * time. */
+	BASE_SHARE = 20,
 };
 
 /* ---- planning ---- */
@@ -49,7 +51,9 @@ static int64_t until_capture_begins(const struct daemon *d)
 	return d->capture.first_ms + CAPTURE_WAIT_MS - clock_monotonic_ms();
 }
 
-/* Return the time until a new chain of the change log gets a base snapshot. */
+/* A new chain of change log files is usable only with a snapshot to replay it
+ * onto. Return the time until that snapshot is due, or TASK_NEVER if none is
+ * needed. */
 static int64_t until_base_due(struct daemon *d)
 {
 	const struct capture_state *state = &d->shared->capture;

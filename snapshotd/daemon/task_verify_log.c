@@ -36,7 +36,8 @@ static const struct catalog_entry *find_base(const struct recovery_points *m)
 	return NULL;
 }
 
-/* With an encrypted snapshot the log is only read, and not compared. */
+/* Replay the change log onto `base`, and compare the result with the next
+ * snapshot. If `base` is encrypted, only the log's checksums are verified. */
 static int replay(const struct settings *s, struct recovery_points *m,
                   const struct catalog_entry *base,
                   struct changelog_verify *out, struct err *e)

@@ -72,7 +72,8 @@ static void check_age(const struct metrics *m, struct health *h)
 		               "exceeds the limit of %s", t, limit);
 }
 
-/* Copies may lag behind the snapshots by the grace period. */
+/* Check the newest verified snapshot in each destination. It may exceed the
+ * local age limit by the grace period, which leaves time for the upload. */
 static void check_destinations(const struct metrics *m, struct health *h)
 {
 	int64_t limit = metrics_max_age(m) + m->grace_s;
@@ -102,7 +103,8 @@ _Bool health_log_is_late(const struct metrics_changes *c)
 	return c->on && c->at_risk_ms >= CHANGES_MS;
 }
 
-/* The change log has the same grace period as copies of snapshots. */
+/* In a destination, the change log may lag by its upload interval plus the
+ * grace period. */
 _Bool health_copy_is_late(const struct metrics *m,
                           const struct metrics_shipped *c)
 {
@@ -232,7 +234,8 @@ static void print_changes(const struct metrics *m, struct jsonout *o)
 	jsonout_end(o);
 }
 
-/* A field that repeats the value before it is that field's legacy name. */
+/* Some values are written twice: under their current name, and then under the
+ * name that earlier releases used. */
 unsigned health_print_json(const struct metrics *m, struct buf *b)
 {
 	struct jsonout o = JSONOUT_INIT(b, 1);

@@ -128,7 +128,8 @@ static void put_samples(struct buf *b, const char *name, const char *label,
 	}
 }
 
-/* A legacy name keeps exactly its released label.  An additional label would
+/* Write a metric, and then its legacy alias if it has one. The alias keeps its
+ * old label, "place" instead of "destination". Giving it both labels would
  * start new series, and break queries that match with ignoring(place). */
 static void put_all(struct buf *b, enum metric id, const struct sample *s,
                     size_t n)
@@ -334,8 +335,9 @@ static void on_metrics(void *ctx, struct httpd_response *a)
 	metrics_print(ctx, &a->body);
 }
 
-/* The event loop serves the requests, so a response shows that it is not stuck.
- * A restart would fix nothing that the health check reports. */
+/* /livez always succeeds: the event loop serves it, so any response shows that
+ * the loop is not stuck. It ignores the health of the backups, because
+ * restarting the daemon would not fix that. */
 static void on_live(void *ctx, struct httpd_response *a)
 {
 	(void)ctx;

@@ -37,9 +37,9 @@ void metrics_update_refresh(struct metrics *m)
 	m->total_bytes = (uint64_t)fs.f_blocks * fs.f_frsize;
 }
 
-/* The age of a snapshot that this process took is immune to clock changes. Keep
- * using that snapshot while it is verified and no other has a higher
- * revision. */
+/* Return true if `m` should keep its last verified snapshot: it is still
+ * verified, and `newest` has no higher revision. If this process took it, its
+ * age is known on the monotonic clock, which is immune to clock changes. */
 static _Bool is_known(const struct metrics *m, const struct catalog *list,
                       const struct catalog_entry *newest)
 {

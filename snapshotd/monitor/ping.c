@@ -40,7 +40,8 @@ static int check_url(const char *url, struct err *e)
 	return 0;
 }
 
-/* The name of a check may contain only a-z, 0-9, '-' and '_'. */
+/* Append the node name in the form that healthchecks.io accepts in the name of
+ * a check: only a-z, 0-9, '-' and '_'. */
 static void append_node(struct buf *out, const char *node)
 {
 	for (; *node != '\0'; node++) {
@@ -86,7 +87,8 @@ int ping_url(const struct settings *s, _Bool ok, struct buf *out, struct err *e)
 	int rc = 0;
 
 	if (url == NULL) {
-		/* The error for a missing file would quote the URL. */
+		/* Catch a URL given as the file name, because the error for a
+		 * missing file would reveal that secret URL. */
 		if (strstr(s->ping_url_file, "://") != NULL)
 			return err_set(e, ERR_USAGE, "'ping_url_file' must "
 			               "name a file; set 'ping_url' to a URL");
@@ -147,7 +149,8 @@ static int post(struct http *http, const char *url, const char *body,
 
 	if (http_run(http, &c, &settings_stop, e) == 0)
 		return check_response(c.status, response, e);
-	/* libcurl's details can quote the host, and the hints are for etcd. */
+	/* Cut the error short: libcurl's details can reveal part of the secret
+	 * URL, and the hints apply only to etcd connections. */
 	e->text[strcspn(e->text, "\n")] = '\0';
 	details = strstr(e->text, " (");
 	if (details != NULL)
@@ -220,7 +223,8 @@ int ping_after_save(const struct settings *s, const struct err *failure,
 	struct lock lock = LOCK_INIT;
 	struct health h;
 
-	/* An unusable directory is exactly what the ping must report. */
+	/* Skip the ping only if a daemon holds the lock. Any other error means
+	 * that the directory is unusable, which the ping must report. */
 	if (lock_take(&lock, s->dir, PING_LOCK, e) < 0 && e->kind == ERR_BUSY)
 		return -1;
 	lock_drop(&lock);

@@ -159,8 +159,9 @@ static void print_ping(const struct metrics_ping *p, const struct lines *l)
 		line(l, NEUTRAL, "ping", "none yet");
 }
 
-/* The time at risk starts with the daemon, so it shows how far the data reaches
- * only if something was recorded or uploaded since. */
+/* Print the change log's lag in each destination. The lag is counted from the
+ * daemon's start at the earliest, so it is only a lower bound while uploads
+ * fail or nothing has been recorded. */
 static void print_uploads(const struct metrics *m, const struct lines *l)
 {
 	char ago[UNITS_TEXT];

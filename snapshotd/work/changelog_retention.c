@@ -5,8 +5,8 @@
 #include "backup/snapshot/timeline_select.h"
 #include "util/base/clock.h"
 
-/* The file being written receives heartbeats, but its modification time may
- * look a minute old. */
+/* Never delete a file that was modified this recently. The file being written
+ * receives heartbeats, but its modification time may look a minute old. */
 enum { WRITTEN_S = 300 };
 
 int64_t changelog_retention_end(const struct repository_plan *plan, int64_t now,
@@ -32,7 +32,8 @@ int64_t changelog_retention_end(const struct repository_plan *plan, int64_t now,
 	return end < now - WRITTEN_S ? end : now - WRITTEN_S;
 }
 
-/* Other clusters may share the destination. */
+/* Return true if a remote change log belongs to this cluster, and its local
+ * original is gone. Other clusters may share the destination. */
 static _Bool is_own_cluster(const struct changelog_retention *o,
                             const struct catalog_entry *en)
 {
@@ -50,7 +51,11 @@ static _Bool is_own_cluster(const struct changelog_retention *o,
 	return 0;
 }
 
-/* The modification time of a copy may be that of its first segment. */
+/* Return true if `en` is a change log that ended before `end` and may be
+ * deleted. In S3, the listed modification time may be that of the first upload
+ * of a growing file. So in a destination, also require that the start time in
+ * the file's name, plus the longest time that a file covers, is before
+ * `end`. */
 static _Bool is_old(const struct changelog_retention *o,
                     const struct catalog_entry *en, int64_t end)
 {
@@ -79,8 +84,9 @@ static int find_end(const struct settings *s,
 	return 0;
 }
 
-/* While a loss of data is unresolved, the change logs from before it hold the
- * last state of the data.  None of them was written after `*end`. */
+/* If etcd has lost its data and has not been restored, the change logs from
+ * before the loss hold the last state of the data, and must be kept. Set `*end`
+ * to the time up to which files are protected, or to INT64_MIN. */
 static int find_loss(const struct catalog *list, int64_t *end, struct err *e)
 {
 	struct timelines t = TIMELINES_INIT;

@@ -77,7 +77,8 @@ static int check_one(struct waiter *p, const struct catalog_entry *en,
 	    consistency_deferred_judge(later, &pending, read_rows, arg, &state,
 	                               &f, e) < 0)
 		return -1;
-	/* Members forget old hashes, but what a quorum confirmed stays true. */
+	/* Keep an earlier confirmation by a quorum, even if the members have
+	 * since discarded those hashes. */
 	f.quorum |= en->quorum && f.verdict == VERDICT_UNPROVEN;
 	if (state == CONSISTENCY_DEFERRED_FOUND)
 		return record(p, name, &f, e);

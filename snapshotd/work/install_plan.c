@@ -203,7 +203,8 @@ static int add_options(const struct settings *s, const struct yaml_node *file,
 	return rc;
 }
 
-/* Options are appended to a file that has only comments, as the package's. */
+/* Plan snapshotd.yml. The command's options are written to it only if it is
+ * missing or contains nothing but comments, like the packaged file. */
 static int plan_config(struct install_plan *p, const struct settings *s,
                        struct err *e)
 {
@@ -234,7 +235,8 @@ static int plan_config(struct install_plan *p, const struct settings *s,
 	return rc;
 }
 
-/* Any other directory may be a share that is not mounted. */
+/* Create only the default snapshot directory. Any other missing directory may
+ * be on a network share that is not mounted, so it is an error. */
 static int plan_directory(struct install_plan *p, const struct settings *s,
                           struct err *e)
 {
@@ -330,7 +332,8 @@ static int plan_executable(struct install_plan *p, char path[PATH_MAX],
 	return rc;
 }
 
-/* The template's first comment refers to files that only a package has. */
+/* Build the unit file from the template, without its leading comment, which
+ * refers to files that only a package installs. */
 static void print_unit(const char *executable, const char *copy,
                        struct buf *out)
 {
@@ -378,7 +381,8 @@ int install_plan_install(struct install_plan *p, const struct settings *s,
 	return plan_service(p, e);
 }
 
-/* The unit records the copy, so it is removed last. */
+/* Remove the unit last, because it records which executable was copied: an
+ * interrupted run can then be repeated. */
 int install_plan_uninstall(struct install_plan *p, struct err *e)
 {
 	char copy[PATH_MAX];
@@ -386,7 +390,8 @@ int install_plan_uninstall(struct install_plan *p, struct err *e)
 
 	if (own <= 0)
 		return own;
-	/* After `make install`, that path belongs to the other unit. */
+	/* Keep the executable if `make install` has since installed its own
+	 * unit, which uses the same path. */
 	if (copy[0] != '\0' && !exists("/usr/local/lib/systemd/system/"
 	                               SYSTEMD_SERVICE) &&
 	    add_removal(p, copy, e) < 0)

@@ -168,9 +168,10 @@ struct history {
 	struct timeline_stamp stamp;
 };
 
-/* Mark all existing snapshots of the cluster as taken before the restore. Hosts
- * that share a directory take turns, so the first snapshot after a restore gets
- * here. Timestamps cannot decide this, because clocks differ. */
+/* Mark all existing snapshots of the cluster as taken before the restore. This
+ * runs for the first snapshot after a restore, and the save lock serialises
+ * hosts that share the directory, so every listed snapshot is older. Timestamps
+ * cannot decide this, because clocks differ. */
 static void note_restored(void *arg, struct manifest *m)
 {
 	const struct history *b = arg;
@@ -204,7 +205,9 @@ static _Bool is_first_of_timeline(const struct history *b,
 	       timeline_precedes(en->timeline, m->timeline);
 }
 
-/* A restored etcd may have passed its old revision before this snapshot. */
+/* Give the snapshot its timeline. If that is a new one, mark the earlier
+ * snapshots here: a restored etcd may already have passed its old revision, so
+ * the revision check before the snapshot can miss the restore. */
 static int stamp(void *arg, const struct take_facts *f, struct manifest *m,
                  struct err *e)
 {

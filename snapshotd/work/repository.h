@@ -9,7 +9,7 @@
 #include "snapshotd/conf/settings.h"
 #include "util/files/lock.h"
 
-/* The directory has four locks. They allow one daemon, one snapshot and one
+/* Locks in the snapshot directory. They allow one daemon, one snapshot and one
  * change log writer at a time, and keep pinning and pruning apart. */
 #define REPOSITORY_DAEMON "daemon"
 #define REPOSITORY_SAVE "save"

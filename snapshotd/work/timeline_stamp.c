@@ -70,7 +70,9 @@ static _Bool is_new_timeline(const struct timeline_stamp *s,
 	       rows_differ(f, m, s->logged, s->logged_crc);
 }
 
-/* Does the snapshot continue an earlier one, other than one of a reset etcd? */
+/* Return true if the snapshot contains the last revision of an earlier
+ * snapshot, which shows that etcd was restored. Ignore earlier snapshots of an
+ * etcd that had restarted empty. */
 static _Bool has_earlier_data(const struct timeline_stamp *s,
                               const struct take_facts *f,
                               const struct manifest *m)
@@ -131,7 +133,9 @@ static int decide(const struct timeline_stamp *s, const struct take_facts *f,
 	advance(s, &next, f, m);
 	*out = next;
 	rc = timeline_state_replace(s->dir, seen, &next, e);
-	/* A timeline that has begun since then is younger than the snapshot. */
+	/* If the snapshot continues the old timeline and another process has
+	 * begun a new one meanwhile, the snapshot predates it and keeps the old
+	 * ID. */
 	if (rc <= 0 || !is_new)
 		return rc < 0 ? -1 : 0;
 	/* The change log writer has noticed the same new timeline first. */

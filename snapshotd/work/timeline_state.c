@@ -91,7 +91,9 @@ int timeline_state_begin(struct timeline_state *s, uint64_t reached,
 	if (!timeline_is_set(s->id) &&
 	    digest_random(&next.id.series, sizeof(next.id.series), e) < 0)
 		return -1;
-	/* The data is still missing after a second restart. */
+	/* If the timeline that ends here has no snapshot or began empty, keep
+	 * its predecessor as the reference, so that a second empty restart is
+	 * still reported as a loss of data. */
 	if (!s->has_snapshot || s->origin == TIMELINE_RESET) {
 		next.earlier = s->earlier;
 		next.earlier_number = s->earlier_number;
@@ -100,8 +102,9 @@ int timeline_state_begin(struct timeline_state *s, uint64_t reached,
 		if (s->earlier_keys > s->keys)
 			next.earlier_keys = s->earlier_keys;
 	}
-	/* Without the contradiction, etcd may have stayed on the timeline that
-	 * ends here, and only have passed the revision of the earlier one. */
+	/* Record a return to the earlier timeline only if `p` cannot belong to
+	 * the one that ends here. Otherwise etcd may simply have grown past the
+	 * earlier timeline's last revision. */
 	if (timeline_state_has_returned(s, reached, p) &&
 	    timeline_contradicts(s->start, p))
 		next.resumed = s->earlier_number;
@@ -112,8 +115,9 @@ int timeline_state_begin(struct timeline_state *s, uint64_t reached,
 _Bool timeline_state_has_returned(const struct timeline_state *s,
                                   uint64_t reached, struct timeline_position p)
 {
-	/* An etcd that was reset may simply have grown past its old revision;
-	 * the change log has then recorded that. */
+	/* A timeline with a snapshot counts as left only if it began empty and
+	 * was never seen to reach the old revision. If it was, etcd has simply
+	 * grown past that revision. */
 	if (s->has_snapshot &&
 	    (s->origin != TIMELINE_RESET || reached >= s->earlier_revision))
 		return 0;

@@ -36,10 +36,11 @@ int timeline_state_read(const char *dir, struct timeline_state *out,
 int timeline_state_begin(struct timeline_state *s, uint64_t reached,
                          uint64_t cluster_id, struct timeline_position p,
                          struct err *e) MUST_USE;
-/* Is etcd, now at `p`, back on the preceding timeline?  Its data directory may
- * have been mounted again, or the followed member was damaged and has been
- * replaced.  Compaction would hide any other sign of that.  `reached` is as
- * for timeline_state_begin(). */
+/* Is etcd, now at `p`, back on the preceding timeline? That happens if its old
+ * data directory is mounted again, or if the watched member was damaged and has
+ * been replaced. Only revisions and Raft indexes are compared, because
+ * compaction may have removed the rows. `reached` is as for
+ * timeline_state_begin(). */
 _Bool timeline_state_has_returned(const struct timeline_state *s,
                                   uint64_t reached, struct timeline_position p);
 /* Store `*s` durably if the record still has the ID `seen`, and return 0.

@@ -33,8 +33,9 @@ static void note_verified(struct upload *w, const struct catalog_entry *en)
 	w->out->revision = en->revision;
 }
 
-/* Members that take a named snapshot in parallel capture the same point in
- * time, so a copy from one of them is enough. */
+/* Return true if the destination has a verified snapshot with this name from
+ * the same cluster and about the same time. Several nodes may take a named
+ * snapshot in parallel, and one upload is enough. */
 static _Bool has_twin(const struct upload *w, const struct catalog_entry *en)
 {
 	struct catalog_entry remote;
@@ -46,8 +47,9 @@ static _Bool has_twin(const struct upload *w, const struct catalog_entry *en)
 	       llabs(remote.taken - en->taken) <= TWIN_S;
 }
 
-/* Return 1 if another member's copy exists. While that member is writing, the
- * file may be incomplete or missing, and it may replace ours. */
+/* Upload the snapshot. Return 1 if another node has uploaded an equivalent one.
+ * A name conflict is retried for a while, because the other node's upload may
+ * still be in progress. */
 static int write_copy(const struct upload *w, const struct catalog_entry *en,
                       int fd, struct err *e)
 {
@@ -64,8 +66,9 @@ static int write_copy(const struct upload *w, const struct catalog_entry *en,
 	return -1;
 }
 
-/* Copy the results of later comparisons and restores to the destination, whose
- * copy may one day be the only one. */
+/* Copy the deferred consistency result and the restore marker from the local
+ * verification record to the destination, which must be usable without this
+ * host. */
 static int copy_record(const struct upload *w, const struct catalog_entry *en,
                        struct err *e)
 {
@@ -165,7 +168,9 @@ static const struct catalog_entry *find(const struct catalog *list,
 	return NULL;
 }
 
-/* A snapshot is pinned if either copy is. Other clusters may share the
+/* Fill `all` with the retention entries of the destination's files, and return
+ * their number. A snapshot counts as pinned if its local or remote file is.
+ * Snapshots outside `history` are exempt, because other clusters may share the
  * destination. */
 static size_t list_remote(const struct settings *s,
                           const struct catalog *remote,
@@ -185,8 +190,9 @@ static size_t list_remote(const struct settings *s,
 	return n;
 }
 
-/* Snapshots from before encryption was enabled may have to stay on this host.
- * That is an error only while the destination lacks a newer one. */
+/* Return true if the snapshot is to be skipped without an error: it holds the
+ * cluster's keys unencrypted, so it must not leave this host, and a newer local
+ * snapshot exists. */
 static _Bool stays_local(const struct upload *w, const struct catalog_entry *en)
 {
 	struct err ignored = ERR_INIT;  /* copy() reports it */
@@ -333,9 +339,10 @@ static int copy_missing(struct upload *w, struct err *e)
 	return rc;
 }
 
-/* Check whether a copy predates a restore: the same node has a local snapshot
- * that is marked so and is not older. The copy's own local file may already
- * have been pruned. */
+/* Return true if the remote snapshot `en` was taken before a restore of etcd.
+ * Its local original may have been pruned, so look for any local snapshot of
+ * the same node that is marked as predating a restore and is at least as
+ * new. */
 static _Bool predates_restore(const struct upload *w,
                               const struct catalog_entry *en)
 {
