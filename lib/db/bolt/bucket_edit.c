@@ -6,8 +6,9 @@
 
 #include "util/base/bytes.h"
 
-/* The result of updating one level of the right edge: either one replacement
- * page, or the old page (or its left half) followed by a new one. */
+/* Appending a key changes the last page at each level of the tree. This is the
+ * result for one level: either one replacement page, or the old page (or its
+ * left half) followed by a new one. */
 struct edge {
 	struct bulk_load_element up[2];
 	size_t n;
@@ -130,7 +131,7 @@ static int check_key_order(const struct bucket_edit *p, const struct page *leaf,
 	               "key does not sort after its last key", p->append_to);
 }
 
-/* Copy the right edge of the tree, one page per level, adding the row. */
+/* Copy the last page of each level of the tree, adding the new entry. */
 static int append_to_tree(struct editor *ed, const struct tree_cursor *c,
                           uint64_t *out_root, struct err *e)
 {

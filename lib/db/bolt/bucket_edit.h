@@ -7,8 +7,8 @@
  * its cost is independent of the database size. A rewrite defragments the
  * database in one sequential pass.
  *
- * Use either only on a file that is not yet published. After a crash, the file
- * must be discarded. */
+ * Neither an edit nor a rewrite is crash-safe. Use them only on a file that is
+ * still under a temporary name, and discard that file after a crash. */
 #ifndef BOLT_BUCKET_EDIT_H
 #define BOLT_BUCKET_EDIT_H
 
@@ -23,14 +23,14 @@ struct bucket_edit_bucket {
 struct bucket_edit {
 	const struct bucket_edit_bucket *replace;
 	size_t n_replace;
-	const char *append_to;          /* bucket of the new row, or NULL */
+	const char *append_to;          /* bucket to append to, or NULL */
 	const unsigned char *key, *value;
 	size_t key_len, value_len;
 };
 
 /* Apply the patch to the database that `t` maps. `out` is the same file,
- * positioned after its last page. Fails with ERR_CORRUPT unless the new row's
- * key sorts after all existing keys. */
+ * positioned after its last page. Fails with ERR_CORRUPT unless the appended
+ * entry's key sorts after all existing keys. */
 int bucket_edit_in_place(const struct bucket_edit *p, struct tree *t,
                          struct outfile *out, struct meta *out_meta,
                          struct err *e) MUST_USE;

@@ -153,8 +153,8 @@ static _Bool is_full(const struct bulk_load *d, unsigned at,
 
 	if (l->n == 0 || (size <= d->limit && l->n < COUNT_MAX))
 		return 0;
-	/* A leaf takes at least two entries, using overflow pages, unless they
-	 * are huge. */
+	/* Put at least two entries in a leaf, using overflow pages, unless
+	 * together they exceed BULK_LOAD_RUN_MAX. */
 	if (at == 0)
 		return l->n > 1 || size > BULK_LOAD_RUN_MAX;
 	return l->n > 2;

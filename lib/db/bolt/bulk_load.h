@@ -1,9 +1,10 @@
 /* bulk_load.h - writes bbolt trees from sorted entries in one sequential pass.
  *
- * Pages are appended to an outfile as they fill up. Only a page's parent needs
- * its ID, so nothing is written twice except the two meta pages at the end.
- * Every branch has at least two children. Small buckets are stored inline, and
- * large values use overflow pages. As in etcd, the freelist is not persisted.
+ * Pages are appended to an outfile as they fill up. Children are written before
+ * their parent, so nothing is written twice except the two meta pages at the
+ * end. Every branch has at least two children. Small buckets are stored inline,
+ * and large values use overflow pages. As in etcd, the freelist is not
+ * persisted.
  *
  * On an empty file this produces a defragmented database. Started after the
  * pages of an existing database, it appends new trees (see bucket_edit.h).
@@ -23,8 +24,9 @@
 
 enum {
 	BULK_LOAD_LEVELS = 48,
-	BULK_LOAD_RUN_MAX = 1 << 20,    /* size limit for several elements to
-	                                 * share an overflow run */
+	/* Above this size, a leaf with one large entry does not take a
+	 * second. */
+	BULK_LOAD_RUN_MAX = 1 << 20,
 };
 
 struct bulk_load_element {

@@ -133,8 +133,8 @@ static int past_end(const struct page_stream *w, struct err *e)
 	               (unsigned long long)w->pages);
 }
 
-/* Process a complete page directly from the caller's buffer while nothing is
- * held. It is copied only if it starts a run. */
+/* While no bytes are buffered, process a complete page directly from the
+ * caller's memory. The page is copied only if it has overflow pages. */
 static int feed_direct(struct page_stream *w, const unsigned char *data,
                        struct err *e)
 {

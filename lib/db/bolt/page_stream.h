@@ -4,10 +4,11 @@
  * known only at the end, once the root has been seen. A free page may contain a
  * stale header whose overflow run covers live pages. Therefore every position
  * with a plausible header is delivered as a page, and runs may overlap. The
- * owner later keeps those that are reachable from the tree.
+ * caller later keeps those that are reachable from the tree.
  *
- * Memory use is one page or, while runs are open, all bytes since the start of
- * the first open run, which is at most twice PAGE_STREAM_RUN_MAX. */
+ * Memory use is one page. While overflow runs are incomplete, it is all bytes
+ * since the start of the first one, which is at most twice
+ * PAGE_STREAM_RUN_MAX. */
 #ifndef BOLT_PAGE_STREAM_H
 #define BOLT_PAGE_STREAM_H
 

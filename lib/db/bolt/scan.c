@@ -58,9 +58,9 @@ static int spill(struct scan *s, struct scan_record *r, const void *data,
 {
 	unsigned char head[4];
 
-	/* The total can exceed the file size only through overlapping runs in
-	 * free pages. Drop the content; if the page turns out to be in use, the
-	 * walk reports that. */
+	/* The temporary file can outgrow the database only if stale free pages
+	 * have overlapping overflow runs. Drop the content then; if the page
+	 * turns out to be in use, the walk fails with ERR_LIMIT. */
 	if (s->spilled + len > s->image_size)
 		return 0;
 	if (s->spill.fd < 0 && tempfile_open(&s->spill, s->spill_dir, e) < 0)
@@ -252,8 +252,8 @@ static int start(struct scan *s, struct err *e)
 	if (s->meta.pages > UINT32_MAX - SCAN_FIRST_REF)
 		return err_set(e, ERR_LIMIT, "the database has too many "
 		               "pages: %" PRIu64, s->meta.pages);
-	/* Untouched calloc memory costs nothing, and the page count has just
-	 * been checked against the announced size. */
+	/* A huge page count is harmless: it has just been checked against the
+	 * announced size, and untouched calloc() memory costs nothing. */
 	s->refs = calloc(s->meta.pages, sizeof(*s->refs));
 	s->reached = calloc(s->meta.pages / 8 + 1, 1);
 	if (s->refs == NULL || s->reached == NULL)

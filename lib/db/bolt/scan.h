@@ -1,21 +1,22 @@
 /* scan.h - checks a whole bbolt file in a single streaming pass.
  *
  * As the bytes arrive, every plausible page is validated on its own and reduced
- * to a small summary. Leaves are passed to the owner, which summarises their
- * contents. At the end, the trees are walked using the summaries. The walk
- * checks that each page is either reachable exactly once or free, as well as
- * page types, key order across pages, key ranges and both meta pages. This
- * covers `bbolt check` and the conditions that bbolt only asserts.
+ * to a small summary. Leaves are passed to the caller (the "owner"), which
+ * summarises their contents. At the end, the trees are walked using the
+ * summaries. The walk checks that each page is either reachable exactly once or
+ * free, as well as page types, key order across pages, key ranges and both meta
+ * pages. This covers `bbolt check` and the conditions that bbolt only asserts.
  *
  * The walk needs the contents of all branches, and of the leaves that the owner
  * asks to keep. Free pages look the same and are unlimited in number, so
  * contents beyond SCAN_KEPT_MAX are spilled to a temporary file.
  *
- * If a page in use exceeds one of our limits, the walk fails with ERR_LIMIT,
- * because the unchecked pages could not be distinguished from damage.
+ * If a page in use exceeds a limit of this program, the walk fails with
+ * ERR_LIMIT. It cannot continue, because the pages that it could not check
+ * would be reported as damage.
  *
  * Memory use is about 36 bytes per branch or leaf, 4 bytes per page,
- * SCAN_KEPT_MAX, and the window of open page runs. */
+ * SCAN_KEPT_MAX, and the buffer of page_stream.h. */
 #ifndef BOLT_SCAN_H
 #define BOLT_SCAN_H
 
@@ -68,9 +69,9 @@ struct scan {
 	size_t head_len, head_want;
 	_Bool started;                  /* the meta pages have been read */
 	struct meta meta;               /* the active meta */
-	/* The meta page that is invalid, or -1.  A power failure can tear one
-	 * in a live file, and bbolt then uses the other.  In a snapshot
-	 * (`exact`) it is a finding. */
+	/* The number of the invalid meta page, or -1. A power failure can tear
+	 * a meta page in a live file, and bbolt then uses the other one. Only
+	 * in a snapshot (`exact`) is this reported as damage. */
 	int torn_meta;
 	struct page_stream window;
 	uint64_t seen;                  /* bytes fed */

@@ -7,7 +7,8 @@
 
 enum {
 	SCAN_CHUNK = 4096,              /* records allocated together */
-	SCAN_FIRST_REF = 32,            /* lower refs are 0 or a fault */
+	/* Lower values in scan.refs are an enum page_fault. */
+	SCAN_FIRST_REF = 32,
 	SCAN_CHILD = 6,                 /* header size of a packed child */
 };
 
@@ -25,7 +26,8 @@ static inline struct scan_record *scan_record(const struct scan *s, uint32_t n)
 	return &s->chunks[n / SCAN_CHUNK][n % SCAN_CHUNK];
 }
 
-/* A retained content. `copy` owns it if it was read from the spill file. */
+/* The bytes that were kept of a page. If they were read back from the temporary
+ * file, `copy` is their allocation. */
 struct scan_content {
 	const unsigned char *data;
 	unsigned char *copy;

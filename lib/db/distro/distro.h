@@ -11,8 +11,8 @@
 
 enum { DISTRO_TEXT = 1024 };
 
-/* Values that are unknown or do not apply are "".  Paths include the root, so
- * this process can open them. */
+/* Values that are unknown or do not apply are "". Paths are prefixed with
+ * distro_root(), so this process can open them. */
 struct distro_etcd {
 	/* "kubeadm", "kubespray", "RKE", "k3s", "RKE2", "k0s", "OpenShift" or
 	 * "package". */
@@ -27,16 +27,19 @@ struct distro_etcd {
 	char encryption_config[DISTRO_TEXT];    /* the API server's keys */
 	/* Why encryption_config is unknown; ERR_NONE if it is known. */
 	struct err encryption_error;
-	char server_dir[DISTRO_TEXT];   /* of k3s and RKE2; has the token */
+	/* The server directory of k3s or RKE2, which holds the cluster
+	 * token. */
+	char server_dir[DISTRO_TEXT];
 };
 
 /* Return the directory at which the host's "/" is visible: `option` unless it
  * is NULL, then $LIFEBOAT_HOST_ROOT, then "/".  Return NULL for "off". */
 const char *distro_root(const char *option);
-/* Search below distro_root(root).  Return 1 if there is one etcd, and 0 if
- * there is none or the search is off.  Return -1 if there are several, if the
- * distribution uses another datastore, or if its configuration is unreadable.
- * A stopped container or disabled service counts only if nothing else does. */
+/* Search below distro_root(root). Return 1 if there is one etcd, and 0 if there
+ * is none or the search is off. Return -1 if there are several, if the
+ * distribution uses another datastore, or if its configuration is unreadable. A
+ * stopped container or disabled service is chosen only if no other etcd is
+ * found. */
 int distro_find(const char *root, struct distro_etcd *out,
                 struct err *e) MUST_USE;
 /* Check that this process can read the CA, client certificate and key. */

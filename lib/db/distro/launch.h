@@ -1,8 +1,8 @@
 /* launch.h - how a server is started: its arguments, environment and mounts.
  *
  * The parsers accept the subset of shell and systemd syntax that distributions
- * use to start etcd.  They never fail on syntax.  Errors are sticky: call
- * launch_check() afterwards. */
+ * use to start etcd. They never fail on syntax. Other failures are recorded in
+ * the struct: call launch_check() afterwards. */
 #ifndef DISTRO_LAUNCH_H
 #define DISTRO_LAUNCH_H
 
@@ -40,8 +40,9 @@ void launch_add_unit(struct launch *l, const char *text, const char *name,
 const char *launch_flag(const struct launch *l, const char *name);
 /* Return etcd's setting `name` from its flag or its ETCD_ variable, or "". */
 const char *launch_setting(const struct launch *l, const char *name);
-/* Translate a path to the host's.  Return false if it is relative, or if the
- * server has mounts and none of them contains it. */
+/* Translate a path as the server sees it, possibly in a container, to the
+ * host's path. Return false if it is relative, or if the server has mounts and
+ * none of them contains it. */
 _Bool launch_host_path(const struct launch *l, const char *path,
                        char out[PATH_MAX]);
 

@@ -22,11 +22,12 @@ int launch_read_docker(struct launch *l, const char *root,
 int launch_read_env_file(struct launch *l, const char *root, const char *path,
                          struct err *e) MUST_USE;
 /* Read NAME.service with its drop-ins and environment files, and put the unit's
- * path in `out_path`.  A masked unit does not exist. */
+ * path in `out_path`. A masked unit counts as missing. */
 int launch_read_unit(struct launch *l, const char *root, const char *name,
                      char out_path[PATH_MAX], struct err *e) MUST_USE;
-/* Add the keys of a YAML file as flags.  etcd's TLS sections get the names of
- * its flags. */
+/* Add the keys of a YAML file as flags. Keys in etcd's
+ * client-transport-security section become flags of the same name, and those in
+ * peer-transport-security get the prefix "peer-". */
 int launch_read_yaml(struct launch *l, const char *root, const char *path,
                      struct err *e) MUST_USE;
 /* Read `path`, and then the files in PATH.d, as k3s does. */

@@ -341,7 +341,7 @@ out:
 static _Bool try_next(const struct attempt *a,
                       const struct etcd_client_rpc *rpc)
 {
-	if (a->call.began)              /* a stream, or an oversized response */
+	if (a->call.began)              /* part of the response has arrived */
 		return 0;
 	if (a->fault == ETCD_FAULT_LEARNER)
 		return 1;

@@ -23,8 +23,8 @@ enum {
 	ETCD_CLIENT_URL_MAX = 256,
 };
 
-/* In place of an endpoint index: try all, starting with the last that
- * worked. */
+/* Pass this as the endpoint index to try all endpoints in turn, starting with
+ * the last one that worked. */
 #define ETCD_CLIENT_ANY SIZE_MAX
 
 struct etcd_client;

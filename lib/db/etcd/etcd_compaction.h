@@ -4,7 +4,8 @@
  * the last ten compactions until a restart. Reading a cached hash is free. If
  * the hash of the newest compaction is not cached, the member computes it and
  * blocks its clients meanwhile. For an older compaction it only reports that
- * the revision is compacted. Therefore the newest is never requested. */
+ * the revision is compacted. Therefore the hash of the newest compaction is
+ * never requested. */
 #ifndef ETCD_ETCD_COMPACTION_H
 #define ETCD_ETCD_COMPACTION_H
 
@@ -27,12 +28,12 @@ _Bool etcd_compaction_is_cached(const char *version);
  * wrong if the server was restarted during the previous compaction. */
 _Bool etcd_compaction_is_reliable(const char *version);
 /* Get the revision of the member's last compaction, or 0 if there was none.
- * `since` is an earlier result or 0. If that is still current, this costs one
- * small read. */
+ * `since` is an earlier result or 0. If there has been no compaction since
+ * then, the call costs one small read. */
 int etcd_compaction_last(struct etcd_client *c, size_t endpoint, int64_t since,
                          int64_t *out, struct err *e) MUST_USE;
-/* Get the compaction that Kubernetes recorded before the one at `last`, or
- * 0. */
+/* Get the revision of the compaction that preceded the one at revision `last`,
+ * as Kubernetes recorded it in compact_rev_key, or 0 if it is unknown. */
 int etcd_compaction_before(struct etcd_client *c, size_t endpoint, int64_t last,
                            int64_t *out, struct err *e) MUST_USE;
 /* Get the member's cached hashes for the compaction at `from` and earlier ones,

@@ -62,8 +62,9 @@ int etcd_digest_compare(const struct etcd_digest *got,
 /* ---- a member that serves clients ---- */
 
 /* After a compaction, older etcd versions can hash only the newest revision, so
- * request that first. Expiring leases may already have written newer revisions,
- * in which case there may be nothing left to compare. */
+ * request that first. If expiring leases have written newer revisions, request
+ * the restored revision too. If etcd cannot hash that one, no comparison is
+ * possible, and the check passes. */
 static int compare_hash(struct etcd_client *c, const struct etcd_digest *want,
                         _Bool *out_same, struct err *e)
 {
@@ -79,7 +80,8 @@ static int compare_hash(struct etcd_client *c, const struct etcd_digest *want,
 	return 0;
 }
 
-/* The key count comes from etcd's index, which was built from all rows. */
+/* Counting the keys is a cheap substitute for hashing: etcd answers from its
+ * in-memory index, which it built by reading the whole database. */
 static int compare_keys(struct etcd_client *c, const struct etcd_digest *want,
                         _Bool *out_same, struct err *e)
 {

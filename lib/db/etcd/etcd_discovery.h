@@ -38,8 +38,8 @@ struct etcd_discovery {
 	size_t count;
 };
 
-/* Register the voting members of `all`, which must outlive `r`. The caller has
- * set the fields before `members`. */
+/* Register the voting members of `all`, which must outlive `r`. The caller must
+ * first set the fields of `r` that precede `members`. */
 void etcd_discovery_enter(struct etcd_discovery *r,
                           const struct etcd_cluster *all, _Bool behind_proxy);
 /* Returns NULL unless `id` is a voting member. */
@@ -51,10 +51,11 @@ struct etcd_client *etcd_discovery_connect(const struct etcd_discovery *r,
                                            const char *url, struct err *e);
 /* Return whether the user's endpoint `k` leads to more than one member. */
 _Bool etcd_discovery_is_balanced(const struct etcd_discovery *r, size_t k);
-/* Call `visit` for each member that is not done, as endpoint `k` of a client.
- * The leader comes last, because all writes depend on it. Unless `visit` sets
- * `done`, the member's next address is tried too. Fails only if `visit` fails,
- * on a local system error, or when stopped. */
+/* Call `visit` for each member whose `done` is false; the member is reachable
+ * as endpoint `k` of the client `c`. The leader comes last, because all writes
+ * depend on it. Unless `visit` sets `done`, the member's next address is tried
+ * too. Fails only if `visit` fails, on a local system error, or when
+ * stopped. */
 int etcd_discovery_all(struct etcd_discovery *r,
                        int (*visit)(void *arg, struct etcd_discovery_member *m,
                                     struct etcd_client *c, size_t k,

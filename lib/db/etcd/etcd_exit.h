@@ -9,7 +9,8 @@
  * the snapshot is damaged. */
 _Bool etcd_exit_blames_data(int code, const char *log);
 
-/* The context for an error after such an exit; takes the exit code. */
+/* The err_wrap() format for an exit that the data did not cause. Its argument
+ * is the exit code. */
 #define ETCD_EXIT_INCONCLUSIVE "the drill is inconclusive: etcd was stopped " \
 	"or ran out of resources (exit code %d)"
 

@@ -102,8 +102,8 @@ struct etcd_maintenance_snapshot {
 
 /* Stream the database of one member into `sink` (see snapshot_stream.h).
  * `endpoint` must not be ETCD_CLIENT_ANY. On failure, discard what the sink has
- * received. The caller must verify the digest. The only effect of a slow sink
- * is that the server retains old pages for longer. */
+ * received. The caller must verify the digest. A slow sink does not block
+ * etcd's clients; it only delays the reuse of freed database pages. */
 int etcd_maintenance_snapshot(struct etcd_client *c, size_t endpoint,
                               const struct snapshot_stream_sink *sink,
                               struct etcd_maintenance_snapshot *out,

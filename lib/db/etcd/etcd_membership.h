@@ -23,7 +23,7 @@ int etcd_membership_remove(struct etcd_client *c, uint64_t id,
 void etcd_membership_initial(const struct etcd_cluster *all, uint64_t id,
                              const char *name, struct strvec *out);
 /* Disarm the alarms of members that are not in `all`, which would otherwise
- * block writes forever. `notify` is called before each. */
+ * block writes forever. `notify` is called before each alarm is disarmed. */
 int etcd_membership_disarm_stale(struct etcd_client *c,
                                  const struct etcd_cluster *all,
                                  void (*notify)(const void *arg),

@@ -1,9 +1,9 @@
 /* etcd_peer.h - requests a member's HashKV at its peer URL.
  *
  * A member that serves clients only on loopback, as in k0s, is reachable from
- * other hosts only there.  etcd's own corruption check uses the same request.
- * The response has no member ID: the member is identified by its peer URL in
- * the member list.  With TLS, the request needs a peer certificate. */
+ * other hosts only at its peer URL. etcd's own corruption check uses the same
+ * request. The response has no member ID: the member is identified by its peer
+ * URL in the member list. With TLS, the request needs a peer certificate. */
 #ifndef ETCD_ETCD_PEER_H
 #define ETCD_ETCD_PEER_H
 

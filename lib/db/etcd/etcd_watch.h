@@ -10,9 +10,10 @@
 
 /* Watch all keys from revision `from`, or from now if it is 0. The watch may be
  * idle for hours. It never returns success: it runs until the client is stopped
- * (ERR_STOPPED), the sink fails or the stream ends. A missing revision is
- * ERR_CORRUPT. `out_fault` gives etcd's reason, such as ETCD_FAULT_COMPACTED,
- * or ETCD_FAULT_BAD_TOKEN if the client must authenticate again.
+ * (ERR_STOPPED), the sink fails or the stream ends. A gap in the received
+ * revisions is ERR_CORRUPT. `out_fault` gives etcd's reason, such as
+ * ETCD_FAULT_COMPACTED, or ETCD_FAULT_BAD_TOKEN if the client must authenticate
+ * again.
  *
  * etcd blocks its writers while it reads the history since `from`, so the
  * caller must limit how far back the watch starts. */

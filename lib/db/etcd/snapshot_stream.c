@@ -172,8 +172,8 @@ static int parse_key(struct snapshot_stream *s, uint64_t key, struct err *e)
 
 static void parse_number(struct snapshot_stream *s, uint64_t v)
 {
-	/* Servers send this field before the blob, where the size is derived
-	 * from it. If it comes later, it can only cause a mismatch. */
+	/* etcd sends remaining_bytes before the blob, and learn_size() relies
+	 * on that order. Any other order can only make the size checks fail. */
 	s->state = AT_KEY;
 	if (s->field == FIELD_REMAINING)
 		s->remaining = v;

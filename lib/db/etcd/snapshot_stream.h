@@ -39,7 +39,8 @@ struct snapshot_stream {
 	char version[SNAPSHOT_STREAM_VERSION_MAX];      /* storage, "" <= 3.5 */
 	unsigned empty;                 /* consecutive empty blobs */
 	_Bool sized;
-	_Bool sink_failed, refused;     /* the source of a failure */
+	/* Whether a failure came from the sink, or from an invalid stream. */
+	_Bool sink_failed, refused;
 
 	/* The message being read. */
 	int state;

@@ -1,10 +1,10 @@
 /* watch_stream.h - parses and validates the stream of a watch on all keys.
  *
  * As a grpc_frame_sink, it receives the messages of Watch/Watch in chunks of
- * any size, and delivers each event as the row that etcd's database stores for
- * it. It buffers at most one event, however long the message is. In a watch on
- * all keys every revision has at least one event, so a missing revision is
- * detected and is an error. */
+ * any size, and delivers each event as a "row": the entry that etcd stores for
+ * it in the `key` bucket of its database. It buffers at most one event, however
+ * long the message is. In a watch on all keys every revision has at least one
+ * event, so a missing revision is detected and is an error. */
 #ifndef ETCD_WATCH_STREAM_H
 #define ETCD_WATCH_STREAM_H
 
@@ -30,7 +30,7 @@ struct watch_stream_sink {
 	 * call. */
 	int (*row)(void *arg, const struct revision *r, const void *value,
 	           size_t len, struct err *e);
-	/* Called when the rows so far end on a revision boundary. */
+	/* Called when all rows of the latest revision have been delivered. */
 	int (*whole)(void *arg, struct err *e);
 	void *arg;
 };

@@ -27,7 +27,8 @@ struct watch_thread {
 	pthread_mutex_t lock;
 	pthread_cond_t moved;           /* signals changes to the fields
 	                                 * below */
-	struct buf rows;                /* struct watch_thread_row, value */
+	/* A sequence of struct watch_thread_row, each followed by its value. */
+	struct buf rows;
 	size_t limit;                   /* BUFFER_MAX or HOLD_MAX */
 	uint64_t last, whole;           /* revisions */
 	uint64_t cluster_id, revision;  /* at the start of the watch */

@@ -14,7 +14,8 @@
 
 struct watch_thread;
 
-/* A batch of rows. Free it with buf_close(&data). */
+/* A batch of watch events ("rows"; see watch_stream.h). Free it with
+ * buf_close(&data). */
 struct watch_thread_rows {
 	struct buf data;
 	size_t at;                      /* offset of the next row */
@@ -48,7 +49,7 @@ void watch_thread_wait(struct watch_thread *t, uint64_t until, unsigned ms);
 void watch_thread_hold(struct watch_thread *t);
 /* Replace the contents of `r` with the buffered rows, if any. Fails once the
  * watch has ended and all rows were taken. ERR_REFUSED and ERR_CORRUPT mean
- * that it cannot be restarted at that revision. */
+ * that a new watch cannot resume where this one ended. */
 int watch_thread_take(struct watch_thread *t, struct watch_thread_rows *r,
                       struct err *e) MUST_USE;
 /* Get the next row of a batch. Returns false at the end. */

@@ -28,8 +28,9 @@ int buckets_copy(struct tree *t, const char *name, struct mem_bucket *out,
 	}
 }
 
-/* A compaction revision counts too, because all its rows may have been
- * removed. */
+/* Raise *revision to the compaction revision stored under `key`. Compaction may
+ * have removed the newest entries, so the `key` bucket alone can give too low a
+ * revision. */
 static void apply_compaction(uint64_t *revision, const struct mem_bucket *meta,
                              const char *key)
 {

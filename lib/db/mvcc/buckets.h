@@ -15,7 +15,8 @@ int buckets_copy(struct tree *t, const char *name, struct mem_bucket *out,
                  struct err *e) MUST_USE;
 /* Return the revision of the last compaction, finished or not, or 0 if none. */
 uint64_t buckets_compacted(const struct mem_bucket *meta);
-/* Get the current revision from the last row and the entries of `meta`. */
+/* Get the current revision: that of the last entry in the `key` bucket, or the
+ * compaction revision in `meta` if that is higher. */
 int buckets_revision(struct tree *t, const struct mem_bucket *meta,
                      uint64_t *out, struct err *e) MUST_USE;
 

@@ -43,7 +43,8 @@ int64_t db_check_effective_compaction(const struct db_check_summary *sum)
 	               ? sum->scheduled_compact : sum->compact_revision;
 }
 
-/* Damage found before a limit was reached takes precedence over the limit. */
+/* If the check stopped at a limit of this program but had already found damage,
+ * report the damage instead of ERR_LIMIT. */
 static int give_up(const struct db_check *check, struct err *e)
 {
 	struct err found = ERR_INIT;

@@ -34,9 +34,11 @@ struct db_check_summary {
 	uint32_t page_size;             /* bytes */
 	uint64_t pages, free_pages, txid;
 	uint32_t status_hash;
-	uint64_t entries;               /* of all buckets: totalKey up to 3.5 */
+	/* Entries in all buckets; "totalKey" in `snapshot status` up to 3.5. */
+	uint64_t entries;
 	uint64_t revision;              /* current: last row, or compaction */
-	struct row_index_summary rows;  /* live_keys: totalKey from 3.6 on */
+	/* rows.live_keys is "totalKey" in `snapshot status` from 3.6 on. */
+	struct row_index_summary rows;
 	int64_t compact_revision;       /* finished; -1: never compacted */
 	int64_t scheduled_compact;      /* -1: none */
 	uint64_t consistent_index;      /* last applied Raft index */
@@ -52,8 +54,8 @@ struct db_check {
 	struct scan scan;
 	struct row_index rows;
 	struct check_errors findings;
-	/* Values that contain a zeroed block (see db_check_zeros.h). These are
-	 * only searched for without `exact`, because a snapshot has a
+	/* Values that contain a zeroed block (see db_check_zeros.h). Snapshots
+	 * (`exact`) are not searched for these, because they have a
 	 * checksum. */
 	struct check_errors zeroed;
 	struct db_check_summary sum;

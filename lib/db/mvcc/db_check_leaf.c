@@ -181,7 +181,8 @@ int db_check_leaf_take(void *arg, const struct page *p, struct scan_leaf *sum,
 	sum->kind = (uint8_t)leaf_kind(p);
 	if (sum->kind != DB_CHECK_LEAF_ROWS)
 		return sum_others(c, p, sum, e);
-	/* The keys are reported later, if the page turns out to be in use. */
+	/* Keep a page that has a zeroed block, so that the affected keys can be
+	 * reported if the page turns out to be in use. */
 	sum->keep = !c->scan.exact && db_check_zeros_any(p);
 	return sum_rows(c, p, sum, e);
 }

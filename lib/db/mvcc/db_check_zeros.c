@@ -22,8 +22,9 @@ static _Bool parse_row(const struct page_item *it, struct record *out)
 	       record_parse(out, it->value, it->value_len);
 }
 
-/* `block` is the first zeroed block in the value. Only zeros before it show
- * that the client wrote zeros. */
+/* Return whether a client stored a value that is all zeros. `block` is the
+ * value's first zeroed disk block. The value must start before it, because
+ * otherwise lost blocks alone could explain the zeros. */
 static _Bool is_all_zeros(const struct page_item *it,
                           const unsigned char *block)
 {

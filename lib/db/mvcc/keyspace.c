@@ -89,7 +89,7 @@ static int add_if_selected(struct loader *ld, const struct page_item *it,
 
 	if (keyspace_row(&row, it, e) < 0)
 		return -1;
-	/* The row that a revision bump adds has no key. */
+	/* A restore that bumps the revision adds an entry without a key. */
 	if (row.at.main > ld->v->revision || row.key_len == 0 ||
 	    row.key_len < ld->prefix_len ||
 	    memcmp(row.key, ld->prefix, ld->prefix_len) != 0)

@@ -12,7 +12,8 @@
 #include "util/formats/protobuf.h"
 
 enum { NOSPACE = 1, CORRUPT = 2 };      /* etcdserverpb.AlarmType */
-enum { MEMBER_BUCKETS = 3 };            /* the first ones of the patch */
+/* The number of membership buckets, which come first in `buckets`. */
+enum { MEMBER_BUCKETS = 3 };
 
 static int plan_members(struct membership_reset *r,
                         const struct membership_reset_options *opts,
@@ -125,7 +126,8 @@ static int plan_bump(struct membership_reset *r, uint64_t by, struct err *e)
 	r->patch.append_to = "key";
 	r->patch.key = r->row_key;
 	r->patch.key_len = revision_format(&rev, r->row_key);
-	/* The row has an empty value, and therefore no key. */
+	/* The appended entry only records the new revision. Its value is empty,
+	 * so it names no etcd key. */
 	r->patch.value = r->row_key + r->patch.key_len;
 	r->patch.value_len = 0;
 	return mem_bucket_put(&r->meta, BUCKETS_COMPACTING,

@@ -189,8 +189,9 @@ _Bool request_changes_data(const void *request, size_t len,
 			continue;
 		switch (f.number) {
 		case REQUEST_V2:
-			/* Also matches a bare v2 request, whose later field
-			 * numbers mean something else. */
+			/* A legacy v2 request that is not wrapped in an
+			 * InternalRaftRequest also has this field. Stop here,
+			 * because its other fields would be misread. */
 			return 0;
 		case REQUEST_DELETE:
 			return deletes_keys(&f, keys);

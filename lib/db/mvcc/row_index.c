@@ -131,8 +131,8 @@ static void *map(const struct row_index *r)
 	            PROT_READ | PROT_WRITE, MAP_SHARED, r->spill.fd, 0);
 }
 
-/* Move the log to another directory, for network file systems that do not
- * support shared mappings. */
+/* Move the temporary file to another directory, for network file systems that
+ * do not support shared mappings. */
 static int move_log(struct row_index *r, const char *dir, struct err *e)
 {
 	struct tempfile to = TEMPFILE_INIT;
@@ -234,8 +234,9 @@ struct table {
 	uint32_t parts;                 /* a key belongs to pass key % parts */
 };
 
-/* One pass is usually enough. If the rows exceed the maximum table size, the
- * keys are partitioned across several passes. */
+/* Allocate the hash table that finds the newest row of each key. If the rows
+ * could overfill the largest table, the keys are partitioned, and each
+ * partition takes its own pass over the rows. */
 static int table_open(struct table *t, uint32_t n_rows, struct err *e)
 {
 	unsigned log2 = TABLE_LOG2_MIN;
@@ -416,7 +417,8 @@ int row_index_hash(struct row_index *r, uint64_t revision,
 	uint32_t crc = crc32c_update(0, "key", 3);
 	uint64_t last = r->n_runs == 0 ? 0 : last_revision(r);
 
-	/* Any revision after the last row has the same newest rows. */
+	/* The newest row of each key is the same for all revisions after the
+	 * last row, so clamp the revision to reuse the existing flags. */
 	if (mark_newest(r, revision > last ? last : revision, NULL, e) < 0)
 		return -1;
 	if (compact_revision > 0)

@@ -1,12 +1,12 @@
-/* row_index.h - a compact index of the rows in the `key` bucket. It identifies
- * the newest row of each key, and computes etcd's HashKV for any revision and
- * compaction (see mvcc/hash.go in etcd).
+/* row_index.h - a compact index of the entries ("rows") of the `key` bucket. It
+ * identifies the newest row of each key, and computes etcd's HashKV for any
+ * revision and compaction (see mvcc/hash.go in etcd).
  *
- * Rows are logged in the order in which their pages arrive. The tree walk then
- * puts the runs of rows in revision order. Each row takes 32 bytes. Beyond
- * ROW_INDEX_CHUNKS_IN_MEMORY, the log spills to a temporary file, so memory use
- * is bounded. Keys are identified by a 64-bit fingerprint with a random
- * seed. */
+ * Rows are added in the order in which their pages arrive. The tree walk then
+ * lists the rows of each leaf page (a "run") in revision order. Each row takes
+ * 32 bytes. Beyond ROW_INDEX_CHUNKS_IN_MEMORY, rows are moved to a temporary
+ * file, so memory use is bounded. Keys are identified by a 64-bit fingerprint
+ * with a random seed. */
 #ifndef MVCC_ROW_INDEX_H
 #define MVCC_ROW_INDEX_H
 
@@ -51,7 +51,8 @@ struct row_index {
 	struct row_index_run *runs;
 	size_t n_runs, cap_runs;
 	uint64_t seed;
-	/* The state of the rows' `newest` flags. */
+	/* Whether the rows' `newest` flags are valid, for which revision, how
+	 * many are set, and how many of those rows have no key. */
 	_Bool marked;
 	uint64_t marked_at, n_newest, n_nameless;
 };
@@ -72,7 +73,7 @@ int row_index_open(struct row_index *r, const char *spill_dir, struct err *e)
 /* The fingerprint of a user's key. */
 uint64_t row_index_fingerprint(const struct row_index *r, const void *key,
                                size_t len);
-/* Log a row; its index is r->n_rows before the call. */
+/* Add a row; its index is r->n_rows before the call. */
 int row_index_add(struct row_index *r, const struct row *row, struct err *e)
 	MUST_USE;
 /* Return row `i`. Before row_index_map(), only the last row is available. */
@@ -80,7 +81,7 @@ const struct row *row_index_get(const struct row_index *r, uint32_t i);
 /* After the last page, map the spilled rows so that row_index_get() can return
  * any row. The few rows added later stay in memory. */
 int row_index_map(struct row_index *r, struct err *e) MUST_USE;
-/* Append a run in revision order. */
+/* Append the rows of one leaf page. Call it for the pages in revision order. */
 int row_index_append_run(struct row_index *r, const struct row_index_run *run,
                          struct err *e) MUST_USE;
 /* After the last run, check that revisions ascend and versions are consecutive,

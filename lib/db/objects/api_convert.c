@@ -419,7 +419,9 @@ static const struct served *find(const struct json *j, unsigned minor)
 	const char *version = json_text(json_member(j, "apiVersion"));
 	const char *kind = json_text(json_member(j, "kind"));
 
-	_Bool named = 0;                /* if so, skip the rows for any kind */
+	/* Set once a row names this kind; rows with a NULL kind then do not
+	 * apply. */
+	_Bool named = 0;
 
 	for (size_t i = 0; version != NULL && kind != NULL &&
 	     i < sizeof(all) / sizeof(all[0]); i++) {

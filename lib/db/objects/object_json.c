@@ -70,8 +70,8 @@ static _Bool has_content(const struct protobuf_field *f, unsigned depth)
 	for (; protobuf_next(&in, &at, f->data + f->len); read = at)
 		if (has_content(&in, depth + 1))
 			return 1;
-	/* A string is not a message, even if its last byte could start a
-	 * field. */
+	/* Bytes that did not parse as a field are a non-empty string. Test
+	 * `read`, because a failed protobuf_next() may have advanced `at`. */
 	return read != f->data + f->len;
 }
 

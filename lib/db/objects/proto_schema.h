@@ -27,7 +27,9 @@ struct proto_schema_field {
 	/* For PROTO_SCHEMA_MESSAGE; NULL if the type is not in the table. */
 	const struct proto_schema_message *message;
 	_Bool list, map;                /* a map's keys are strings */
-	_Bool omit_empty, pointer;      /* omitted if empty; if absent */
+	/* Like Go's omitempty tag, and a Go pointer, which is omitted only if
+	 * the field is absent. */
+	_Bool omit_empty, pointer;
 	_Bool inlined;                  /* its fields are merged into the
 	                                 * parent */
 };

@@ -11,8 +11,9 @@
 #include "util/base/err.h"
 
 struct raft_file {
-	uint64_t sequence;              /* for a snapshot: its term */
-	uint64_t index;                 /* for a segment: of its first entry */
+	uint64_t sequence;              /* WAL sequence, or snapshot term */
+	/* Raft index of a segment's first entry, or of the snapshot. */
+	uint64_t index;
 };
 
 /* List the files with that suffix, oldest first; the caller frees *out.  A

@@ -258,7 +258,8 @@ static int search_chunk(struct wal_in *w, struct search *s,
 			s->frame_end = offset + 8 + len + pad;
 			continue;
 		}
-		/* Most numbers in values are not followed by a record type. */
+		/* Many words in stored values look like a frame length. Skip
+		 * those that are not followed by the first byte of a record. */
 		if (w->false_starts >= FALSE_STARTS_MAX ||
 		    (i + 8 < size && chunk[i + 8] != TYPE_TAG))
 			continue;
@@ -268,7 +269,9 @@ static int search_chunk(struct wal_in *w, struct search *s,
 	return 0;
 }
 
-/* A write that is interrupted by a power failure loses whole sectors. */
+/* Return whether the unreadable record extends past the last sector that has
+ * data. A power failure during a write loses whole sectors, so that indicates a
+ * torn write rather than damage. */
 static _Bool is_torn(const struct search *s)
 {
 	uint64_t written = (s->data_end + SECTOR - 1) / SECTOR * SECTOR;
