@@ -96,8 +96,8 @@ int age_file_put(struct age_file *f, const void *data, size_t len,
 	while (len > 0) {
 		size_t n = AGE_FILE_CHUNK - f->have;
 
-		/* Hold back a full chunk until more data arrives: it may be the
-		 * last. */
+		/* Hold back a full chunk until more data arrives: the last
+		 * chunk is encrypted with a different nonce. */
 		if (n == 0 && write_chunk(f, 0, e) < 0)
 			return -1;
 		n = AGE_FILE_CHUNK - f->have;

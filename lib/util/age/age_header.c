@@ -34,7 +34,8 @@ static int fail(const char *why, struct err *e)
 
 /* ---- X25519 stanzas ---- */
 
-/* Derive the key that wraps the file key. Both sides can compute it. */
+/* Derive the key that wraps the file key. The sender and the recipient get the
+ * same result, each from its own `secret` and the other's public key `peer`. */
 static int wrap_key(const unsigned char secret[AGE_CRYPT_KEY],
                     const unsigned char peer[AGE_CRYPT_KEY],
                     const unsigned char share[AGE_CRYPT_KEY],

@@ -8,8 +8,8 @@
 
 enum { AGE_HEADER_KEY = 16, AGE_HEADER_MAX = 1 << 20, AGE_HEADER_WORD = 80 };
 
-/* Unencrypted metadata, authenticated by the header MAC. It is stored as a
- * stanza of an unknown type, which other age readers skip. */
+/* A note is unencrypted metadata, authenticated by the header MAC. It is stored
+ * as a stanza of an unknown type, which other age readers skip. */
 struct age_note {
 	const char *name, *word;        /* printable, without spaces */
 	const void *data;

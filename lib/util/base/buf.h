@@ -1,8 +1,8 @@
 /* buf.h - a growable byte buffer with a fixed maximum size.
  *
- * Errors are sticky: a failed append leaves the buffer unchanged, later appends
- * do nothing, and buf_check() reports the failure. `data` is NULL until the
- * first append and NUL-terminated afterwards; `len` excludes the NUL. */
+ * A failed append leaves the buffer unchanged, later appends do nothing, and
+ * buf_check() reports the failure. `data` is NULL until the first append and
+ * NUL-terminated afterwards; `len` excludes the NUL. */
 #ifndef BASE_BUF_H
 #define BASE_BUF_H
 

@@ -17,12 +17,13 @@
 enum { DIGEST_THREAD_BLOCK = 256 << 10, DIGEST_THREAD_BLOCKS = 32 };
 
 struct digest_thread {
-	unsigned char *blocks;          /* copies of unstable input */
+	unsigned char *blocks;          /* copies of the caller's input */
 	pthread_t thread;
 	_Bool running;
 	pthread_mutex_t lock;           /* protects the fields below */
 	pthread_cond_t moved;
-	/* The queue. An entry is a copied block, or stable input of any
+	/* The queue. An entry points either to a copy in `blocks`, or to the
+	 * caller's own memory (see `stable` below), which may have any
 	 * length. */
 	struct {
 		const unsigned char *at;
@@ -36,9 +37,9 @@ struct digest_thread {
 	.lock = PTHREAD_MUTEX_INITIALIZER, .moved = PTHREAD_COND_INITIALIZER }
 
 int digest_thread_start(struct digest_thread *b, struct err *e) MUST_USE;
-/* Queue the next bytes. `stable` bytes must remain unchanged until the end;
- * they are neither copied nor waited for. Other bytes are copied, and the call
- * blocks if the thread falls too far behind. */
+/* Queue the next bytes. With `stable`, the caller promises not to change them
+ * until the digest is finished, so they are not copied. Otherwise they are
+ * copied, and the call blocks if the thread falls too far behind. */
 void digest_thread_update(struct digest_thread *b, const void *data, size_t len,
                           _Bool stable);
 /* Wait for the thread and write the digest of all input. */

@@ -39,7 +39,8 @@ int doc_hint_add(struct err *e)
 	if (strstr(e->text, TLS_FAILURE) == NULL)
 		return err_hint(e, "if etcd is down, see %s",
 		                doc_hint_path(path));
-	/* The server is running, so the runbook would mislead. */
+	/* A TLS failure shows that etcd is running, so do not refer to the
+	 * runbook. Keep the error's own hint if it has one. */
 	if (strstr(e->text, "\nhint: ") != NULL)
 		return -1;
 	return err_hint(e, "check the endpoints, CA, client certificate and "

@@ -8,9 +8,10 @@
 #ifndef BASE_EMBED_H
 #define BASE_EMBED_H
 
-/* The label is local, so the declaration must be hidden.  Otherwise the
- * compiler may load its address from the GOT, and GNU ld for arm64 silently
- * resolves such an entry to the start of the section. */
+/* The assembler label is local, so the C declaration must have hidden
+ * visibility. Otherwise the compiler may load the address from the global
+ * offset table, and GNU ld for arm64 silently resolves such an entry to the
+ * start of the section, which is the wrong data. */
 #define EMBED_FILE(name, path) \
 	__asm__(".pushsection .rodata\n" \
 	        #name ": .incbin \"" path "\"\n" \

@@ -57,8 +57,9 @@ int executable_find(const char *name, char out[PATH_MAX], struct err *e)
 	*(strrchr(self, '/') + 1) = '\0';
 	for (size_t i = 0; i < sizeof(dirs) / sizeof(dirs[0]); i++) {
 		(void)snprintf(dir, sizeof(dir), "%s%s", self, dirs[i]);
-		/* Only the directory is resolved: `name` may be a link to
-		 * lifeboat, which behaves according to that name. */
+		/* Resolve links only in the directory. `name` may be a link to
+		 * lifeboat, which selects its behaviour by the name that it is
+		 * run under. */
 		if (realpath(dir, real) != NULL &&
 		    snprintf(out, PATH_MAX, "%s/%s", real, name) < PATH_MAX &&
 		    access(out, F_OK) == 0)

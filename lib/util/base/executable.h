@@ -9,7 +9,7 @@
 /* This path stays valid if the file is replaced during an upgrade. */
 #define EXECUTABLE_SELF "/proc/self/exe"
 
-/* Is it linked statically, like the result of `make dist`? */
+/* Is the running executable linked statically, as by `make dist`? */
 _Bool executable_is_static(void);
 
 /* Call this first in main().  A static executable then resolves users and
@@ -18,12 +18,13 @@ _Bool executable_is_static(void);
  * aborts the process. */
 void executable_restrict_nss(void);
 
-/* Its CPU architecture: "amd64", "arm64", or "" for any other. */
+/* Return the executable's CPU architecture: "amd64", "arm64", or "" for any
+ * other. */
 const char *executable_architecture(void);
 
-/* Find a file or directory next to it, or where 'make install' puts the agents.
- * The last component of the result is always `name`.  ERR_MISSING if there is
- * none. */
+/* Find a file or directory next to the executable, or where 'make install' puts
+ * the agents. The last component of the result is always `name`. ERR_MISSING if
+ * there is none. */
 int executable_find(const char *name, char out[PATH_MAX],
                     struct err *e) MUST_USE;
 

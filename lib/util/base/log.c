@@ -133,7 +133,8 @@ static _Bool is_word(const char *s)
 	return 1;
 }
 
-/* Truncate a string that does not fit. Its closing quote may use the tail. */
+/* Truncate a string that does not fit. Its closing quote may use the reserved
+ * TAIL bytes. */
 static void append_text(struct line *l, const char *s)
 {
 	size_t begin = l->len;

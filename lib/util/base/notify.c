@@ -143,7 +143,8 @@ int notify_reloading(struct notify *n, struct err *e)
 	struct timespec t = { .tv_sec = 0 };
 	char msg[64];
 
-	/* Newer systemd versions match the reload by this timestamp. */
+	/* Newer systemd versions use this timestamp to match the notification
+	 * to their reload request. */
 	(void)clock_gettime(CLOCK_MONOTONIC, &t);
 	(void)snprintf(msg, sizeof(msg), "RELOADING=1\nMONOTONIC_USEC=%" PRIu64,
 	               (uint64_t)t.tv_sec * 1000000 +

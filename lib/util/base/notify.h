@@ -3,7 +3,7 @@
  * Datagrams go to the socket in NOTIFY_SOCKET, which is a path, or "@" and an
  * abstract name. If it is unset, every call succeeds and does nothing. Sending
  * never blocks and never raises a signal. A failure merits a log line at most,
- * so the senders are not MUST_USE. */
+ * so callers may ignore the result of the sending functions. */
 #ifndef BASE_NOTIFY_H
 #define BASE_NOTIFY_H
 

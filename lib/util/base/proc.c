@@ -166,7 +166,8 @@ void proc_dismiss(struct proc *p)
 
 static _Bool exits_soon(struct proc *p)
 {
-	/* This timeout is not a failure; see wait_timed_out(). */
+	/* Use wait_begin_ms(), so that expiry does not set wait_timed_out() and
+	 * make a later error suggest --timeout-factor. */
 	struct wait w = wait_begin_ms(wait_ms(WAIT_END));
 
 	while (!proc_ended(p))

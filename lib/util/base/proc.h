@@ -25,7 +25,7 @@ struct proc {
 int proc_start(struct proc *p, const char *const *argv,
                struct err *e) MUST_USE;
 /* Start the running executable again, even if its file has been replaced.
- * argv[0] selects its command line. */
+ * argv[0] selects which program it acts as (see lifeboat/main.c). */
 int proc_start_self(struct proc *p, const char *const *argv,
                     struct err *e) MUST_USE;
 /* Start a program whose standard input and output are connected to *out_fd,

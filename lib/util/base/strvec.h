@@ -1,6 +1,7 @@
 /* strvec.h - a list of owned strings, such as the arguments of a program.
  *
- * Errors are sticky: call strvec_check() after the last append. */
+ * A failed allocation is recorded in the list: call strvec_check() after the
+ * last append. */
 #ifndef BASE_STRVEC_H
 #define BASE_STRVEC_H
 

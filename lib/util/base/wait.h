@@ -15,57 +15,57 @@
  * needs, because giving up too early does harm, while waiting too long only
  * costs time. A wait for a container also ends when the container exits. */
 #define WAIT_LIMITS(X) \
-	/* responses: the longest silence before a call fails */ \
-	X(TCP, 10000)           /* three lost SYNs */ \
-	X(SSH, 30000)           /* DNS, keys and PAM of a busy sshd */ \
-	X(SSH_IDLE, 30000)      /* a swapping host responds late */ \
-	X(WEB, 10000)           /* one API request */ \
-	X(DOCKER, 120000)       /* a busy disk; kubelets wait as long */ \
-	X(DOCKER_IDLE, 600000)  /* unpacking an image is silent */ \
-	X(ETCD_TCP, 3000)       /* members are close; try the next one */ \
+	/* ---- the longest silence before a call fails ---- */ \
+	X(TCP, 10000)           /* connecting; allows three lost SYNs */ \
+	X(SSH, 30000)           /* login; a busy sshd does DNS and PAM */ \
+	X(SSH_IDLE, 30000)      /* keep-alives; the host may be swapping */ \
+	X(WEB, 10000)           /* one HTTP API request */ \
+	X(DOCKER, 120000)       /* a Docker call; same as the kubelet's */ \
+	X(DOCKER_IDLE, 600000)  /* Docker is silent while unpacking images */ \
+	X(ETCD_TCP, 3000)       /* connecting; short, to fail over quickly */ \
 	X(ETCD_CALL, 5000)      /* etcd times out after 5 s or 7 s */ \
 	X(ETCD_SLOW, 60000)     /* hashing takes about 1 s per GB */ \
 	X(ETCD_IDLE, 30000)     /* a disk stall during a snapshot */ \
-	X(FOLLOW, 5000)         /* a watch; then try another member */ \
-	X(SFTP, 120000)         /* a disk that spins up, a full cache */ \
+	X(FOLLOW, 5000)         /* a stalled watch, before failing over */ \
+	X(SFTP, 120000)         /* the server's disk may have to spin up */ \
 	X(BUCKET, 60000)        /* an object store under load */ \
 	X(BUCKET_JOIN, 600000)  /* multipart completion takes minutes */ \
 	X(BUCKET_EXTRA, 3000)   /* optional object store requests */ \
-	X(FETCH, 60000)         /* a manifest from the web */ \
-	X(HEALTH, 5000)         /* retried; etcd may wait for a leader */ \
+	X(FETCH, 60000)         /* downloading a manifest */ \
+	X(HEALTH, 5000)         /* one health probe, which is retried */ \
 	\
-	/* etcd */ \
-	X(ETCD, 300000)         /* opens and reads a large database */ \
-	X(LEADER, 60000)        /* 5 s to 10 s an election; split votes */ \
-	X(MEMBERS, 90000)       /* as LEADER, and 5 s connected */ \
-	X(LAG, 10000)           /* a follower writes the last entries */ \
-	X(LEARNER, 1800000)     /* copies a whole database */ \
-	X(DRILL, 1800000)       /* as ETCD, at the lowest priority */ \
+	/* ---- etcd ---- */ \
+	X(ETCD, 300000)         /* startup, which reads the whole database */ \
+	X(LEADER, 60000)        /* several elections, of 5 s to 10 s each */ \
+	X(MEMBERS, 90000)       /* a member change: an election plus 5 s */ \
+	X(LAG, 10000)           /* a lagging follower catches up */ \
+	X(LEARNER, 1800000)     /* a learner receives the whole database */ \
+	X(DRILL, 1800000)       /* a drill's etcd starts, at low priority */ \
 	\
-	/* Kubernetes */ \
-	X(API_SERVER, 300000)   /* 134 s were seen on a slow machine */ \
-	X(COMPONENT, 180000)    /* these depend on the API server */ \
-	X(NODE, 300000)         /* ready, including CNI image pulls */ \
+	/* ---- Kubernetes ---- */ \
+	X(API_SERVER, 300000)   /* startup; took 134 s on a slow machine */ \
+	X(COMPONENT, 180000)    /* components that wait for the API server */ \
+	X(NODE, 300000)         /* a node gets Ready, after pulling images */ \
 	X(NODE_SEEN, 120000)    /* a kubelet registers after startup */ \
 	X(PROBE, 30000)         /* pod startup without an image pull */ \
 	X(KIND, 30000)          /* a new CRD's kind is served */ \
-	X(API_CHANGE, 60000)    /* the API server's own timeout */ \
-	X(API_LEADER, 30000)    /* API errors during an etcd election */ \
-	X(CERTIFICATE, 120000)  /* the API server reloads every minute */ \
+	X(API_CHANGE, 60000)    /* a write; the API server's own timeout */ \
+	X(API_LEADER, 30000)    /* retries while etcd elects a leader */ \
+	X(CERTIFICATE, 120000)  /* API servers reload them every minute */ \
 	X(BALANCER, 60000)      /* nginx starts; an API server responds */ \
 	\
-	/* other Lifeboat processes */ \
+	/* ---- other Lifeboat processes ---- */ \
 	X(CLUSTER_LOCK, 60000)  /* another run is about to finish */ \
-	X(LOCK_START, 30000)    /* created, but not yet started */ \
+	X(LOCK_START, 30000)    /* another run's lock container starts */ \
 	X(SAVE_LOCK, 1800000)   /* another, large snapshot is being written */ \
-	X(SIDECAR_LOCK, 60000)  /* many snapshots are being deleted */ \
+	X(SIDECAR_LOCK, 60000)  /* its holder may delete many snapshots */ \
 	X(SAME_COPY, 5000)      /* another host uploads the same name */ \
 	X(LAST_CHANGES, 2000)   /* change log upload at exit or startup */ \
 	X(PROGRAM, 600000)      /* kubeadm's own timeouts are 4 minutes */ \
-	X(HELPER, 1800000)      /* a helper container may run several */ \
-	X(DATA_JOB, 7200000)    /* SAVE_LOCK, then a whole database */ \
+	X(HELPER, 1800000)      /* an agent run, with several programs */ \
+	X(DATA_JOB, 7200000)    /* waits for a save, then reads a database */ \
 	X(END, 20000)           /* cleanup time before SIGKILL */ \
-	X(PORTS, 600000)        /* hosts listen until all have tried */
+	X(PORTS, 600000)        /* port test: until all hosts have probed */
 
 enum wait_limit {
 #define X(name, ms) WAIT_##name,

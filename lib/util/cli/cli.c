@@ -292,7 +292,9 @@ static void generate(const struct cli *cli, const void *config, struct buf *b)
 
 	switch (cli->output) {
 	case CLI_RUN:
-		/* Scripts that call a program directly rely on the old keys. */
+		/* For --print-config, a backend that is run under its own name
+		 * prints the former key names, because existing scripts parse
+		 * them. */
 		if (cli == typed)
 			cli_yaml_print_as(p, config, CLI_YAML_FORMER, b);
 		else
@@ -358,8 +360,8 @@ static void on_bus_error(int number)
 	_exit(1);
 }
 
-/* The usual soft limit of 1024 open files is too low for 200 hosts.  Child
- * processes inherit the higher limit. */
+/* The usual soft limit of 1024 open files is too low for connections to a
+ * cluster of 200 hosts. Child processes inherit the higher limit. */
 static void raise_file_limit(void)
 {
 	struct rlimit files;
@@ -401,7 +403,8 @@ int cli_main(const struct cli_program *p, void *config, int argc, char **argv)
 	}
 	code = run(&cli, p, config, argc, argv);
 	cli_clear(&cli, config);
-	/* An earlier write may have failed and left nothing to flush. */
+	/* Check ferror() too: after a failed write, fflush() may succeed
+	 * because nothing is left to flush. */
 	if ((fflush(stdout) != 0 || ferror(stdout)) && code == 0) {
 		(void)fprintf(stderr, "%s: cannot write to standard output\n",
 		              typed->program->name);

@@ -31,8 +31,9 @@ enum cli_type {                 /* with the type of the field at `offset` */
 struct cli_opt {
 	const char *name;       /* long name, without "--" */
 	const char *alias;      /* former name, still accepted; or NULL */
-	const char *similar;    /* names that users may guess, separated by
-	                         * spaces; they get this one suggested */
+	/* Wrong names that users may try, separated by spaces. The error for
+	 * such a name suggests this option. */
+	const char *similar;
 	const char *dflt;       /* default, as typed; NULL: zero */
 	const char *arg;        /* placeholder for the value: "FILE" */
 	const char *help;       /* a phrase, lower case, no full stop */
@@ -103,8 +104,8 @@ struct cli_program {
 	const char *names;              /* directory whose file names complete
 	                                 * as arguments; or NULL */
 	size_t config_size;             /* of the program's struct */
-	size_t config_offset;           /* of the char * in it that the option
-	                                 * "config" sets */
+	/* Offset of the char * in the program's struct that --config sets. */
+	size_t config_offset;
 	const char *config_env;         /* variable that names the file when the
 	                                 * option does not; or NULL */
 	const char *config_file;        /* default file, read if it exists */

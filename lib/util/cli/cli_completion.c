@@ -54,7 +54,8 @@ static void append_first_words(const struct cli_program *p, struct buf *b)
 			buf_printf(b, "%s%s", c > p->cmds ? " " : "", word);
 }
 
-/* Append the words of takes_words(), separated by spaces. */
+/* Append the words that the command's first argument can be, separated by
+ * spaces. */
 static void append_words(const struct cli_program *p, const struct cli_cmd *c,
                          struct buf *b)
 {

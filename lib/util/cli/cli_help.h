@@ -18,8 +18,8 @@ void cli_help_command(const struct cli_program *p, const struct cli_cmd *c,
 void cli_help_about(const struct cli_cmd *c, struct buf *b);
 /* Append the description of an option, with its choices, in sentences. */
 void cli_help_option(const struct cli_opt *o, struct buf *b);
-/* Return a row for --print-config.  It belongs to the commands to which a key
- * of the configuration file applies. */
+/* Return an option table entry that documents --print-config. It is listed for
+ * the commands that read a key of the configuration file. */
 struct cli_opt cli_help_print_config(const struct cli_program *p);
 /* Append the meaning of an exit code; return false if it is not used. */
 enum { CLI_HELP_EXIT_MAX = 15 };

@@ -10,9 +10,9 @@ int cli_line_parse(struct cli *cli, void *config, int argc, char **argv,
 /* Check that there is a command, and that it accepts what was given. */
 int cli_line_check(const struct cli *cli, struct err *e) MUST_USE;
 
-/* An advisor knows what an unknown command ("snapshot status"), an unknown
- * option ("--snapshot") or a surplus argument may mean elsewhere.  It adds a
- * hint to `e` and returns true, or returns false. */
+/* An advisor explains an unknown command ("snapshot status"), an unknown option
+ * ("--snapshot") or a surplus argument that the user may know from another
+ * tool. It adds a hint to `e` and returns true, or returns false. */
 enum cli_unknown { CLI_UNKNOWN_COMMAND, CLI_UNKNOWN_OPTION, CLI_UNKNOWN_ARG };
 typedef _Bool (*cli_advisor)(const struct cli *cli, enum cli_unknown what,
                              const char *text, struct err *e);

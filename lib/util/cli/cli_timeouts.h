@@ -16,7 +16,7 @@
 
 /* Scale all timeouts by the option's value in `config`. */
 void cli_timeouts_apply(const struct cli_program *p, const void *config);
-/* Could the option have prevented the failure `e`? */
+/* Could a larger --timeout-factor have prevented the failure `e`? */
 _Bool cli_timeouts_helps(const struct cli_program *p, const struct err *e);
 
 #endif

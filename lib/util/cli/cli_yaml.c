@@ -400,8 +400,9 @@ static void print_quoted(const char *text, struct buf *b)
 	buf_puts(b, "\"\n");
 }
 
-/* Open the enclosing maps of `key` that the previous key has not opened, and
- * return the depth of its last component. */
+/* Print the "name:" lines of the maps that enclose the dotted `key`, except
+ * those that it shares with the previous key, `before`. Return the nesting
+ * depth of its last component. */
 static int open_maps(const char *key, const char *before, int depth,
                      struct buf *b)
 {

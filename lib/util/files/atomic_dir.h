@@ -3,8 +3,8 @@
  * The directory is built under a lock in a staging directory named
  * ".<name>.lifeboat-part" next to the target. Nothing appears at the target
  * before atomic_dir_publish(). A staging directory left by a killed run is
- * recognised by its name and its free lock, and is removed by the next run for
- * the same target.
+ * recognised by its name and because it is not locked, and is removed by the
+ * next run for the same target.
  *
  * An existing empty target is kept, because it may be a mount point or its
  * owner may have no write access elsewhere. In that case the staging directory

@@ -7,7 +7,7 @@
  * Everything stays inside DIR, which may be a separate file system, so every
  * move is a rename. etcd ignores entries that it does not know. An interrupted
  * call is resumed by repeating it, or rolled back by dir_swap_rollback().
- *Nothing else may use the directory during a swap. */
+ * Nothing else may use the directory during a swap. */
 #ifndef FILES_DIR_SWAP_H
 #define FILES_DIR_SWAP_H
 
@@ -15,7 +15,10 @@
 
 #define DIR_SWAP_AREA "lifeboat-restore"
 
-/* The phases of a swap, in the order in which they occur. */
+/* The phases of a swap. dir_swap_apply() moves the old contents out (LEAVING)
+ * and the new contents in (ENTERING). A rollback moves the new contents out
+ * (RETURNING) and the old contents back in (REENTERING). ASIDE is the phase
+ * during dir_swap_aside(), and ENDED means committed. */
 enum dir_swap_phase {
 	DIR_SWAP_BEGUN,
 	DIR_SWAP_LEAVING,

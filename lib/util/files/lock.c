@@ -148,7 +148,8 @@ int lock_wait(struct lock *l, const char *dir, const char *name,
 
 void lock_drop(struct lock *l)
 {
-	/* close() alone would not unlock while a child holds a copy. */
+	/* close() alone would not unlock while a child has inherited the
+	 * descriptor. */
 	if (l->directory >= 0)
 		(void)flock(l->directory, LOCK_UN);
 	else if (l->fd >= 0)

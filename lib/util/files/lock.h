@@ -18,7 +18,8 @@
 #include "util/base/wait.h"
 
 struct lock {
-	int fd, directory;              /* `directory`: the fallback, or -1 */
+	/* `directory` is the locked fallback directory (see above), or -1. */
+	int fd, directory;
 };
 #define LOCK_INIT { .fd = -1, .directory = -1 }
 
@@ -33,7 +34,8 @@ int lock_wait(struct lock *l, const char *dir, const char *name,
               struct err *e) MUST_USE;
 /* Release the lock. Safe on a LOCK_INIT value. */
 void lock_drop(struct lock *l);
-/* In a forked child: close the copy, and leave the lock with the parent. */
+/* In a forked child: close the inherited descriptors, and leave the lock with
+ * the parent. */
 void lock_forget(struct lock *l);
 
 #endif

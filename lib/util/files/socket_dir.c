@@ -14,14 +14,15 @@
 #include "util/base/env.h"
 #include "util/files/atomic_dir.h"
 
-/* Leftovers are deleted by this prefix, so no user may choose it by chance. */
+/* Stale directories are deleted if their name has this prefix, so it must be
+ * unlikely to match a user's own directory. */
 #define NAME "lifeboat-sockets."
 #define TEMPLATE "/" NAME "XXXXXX"
 
 enum { TRIES = 10 };
 
-/* Socket addresses are short, and ssh interprets ':', '%' and others in them.
- */
+/* Use $TMPDIR only if it is short enough for a socket address, and has no
+ * characters that ssh would interpret, such as ':' and '%'. */
 static const char *find_parent(size_t size)
 {
 	const char *dir = env_get("TMPDIR");

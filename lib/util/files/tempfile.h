@@ -18,7 +18,7 @@ struct tempfile {
 };
 #define TEMPFILE_INIT { .fd = -1, .dir = -1 }
 
-/* Unlike /tmp, this is on a disk. */
+/* /var/tmp is on a disk, whereas /tmp is often in memory. */
 #define TEMPFILE_DEFAULT "/var/tmp"
 
 /* Return the directory for large temporary files: $TMPDIR or

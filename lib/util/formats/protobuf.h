@@ -1,7 +1,8 @@
 /* protobuf.h - zero-copy reading and manual writing of protobuf fields.
  *
- * Use this for messages that occur by the million, or that must include
- * zero-valued scalars, which generated code omits. */
+ * Use this instead of protobuf-c for messages that are decoded millions of
+ * times, or that must include zero-valued scalars, which generated code
+ * omits. */
 #ifndef FORMATS_PROTOBUF_H
 #define FORMATS_PROTOBUF_H
 

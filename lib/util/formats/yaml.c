@@ -37,8 +37,8 @@ int yaml_error(const struct yaml *c, const struct yaml_node *at, struct err *e,
 	return -1;
 }
 
-/* libyaml accepts some characters silently, and refuses others without a
- * position. */
+/* Check the characters before parsing, because libyaml silently accepts some
+ * invalid ones, and rejects others without a line and column. */
 static int check_text(const struct yaml *c, const char *text, size_t len,
                       struct err *e)
 {

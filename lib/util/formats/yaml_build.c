@@ -290,7 +290,9 @@ static void end_early(struct build *b, yaml_mark_t at)
 	               "another document starts here; only the first is used");
 }
 
-/* Text pasted around the file is parsed as a document of its own. */
+/* In lenient mode, reject a first document that is not a map. Stray text above
+ * a "---" is parsed as that document, and the real contents would be
+ * ignored. */
 static int check_root(const struct build *b, struct err *e)
 {
 	if (b->notes == NULL || b->root == NULL ||

@@ -190,7 +190,8 @@ static void check_response(struct exchange *x)
 	c->unsent = x->http.unsent;
 	c->too_long = x->frame.too_long;
 	c->began = x->frame.messages > 0 || x->frame.have > 0;
-	/* Prefer the server's error status to the transport error. */
+	/* Report the transport error only if the server sent no error
+	 * status. */
 	if (x->http.rc < 0 && c->status <= GRPC_STATUS_OK) {
 		c->err = x->http.err;
 		return;

@@ -315,7 +315,8 @@ static void set_version(struct transfer *t)
 	}
 }
 
-/* The identity outlives the transfer, so the key need not be copied. */
+/* The struct http owns the certificates and key, and outlives the transfer, so
+ * libcurl need not copy them. */
 static struct curl_blob blob(const struct buf *b)
 {
 	return (struct curl_blob){ .data = b->data, .len = b->len,

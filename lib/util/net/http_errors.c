@@ -68,8 +68,8 @@ static int timed_out(const struct http_errors *w, struct err *e)
 		       w->where, w->limit_ms);
 }
 
-/* A server closes the connection if the client uses the wrong scheme, but it
- * may also do so for other reasons. */
+/* Suggest switching between http and https. The wrong scheme is only one reason
+ * why a server closes the connection, so the hint is conditional. */
 static int hint_scheme(const struct http_errors *w, struct err *e)
 {
 	if (strncmp(w->where, "https:", 6) == 0)

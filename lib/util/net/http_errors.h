@@ -25,13 +25,13 @@ enum http_errors_what {
 
 struct http_errors {
 	enum http_errors_what what;
-	const char *where;      /* the origin */
+	const char *where;      /* "scheme://host:port", for messages */
 	const char *detail;     /* libcurl's message; may be "" */
 	long sys;               /* errno from connect(), or 0 */
 	long verify;            /* OpenSSL's verification result; 0 is OK */
 	_Bool have_cert;        /* we offered a client certificate */
 	_Bool no_ca;            /* only the system's CAs are trusted */
-	const char *ca_bundle;  /* their file; NULL if there is none */
+	const char *ca_bundle;  /* the system's CA file, or NULL */
 	_Bool connecting;       /* failed before the request was sent */
 	_Bool no_word;          /* no response was received */
 	unsigned limit_ms;      /* the timeout that applied */

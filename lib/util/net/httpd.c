@@ -280,7 +280,7 @@ void httpd_close(struct httpd *h)
 {
 	if (h == NULL)
 		return;
-	/* The daemon owns the listening socket once it runs. */
+	/* Once started, libmicrohttpd owns and closes the listening socket. */
 	if (h->daemon != NULL)
 		MHD_stop_daemon(h->daemon);
 	else if (h->listen_fd >= 0)

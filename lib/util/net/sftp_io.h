@@ -6,8 +6,8 @@
 
 #include "util/net/sftp.h"
 
-/* Pass the bytes from offset `from` to `to` to `take`, in chunks of any
- * order. */
+/* Read the range between the offsets `from` and `to`, and pass it to `take` in
+ * chunks, which may arrive in any order. */
 int sftp_io_read(struct sftp *s, const char *path, uint64_t from,
                  uint64_t to,
                  int (*take)(void *arg, uint64_t at, const void *data,

@@ -7,8 +7,8 @@
 #include "util/base/buf.h"
 #include "util/base/progress.h"
 
-/* A name that ends in '/' becomes an empty directory with the mode of /tmp; its
- * path must be "/dev/null". */
+/* An entry of `names` that ends in '/' becomes an empty directory with mode
+ * 1777. The corresponding entry of `paths` must be "/dev/null". */
 struct tar_from_files {
 	const char *const *paths;       /* regular files; NULL-terminated */
 	const char *const *names;       /* their names in the archive */
