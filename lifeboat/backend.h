@@ -1,7 +1,8 @@
 /* backend.h - the three programs that implement the commands.
  *
- * Each has its own option table and command line, which users reach through a
- * link named after it.  A front end translates its commands into those. */
+ * Each backend has its own option table and command line, which users reach
+ * through a link named after it. A front end (the `lifeboat` or `rke` command
+ * line) translates its commands into backend commands. */
 #ifndef LIFEBOAT_BACKEND_H
 #define LIFEBOAT_BACKEND_H
 
@@ -13,7 +14,7 @@ enum backend {
 	BACKEND_END, BACKEND_FIRST = BACKEND_SNAPSHOTD,
 };
 
-/* The backend command that implements a front end command. */
+/* A route names the backend command that implements a front end command. */
 struct backend_route {
 	enum backend backend;
 	const char *command;    /* its name */
@@ -27,7 +28,8 @@ int backend_main(enum backend b, int argc, char **argv);
 
 /* Return the route's command, or NULL for BACKEND_NONE. */
 const struct cli_cmd *backend_command(const struct backend_route *r);
-/* Return the option that the route offers under this current name, or NULL. */
+/* Return the option `name` of the route's command, or NULL if the route does
+ * not offer it. Former names (aliases) do not match. */
 const struct cli_opt *backend_option(const struct backend_route *r,
                                      const char *name);
 

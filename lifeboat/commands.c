@@ -13,7 +13,8 @@
 /* The options that say where a snapshot is; see source.h. */
 #define LOCATION "config dir destination"
 #define LOCATION_OR_CLUSTER LOCATION " cluster accept-new-hosts"
-/* Every command of the snapshotd backend accepts these, but few use them. */
+/* Every command of the snapshotd backend accepts these options. They are
+ * hidden, through `without`, from the commands that do not contact etcd. */
 #define ETCD_OPTIONS "endpoints cacert cert key"
 /* The options of the provision backend's "cert" command, by action. */
 #define CREATE_OPTIONS "dry-run ca-cert ca-key ca-passphrase-file"

@@ -18,7 +18,8 @@
 
 /* ---- from the hosts ---- */
 
-/* An unreachable host may have newer data than the one that is used. */
+/* Warn of each unreachable etcd host, because it may have newer snapshots or
+ * change logs than the hosts that responded. */
 static void warn_of_hosts(const struct session *session, const char *what)
 {
 	for (size_t i = 0; i < session->fleet.count; i++) {
@@ -65,7 +66,8 @@ int fetch_from_hosts(const struct fetch_request *request, int *out_fd,
 	struct recovery r = RECOVERY_INIT;
 	int rc;
 
-	/* Like a drill, this only reads, and it tolerates unreachable hosts. */
+	/* Use the mode of a restore drill, which changes nothing on the hosts
+	 * and tolerates unreachable ones. */
 	r.command = RECOVERY_DRILL;
 	r.hosts_only = 1;
 	r.identity = request->identity;
@@ -78,14 +80,16 @@ int fetch_from_hosts(const struct fetch_request *request, int *out_fd,
 	if (rc == 0)
 		rc = file_open(r.path, out_fd, e);
 	recovery_clear(&r);
-	/* The command that follows may not poll the interrupt flag. */
+	/* Restore the default handlers, so that Ctrl-C stops the backend
+	 * command that runs next even if it never checks the interrupt flag. */
 	(void)signal(SIGINT, SIG_DFL);
 	(void)signal(SIGTERM, SIG_DFL);
 	return rc < 0 ? -1 : interrupt_check(e);
 }
 
-/* Choose between the hosts and the bucket.  Without any change log, a host that
- * could not be queried is an error, because it may have one. */
+/* Read the change logs from the etcd hosts if they have any, and otherwise from
+ * the S3 bucket. If neither has data, an unreachable host is an error, because
+ * it may have a change log. */
 static int choose_logs(struct session *session, struct snapshots *all,
                        struct store *on_hosts, _Bool *out_in_bucket,
                        struct err *e)
@@ -129,7 +133,9 @@ int fetch_change_logs(const struct fetch_request *request,
 	if (session_open(&session, request->cluster, &options, e) < 0 ||
 	    snapshots_read(&all, &session, e) < 0)
 		goto out;
-	/* As in a directory, a name must exist, although it selects nothing. */
+	/* The snapshot name does not affect which changes are shown, but an
+	 * unknown name is an error, as it is with a local snapshot
+	 * directory. */
 	if (strcmp(request->name, CATALOG_LATEST) != 0 &&
 	    snapshots_search(&all, &session, request->name, &named, e) < 0)
 		goto out;

@@ -18,7 +18,8 @@ static struct {
 
 /* ---- deriving the table ---- */
 
-/* Return the first backend option that has this current name, or NULL. */
+/* Return the first backend option with this name, or NULL. Former names
+ * (aliases) do not match. */
 static const struct cli_opt *find_in_backends(const char *name)
 {
 	for (enum backend b = BACKEND_FIRST; b < BACKEND_END; b++)
@@ -56,8 +57,8 @@ static _Bool is_same_text(const char *a, const char *b)
 	return a == NULL || b == NULL ? a == b : strcmp(a, b) == 0;
 }
 
-/* Give the option to the command `bit`.  Commands share a row if it would be
- * documented identically. */
+/* Add the option to the command whose bit is `bit`. Commands share one table
+ * entry if its help text, default and condition are the same. */
 static void add_option(const struct cli_opt *source, const char *condition,
                        uint64_t bit)
 {
@@ -76,7 +77,8 @@ static void add_option(const struct cli_opt *source, const char *condition,
 	*o = *source;
 	o->cmds = bit;
 	o->condition = condition;
-	/* A name or a letter has one meaning in all commands. */
+	/* Drop an alias or a short form that means something else in another
+	 * command, so that each has only one meaning in the front end. */
 	if (o->alias != NULL && find_in_backends(o->alias) != NULL)
 		o->alias = NULL;
 	if (cli_has_word("name data-dir", o->name))

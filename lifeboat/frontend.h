@@ -17,7 +17,7 @@ struct frontend_command {
 	/* Additional options, separated by spaces, that `run` interprets.  The
 	 * front end's own options are searched first, then the backends'. */
 	const char *own;
-	/* More of them, for which only the backends are searched. */
+	/* Like `own`, but these options are looked up only in the backends. */
 	const char *borrowed;
 	/* Translate and run; NULL passes the command line on unchanged. */
 	int (*run)(struct invocation *inv);

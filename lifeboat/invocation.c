@@ -78,8 +78,9 @@ static _Bool is_passed(const struct invocation_option *o)
 	return !o->taken && strcmp(o->name, "cluster") != 0;
 }
 
-/* A command with two routes accepts the options of both, so an option may
- * belong to the route that was not chosen. */
+/* Return a given option that the backend command `r` does not accept, or NULL.
+ * A command that runs a different backend command with --cluster accepts the
+ * options of both, so the parser cannot catch this. */
 static const char *find_foreign(const struct invocation *inv,
                                 const struct backend_route *r)
 {

@@ -1,7 +1,8 @@
 /* invocation.h - a front end's command line on its way to a backend.
  *
- * A command takes the options that it interprets itself, sets those that the
- * backend needs instead, and then calls invocation_run(). */
+ * A command withholds the options that it interprets itself with
+ * invocation_take(), adds those that the backend needs with invocation_set(),
+ * and then calls invocation_run(). */
 #ifndef LIFEBOAT_INVOCATION_H
 #define LIFEBOAT_INVOCATION_H
 
@@ -23,25 +24,28 @@ struct invocation {
 	int argc;                               /* positional arguments */
 	char **argv;
 	_Bool print_config;
-	_Bool out_of_memory;                    /* reported when it is run */
+	/* invocation_run() reports it */
+	_Bool out_of_memory;
 };
 
 /* Add an option that the user gave.  The value is copied. */
 void invocation_add(struct invocation *inv, const char *name,
                     const char *value);
-/* Add an option for the backend, which the route need not offer to users. */
+/* Add an option for the backend. Unlike the user's options, it may be one that
+ * the front end command does not offer. */
 void invocation_set(struct invocation *inv, const char *name,
                     const char *value);
-/* Return the last value of an option, even if it was taken; or NULL. */
+/* Return the last value of an option, even after invocation_take(); or NULL. */
 const char *invocation_get(const struct invocation *inv, const char *name);
 /* Is the flag given, and true? */
 _Bool invocation_flag(const struct invocation *inv, const char *name);
 /* Like invocation_get(), and withhold the option from the backend. */
 const char *invocation_take(struct invocation *inv, const char *name);
 
-/* Run the route with the remaining options and with inv->argv, and return the
- * exit code.  The option "cluster" is passed in the form that the backend
- * expects.  An option that the route does not offer is a usage error. */
+/* Run the backend command `r` with the options that were not withheld and with
+ * inv->argv, and return the exit code. The option "cluster" is passed in the
+ * form that the backend expects. An option that the route does not offer is a
+ * usage error. */
 int invocation_run(const struct invocation *inv, const struct backend_route *r);
 /* Print a usage error and return its exit code. */
 __attribute__((format(printf, 1, 2)))

@@ -8,8 +8,9 @@
 #include "util/base/env.h"
 #include "util/base/str.h"
 
-/* RKE's options that Lifeboat lacks.  Ignoring the first kind does not change
- * the outcome, so it only produces a warning.  The second kind is refused. */
+/* RKE's options that Lifeboat lacks. Ignoring a NO_EFFECT option does not
+ * change the outcome, so it only produces a warning. An UNSUPPORTED option is
+ * refused. */
 #define NO_EFFECT(option, short_name, reason) \
 	{ .name = option, .letter = short_name, .type = CLI_FLAG, \
 	  .help = NO_EFFECT_TEXT reason }

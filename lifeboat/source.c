@@ -68,7 +68,8 @@ static int locate_in_local_destination(struct source *out, const char *dir,
 {
 	struct store *store = NULL;
 
-	/* This reports a missing directory as a missing destination. */
+	/* Open the directory as a store first, so that the error for a missing
+	 * one calls it a destination rather than a snapshot directory. */
 	if (store_url_open(&store, &(struct store_url){ .at = dir }, NULL,
 	                   e) < 0 && e->kind == ERR_MISSING)
 		return -1;
@@ -101,8 +102,8 @@ int source_locate(struct source *out, const struct invocation *inv,
 	               "snapshotd.yml", dest);
 }
 
-/* The download is already at the requested point in time, so the backend must
- * not apply these options again. */
+/* Move --at, --revision and --timeline into `out`. The download from the hosts
+ * applies them, so the backend must not apply them again. */
 static int take_time(struct invocation *inv, struct pitr *out, struct err *e)
 {
 	const struct cli_opt number = { .type = CLI_COUNT, .max = INT64_MAX };

@@ -1,7 +1,7 @@
 /* source.h - resolves the SNAPSHOT argument in the same way for all commands.
  *
- * A path, a URL and "DESTINATION:NAME" stand for themselves (see locator.h).
- * A bare name is looked up in --destination, in --dir, or on the hosts of
+ * A path, a URL and "DESTINATION:NAME" are used as given (see locator.h). A
+ * bare name is looked up in --destination, in --dir, or on the hosts of
  * --cluster; without these options, in the snapshot directory. */
 #ifndef LIFEBOAT_SOURCE_H
 #define LIFEBOAT_SOURCE_H
@@ -20,7 +20,8 @@ struct source {
 enum source_need {
 	SOURCE_FILE,            /* the file alone, without the change log */
 	SOURCE_NEWEST,          /* "latest" includes the change log */
-	SOURCE_AT_TIME,         /* and --at, --revision and --timeline apply */
+	/* As SOURCE_NEWEST, and --at, --revision and --timeline apply. */
+	SOURCE_AT_TIME,
 };
 
 /* Is `arg` a bare name for which no option selects a directory or a

@@ -46,7 +46,8 @@ static void take_location(struct invocation *inv)
 	(void)invocation_take(inv, "destination");
 }
 
-/* The same for a command that the front end downloads from the hosts for. */
+/* Like take_location(). With --cluster, also withhold --accept-new-hosts,
+ * because the front end connects to the hosts, not the backend. */
 static void take_source_options(struct invocation *inv)
 {
 	take_location(inv);
@@ -98,7 +99,8 @@ int translate_status(struct invocation *inv)
 {
 	_Bool local = inv->print_config;
 
-	/* An option that only the daemon's status has selects that status. */
+	/* Show the local daemon's status if the user gave an option that
+	 * 'cluster status' does not accept. */
 	for (size_t i = 0; i < inv->count; i++)
 		if (!inv->options[i].internal &&
 		    backend_option(&inv->command->cluster_route,
@@ -196,7 +198,8 @@ int translate_fetch(struct invocation *inv)
 			return invocation_refuse("--cluster cannot be combined "
 			                         "with a path, a URL, --dir or "
 			                         "--destination");
-		/* The options for S3 apply to the bucket of a cluster.yml. */
+		/* The backend's options, such as those for S3, apply only when
+		 * fetching by name from a cluster, so refuse them here. */
 		for (size_t i = 0; i < inv->count; i++)
 			if (backend_option(&inv->command->route,
 			                   inv->options[i].name) != NULL)
@@ -342,7 +345,8 @@ static void note_latest(const struct invocation *inv)
 	}
 }
 
-/* Run a command of the snapshotd backend, which takes names in one store. */
+/* Run a command of the snapshotd backend, which accepts only bare snapshot
+ * names, all in the same directory or destination. */
 static int run_in_store(struct invocation *inv)
 {
 	struct err e = ERR_INIT;
@@ -428,8 +432,9 @@ int translate_restore(struct invocation *inv)
 	return run_with_snapshot(inv, r);
 }
 
-/* Choose between a cluster.yml and --endpoints.  An option takes precedence
- * over the file in the current directory, and that over the environment. */
+/* Choose between a cluster.yml and --endpoints. The order of precedence is an
+ * option, then the cluster.yml in the current directory, then
+ * $ETCDCTL_ENDPOINTS. */
 static int choose_members(const struct invocation *inv, _Bool *use_cluster)
 {
 	static const char *const direct[] = {
@@ -479,7 +484,8 @@ int translate_member_replace(struct invocation *inv)
 
 	if (code != 0)
 		return code;
-	/* Without the file, the backend would fall back to the environment. */
+	/* If the cluster.yml were missing, the backend would fall back to
+	 * $ETCDCTL_ENDPOINTS, which may be a different cluster. */
 	if (file != NULL && access(file, F_OK) < 0) {
 		(void)err_set(&e, ERR_MISSING, "cluster.yml '%.300s' not found",
 		              file);
