@@ -81,7 +81,8 @@ static int open_file(struct store *s, const char *name, int *out_fd,
 	return changelog_fetch_file(&l->fleet->hosts[host], name, out_fd, e);
 }
 
-/* Only the header of a change log is ever read in this way. */
+/* Serve the start of a file from the host's listing, without a download.
+ * Callers use this only to read the header of a change log. */
 static int glance(struct store *s, const struct store_item *i, size_t end,
                   int *out_fd, struct err *e)
 {

@@ -145,7 +145,8 @@ static int read_response(const struct search *j, size_t host, struct err *e)
 	    json_opt_bool(response, "trusted", &one.trusted, e) < 0)
 		return err_wrap(e, "%s", one.where);
 	j->out->abandoned |= abandoned;
-	/* The operator has named both a snapshot and a timeline. */
+	/* An operator who names both a snapshot and a timeline vouches that
+	 * they belong together. */
 	one.trusted |= j->base != NULL && j->request.timeline != NULL;
 	if (one.files != NULL && one.base != NULL)
 		j->out->list[j->out->count++] = one;
@@ -185,7 +186,8 @@ static int select_timeline(struct search *j, struct err *e)
 	return 0;
 }
 
-/* A host that was down during a restore knows only the old timeline. */
+/* Refuse a target that the sources find on different timelines. That can happen
+ * because a host that was down during a restore knows only the old timeline. */
 static int check_one_timeline(const struct search *j, struct err *e)
 {
 	const struct recovery_sources_one *list = j->out->list;

@@ -12,9 +12,12 @@ struct recovery_sources_one {
 	const char *where;              /* its address */
 	uint64_t revision;              /* last revision that is reached */
 	const struct json *files;
-	uint64_t chain;                 /* as in struct pitr */
+	uint64_t chain;                 /* which sequence of change log files to
+	                                 * replay; see struct pitr */
 	_Bool trusted;
-	_Bool late;                     /* was not recording at that time */
+	/* The source was not recording at the target time, and received those
+	 * changes later. */
+	_Bool late;
 };
 
 struct recovery_sources {

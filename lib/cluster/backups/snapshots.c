@@ -16,7 +16,9 @@
 #include "util/base/progress.h"
 #include "util/files/file.h"
 
-enum { SAME_SLOT_S = 300 };             /* hosts may start at different times */
+/* Snapshots that are this many seconds apart count as equally recent, because
+ * hosts may start them at different times. */
+enum { SAME_SLOT_S = 300 };
 
 /* ---- listing ---- */
 
@@ -65,7 +67,7 @@ static int read_one(struct snapshots_one *out, const struct json *j,
 	out->history = recency_history(out->cluster_id, out->restored);
 	out->node = json_text_at(j, "node");
 	out->origin = timeline_origin_parse(json_text_at(j, "timelineOrigin"));
-	/* Old snapshots have none. */
+	/* Old snapshots have no timeline ID. */
 	(void)timeline_parse(json_text_at(j, "nodeTimeline"), &out->timeline);
 	return 0;
 }
@@ -406,7 +408,8 @@ int snapshots_search(struct snapshots *s, const struct session *session,
 
 /* ---- timelines ---- */
 
-/* A copy in the store may not have been marked yet. */
+/* Check whether etcd was restored after the snapshot `n` was taken. Look at all
+ * its copies, because the one in the object store may not record that yet. */
 static _Bool is_restored(const struct snapshots *s,
                          const struct snapshots_one *n)
 {

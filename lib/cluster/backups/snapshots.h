@@ -19,19 +19,20 @@ struct snapshots_one {
 	const char *where;              /* address of the host or store */
 	const char *name;               /* file name */
 	const char *state, *note;       /* "verified", "damaged", ... */
-	const char *exemption;          /* from retention, or "" */
-	const char *spared;             /* the same, as old hosts word it */
+	const char *exemption;          /* why retention keeps it, or "" */
+	const char *spared;             /* `exemption` in the wording of older
+	                                 * releases */
 	int64_t taken;                  /* seconds since 1970 */
 	uint64_t revision, bytes;       /* revision 0: unknown */
 	uint64_t cluster_id;            /* 0: unknown */
-	uint64_t history;               /* recency.h; 0: unknown */
+	uint64_t history;               /* see recency_history(); 0: unknown */
 	const char *node;               /* the node that took it */
 	struct timeline_id timeline;    /* as recorded in the file */
 	enum timeline_origin origin;
 	_Bool restored;                 /* etcd was restored afterwards */
 	uint64_t raft_index, keys;
 	uint32_t hash;                  /* of its data; 0: unknown */
-	int64_t compact_revision;       /* belongs to the hash */
+	int64_t compact_revision;       /* at the time of `hash` */
 	_Bool early;                    /* its consistency check is pending */
 	_Bool quorum;                   /* confirmed by a quorum of members */
 	_Bool pinned;

@@ -49,8 +49,9 @@ static int pack(const struct session *session, size_t host, struct memtar *out,
 static int take(struct fleet_host *h, void *arg, struct err *e)
 {
 	static const char config[] = "--config=" DESIRED_SNAPSHOTD;
-	/* These are the cluster's own hosts: data that does not continue their
-	 * snapshots comes from a restore, and not from another cluster. */
+	/* Pass --new-cluster: these are the cluster's own hosts, so data that
+	 * does not continue their snapshots comes from a restore, and not from
+	 * another cluster. */
 	const struct request *j = arg;
 	char name[300];
 	const char *args[9] = { "save", config, "--json", "--new-cluster",

@@ -14,7 +14,8 @@
  * one has uploaded the copy. */
 void snapshots_take(struct session *session, const char *name, _Bool local_only,
                     struct buf *output);
-/* Do the same with copies, and confirm that etcd was emptied on purpose. */
+/* Like snapshots_take() with uploads, but also confirm to the hosts that etcd
+ * was emptied on purpose. */
 void snapshots_take_reset(struct session *session, const char *name,
                           struct buf *output);
 

@@ -462,9 +462,10 @@ _Bool pki_has_etcd_ca(const struct state *s, const struct config *c)
 	        NULL);
 }
 
-/* API servers connect to kubelets by IP address, so serving certificates must
- * include it. For a node that is given by name, only the host or its cloud
- * provider knows the address. */
+/* Choose the hardening for a new cluster; an existing one keeps its own.
+ * Kubelets get serving certificates only if all node IP addresses are known,
+ * because API servers connect to kubelets by IP. For a node that is given by
+ * name, only the host or its cloud provider knows the address. */
 static struct config_hardening hardening_of(const struct state *s,
                                             const struct config *c)
 {

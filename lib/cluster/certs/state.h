@@ -28,9 +28,10 @@ struct state {
 	 * rewritten with it (see encryption_rotate.h); otherwise "". */
 	char encryption_next[64];
 	struct config_hardening doors;  /* fixed when the cluster is created */
-	enum engine_id engine;          /* kubeadm, once it may run anything */
-	/* the version migrated to kubeadm, while a rollback is possible;
-	 * otherwise "" */
+	enum engine_id engine;          /* kubeadm, once any host may have a
+	                                 * kubeadm component */
+	/* The Kubernetes version at the migration from RKE to kubeadm, as long
+	 * as a rollback is possible; otherwise "". */
 	char rke[64];
 	struct state_nodes nodes;
 	struct state_files files;       /* custom files; secret */

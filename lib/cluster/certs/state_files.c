@@ -351,8 +351,9 @@ const struct state_file *state_files_encryption(const struct state_files *s)
 
 /* ---- updating ---- */
 
-/* Known contents keep their generation, so that a node that still has an old
- * file does not make it the newest. */
+/* Return the generation number for a collected file; the highest marks the
+ * newest version. Contents that the state already has keep their number, so
+ * that an outdated file on one node does not become the newest. */
 static uint64_t generation_for(const struct state_files *s,
                                const struct state_file *f)
 {

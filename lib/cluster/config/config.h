@@ -53,7 +53,9 @@ struct config_node {
 struct config_hardening {
 	_Bool loopback;                 /* the controller manager and scheduler
 	                                 * listen only on loopback */
-	_Bool kubelet_certs;            /* unless cluster.yml overrides it */
+	/* Kubelets get CA-signed serving certificates, unless cluster.yml
+	 * overrides it. */
+	_Bool kubelet_certs;
 };
 
 /* How the cluster CA is stored in the state file. */

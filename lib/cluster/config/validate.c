@@ -102,7 +102,8 @@ static void check_external_etcd(const struct validator *j)
 		       "an external etcd also requires services.etcd.path");
 }
 
-/* RKE copies these into its state, and Lifeboat reads only the state. */
+/* Warn that the etcd certificates in cluster.yml are ignored. RKE copies them
+ * into its state file, and Lifeboat reads only that file. */
 static void check_etcd_certificates(const struct validator *j, _Bool external)
 {
 	static const char *const keys[] = {
@@ -387,7 +388,9 @@ static void check_mtu(const struct validator *j)
 		       "the pod network '%s' has no MTU setting", n->name);
 }
 
-/* Without a plugin, only a new cluster gets `routes`; `up` refuses that. */
+/* Report if the `routes` network cannot serve this cluster. If no plugin is
+ * named, that is only a warning: `routes` is the default for new clusters only,
+ * and `up` refuses to create such a cluster. */
 static void check_routes(const struct validator *j)
 {
 	static const char key[] = "network.plugin";

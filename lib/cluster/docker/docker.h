@@ -35,8 +35,8 @@ struct docker {
 int docker_open(struct docker *d, const char *socket, const char *host,
                 const volatile sig_atomic_t *stop, struct err *e) MUST_USE;
 void docker_close(struct docker *d);
-/* Turn the parse error in `e` into ERR_REMOTE, and return -1: a malformed
- * response must not pass for damaged data. */
+/* Turn the parse error in `e` into ERR_REMOTE, and return -1. Otherwise a
+ * malformed response would be reported as damaged data. */
 int docker_bad_response(const struct docker *d, struct err *e);
 /* Copy a string member of a response, or "" if there is none. */
 void docker_copy_text(const struct json *j, const char *key, char *out,
@@ -56,8 +56,9 @@ int docker_has(struct docker *d, const char *name, _Bool *out,
 int docker_create(struct docker *d, const char *name,
                   const struct container_spec *spec, struct err *e)
 	MUST_USE;
-/* As docker_create(), for a name that runs compete for: ERR_BUSY if it is
- * taken.  `out_id` identifies the new container in later calls. */
+/* Like docker_create(), but fail with ERR_BUSY if the name is taken, as by
+ * another Lifeboat process. `out_id` identifies the new container in later
+ * calls. */
 int docker_create_exclusive(struct docker *d, const char *name,
                             const struct container_spec *spec,
                             char out_id[DOCKER_ID], struct err *e) MUST_USE;

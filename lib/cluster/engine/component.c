@@ -87,8 +87,8 @@ int component_start(struct fleet_host *h, const char *name, struct err *e)
 	return engine->start(h, name, e);
 }
 
-/* Remove the container first, because it would become the active component once
- * kubeadm's is gone. */
+/* Remove RKE's container first, because it would become the active variant once
+ * kubeadm's component is gone. */
 int component_remove(struct fleet_host *h, const char *name, struct err *e)
 {
 	enum engine_presence kubeadm = ENGINE_ABSENT;

@@ -39,7 +39,8 @@ int component_start(struct fleet_host *h, const char *name,
 /* Remove both variants of a stopped component, if they exist. */
 int component_remove(struct fleet_host *h, const char *name,
                      struct err *e) MUST_USE;
-/* Remove the containers of all pods, or else all of RKE and Lifeboat. */
+/* With `pods`, remove the containers of all pods. Otherwise remove all
+ * containers that RKE or Lifeboat created. */
 int component_remove_containers(struct fleet_host *h, _Bool pods,
                                 struct err *e) MUST_USE;
 /* Add the outcome of a revert (`rc` and `why`) to `e`, and return -1. */

@@ -96,7 +96,8 @@ static int undo(struct fleet_host *h, const char *name, struct err *e)
 	return kubeadm_host_call(h, "undo", name, NULL, NULL, e);
 }
 
-/* A container that the component replaces is kept, stopped. */
+/* If the component replaces an RKE container, that container is stopped but
+ * kept, so that the change can be reverted. */
 static int apply(const struct engine_change *c, struct err *e)
 {
 	const char *name = c->want->name;

@@ -83,8 +83,8 @@ static void digest_texts(struct digest *d, const struct strvec *t)
 	digest_update(d, "", 1);
 }
 
-/* The planned settings cannot be recovered from what kubeadm generates, so the
- * digest covers them. */
+/* Add the planned settings to the digest. They cannot be read back from the
+ * files that kubeadm generates, so a change is detected by the digest. */
 static void digest_plan(struct digest *d, const struct config *config,
                         const struct k8s_release *k,
                         const struct desired_container *want)

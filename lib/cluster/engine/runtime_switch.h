@@ -15,7 +15,8 @@ _Bool runtime_switch_changes(struct engine_cluster cluster,
  * runtimes would not see the pods in the old runtime, so they are removed. */
 int runtime_switch_stop_old(const struct engine_change *c,
                             struct err *e) MUST_USE;
-/* Likewise, the old kubelet would not see the pods of a new one that failed. */
+/* Remove the pods from the new runtime after its kubelet has failed, because
+ * the old kubelet would not see them. */
 void runtime_switch_undo(const struct engine_change *c);
 
 #endif

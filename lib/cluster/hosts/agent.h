@@ -47,8 +47,9 @@ int agent_clean(struct fleet_host *h, const struct strvec *paths,
 /* Run a program that prints JSON; free *out with json_free(). */
 int agent_ask(struct fleet_host *h, const struct agent *o,
               struct json **out, struct err *e) MUST_USE;
-/* Turn the error in `e` about its output into ERR_REMOTE, and return -1: a
- * malformed response must not pass for damaged data. */
+/* Turn the error in `e`, from parsing the program's output, into ERR_REMOTE,
+ * and return -1. Otherwise a malformed response would be reported as damaged
+ * data. */
 int agent_bad_response(const struct fleet_host *h, struct err *e);
 
 #endif

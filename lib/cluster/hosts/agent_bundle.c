@@ -130,7 +130,8 @@ static void add_plugins(struct agent_bundle *o, const char *foreign)
 	struct err ignored = ERR_INIT;
 	char dir[PATH_MAX];
 
-	/* A cluster that needs them calls agent_bundle_check_network(). */
+	/* Missing CNI plugins are not an error here. A cluster that needs them
+	 * calls agent_bundle_check_network(). */
 	if (find_plugins(foreign, dir, &ignored) < 0)
 		return;
 	for (size_t i = 0; i < sizeof(plugins) / sizeof(plugins[0]); i++) {

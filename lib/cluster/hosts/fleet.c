@@ -189,8 +189,8 @@ int fleet_failure(const struct fleet *f, unsigned roles, struct err *e)
 {
 	const struct fleet_host *found = NULL;
 
-	/* A step that failed on a connected host explains more than a host
-	 * that is down. */
+	/* Prefer the error of a connected host: a failed step explains more
+	 * than an unreachable host does. */
 	for (size_t i = 0; i < f->count; i++) {
 		const struct fleet_host *h = &f->hosts[i];
 

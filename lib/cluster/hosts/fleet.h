@@ -31,12 +31,14 @@ struct fleet_host {
 	const struct transport *transport;
 	const struct service_manager *services;
 	const struct image_store *images;
-	void *link;                     /* private to those three */
+	void *link;                     /* private to the three interfaces
+	                                 * above */
 	const volatile sig_atomic_t *stop;      /* or NULL */
 	char dir[96];                   /* directory of its sockets */
 	char run_id[16];                /* random; unique to this run */
 	_Bool exclusive;                /* the run takes the cluster lock */
-	enum engine_id engine;          /* kubeadm, if it may run anything */
+	enum engine_id engine;          /* kubeadm, if the host may have kubeadm
+	                                 * components */
 	struct json *look;              /* cached by kubeadm_host_look() */
 	char architecture[32];          /* as in `uname -m`; "": unknown */
 	_Bool up;
@@ -47,7 +49,9 @@ struct fleet_options {
 	unsigned roles;                 /* connect only to these; 0: all */
 	_Bool accept_new;               /* accept unknown SSH host keys */
 	_Bool changes;                  /* take the cluster lock */
-	_Bool removes;                  /* the lock needs no majority */
+	/* The cluster is being removed, so locking a minority of the hosts is
+	 * enough. */
+	_Bool removes;
 	enum engine_id engine;          /* of the nodes; see fleet_host */
 	const volatile sig_atomic_t *stop;
 };

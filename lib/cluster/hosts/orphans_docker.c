@@ -27,7 +27,8 @@ static _Bool lease_exists(const struct json *all, const char *lease)
 	return 0;
 }
 
-/* Older releases used HELPER_NAME without a suffix. */
+/* Check whether `name` is the helper container of a run that took the cluster
+ * lock. Older releases used HELPER_NAME without a suffix. */
 static _Bool is_lock_holders(const char *name)
 {
 	return strcmp(name, HELPER_NAME) == 0 ||

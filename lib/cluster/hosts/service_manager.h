@@ -63,8 +63,8 @@ struct service_manager {
 	/* An enabled service starts at boot and whenever it exits. */
 	MUST_USE int (*enable)(struct fleet_host *h, const char *name,
 	                       _Bool enabled, struct err *e);
-	/* Both succeed if the service is already in that state.  It is killed
-	 * if it has not exited after `grace_s`. */
+	/* start() and stop() succeed if the service is already in that state.
+	 * stop() kills it if it has not exited after `grace_s`. */
 	MUST_USE int (*start)(struct fleet_host *h, const char *name,
 	                      struct err *e);
 	MUST_USE int (*stop)(struct fleet_host *h, const char *name,
@@ -74,8 +74,9 @@ struct service_manager {
 	                       struct err *e);
 	MUST_USE int (*rename)(struct fleet_host *h, const char *name,
 	                       const char *to, struct err *e);
-	/* Kill and remove a service, if it exists.  discard() does so for a
-	 * temporary one, even after a stop signal, or leaves an orphan. */
+	/* Kill and remove a service, if it exists. discard() does so for a
+	 * temporary service, even after a stop signal; if that fails, a later
+	 * run removes the service. */
 	MUST_USE int (*remove)(struct fleet_host *h, const char *name,
 	                       struct err *e);
 	void (*discard)(struct fleet_host *h, const char *name);

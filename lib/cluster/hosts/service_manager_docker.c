@@ -32,7 +32,8 @@ static int list(struct fleet_host *h, struct service_names *out, struct err *e)
 		strvec_add(&out->all, "%s", name);
 		if (json_member(labels, "io.kubernetes.pod.uid") != NULL)
 			strvec_add(&out->pods, "%s", name);
-		/* These three may lack the label. */
+		/* Managed containers have RKE's name label, but the three that
+		 * are named here may lack it. */
 		if (json_member(labels, CONTAINER_SPEC_NAME_LABEL) != NULL ||
 		    strcmp(name, "etcd-rolling-snapshots") == 0 ||
 		    strcmp(name, DESIRED_NETWORK) == 0 ||

@@ -78,11 +78,12 @@ struct transport {
 	/* Take a lease, unless the run has one.  It shows other runs that this
 	 * run's programs and temporary services are still in use. */
 	MUST_USE int (*lease)(struct fleet_host *h, struct err *e);
-	/* Remove what killed runs left on the host.  If h->exclusive is set,
-	 * the caller must hold the cluster lock.  Fails if the orphans cannot
-	 * be listed, or if a program of the previous lock holder may still be
-	 * changing the host.  Others must not block a restore: they are left to
-	 * the next run, with a warning unless `events` is NULL. */
+	/* Remove the programs and temporary services that killed runs left on
+	 * the host. If h->exclusive is set, the caller must hold the cluster
+	 * lock. Fails if these orphans cannot be listed, or if a program of the
+	 * previous lock holder may still be changing the host. Other orphans
+	 * that cannot be removed must not block a restore: they are left to the
+	 * next run, with a warning unless `events` is NULL. */
 	MUST_USE int (*remove_orphans)(struct fleet_host *h,
 	                               const struct reporter *events,
 	                               struct err *e);

@@ -150,11 +150,13 @@ static int create(struct fleet_host *h, const struct agent *o,
 		.entrypoint = entrypoint, .args = o->args, .binds = binds,
 		.network = network, .volumes_from = o->volumes_of,
 		.host_pid = o->host_pid,
-		/* SELinux or missing capabilities would block it. */
+		/* SELinux or missing capabilities would block the program's
+		 * access to the host. */
 		.privileged = 1,
 		/* Its output is read by docker_logs(). */
 		.log_driver = "json-file",
-		/* stop() is never called if this run is killed. */
+		/* Docker must remove a background program's container, because
+		 * stop() is never called if this run is killed. */
 		.removes_itself = name != l->helper,
 	};
 
@@ -176,8 +178,9 @@ static int create(struct fleet_host *h, const struct agent *o,
 	return docker_create(docker_of(h), name, &spec, e);
 }
 
-/* A helper that is not running while a file is transferred would look like an
- * orphan to other runs, unless the cluster lock keeps those away. */
+/* The helper container is not running while a file is transferred, so another
+ * run could remove it as an orphan. Take a lease to prevent that, unless this
+ * run holds the cluster lock. */
 static int protect_transfer(struct fleet_host *h, struct err *e)
 {
 	return h->exclusive ? 0 : lease_docker_take(h, e);

@@ -24,8 +24,8 @@ static const struct {
 	  "\"apiGroup\":\"" GROUP "\",\"kind\":\"ClusterRole\","
 	  "\"name\":\"" ROLE "\"},\"subjects\":[{\"apiGroup\":\"" GROUP "\","
 	  "\"kind\":\"User\",\"name\":\"kube-apiserver\"}]}" },
-	/* Kubelets that share a certificate get no permissions from their node
-	 * names. */
+	/* Kubelets that share a certificate need this binding, because the Node
+	 * authorizer grants permissions only by node name. */
 	{ PATH "clusterrolebindings", NODES,
 	  "{\"apiVersion\":\"" GROUP "/v1\",\"kind\":\"ClusterRoleBinding\","
 	  "\"metadata\":{\"name\":\"" NODES "\"},\"roleRef\":{"

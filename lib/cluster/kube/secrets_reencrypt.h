@@ -5,7 +5,8 @@
 
 #include "cluster/session/session.h"
 
-/* Their contents do not change. It is safe to run this again. */
+/* Rewrite all Secrets without changing their contents. It is safe to run this
+ * again. */
 int secrets_reencrypt_rewrite(const struct session *session, struct err *e)
 	MUST_USE;
 

@@ -318,7 +318,9 @@ void divergence_compare_revisions(struct divergence_one *of, size_t n)
 	for (size_t i = 0; i < n; i++)
 		if (is_peer(&of[i]) && is_outvoted(of, n, &of[i]))
 			of[i].data = DIVERGENCE_DIFFERENT;
-	/* A lagging member can hide a difference from the vote. */
+	/* A lagging member can hide a difference from the majority vote above,
+	 * so also compare each undecided member with the leader and with those
+	 * known to be correct. */
 	for (size_t i = 0; i < n; i++)
 		for (size_t k = 0; k < n; k++)
 			if (of[i].data == DIVERGENCE_UNKNOWN &&

@@ -60,7 +60,9 @@ int empty_etcd_guard_check(struct session *session, struct err *e)
 
 	if (fleet_all(&session->fleet, ~0U, inspect_host, &j, e) < 0)
 		return -1;
-	/* A former member may still hold stale data. */
+	/* If etcd still exists on a host without the etcd role, data on the
+	 * other hosts proves nothing: it may be a former member's stale
+	 * data. */
 	if (j.has_etcd ||
 	    (j.old_etcd == NULL && (j.has_data || j.in_cluster == NULL)))
 		return 0;

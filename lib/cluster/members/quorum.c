@@ -31,7 +31,7 @@ static int request(struct fleet_host *h, void *arg, struct err *e)
 	if (h != q->except && tunnel_http_send(h, q->id, &c, e) == 0)
 		(void)__atomic_add_fetch(&q->successes, 1, __ATOMIC_RELAXED);
 	buf_close(&text);
-	return 0;                       /* a failure is just not counted */
+	return 0;                       /* an unhealthy host is not an error */
 }
 
 _Bool quorum_lives(struct session *session)

@@ -90,8 +90,8 @@ _Bool migrate_is_new(const struct migrate *h)
 
 /* ---- before anything changes ---- */
 
-/* A failed snapshot does not block a rollback, whose reason may well be an
- * unhealthy etcd. */
+/* A failed snapshot does not block a rollback, because an unhealthy etcd may be
+ * the reason for the rollback. */
 int migrate_begin(struct migrate *h, struct err *e)
 {
 	struct session *session = h->session;
@@ -175,7 +175,8 @@ int migrate_end(struct migrate *h, struct rollout *r, struct err *e)
 {
 	struct session *session = h->session;
 
-	/* An unreachable host still has its kubeadm files. */
+	/* Finish a rollback only if all hosts are reachable, because an
+	 * unreachable one still has its kubeadm files. */
 	if (h->way != MIGRATE_ROLLBACK ||
 	    fleet_count(&session->fleet, ~0U) < session->fleet.count)
 		return 0;

@@ -221,8 +221,9 @@ struct round {
 	struct nodes all;
 };
 
-/* A node that has kubeadm's kubelet and is still cordoned was left by a run
- * that was killed before the check. */
+/* Run the baseline probe pod on a node. A migrated node is skipped unless it is
+ * still cordoned, which means that an earlier run was killed before it checked
+ * the new kubelet. */
 static int probe_node(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct round *r = arg;
@@ -309,7 +310,9 @@ static int check_kubelet(struct postcheck *p, const struct fleet_host *h,
 	               a.result == POSTCHECK_NOTHING ? a.why : "");
 }
 
-/* During a rollback no probe has run yet, and its image may be gone. */
+/* Check whether the new kubelet has started a pod, and run a probe pod if it
+ * has not. During a rollback no probe has run yet, and the probe image may be
+ * gone. */
 static _Bool has_pod(const struct fleet_host *h, void *arg)
 {
 	struct attempt a = { .limit = WAIT_HEALTH };
@@ -385,7 +388,8 @@ int postcheck_open(struct postcheck *p, struct session *session, _Bool rollback,
 		.run = check_component, .has_pod = has_pod, .arg = p,
 	};
 	(void)fleet_each(&session->fleet, CONFIG_CONTROL, note_ready, p);
-	/* The last control plane node is migrated last. */
+	/* Request the token from the last ready API server, which is the last
+	 * to be migrated. */
 	for (size_t i = session->fleet.count; i-- > 0;) {
 		if (!p->ready[i])
 			continue;

@@ -31,7 +31,8 @@ static _Bool reads_keys(const struct json *set)
 	return 0;
 }
 
-/* Rancher runs an agent on each node of the clusters that it provisioned. */
+/* Report a DaemonSet that affects the migration. Rancher's node agent, for
+ * example, shows that Rancher provisioned the cluster. */
 static void check_set(const struct json *set, struct diag *notes)
 {
 	const char *namespace = json_text(json_find(set, "metadata.namespace"));

@@ -95,8 +95,9 @@ static int remove_object(struct cleanup *j, const char *path, struct err *e)
 	return j->dry ? 0 : kube_api_delete(j->session, all, &count, e);
 }
 
-/* RKE's kubelets share a certificate, so each has the permissions of all. The
- * binding is built into Kubernetes, where it has no subjects by default. */
+/* Remove RKE's grant from the system:node ClusterRoleBinding. RKE's kubelets
+ * share a certificate, so each has the permissions of all. The binding itself
+ * is built into Kubernetes, where it has no subjects by default. */
 static int unbind_nodes(struct cleanup *j, struct err *e)
 {
 	static const char path[] = BINDINGS "system:node";

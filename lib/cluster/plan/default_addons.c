@@ -98,8 +98,9 @@ static _Bool is_wanted(const struct default_addons *b, const struct config *c)
 		return strcmp(config_text(c, b->provider), "none") != 0;
 	if (config_find(c, "network.manifest") != NULL)
 		return 0;
-	/* Without a plugin in cluster.yml, the network must stay as it is, and
-	 * objects from an earlier run are deleted if they are omitted here. */
+	/* If cluster.yml names no plugin, the pod network addon still counts as
+	 * wanted. Omitting it would delete the objects that an earlier run
+	 * applied. */
 	return n == NULL || strcmp(n->name, b->network) == 0;
 }
 

@@ -5,7 +5,8 @@
 
 #include "cluster/plan/desired_builder.h"
 
-/* The sidekick never runs. Its volume provides the components' entrypoint. */
+/* RKE's service-sidekick container never runs. Its volume provides the
+ * entrypoint script of the Kubernetes components. */
 static void add_sidekick(const struct desired_builder *p)
 {
 	struct desired_container *d = desired_builder_add(p, "service-sidekick",

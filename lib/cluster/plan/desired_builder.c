@@ -150,7 +150,7 @@ struct desired_container *desired_builder_kube(const struct desired_builder *p,
 	struct desired_container *d =
 		desired_builder_add(p, name, K8S_RELEASE_KUBERNETES);
 
-	/* The script comes from the sidekick's volume. */
+	/* The entrypoint script comes from the volume of service-sidekick. */
 	d->volumes_from = "service-sidekick";
 	strvec_add(&d->entrypoint, "/opt/rke-tools/entrypoint.sh");
 	strvec_add(&d->entrypoint, "%s", name);

@@ -180,7 +180,8 @@ static void add_api(const struct desired_builder *p)
 	struct strvec flags = STRVEC_INIT;
 
 	set_api(p, &flags);
-	if (!desired_builder_since(p, 33))      /* 1.33 has no such flags */
+	/* Kubernetes 1.33 removed the API server's cloud provider flags. */
+	if (!desired_builder_since(p, 33))
 		desired_builder_cloud(p, &flags);
 	set_config_files(p, &flags);
 	desired_builder_flags(p, "kube-apiserver", &flags);
@@ -220,7 +221,8 @@ static void set_kubeconfig(const struct desired_builder *p,
 	strvec_set(flags, "authorization-kubeconfig", "%s", file);
 }
 
-/* `address` is the flag for the insecure port of old versions. */
+/* Listen only on loopback if the cluster is hardened. Old versions also have an
+ * insecure port, which the flag `address` binds. */
 static void set_loopback(const struct desired_builder *p, struct strvec *flags)
 {
 	if (!p->c->doors.loopback)

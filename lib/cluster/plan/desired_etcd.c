@@ -152,8 +152,8 @@ static void add_snapshots(const struct desired_builder *p)
 	d->confined = 1;
 	if (config_find(p->c, "services.etcd.drill") != NULL)
 		d->volumes_from = DESIRED_PROGRAMS;
-	/* The settings file has this, too, so that a change replaces the
-	 * container. */
+	/* snapshotd.yml also has this setting, so that a change alters the
+	 * file's digest and the container is replaced. */
 	d->low_priority = config_bool(p->c, "services.etcd.low_priority");
 	(void)snprintf(d->health, sizeof(d->health),
 	               "http://127.0.0.1:9420/healthz");

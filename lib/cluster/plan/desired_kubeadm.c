@@ -87,8 +87,8 @@ static void change_etcd(const struct desired_builder *p,
 	if (listen != NULL && strstr(listen, "//0.0.0.0:") == NULL)
 		strvec_set(flags, "listen-client-urls",
 		           "https://127.0.0.1:2379,%s", listen);
-	/* The check at startup makes the other members hash their data, which
-	 * blocks their clients. */
+	/* Disable etcd's corruption check at startup. It makes the other
+	 * members hash their data, which blocks their clients. */
 	if (version_of_image(d->image, &v) && v.minor >= 6)
 		strvec_set(flags, "feature-gates", "InitialCorruptCheck=false");
 	else
@@ -105,7 +105,8 @@ static void change_etcd(const struct desired_builder *p,
 static void change_api(const struct desired_builder *p,
                        struct desired_container *d, struct strvec *flags)
 {
-	/* Kubelet probes and joining nodes make anonymous requests. */
+	/* Allow anonymous requests, which kubelet probes and joining nodes
+	 * make. */
 	strvec_drop(flags, "anonymous-auth");
 	if (strvec_get(flags, "authorization-mode") == NULL)
 		strvec_set(flags, "authorization-mode", "AlwaysAllow");
@@ -163,7 +164,8 @@ static void change_kubelet(const struct desired_builder *p,
 	    config_find(p->c, "kubeadm.kubelet_config.resolvConf") == NULL)
 		strvec_set(flags, "resolv-conf",
 		           "/run/systemd/resolve/resolv.conf");
-	/* Its certificate comes from the cluster state, like all others. */
+	/* The kubelet must not rotate its certificate, which comes from the
+	 * cluster state like all others. */
 	strvec_set(flags, "rotate-certificates", "false");
 	if (strvec_get(flags, "tls-cert-file") != NULL) {
 		strvec_set(flags, "tls-cert-file", PKI "kubelet.crt");
@@ -245,8 +247,8 @@ static void move_data(struct desired_container *d)
 	struct etcd_paths paths;
 
 	if (etcd_paths_read(&paths, &d->args, &d->env, &d->binds, &ignored) < 0)
-		return;                 /* reported where the paths are
-		                         * needed */
+		/* Code that needs these paths reports the error. */
+		return;
 	strvec_set(&d->args, "--data-dir", "%s", paths.data);
 	strvec_add(&others, "%s:%s", paths.data, paths.data);
 	if (paths.wal[0] != '\0') {

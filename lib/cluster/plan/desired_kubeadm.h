@@ -5,8 +5,8 @@
 
 #include "cluster/plan/desired_builder.h"
 
-/* Call the first before adding the user's flags, binds and environment, and the
- * second afterwards. */
+/* Call desired_kubeadm_begin() before adding the user's flags, binds and
+ * environment, and the other function afterwards. */
 void desired_kubeadm_begin(const struct desired_builder *p,
                            struct desired_container *d, struct strvec *flags);
 void desired_kubeadm_end(struct desired_container *d);

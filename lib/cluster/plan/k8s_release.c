@@ -71,7 +71,8 @@ void k8s_release_newest(const char *release, char out[64])
 	for (const char *at = first_row(); *at != '\0'; at = next_row(at)) {
 		const char *image = strstr(at, "\trancher/hyperkube:");
 
-		/* Images for the latest releases require a subscription. */
+		/* Consider only releases with public images; those of the
+		 * latest releases require a subscription. */
 		if (strncmp(at, release, n) == 0 && (n == 0 || at[n] == '.') &&
 		    image != NULL && image < next_row(at))
 			copy_name(at, out);
@@ -356,7 +357,8 @@ void k8s_release_take_running(struct k8s_release *k, const struct config *c,
 		r = observed_find(runs, "kubelet");
 	if (r != NULL && !version_of_image(r->image, &is))
 		r = NULL;
-	/* Prefer the state, which includes the build; an image tag does not. */
+	/* Prefer the version in the state file, which includes RKE's build
+	 * suffix; an image tag does not. */
 	if (version_parse(last, &built) &&
 	    (r == NULL || is_same_release(&is, &built)))
 		is = built;

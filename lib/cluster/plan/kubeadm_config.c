@@ -113,8 +113,8 @@ static int put_init(const struct kubeadm_config *t, struct jsonout *o,
 
 /* ---- the cluster ---- */
 
-/* kubeadm chooses etcd's flags and probes by the image tag. If the image has a
- * different name, the patch sets it. */
+/* kubeadm chooses etcd's flags and probes by the image tag, so pass it the tag.
+ * If the image is not named "etcd", the static pod patch sets the image. */
 static void put_etcd(const struct kubeadm_config *t, struct jsonout *o)
 {
 	const struct desired_container *d = desired_find(t->d, "etcd");

@@ -63,7 +63,8 @@ static _Bool is_same_path(const char *a, const char *b)
 	       strncmp(a, b, path_length(a)) == 0;
 }
 
-/* kubeadm's own volumes.  An extra volume of the same name replaces one. */
+/* The volumes that kubeadm mounts by itself. An extra volume with the same name
+ * replaces kubeadm's. */
 static const struct {
 	const char *name, *path;
 } builtin[] = {

@@ -171,7 +171,8 @@ static int add_known(const struct lister *j, const char *path, struct err *e)
 	size_t i = find_known(path);
 
 	if (i == KNOWN || is_custom(j->text.c, path))
-		return 0;                       /* the user's own */
+		return 0;                       /* a file that the user
+		                                 * manages */
 	n = add(j, path, e);
 	if (n == NULL)
 		return -1;

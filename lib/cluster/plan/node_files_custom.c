@@ -21,7 +21,8 @@ struct builder {
 	struct node_files_custom_request *out;
 };
 
-/* The component writes these; they are not configuration. */
+/* Return true for flags that name a component's output files, which are not
+ * configuration and are not saved. */
 static _Bool is_output(const char *flag)
 {
 	return str_has_suffix(flag, "-dir") || str_has_suffix(flag, "_DIR") ||
@@ -148,7 +149,10 @@ static _Bool is_same(const struct state_file *a, const struct state_file *b)
 	       memcmp(&a->access, &b->access, sizeof(a->access)) == 0;
 }
 
-/* Is `f` unavailable on the host, or named only by such a file? */
+/* Return true if the scan found `f` missing or otherwise impossible to save. If
+ * the scan did not reach `f`, check the file that refers to it instead, and so
+ * on up the chain: the scan cannot follow the references in a file that it
+ * could not read. */
 static _Bool is_unavailable(const struct state_fileset *saved,
                             const struct node_files_scan *host,
                             const struct state_file *f)

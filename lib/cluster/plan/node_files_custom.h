@@ -21,7 +21,8 @@ int node_files_custom_request(const struct config *c,
                               struct err *e) MUST_USE;
 
 /* Append one line for each difference between the `saved` files and the host.
- * Files that the host no longer uses count only if the set is its `own`. */
+ * Saved files that the host no longer uses are reported only with `own`, which
+ * means that `saved` was collected from this host. */
 void node_files_custom_compare(const struct state_fileset *saved, _Bool own,
                                const struct node_files_scan *host,
                                struct strvec *out);

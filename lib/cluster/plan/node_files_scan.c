@@ -28,7 +28,7 @@ struct scanner {
 	struct node_files_scan *out;
 };
 
-/* A reason to look for a file. */
+/* A path to look at, and what refers to it. */
 struct reference {
 	const char *path;               /* on the host */
 	const char *inside;             /* in the container, or NULL */
@@ -196,8 +196,8 @@ void node_files_scan_clear(struct node_files_scan *s)
 
 /* ---- files that a configuration file names ---- */
 
-/* The keys of kubeconfigs, and of the admission, authorization, egress selector
- * and scheduler configurations. */
+/* Return true for YAML keys whose value is a file path in a kubeconfig, or in
+ * an admission, authorization, egress selector or scheduler configuration. */
 static _Bool is_path_key(const char *key)
 {
 	return str_has_suffix(key, "File") ||
@@ -206,8 +206,9 @@ static _Bool is_path_key(const char *key)
 	                    " ", key);
 }
 
-/* A relative path is relative to the file that has it.  Neither that nor a
- * "path" is necessarily a file name, so only absolute paths must exist. */
+/* Visit the file that `value` names in the configuration file `parent`. A
+ * relative path is resolved from the directory of `parent`. Such a value may
+ * not be a file name at all, so only absolute paths are required to exist. */
 static int follow_value(struct scanner *s, const struct reference *parent,
                         const char *value, struct err *e)
 {
@@ -431,8 +432,9 @@ static _Bool is_private(char *path)
 	return 0;
 }
 
-/* Only the file and its own directory are restored, and neither may become
- * readable by users who could not reach it before. */
+/* Record the mode and owner of a file and of its directory. The directories
+ * above are not restored, so if one of them keeps other users out, remove their
+ * access here. Otherwise a restore would expose the file. */
 static int read_access(char *path, char *target, const struct stat *st,
                        struct state_file *out)
 {
@@ -517,7 +519,8 @@ static const char *parse(const struct scanner *s, const struct reference *r,
 	if (!manifest || s->all_pods || !desired_is_component(config_text_in(
 	    yaml_get(yaml_root(*out), "metadata"), "name", "")))
 		return NULL;
-	/* On a new host it would compete with the real manifest. */
+	/* Do not save this file: on a new host, the kubelet would have two
+	 * manifests for the same static pod. */
 	item->target[0] = '\0';
 	return "is a second manifest of a control plane component";
 }

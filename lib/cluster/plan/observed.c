@@ -7,8 +7,9 @@
 
 #include "util/base/array.h"
 
-/* Read the string at `path`; "" if there is none.  Like the other paths below,
- * it depends on the engine, and is NULL if that has no such setting. */
+/* Read the string at the JSON path `path`; "" if there is none. Here and below,
+ * the path depends on the engine, and is NULL if the engine has no such
+ * setting. */
 static int read_text(struct observed_container *c, const struct json *j,
                      const char *path, const char **out, struct err *e)
 {

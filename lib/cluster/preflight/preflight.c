@@ -28,10 +28,12 @@ enum { ETCD, API_SERVER, KUBELET, COMPONENTS };
 struct facts {
 	struct json *host;              /* from lifeboat-onhost */
 	struct transport_facts system;
-	int64_t skew_ms;                /* beyond the request's duration */
+	int64_t skew_ms;                /* clock offset, beyond what the
+	                                 * request's duration explains */
 	_Bool runs[COMPONENTS];
 	struct etcd_paths etcd;         /* where its data would be stored */
-	const char *kubeadm;            /* file that shows kubeadm, or NULL */
+	const char *kubeadm;            /* a file that shows that kubeadm
+	                                 * manages the host, or NULL */
 };
 
 struct preflight {
@@ -70,7 +72,9 @@ static int find_components(struct fleet_host *h, struct facts *f, struct err *e)
 	return 0;
 }
 
-/* The host read its clock between our two readings. */
+/* Read the host's facts and estimate its clock skew. The host read its clock
+ * between our two readings, so only a time outside that range counts as
+ * skew. */
 static int read_system(struct fleet_host *h, struct facts *f, struct err *e)
 {
 	int64_t before = clock_wall_ns(), after, there;
@@ -126,7 +130,8 @@ static _Bool is_node(const struct fleet_host *h)
 	return h->node->roles != CONFIG_BALANCER;
 }
 
-/* Run the helper only on hosts that are about to become nodes. */
+/* Read the facts of a host in a running cluster. lifeboat-onhost is run only on
+ * hosts that are about to become nodes. */
 static int read_running_host(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct preflight *j = arg;
@@ -360,8 +365,8 @@ static void check_tools(const struct preflight *j, size_t host,
 
 	if (j->k->engine == ENGINE_RKE && preflight_old_tools(d, j->k, text))
 		note(j, host, level, "%s", text);
-	/* These kubelets use the newest API version, in which images lack a
-	 * field that they need. */
+	/* Kubelets up to 1.18 use Docker's newest API version. Since Docker 25,
+	 * its image descriptions lack a field that they need. */
 	if (j->k->source != K8S_RELEASE_GUESS && j->k->version.minor <= 18 &&
 	    strtol(d->docker_version, NULL, 10) >= 25)
 		note(j, host, DIAG_WARNING,

@@ -29,7 +29,8 @@ struct port_check {
 	_Bool exposure;
 	size_t exposed;               /* workers that can reach etcd */
 	const char *example;           /* one of them */
-	pthread_mutex_t lock;           /* guards the notes and those two */
+	pthread_mutex_t lock;           /* guards the notes, `exposed` and
+	                                 * `example` */
 };
 
 static int start_listeners(struct fleet_host *h, void *arg, struct err *e)

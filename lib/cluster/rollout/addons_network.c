@@ -69,8 +69,9 @@ static int add(struct addons_load *t, const struct session *session,
 	       : network_manifest_set(m, &session->c, &t->objects, e);
 }
 
-/* The upstream URL may be unreachable from this machine, in which case the user
- * must supply the manifest. */
+/* Return true if the manifest could not be downloaded from its default upstream
+ * URL. That is not fatal: this machine may be offline, and the user can supply
+ * the manifest instead. */
 static _Bool is_tolerable(const struct network_manifest *m, const struct err *e)
 {
 	return !m->named && e->kind != ERR_REFUSED && e->kind != ERR_USAGE;

@@ -252,7 +252,8 @@ static int remove_container(const struct removal *j, const char *name,
 
 	if (component_has(j->h, name, &exists, e) < 0)
 		return -1;
-	/* RKE's containers need the sidekick after a rollback. */
+	/* Keep service-sidekick under kubeadm: RKE's containers need its volume
+	 * after a rollback. */
 	if (!exists || (j->p->session->k.engine == ENGINE_KUBEADM &&
 	                strcmp(name, "service-sidekick") == 0))
 		return 0;

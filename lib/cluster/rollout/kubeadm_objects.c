@@ -17,8 +17,8 @@
 #define RBAC "/apis/rbac.authorization.k8s.io/v1/"
 #define CONFIG KUBE_API_SYSTEM "configmaps/kubeadm-config"
 #define PROXY "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy"
-/* An annotation on CONFIG, next to DESIRED_DIGEST, which is the digest of the
- * configuration. */
+/* The annotation on CONFIG that holds the digest of kube-proxy's settings.
+ * Another one, DESIRED_DIGEST, holds the digest of kubeadm's configuration. */
 #define PROXY_DIGEST "lifeboat.proxy"
 
 struct objects {
@@ -28,7 +28,8 @@ struct objects {
 	struct buf config;
 	char digest[DIGEST_HEX + 1], proxy[DIGEST_HEX + 1];     /* or "" */
 	_Bool new_proxy;                /* there was no DaemonSet */
-	_Bool early;                    /* new hosts cannot run its pods yet */
+	_Bool early;                    /* do not wait for kube-proxy on new
+	                                 * hosts, which cannot run pods yet */
 };
 
 static const char *annotation(const struct objects *j, const char *key)
@@ -62,8 +63,8 @@ static int digest_proxy(struct objects *j, const struct kubeadm_config *t,
 	return rc;
 }
 
-/* The part that is stored in the cluster is the same for every control plane
- * node. */
+/* Render kubeadm's configuration from the plan of one control plane node. The
+ * part that is stored in the cluster is the same for all of them. */
 static int plan(struct objects *j, struct err *e)
 {
 	const struct session *session = j->r->session;
@@ -167,7 +168,8 @@ static int wait_pod(const struct session *session, const struct fleet_host *h,
 	                               h->node->address);
 }
 
-/* Both briefly write the same rules; the pod waits until its ports are free. */
+/* Stop RKE's kube-proxy container once the kube-proxy pod runs. Both briefly
+ * write the same rules; the pod waits until its ports are free. */
 static int switch_proxy(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct desired_container pod = {
@@ -262,8 +264,9 @@ int kubeadm_objects_rollout(struct rollout *r, _Bool early, struct err *e)
 	};
 	int rc = kube_api_get(session, CONFIG, &j.kept, e);
 
-	/* A restore may also have brought back objects from when kubeadm ran
-	 * the cluster. */
+	/* Under RKE, remove kubeadm's objects. They are left after a rollback,
+	 * or after a restore of a snapshot from when kubeadm ran the
+	 * cluster. */
 	if (rc == 0 && session->k.engine == ENGINE_RKE && j.kept != NULL &&
 	    (session->state.engine == ENGINE_KUBEADM ||
 	     annotation(&j, DESIRED_DIGEST)[0] != '\0'))

@@ -133,9 +133,9 @@ static int remove_all(struct join *j,
 
 /* ---- adding the new member ---- */
 
-/* etcd refuses new members while one is down, so unlisted members are removed
- * only in that case. Otherwise they support the quorum until the new member is
- * promoted. */
+/* Add the new member as a learner. etcd refuses that while a member is down,
+ * and only then are the members that cluster.yml no longer lists removed.
+ * Otherwise they support the quorum until the new member is promoted. */
 static int add(struct join *j, struct err *e)
 {
 	struct wait w = wait_begin(WAIT_MEMBERS);
@@ -187,8 +187,9 @@ static void find_another(struct join *j)
 	j->all = all;
 }
 
-/* Copying a large database takes a long time, but a missing quorum gets a
- * shorter time limit. */
+/* Promote the learner once it is in sync. The time limit is long, because a
+ * large database is slow to copy; a shorter one applies while quorum is
+ * missing. */
 static int catch_up(struct join *j, const struct desired_container *want,
                     struct err *e)
 {

@@ -209,8 +209,8 @@ static int remove_members(const struct removal *j, struct err *e)
 	return rc;
 }
 
-/* These files may be the only copies of an old state, so deleting them is left
- * to the operator. */
+/* Warn if `directory` is still on the host. It may hold the only copy of older
+ * cluster data, so deleting it is left to the operator. */
 static void warn_if_remains(const struct session *session, struct fleet_host *h,
                             const char *directory)
 {

@@ -8,11 +8,11 @@
 
 #include "cluster/rollout/rollout_steps.h"
 
-/* Check whether it exists. */
+/* Check whether the cluster has RKE's copy of the state. */
 int rke_state_find(const struct session *session, _Bool *out,
                    struct err *e) MUST_USE;
-/* Remove it; the state file next to cluster.yml and the copies in snapshots are
- * sufficient. */
+/* Remove RKE's copy. The state file next to cluster.yml and the copies in
+ * snapshots are sufficient. */
 int rke_state_remove(struct rollout *r, struct err *e) MUST_USE;
 
 #endif

@@ -100,8 +100,9 @@ _Bool rolling_update_drains(const struct session *session,
 	        config_count(&session->c, CONFIG_WORKER) > 1);
 }
 
-/* During a migration, a control plane node that is not a worker and is not
- * drained need not wait for the workers. */
+/* Check whether the node counts against max_unavailable. During a migration, a
+ * node that is not a worker and is not drained does not, so it need not wait
+ * for the workers. */
 static _Bool counts(const struct update *j, const struct fleet_host *h)
 {
 	return !deploy_migrates(&j->deploy) ||
@@ -155,8 +156,8 @@ static const char *const pods[] = {
 	NULL,
 };
 
-/* Static pods also move to a new runtime, or restart along with all other
- * pods. */
+/* Stop the static pods in an orderly way. Like all other pods, they restart
+ * when the kubelet switches runtimes or its upgrade restarts the containers. */
 static int stop_static_pods(struct update *j, struct fleet_host *h,
                             struct err *e)
 {

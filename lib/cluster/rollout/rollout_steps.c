@@ -67,8 +67,10 @@ static int deploy_all(struct rollout *r, unsigned roles, struct deploy *p,
 	return finish(r, failed, e);
 }
 
-/* Before it starts a static pod, the kubelet queries the API twice. An API
- * server without etcd blocks each request for half a minute. */
+/* Check whether running API servers would delay the restart of etcd's static
+ * pod. With fewer than three members, etcd is down meanwhile. The kubelet
+ * queries the API twice before it starts a static pod, and an API server
+ * without etcd blocks each request for half a minute. */
 static _Bool blocks_kubelet(const struct session *session,
                             const struct fleet_host *h)
 {
@@ -104,7 +106,8 @@ static int may_stop_etcd(struct fleet_host *h, const char *name, void *arg,
 	return quorum_can_stop(h, arg, e);
 }
 
-/* rollout_steps_control() starts the API servers again. */
+/* Prepare to stop a member of a running etcd cluster. If this stops the API
+ * servers, rollout_steps_control() starts them again. */
 static int may_stop_live_etcd(struct fleet_host *h, const char *name, void *arg,
                               struct err *e)
 {
@@ -169,8 +172,9 @@ int rollout_steps_etcd(struct rollout *r, struct err *e)
 			return -1;
 		return quorum_check(r->session, e);
 	}
-	/* Check the quorum before stopping a member, unless all hosts are
-	 * connected, as when the certificates have expired. */
+	/* If an etcd host is unreachable, check the quorum before stopping a
+	 * member. If all are connected, skip the check, so that an etcd that is
+	 * down, as with expired certificates, can be repaired. */
 	if (fleet_count(&r->session->fleet, CONFIG_ETCD) <
 	    config_count(&r->session->c, CONFIG_ETCD)) {
 		p.may_stop = may_stop_etcd;
@@ -221,9 +225,10 @@ static int deploy_if_new(struct fleet_host *h, void *arg, struct err *e)
 	return exists ? 0 : deploy_host(h, arg, e);
 }
 
-/* The controller manager that assigns pod CIDRs may exit along with its API
- * server, and electing another takes a while. Errors are ignored because a
- * later step tries again. */
+/* Create the Node objects before the API servers are replaced. The controller
+ * manager that assigns pod CIDRs may exit along with its API server, and
+ * electing another takes a while. Errors are ignored because a later step tries
+ * again. */
 static void make_nodes_early(struct rollout *r)
 {
 	struct err ignored = ERR_INIT;
@@ -365,7 +370,9 @@ static void check_schedulable(struct rollout *r, const struct nodes *all)
 	r->no_place = all->count > 0 && open == 0;
 }
 
-/* A kubelet uses the address of the interface with the default route. */
+/* Warn if a node reports an address that is not in cluster.yml, and so not in
+ * its serving certificate. By default, a kubelet reports the address of the
+ * interface with the default route. */
 static void check_addresses(const struct rollout *r, const struct nodes *all)
 {
 	const struct config *c = &r->session->c;

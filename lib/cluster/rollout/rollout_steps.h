@@ -15,8 +15,8 @@ struct rollout {
 	struct session *session;
 	struct deploy_check proof;      /* checks for replaced components */
 	size_t changed;                 /* containers, files and images */
-	_Bool bare;                     /* hosts are new, whatever the restored
-	                                 * Node objects say */
+	_Bool bare;                     /* all hosts are new, even if restored
+	                                 * Node objects show them as ready */
 	/* Set for a new cluster whose network plugin comes from the user or
 	 * with the addons. Nodes cannot become Ready without it. */
 	_Bool wants_network;

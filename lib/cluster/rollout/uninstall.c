@@ -109,7 +109,8 @@ static void add_dirs(const struct uninstall *c, struct strvec *out)
 		strvec_add(out, "%s%s", prefix, with_prefix[i]);
 	for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
 		strvec_add(out, "%s", others[i]);
-	/* With kubeadm, the plugins belong to a package. */
+	/* With kubeadm, the CNI plugins belong to a system package and are
+	 * kept. */
 	if (c->session->k.engine == ENGINE_RKE)
 		strvec_add(out, "/opt/cni");
 	if (!c->keep_data)

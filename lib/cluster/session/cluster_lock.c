@@ -150,7 +150,8 @@ static int check_quorum(const struct session *session, unsigned role,
 
 	if (up > listed / 2)
 		return 0;
-	/* Workers must be cleaned even if the whole control plane is lost. */
+	/* `cluster remove` continues without a majority, because workers must
+	 * be cleaned even if the whole control plane is lost. */
 	if (f->options.removes) {
 		reporter_warn(&session->events, "cluster lock",
 		              "only %u of %u hosts can be locked, so "

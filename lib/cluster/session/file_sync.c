@@ -132,8 +132,8 @@ static int fetch(struct fleet_host *h, const char *path, struct buf *tar,
 	char there[400];
 	int rc = -1;
 
-	/* With kubeadm there may be no such container, or only ones that mount
-	 * the old files. */
+	/* With kubeadm, read through the agent: the host may have no container
+	 * that mounts the path, or only ones that mount the old files. */
 	(void)snprintf(there, sizeof(there), AGENT_ROOT "%s", path);
 	if (h->engine == ENGINE_KUBEADM)
 		return h->transport->read(h, NULL, there, &to, e);
@@ -266,8 +266,9 @@ int file_sync_files(struct fleet_host *h, struct file_sync *in,
 	_Bool all_there = 1, changed = 0;
 	int rc;
 
-	/* Compare on the host, because kubeadm may keep full copies of the etcd
-	 * data in the same directory. */
+	/* Let the agent compare the files on the host. Downloading the
+	 * directory could be slow, because kubeadm may keep full copies of the
+	 * etcd data in it. */
 	if (h->engine == ENGINE_KUBEADM) {
 		rc = send(h, &l, in->plugins, &changed, e);
 		if (changed)

@@ -113,7 +113,8 @@ static int inspect_host(struct fleet_host *h, void *arg, struct err *e)
 	return rc;
 }
 
-/* A missing executable must not be noticed halfway through a change. */
+/* Check now that Lifeboat has an executable for each host's CPU architecture,
+ * so that a change does not fail halfway through. */
 static int check_architectures(const struct session *s, struct err *e)
 {
 	for (size_t i = 0; i < s->fleet.count; i++) {

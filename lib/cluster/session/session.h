@@ -12,14 +12,16 @@
 
 struct session {
 	const char *file;               /* cluster.yml; owned by the caller */
-	struct reporter events;         /* set before the first call */
-	const struct s3_flags *store;           /* likewise; or NULL */
-	/* Likewise: use the engine that cluster.yml requests, even if the state
-	 * has the other one. */
+	/* This and the next four fields are set by the caller before the first
+	 * call. */
+	struct reporter events;
+	const struct s3_flags *store;           /* S3 options, or NULL */
+	/* Use the engine that cluster.yml requests, even if the state has the
+	 * other one. */
 	_Bool may_migrate;
-	/* Likewise: the caller reports the k8s_release_warning() warning. */
+	/* The caller prints the warning of k8s_release_warning() itself. */
 	_Bool keeps_doubt;
-	/* Likewise: report findings, but do not record them. */
+	/* Report damaged snapshots, but do not mark them as damaged. */
 	_Bool dry_run;
 	struct config c;
 	struct k8s_release k;
