@@ -135,8 +135,9 @@ enum recovery_task recovery_decide(const struct recovery *r, _Bool undo)
 	_Bool moved = recovery_count(r, RECOVERY_MOVED) > 0;
 	_Bool everywhere = recovery_count(r, RECOVERY_NONE) == 0;
 
-	/* Nothing is stopped until the new data is staged on all hosts. Once it
-	 * is, the control plane may have been stopped. */
+	/* A restore stops nothing until the new data is staged on all hosts. If
+	 * it got that far, the control plane may be down, and needs a full
+	 * rollback. */
 	if (undo)
 		return everywhere || (moved && !serves_old_data(r))
 		       ? RECOVERY_UNDO : RECOVERY_UNDO_REST;

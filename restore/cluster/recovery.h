@@ -91,13 +91,15 @@ struct recovery {
 	                                 * comes after the hosts */
 	char name[STORE_NAME_MAX + 1];  /* file name at the source, or "" */
 	char where[NODE_FILES_S3_ADDRESS];      /* address of the source */
-	struct strvec bad;              /* for struct snapshots */
+	struct strvec bad;              /* snapshots that failed; see struct
+	                                 * snapshots */
 	_Bool own_data;                 /* taken from a live member */
 	uint64_t revision, image_bytes, keys;
 	char id[160];                   /* TIME-rREVISION-HASH of the current
 	                                 * restore, or "" */
 	struct nodes before;            /* node status in the restored data */
-	struct rollout rollout;         /* creates what the data lacks */
+	struct rollout rollout;         /* creates the objects that the snapshot
+	                                 * lacks */
 };
 #define RECOVERY_INIT { \
 	.session = SESSION_INIT, .stage = ATOMIC_FILE_INIT, \

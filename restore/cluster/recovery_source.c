@@ -32,7 +32,8 @@ static void set_path(struct recovery *r, int fd)
 	(void)snprintf(r->path, sizeof(r->path), "/proc/self/fd/%d", fd);
 }
 
-/* The download is never published, so only the writer of `stage` is used. */
+/* Download into an anonymous temporary file. r->stage is an atomic_file that is
+ * only written to, and never committed under a name. */
 static int open_download(struct recovery *r, struct err *e)
 {
 	struct tempfile t = TEMPFILE_INIT;
@@ -294,7 +295,8 @@ static int refuse_latest(const struct snapshots_one *newest, struct err *e)
 	                "--at TIME or --revision N", newest->name);
 }
 
-/* The same rule for "latest" in a directory or at a destination. */
+/* Open a snapshot by path or URL. "latest" in a directory or at a destination
+ * is also refused while etcd has quorum; see refuse_latest(). */
 static int open_target(struct recovery *r, const char *name, struct err *e)
 {
 	if (r->explicit_target && r->task == RECOVERY_NEW &&
@@ -315,7 +317,8 @@ static int fetch_from(struct recovery *r, struct snapshots *all,
 
 	if (!latest && timeline != NULL && !pitr_is_asked(&r->moment))
 		return pitr_refuse_timeline(name, e);
-	/* A timeline selects one of several clusters in the store. */
+	/* ERR_REFUSED means that the store holds several clusters. That is no
+	 * error if a timeline was given, because it selects one of them. */
 	if (snapshots_search(all, &r->session, name, &from, &none) < 0 &&
 	    (!latest || none.kind != ERR_MISSING) &&
 	    (!latest || none.kind != ERR_REFUSED || timeline == NULL)) {
@@ -330,8 +333,9 @@ static int fetch_from(struct recovery *r, struct snapshots *all,
 	    (from != NULL || timeline != NULL) &&
 	    snapshots_select(all, timeline, &from, e) < 0)
 		return -1;
-	/* A cluster with quorum already has the newest state, so the user must
-	 * want an earlier one. */
+	/* Look for data newer than the snapshot only if quorum is lost or a
+	 * timeline was named. A cluster with quorum already has the newest
+	 * state, so the user must want an earlier one. */
 	if (latest && r->command != RECOVERY_DRILL &&
 	    (timeline != NULL || !quorum_lives(&r->session)))
 		rc = fetch_newer(r, all, from, e);
@@ -407,7 +411,9 @@ static _Bool is_same(const struct state *a, const struct state *b,
 	       : cert_share_key(&x->cert, &y->cert);
 }
 
-/* A custom encryption configuration on a running host is never overwritten. */
+/* Explain how to get the snapshot's encryption key. Lifeboat never overwrites a
+ * custom encryption configuration on a running host, so the operator must add
+ * the key to that file. */
 static int hint_at_keys(const struct recovery *r, struct err *e)
 {
 	const struct state_file *f =
@@ -476,7 +482,8 @@ int recovery_source(struct recovery *r, const char *name, struct err *e)
 			return -1;
 		snapshots_mark(&r->session, r->from, r->name, e->text);
 		if (r->session.dry_run)
-			return -1;      /* the damage was not recorded */
+			return -1;      /* a dry run does not mark the snapshot,
+			                 * so the hint does not apply */
 		return err_hint(e, "run the command again: 'latest' skips "
 		                "snapshots that are known to be damaged");
 	}

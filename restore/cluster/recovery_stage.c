@@ -109,7 +109,8 @@ static int build(struct fleet_host *h, void *arg, struct err *e)
 	add_args(j, own, &args);
 	if (rc == 0)
 		rc = recovery_swap(j->r, h, "begin", j->r->id, NULL, e);
-	/* The host may have started before the signal arrived. */
+	/* After a signal, the host may already have begun staging, so record it
+	 * for the cleanup. */
 	if (rc == 0 || e->kind == ERR_STOPPED)
 		own->phase = RECOVERY_STAGED;
 	if (rc == 0)

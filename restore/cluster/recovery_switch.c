@@ -134,8 +134,9 @@ static int commit(struct fleet_host *h, void *arg, struct err *e)
 	       : swap(r, h, "end", RECOVERY_ENDED, e);
 }
 
-/* etcd is not stopped if its data has not moved, but this restore may already
- * have stopped it. */
+/* Put the old data back. A member whose data is only staged need not be
+ * stopped, but must still be started, because this restore may have stopped
+ * it. */
 static int roll_back(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct recovery *r = arg;

@@ -37,8 +37,8 @@ static int roll_back(struct recovery *r, struct err *e)
 	r->task = recovery_decide(r, 1);
 	recovery_switch_back(r);
 	rc = recovery_restart(r, e);
-	/* Drop the staged data last: a later run finds an unfinished rollback
-	 * by it. */
+	/* Drop the staged data last, because it shows a later run that the
+	 * rollback is unfinished. */
 	recovery_stage_drop(r);
 	return rc < 0 ? -1 : recovery_restart_nodes(r, e);
 }
@@ -252,7 +252,8 @@ static int read_keys(struct recovery *r, const struct settings *s,
 	return -1;
 }
 
-/* After an interrupted rebuild the hosts look as if they had a cluster. */
+/* Refuse a rebuild unless all hosts are empty. Hosts with an interrupted
+ * rebuild count as empty, although they already have cluster components. */
 static int check_rebuild(struct recovery *r, struct err *e)
 {
 	if (rebuilds(r) && recovery_count(r, RECOVERY_MOVED) > 0)

@@ -41,7 +41,8 @@ struct drill {
 	uint64_t replayed;              /* revisions after the snapshot */
 	_Bool data_fault;               /* etcd exited because of its data */
 	unsigned failed;                /* newer snapshots that failed */
-	/* recovery_source() itself records snapshots that fail verification. */
+	/* The snapshots on which the drill failed, for record_results().
+	 * recovery_source() itself records those that fail verification. */
 	struct drill_failure bad[TRIES];
 	size_t bad_from[TRIES];         /* numbers of their hosts or stores */
 	unsigned bad_count;

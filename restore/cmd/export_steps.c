@@ -32,8 +32,9 @@ static void write_etcd(const struct tool *t, const struct export_steps *s,
 	         "API servers.\n");
 }
 
-/* The reset ignores --token-file on a new server, and --token would show the
- * token in the process list.  That leaves the configuration file. */
+/* The steps put the token into the configuration file, because --cluster-reset
+ * ignores --token-file on a new server, and --token would show the token in the
+ * process list. */
 static void write_k3s(const struct tool *t, const struct export_steps *s,
                       struct buf *out)
 {

@@ -41,7 +41,8 @@ struct query {
 	struct age_keys own;            /* decrypt the change log */
 	struct buf line;                /* JSON output */
 	uint64_t printed;               /* the last revision handled */
-	/* The chains handled so far span this period, which may have gaps. */
+	/* The period that the change log files handled so far span; it may have
+	 * gaps. */
 	int64_t first_ms, printed_ms;
 	_Bool covered;                  /* some part of the range is known */
 	size_t found, hidden;            /* numbers of entries */
@@ -140,7 +141,9 @@ static int list_entry(struct query *j, const struct changelog_reader_item *it,
 	return 0;
 }
 
-/* A change that was received late is listed if it may be within the range. */
+/* Check whether a change is certainly after the requested range. For a change
+ * that was recorded late, only a time interval is known; it is listed if that
+ * interval may overlap the range. */
 static _Bool is_after_range(const struct query *j,
                             const struct changelog_reader_item *it)
 {
@@ -201,8 +204,9 @@ static void warn_unknown(const struct query *j, int64_t from_ms,
 	              "%s\n", from, until, reason);
 }
 
-/* `c` starts after all earlier chains ended.  If it continues at the same
- * revision, nothing was written in between. */
+/* The chain `c` (one node's consecutive change log files) starts after all
+ * earlier chains ended. Warn of a gap, unless it continues at the same
+ * revision, which means that nothing was written in between. */
 static void check_gap(struct query *j, const struct changelog_index_chain *c)
 {
 	const struct timelines_one *timeline =
@@ -325,8 +329,9 @@ static int check_chain(struct query *j, const struct changelog_index_chain *c,
 	return changelog_index_check(l, c, from[0], to[1], e);
 }
 
-/* Damage cuts a chain in two and renumbers all chains.  Find it first, so that
- * another node's chain can supply the missing changes. */
+/* Find damaged change log files before printing, so that another node's files
+ * can supply the missing changes. Damage splits a chain (changelog_index.h) in
+ * two and renumbers all chains. */
 static int report_damage(struct query *j, struct err *e)
 {
 	const struct changelog_index *l = &j->points.changes;

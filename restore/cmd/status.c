@@ -177,7 +177,8 @@ static const char *condition_of(const struct info *j)
 	return "intact, but not compared with any member";
 }
 
-/* Only a database without a digest has these lines. */
+/* Print the data loss or WAL status. This applies only to a database without a
+ * snapshot's checksum, such as a member's own file. */
 static void print_losses(const struct info *j)
 {
 	struct buf lines = BUF_INIT(BUF_MAX_TEXT);

@@ -30,7 +30,9 @@ struct undelete {
 
 /* ---- fields to omit ---- */
 
-/* A claim with these annotations is treated as having lost its volume. */
+/* Omit the server-set fields, and the annotations that mark a PVC as bound:
+ * Kubernetes would treat a recreated PVC that has them as having lost its
+ * volume. */
 static _Bool is_old(const char *owner, const char *key)
 {
 	return object_is_server_field(owner, key) ||
@@ -227,7 +229,9 @@ static void warn_half_deleted(const struct undelete *j,
 	              "deleted at revision %" PRIu64 " (since %s); objects "
 	              "deleted by then are not in the manifest\n", name,
 	              j->m.d.view.revision, escape_name(since, time));
-	/* The controller adds conditions with its first update. */
+	/* The namespace controller adds conditions with its first update.
+	 * Without them, the last update began the deletion, so the revision
+	 * before it is complete. */
 	if (json_count(json_find(ns->json, "status.conditions")) == 0)
 		(void)fprintf(stderr, "hint: retry with --revision %" PRId64
 		              "\n", ns->at.mod_revision - 1);
@@ -254,7 +258,8 @@ static void check_namespaces(struct undelete *j)
 		    strcmp(n.resource, "namespaces") != 0 ||
 		    (space != NULL && strcmp(space, n.name) != 0))
 			continue;
-		/* An unreadable Namespace is reported if it is missing. */
+		/* Ignore an unreadable Namespace here. If it has to be
+		 * restored, the error is reported when it is printed. */
 		if (object_export_read(&j->out, &r, &ns, &unused) == 0)
 			warn_half_deleted(j, &ns);
 		object_export_free(&ns);
@@ -358,7 +363,9 @@ static _Bool is_file(const char *path)
 	return stat(path, &st) == 0 && !S_ISDIR(st.st_mode);
 }
 
-/* A file stands for itself, because B may be the output of kubectl. */
+/* Open B, the snapshot or kubectl output that shows which objects still exist.
+ * An existing file is not resolved as a snapshot name, because it may be
+ * kubectl output. */
 static int open_b(struct undelete *j, const char *name, struct err *e)
 {
 	if (resolver.resolve != NULL && !is_file(name) &&
@@ -367,7 +374,7 @@ static int open_b(struct undelete *j, const char *name, struct err *e)
 	return live_objects_open(&j->m.now, name, e);
 }
 
-/* Can the second argument only be B? */
+/* Is the second argument certainly B, the current state, and not a kind? */
 static _Bool is_clearly_b(int argc, char **argv)
 {
 	if (argc < 2)
@@ -386,8 +393,8 @@ static int parse_selector(struct undelete *j, int argc, char **argv,
 	                      settings_namespace(j->s), e);
 }
 
-/* The second argument is not a kind that A has.  It may still name a snapshot;
- * otherwise it is a typo of either. */
+/* The second argument is not a kind in the snapshot A, so try it as the
+ * snapshot B. If that fails too, it is a misspelt kind or snapshot name. */
 static int retry_as_b(struct undelete *j, int argc, char **argv, struct err *e)
 {
 	struct err why = ERR_INIT;

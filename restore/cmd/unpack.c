@@ -93,7 +93,7 @@ static int unpack(const struct settings *s, const char *file, const char *dir,
 	archive_in_close(a);
 	(void)close(fd);
 	if (rc < 0 && created)
-		(void)rmdir(dir);       /* fails if it has complete files */
+		(void)rmdir(dir);       /* fails if files were extracted */
 	return rc == 0 || e->kind == ERR_REFUSED || e->kind == ERR_STOPPED ? rc
 	       : err_wrap(e, "'%s'", file);
 }

@@ -121,8 +121,9 @@ static void note_unreachable(struct members *j,
 
 	(void)snprintf(j->unreachable, sizeof(j->unreachable), "%s",
 	               etcd_cluster_label(m->is->name, m->is->id, label));
-	/* A replacement ignores a server that only has a member's address: the
-	 * address may have been given to another cluster. */
+	/* The rest is only for `member list`. A replacement ignores a server
+	 * that merely has a member's address, which may have been given to
+	 * another cluster. */
 	if (j->seen == NULL)
 		return;
 	s = &j->seen[m->is - j->all.members];
@@ -392,8 +393,8 @@ static int survey(struct members *j, struct err *e)
 	return ask_members(j, e);
 }
 
-/* After a split, list the cluster that the others have left, whichever endpoint
- * came first. */
+/* After a split brain, list the original cluster, from which the other
+ * endpoints split off, regardless of the order of the endpoints. */
 static int survey_whole_cluster(struct members *j, struct err *e)
 {
 	const struct split_brain_endpoint *whole = j->split->whole;

@@ -55,8 +55,9 @@ static int read_members(struct split_brain_endpoint *p,
 	etcd_client_free(c);
 	if (rc == 0 || e->kind == ERR_STOPPED)
 		return rc;
-	/* The status is enough to compare cluster IDs, and whatever needs the
-	 * members treats an empty list as unknown. */
+	/* A missing member list is not an error. The status is enough to
+	 * compare cluster IDs, and the callers treat an empty list as
+	 * unknown. */
 	return 0;
 }
 

@@ -168,7 +168,7 @@ static int search_change_log(struct search *s, struct err *e)
 
 /* ---- checking the revision ---- */
 
-/* The retry prints these itself. */
+/* Discard notices: the operator sees them when retrying at that revision. */
 static void ignore_notice(const char *line)
 {
 	(void)line;

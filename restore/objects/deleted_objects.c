@@ -73,7 +73,8 @@ static _Bool is_foreign(const struct record *r)
 
 	if (resource_key_has_default_prefix(r->key, r->key_len))
 		return 0;
-	/* An API server may have another prefix. */
+	/* An API server may use a prefix other than /registry, so decide by the
+	 * value's format. */
 	object_read(&o, r->value, r->value_len);
 	return o.form != OBJECT_PROTOBUF && o.form != OBJECT_ENCRYPTED;
 }
@@ -134,7 +135,8 @@ static void add_needed(struct deleted_objects *m, size_t at)
 		m->ranks[at] = rank_of(n.resource);
 }
 
-/* A claim that is `alive` needs its old volume only if it still names it. */
+/* Select the PersistentVolume of the PVC `r`. If the PVC still exists
+ * (`alive`), do so only if it is still bound to that volume. */
 static void add_volume(struct deleted_objects *m, const struct record *r,
                        _Bool alive)
 {

@@ -257,8 +257,9 @@ static int add_yaml(struct live_objects *p, const struct yaml_node *n,
 	}, e);
 }
 
-/* A note about the first column is a second document or a repeated top-level
- * key.  In both cases the parser drops objects. */
+/* Record the line of a YAML parser warning in column 1, which means a second
+ * document or a repeated top-level key. In both cases the parser drops
+ * objects. */
 static void note_dropped(void *arg, unsigned line, unsigned column,
                          const char *text)
 {
@@ -466,7 +467,8 @@ static enum live_objects_state state_in_list(
 	char kind[KIND];
 	struct object o;
 
-	/* An object that cannot be decrypted is reported if it is missing. */
+	/* Ignore a decryption error here. If the object has to be restored, the
+	 * error is reported when it is printed. */
 	(void)!object_export_decrypt(p->reader, r, &o, &unused);
 	full_kind(o.api_version, o.kind[0] != '\0' ? o.kind
 	          : guess_kind(p, n->resource), kind);
@@ -489,8 +491,9 @@ static _Bool is_terminating(struct live_objects *p, size_t at,
 	struct object o;
 
 	keyspace_get(&p->d.view, at, &r);
-	/* Without the key it counts as alive.  Secrets get no warning: most
-	 * clusters encrypt them, and they rarely have finalizers. */
+	/* An object that cannot be decrypted counts as not terminating. Secrets
+	 * get no warning about that: most clusters encrypt them, and they
+	 * rarely have finalizers. */
 	if (object_export_decrypt(p->reader, &r, &o, &unused) < 0 &&
 	    strcmp(resource, "secrets") != 0)
 		p->undecrypted = 1;

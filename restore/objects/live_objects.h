@@ -52,8 +52,9 @@ struct live_objects {
 	size_t count, capacity;
 	struct tally kinds, scopes;     /* listed kinds, and "KIND NAMESPACE" */
 	struct tally spaces;            /* namespaces with listed objects */
-	_Bool is_list, some;            /* kubectl output; it lacks some
-	                                 * kinds */
+	/* `is_list`: the source is kubectl output. `some`: it lacks some
+	 * kinds. */
+	_Bool is_list, some;
 	_Bool has_items;                /* a List, not just single objects */
 	_Bool all_kinds;                /* --all-kinds: the list is complete */
 	unsigned minor;                 /* Kubernetes minor version, or 0 */

@@ -21,7 +21,8 @@ int secret_keys_open(struct secret_keys *k, const char *encryption_config,
 	return k3s_bootstrap_read_token(&k->token, token_file, e);
 }
 
-/* The command's own view may be unsorted, or limited to another prefix. */
+/* Open a separate view of the bootstrap keys, because the command's own view
+ * may be unsorted, or limited to another prefix. */
 static int open_view(struct keyspace *v, struct database *d, struct err *e)
 {
 	const struct keyspace_options o = {
@@ -75,7 +76,8 @@ static int load_one(struct secret_keys *k, struct database *d, struct err *e)
 	return rc == 0 ? 0 : err_wrap(e, "'%.120s'", d->in.path);
 }
 
-/* The token may have been rotated between two snapshots, so one is enough. */
+/* Succeed if the token decrypts the bootstrap data of at least one snapshot,
+ * because it may have been rotated between the two. */
 static int load_all(struct secret_keys *k, struct err *e)
 {
 	struct err why = ERR_INIT;
@@ -165,7 +167,7 @@ int secret_keys_decrypt(struct secret_keys *k, const struct record *r,
 void secret_keys_hint(const struct secret_keys *k, struct err *e)
 {
 	struct keyspace v = KEYSPACE_INIT;
-	struct err unused = ERR_INIT;   /* it only costs the hint */
+	struct err unused = ERR_INIT;   /* an error only omits the hint */
 
 	if (!k->failed)
 		return;

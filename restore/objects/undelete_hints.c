@@ -6,8 +6,9 @@
 
 #include "util/base/escape.h"
 
-/* `kubectl apply` keeps a copy of the object in its annotations, which hold
- * 256 KiB.  As JSON an object is larger, Secrets by a third. */
+/* The largest stored object that client-side `kubectl apply` can take. It keeps
+ * a JSON copy of the object in an annotation, which is limited to 256 KiB. JSON
+ * is larger than the stored form, for Secrets by a third. */
 enum { APPLY_MAX = 256 * 1024 * 3 / 4 };
 
 /* Return `name` if it is safe in a shell, as all Kubernetes names are. */

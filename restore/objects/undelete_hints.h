@@ -34,7 +34,8 @@ void undelete_hints_add(struct undelete_hints *t, const struct record *r,
 void undelete_hints_volume(struct undelete_hints *t, const char *volume);
 /* The volume's disk will be deleted unless its policy becomes Retain. */
 void undelete_hints_retention(struct undelete_hints *t, const char *volume);
-/* The volume is printed without its policy Delete. */
+/* The volume is printed without its reclaim policy Delete, which the operator
+ * can set again later. */
 void undelete_hints_reset_policy(struct undelete_hints *t, const char *volume);
 /* The volume is omitted, because its disk was deleted with the claim. */
 void undelete_hints_deleted_disk(struct undelete_hints *t, const char *volume,

@@ -73,7 +73,8 @@ static int read_binding(struct deleted_objects *m,
 		return -1;
 	b->in_use = strcmp(b->claim.bound_to, volume->names.name) == 0;
 	b->disk_deleted = 0;
-	/* Asking for an object by name overrides the conclusion. */
+	/* A volume that was requested by name is restored even if its disk
+	 * seems to have been deleted. */
 	if (!m->compared || m->pick.name != NULL ||
 	    !deletes_disk(volume->json) || b->volume.state != LIVE_OBJECTS_NO ||
 	    b->in_use || live_objects_is_unknown(b->claim.state))

@@ -11,8 +11,8 @@
 struct volumes_plan {
 	/* Its disk was deleted, or a live claim keeps it Terminating. */
 	_Bool omit;
-	/* Drop the policy Delete, which would destroy the disk of a volume that
-	 * is Released.  The default is Retain. */
+	/* Drop the reclaim policy Delete, which would destroy the disk of a
+	 * volume that is Released. The default is Retain. */
 	_Bool retain;
 	/* The claim is alive and only binds again if claimRef has its UID. */
 	_Bool keep_claim_uid;
@@ -22,8 +22,8 @@ struct volumes_plan {
 int volumes_plan_volume(struct deleted_objects *m,
                         const struct document *volume, struct undelete_hints *t,
                         struct volumes_plan *out, struct err *e) MUST_USE;
-/* The same for a missing claim.  *out_new_disk: its volume is omitted, so the
- * claim must not name it. */
+/* Decide how to print a missing claim. *out_new_disk is set if its volume is
+ * omitted, in which case the claim must not name that volume. */
 int volumes_plan_claim(struct deleted_objects *m, const struct document *claim,
                        struct undelete_hints *t, _Bool *out_new_disk,
                        struct err *e) MUST_USE;
