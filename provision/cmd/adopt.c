@@ -63,8 +63,9 @@ static int read_ca(struct state *s, struct fleet_host *h,
 	                 "match its certificate", h->node->address, file);
 }
 
-/* Extension API servers only accept this client name until an API server has
- * published ours. */
+/* Issue the front proxy client certificate under kubeadm's client name.
+ * Extension API servers accept only that name until an API server has published
+ * Lifeboat's. */
 static int make_proxy_client(struct state *s, struct err *e)
 {
 	struct cert_spec w = { .name = "front-proxy-client", .client = 1 };
@@ -90,7 +91,8 @@ static int read_keys(struct session *session, struct fleet_host *h,
 	return read_key(h, "sa", ".key", &tokens->key, e);
 }
 
-/* Lifeboat would overwrite this file and lose the keys in it. */
+/* Refuse if the API server's encryption configuration is at the path that
+ * Lifeboat manages. Lifeboat would overwrite it and lose the keys in it. */
 static int check_secrets(struct fleet_host *h, struct err *e)
 {
 	struct observed api = OBSERVED_INIT;

@@ -263,8 +263,8 @@ static int print_created_json(const struct creation *j, const char *path,
 	return cli_print(&text, e);
 }
 
-/* The cluster also trusts any other intermediate CA that the root has
- * signed. */
+/* Warn if the supplied CA is an intermediate one, because the cluster then also
+ * trusts every other intermediate CA that the root has signed. */
 static void warn_of_root(const struct creation *j)
 {
 	const char *at = j->ca.cert.data, *text;

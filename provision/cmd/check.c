@@ -128,7 +128,8 @@ static void check_readers(const char *path, struct diag *n)
 		         "in '%s': run 'chmod 600 %s'", path, path);
 }
 
-/* Without the hosts, only a missing encryption configuration can be found. */
+/* Check that the state has the custom encryption configuration that cluster.yml
+ * names. No other custom file can be checked without contacting the hosts. */
 static int check_encryption(const struct config *c, const struct state *s,
                             struct diag *n, struct err *e)
 {
@@ -211,7 +212,8 @@ static int check_custom_files(struct session *session, struct diag *n,
 		struct strvec outdated = STRVEC_INIT, problems = STRVEC_INIT;
 		struct fleet_host *h = &session->fleet.hosts[i];
 
-		/* The preflight checks have reported such a host. */
+		/* The preflight checks have already reported unreachable and
+		 * failed hosts. */
 		if (!h->up || h->err.kind != ERR_NONE)
 			continue;
 		rc = custom_files_check(h, session, &outdated, &problems, e);

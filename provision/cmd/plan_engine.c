@@ -168,7 +168,8 @@ int plan_engine_print(const struct settings *s, const char *file, struct err *e)
 	                     k8s_release_check(&session.k, e) < 0
 	             ? -1
 	             : migrate_find(&h, &session, e);
-	/* This also applies if no host with RKE's containers is reachable. */
+	/* Plan a migration even if no host with RKE's containers is
+	 * reachable. */
 	if (session.k.engine == ENGINE_KUBEADM)
 		h.way = MIGRATE_TO_KUBEADM;
 	if (rc == 0 && migrate_is_new(&h))

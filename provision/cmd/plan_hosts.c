@@ -1,5 +1,5 @@
-/* plan_hosts.c - read the containers of each node from the files of
- * --running. */
+/* plan_hosts.c - read the saved `docker inspect` output that `cluster plan
+ * --running` names, and match each file to a node. */
 #include "provision/cmd/plan_hosts.h"
 
 #include <dirent.h>

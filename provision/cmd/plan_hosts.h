@@ -1,5 +1,5 @@
-/* plan_hosts.h - read the containers of each node from the files of
- * --running. */
+/* plan_hosts.h - read the saved `docker inspect` output that `cluster plan
+ * --running` names, and match each file to a node. */
 #ifndef PROVISION_PLAN_HOSTS_H
 #define PROVISION_PLAN_HOSTS_H
 

@@ -51,7 +51,8 @@ static void print_host_errors(const struct session *session)
 	}
 }
 
-/* Output that is not a manifest becomes the host's error, unless it has one. */
+/* Parse the snapshot manifest that a host printed. A parse error becomes the
+ * host's error, unless the host has already failed. */
 static void read_saved(struct fleet_host *h, const struct buf *output,
                        struct saved *out)
 {
@@ -122,7 +123,8 @@ static void print_saved(const struct saving *j)
 	print_host_errors(j->session);
 }
 
-/* The last line and the exit code.  Different data outranks other failures. */
+/* Print the summary line and choose the exit code. Diverged etcd members take
+ * precedence over other failures. */
 static int summarize(const struct saving *j, _Bool json, struct err *e)
 {
 	size_t asked = 0, taken = 0, verified = 0, failed = 0;

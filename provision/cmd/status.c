@@ -383,7 +383,7 @@ static int report(const struct status_collect *l, const struct strvec *problems,
 	return cli_print(&text, e);
 }
 
-/* Differing data outranks all other problems. */
+/* Diverged etcd data takes precedence over all other problems. */
 static int exit_code(const struct status_collect *l,
                      const struct strvec *problems)
 {

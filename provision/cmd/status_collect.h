@@ -30,7 +30,8 @@ struct status_collect {
 	struct divergence_one *etcd;  /* indexed by host number */
 	struct etcd_cluster members;    /* as etcd reports them */
 	struct nodes nodes;
-	_Bool leaderless;               /* etcd is; the API was not queried */
+	_Bool leaderless;               /* etcd has no leader, so the API was
+	                                 * not queried */
 	_Bool has_api;
 	struct err no_api;              /* why the API is unavailable */
 	struct strvec no_pods;          /* system workloads without pods */

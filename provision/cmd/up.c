@@ -161,7 +161,8 @@ static int check_new(struct up *u, struct err *e)
 	                "kubeadm cluster");
 }
 
-/* A new cluster has no keys yet. */
+/* Read the state file. A missing one is not an error: a new cluster has
+ * none. */
 static int read_keys(struct up *u, struct err *e)
 {
 	struct err why = ERR_INIT;
@@ -252,9 +253,10 @@ static int add_rest(struct rollout *r, struct err *e)
 	return -1;
 }
 
-/* An adopted cluster's API server presents our certificate to kubelets as soon
- * as it has the file. A failure is safe to ignore: the API may be down now, and
- * rollout_steps_nodes() repeats the call and checks it. */
+/* Authorize the API server's kubelet client certificate early: in an adopted
+ * cluster, the API server presents it as soon as the file is on the host. A
+ * failure is safe to ignore: the API may be down now, and rollout_steps_nodes()
+ * repeats the call and checks it. */
 static void grant_early(struct up *u)
 {
 	struct err ignored = ERR_INIT;
@@ -328,7 +330,8 @@ static int finish_secrets(struct up *u, struct err *e)
 	       : rollout_steps_files(&u->rollout, e);
 }
 
-/* Snapshots contain the state as it was when they were taken. */
+/* Take a snapshot if the state has new custom files, because earlier snapshots
+ * contain the state without them. */
 static int back_up_files(struct up *u, struct err *e)
 {
 	struct session *session = &u->session;

@@ -7,8 +7,8 @@
 
 enum up_certs {
 	UP_KEEP,
-	UP_PREPARE,                     /* like UP_KEEP; the next call
-	                                 * reports */
+	UP_PREPARE,                     /* like UP_KEEP, but a second call
+	                                 * follows and reports the result */
 	UP_ROTATE,                      /* reissue those of s->service */
 	UP_NEW_CA,                      /* reissue all, including the CAs */
 	UP_DROP_OLD_CA,                 /* stop trusting the old CA */

@@ -153,8 +153,8 @@ int up_rotate_change(struct session *session, const struct settings *s,
 	return 0;
 }
 
-/* All hosts must be reachable, or the other members would reject a returning
- * one. */
+/* Do nothing unless all hosts are reachable: a member that missed the new etcd
+ * CA would be rejected by the others when it returns. */
 _Bool up_rotate_close_etcd(struct session *session, char *path)
 {
 	if (!wants_etcd_ca(session) ||
