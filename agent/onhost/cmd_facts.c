@@ -14,7 +14,8 @@
 #include "util/files/file.h"
 #include "util/formats/jsonout.h"
 
-enum { SYNCS = 20, SYNC_BYTES = 2300 };         /* imitates etcd's WAL writes */
+/* The disk latency test imitates etcd's WAL writes. */
+enum { SYNCS = 20, SYNC_BYTES = 2300 };
 
 /* Read the first line of a file under `root`; "" if it cannot be read. */
 static void first_line(const char *root, const char *path, char *out,

@@ -38,8 +38,8 @@ int cmd_recovery_points_run(int argc, char **argv, struct err *e)
 	return rc;
 }
 
-/* An unreadable header is left out.  The caller then downloads the file, and
- * reports the error. */
+/* Write a change log file's size and header. An unreadable header is left out;
+ * the caller then downloads the file and reports the error. */
 static void put_head(struct jsonout *o, struct store *s,
                      const struct store_item *item)
 {

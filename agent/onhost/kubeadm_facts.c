@@ -58,7 +58,8 @@ static void put_containerd(struct jsonout *o)
 	cri_close(&c);
 }
 
-/* A host without a CA counts as unused, so a read error must not hide it. */
+/* Report the host's CA certificate. A read error must fail the call, because a
+ * host that reports no CA is taken to belong to no cluster. */
 static int put_ca(struct jsonout *o, struct err *e)
 {
 	static const char path[] = KUBEADM_PKI "ca.crt";

@@ -152,8 +152,9 @@ int kubelet_why(struct err *e)
 
 /* ---- starting and stopping ---- */
 
-/* RKE's kubelet runs its own cri-dockerd, which takes over the socket of the
- * host's service. */
+/* Enable the host's cri-dockerd if the kubelet uses it. Restart it if it does
+ * not respond: RKE's kubelet runs its own cri-dockerd, which takes over the
+ * socket. */
 static int start_runtime(struct err *e)
 {
 	struct err ignored = ERR_INIT;
@@ -247,7 +248,8 @@ static int remove_files(struct err *e)
 	struct err ignored = ERR_INIT;
 	char runtime[KUBELET_RUNTIME];
 
-	/* Unreadable files must be removable, and the units may not exist. */
+	/* Errors are ignored: the kubelet's files must be removed even if they
+	 * are unreadable, and the cri-dockerd units may not exist. */
 	if (kubelet_runtime(runtime, &ignored) == 0 &&
 	    kubeadm_is_docker(runtime))
 		(void)!SYSTEMCTL(&ignored, "disable", "--no-reload", "--now",

@@ -10,9 +10,9 @@
 enum { KUBELET_RUNTIME = 200 };
 
 _Bool kubelet_runs(void);
-/* The endpoint of its container runtime; containerd's if it names none.  Fails
- * if its files cannot be read: in the wrong runtime a running pod would look
- * stopped. */
+/* Get the endpoint of the kubelet's container runtime; the default is
+ * containerd's. Fails if the kubelet's files cannot be read, because a query to
+ * the wrong runtime would show a running pod as stopped. */
 int kubelet_runtime(char out[KUBELET_RUNTIME], struct err *e) MUST_USE;
 /* Describe the kubelet for observed_add(), if it is configured. */
 void kubelet_describe(struct jsonout *o);

@@ -16,7 +16,8 @@
 #include "util/base/wait.h"
 #include "util/files/file.h"
 
-/* The kubelet restarts a container immediately the first time, and after ten
+/* A container counts as crashing once it has been down for ENDED_MS. The
+ * kubelet restarts a container immediately the first time, but waits ten
  * seconds the second time. */
 enum { SETTLE_MS = 5000, ENDED_MS = 3000, TAIL_BYTES = 64 << 10 };
 
@@ -184,9 +185,10 @@ static _Bool is_torn_down(struct cri *c, const char *name)
 	return over;
 }
 
-/* Let the kubelet send the signal: a second one would abort an API server's
- * requests in flight. A kubelet that has not reached the API server since it
- * started does not stop pods, so it is restarted without the manifest. */
+/* Wait for the kubelet to stop the pod instead of signalling it ourselves: a
+ * second signal would abort an API server's requests in flight. A kubelet that
+ * has not reached the API server since it started does not stop pods, so it is
+ * restarted without the manifest. */
 static int stop_by_kubelet(struct cri *c, const char *name, unsigned grace_s,
                            struct err *e)
 {
