@@ -127,7 +127,9 @@ _Bool discovery_wants_node_files(const struct settings *s)
 
 	if (mode != SETTINGS_NODE_FILES_AUTO)
 		return mode != SETTINGS_NODE_FILES_OFF;
+	/* A job that has always used the default must keep working as it is. */
 	return s->discovery.found && s->format == 0 &&
+	       !is_default(s->discovery.etcd.endpoint) &&
 	       cli_has_word("kubeadm kubespray",
 	                    s->discovery.etcd.distribution);
 }
@@ -150,7 +152,10 @@ static int check_copies(const struct settings *s, struct err *e)
 
 int discovery_apply(struct settings *s, struct err *e)
 {
-	return discover(s, e) < 0 ? -1 : check_copies(s, e);
+	/* The daemon outlasts a failed discovery, but not invalid settings. */
+	if (check_copies(s, e) < 0 || discover(s, e) < 0)
+		return -1;
+	return check_copies(s, e);
 }
 
 _Bool discovery_has_changed(struct settings *s)

@@ -7,11 +7,9 @@
 #include <unistd.h>
 
 #include "backup/snapshot/archive_in.h"
-#include "backup/snapshot/archive_out.h"
 #include "backup/snapshot/manifest_parse.h"
 #include "cluster/plan/node_files_scan.h"
 #include "snapshotd/conf/discovery.h"
-#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/files/rooted.h"
 
@@ -113,25 +111,38 @@ int node_backup_collect(const struct settings *s, struct memtar *out,
 	return rc < 0 || out->tar.len == 0 ? rc : memtar_finish(out, e);
 }
 
-int node_backup_is_withheld(const struct settings *s, struct store *store,
-                            const char *name, struct err *e)
+/* The content decides, because a renamed archive is copied like any other. */
+static int has_plaintext_keys(int fd, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct manifest m = MANIFEST_INIT;
-	int fd, rc;
+	enum file_type form;
+	int rc;
 
-	if (settings_node_files(s) == SETTINGS_NODE_FILES_PLAINTEXT ||
-	    !str_has_suffix(name, ARCHIVE_OUT_SUFFIX))
+	if (file_type_recognise(fd, &form, e) < 0)
+		return -1;
+	if (form != FILE_TYPE_TAR_ZSTD)
 		return 0;
-	if (store_open(store, name, &fd, e) < 0)
-		return e->kind == ERR_MISSING ? 0 : -1;
 	rc = archive_in_manifest_fast(fd, &text, e);
-	(void)close(fd);
 	if (rc == 0)
 		rc = manifest_parse(&m, text.data, text.len, e);
 	for (size_t i = 0; rc == 0 && i < m.part_count; i++)
 		rc = tar_entry_role(m.parts[i].name) == TAR_ENTRY_NODE_FILES;
 	manifest_clear(&m);
 	buf_close(&text);
+	return rc;
+}
+
+int node_backup_is_withheld(const struct settings *s, struct store *store,
+                            const char *name, struct err *e)
+{
+	int fd, rc;
+
+	if (settings_node_files(s) == SETTINGS_NODE_FILES_PLAINTEXT)
+		return 0;
+	if (store_open(store, name, &fd, e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	rc = has_plaintext_keys(fd, e);
+	(void)close(fd);
 	return rc < 0 ? err_wrap(e, "'%s'", name) : rc;
 }

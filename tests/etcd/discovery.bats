@@ -287,9 +287,9 @@ node_files() { # SNAPSHOT
 	mkdir "$far"
 	run -2 discover snapshot save --to "$far"
 	[[ $output == *"CA and service account keys"*"'recipients'"* ]]
-	discover snapshot save
+	cp "$(discover snapshot save)" "$folder/renamed"
 
-	# The daemon does not copy the snapshot from before encryption.
+	# The daemon does not copy snapshots from before encryption, by any name.
 	age-keygen -o "$host/age.key"
 	echo "{destinations: [{url: $far}], listen: off, pitr_window: 0,
 	  recipients: $(age-keygen -y "$host/age.key")}" | tr -d '\t' >"$config"
@@ -301,6 +301,7 @@ node_files() { # SNAPSHOT
 	kill "$daemon"
 	snap_wait
 	run -1 compgen -G "$far/*.zst"
+	[ ! -e "$far/renamed" ]
 
 	discover snapshot save --to "$far" --node-files plaintext
 	node_files "$far"/*.zst
@@ -315,6 +316,9 @@ in_namespaces() { # FUNCTION VERSION
 
 former_default() { # WORK BIN
 	hosts_empty "$1" "$2"
+	echo "{node_files: 'on', destinations: [{url: $PWD/far}]}" >keys.yml
+	[[ $(timeout 20 lifeboat daemon run --dir . --config keys.yml \
+		2>&1 || echo "exit $?") == *"without encryption"*"exit 2" ]]
 	lifeboat daemon run --dir . 2>log &
 	hosts_retry grep -q started log
 	[[ $(lifeboat snapshot save --dir . 2>&1) == *"no etcd configuration was found"* ]]
@@ -333,6 +337,20 @@ former_default() { # WORK BIN
 	hosts_retry etcdctl endpoint health
 	mkdir other
 	lifeboat snapshot save --dir other --json | jq -e '.etcd.memberName == "old"'
+
+	# An etcd that listens on all addresses is the one at the default.
+	echo Environment=ETCD_LISTEN_CLIENT_URLS=http://0.0.0.0:2379 \
+		ETCD_ADVERTISE_CLIENT_URLS=http://10.0.0.11:2379 \
+		>/etc/systemd/system/etcd.service
+	lifeboat snapshot save --dir other 2>said
+	[[ $(<said) != *"also has"* ]]
+
+	# On a kubeadm node, such a job needs no recipients, as before discovery.
+	mkdir -p far /etc/kubernetes/manifests
+	echo 'spec: {containers: [{command: [etcd,
+	  "--listen-client-urls=http://127.0.0.1:2379"]}]}' |
+		tr -d '\t' >/etc/kubernetes/manifests/etcd.yaml
+	lifeboat snapshot save --dir other --to "$PWD/far"
 }
 
 @test "the daemon keeps looking, and an etcd at the former default is still used" {

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -362,6 +363,18 @@ static int read_config_file(struct candidate *c, struct err *e)
 	return found < 0 ? -1 : launch_read_yaml(&c->launch, c->root, path, e);
 }
 
+/* An etcd that listens on all addresses without TLS also serves loopback. */
+static void replace_wildcard(char url[DISTRO_TEXT])
+{
+	const char *port = str_skip_prefix(url, "http://0.0.0.0:");
+
+	if (port == NULL)
+		port = str_skip_prefix(url, "http://[::]:");
+	if (port != NULL)
+		(void)snprintf(url, DISTRO_TEXT, "http://127.0.0.1:%ld",
+		               strtol(port, NULL, 10));
+}
+
 /* Set the endpoint to the first suitable URL in the setting `name`. */
 static _Bool choose_url(struct candidate *c, const char *name, _Bool loopback)
 {
@@ -371,6 +384,7 @@ static _Bool choose_url(struct candidate *c, const char *name, _Bool loopback)
 
 	while (str_list_next(&list, ",", &item, &len)) {
 		(void)snprintf(url, sizeof(url), "%.*s", (int)len, item);
+		replace_wildcard(url);
 		if (strncmp(url, "http", 4) != 0 ||
 		    (loopback && !etcd_endpoints_is_loopback(url)) ||
 		    (loopback && url[4] == 's' && !c->distro->loopback))
