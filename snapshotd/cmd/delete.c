@@ -6,8 +6,10 @@
 #include <string.h>
 
 #include "backup/changelog/recovery_loss.h"
+#include "backup/snapshot/name.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/work/repository.h"
+#include "snapshotd/work/upload.h"
 #include "util/base/escape.h"
 
 struct deletion {
@@ -31,6 +33,24 @@ static int check_destination(const struct settings *s, struct err *e)
 	return 0;
 }
 
+/* Without its suffix, a name may fit both an archive and a zip. */
+static int check_unique(const struct deletion *d, const char *name,
+                        const struct catalog_entry *en, struct err *e)
+{
+	const size_t len = strlen(name);
+
+	for (size_t i = 0; en->name[len] != '\0' && i < d->list.count; i++) {
+		const char *other = d->list.entries[i].name;
+
+		if (other != en->name && name_stem(other) == len &&
+		    strncmp(other, name, len) == 0)
+			return err_set(e, ERR_USAGE, "'%s' matches both '%s' "
+			               "and '%s'; give the name with its "
+			               "suffix", name, other, en->name);
+	}
+	return 0;
+}
+
 /* "latest" and a prefix may select another file by the time the command is
  * repeated without --dry-run, so only a whole name is accepted. */
 static int choose(struct deletion *d, const char *name, struct err *e)
@@ -43,6 +63,8 @@ static int choose(struct deletion *d, const char *name, struct err *e)
 		return err_set(e, ERR_USAGE, "give the whole name of a "
 		               "snapshot to delete, such as '%s'", en->name);
 	}
+	if (check_unique(d, name, en, e) < 0)
+		return -1;
 	if (en->kind == CATALOG_UNREADABLE)
 		return err_set(e, ERR_SYS, "cannot read '%s': %s", en->name,
 		               en->note);
@@ -61,20 +83,33 @@ static int choose(struct deletion *d, const char *name, struct err *e)
 	return 0;
 }
 
-static int check_remaining(const struct deletion *d, struct err *e)
+/* Are all verified snapshots of a cluster chosen?  0 stands for any cluster. */
+static _Bool takes_last(const struct deletion *d, uint64_t history)
 {
 	const struct catalog_entry *en = NULL;
 	_Bool any = 0;
 
 	while ((en = catalog_newest(&d->list, CATALOG_CONFIRMED, en)) != NULL) {
+		if (history != 0 && en->history != history)
+			continue;
 		if (!d->chosen[en - d->list.entries])
 			return 0;
 		any = 1;
 	}
-	if (!any)
+	return any;
+}
+
+/* A snapshot of another cluster is no backup of this one. */
+static int check_remaining(const struct deletion *d, struct err *e)
+{
+	const uint64_t history = d->s->dest != NULL
+	                         ? upload_history(d->s, &d->list)
+	                         : catalog_history(&d->list);
+
+	if (!takes_last(d, history) && !takes_last(d, 0))
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "no verified snapshot would remain in "
-	              "'%s'", d->where);
+	              "'%s' for this cluster", d->where);
 	return err_hint(e, "run 'lifeboat snapshot save' first");
 }
 

@@ -33,6 +33,11 @@ setup() {
 	refused 6 "no snapshot 'absent'" before-upgrade absent
 	refused 2 "whole name" before
 	refused 2 "whole name" latest
+	cp "$folder/last.tar.zst" "$folder/last.zip"
+	before=$(sums "$folder")
+	refused 2 "matches both" last
+	rm "$folder/last.zip"
+	before=$(sums "$folder")
 	refused 4 append_only locked:before-upgrade
 	refused 4 "no verified snapshot would remain" nas:{before-upgrade,held,last}
 
@@ -41,6 +46,17 @@ setup() {
 	[[ ! -e $folder/before-upgrade.tar.zst && -e nas/before-upgrade.tar.zst ]]
 	lifeboat snapshot delete nas:before-upgrade
 	[ "$(echo nas/*)" = "nas/held.tar.zst nas/last.tar.zst" ]
+}
+
+@test "another cluster's snapshot does not replace the last verified one" {
+	etcd_start other "$(etcd_versions | tail -n 1)" "$D/other" --unsafe-no-fsync
+	mkdir elsewhere
+	lifeboat snapshot save theirs --dir elsewhere --endpoints "$(etcd_url other)"
+	etcd_kill other
+	lifeboat snapshot save ours "${to[@]}"
+	run -4 lifeboat snapshot delete nas:ours
+	[[ $output == *"no verified snapshot would remain"* ]]
+	lifeboat snapshot delete nas:theirs
 }
 
 @test "the lost recovery window ends at the next snapshot" {
