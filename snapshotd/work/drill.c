@@ -296,8 +296,10 @@ static int choose(const struct settings *s, const struct catalog *list,
                   const char *name, const struct catalog_entry **out,
                   struct err *e)
 {
-	return catalog_choose(list, name != NULL ? name : CATALOG_LATEST,
-	                      s->dir, out, e);
+	/* A scheduled drill must test one of Lifeboat's own snapshots. */
+	if (name == NULL)
+		return catalog_choose(list, CATALOG_LATEST, s->dir, out, e);
+	return catalog_choose_to_read(list, name, s->dir, out, e);
 }
 
 static _Bool has_space(const struct drill *w, const struct catalog_entry *en)
@@ -349,7 +351,7 @@ static int try_all(struct drill *w, struct store *store,
 
 	if (choose(w->s, list, name, &en, e) < 0)
 		return -1;
-	if ((name == NULL || strcmp(name, CATALOG_LATEST) == 0) &&
+	if ((name == NULL || strcmp(name, CATALOG_LATEST) == 0) && en->ours &&
 	    try_newest(w, store, list, en))
 		return 0;
 	if (out->changes.kind == ERR_STOPPED) {
@@ -419,7 +421,8 @@ void drill_try(const struct settings *s, const char *name, struct progress *bar,
 	out->ok = repository_open(s, &store, &list, &out->err) == 0 &&
 	          find_files(&w, &out->err) == 0 &&
 	          try_all(&w, store, &list, name, &out->err) == 0;
-	if (store != NULL)
+	/* k3s and RKE2 take every file in their directory for a snapshot. */
+	if (store != NULL && catalog_newest_k3s(&list) == NULL)
 		record_results(&w, store);
 	catalog_clear(&list);
 	store_close(store);

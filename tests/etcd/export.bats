@@ -345,6 +345,11 @@ k3s_serve() {
 	run -6 lifeboat get older.db /newer
 	run -6 lifeboat snapshot export k3s/latest never.db --at 1m
 	lifeboat snapshot verify latest --dir k3s
+	run -0 lifeboat snapshot info k3s/latest
+	[[ $output == *": a zip archive"* ]]
+	run -0 lifeboat snapshot drill k3s/latest \
+		--etcd "$(etcd_bin "$(etcd_versions | tail -n 1)")/etcd"
+	[[ $output == *"starts from etcd-snapshot-a-1766000100.zip"* ]]
 
 	# A damaged newest snapshot is an error, not a reason to use an older one.
 	head -c 9000 one.db >k3s/etcd-snapshot-a-1766000300

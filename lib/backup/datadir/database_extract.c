@@ -65,6 +65,8 @@ static int find_database(struct database_extract *in, _Bool skip_hash_check,
 	if (p == NULL)
 		return err_set(e, ERR_MISSING, "'%s' contains no database",
 		               in->path);
+	/* Only the member's name shows whether a zip is RKE's. */
+	in->form = archive_in_form(in->archive);
 	in->has_digest = file_type_has_digest(p->size);
 	in->image_size = p->size - (in->has_digest ? FILE_TYPE_DIGEST : 0);
 	if (!in->has_digest && !skip_hash_check) {
