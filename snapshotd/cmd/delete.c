@@ -99,7 +99,7 @@ static _Bool takes_last(const struct deletion *d, uint64_t history)
 	return any;
 }
 
-/* A snapshot of another cluster is no backup of this one. */
+/* Snapshots of other clusters do not count as remaining backups. */
 static int check_remaining(const struct deletion *d, struct err *e)
 {
 	const uint64_t history = d->s->dest != NULL
