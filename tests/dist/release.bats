@@ -160,7 +160,8 @@ backs_up_and_restores() { # EXECUTABLE
 		program=("${qemu[$arch]}" "$release/lifeboat-$version-linux-$arch")
 		run -0 "${program[@]}" snapshot verify snapshots/{amd64,arm64}.tar.zst
 		[ "$(grep -c verified <<<"$output")" -ge 2 ]
-		"${program[@]}" restore data-dir snapshots/arm64.tar.zst --data-dir $arch
+		"${program[@]}" restore data-dir snapshots/arm64.tar.zst --data-dir $arch \
+			--initial-cluster-token same
 	done
 	diff -r amd64/member arm64/member
 }
