@@ -102,7 +102,10 @@ class Comparison:
         states = [timeline.states[r] for r in [before.revision, *sent]]
         named = ['--timeline', timeline.name] if self.rng.random() < 0.5 else []
         result = self.ls('--at', format_time(at), *named)
-        self.expect(result, states, timeline.may_be_lost.isdisjoint(between))
+        # A change log that stops after a write covers no time beyond that write.
+        covered = (at <= timeline.timings[after.revision].sent
+                   or timeline.must_have(after.revision + 1))
+        self.expect(result, states, covered and timeline.may_be_lost.isdisjoint(between))
         self.counts['times'] += 1
         # Without a warning, only the most recent writes may be missing.
         due = [r for r in sent if timeline.timings[r].acknowledged + (
