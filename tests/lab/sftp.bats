@@ -57,9 +57,17 @@ remote() { "$lab" ssh root@m1 "cd /srv/backups && $1"; }
 @test "remote damage is recorded until the file is repaired" {
 	remote 'cp one.tar.zst kept'
 	remote 'printf "\377\377\377" | dd of=one.tar.zst bs=1 seek=1000 conv=notrunc'
-	for _ in 1 2; do                # the second record replaces the first
-		snapshotd verify --place "$destination" one
-		[ "$status" -eq 3 ]
+	# The second record must replace the first atomically, so this server
+	# refuses to remove files.
+	mkdir -p no-remove
+	printf '#!/bin/sh\nexec /usr/bin/ssh root@192.168.0.11 %s\n' \
+		'/usr/lib/openssh/sftp-server -P remove' >no-remove/ssh
+	chmod +x no-remove/ssh
+	for _ in 1 2; do
+		run -3 "$lab" run env PATH="$PWD/no-remove:$PATH" \
+			"$root/build/lifeboat" snapshot verify \
+			--destination "$destination" one
+		[[ $output != *warning* ]]
 		snapshotd list --place "$destination" --json
 		[ "$(jq -r '.[] | select(.file == "one.tar.zst") | .verdict' \
 			<<<"$output")" = damaged ]

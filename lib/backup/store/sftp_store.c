@@ -335,8 +335,6 @@ static int pin(struct store *s, const char *name, _Bool on, struct err *e)
 	return rc;
 }
 
-/* Replace a file. SFTP's rename does not overwrite, so remove the old one
- * first. */
 static int replace(const struct store *s, const char *name,
                    const struct buf *text, const char *path, struct err *e)
 {
@@ -353,9 +351,7 @@ static int replace(const struct store *s, const char *name,
 	if (rc == 0)
 		rc = sftp_io_write(of(s)->sftp, part, t.fd, e);
 	if (rc == 0)
-		rc = sftp_remove(of(s)->sftp, path, e);
-	if (rc == 0)
-		rc = sftp_rename(of(s)->sftp, part, path, e);
+		rc = sftp_replace(of(s)->sftp, part, path, e);
 	if (rc < 0)
 		(void)!sftp_remove(of(s)->sftp, part, &ignored);
 	tempfile_close(&t);

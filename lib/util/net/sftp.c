@@ -8,7 +8,14 @@
 #include "util/base/wait.h"
 #include "util/net/sftp_wire.h"
 
+static const char posix_rename[] = "posix-rename@openssh.com";
+
 /* ---- connecting ---- */
+
+static _Bool is_extension(const char *name, size_t len, const char *wanted)
+{
+	return len == strlen(wanted) && memcmp(name, wanted, len) == 0;
+}
 
 static int handshake(struct sftp *s, struct err *e)
 {
@@ -23,9 +30,10 @@ static int handshake(struct sftp *s, struct err *e)
 		return err_set(e, ERR_REMOTE, "%s: the SFTP server is too old",
 		               s->w.host);
 	while (sftp_wire_get_text(&a, &name, &len) &&
-	       sftp_wire_get_text(&a, &version, &n))
-		s->has_fsync |= len == 17 &&
-		                memcmp(name, "fsync@openssh.com", len) == 0;
+	       sftp_wire_get_text(&a, &version, &n)) {
+		s->has_fsync |= is_extension(name, len, "fsync@openssh.com");
+		s->has_posix_rename |= is_extension(name, len, posix_rename);
+	}
 	return 0;
 }
 
@@ -168,6 +176,23 @@ int sftp_rename(struct sftp *s, const char *from, const char *to,
 		return err_set(e, ERR_REFUSED, "%s: '%s' already exists",
 		               s->w.host, to);
 	return -1;
+}
+
+int sftp_replace(struct sftp *s, const char *from, const char *to,
+                 struct err *e)
+{
+	uint32_t id;
+
+	if (!s->has_posix_rename) {
+		if (sftp_remove(s, to, e) < 0)
+			return -1;
+		return sftp_rename(s, from, to, e);
+	}
+	id = sftp_wire_begin(&s->w, SFTP_EXTENDED);
+	sftp_wire_text(&s->w, posix_rename, strlen(posix_rename));
+	sftp_wire_text(&s->w, from, strlen(from));
+	sftp_wire_text(&s->w, to, strlen(to));
+	return sftp_wire_request_done(s, id, to, e);
 }
 
 int sftp_remove(struct sftp *s, const char *path, struct err *e)

@@ -2,7 +2,7 @@
  *
  * ~/.ssh/config, the agent, hardware keys and known_hosts work as configured,
  * and ssh never prompts. The client speaks protocol version 3, and uses
- * OpenSSH's fsync extension if the server has it.
+ * OpenSSH's fsync and posix-rename extensions if the server has them.
  *
  * The thread that opens a session must outlive it (see proc.h). Paths are
  * absolute or relative to the user's home directory. */
@@ -42,6 +42,10 @@ int sftp_list(struct sftp *s, const char *directory,
  * that. */
 int sftp_rename(struct sftp *s, const char *from, const char *to,
                 struct err *e) MUST_USE;
+/* Rename `from` over `to`.  This is atomic only if the server has OpenSSH's
+ * posix-rename extension; otherwise `to` is removed first. */
+int sftp_replace(struct sftp *s, const char *from, const char *to,
+                 struct err *e) MUST_USE;
 /* Succeeds if the file does not exist. */
 int sftp_remove(struct sftp *s, const char *path, struct err *e) MUST_USE;
 /* Sync a remote directory, if the server supports it. */

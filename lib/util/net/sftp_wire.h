@@ -84,7 +84,7 @@ int sftp_wire_receive(struct sftp_wire *w, struct sftp_response *out,
 struct sftp {
 	struct strvec argv;             /* the ssh command */
 	struct sftp_wire w;
-	_Bool has_fsync;
+	_Bool has_fsync, has_posix_rename;
 };
 
 /* The server's handle for an open file or directory. */
