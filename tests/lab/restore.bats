@@ -60,6 +60,7 @@ await_status() { # CODE TEXT [FILE]
 }
 
 @test "all checks run before any service is stopped" {
+	long "tests/unit/scenarios covers the logic"
 	started=$("$lab" ssh root@m1 docker inspect -f '{{.State.StartedAt}}' etcd)
 	run -0 restore cluster --snapshot latest --dry-run
 	[[ $output == *"configmaps/default/after"* ]]
@@ -98,6 +99,7 @@ await_status() { # CODE TEXT [FILE]
 
 # Two operators each have a copy of the cluster's files.
 @test "concurrent restores run one after the other" {
+	long "tests/unit/scenarios covers the logic"
 	mkdir second
 	cp cluster.yml cluster.lifeboat second
 	"$lab" run "$root/build/lifeboat-restore" cluster --snapshot one \
@@ -155,6 +157,7 @@ traces() {
 }
 
 @test "Ctrl-C stops a restore or a drill, which then cleans up" {
+	long "tests/unit/scenarios covers the logic"
 	touch output.log
 	before=$(traces)
 	kill_points=('cluster staging 3')

@@ -82,6 +82,7 @@ settings() { grep . /proc/sys/kernel/{panic*,keys/root*} /proc/sys/vm/{over,pani
 }
 
 @test "a host that fails during up is reported, and a later run sets it up" {
+	long "tests/unit/scenarios covers the logic"
 	"$lab" wipe w1
 	provision up >first 2>&1 &
 	while kill -0 $! && ! grep -q '192.168.0.14 .*creating' first; do
@@ -102,6 +103,7 @@ settings() { grep . /proc/sys/kernel/{panic*,keys/root*} /proc/sys/vm/{over,pani
 }
 
 @test "a host that belongs to another cluster is refused" {
+	long "tests/unit/scenarios covers the logic"
 	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes \
 		-keyout other.key -out other.pem -subj /CN=kube-ca 2>/dev/null
 	"$lab" ssh root@w2 "docker create --name kubelet lifeboat-lab/busybox:1.35
@@ -124,6 +126,7 @@ settings() { grep . /proc/sys/kernel/{panic*,keys/root*} /proc/sys/vm/{over,pani
 }
 
 @test "hosts that kubeadm manages are left unchanged" {
+	long "tests/unit/scenarios covers the logic"
 	"$lab" ssh root@m2 'mkdir /etc/kubernetes/manifests
 		touch /etc/kubernetes/manifests/etcd.yaml'
 	started() { "$lab" ssh root@m2 "docker inspect -f \
@@ -153,6 +156,7 @@ settings() { grep . /proc/sys/kernel/{panic*,keys/root*} /proc/sys/vm/{over,pani
 }
 
 @test "a renamed container from an interrupted run does not block up" {
+	long "tests/unit/scenarios covers the logic"
 	"$lab" ssh root@m1 'docker stop kube-scheduler &&
 		docker rename kube-scheduler old-kube-scheduler'
 	run provision up
@@ -433,6 +437,7 @@ accepts_token() { # TOKEN
 }
 
 @test "the old container is restored if its replacement fails" {
+	long "tests/unit/scenarios covers the logic"
 	sed 's/^services:/&\n  scheduler: {extra_args: {no-such-flag: "1"}}/' \
 		cluster.yml >bad.yml
 	cp cluster.lifeboat bad.lifeboat
