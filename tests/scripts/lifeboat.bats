@@ -28,7 +28,7 @@ hide_cluster() {
 	expect 0 "usage: lifeboat snapshot save" lifeboat help snapshot save
 	expect 0 "cert rotate" lifeboat help cert
 	expect 0 "usage: lifeboat-restore ls" restore help ls
-	expect 2 "needs a subcommand: run, check" lifeboat daemon
+	expect 2 "needs a subcommand: install, uninstall, run, check" lifeboat daemon
 	lifeboat completion zsh | zsh -n
 	lifeboat completion fish >c.fish
 	expect 0 rotate fish -c 'source c.fish; complete -C "lifeboat cert ro"'
