@@ -540,16 +540,6 @@ static int put_all(struct replay_state *j, struct bulk_load *d, struct err *e)
 	return rc;
 }
 
-static uint64_t compacted(const struct mem_bucket *meta)
-{
-	const struct mem_bucket_item *it = mem_bucket_find(
-		meta, BUCKETS_COMPACTED, strlen(BUCKETS_COMPACTED));
-	struct revision r;
-
-	return it != NULL && revision_parse(&r, it->value, it->value_len)
-	       ? r.main : 0;
-}
-
 /* Read the snapshot's revision, compact revision and leases. */
 static int read_meta(struct replay_state *j, struct err *e)
 {
@@ -560,7 +550,7 @@ static int read_meta(struct replay_state *j, struct err *e)
 	if (buckets_copy(j->o->base, "meta", &j->meta, e) < 0 ||
 	    buckets_revision(j->o->base, &j->meta, &j->from, e) < 0)
 		return -1;
-	j->compacted = compacted(&j->meta);
+	j->compacted = buckets_compacted(&j->meta);
 	if (j->o->revision < j->compacted)
 		return err_set(e, ERR_REFUSED, "revision %" PRIu64 " was "
 		               "compacted; the oldest available is %" PRIu64,

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "db/mvcc/buckets.h"
 #include "db/mvcc/fingerprint.h"
 #include "db/mvcc/fingerprint_set.h"
 #include "db/mvcc/keyspace_sort.h"
@@ -21,21 +22,16 @@ struct loader {
 
 /* ---- the available revisions ---- */
 
+/* An unfinished compaction counts too: it may have removed rows already. */
 static int read_compaction(struct tree *t, int64_t *out, struct err *e)
 {
-	static const char name[] = "finishedCompactRev";
-	struct tree_bucket b;
-	struct page_item it;
-	struct revision r;
-	_Bool found;
+	struct mem_bucket meta = MEM_BUCKET_INIT;
+	int rc = buckets_copy(t, "meta", &meta, e);
+	uint64_t revision = buckets_compacted(&meta);
 
-	*out = -1;
-	if (tree_bucket(t, "meta", &b, e) < 0 ||
-	    tree_get(t, &b, name, strlen(name), &it, &found, e) < 0)
-		return -1;
-	if (found && revision_parse(&r, it.value, it.value_len))
-		*out = (int64_t)r.main;
-	return 0;
+	mem_bucket_close(&meta);
+	*out = revision > 0 ? (int64_t)revision : -1;
+	return rc;
 }
 
 static int check_revision(const struct loader *ld, uint64_t asked,

@@ -12,6 +12,8 @@
 #include "backup/changelog/changelog_writer.h"
 #include "backup/changelog/replay.h"
 #include "backup/store/local_store.h"
+#include "db/mvcc/buckets.h"
+#include "db/mvcc/keyspace.h"
 #include "tests/unit/support/dbfile.h"
 #include "tests/unit/support/tempdir.h"
 #include "util/formats/protobuf.h"
@@ -213,6 +215,60 @@ static void finds_points_in_time(void **state)
 	store_close(s);
 }
 
+/* Make the base look as if it was taken during a compaction at `revision`. */
+static void schedule_compaction(uint64_t revision)
+{
+	const struct revision r = { .main = revision };
+	unsigned char value[REVISION_TOMBSTONE_BYTES];
+	size_t len = revision_format(&r, value);
+	struct err e = ERR_INIT;
+	struct tree_bucket meta;
+	struct page_item it;
+	_Bool found;
+
+	assert_int_equal(tree_bucket(&base, "meta", &meta, &e), 0);
+	assert_int_equal(tree_get(&base, &meta, BUCKETS_COMPACTING,
+	                          strlen(BUCKETS_COMPACTING), &it, &found, &e),
+	                 0);
+	assert_true(found);
+	assert_int_equal(pwrite(base_fd, value, len,
+	                        it.value - (const unsigned char *)base.map),
+	                 len);
+}
+
+static int open_view(uint64_t revision, struct err *e)
+{
+	const struct keyspace_options o = { .revision = revision };
+	struct keyspace v;
+	int rc = keyspace_open(&v, &base, &o, e);
+
+	keyspace_close(&v);
+	return rc;
+}
+
+/* This test replaces the base with a compacted one, so it runs last. */
+static void unfinished_compaction_counts(void **state)
+{
+	struct db_check_summary sum;
+	struct err e = ERR_INIT;
+
+	(void)state;
+	tree_close(&base);
+	(void)close(base_fd);
+	base_fd = dbfile_load("hk-3.5.30-1");
+	assert_int_equal(tree_open(&base, base_fd, &e), 0);
+	assert_int_equal(replay_base(&base, &from, &e), 0);
+	assert_int_equal(open_view(from - 1, &e), 0);
+	assert_int_equal(replay(NULL, 0, from - 1, &sum, &e), 0);
+	schedule_compaction(from);
+	assert_int_equal(open_view(from, &e), 0);
+	assert_int_equal(replay(NULL, 0, from, &sum, &e), 0);
+	assert_int_equal(open_view(from - 1, &e), -1);
+	assert_non_null(strstr(e.text, "has been compacted"));
+	assert_int_equal(replay(NULL, 0, from - 1, &sum, &e), -1);
+	assert_non_null(strstr(e.text, "was compacted"));
+}
+
 static int setup(void **state)
 {
 	struct err e = ERR_INIT;
@@ -240,6 +296,7 @@ int main(void)
 		cmocka_unit_test(refuses_another_history),
 		cmocka_unit_test(finds_points_in_time),
 		cmocka_unit_test(refuses_other_rows_in_the_overlap),
+		cmocka_unit_test(unfinished_compaction_counts),
 	};
 
 	return cmocka_run_group_tests(tests, setup, teardown);
