@@ -306,6 +306,10 @@ hashed() {
 	probe holds 2 1 10
 	[ "$status" -eq 3 ]
 	[[ $output == *"the data in etcd differs from the restored snapshot"* ]]
+	# A compacted revision cannot be hashed.
+	probe compact 3
+	probe holds 2 1 10
+	[ "$status" -eq 0 ]
 
 	for i in {1..70}; do etcd_put_noise m "noise$i" 1000000; done
 	before=$(hashed)

@@ -63,20 +63,21 @@ int etcd_digest_compare(const struct etcd_digest *got,
 
 /* After a compaction, older etcd versions can hash only the newest revision, so
  * request that first. If expiring leases have written newer revisions, request
- * the restored revision too. If etcd cannot hash that one, no comparison is
+ * the restored revision too. If that one has been compacted, no comparison is
  * possible, and the check passes. */
 static int compare_hash(struct etcd_client *c, const struct etcd_digest *want,
                         _Bool *out_same, struct err *e)
 {
 	struct etcd_maintenance_hash got;
-	struct err ignored = ERR_INIT;
 
 	if (etcd_maintenance_hash(c, 0, 0, &got, e) < 0)
 		return -1;
-	*out_same = ((uint64_t)got.revision > want->revision &&
-	             etcd_maintenance_hash(c, 0, (int64_t)want->revision, &got,
-	                                   &ignored) < 0) ||
-	            got.hash == want->hash;
+	if ((uint64_t)got.revision > want->revision &&
+	    etcd_maintenance_hash(c, 0, (int64_t)want->revision, &got, e) < 0) {
+		*out_same = etcd_client_fault(c) == ETCD_FAULT_COMPACTED;
+		return *out_same ? 0 : -1;
+	}
+	*out_same = got.hash == want->hash;
 	return 0;
 }
 
