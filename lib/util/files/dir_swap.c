@@ -220,10 +220,19 @@ static int check_new(const struct dir_swap *s, struct err *e)
 	       : err_set(e, ERR_REFUSED, "'%s/new' is empty", s->own);
 }
 
+static int refuse_aside(const struct dir_swap *s, struct err *e)
+{
+	(void)err_set(e, ERR_REFUSED, "a member replacement was interrupted "
+	              "while it moved the data to '%s/old'", s->own);
+	return err_hint(e, "run the replacement again to complete it");
+}
+
 int dir_swap_apply(struct dir_swap *s, struct err *e)
 {
 	if (read_phase(s, e) < 0)
 		return -1;
+	if (s->phase == DIR_SWAP_ASIDE)
+		return refuse_aside(s, e);
 	if (s->phase == DIR_SWAP_BEGUN &&
 	    (check_new(s, e) < 0 || set_phase(s, DIR_SWAP_LEAVING, e) < 0))
 		return -1;
@@ -266,6 +275,8 @@ int dir_swap_rollback(struct dir_swap *s, struct err *e)
 {
 	if (read_phase(s, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
+	if (s->phase == DIR_SWAP_ASIDE)
+		return refuse_aside(s, e);
 	if (s->phase == DIR_SWAP_ENDED)
 		return err_set(e, ERR_REFUSED, "this restore is already "
 		               "complete; the old data is in '%s/old'", s->own);

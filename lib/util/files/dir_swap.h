@@ -50,7 +50,7 @@ int dir_swap_begin(struct dir_swap *s, struct err *e) MUST_USE;
  * if there are no new contents. */
 int dir_swap_apply(struct dir_swap *s, struct err *e) MUST_USE;
 /* Roll the swap back. Succeeds if it has not started, and fails with
- * ERR_REFUSED after dir_swap_end(). */
+ * ERR_REFUSED after dir_swap_end() or dir_swap_aside(). */
 int dir_swap_rollback(struct dir_swap *s, struct err *e) MUST_USE;
 /* Move the old contents aside permanently, without replacing them. If this is
  * interrupted, the next dir_swap_begin() or dir_swap_aside() completes it. */
