@@ -307,6 +307,19 @@ static int choose_copy(char out[PATH_MAX], struct err *e)
 	return 0;
 }
 
+/* Replace only the executable that an earlier installation copied. */
+static int add_copy(struct install_plan *p, const char *path, const char *copy,
+                    const struct buf *program, struct err *e)
+{
+	if (strcmp(path, copy) == 0 || !exists(path) ||
+	    has_contents(path, program))
+		return add_file(p, path, 0755, program, e);
+	(void)err_set(e, ERR_REFUSED, "'%s' differs from this executable, and "
+	              "'lifeboat daemon install' did not put it there", path);
+	return err_hint(e, "replace or remove that file, and run the command "
+	                "again");
+}
+
 /* Set `path` to the service's executable, and `copy` to the same if this
  * installation or an earlier one has copied it there. */
 static int plan_executable(struct install_plan *p, char path[PATH_MAX],
@@ -322,7 +335,7 @@ static int plan_executable(struct install_plan *p, char path[PATH_MAX],
 	if (rc == 0 && !is_permanent(path)) {
 		rc = choose_copy(path, e);
 		if (rc == 0)
-			rc = add_file(p, path, 0755, &program, e);
+			rc = add_copy(p, path, copy, &program, e);
 	}
 	if (p->count > count)
 		(void)snprintf(copy, PATH_MAX, "%s", path);

@@ -67,6 +67,11 @@ life() {
 	[ "$(state)" = "$before" ]
 	[ ! -e /opt/rke ]
 
+	echo mine >/usr/local/bin/lifeboat
+	expect 4 'did not put it there' ./lifeboat daemon install
+	[ "$(cat /usr/local/bin/lifeboat)" = mine ]
+	rm /usr/local/bin/lifeboat
+
 	expect 0 'found etcd (kubeadm)*CA and service account keys*health*ok*tar.zst' \
 		bash -ec "$(step 1 docs/quick-start.md '2. Start the daemon')"
 	cmp lifeboat /usr/local/bin/lifeboat
