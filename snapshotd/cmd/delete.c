@@ -17,6 +17,7 @@ struct deletion {
 	const char *where;
 	struct store *store;
 	struct catalog list;
+	struct catalog local;           /* only if `list` is a destination */
 	_Bool *chosen;                  /* for each entry of `list` */
 	struct recovery_points_spans lost;
 };
@@ -51,6 +52,19 @@ static int check_unique(const struct deletion *d, const char *name,
 	return 0;
 }
 
+/* As in retention, the pin of a local snapshot also protects its copies. */
+static int check_pin(const struct deletion *d, const struct catalog_entry *en,
+                     struct err *e)
+{
+	const struct catalog_entry *own = catalog_find(&d->local, en->name);
+
+	if (!en->pinned && (own == NULL || !own->pinned))
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "cannot delete '%s': it is pinned in "
+	              "'%s'", en->name, en->pinned ? d->where : d->s->dir);
+	return err_hint(e, "run 'lifeboat snapshot unpin' first");
+}
+
 /* "latest" and a prefix may select another file by the time the command is
  * repeated without --dry-run, so only a whole name is accepted. */
 static int choose(struct deletion *d, const char *name, struct err *e)
@@ -74,11 +88,8 @@ static int choose(struct deletion *d, const char *name, struct err *e)
 		return err_hint(e, "if you do not need the file, remove it "
 		                "yourself");
 	}
-	if (en->pinned) {
-		(void)err_set(e, ERR_REFUSED, "cannot delete '%s': it is "
-		              "pinned", en->name);
-		return err_hint(e, "run 'lifeboat snapshot unpin' first");
-	}
+	if (check_pin(d, en, e) < 0)
+		return -1;
 	d->chosen[en - d->list.entries] = 1;
 	return 0;
 }
@@ -128,7 +139,8 @@ static int find_loss(struct deletion *d, struct err *e)
 
 static int plan(struct deletion *d, int argc, char **argv, struct err *e)
 {
-	if (repository_open(d->s, &d->store, &d->list, e) < 0)
+	if (repository_open(d->s, &d->store, &d->list, e) < 0 ||
+	    (d->s->dest != NULL && upload_read_local(d->s, &d->local, e) < 0))
 		return -1;
 	d->chosen = calloc(d->list.count + 1, sizeof(*d->chosen));
 	if (d->chosen == NULL)
@@ -211,7 +223,7 @@ int snapshotd_cmd_delete(void *config, int argc, char **argv)
 	const struct settings *s = config;
 	struct deletion d = {
 		.s = s, .where = s->dest != NULL ? s->dest : s->dir,
-		.list = CATALOG_INIT,
+		.list = CATALOG_INIT, .local = CATALOG_INIT,
 	};
 	struct lock lock = LOCK_INIT;
 	struct err e = ERR_INIT;
@@ -225,6 +237,7 @@ int snapshotd_cmd_delete(void *config, int argc, char **argv)
 		rc = run(&d, argc, argv, &e);
 	free(d.chosen);
 	catalog_clear(&d.list);
+	catalog_clear(&d.local);
 	store_close(d.store);
 	lock_drop(&lock);
 	return rc == 0 ? 0 : snapshotd_fail(&e);

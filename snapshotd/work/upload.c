@@ -245,7 +245,7 @@ static uint64_t only_history(const struct catalog *remote)
 }
 
 /* An operator's workstation has no snapshot directory. */
-static int read_local(const struct settings *s, struct catalog *local,
+int upload_read_local(const struct settings *s, struct catalog *local,
                       struct err *e)
 {
 	struct store *from = NULL;
@@ -272,7 +272,7 @@ uint64_t upload_history(const struct settings *s, const struct catalog *remote)
 	struct err ignored = ERR_INIT;
 	uint64_t id;
 
-	(void)!read_local(s, &local, &ignored);
+	(void)!upload_read_local(s, &local, &ignored);
 	id = choose_history(&local, remote);
 	catalog_clear(&local);
 	return id;
@@ -286,7 +286,7 @@ int upload_plan(const struct settings *s, const struct destination *p,
 	struct catalog local = CATALOG_INIT;
 	uint64_t history;
 	size_t n;
-	int rc = all == NULL ? err_nomem(e) : read_local(s, &local, e);
+	int rc = all == NULL ? err_nomem(e) : upload_read_local(s, &local, e);
 
 	history = choose_history(&local, remote);
 	if (rc == 0 && history == 0 && remote->count > 0) {

@@ -22,6 +22,9 @@ void upload_one(const struct settings *s, const struct destination *p,
  * keep, newest first. Then delete this cluster's expired copies. */
 void upload_all(const struct settings *s, const struct destination *p,
                 struct upload_result *out);
+/* List the snapshot directory. A missing directory counts as empty. */
+int upload_read_local(const struct settings *s, struct catalog *local,
+                      struct err *e) MUST_USE;
 /* Return the local cluster's history (recency.h) for the destination listing
  * `remote`, or 0 if it is unknown. */
 uint64_t upload_history(const struct settings *s, const struct catalog *remote);

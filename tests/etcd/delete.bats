@@ -39,6 +39,9 @@ setup() {
 	rm "$folder/last.zip"
 	before=$(sums "$folder")
 	refused 4 append_only locked:before-upgrade
+	refused 4 "it is pinned in '$folder'" nas:held
+	lifeboat snapshot unpin held
+	before=$(sums "$folder")
 	refused 4 "no verified snapshot would remain" nas:{before-upgrade,held,last}
 
 	run -0 bash -euc "$(step 1 docs/retention.md 'Delete a snapshot')"
