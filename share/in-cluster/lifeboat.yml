@@ -56,7 +56,7 @@ spec:
       terminationGracePeriodSeconds: 90
       containers:
         - name: lifeboat
-          image: lifeboat:0.1.0
+          image: lifeboat-backup:0.1.0
           command: [/usr/bin/lifeboat, daemon, run, --node=$(NODE_NAME)]
           env:
             - name: NODE_NAME

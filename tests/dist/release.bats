@@ -131,7 +131,7 @@ backs_up_and_restores() { # EXECUTABLE
 	cd "$BATS_TEST_TMPDIR"
 	mkdir layout
 	tar -xf "$release/$name.oci.tar" -C layout
-	[ "$(jq -r '.[].RepoTags[]' layout/manifest.json)" = "lifeboat:$version" ]
+	[ "$(jq -r '.[].RepoTags[]' layout/manifest.json)" = "lifeboat-backup:$version" ]
 	umoci unpack --image "layout:$version" bundle
 	[ "$(jq -r '.process.args[]' bundle/config.json)" = /usr/bin/lifeboat ]
 	mv "$top/pki" bundle/rootfs

@@ -44,7 +44,7 @@ keys() { # FILE: print its YAML keys as dotted paths
 
 @test "the DaemonSet names the image of this version" {
 	version=$("$dest/usr/bin/lifeboat" version | grep -oP '^lifeboat \K\S+')
-	grep -x " *image: lifeboat:$version" "$dest/usr/share/lifeboat/in-cluster/lifeboat.yml"
+	grep -x " *image: lifeboat-backup:$version" "$dest/usr/share/lifeboat/in-cluster/lifeboat.yml"
 }
 
 @test "systemd accepts the unit with any PREFIX" {
