@@ -189,20 +189,28 @@ void progress_expect(struct progress *p, uint64_t bytes)
 	(void)pthread_mutex_unlock(&lock);
 }
 
-void progress_add(struct progress *p, uint64_t bytes)
+/* The caller holds the lock. */
+static void advance(struct progress *p, uint64_t done_bytes)
 {
 	int64_t now_ms;
 
+	if (p->fd < 0)
+		return;
+	p->done_bytes = done_bytes;
+	now_ms = clock_monotonic_ms();
+	if (!p->hidden && now_ms - p->drawn_ms >= INTERVAL_MS &&
+	    (!p->brief || now_ms - p->start_ms >= BRIEF_MS))
+		draw(p, now_ms, 0);
+}
+
+void progress_add(struct progress *p, uint64_t bytes)
+{
+	uint64_t sum;
+
 	(void)pthread_mutex_lock(&lock);
-	if (p->fd >= 0) {
-		if (__builtin_add_overflow(p->done_bytes, bytes,
-		                           &p->done_bytes))
-			p->done_bytes = UINT64_MAX;
-		now_ms = clock_monotonic_ms();
-		if (!p->hidden && now_ms - p->drawn_ms >= INTERVAL_MS &&
-		    (!p->brief || now_ms - p->start_ms >= BRIEF_MS))
-			draw(p, now_ms, 0);
-	}
+	if (__builtin_add_overflow(p->done_bytes, bytes, &sum))
+		sum = UINT64_MAX;
+	advance(p, sum);
 	(void)pthread_mutex_unlock(&lock);
 }
 
@@ -210,8 +218,10 @@ void progress_report(void *p, uint64_t done, uint64_t total)
 {
 	struct progress *bar = p;
 
+	(void)pthread_mutex_lock(&lock);
 	bar->total_bytes = total;
-	progress_add(bar, done - bar->done_bytes);
+	advance(bar, done);
+	(void)pthread_mutex_unlock(&lock);
 }
 
 void progress_hide(struct progress *p, _Bool hidden)
