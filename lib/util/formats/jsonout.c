@@ -7,36 +7,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "util/base/utf8.h"
+
 #define EXACT_MAX (UINT64_C(1) << 53)
-
-/* Return the length of the UTF-8 character at `s`, or 0 if it is invalid. */
-static size_t utf8(const unsigned char *s, const unsigned char *end)
-{
-	uint32_t c;
-	size_t n;
-
-	if (s[0] < 0x80)
-		return 1;
-	if (s[0] >= 0xc2 && s[0] < 0xe0)
-		n = 2;
-	else if ((s[0] & 0xf0) == 0xe0)
-		n = 3;
-	else if (s[0] >= 0xf0 && s[0] < 0xf5)
-		n = 4;
-	else
-		return 0;
-	if (n > (size_t)(end - s))
-		return 0;
-	c = s[0] & (0x7fU >> n);
-	for (size_t i = 1; i < n; i++) {
-		if ((s[i] & 0xc0) != 0x80)
-			return 0;
-		c = c << 6 | (s[i] & 0x3f);
-	}
-	if ((n == 3 && c < 0x800) || (n == 4 && (c < 0x10000 || c > 0x10ffff)))
-		return 0;
-	return c >= 0xd800 && c < 0xe000 ? 0 : n;
-}
 
 /* Return the number of leading bytes that need no escaping. */
 static size_t plain(const unsigned char *s, const unsigned char *end)
@@ -56,13 +29,14 @@ static void quote(struct buf *b, const char *text, size_t len)
 	buf_append(b, "\"", 1);
 	while (s < end) {
 		size_t n = plain(s, end);
+		uint32_t c;
 
 		if (n > 0) {
 			buf_append(b, s, n);
 			s += n;
 			continue;
 		}
-		n = utf8(s, end);
+		n = utf8_decode(s, (size_t)(end - s), &c);
 		if (n == 0)
 			buf_puts(b, "\xef\xbf\xbd");
 		else if (*s == '"' || *s == '\\')
