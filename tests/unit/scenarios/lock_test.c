@@ -84,14 +84,10 @@ static void loses_a_race_without_a_change(void **state)
 /* Two commands that lock in different orders could block each other. */
 static void locks_in_the_order_of_the_addresses(void **state)
 {
-	char text[2048];
-
 	(void)state;
-	(void)strcpy(text, world.cluster_yml);
-	strstr(text, "192.0.2.1")[8] = strstr(text, "node1")[4] = 'x';
-	strstr(text, "192.0.2.3")[8] = strstr(text, "node3")[4] = '1';
-	strstr(text, "192.0.2.x")[8] = strstr(text, "nodex")[4] = '3';
-	world.cluster_yml = world_text("%s", text);
+	checks_edit(&world.cluster_yml, "192.0.2.3", "third");
+	checks_edit(&world.cluster_yml, "192.0.2.1", "192.0.2.3");
+	checks_edit(&world.cluster_yml, "third", "192.0.2.1");
 	scenario_options.kill_after = "create?name=lifeboat-lock";
 	assert_int_equal(scenario_run(REPLACE), SCENARIO_KILLED);
 	assert_non_null(world_container(world.hosts, "lifeboat-lock"));

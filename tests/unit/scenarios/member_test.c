@@ -141,6 +141,26 @@ static void reports_a_learner_that_fails(void **state)
 	scenario_expect(REPLACE, EXIT_REFUSED, "cannot promote");
 }
 
+/* A learner has no vote, and etcd allows only one. */
+static void removes_an_abandoned_learner_but_no_other_alarm(void **state)
+{
+	struct etcd *etcd = world_live_etcd();
+
+	(void)state;
+	etcd->members[5] = (struct etcd_member){ .id = 9, .learner = 1 };
+	etcd->alarm = etcd->members[1].id;
+	scenario_expect(REPLACE, 0, "has rejoined");
+	assert_int_equal(world_count_members(etcd), 3);
+	assert_int_equal(etcd->alarm, etcd->members[1].id);
+}
+
+static void up_reports_a_member_of_another_cluster(void **state)
+{
+	(void)state;
+	split_off(2, 1);
+	scenario_expect(UP, EXIT_REFUSED, "belong to different clusters");
+}
+
 /* ---- members that cluster.yml adds or removes ---- */
 
 static void moving_a_member_survives_faults(void **state)
@@ -156,6 +176,19 @@ static void moving_a_member_survives_faults(void **state)
 	assert_null(world_running(&world.hosts[0], "kubelet"));
 	assert_null(world_file(&world.hosts[0],
 	                       "/etc/kubernetes/ssl/kube-ca.pem"));
+}
+
+static void up_finishes_an_interrupted_join(void **state)
+{
+	(void)state;
+	scenario_configure("ce ce ce w e", "");
+	scenario_options.invariant = checks_cluster_serves;
+	scenario_options.kill_after = "member add";
+	assert_int_equal(scenario_run(UP), SCENARIO_KILLED);
+	scenario_options.kill_after = "/etcd/start";
+	assert_int_equal(scenario_run(UP), SCENARIO_KILLED);
+	scenario_expect(UP, 0, "the cluster is up");
+	scenario_assert(checks_cluster_runs);
 }
 
 static void replaces_a_lost_host(void **state)
@@ -213,6 +246,9 @@ int main(void)
 		SCENARIO(refuses_to_join_a_split_brain),
 		SCENARIO(keeps_data_that_is_ahead_of_the_cluster),
 		SCENARIO(reports_a_learner_that_fails),
+		SCENARIO(removes_an_abandoned_learner_but_no_other_alarm),
+		SCENARIO(up_reports_a_member_of_another_cluster),
+		SCENARIO(up_finishes_an_interrupted_join),
 		SCENARIO(replaces_a_lost_host),
 		SCENARIO(keeps_members_while_the_rest_has_no_quorum),
 		SCENARIO(a_host_that_loses_the_role_keeps_its_data),

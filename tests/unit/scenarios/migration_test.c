@@ -5,6 +5,7 @@
 #define ROLES "ce ce ce w"
 #define KUBEADM "engine: kubeadm\n"
 #define FINISH "cluster finish-migration --force"
+#define BINDINGS "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/"
 #define ENCRYPT \
 	"services: {kube-api: {secrets_encryption_config: {enabled: true}}}\n"
 
@@ -72,16 +73,6 @@ static void migrate(void)
 	scenario_expect(UP, 0, "the cluster is up");
 }
 
-/* Replace a text in a kept string. */
-static void edit(const char **text, const char *from, const char *to)
-{
-	const char *at = strstr(*text, from);
-
-	assert_non_null(at);
-	*text = world_text("%.*s%s%s", (int)(at - *text), *text, to,
-	                   at + strlen(from));
-}
-
 /* ---- faults ---- */
 
 static void a_migration_survives_faults(void **state)
@@ -146,10 +137,10 @@ static void refuses_other_changes_at_the_same_time(void **state)
 	scenario_configure("ce ce ce", KUBEADM);
 	expect_blocked("this Node is not in cluster.yml");
 	scenario_configure(ROLES, KUBEADM);
-	edit(&world.cluster_yml, "node4", "other");
+	checks_edit(&world.cluster_yml, "node4", "other");
 	expect_blocked("the Node is named node4");
 	scenario_configure(ROLES, KUBEADM);
-	edit(&world.cluster_yml, "v1.30.3", "v1.31.10");
+	checks_edit(&world.cluster_yml, "v1.30.3", "v1.31.10");
 	expect_blocked("would change from 1.30 to 1.31");
 }
 
@@ -160,9 +151,9 @@ static void refuses_to_lose_data_or_tokens(void **state)
 
 	(void)state;
 	scenario_configure(ROLES, KUBEADM);
-	edit(&api->config, "--service-account-issuer=",
-	     "--service-account-issuer=other-");
-	edit(&etcd->host_config, "\"/var/lib/etcd:", "\"/mnt/etcd:");
+	checks_edit(&api->config, "--service-account-issuer=",
+	            "--service-account-issuer=other-");
+	checks_edit(&etcd->host_config, "\"/var/lib/etcd:", "\"/mnt/etcd:");
 	expect_blocked("existing service account tokens would be rejected");
 	assert_null(checks_output_has("etcd stores its data in /mnt/etcd"));
 }
@@ -179,9 +170,9 @@ static void refuses_to_lose_a_secrets_key(void **state)
 
 	scenario_configure(ROLES, KUBEADM ENCRYPT);
 	f = world_file(&world.hosts[1], "/etc/kubernetes/ssl/encryption.yaml");
-	edit(&f->data, "secret: ", "secret: b3RoZXIK");
+	checks_edit(&f->data, "secret: ", "secret: b3RoZXIK");
 	expect_blocked("that the cluster state lacks");
-	edit(&f->data, "b3RoZXIK", "");
+	checks_edit(&f->data, "b3RoZXIK", "");
 	scenario_expect(UP, 0, "the cluster is up");
 }
 
@@ -199,8 +190,10 @@ static void refuses_conflicting_workloads(void **state)
 	add_daemon_set("cattle-system", "cattle-node-agent");
 	add_daemon_set("kube-system", "kube-proxy");
 	world.hosts[1].troubles = CPU_RESERVED;
+	world.hosts[0].troubles = API_DENIES_PODS;
 	expect_blocked("Rancher manages this cluster");
 	assert_null(checks_output_has("kubeadm's DaemonSet would replace"));
+	assert_null(checks_output_has("rejects pods like kubeadm's"));
 	assert_null(checks_output_has("request 650m CPU, but only 600m"));
 }
 
@@ -246,6 +239,16 @@ static void reverts_a_component_that_fails_its_check(void **state)
 	assert_false(world_by_kubeadm(&world.hosts[2], "kube-apiserver"));
 }
 
+static void does_not_migrate_without_its_checks(void **state)
+{
+	(void)state;
+	scenario_configure(ROLES, KUBEADM);
+	for (int i = 0; i < 3; i++)
+		world.hosts[i].troubles = API_DENIES_TOKENS;
+	scenario_expect(UP, 1, "cannot request a service account token");
+	assert_int_equal(count_migrated(), 0);
+}
+
 static void checks_what_a_killed_run_did_not(void **state)
 {
 	(void)state;
@@ -263,13 +266,13 @@ static void rolls_back_only_to_the_same_minor_version(void **state)
 	(void)state;
 	migrate();
 	scenario_configure(ROLES, "");
-	edit(&world.cluster_yml, "v1.30.3", "v1.31.10");
+	checks_edit(&world.cluster_yml, "v1.30.3", "v1.31.10");
 	expect_blocked("requires Kubernetes v1.30.3");
 
 	/* The cluster was upgraded after a migration at 1.29. */
 	scenario_configure(ROLES, "");
-	edit(&world.state_file, "\"handedOver\": \"v1.30.3",
-	     "\"handedOver\": \"v1.29.7");
+	checks_edit(&world.state_file, "\"handedOver\": \"v1.30.3",
+	            "\"handedOver\": \"v1.29.7");
 	expect_blocked("requires Kubernetes v1.29.7");
 }
 
@@ -306,11 +309,16 @@ static void finishes_only_a_complete_migration(void **state)
 	scenario_expect_no_change(FINISH, EXIT_REFUSED, "is incomplete");
 
 	migrate();
+	world_put_object(BINDINGS "job-deployer", "{}");
+	world_put_object(BINDINGS "system:node", "{\"subjects\":[{\"name\":"
+	                 "\"system:nodes\"},{\"name\":\"own\"}]}");
 	scenario_expect_no_change("cluster finish-migration --dry-run", 0,
 	                          "would be removed");
 	scenario_expect(FINISH, 0, "can no longer be rolled back");
 	scenario_assert(is_migrated);
 	assert_null(world_container(world.hosts, "etcd"));
+	assert_null(world_object(BINDINGS "job-deployer"));
+	assert_non_null(strstr(world_object(BINDINGS "system:node"), "own"));
 	assert_non_null(world_running(&world.hosts[3], "nginx-proxy"));
 	assert_null(world_file(world.hosts,
 	                       "/etc/kubernetes/ssl/kube-apiserver-key.pem"));
@@ -339,6 +347,7 @@ int main(void)
 		SCENARIO(refuses_a_ca_that_expires_soon),
 		SCENARIO(stops_nothing_until_kubeadm_accepts_every_host),
 		SCENARIO(reverts_a_component_that_fails_its_check),
+		SCENARIO(does_not_migrate_without_its_checks),
 		SCENARIO(checks_what_a_killed_run_did_not),
 		SCENARIO(rolls_back_only_to_the_same_minor_version),
 		SCENARIO(rolls_back_without_a_snapshot),

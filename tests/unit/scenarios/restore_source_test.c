@@ -103,6 +103,17 @@ static void refuses_a_snapshot_whose_secrets_key_is_missing(void **state)
 	                          "could not decrypt its Secrets");
 }
 
+/* The key that signs service account tokens still identifies the cluster. */
+static void accepts_a_snapshot_from_before_a_new_ca(void **state)
+{
+	(void)state;
+	save_snapshot(world.state_file);
+	scenario_expect("cert rotate --rotate-ca --key-type ecdsa-p256", 0, "");
+	scenario_expect("cert rotate --drop-old-ca --key-type ecdsa-p256", 0,
+	                "");
+	scenario_expect("restore cluster saved.zip --dry-run", 0, "ready to");
+}
+
 /* ---- damage ---- */
 
 static void refuses_a_damaged_snapshot(void **state)
@@ -239,6 +250,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		SCENARIO(refuses_a_snapshot_of_another_cluster),
 		SCENARIO(refuses_a_snapshot_whose_secrets_key_is_missing),
+		SCENARIO(accepts_a_snapshot_from_before_a_new_ca),
 		SCENARIO(refuses_a_damaged_snapshot),
 		SCENARIO(has_the_host_record_the_damage),
 		SCENARIO(restores_a_name_a_revision_or_a_time),

@@ -326,6 +326,42 @@ static void cannot_abort_what_is_absent_or_committed(void **state)
 	scenario_expect_no_change(ABORT, EXIT_REFUSED, "the data is restored");
 }
 
+static void rolls_back_after_ctrl_c(void **state)
+{
+	(void)state;
+	scenario_options.interrupts = 1;
+	scenario_options.fail_at = "\"data-dir\"";
+	assert_int_not_equal(scenario_run(RESTORE), 0);
+	scenario_assert(is_rolled_back);
+	scenario_options.fail_at = "/etcd/start";
+	assert_int_not_equal(scenario_run(RESTORE), 0);
+	scenario_assert(is_rolled_back);
+}
+
+static void a_second_restore_creates_another_cluster(void **state)
+{
+	(void)state;
+	scenario_expect(RESTORE, 0, "the cluster is restored");
+	before = world;
+	scenario_options.invariant = keeps_old_data;
+	scenario_expect(RESTORE, 0, "the cluster is restored");
+	scenario_assert(is_restored);
+}
+
+static void includes_a_control_plane_node_without_etcd(void **state)
+{
+	(void)state;
+	scenario_options.invariant = NULL;
+	scenario_configure("e ce ce w c", "");
+	scenario_expect(UP, 0, "the cluster is up");
+	before = world;
+	world.hosts[4].troubles = UNREACHABLE;
+	scenario_expect_no_change(RESTORE, 1, "192.0.2.5: no route to host");
+	world.hosts[4].troubles = 0;
+	scenario_expect(RESTORE, 0, "192.0.2.5        kube-apiserver stopping");
+	scenario_assert(is_restored);
+}
+
 /* ---- lost hosts ---- */
 
 /* An API server that knew a lost member could read stale data from it. */
@@ -380,6 +416,9 @@ int main(void)
 		TEST(resumes_only_with_the_same_snapshot),
 		TEST(reports_what_an_earlier_run_may_have_stopped),
 		TEST(cannot_abort_what_is_absent_or_committed),
+		TEST(rolls_back_after_ctrl_c),
+		TEST(a_second_restore_creates_another_cluster),
+		TEST(includes_a_control_plane_node_without_etcd),
 		TEST(restores_on_the_remaining_host),
 		TEST(rebuilds_only_on_empty_hosts),
 		TEST(survives_every_fault),

@@ -2,6 +2,8 @@
 #include "tests/unit/support/fake/checks.h"
 
 #define ROLES "ce ce ce w"
+#define SSL "/etc/kubernetes/ssl/"
+#define SNAPSHOT "/opt/rke/etcd-snapshots/one.tar.zst"
 
 /* These flags make `up` replace components. */
 #define CHANGED "--fake-change"
@@ -105,6 +107,19 @@ static void an_update_survives_faults_under_kubeadm(void **state)
 		.command = UP, .succeeded = is_updated,
 		.call_stride = 29, .recovery_stride = 13,
 	});
+}
+
+static void restarts_the_components_for_new_certificates(void **state)
+{
+	static struct world before;
+
+	(void)state;
+	before = world;
+	scenario_options.invariant = replaces_one_at_a_time;
+	scenario_expect("cert rotate --key-type ecdsa-p256", 0, "");
+	for (int i = 0; checks_control_plane[i] != NULL; i++)
+		assert_false(checks_is_untouched(&before, 2,
+		                                 checks_control_plane[i]));
 }
 
 static void starts_what_has_stopped(void **state)
@@ -236,6 +251,68 @@ static void leaves_foreign_nodes_and_cordons_alone(void **state)
 	assert_true(checks_is_cordoned(3));
 }
 
+static const char *limits_control_plane_nodes(void)
+{
+	if (checks_is_cordoned(0) + checks_is_cordoned(1) +
+	    checks_is_cordoned(2) > 1)
+		return "two control plane nodes are updated together";
+	return checks_cluster_serves();
+}
+
+/* A new runtime restarts the static pods, including etcd. */
+static void changes_the_runtime_of_one_member_at_a_time(void **state)
+{
+	static struct world migrated;
+
+	(void)state;
+	use_kubeadm();
+	scenario_configure(ROLES, "engine: kubeadm\n"
+	                   "kubeadm: {runtime: containerd}\n"
+	                   "upgrade_strategy: {max_unavailable_worker: 4}");
+	scenario_options.invariant = limits_control_plane_nodes;
+	migrated = world;
+	scenario_expect(UP, 0, "leaving Docker");
+	scenario_assert(checks_cluster_runs);
+
+	world = migrated;
+	checks_power_off(&world.hosts[2]);
+	scenario_expect(UP, EXIT_REFUSED, "restart would cause quorum loss");
+}
+
+static void keeps_a_node_whose_pods_would_be_lost(void **state)
+{
+	(void)state;
+	world.hosts[0].has_pod = 1;
+	world.hosts[0].troubles = POD_IS_UNMANAGED;
+	scenario_configure("- ce ce w", "");
+	scenario_expect(UP, EXIT_REFUSED, "pods would be lost");
+	assert_true(world_votes(world_live_etcd(), 0));
+	assert_true(world.hosts[0].has_pod);
+}
+
+static void a_renamed_node_keeps_its_host(void **state)
+{
+	(void)state;
+	checks_edit(&world.cluster_yml, "node4", "node5");
+	/* The fake finds the kubelet of a Node by the name. */
+	world.hosts[4] = world.hosts[3];
+	scenario_expect(UP, 0, "node4 leaving");
+	assert_null(world_object("/api/v1/nodes/node4"));
+	assert_non_null(world_running(&world.hosts[3], "kubelet"));
+}
+
+static void a_removed_host_of_another_cluster_is_not_cleaned(void **state)
+{
+	struct host *h = &world.hosts[3];
+
+	(void)state;
+	world_file(h, SSL "kube-ca.pem")->data =
+		world_file(h, SSL "kube-proxy.pem")->data;
+	scenario_configure("ce ce ce", "");
+	scenario_expect(UP, 0, "the host was not cleaned");
+	assert_non_null(world_running(h, "kubelet"));
+}
+
 /* ---- hosts ---- */
 
 static void reports_an_unreachable_host(void **state)
@@ -247,7 +324,7 @@ static void reports_an_unreachable_host(void **state)
 
 static void removes_the_keys_of_a_lost_role(void **state)
 {
-	static const char key[] = "/etc/kubernetes/ssl/kube-apiserver-key.pem";
+	static const char key[] = SSL "kube-apiserver-key.pem";
 
 	(void)state;
 	assert_non_null(world_file(&world.hosts[2], key));
@@ -255,18 +332,17 @@ static void removes_the_keys_of_a_lost_role(void **state)
 	scenario_expect(UP, 0, "kube-apiserver removing");
 	scenario_assert(checks_cluster_runs);
 	assert_null(world_file(&world.hosts[2], key));
-	assert_non_null(world_file(&world.hosts[2],
-	                           "/etc/kubernetes/ssl/kube-ca.pem"));
+	assert_non_null(world_file(&world.hosts[2], SSL "kube-ca.pem"));
 }
 
 static void refuses_hosts_of_another_cluster(void **state)
 {
 	struct host *h = &world.hosts[3];
-	struct file *ca = world_file(h, "/etc/kubernetes/ssl/kube-ca.pem");
+	struct file *ca = world_file(h, SSL "kube-ca.pem");
 	const char *own = ca->data;
 
 	(void)state;
-	ca->data = world_file(h, "/etc/kubernetes/ssl/kube-proxy.pem")->data;
+	ca->data = world_file(h, SSL "kube-proxy.pem")->data;
 	scenario_expect_no_change(UP, EXIT_REFUSED, "to another cluster");
 	scenario_expect_no_change("restore cluster ./sample.db", EXIT_REFUSED,
 	                          "to another cluster");
@@ -286,11 +362,23 @@ static void refuses_a_running_cluster_without_its_state(void **state)
 	scenario_expect_no_change(UP, EXIT_REFUSED, "has no state file");
 }
 
+static void remove_refuses_components_of_an_unknown_owner(void **state)
+{
+	(void)state;
+	world_file(&world.hosts[3], SSL "kube-ca.pem")->path = NULL;
+	scenario_expect_no_change("cluster remove --force", EXIT_REFUSED,
+	                          "an unknown cluster");
+}
+
 static void remove_deletes_components_data_and_keys(void **state)
 {
 	(void)state;
 	world.lock_quorum = 0;          /* it releases the lock host by host */
+	(void)world_write_file(world.hosts,
+	                       (struct file){ .path = SNAPSHOT, .data = "" });
 	scenario_expect("cluster remove --force", 0, "removing");
+	assert_non_null(world_file(world.hosts, SNAPSHOT));
+	world_file(world.hosts, SNAPSHOT)->path = NULL;
 	for (struct host *h = world.hosts; h < world.hosts + HOSTS; h++) {
 		for (int i = 0; i < CONTAINERS; i++)
 			assert_null(h->containers[i].name);
@@ -305,6 +393,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		SCENARIO(a_second_run_changes_nothing),
 		SCENARIO(updates_one_instance_at_a_time),
+		SCENARIO(restarts_the_components_for_new_certificates),
 		SCENARIO(starts_what_has_stopped),
 		SCENARIO(reverts_a_container_that_fails),
 		SCENARIO(reverts_a_kubeadm_component_that_fails),
@@ -313,10 +402,15 @@ int main(void)
 		SCENARIO(respects_max_unavailable),
 		SCENARIO(drains_only_on_request_or_for_removal),
 		SCENARIO(leaves_foreign_nodes_and_cordons_alone),
+		SCENARIO(changes_the_runtime_of_one_member_at_a_time),
+		SCENARIO(keeps_a_node_whose_pods_would_be_lost),
+		SCENARIO(a_renamed_node_keeps_its_host),
+		SCENARIO(a_removed_host_of_another_cluster_is_not_cleaned),
 		SCENARIO(reports_an_unreachable_host),
 		SCENARIO(removes_the_keys_of_a_lost_role),
 		SCENARIO(refuses_hosts_of_another_cluster),
 		SCENARIO(refuses_a_running_cluster_without_its_state),
+		SCENARIO(remove_refuses_components_of_an_unknown_owner),
 		SCENARIO(remove_deletes_components_data_and_keys),
 		SCENARIO(creation_survives_faults),
 		SCENARIO(an_update_survives_faults),

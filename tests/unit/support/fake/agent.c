@@ -242,22 +242,28 @@ static void read_snapshot(const char *data, struct etcd_data *out)
 	(void)close(fd);
 }
 
+/* The restored etcd would misbehave without the argument. */
+static void require_argument(const struct program *p, const char *wanted)
+{
+	for (const char *const *arg = p->args; *arg != NULL; arg++)
+		if (is(*arg, wanted))
+			return;
+	world_violate("the data is built without %s", wanted);
+}
+
 static int build_data_dir(struct program *p)
 {
 	const char *at = option(p, "--data-dir=/host" DATA_DIR "/"
 	                        DIR_SWAP_AREA "/");
 	struct swap *s = find_swap(p->host, world_keep(at, strcspn(at, "/")));
 	unsigned troubles = p->host->troubles;
-	_Bool compacted = 0;
 
 	world_require_lock("data-dir");
 	if (s == NULL || s->new.cluster_id != 0)
 		return fail(p, ERR_REFUSED, "the directory is not a new swap");
-	for (const char *const *arg = p->args; *arg != NULL; arg++)
-		compacted |= is(*arg, "--mark-compacted");
-	if (!compacted)
-		world_violate("watchers would miss the restore, because the "
-		              "revision is not marked as compacted");
+	require_argument(p, "--mark-compacted");
+	require_argument(p, "--clear-alarms");
+	require_argument(p, "--server-version=3.5");
 	s->new = etcd_bootstrap(p->host, option(p, "--initial-cluster="),
 	                        option(p, "--initial-cluster-token="));
 	read_snapshot(agent_uploaded(p, "/stage/file"), &s->new);

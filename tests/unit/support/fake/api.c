@@ -71,6 +71,8 @@ static int serve_pods(struct request *r)
 {
 	struct host *h;
 
+	if (has(r, "dryRun") && (r->host->troubles & API_DENIES_PODS) != 0)
+		return 403;
 	if (has(r, "/eviction")) {
 		world_require_lock(r->path);
 		host_after(r, "/pods/web-", '0')->has_pod = 0;
@@ -91,8 +93,9 @@ static int serve_pods(struct request *r)
 		return reply(r, "{\"items\":[]}");
 	buf_printf(&r->response, "{\"items\":[{\"metadata\":{\"namespace\":"
 	           "\"shop\",\"name\":\"web-%d\",\"ownerReferences\":"
-	           "[{\"kind\":\"ReplicaSet\",\"controller\":true}]}}]}",
-	           world_number(h));
+	           "[%s]}}]}", world_number(h),
+	           h->troubles & POD_IS_UNMANAGED ? ""
+	           : "{\"kind\":\"ReplicaSet\",\"controller\":true}");
 	return 200;
 }
 
@@ -197,7 +200,8 @@ static int serve_kubernetes(struct request *r)
 	if (strncmp(last, "/daemonsets", strlen("/daemonsets")) == 0)
 		return list_daemon_sets(r);
 	if (strcmp(last, "/token") == 0)
-		return reply(r, "{\"status\":{\"token\":\"token\"}}");
+		return r->host->troubles & API_DENIES_TOKENS ? 403
+		       : reply(r, "{\"status\":{\"token\":\"token\"}}");
 	if (strcmp(last, "/tokenreviews") == 0)
 		return reply(r, troubles & KUBEADM_REJECTS_TOKENS ? "{}"
 		             : "{\"status\":{\"authenticated\":true}}");
@@ -213,7 +217,7 @@ static int serve_etcd(struct request *r)
 {
 	const struct etcd *c = world_etcd_of(r->host);
 
-	if (has(r, "/health") && (c != world_live_etcd() ||
+	if (has(r, "/health") && (!world_has_quorum(c) ||
 	                          !world_votes(c, world_number(r->host))))
 		return 503;
 	return reply(r, "{}");

@@ -121,6 +121,15 @@ unsigned checks_count_with(const char *component, const char *text)
 	return n;
 }
 
+void checks_edit(const char **text, const char *from, const char *to)
+{
+	const char *at = strstr(*text, from);
+
+	assert_non_null(at);
+	*text = world_text("%.*s%s%s", (int)(at - *text), *text, to,
+	                   at + strlen(from));
+}
+
 void checks_power_off(struct host *h)
 {
 	h->troubles |= UNREACHABLE;

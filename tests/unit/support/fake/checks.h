@@ -43,6 +43,8 @@ unsigned checks_count_with(const char *component, const char *text);
 
 /* ---- preparations ---- */
 
+/* Replace the first `from` in a string of the world. */
+void checks_edit(const char **text, const char *from, const char *to);
 void checks_power_off(struct host *h);
 /* Remove the helper containers that a killed command has left. */
 void checks_remove_helpers(void);

@@ -68,10 +68,15 @@ static int leader_of(const struct etcd *c)
 	return world_votes(c, c->leader) ? c->leader : first;
 }
 
+_Bool world_has_quorum(const struct etcd *c)
+{
+	return leader_of(c) >= 0;
+}
+
 struct etcd *world_live_etcd(void)
 {
 	EACH(c, world.etcds)
-		if (c->id != 0 && leader_of(c) >= 0)
+		if (c->id != 0 && world_has_quorum(c))
 			return c;
 	return NULL;
 }

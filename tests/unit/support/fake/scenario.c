@@ -102,6 +102,13 @@ static void write_file(const char *path, const char *kept)
 	(void)close(fd);
 }
 
+/* Without a state file, a kubeconfig would block a new cluster. */
+static void restore_state_file(const char *kept)
+{
+	write_file(STATE_FILE, kept);
+	(void)unlink("kube_config_cluster.yml");
+}
+
 /* ---- in a child process ---- */
 
 static void capture_output(void)
@@ -195,7 +202,7 @@ static _Bool fork_faulty_run(enum fault fault)
 	}
 	if (!wait_for(pid))
 		world_violate("the command crashed after %s", describe(fault));
-	write_file(STATE_FILE, state);
+	restore_state_file(state);
 	return 0;
 }
 
@@ -205,7 +212,8 @@ static enum fault choose_fault(void)
 
 	if (fail_at != NULL && strstr(run.what, fail_at) != NULL) {
 		scenario_options.fail_at = NULL;
-		return FAULT_ERROR;
+		return scenario_options.interrupts ? FAULT_INTERRUPT
+		                                   : FAULT_ERROR;
 	}
 	if (fork_faulty_run(FAULT_ERROR))
 		return FAULT_ERROR;
@@ -332,8 +340,7 @@ static int start(const char *command, _Bool explores)
 	pid_t pid;
 
 	write_file("cluster.yml", world.cluster_yml);
-	write_file(STATE_FILE, world.state_file);
-	(void)unlink("kube_config_cluster.yml");
+	restore_state_file(world.state_file);
 	shared->calls = 0;
 	(void)fflush(NULL);
 	pid = fork();

@@ -87,6 +87,9 @@ enum trouble {
 	KUBEADM_CANNOT_READ_SECRETS = 1 << 11,
 	LEARNER_STAYS_BEHIND = 1 << 12,
 	CPU_RESERVED = 1 << 13,         /* pods can request only 600m */
+	POD_IS_UNMANAGED = 1 << 14,     /* no controller would recreate it */
+	API_DENIES_TOKENS = 1 << 15,
+	API_DENIES_PODS = 1 << 16,
 };
 
 struct host {
@@ -189,7 +192,8 @@ void world_put_object(const char *path, const char *json);
 
 /* Return the cluster that the host's data belongs to, or NULL. */
 struct etcd *world_etcd_of(const struct host *h);
-/* Return the cluster that has quorum, or NULL. */
+_Bool world_has_quorum(const struct etcd *c);
+/* Return the first cluster that has quorum, or NULL. */
 struct etcd *world_live_etcd(void);
 /* Check whether the host runs a healthy voting member of `c`. */
 _Bool world_votes(const struct etcd *c, int host);
