@@ -96,10 +96,12 @@ static int restart(struct recovery *r, struct fleet_host *h, const char *name,
 	if (component_runs(h, name, &runs, e) < 0 ||
 	    (!runs && component_has(h, name, &exists, e) < 0))
 		return -1;
+	/* A stop that was interrupted may have disabled its start at boot. */
+	if (runs && r->task == RECOVERY_UNDO_REST)
+		return component_start(h, name, e);
 	/* Leave a kube-proxy that was migrated to kubeadm alone. */
-	if (runs ? r->task == RECOVERY_UNDO_REST
-	    : !exists || (r->session.k.engine == ENGINE_KUBEADM &&
-	                  !desired_is_component(name)))
+	if (!runs && (!exists || (r->session.k.engine == ENGINE_KUBEADM &&
+	                          !desired_is_component(name))))
 		return 0;
 	reporter_change(&r->session.events, h->node->address, name, "starting");
 	return runs && component_pause(h, name, STOP_S, e) < 0 ? -1
