@@ -175,7 +175,7 @@ static void explore_restore(unsigned call_stride, unsigned recovery_stride)
 static void survives_every_fault(void **state)
 {
 	(void)state;
-	explore_restore(1, 5);
+	explore_restore(1, 7);
 }
 
 static void survives_faults_under_kubeadm(void **state)
@@ -329,13 +329,25 @@ static void cannot_abort_what_is_absent_or_committed(void **state)
 static void rolls_back_after_ctrl_c(void **state)
 {
 	(void)state;
-	scenario_options.interrupts = 1;
+	scenario_options.fault = FAULT_INTERRUPT;
 	scenario_options.fail_at = "\"data-dir\"";
 	assert_int_not_equal(scenario_run(RESTORE), 0);
 	scenario_assert(is_rolled_back);
 	scenario_options.fail_at = "/etcd/start";
 	assert_int_not_equal(scenario_run(RESTORE), 0);
 	scenario_assert(is_rolled_back);
+}
+
+/* The component still runs, but has already lost its restart policy. */
+static void rolls_back_a_host_that_was_lost_during_a_stop(void **state)
+{
+	(void)state;
+	scenario_options.fault = FAULT_HOST_LOST;
+	scenario_options.fail_at = "/kube-scheduler/stop";
+	scenario_expect(RESTORE, 1, "rerun the command with --abort");
+	scenario_expect(ABORT, 0, "rolled back");
+	scenario_assert(is_rolled_back);
+	assert_true(checks_is_untouched(&before, 0, "kube-apiserver"));
 }
 
 static void a_second_restore_creates_another_cluster(void **state)
@@ -417,6 +429,7 @@ int main(void)
 		TEST(reports_what_an_earlier_run_may_have_stopped),
 		TEST(cannot_abort_what_is_absent_or_committed),
 		TEST(rolls_back_after_ctrl_c),
+		TEST(rolls_back_a_host_that_was_lost_during_a_stop),
 		TEST(a_second_restore_creates_another_cluster),
 		TEST(includes_a_control_plane_node_without_etcd),
 		TEST(restores_on_the_remaining_host),

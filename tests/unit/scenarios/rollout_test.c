@@ -294,8 +294,6 @@ static void a_renamed_node_keeps_its_host(void **state)
 {
 	(void)state;
 	checks_edit(&world.cluster_yml, "node4", "node5");
-	/* The fake finds the kubelet of a Node by the name. */
-	world.hosts[4] = world.hosts[3];
 	scenario_expect(UP, 0, "node4 leaving");
 	assert_null(world_object("/api/v1/nodes/node4"));
 	assert_non_null(world_running(&world.hosts[3], "kubelet"));

@@ -48,6 +48,22 @@ static void print_status(struct host *h, struct buf *out)
 	           ready ? "True" : "Unknown", reported_ms);
 }
 
+/* Return the host whose kubelet has the Node name that `usual` would have. */
+static struct host *host_of_node(struct host *usual)
+{
+	const char *name = world_text("node%d", world_number(usual) + 1);
+
+	if (usual->roles != NULL)
+		return usual;
+	EACH(h, world.hosts) {
+		const struct process *p = world_running(h, "kubelet");
+
+		if (p != NULL && world_flag(p, "--hostname-override") == name)
+			return h;
+	}
+	return usual;
+}
+
 static int list_nodes(struct request *r)
 {
 	const char *separator = "";
@@ -60,7 +76,7 @@ static int list_nodes(struct request *r)
 		if (node == NULL)
 			continue;
 		buf_printf(&r->response, "%s{", separator);
-		print_status(h, &r->response);
+		print_status(host_of_node(h), &r->response);
 		buf_printf(&r->response, ",%s", node + 1);
 		separator = ",";
 	}

@@ -42,7 +42,7 @@ FAKE(int64_t, clock_monotonic_ms, void)
 
 FAKE(int64_t, clock_wall_ns, void)
 {
-	return SCENARIO_START_S * CLOCK_NS + world_now_ms * CLOCK_MS;
+	return (SCENARIO_START_S + world_now_ms / 1000) * CLOCK_NS;
 }
 
 FAKE(void, clock_pause, unsigned ms)

@@ -12,9 +12,6 @@
 #include "util/pack/memtar.h"
 #include "util/pack/tarball.h"
 
-/* A container's ID is its name with this prefix. */
-#define ID "id-"
-
 /* The files that were sent to each host's helper container. */
 static struct file uploads[HOSTS][FILES];
 

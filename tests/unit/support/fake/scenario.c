@@ -212,8 +212,8 @@ static enum fault choose_fault(void)
 
 	if (fail_at != NULL && strstr(run.what, fail_at) != NULL) {
 		scenario_options.fail_at = NULL;
-		return scenario_options.interrupts ? FAULT_INTERRUPT
-		                                   : FAULT_ERROR;
+		return scenario_options.fault != FAULT_NONE
+		       ? scenario_options.fault : FAULT_ERROR;
 	}
 	if (fork_faulty_run(FAULT_ERROR))
 		return FAULT_ERROR;

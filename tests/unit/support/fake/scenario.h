@@ -41,7 +41,7 @@ extern struct scenario_options {
 	/* Kill the command after the first call whose description has this
 	 * text, or make that call fail. */
 	const char *kill_after, *fail_at;
-	_Bool interrupts;               /* Ctrl-C instead of that failure */
+	enum fault fault;               /* at `fail_at`, if no plain error */
 } scenario_options;
 
 /* ---- cmocka fixtures ---- */

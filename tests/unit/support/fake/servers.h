@@ -12,6 +12,8 @@
 	type __wrap_##name(__VA_ARGS__); \
 	type __wrap_##name(__VA_ARGS__)
 
+/* A container's ID is its name with this prefix. */
+#define ID "id-"
 /* The names of helper containers start with this. */
 #define HELPER "lifeboat-onhost"
 

@@ -139,6 +139,22 @@ FAKE(int, http_run, struct http *h, struct http_call *call,
 	return rc;
 }
 
+/* ---- containers that live as long as a connection ---- */
+
+static struct process *attached[1024];  /* indexed by descriptor */
+
+int __real_close(int fd);
+
+FAKE(int, close, int fd)
+{
+	if (fd >= 0 && fd < 1024 && attached[fd] != NULL) {
+		if (attached[fd]->attached && attached[fd]->runs)
+			(void)memset(attached[fd], 0, sizeof(struct process));
+		attached[fd] = NULL;
+	}
+	return __real_close(fd);
+}
+
 /* The real function writes its request to the socket by hand. */
 FAKE(int, docker_attach, const struct docker *d, const char *socket,
      const char *name, int *out_fd, struct err *e)
@@ -159,5 +175,7 @@ FAKE(int, docker_attach, const struct docker *d, const char *socket,
 		return err_set(e, status == 404 ? ERR_MISSING : ERR_REMOTE,
 		               "%s: cannot attach to '%s'", d->host, name);
 	*out_fd = open("/dev/null", O_RDONLY | O_CLOEXEC);
+	assert(*out_fd >= 0 && *out_fd < 1024);
+	attached[*out_fd] = world_container(h.host, name + strlen(ID));
 	return 0;
 }
