@@ -215,6 +215,32 @@ static void finds_points_in_time(void **state)
 	store_close(s);
 }
 
+/* Two intact files of one chain, with a revision missing between them. */
+static void detects_a_missing_file(void **state)
+{
+	const struct changelog_index_chain *chain;
+	struct changelog_index l = CHANGELOG_INDEX_INIT;
+	struct store *s = NULL;
+	struct err e = ERR_INIT;
+
+	(void)state;
+	for (uint64_t after = from; after <= from + 2; after += 2) {
+		struct changes_out *c = begin("gap", after, 0);
+
+		row(c, after + 1, "new", 1, 0);
+		(void)close(end(c));
+	}
+	assert_int_equal(local_store_open(&s, tempdir, &e), 0);
+	assert_int_equal(changelog_index_read(&l, s, &e), 0);
+	for (chain = l.chains; strcmp(chain->node, "gap") != 0;)
+		chain++;
+	assert_int_equal(changelog_index_check(&l, chain, from, from + 3, &e),
+	                 -1);
+	assert_int_equal(e.kind, ERR_CORRUPT);
+	changelog_index_clear(&l);
+	store_close(s);
+}
+
 /* Make the base look as if it was taken during a compaction at `revision`. */
 static void schedule_compaction(uint64_t revision)
 {
@@ -296,6 +322,7 @@ int main(void)
 		cmocka_unit_test(refuses_another_history),
 		cmocka_unit_test(finds_points_in_time),
 		cmocka_unit_test(refuses_other_rows_in_the_overlap),
+		cmocka_unit_test(detects_a_missing_file),
 		cmocka_unit_test(unfinished_compaction_counts),
 	};
 
