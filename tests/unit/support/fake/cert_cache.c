@@ -19,7 +19,6 @@ static const void *id_of(const struct buf *b)
 }
 
 __typeof__(cert_matches) __real_cert_matches;
-__typeof__(cert_is_signed_by) __real_cert_is_signed_by;
 __typeof__(cert_share_key) __real_cert_share_key;
 __typeof__(cert_is_for) __real_cert_is_for;
 __typeof__(cert_has_subject) __real_cert_has_subject;
@@ -29,12 +28,6 @@ FAKE(_Bool, cert_matches, const struct cert_pair *p)
 {
 	CACHED(__real_cert_matches(p), "matches %p %p", id_of(&p->cert),
 	       id_of(&p->key));
-}
-
-FAKE(_Bool, cert_is_signed_by, const struct buf *cert, const struct buf *ca)
-{
-	CACHED(__real_cert_is_signed_by(cert, ca), "signed %p %p", id_of(cert),
-	       id_of(ca));
 }
 
 FAKE(_Bool, cert_share_key, const struct buf *a, const struct buf *b)
