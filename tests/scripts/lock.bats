@@ -173,5 +173,5 @@ only_reads() { ! grep -vE '^[^ ]+ (version|inspect) ' "$MOCK_DIR/log"; }
 		>"$MOCK_DIR/restores.json"
 	rule "wait .* swap drop" 'exit: 1, stdout: "Input/output error"'
 	run -1 restore cluster --snapshot "$archive"
-	[[ $output == *"Input/output error"*"no service was stopped"* ]]
+	[[ $output == *"Input/output error"*"the old data is unchanged"* ]]
 }
