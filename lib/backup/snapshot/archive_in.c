@@ -1,4 +1,4 @@
-/* archive_in.c - read the members of a snapshot file of any supported type. */
+/* archive_in.c - read the entries of a snapshot archive, or a raw database. */
 #include "backup/snapshot/archive_in.h"
 
 #include <fcntl.h>
@@ -34,7 +34,7 @@ struct archive_in {
 	/* The first bytes of `part`, read to detect its type. */
 	const void *peek;
 	size_t peek_len;
-	unsigned parts, seen;           /* member count; bitmask of roles */
+	unsigned parts, seen;           /* entry count; bitmask of roles */
 	size_t zeros;                   /* trailing zero bytes read so far */
 };
 
@@ -78,7 +78,7 @@ static int decompress(void *arg, void *to, size_t capacity, size_t *out_len,
 	return zstd_stream_in_fill(arg, to, capacity, out_len, e);
 }
 
-/* ---- members ---- */
+/* ---- archive entries ---- */
 
 /* Find the size of a compressed database. It is not stored, so the whole file
  * must be decompressed. */
@@ -104,7 +104,7 @@ static int count_bytes(int fd, uint64_t *out, struct err *e)
 	return rc;
 }
 
-/* Detect a database by its first bytes when the member name is unknown. */
+/* Detect a database by its first bytes when the entry's name is unknown. */
 static int detect_role(struct archive_in *a, struct err *e)
 {
 	if (tarball_in_read(a->t, &a->peek, &a->peek_len, e) < 0)
@@ -117,7 +117,7 @@ static int detect_role(struct archive_in *a, struct err *e)
 	return 0;
 }
 
-/* Determine the role of the current member and enforce the limits. */
+/* Determine the role of the current entry and enforce the limits. */
 static int check_entry(struct archive_in *a, struct err *e)
 {
 	struct tar_entry *p = &a->part;
@@ -138,7 +138,7 @@ static int check_entry(struct archive_in *a, struct err *e)
 	               : archive_member_check_size(p, e);
 }
 
-/* Read the next member header into `part`. */
+/* Read the next entry's header into `part`. */
 static int advance(struct archive_in *a, _Bool *found, struct err *e)
 {
 	a->peek = NULL;
@@ -241,8 +241,7 @@ int archive_in_open(struct archive_in **out, int fd, struct err *e)
 
 /* ---- reading ---- */
 
-/* Read past the last member to verify the end marker and the final
- * checksums. */
+/* Read past the last entry to verify the end marker and the final checksums. */
 static int drain(struct archive_in *a, struct err *e)
 {
 	const void *data;
