@@ -38,17 +38,17 @@ static int download(struct recovery *r, const struct fetch_request *request,
 {
 	struct err no_log = ERR_INIT;
 
-	r->moment = request->time;
-	if (!request->with_changes || pitr_is_asked(&r->moment) ||
+	r->target = request->time;
+	if (!request->with_changes || pitr_is_asked(&r->target) ||
 	    strcmp(request->name, CATALOG_LATEST) != 0)
 		return recovery_source_fetch(r, request->name, e);
-	r->moment.at = CATALOG_LATEST;
+	r->target.at = CATALOG_LATEST;
 	if (recovery_source_fetch(r, request->name, &no_log) == 0)
 		return 0;
 	*e = no_log;
-	if (no_log.kind != ERR_MISSING || r->moment.timeline != NULL)
+	if (no_log.kind != ERR_MISSING || r->target.timeline != NULL)
 		return -1;
-	r->moment.at = NULL;
+	r->target.at = NULL;
 	if (recovery_source_fetch(r, request->name, e) < 0)
 		return -1;
 	(void)fprintf(stderr, "lifeboat: no change log was found on the hosts; "

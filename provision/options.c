@@ -28,8 +28,8 @@ static const struct cli_opt opts[] = {
 	          CLEANUP | ADOPT,
 	  .help = "trust the SSH keys of hosts that are not in known_hosts "
 	  "yet; a changed key is still refused" },
-	CLI_TIMEOUTS_ROW(AT(patience), CHECK | UP | SNAPSHOT | STATUS | CERT |
-	                 REMOVE | PLAN | CLEANUP | ADOPT),
+	CLI_TIMEOUTS_ROW(AT(timeout_factor), CHECK | UP | SNAPSHOT | STATUS |
+	                 CERT | REMOVE | PLAN | CLEANUP | ADOPT),
 	{ .name = "node-size", .type = CLI_TEXT, .offset = AT(node_size),
 	  .arg = "CPU,MEMORY,DISK", .cmds = PLAN,
 	  .help = "show what a node of this size, such as "

@@ -100,8 +100,8 @@ static const struct cli_opt opts[] = {
 	  .offset = AT(accept_new_hosts), .cmds = CLUSTER | REBUILD | MEMBER,
 	  .help = "trust the SSH keys of hosts that are not in known_hosts "
 	  "yet; a changed key is still refused" },
-	CLI_TIMEOUTS_ROW(AT(patience), CLUSTER | REBUILD | MEMBER | DRILL |
-	                 CLEANUP),
+	CLI_TIMEOUTS_ROW(AT(timeout_factor), CLUSTER | REBUILD | MEMBER |
+	                 DRILL | CLEANUP),
 	{ .name = "snapshot", .type = CLI_TEXT, .offset = AT(snapshot),
 	  .arg = "FILE|NAME|latest", .cmds = CLUSTER | REBUILD | DRILL,
 	  .help = "a file, an ssh:// or s3:// URL, or the name of a "

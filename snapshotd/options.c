@@ -9,10 +9,10 @@
 
 enum {
 	RUN = 1, SAVE = 2, LIST = 4, VERIFY = 8, PRUNE = 16, PIN = 32,
-	DRILL = 64, PROVE = 128, STATUS = 256, INSTALL = 512,
+	DRILL = 64, COMPARE = 128, STATUS = 256, INSTALL = 512,
 	UNINSTALL = 1024, DELETE = 2048,
 	TAKES = RUN | SAVE,
-	CONNECTS = TAKES | PROVE,
+	CONNECTS = TAKES | COMPARE,
 	RETAINS = RUN | PRUNE,
 	ALL = 1023 | DELETE,
 };
@@ -134,7 +134,7 @@ static const struct cli_opt opts[] = {
 	  .help = "when to run a full comparison if no snapshot of the last "
 	  "day could be compared otherwise, or 'off'" },
 	{ .name = "wait-compare", .alias = "wait-proof", .type = CLI_SPAN,
-	  .offset = AT(wait_compare_ms), .arg = "TIME", .cmds = SAVE | PROVE,
+	  .offset = AT(wait_compare_ms), .arg = "TIME", .cmds = SAVE | COMPARE,
 	  .max = INT64_C(86400) * 1000,
 	  .help = "wait this long for etcd's next compactions if the "
 	  "members cannot be compared without blocking clients" },
@@ -156,7 +156,7 @@ static const struct cli_opt opts[] = {
 
 	{ .name = "interval", .alias = "creation",
 	  .similar = "every period frequency", .type = CLI_SPAN,
-	  .offset = AT(creation_ms), .dflt = "12h", .arg = "TIME",
+	  .offset = AT(interval_ms), .dflt = "12h", .arg = "TIME",
 	  .yaml = "interval", .cmds = RUN | INSTALL, .min = 1000,
 	  .max = INT64_C(366) * 86400 * 1000, .yaml_alias = "creation",
 	  .help = "time between snapshots, aligned to the clock in UTC" },
@@ -340,8 +340,8 @@ static const struct cli_cmd cmds[] = {
 	  "archives, RKE zip files and raw databases are supported. Without "
 	  "arguments, all snapshots in the directory are checked. Damage is "
 	  "noted in a verification record next to the file." },
-	{ .name = "prove", .args = "[NAME]", .max_args = 1, .bit = PROVE,
-	  .run = snapshotd_cmd_prove,
+	{ .name = "prove", .args = "[NAME]", .max_args = 1, .bit = COMPARE,
+	  .run = snapshotd_cmd_compare,
 	  .help = "compare unproven snapshots with the etcd members",
 	  .example = "lifeboat-snapshotd prove --wait-compare 15m",
 	  .text = "The command waits for etcd's next compactions, during "

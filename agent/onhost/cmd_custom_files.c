@@ -48,7 +48,7 @@ static int create_directory(char *word, struct err *e)
 
 static int create_file(const struct dir_walk_entry *t, void *arg, struct err *e)
 {
-	struct buf text = BUF_INIT(STATE_FILES_BYTES);
+	struct buf text = BUF_INIT(STATE_CUSTOM_FILES_BYTES);
 	char path[PATH_MAX];
 	struct stat st;
 	int rc;

@@ -77,7 +77,7 @@ int cmd_recovery_points_heads(int argc, char **argv, struct err *e)
 		const struct store_item *item = &all.items[i];
 
 		if (item->type != STORE_FILE ||
-		    !name_parse_changes(item->name, &parsed))
+		    !name_parse_changelog(item->name, &parsed))
 			continue;
 		jsonout_object(&o, item->name);
 		jsonout_u64(&o, "bytes", item->size);

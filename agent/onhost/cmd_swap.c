@@ -75,7 +75,7 @@ int cmd_swap_run(int argc, char **argv, struct err *e)
 	} cmds[] = {
 		{ "aside", dir_swap_aside },
 		{ "begin", dir_swap_begin }, { "forth", dir_swap_apply },
-		{ "back", dir_swap_rollback }, { "end", dir_swap_end },
+		{ "back", dir_swap_rollback }, { "end", dir_swap_commit },
 		{ "drop", dir_swap_drop }, { "clean", clean },
 	};
 

@@ -67,8 +67,8 @@ int host_ns_call(const char *const *argv, struct buf *output, struct err *e)
 	if (rc == 0)
 		rc = proc_wait(&p, argv[0], WAIT_PROGRAM, e);
 	if (output != NULL)
-		proc_said(&p, output);
-	proc_said(&p, &own);
+		proc_output(&p, output);
+	proc_output(&p, &own);
 	if (rc == 0 && p.status != 0)
 		rc = err_set(e, ERR_REMOTE, "%s failed: %.350s", argv[0],
 		             last_line(own.data));

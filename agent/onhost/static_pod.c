@@ -84,7 +84,7 @@ int static_pod_describe(const char *name, struct jsonout *o, struct err *e)
 	if (!live && !host_ns_has(p.stopped))
 		return 0;
 	rc = yaml_read_loose(&manifest, live ? p.live : p.stopped,
-	                     &(struct yaml_notes){ .tell = NULL }, e);
+	                     &(struct yaml_notes){ .report = NULL }, e);
 	if (rc == 0)
 		observed_pod_put(o, name, yaml_root(manifest),
 		                 live && is_known_to_run(name));

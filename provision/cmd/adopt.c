@@ -72,7 +72,8 @@ static int make_proxy_client(struct state *s, struct err *e)
 	struct cert_pair *p = state_add(s, "kube-apiserver-proxy-client", e);
 
 	pki_set_validity(&w, clock_wall_ns() / CLOCK_NS);
-	return p == NULL ? -1 : cert_make(&w, state_get(s, PKI_FRONT_CA), p, e);
+	return p == NULL ? -1
+	                 : cert_issue(&w, state_get(s, PKI_FRONT_CA), p, e);
 }
 
 static int read_keys(struct session *session, struct fleet_host *h,
@@ -87,7 +88,7 @@ static int read_keys(struct session *session, struct fleet_host *h,
 	    make_proxy_client(s, e) < 0 ||
 	    (tokens = state_add(s, PKI_TOKENS, e)) == NULL)
 		return -1;
-	s->doors.loopback = 1;
+	s->hardening.loopback = 1;
 	return read_key(h, "sa", ".key", &tokens->key, e);
 }
 

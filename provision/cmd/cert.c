@@ -379,8 +379,8 @@ static void print_next(void)
 static int rotate_tokens(const struct settings *s, const char *file,
                          struct err *e)
 {
-	if (up_make(s, file, UP_LEARN_TOKENS, e) < 0 ||
-	    up_make(s, file, UP_SIGN_TOKENS, e) < 0)
+	if (up_run(s, file, UP_LEARN_TOKENS, e) < 0 ||
+	    up_run(s, file, UP_SIGN_TOKENS, e) < 0)
 		return -1;
 	if (!s->json)
 		(void)printf("tokens signed with the old key are still "
@@ -395,17 +395,17 @@ static int rotate(const struct settings *s, const char *file, struct err *e)
 	int rc;
 
 	if (s->drop_old_tokens)
-		return up_make(s, file, UP_DROP_OLD_TOKENS, e);
+		return up_run(s, file, UP_DROP_OLD_TOKENS, e);
 	if (strcmp(settings_services[s->service], SETTINGS_TOKENS) == 0)
 		return rotate_tokens(s, file, e);
 	if (strcmp(settings_services[s->service], SETTINGS_SECRETS) == 0)
-		return up_make(s, file, UP_LEARN_SECRETS, e) < 0 ? -1
-		       : up_make(s, file, UP_WRITE_SECRETS, e);
+		return up_run(s, file, UP_LEARN_SECRETS, e) < 0 ? -1
+		       : up_run(s, file, UP_WRITE_SECRETS, e);
 	if (s->drop_old_ca)
 		/* All hosts must trust the new CA first. */
-		return up_make(s, file, UP_PREPARE, e) < 0 ? -1
-		       : up_make(s, file, UP_DROP_OLD_CA, e);
-	rc = up_make(s, file, s->rotate_ca ? UP_NEW_CA : UP_ROTATE, e);
+		return up_run(s, file, UP_PREPARE, e) < 0 ? -1
+		       : up_run(s, file, UP_DROP_OLD_CA, e);
+	rc = up_run(s, file, s->rotate_ca ? UP_NEW_CA : UP_ROTATE, e);
 	if (rc == 0 && s->rotate_ca && !s->json)
 		print_next();
 	return rc;
@@ -443,7 +443,7 @@ static int check_options(const struct action *a, const struct settings *s,
 		wrong = "--service";
 	else if (!a->rotates && s->accept_new_hosts)
 		wrong = "--accept-new-hosts";
-	else if (!a->rotates && s->patience != 0)
+	else if (!a->rotates && s->timeout_factor != 0)
 		wrong = "--timeout-factor";
 	else if (!a->rotates &&
 	         (s->rotate_ca || s->drop_old_ca || s->drop_old_tokens))

@@ -137,7 +137,7 @@ static int check_encryption(const struct config *c, const struct state *s,
 	struct k8s_release k = K8S_RELEASE_INIT;
 	int rc;
 
-	if (n->errors > 0 || state_files_encryption(&s->files) != NULL ||
+	if (n->errors > 0 || state_custom_files_encryption(&s->files) != NULL ||
 	    config_find(c, "services.kube-api.extra_args."
 	                "encryption-provider-config") == NULL)
 		return 0;
@@ -239,7 +239,7 @@ static int check_hosts(const struct settings *s, const char *file,
 	char path[STATE_FILE_PATH];
 	int rc;
 
-	session.may_migrate = session.keeps_doubt = 1;
+	session.may_migrate = session.defer_warning = 1;
 	rc = state_file_read(file, &session.state, path, e);
 	if (rc == 0 || e->kind == ERR_MISSING)
 		rc = session_read(&session, file, e);

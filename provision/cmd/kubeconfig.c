@@ -35,7 +35,7 @@ static int make(const struct settings *s, const struct config *c,
 		(void)fprintf(stderr, "warning: for %u days, the " MASTERS " "
 		              "rights of '%s' cannot be revoked\n",
 		              (unsigned)s->days, s->user);
-	return kubeconfig_make(c, state, &p, out, e);
+	return kubeconfig_issue(c, state, &p, out, e);
 }
 
 /* A file created by shell redirection is often readable by other users. */

@@ -14,7 +14,7 @@
 #include "cluster/plan/redact.h"
 #include "cluster/plan/upgrade_path.h"
 #include "provision/cmd/plan_engine.h"
-#include "provision/cmd/plan_hosts.h"
+#include "provision/cmd/plan_inspect_files.h"
 #include "provision/conf/settings.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
@@ -316,7 +316,8 @@ static void find_version(struct plan *p, const char *file)
 	static const struct reporter reporter = { .json = 0 };
 	struct observed_container list[K8S_RELEASE_PARTS];
 	const struct observed runs = {
-		.list = list, .count = plan_hosts_parts(p->hosts, &p->c, list),
+		.list = list,
+		.count = plan_inspect_files_parts(p->hosts, &p->c, list),
 	};
 	char warning[K8S_RELEASE_UNTESTED];
 
@@ -516,7 +517,7 @@ int provision_cmd_plan(void *config, int argc, char **argv)
 	if (rc == 0)
 		rc = k8s_release_open(&p.k, &p.c, &e);
 	if (rc == 0 && p.s->running != NULL)
-		rc = plan_hosts_read(p.s->running, &p.c, &p.hosts, &e);
+		rc = plan_inspect_files_read(p.s->running, &p.c, &p.hosts, &e);
 	if (rc == 0)
 		rc = read_state(&p, file, &e);
 	if (rc == 0) {
@@ -531,7 +532,7 @@ int provision_cmd_plan(void *config, int argc, char **argv)
 		rc = plan_engine_print(p.s, file, &e);
 	else if (rc == 0)
 		rc = p.s->json ? print_json(&p, &e) : print_text(&p, &e);
-	plan_hosts_clear(p.hosts, &p.c);
+	plan_inspect_files_clear(p.hosts, &p.c);
 	state_clear(&p.state);
 	pki_changes_clear(&p.certs);
 	strvec_clear(&p.steps);

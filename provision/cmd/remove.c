@@ -94,7 +94,7 @@ static void save_last(struct removal *j)
 {
 	size_t taken = 0;
 
-	if (!quorum_lives(&j->session)) {
+	if (!quorum_has_leader(&j->session)) {
 		reporter_warn(&j->session.events, "etcd",
 		              "not available, so no final snapshot is taken; "
 		              "the etcd data is kept");

@@ -117,7 +117,7 @@ static void print_window(const struct status_collect *l)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
-	recovery_points_print(&l->moments, &text);
+	recovery_points_print(&l->windows, &text);
 	if (text.len > 0)
 		(void)printf("recovery window   %s\n", text.data);
 	buf_close(&text);
@@ -347,8 +347,8 @@ static void append_all(const struct status_collect *l,
 	jsonout_end(o);
 	append_snapshot(l, o);
 	jsonout_u64(o, "hostsWithUnknownSnapshots", l->snapshots.unknown);
-	recovery_points_print_json(&l->moments, "recoveryWindows", o);
-	recovery_points_print_json(&l->moments, "moments", o);
+	recovery_points_print_json(&l->windows, "recoveryWindows", o);
+	recovery_points_print_json(&l->windows, "moments", o);
 	if (nginx_conf_wanted(&l->session.c)) {
 		nginx_conf_address(&l->session.c, at);
 		jsonout_object(o, "loadBalancer");

@@ -117,7 +117,7 @@ static int collect_changes(struct status_collect *l, struct err *e)
 	for (size_t i = 0; i < l->session.fleet.count; i++)
 		if (l->hosts[i].daemon != NULL &&
 		    recovery_points_parse(
-			    &l->moments,
+			    &l->windows,
 			    json_member(l->hosts[i].daemon, "moments"), e) < 0)
 			return -1;
 	return 0;

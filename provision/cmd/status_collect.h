@@ -41,7 +41,7 @@ struct status_collect {
 	struct snapshots snapshots;
 	const struct snapshots_one *newest;     /* verified; or NULL */
 	size_t has_newest;              /* hosts with an equally new snapshot */
-	struct recovery_points_spans moments;  /* merged from all hosts */
+	struct recovery_points_spans windows;  /* merged from all hosts */
 	/* The certificate that expires first, and how many `up` would
 	 * reissue. */
 	char first_cert[STATE_NAME];

@@ -413,8 +413,8 @@ int up_report(const struct rollout *r, struct err *e)
 
 /* ---- the command ---- */
 
-int up_make(const struct settings *s, const char *file, enum up_certs certs,
-            struct err *e)
+int up_run(const struct settings *s, const char *file, enum up_certs certs,
+           struct err *e)
 {
 	struct up u = {
 		.s = s, .certs = certs, .lock = LOCK_INIT,
@@ -473,8 +473,8 @@ int provision_cmd_up(void *config, int argc, char **argv)
 {
 	struct err e = ERR_INIT;
 
-	return up_make(config, provision_cluster_file(argc, argv), UP_KEEP,
-	               &e) == 0
-	               ? 0
-	               : provision_fail(&e);
+	return up_run(config, provision_cluster_file(argc, argv), UP_KEEP,
+	              &e) == 0
+	              ? 0
+	              : provision_fail(&e);
 }

@@ -23,8 +23,8 @@ enum up_certs {
 };
 
 /* Apply the change `certs` to the state, then run `up`. */
-int up_make(const struct settings *s, const char *file, enum up_certs certs,
-            struct err *e) MUST_USE;
+int up_run(const struct settings *s, const char *file, enum up_certs certs,
+           struct err *e) MUST_USE;
 /* Print the result of `up`. Fails if a host was unreachable, because that host
  * lacks the changes. */
 int up_report(const struct rollout *r, struct err *e) MUST_USE;

@@ -20,7 +20,7 @@ struct settings {
 	char *user, *group;             /* for kubeconfig */
 	char *kubeconfig, *ssh_user;    /* for adopt */
 	uint64_t days;
-	uint64_t patience;              /* --timeout-factor */
+	uint64_t timeout_factor;        /* --timeout-factor */
 	uint64_t listen, weight, max_fails;
 	int64_t fail_timeout_ms, connect_timeout_ms, timeout_ms;
 };

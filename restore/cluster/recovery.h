@@ -77,7 +77,7 @@ struct recovery {
 	struct recovery_host *of;       /* indexed by host number */
 	/* The snapshot. */
 	const char *identity;           /* age identity file, or NULL */
-	struct pitr moment;             /* the recovery target */
+	struct pitr target;             /* the recovery target */
 	char at[TIME_PARSE_TEXT];       /* see pitr_fix_time() */
 	_Bool explicit_target;          /* refuse a plain "latest" while etcd
 	                                 * has quorum */

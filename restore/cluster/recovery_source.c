@@ -89,7 +89,7 @@ static int download(struct recovery *r, const struct snapshots *all,
 
 static int open_file(struct recovery *r, const char *name, struct err *e)
 {
-	struct pitr m = r->moment;
+	struct pitr m = r->target;
 
 	m.whole = 1;
 	m.stop = r->session.fleet.options.stop;
@@ -107,7 +107,7 @@ static int open_file(struct recovery *r, const char *name, struct err *e)
 static int replay(struct recovery *r, const struct snapshots *all,
                   const struct recovery_sources_one *source, struct err *e)
 {
-	struct pitr m = r->moment;
+	struct pitr m = r->target;
 	struct store *fetched = NULL;
 	int fd, rc = 0;
 
@@ -187,7 +187,7 @@ static int fetch_target(struct recovery *r, const struct snapshots *all,
 	const struct snapshots_one *newest = NULL;
 	struct recovery_sources sources = RECOVERY_SOURCES_INIT;
 	struct recovery_points_request w;
-	int rc = pitr_request(&r->moment, &w, e);
+	int rc = pitr_request(&r->target, &w, e);
 
 	/* The newest snapshot may be ahead of every change log. */
 	if (rc == 0 && base == NULL && recovery_points_wants_newest(&w))
@@ -253,7 +253,7 @@ static int fetch_newer(struct recovery *r, const struct snapshots *all,
 				.cluster_id = from->cluster_id,
 				.timeline = from->name},
 			NULL, e);
-	if (from != NULL && sources.abandoned && r->moment.timeline == NULL)
+	if (from != NULL && sources.abandoned && r->target.timeline == NULL)
 		reporter_warn(
 			&r->session.events, from->name,
 			"etcd has left this "
@@ -263,7 +263,7 @@ static int fetch_newer(struct recovery *r, const struct snapshots *all,
 		reporter_warn(&r->session.events, "change logs", "%s", e->text);
 	/* A surviving member has the data of the current timeline only. */
 	if ((rc == 0 || e->kind != ERR_STOPPED) &&
-	    r->command != RECOVERY_DRILL && r->moment.timeline == NULL)
+	    r->command != RECOVERY_DRILL && r->target.timeline == NULL)
 		member = find_newer_member(r, from, rc == 0 && sources.count > 0
 		                           ? sources.list[0].revision : 0);
 	r->own_data = member != NULL;
@@ -300,8 +300,8 @@ static int refuse_latest(const struct snapshots_one *newest, struct err *e)
 static int open_target(struct recovery *r, const char *name, struct err *e)
 {
 	if (r->explicit_target && r->task == RECOVERY_NEW &&
-	    pitr_is_latest(name) && !pitr_is_asked(&r->moment) &&
-	    r->moment.timeline == NULL && quorum_lives(&r->session))
+	    pitr_is_latest(name) && !pitr_is_asked(&r->target) &&
+	    r->target.timeline == NULL && quorum_has_leader(&r->session))
 		return refuse_latest(NULL, e);
 	return open_file(r, name, e);
 }
@@ -310,12 +310,12 @@ static int fetch_from(struct recovery *r, struct snapshots *all,
                       const char *name, struct err *e)
 {
 	_Bool latest = strcmp(name, CATALOG_LATEST) == 0;
-	const char *timeline = r->moment.timeline;
+	const char *timeline = r->target.timeline;
 	const struct snapshots_one *from = NULL;
 	struct err none = ERR_INIT;
 	int rc = 1;
 
-	if (!latest && timeline != NULL && !pitr_is_asked(&r->moment))
+	if (!latest && timeline != NULL && !pitr_is_asked(&r->target))
 		return pitr_refuse_timeline(name, e);
 	/* ERR_REFUSED means that the store holds several clusters. That is no
 	 * error if a timeline was given, because it selects one of them. */
@@ -327,7 +327,7 @@ static int fetch_from(struct recovery *r, struct snapshots *all,
 		       : err_hint(e, "add --at latest to replay the change log "
 		                  "onto the snapshot that you name");
 	}
-	if (pitr_is_asked(&r->moment))
+	if (pitr_is_asked(&r->target))
 		return fetch_target(r, all, latest ? NULL : from, e);
 	if (latest && r->command != RECOVERY_DRILL &&
 	    (from != NULL || timeline != NULL) &&
@@ -337,7 +337,7 @@ static int fetch_from(struct recovery *r, struct snapshots *all,
 	 * timeline was named. A cluster with quorum already has the newest
 	 * state, so the user must want an earlier one. */
 	if (latest && r->command != RECOVERY_DRILL &&
-	    (timeline != NULL || !quorum_lives(&r->session)))
+	    (timeline != NULL || !quorum_has_leader(&r->session)))
 		rc = fetch_newer(r, all, from, e);
 	else if (latest && r->explicit_target && from != NULL)
 		return refuse_latest(from, e);
@@ -353,7 +353,7 @@ int recovery_source_fetch(struct recovery *r, const char *name, struct err *e)
 	struct snapshots all = { .bad = &r->bad };
 	int rc;
 
-	if (pitr_fix_time(&r->moment, r->at, e) < 0)
+	if (pitr_fix_time(&r->target, r->at, e) < 0)
 		return -1;
 	if ((!r->hosts_only && access(name, F_OK) == 0) ||
 	    strchr(name, '/') != NULL || locator_is_elsewhere(name))
@@ -417,7 +417,7 @@ static _Bool is_same(const struct state *a, const struct state *b,
 static int hint_at_keys(const struct recovery *r, struct err *e)
 {
 	const struct state_file *f =
-		state_files_encryption(&r->session.state.files);
+		state_custom_files_encryption(&r->session.state.files);
 
 	if (f == NULL || r->command == RECOVERY_REBUILD)
 		return err_hint(e,

@@ -119,8 +119,8 @@ static int resume(struct recovery *r, const char *snapshot, struct err *e)
 	char id[sizeof(r->id)];
 
 	(void)snprintf(id, sizeof(id), "%s", r->id);
-	if ((strcmp(snapshot, "latest") != 0 || pitr_is_asked(&r->moment) ||
-	     r->moment.timeline != NULL) &&
+	if ((strcmp(snapshot, "latest") != 0 || pitr_is_asked(&r->target) ||
+	     r->target.timeline != NULL) &&
 	    recovery_source(r, snapshot, e) < 0)
 		return -1;
 	wanted = strstr(r->id, "-r");
@@ -309,11 +309,11 @@ static int run(const struct settings *s, enum recovery_command command)
 	r.session.dry_run = s->dry_run;
 	r.rollout.session = &r.session;
 	r.identity = s->identity;
-	r.moment = settings_pitr(s);
+	r.target = settings_pitr(s);
 	r.other_cluster = s->other_cluster;
 	r.explicit_target = s->explicit_target;
 	r.command = command;
-	if (s->snapshot == NULL && !s->abort && !pitr_is_asked(&r.moment) &&
+	if (s->snapshot == NULL && !s->abort && !pitr_is_asked(&r.target) &&
 	    s->timeline == NULL)
 		rc = err_set(&e, ERR_USAGE, "no snapshot given: specify a "
 		             "file, the name of a snapshot %s, or 'latest'",
@@ -321,7 +321,7 @@ static int run(const struct settings *s, enum recovery_command command)
 		             ? "in the S3 bucket of cluster.yml"
 		             : "on the hosts");
 	if (rc == 0)
-		rc = pitr_fix_time(&r.moment, r.at, &e);
+		rc = pitr_fix_time(&r.target, r.at, &e);
 	if (rc == 0)
 		rc = state_file_lock(s->cluster_yml, &lock, &e);
 	if (rc == 0)

@@ -89,7 +89,7 @@ static int read_settings(const struct settings *s, const char *file,
 	*o = (struct data_dir_options){
 		.file = file,
 		.identity = s->identity,
-		.moment = settings_pitr(s),
+		.target = settings_pitr(s),
 		.notice = print_notice,
 		.data_dir = s->data_dir,
 		.wal_dir = s->wal_dir,

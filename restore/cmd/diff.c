@@ -158,7 +158,7 @@ static int open_both(struct diff *j, char **files, struct err *e)
 	for (int i = 0; i < 2; i++) {
 		j->d[i].in.identity = j->s->identity;
 		if (i == 0)
-			j->d[i].in.moment = settings_pitr(j->s);
+			j->d[i].in.target = settings_pitr(j->s);
 		if (database_open(&j->d[i], files[i], &o, print_notice,
 		                  e) < 0 ||
 		    database_check(&j->d[i], e) < 0)

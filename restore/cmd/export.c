@@ -123,7 +123,7 @@ static int run(struct export *x, char **argv, struct err *e)
 	const struct settings *s = x->s;
 	const struct snapshot_export_options o = {
 		.file = argv[0], .output = argv[1], .identity = s->identity,
-		.moment = settings_pitr(s), .notice = print_notice,
+		.target = settings_pitr(s), .notice = print_notice,
 		.bump_revision = s->bump_revision, .compact = s->compact,
 		.clear_alarms = s->clear_alarms,
 		.skip_hash_check = s->skip_hash_check,

@@ -77,7 +77,7 @@ static int print_object(struct query *j, const struct record *r, struct err *e)
 
 	if (rc == 0 && j->s->output == SETTINGS_JSON) {
 		rc = print_json(one.json, e);
-		object_export_tell(&j->out, &one, NULL);
+		object_export_report_unknown(&j->out, &one, NULL);
 	} else if (rc == 0) {
 		rc = object_export_print(&j->out, &one, is_server_field, e);
 	}
@@ -143,7 +143,7 @@ int restore_cmd_get(void *config, int argc, char **argv)
 	if (s->output != SETTINGS_YAML || s->for_version != NULL)
 		o.prefix = j.pick.prefix;
 	j.d.in.identity = s->identity;
-	j.d.in.moment = settings_pitr(s);
+	j.d.in.target = settings_pitr(s);
 	if (rc == 0)
 		rc = object_export_open(&j.out, &(struct object_export_options){
 			.secrets = s->show_secrets, .version = s->for_version,

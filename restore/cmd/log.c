@@ -154,7 +154,7 @@ static _Bool is_after_range(const struct query *j,
 static int list_file(struct query *j, int fd, struct err *e)
 {
 	struct changelog_reader_item it = { .type = CHANGELOG_FORMAT_ROW };
-	struct changes_in *c = NULL;
+	struct changelog_reader *c = NULL;
 	int rc = changelog_reader_new(&c, fd, &j->own, e);
 
 	while (rc == 0 && (rc = changelog_reader_next(c, &it, e)) == 0 &&

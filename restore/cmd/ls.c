@@ -176,7 +176,7 @@ int restore_cmd_ls(void *config, int argc, char **argv)
 
 	o.prefix = j.pick.prefix;
 	j.d.in.identity = s->identity;
-	j.d.in.moment = settings_pitr(s);
+	j.d.in.target = settings_pitr(s);
 	if (rc == 0)
 		rc = open_snapshot(&j, argv[0], &o, &e);
 	if (rc == 0 && !s->json)

@@ -343,7 +343,7 @@ int restore_cmd_status(void *config, int argc, char **argv)
 
 	(void)argc;
 	j.d.in.identity = j.s->identity;
-	j.d.in.moment = settings_pitr(j.s);
+	j.d.in.target = settings_pitr(j.s);
 	j.d.in.reports_losses = 1;
 	rc = kube_minor_wanted(j.s->for_version, &j.minor, &e);
 	if (rc == 0)

@@ -457,7 +457,7 @@ int restore_cmd_undelete(void *config, int argc, char **argv)
 	j.m.compared = is_clearly_b(argc, argv);
 	j.m.reader = j.m.now.reader = &j.out;
 	j.m.d.in.identity = j.m.now.d.in.identity = j.s->identity;
-	j.m.d.in.moment = settings_pitr(j.s);
+	j.m.d.in.target = settings_pitr(j.s);
 	j.m.now.all_kinds = j.s->all_kinds;
 	rc = parse_selector(&j, argc, argv, &e);
 	if (rc == 0)

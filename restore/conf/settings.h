@@ -36,7 +36,7 @@ struct settings {
 	char *identity;
 	struct s3_flags store;
 	struct etcd_flags etcd;
-	uint64_t patience;              /* --timeout-factor */
+	uint64_t timeout_factor;        /* --timeout-factor */
 	char *start;                    /* shell command */
 };
 

@@ -158,7 +158,7 @@ static void print_summary(const struct member_list *l)
 		(void)printf("they do not all follow one leader; if this lasts "
 		             "longer than an election, check the network "
 		             "between the peer URLs\n");
-	else if (l->majority)
+	else if (l->has_quorum)
 		print_replace_hint(l);
 	else
 		(void)printf("quorum is lost, so etcd rejects writes; see %s\n",
@@ -199,8 +199,8 @@ static int print_json(const struct member_list *l, struct err *e)
 
 	jsonout_object(&o, NULL);
 	jsonout_hex(&o, "clusterId", all->cluster_id);
-	jsonout_bool(&o, "quorum", l->majority);
-	jsonout_bool(&o, "majority", l->majority);
+	jsonout_bool(&o, "quorum", l->has_quorum);
+	jsonout_bool(&o, "majority", l->has_quorum);
 	jsonout_bool(&o, "splitBrain", l->split->clusters > 1);
 	split_brain_json(l->split, &o);
 	jsonout_list(&o, "members");

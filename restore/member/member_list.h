@@ -17,7 +17,7 @@ struct member_list {
 	const struct etcd_cluster *all;
 	const struct member_list_seen *seen;    /* one for each member */
 	const struct split_brain *split;
-	_Bool majority;                 /* a quorum of members follows a
+	_Bool has_quorum;               /* a quorum of members follows a
 	                                 * leader */
 };
 

@@ -101,7 +101,7 @@ static int ask_endpoints(struct members *j, struct etcd_discovery *r,
 				*e = of[k].err;
 			continue;
 		}
-		r->answered_by[k] = of[k].status.member_id;
+		r->member_at[k] = of[k].status.member_id;
 		r->endpoint = k;
 		rc = 0;
 	}
@@ -128,9 +128,9 @@ static void note_unreachable(struct members *j,
 		return;
 	s = &j->seen[m->is - j->all.members];
 	(void)strcpy(s->why, m->why);
-	if (m->stranger.member_id != 0) {
+	if (m->unknown_server.member_id != 0) {
 		(void)strcpy(s->url, m->stranger_url);
-		split_brain_add(j->split, s->url, &m->stranger);
+		split_brain_add(j->split, s->url, &m->unknown_server);
 	}
 }
 
@@ -302,13 +302,13 @@ static int run(const struct members *j, const struct strvec *flags,
 		rc = err_sys(e, "cannot set FLAGS");
 	if (rc == 0)
 		rc = proc_start(&p, argv, e);
-	while (rc == 0 && !proc_ended(&p)) {
+	while (rc == 0 && !proc_exited(&p)) {
 		clock_pause(PAUSE_MS);
 		if (is_stopped(j))
 			rc = err_set(e, ERR_STOPPED, "stopped by a signal");
 	}
 	if (rc == 0 && p.status != 0) {
-		proc_said(&p, &output);
+		proc_output(&p, &output);
 		rc = err_set(e, ERR_SYS, "the --start command failed: %s",
 		             output.data == NULL ? "no output" : output.data);
 	}
@@ -468,7 +468,7 @@ static int list_members(struct members *j, struct err *e)
 	if (compare_data(j, e) < 0)
 		return -1;
 	l.seen = j->seen;
-	l.majority = j->healthy > j->voters / 2;
+	l.has_quorum = j->healthy > j->voters / 2;
 	return member_list_print(&l, j->s->json, e);
 }
 

@@ -87,7 +87,7 @@ static int search_file(struct search *s, struct changelog_index *l, size_t i,
                        struct err *e)
 {
 	struct changelog_reader_item it;
-	struct changes_in *in = NULL;
+	struct changelog_reader *in = NULL;
 	int fd, rc;
 
 	if (l->files[i].head.after >= s->d->view.revision)
@@ -131,14 +131,14 @@ static int search_store(struct search *s, struct store *store, const char *file,
 	const struct catalog_entry *en;
 	int rc = -1;
 
-	if (pitr_request(&s->d->in.moment, &request, e) < 0 ||
+	if (pitr_request(&s->d->in.target, &request, e) < 0 ||
 	    catalog_read(&all, store, e) < 0 ||
 	    recovery_points_read(&points, store, &all, e) < 0)
 		goto out;
 	points.changes.own = keys;
 	/* Without a target, the data is on the timeline of its snapshot. */
 	en = catalog_find(&all, file);
-	if (request.timeline == NULL && !pitr_is_asked(&s->d->in.moment) &&
+	if (request.timeline == NULL && !pitr_is_asked(&s->d->in.target) &&
 	    en != NULL && en->cluster_id != 0)
 		request.timeline = en->name;
 	if (recovery_points_find(&points, &request, &path, e) == 0)
@@ -189,9 +189,9 @@ static int check_revision(struct search *s, struct err *e)
 	int rc = -1;
 
 	d.in.identity = s->d->in.identity;
-	d.in.moment = s->d->in.moment;
-	d.in.moment.at = NULL;
-	d.in.moment.revision = o.revision;
+	d.in.target = s->d->in.target;
+	d.in.target.at = NULL;
+	d.in.target.revision = o.revision;
 	if (database_open(&d, s->d->in.path, &o, ignore_notice, e) < 0)
 		goto out;
 	at = keyspace_find(&d.view, s->key, strlen(s->key));
@@ -225,7 +225,7 @@ _Bool deleted_namespace_explain(struct database *d,
 		(void)err_set(e, ERR_MISSING, "namespace '%.100s' was deleted "
 		              "at revision %" PRIu64 "; retry with --revision %"
 		              PRIu64 "%s", name, s.deleted, s.deleted - 1,
-		              d->in.moment.at != NULL ? " instead of --at"
+		              d->in.target.at != NULL ? " instead of --at"
 		                                      : "");
 		return 1;
 	}

@@ -100,8 +100,10 @@ static void title_of(const struct record *r, const struct resource_key *n,
 	(void)escape_name(title, shown);
 }
 
-void object_export_tell(struct object_export *d, const struct document *one,
-                        _Bool (*skip)(const char *owner, const char *key))
+void object_export_report_unknown(struct object_export *d,
+                                  const struct document *one,
+                                  _Bool (*skip)(const char *owner,
+                                                const char *key))
 {
 	char title[ESCAPE_MAX], line[512], shown[ESCAPE_MAX];
 	_Bool first = 1;
@@ -155,7 +157,7 @@ int object_export_print(struct object_export *d, const struct document *one,
 	if (rc == 0) {
 		(void)printf("%s%s", d->count++ > 0 ? "---\n" : "", yaml.data);
 		d->old += api_convert_is_old(one->json, d->minor);
-		object_export_tell(d, one, skip);
+		object_export_report_unknown(d, one, skip);
 	}
 	file_wipe(&yaml);
 	return rc;

@@ -67,8 +67,10 @@ int object_export_print(struct object_export *d, const struct document *one,
                         _Bool (*skip)(const char *owner, const char *key),
                         struct err *e) MUST_USE;
 /* Only report the unknown fields. */
-void object_export_tell(struct object_export *d, const struct document *one,
-                        _Bool (*skip)(const char *owner, const char *key));
+void object_export_report_unknown(struct object_export *d,
+                                  const struct document *one,
+                                  _Bool (*skip)(const char *owner,
+                                                const char *key));
 /* Report on standard error that an object cannot be printed, so that the caller
  * can continue with the others. */
 void object_export_fail(struct object_export *d, const struct record *r,

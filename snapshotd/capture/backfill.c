@@ -213,7 +213,8 @@ int backfill_check(struct backfill *b, uint64_t after, uint64_t until,
 	return 0;
 }
 
-int backfill_leases(struct backfill *b, struct changes_out *out, struct err *e)
+int backfill_leases(struct backfill *b, struct changelog_writer *out,
+                    struct err *e)
 {
 	struct mem_bucket all = MEM_BUCKET_INIT;
 	struct record_lease l;

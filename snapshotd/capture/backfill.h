@@ -44,7 +44,7 @@ int backfill_rows(struct backfill *b, uint64_t from, uint64_t until,
                                 struct err *e),
                   void *arg, struct err *e) MUST_USE;
 /* Write the TTL of every lease in the snapshot to the change log. */
-int backfill_leases(struct backfill *b, struct changes_out *out,
+int backfill_leases(struct backfill *b, struct changelog_writer *out,
                     struct err *e) MUST_USE;
 
 #endif

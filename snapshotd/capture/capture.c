@@ -39,7 +39,7 @@ _Bool capture_is_own(const char *node, const char *name)
 	char stem[NAME_MAX_LEN + 1];
 	struct name own, n;
 
-	if (!name_parse_changes(name, &n))
+	if (!name_parse_changelog(name, &n))
 		return 0;
 	name_make(stem, 0, node, 0);
 	return name_parse(stem, &own) && strcmp(n.node, own.node) == 0;

@@ -79,7 +79,7 @@ static int find_later(const struct capture *f,
 	if (dir_iter_open(&all, f->dir, e) < 0)
 		return -1;
 	while ((name = dir_iter_next(&all)) != NULL)
-		if (name_parse_changes(name, &n) && n.revision > last->last &&
+		if (name_parse_changelog(name, &n) && n.revision > last->last &&
 		    measure(f, name, &x, &other) == 0 &&
 		    x.head.chain == last->head.chain)
 			*last = x;

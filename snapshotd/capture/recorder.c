@@ -19,7 +19,7 @@ enum {
 static int begin_file(struct recorder *r, uint64_t after, struct err *e)
 {
 	struct capture_state *state = r->task->state;
-	struct changes_out *next;
+	struct changelog_writer *next;
 
 	state->file = 0;
 	if (changelog_writer_new(&next, &r->o, after,

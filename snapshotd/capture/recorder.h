@@ -28,7 +28,7 @@ struct recorder {
 	struct changelog_writer_options o;  /* of the next file */
 	struct recorder_checkpoint checkpoint;
 	struct lease_cache leases;
-	struct changes_out *out;
+	struct changelog_writer *out;
 	/* Monotonic times at which the file and its last section were
 	 * written. */
 	int64_t file_ms, section_ms;

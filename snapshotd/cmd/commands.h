@@ -10,7 +10,7 @@ int snapshotd_cmd_install(void *config, int argc, char **argv);
 int snapshotd_cmd_uninstall(void *config, int argc, char **argv);
 
 int snapshotd_cmd_save(void *config, int argc, char **argv);
-int snapshotd_cmd_prove(void *config, int argc, char **argv);
+int snapshotd_cmd_compare(void *config, int argc, char **argv);
 int snapshotd_cmd_drill(void *config, int argc, char **argv);
 
 int snapshotd_cmd_status(void *config, int argc, char **argv);

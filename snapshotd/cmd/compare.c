@@ -29,7 +29,7 @@ static int check_result(const struct consistency_wait_result *r, struct err *e)
 	return 0;
 }
 
-int snapshotd_cmd_prove(void *config, int argc, char **argv)
+int snapshotd_cmd_compare(void *config, int argc, char **argv)
 {
 	struct settings *s = config;
 	int64_t wait_ms = s->wait_compare_ms > 0 ? s->wait_compare_ms

@@ -57,7 +57,7 @@ int settings_schedule(const struct settings *s, struct schedule *out,
 {
 	int64_t every_s = s->interval_hours != 0
 	                  ? (int64_t)s->interval_hours * 3600
-	                  : s->creation_ms / 1000;
+	                  : s->interval_ms / 1000;
 	char node[256];
 
 	*out = (struct schedule)SCHEDULE_INIT;

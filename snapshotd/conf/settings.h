@@ -51,7 +51,7 @@ struct settings {
 	_Bool full_compare;
 	char *full_compare_at;          /* cron, or "off" */
 	/* schedule */
-	int64_t creation_ms;
+	int64_t interval_ms;
 	uint64_t interval_hours;        /* as in RKE; 0 if not set */
 	char *cron, *timezone;
 	int64_t jitter_ms;

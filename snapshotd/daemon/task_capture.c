@@ -42,7 +42,7 @@ static void finish(struct task *t, union task_result *r)
 static void refresh(struct task *t)
 {
 	const struct capture_state *state = &t->daemon->shared->capture;
-	struct metrics_changes *m = &t->daemon->metrics.changes;
+	struct metrics_changelog *m = &t->daemon->metrics.changes;
 
 	m->on = t->daemon->settings->changes_ms != 0;
 	m->off = m->on ? NULL : "disabled";
@@ -53,7 +53,7 @@ static void refresh(struct task *t)
 		task_note_progress(t, state->safe_ms);
 	(void)memcpy(m->why, t->error, sizeof(m->why));
 	/* The recovery window has grown since the directory was read. */
-	if (m->on && m->spans.goes_on && state->revision != 0) {
+	if (m->on && m->spans.is_current && state->revision != 0) {
 		int64_t *until_ms = &m->spans.list[m->spans.count - 1].until_ms;
 		int64_t safe_ms = clock_wall_ns() / CLOCK_MS - m->at_risk_ms;
 

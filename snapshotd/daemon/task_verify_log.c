@@ -87,7 +87,7 @@ static void finish(struct task *t, union task_result *r)
 {
 	const struct changelog_verify *check = &r->verify_log.check;
 	struct daemon *d = t->daemon;
-	struct metrics_changes *m = &d->metrics.changes;
+	struct metrics_changelog *m = &d->metrics.changes;
 
 	if (!r->any.ok) {
 		task_log_error(t, LOG_WARN_LINE, "changes-not-proven",

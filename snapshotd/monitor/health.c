@@ -98,7 +98,7 @@ static void check_destinations(const struct metrics *m, struct health *h)
 	}
 }
 
-_Bool health_log_is_late(const struct metrics_changes *c)
+_Bool health_log_is_late(const struct metrics_changelog *c)
 {
 	return c->on && c->at_risk_ms >= CHANGES_MS;
 }
@@ -113,7 +113,7 @@ _Bool health_copy_is_late(const struct metrics *m,
 
 static void check_changes(const struct metrics *m, struct health *h)
 {
-	const struct metrics_changes *c = &m->changes;
+	const struct metrics_changelog *c = &m->changes;
 	char t[UNITS_TEXT];
 
 	if (!h->ok || !health_log_is_late(c))

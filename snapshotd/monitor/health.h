@@ -22,7 +22,7 @@ struct health {
 void health_evaluate(const struct metrics *m, struct health *out);
 /* Check whether the change log lags too far behind etcd, locally or in one
  * destination. */
-_Bool health_log_is_late(const struct metrics_changes *c);
+_Bool health_log_is_late(const struct metrics_changelog *c);
 _Bool health_copy_is_late(const struct metrics *m,
                           const struct metrics_shipped *c);
 /* Append a line of text or a JSON object; return the status, 200 or 503. */

@@ -252,7 +252,7 @@ static void print_dir(const struct metrics *m, struct buf *b)
 
 static void print_changes(const struct metrics *m, struct buf *b)
 {
-	const struct metrics_changes *c = &m->changes;
+	const struct metrics_changelog *c = &m->changes;
 	const struct recovery_points_span *spans = c->spans.list;
 	struct sample at_risk[DESTINATIONS_MAX];
 	size_t n = 0;

@@ -64,7 +64,7 @@ struct metrics_ping {
 };
 
 /* The local change log (capture.h). */
-struct metrics_changes {
+struct metrics_changelog {
 	_Bool on;
 	const char *off;        /* why it is disabled; NULL if not known */
 	int64_t at_risk_ms;     /* how far it may lag behind etcd */
@@ -123,7 +123,7 @@ struct metrics {
 	size_t destination_count;
 	struct metrics_drill drill;
 	struct metrics_ping ping;
-	struct metrics_changes changes;
+	struct metrics_changelog changes;
 	struct metrics_snapshot snapshots[METRICS_SNAPSHOTS]; /* oldest first */
 	size_t snapshot_count;
 };

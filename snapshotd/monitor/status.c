@@ -185,7 +185,7 @@ static void print_uploads(const struct metrics *m, const struct lines *l)
 
 static void print_changes(const struct metrics *m, const struct lines *l)
 {
-	const struct metrics_changes *c = &m->changes;
+	const struct metrics_changelog *c = &m->changes;
 	char ago[UNITS_TEXT], extent[UNITS_TEXT + 80], gaps[60] = "";
 
 	if (c->off != NULL)

@@ -61,7 +61,7 @@ static _Bool is_old(const struct changelog_retention *o,
 {
 	struct name n;
 
-	if (!name_parse_changes(en->name, &n) || en->mtime >= end)
+	if (!name_parse_changelog(en->name, &n) || en->mtime >= end)
 		return 0;
 	return o->local == NULL ||
 	       (n.time + CHANGELOG_RETENTION_FILE_S + WRITTEN_S < end &&

@@ -87,7 +87,7 @@ static int report_output(const struct proc *p, const char *what, struct err *e)
 	struct buf output = BUF_INIT(BUF_MAX_LINE);
 	const char *last, *hint = NULL;
 
-	proc_said(p, &output);
+	proc_output(p, &output);
 	last = cut_line(&output);
 	if (last != NULL && strncmp(last, HINT, strlen(HINT)) == 0) {
 		hint = last + strlen(HINT);
@@ -108,7 +108,7 @@ static int read_built(struct drill *w, struct err *e)
 	const char *at;
 	int rc;
 
-	proc_said(&w->proc, &output);
+	proc_output(&w->proc, &output);
 	/* Warnings may precede the JSON. */
 	at = output.data == NULL ? NULL : strchr(output.data, '{');
 	rc = json_parse(&j, at == NULL ? "" : at, at == NULL ? 0 : strlen(at),
@@ -149,7 +149,7 @@ static int build(struct drill *w, struct err *e)
 
 	if (proc_start_self(&w->proc, argv, e) < 0)
 		return -1;
-	while (!proc_ended(&w->proc)) {
+	while (!proc_exited(&w->proc)) {
 		if (settings_stop != 0)
 			return err_set(e, ERR_STOPPED, "stopped by a signal");
 		if (wait_left(&deadline) == 0)
@@ -172,7 +172,7 @@ static int report_exit(struct drill *w, struct err *e)
 	           : WEXITSTATUS(status);
 	struct buf log = BUF_INIT(BUF_MAX_TEXT);
 
-	proc_said(&w->proc, &log);
+	proc_output(&w->proc, &log);
 	w->bad_data = etcd_exit_blames_data(code, log.data == NULL ? ""
 	                                    : log.data);
 	buf_close(&log);
@@ -197,7 +197,7 @@ static int wait_for_etcd(struct drill *w, struct err *e)
 	while (c != NULL &&
 	       (rc = etcd_digest_read(c, w->expected.revision, 0, &w->actual,
 	                              e)) < 0 && settings_stop == 0) {
-		if (proc_ended(&w->proc)) {
+		if (proc_exited(&w->proc)) {
 			rc = report_exit(w, e);
 			break;
 		}

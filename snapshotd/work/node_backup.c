@@ -45,7 +45,7 @@ static int add_entry(struct memtar *out, const char *name, unsigned type,
 /* Add the file's directory too, if it is what keeps other users out.  `dir` is
  * that of the previous file. */
 static int add_file(struct memtar *out, const struct state_file *f,
-                    const struct buf *text, char dir[STATE_FILES_PATH],
+                    const struct buf *text, char dir[STATE_CUSTOM_FILES_PATH],
                     struct err *e)
 {
 	size_t len = (size_t)(strrchr(f->path, '/') - f->path) + 1;
@@ -63,13 +63,13 @@ static int add_file(struct memtar *out, const struct state_file *f,
 static int add_all(const char *root, const struct node_files_scan *found,
                    struct memtar *out, struct manifest *m, struct err *e)
 {
-	char dir[STATE_FILES_PATH] = "";
+	char dir[STATE_CUSTOM_FILES_PATH] = "";
 	size_t problems = 0;
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < found->count; i++) {
 		const struct node_files_scan_item *item = &found->list[i];
-		struct buf text = BUF_INIT(STATE_FILES_BYTES);
+		struct buf text = BUF_INIT(STATE_CUSTOM_FILES_BYTES);
 		const char *problem = item->problem;
 		struct err why = ERR_INIT;
 		char path[PATH_MAX];

@@ -26,7 +26,7 @@ static int run(const char *const *argv, struct buf *out, struct err *e)
 	if (rc == 0)
 		rc = proc_wait(&p, argv[0], WAIT_PROGRAM, e);
 	if (rc == 0)
-		proc_said(&p, out);
+		proc_output(&p, out);
 	buf_puts(out, "");
 	if (rc == 0 && p.status != 0)
 		rc = err_set(e, ERR_REMOTE, "'%s %s' failed: %.*s", argv[0],

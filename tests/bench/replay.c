@@ -56,7 +56,7 @@ static int make_base(struct tempfile *t, struct err *e)
 }
 
 /* An object changes a little from one version to the next. */
-static int write_one(struct changes_out *c, uint64_t i, char *value,
+static int write_one(struct changelog_writer *c, uint64_t i, char *value,
                      struct buf *b, struct err *e)
 {
 	const struct revision r = { .main = 2 + i };
@@ -85,7 +85,7 @@ static int write_all(const char *dir, uint64_t n, int *out_fd, struct err *e)
 		.dir = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC),
 		.node = "bench",
 	};
-	struct changes_out *c = NULL;
+	struct changelog_writer *c = NULL;
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
 	char value[VALUE + 24];
 	int rc;

@@ -16,7 +16,7 @@ static volatile sig_atomic_t stop;
 
 struct follow {
 	struct changelog_writer_options o;
-	struct changes_out *out;
+	struct changelog_writer *out;
 	struct etcd_client *asks;       /* for leases */
 	uint64_t from, until;
 	int64_t leases[64];             /* already recorded */

@@ -15,7 +15,7 @@
 enum { SECTIONS = 3 };
 
 /* Write section `n`, with up to `retries` retries. */
-static int section(struct changes_out *c, unsigned n, unsigned retries,
+static int section(struct changelog_writer *c, unsigned n, unsigned retries,
                    struct err *e)
 {
 	struct revision r = { .main = 10 + n };
@@ -33,7 +33,7 @@ static int section(struct changes_out *c, unsigned n, unsigned retries,
 static int follow(const char *dir, unsigned retries, struct err *e)
 {
 	struct changelog_writer_options o = { .node = "a", .chain = 1 };
-	struct changes_out *c = NULL;
+	struct changelog_writer *c = NULL;
 	int rc = -1;
 
 	o.dir = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -63,7 +63,7 @@ static int with_retries(const char *dir, struct err *e)
 static uint64_t last_revision(int dir, const char *name)
 {
 	struct changelog_reader_item it = { .type = 0 };
-	struct changes_in *c = NULL;
+	struct changelog_reader *c = NULL;
 	struct err e = ERR_INIT;
 	uint64_t rev = 0;
 	int fd = openat(dir, name, O_RDONLY | O_CLOEXEC);

@@ -47,7 +47,7 @@ static int apply(const char *dir, struct err *e)
 		return -1;
 	if (s.phase == DIR_SWAP_BEGUN && build(dir) < 0)
 		return err_set(e, ERR_SYS, "cannot build");
-	return dir_swap_apply(&s, e) < 0 ? -1 : dir_swap_end(&s, e);
+	return dir_swap_apply(&s, e) < 0 ? -1 : dir_swap_commit(&s, e);
 }
 
 /* If an earlier run has finished the rollback, there is nothing left to do. */

@@ -43,7 +43,7 @@ static void read_all(int fd)
 {
 	struct changelog_reader_extent x;
 	struct changelog_reader_item it = { .type = CHANGELOG_FORMAT_ROW };
-	struct changes_in *c = NULL;
+	struct changelog_reader *c = NULL;
 	struct err e = ERR_INIT;
 	struct changelog_reader_late late = { .last = 0 };
 	uint64_t last;

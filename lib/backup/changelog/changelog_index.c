@@ -65,7 +65,7 @@ static int add_file(struct changelog_index *l, const struct store_item *i,
 	struct err why = ERR_INIT;
 	struct name n;
 
-	if (i->type != STORE_FILE || !name_parse_changes(i->name, &n))
+	if (i->type != STORE_FILE || !name_parse_changelog(i->name, &n))
 		return 0;
 	if (changelog_index_head(l->store, i, &f.head, &why) < 0)
 		return skip_file(l, i->name, &why, e);
@@ -278,7 +278,7 @@ static int search(const struct changelog_index *l, size_t i, int64_t time_ms,
                   struct err *e)
 {
 	struct changelog_reader_item it = { .type = CHANGELOG_FORMAT_ROW };
-	struct changes_in *c = NULL;
+	struct changelog_reader *c = NULL;
 	int rc = changelog_reader_new(&c, l->files[i].fd, l->own, e);
 
 	while (rc == 0 && (rc = changelog_reader_next(c, &it, e)) == 0 &&

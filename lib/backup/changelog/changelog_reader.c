@@ -26,10 +26,10 @@ struct cursor {
 	int64_t late_before_ms, late_after_ms;
 };
 
-struct changes_in {
+struct changelog_reader {
 	struct changelog_format_head head;
 	struct cursor cursor;
-	struct frames_in *z;
+	struct zstd_stream_in *z;
 	/* The current section. */
 	struct changelog_format_section section;
 	struct buf payload, plain;
@@ -291,7 +291,7 @@ int changelog_reader_late(int fd, int64_t time_ms,
 	return 0;
 }
 
-static int read_key(struct changes_in *c, const struct age_keys *own,
+static int read_key(struct changelog_reader *c, const struct age_keys *own,
                     struct err *e)
 {
 	struct buf text = BUF_INIT(CHANGELOG_KEY_MAX);
@@ -311,14 +311,14 @@ static int read_key(struct changes_in *c, const struct age_keys *own,
 	return rc;
 }
 
-int changelog_reader_new(struct changes_in **out, int fd,
+int changelog_reader_new(struct changelog_reader **out, int fd,
                          const struct age_keys *own, struct err *e)
 {
-	struct changes_in *c = malloc(sizeof(*c));
+	struct changelog_reader *c = malloc(sizeof(*c));
 
 	if (c == NULL)
 		return err_nomem(e);
-	*c = (struct changes_in){
+	*c = (struct changelog_reader){
 		.payload = BUF_INIT(CHANGELOG_FORMAT_PAYLOAD_MAX),
 		.plain = BUF_INIT(CHANGELOG_FORMAT_PAYLOAD_MAX),
 		.key = AGE_CRYPT_INIT,
@@ -341,12 +341,12 @@ fail:
 }
 
 const struct changelog_format_head *changelog_reader_head(
-	const struct changes_in *c)
+	const struct changelog_reader *c)
 {
 	return &c->head;
 }
 
-static int damaged(const struct changes_in *c, struct err *e)
+static int damaged(const struct changelog_reader *c, struct err *e)
 {
 	return err_set(e, ERR_CORRUPT,
 	               "the change log is damaged from revision %" PRIu64,
@@ -354,7 +354,7 @@ static int damaged(const struct changes_in *c, struct err *e)
 }
 
 /* Return the decrypted, still compressed payload, or NULL on failure. */
-static const struct buf *decrypt(struct changes_in *c,
+static const struct buf *decrypt(struct changelog_reader *c,
                                  const struct changelog_format_section *s)
 {
 	unsigned char nonce[AGE_CRYPT_NONCE];
@@ -373,7 +373,7 @@ static const struct buf *decrypt(struct changes_in *c,
 }
 
 /* Advance to the next section. *more is false if no complete one follows. */
-static int next_section(struct changes_in *c, _Bool *more, struct err *e)
+static int next_section(struct changelog_reader *c, _Bool *more, struct err *e)
 {
 	struct changelog_format_section s;
 	const struct buf *packed;
@@ -397,7 +397,7 @@ static int next_section(struct changes_in *c, _Bool *more, struct err *e)
 }
 
 /* Read the next `len` bytes of record data. */
-static int read_records(struct changes_in *c, void *to, size_t len,
+static int read_records(struct changelog_reader *c, void *to, size_t len,
                         struct err *e)
 {
 	size_t n;
@@ -410,7 +410,7 @@ static int read_records(struct changes_in *c, void *to, size_t len,
 }
 
 /* Rows are numbered within their revision, and revisions increase by one. */
-static _Bool follows(const struct changes_in *c, const struct revision *r)
+static _Bool follows(const struct changelog_reader *c, const struct revision *r)
 {
 	if (r->main < c->section.first || r->main > c->section.last)
 		return 0;
@@ -420,7 +420,7 @@ static _Bool follows(const struct changes_in *c, const struct revision *r)
 
 /* Decode the buffered key and value. Returns false if they are invalid or out
  * of sequence. */
-static _Bool decode_record(struct changes_in *c,
+static _Bool decode_record(struct changelog_reader *c,
                            const struct changelog_format_record *r,
                            struct changelog_reader_item *out)
 {
@@ -446,7 +446,7 @@ static _Bool decode_record(struct changes_in *c,
 	return c->left > 0 || c->row.main == c->section.last;
 }
 
-int changelog_reader_next(struct changes_in *c,
+int changelog_reader_next(struct changelog_reader *c,
                           struct changelog_reader_item *out, struct err *e)
 {
 	unsigned char head[CHANGELOG_FORMAT_RECORD];
@@ -478,7 +478,7 @@ int changelog_reader_next(struct changes_in *c,
 	return 0;
 }
 
-void changelog_reader_free(struct changes_in *c)
+void changelog_reader_free(struct changelog_reader *c)
 {
 	if (c == NULL)
 		return;

@@ -10,7 +10,7 @@
 #include "backup/changelog/changelog_format.h"
 #include "util/age/age_key.h"
 
-struct changes_in;
+struct changelog_reader;
 
 /* The usable part of a file. */
 struct changelog_reader_extent {
@@ -73,15 +73,15 @@ int changelog_reader_late(int fd, int64_t time_ms,
 
 /* Create a reader. `fd` is borrowed, and `own` has the decryption keys or is
  * NULL. On success, call changelog_reader_free(). */
-int changelog_reader_new(struct changes_in **out, int fd,
+int changelog_reader_new(struct changelog_reader **out, int fd,
                          const struct age_keys *own, struct err *e) MUST_USE;
 const struct changelog_format_head *changelog_reader_head(
-	const struct changes_in *c);
+	const struct changelog_reader *c);
 /* Return the next row or lease. Revisions increase by one and are never
  * partial. Fails with ERR_CORRUPT if a complete section violates this. */
-int changelog_reader_next(struct changes_in *c,
+int changelog_reader_next(struct changelog_reader *c,
                           struct changelog_reader_item *out, struct err *e)
 	MUST_USE;
-void changelog_reader_free(struct changes_in *c);
+void changelog_reader_free(struct changelog_reader *c);
 
 #endif

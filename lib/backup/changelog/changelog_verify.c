@@ -76,7 +76,7 @@ static int add_change(struct chain_check *j,
 static int add_file(struct chain_check *j, int fd, struct err *e)
 {
 	struct changelog_reader_item it = { .type = CHANGELOG_FORMAT_ROW };
-	struct changes_in *c = NULL;
+	struct changelog_reader *c = NULL;
 	int rc = changelog_reader_new(&c, fd, j->changes->own, e);
 
 	while (rc == 0 && (rc = changelog_reader_next(c, &it, e)) == 0 &&

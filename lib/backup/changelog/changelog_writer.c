@@ -28,11 +28,11 @@ enum {
 	NAME_SIZE = NAME_MAX_LEN + sizeof(CHANGELOG_FORMAT_SUFFIX),
 };
 
-struct changes_out {
+struct changelog_writer {
 	int fd;
 	char name[NAME_SIZE];
 	uint64_t size;                  /* bytes up to the last section */
-	struct frames_out *z;
+	struct zstd_stream_out *z;
 	/* The pending section: space for its header, and the payload compressed
 	 * so far. It is kept after a failed write, for a retry. */
 	struct buf section;
@@ -49,7 +49,7 @@ struct changes_out {
 };
 
 /* Create the file. If the name is taken, use the next second. */
-static int create(struct changes_out *c,
+static int create(struct changelog_writer *c,
                   const struct changelog_writer_options *o, uint64_t after,
                   int64_t now_ms, struct err *e)
 {
@@ -67,7 +67,7 @@ static int create(struct changes_out *c,
 	return c->fd < 0 ? err_sys(e, "cannot create '%s'", c->name) : 0;
 }
 
-static int write_head(struct changes_out *c,
+static int write_head(struct changelog_writer *c,
                       const struct changelog_writer_options *o,
                       const struct buf *key, struct err *e)
 {
@@ -95,7 +95,7 @@ static int write_head(struct changes_out *c,
 }
 
 /* Start a new section by reserving space for its header. */
-static int begin(struct changes_out *c, struct err *e)
+static int begin(struct changelog_writer *c, struct err *e)
 {
 	static const unsigned char header[CHANGELOG_FORMAT_SECTION];
 
@@ -119,17 +119,17 @@ static int64_t start_ms(const struct changelog_writer_options *o,
 	                                        : now_ms - INT32_MAX;
 }
 
-int changelog_writer_new(struct changes_out **out,
+int changelog_writer_new(struct changelog_writer **out,
                          const struct changelog_writer_options *o,
                          uint64_t after, int64_t now_ms, struct err *e)
 {
-	struct changes_out *c;
+	struct changelog_writer *c;
 	struct buf key = BUF_INIT(CHANGELOG_KEY_MAX);
 
 	c = malloc(sizeof(*c));
 	if (c == NULL)
 		return err_nomem(e);
-	*c = (struct changes_out){
+	*c = (struct changelog_writer){
 		.fd = -1,
 		.section = BUF_INIT(SECTION_MAX),
 		.sealed = BUF_INIT(SECTION_MAX + AGE_CRYPT_TAG),
@@ -163,7 +163,7 @@ fail:
 	return -1;
 }
 
-static _Bool is_broken(const struct changes_out *c, struct err *e)
+static _Bool is_broken(const struct changelog_writer *c, struct err *e)
 {
 	if (c->broken)
 		(void)err_set(e, ERR_LIMIT,
@@ -173,7 +173,7 @@ static _Bool is_broken(const struct changes_out *c, struct err *e)
 }
 
 /* Compress data. After a failure, the stream cannot be continued. */
-static int compress(struct changes_out *c, const void *data, size_t len,
+static int compress(struct changelog_writer *c, const void *data, size_t len,
                     struct err *e)
 {
 	if (zstd_stream_out_write(c->z, data, len, e) == 0)
@@ -182,8 +182,9 @@ static int compress(struct changes_out *c, const void *data, size_t len,
 	return -1;
 }
 
-static int add(struct changes_out *c, const struct changelog_format_record *r,
-               const void *key, const void *value, struct err *e)
+static int add(struct changelog_writer *c,
+               const struct changelog_format_record *r, const void *key,
+               const void *value, struct err *e)
 {
 	unsigned char head[CHANGELOG_FORMAT_RECORD];
 	uint32_t len;
@@ -203,14 +204,14 @@ static int add(struct changes_out *c, const struct changelog_format_record *r,
 
 /* Return true if `r` is the next row. A revision cannot continue after its
  * section has been written. */
-static _Bool follows(const struct changes_out *c, const struct revision *r)
+static _Bool follows(const struct changelog_writer *c, const struct revision *r)
 {
 	if (r->main == c->last.main)
 		return r->main > c->written && r->sub == c->last.sub + 1;
 	return r->main == c->last.main + 1 && r->sub == 0;
 }
 
-int changelog_writer_row(struct changes_out *c, const struct revision *r,
+int changelog_writer_row(struct changelog_writer *c, const struct revision *r,
                          const void *value, size_t len, int64_t at_ms,
                          struct err *e)
 {
@@ -238,8 +239,8 @@ int changelog_writer_row(struct changes_out *c, const struct revision *r,
 	return 0;
 }
 
-int changelog_writer_lease(struct changes_out *c, int64_t id, int64_t ttl_s,
-                           struct err *e)
+int changelog_writer_lease(struct changelog_writer *c, int64_t id,
+                           int64_t ttl_s, struct err *e)
 {
 	const struct changelog_format_record rec = {
 		.type = CHANGELOG_FORMAT_GRANT,
@@ -255,7 +256,7 @@ int changelog_writer_lease(struct changes_out *c, int64_t id, int64_t ttl_s,
 }
 
 /* Return the section to write, encrypted if the file has a key. */
-static struct buf *seal(struct changes_out *c, struct err *e)
+static struct buf *seal(struct changelog_writer *c, struct err *e)
 {
 	size_t len = c->section.len - CHANGELOG_FORMAT_SECTION;
 	unsigned char nonce[AGE_CRYPT_NONCE], *to;
@@ -274,7 +275,7 @@ static struct buf *seal(struct changes_out *c, struct err *e)
 	return &c->sealed;
 }
 
-static int append(struct changes_out *c, const void *data, size_t len,
+static int append(struct changelog_writer *c, const void *data, size_t len,
                   struct err *e)
 {
 	if (file_write_at(c->fd, data, len, c->size) < 0)
@@ -285,7 +286,7 @@ static int append(struct changes_out *c, const void *data, size_t len,
 	return 0;
 }
 
-int changelog_writer_late(struct changes_out *c, int64_t earliest_ms,
+int changelog_writer_late(struct changelog_writer *c, int64_t earliest_ms,
                           struct err *e)
 {
 	struct changelog_format_section s = {
@@ -306,12 +307,12 @@ int changelog_writer_late(struct changes_out *c, int64_t earliest_ms,
 	return 0;
 }
 
-uint32_t changelog_writer_pending(const struct changes_out *c)
+uint32_t changelog_writer_pending(const struct changelog_writer *c)
 {
 	return c->records_len;
 }
 
-int changelog_writer_section(struct changes_out *c, int64_t now_ms,
+int changelog_writer_section(struct changelog_writer *c, int64_t now_ms,
                              struct err *e)
 {
 	struct changelog_format_section s = {
@@ -346,24 +347,24 @@ int changelog_writer_section(struct changes_out *c, int64_t now_ms,
 	return begin(c, e);
 }
 
-const char *changelog_writer_name(const struct changes_out *c)
+const char *changelog_writer_name(const struct changelog_writer *c)
 {
 	return c->name;
 }
 
-uint64_t changelog_writer_size(const struct changes_out *c)
+uint64_t changelog_writer_size(const struct changelog_writer *c)
 {
 	return c->size;
 }
 
-uint64_t changelog_writer_revision(const struct changes_out *c,
+uint64_t changelog_writer_revision(const struct changelog_writer *c,
                                    uint32_t *out_crc)
 {
 	*out_crc = c->written_crc;
 	return c->written;
 }
 
-void changelog_writer_free(struct changes_out *c)
+void changelog_writer_free(struct changelog_writer *c)
 {
 	if (c == NULL)
 		return;

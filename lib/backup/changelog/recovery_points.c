@@ -354,8 +354,9 @@ void recovery_points_spans(const struct recovery_points *m,
 	for (size_t i = 0; i < l->count; i++)
 		if (l->chains[i].cluster_id == l->chains[0].cluster_id)
 			recovery_points_add_chain(m, &l->chains[i], NULL, out);
-	out->goes_on = out->count > 0 && out->list[out->count - 1].until_ms ==
-	               l->chains[0].until_ms;
+	out->is_current =
+		out->count > 0 &&
+		out->list[out->count - 1].until_ms == l->chains[0].until_ms;
 }
 
 static void print_time(struct buf *out, const char *before, int64_t ms)

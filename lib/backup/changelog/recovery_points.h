@@ -85,7 +85,7 @@ struct recovery_points_spans {
 		int64_t from_ms, until_ms;
 	} list[RECOVERY_POINTS_SPANS];  /* oldest first, separated by gaps */
 	size_t count;
-	_Bool goes_on;                  /* the last window has the newest
+	_Bool is_current;               /* the last window has the newest
 	                                 * change */
 };
 

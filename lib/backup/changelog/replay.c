@@ -143,7 +143,7 @@ typedef int (*item_handler)(struct replay_state *j,
 static int read_file(struct replay_state *j, int fd, uint64_t *last,
                      item_handler handle, struct err *e)
 {
-	struct changes_in *c = NULL;
+	struct changelog_reader *c = NULL;
 	struct changelog_reader_item it = { .type = CHANGELOG_FORMAT_ROW };
 	const struct changelog_format_head *h;
 	int rc = changelog_reader_new(&c, fd, j->o->own, e);
@@ -385,7 +385,7 @@ static void resolve_from(struct replay_state *j, int fd)
 {
 	struct err ignored = ERR_INIT;
 	struct changelog_reader_item it;
-	struct changes_in *c;
+	struct changelog_reader *c;
 
 	if (changelog_reader_new(&c, fd, j->o->own, &ignored) < 0)
 		return;

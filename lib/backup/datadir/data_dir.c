@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/datadir/data_dir_identity.h"
+#include "backup/datadir/data_dir_digest.h"
 #include "backup/datadir/data_dir_layout.h"
 #include "backup/datadir/database_rewrite.h"
 #include "backup/datadir/etcd_compat.h"
@@ -133,8 +133,8 @@ static int write_raft(struct builder *j, struct err *e)
 	unsigned char data[DIGEST_LEN];
 
 	if (j->members.n > 1 &&
-	    (data_dir_identity(&j->in.image, j->to.db, &j->db.reset, data,
-	                       e) < 0 ||
+	    (data_dir_digest(&j->in.image, j->to.db, &j->db.reset, data,
+	                     e) < 0 ||
 	     initial_cluster_bind_to_data(&j->members, data, sizeof(data), e) <
 	             0))
 		return -1;
@@ -243,7 +243,7 @@ static int build(struct builder *j, struct err *e)
 	const struct data_dir_options *o = j->o;
 
 	j->in.identity = o->identity;
-	j->in.moment = o->moment;
+	j->in.target = o->target;
 	j->in.notice = o->notice;
 	j->to.has_owner = o->has_owner;
 	j->to.uid = o->uid;

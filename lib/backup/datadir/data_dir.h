@@ -15,7 +15,7 @@
 struct data_dir_options {
 	const char *file;               /* any format that archive_in.h reads */
 	const char *identity;           /* age identity file, or NULL */
-	struct pitr moment;             /* the recovery target */
+	struct pitr target;             /* the recovery target */
 	notice_fn notice;               /* required; see pitr_open() */
 	const char *data_dir;
 	const char *wal_dir;            /* NULL: inside the data directory */

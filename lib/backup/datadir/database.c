@@ -93,7 +93,7 @@ int database_open(struct database *d, const char *path,
 {
 	struct err why = ERR_INIT;
 
-	d->in.moment.looks_back = o->revision != 0;
+	d->in.target.looks_back = o->revision != 0;
 	if (database_load(d, path, notice, e) < 0)
 		return -1;
 	if (keyspace_open(&d->view, &d->tree, o, &why) < 0)

@@ -35,8 +35,8 @@ static int check_unused(const struct database_extract *in, struct err *e)
 
 static int open_file(struct database_extract *in, struct err *e)
 {
-	in->moment.stop = interrupt_flag();
-	if (pitr_open(&in->moment, in->path, in->identity, in->notice, &in->fd,
+	in->target.stop = interrupt_flag();
+	if (pitr_open(&in->target, in->path, in->identity, in->notice, &in->fd,
 	              e) < 0)
 		return -1;
 	if (fstat(in->fd, &in->st) < 0)

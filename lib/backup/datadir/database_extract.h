@@ -22,7 +22,7 @@ struct database_extract {
 	/* Set these before opening: the age identity file or NULL, and the
 	 * recovery target. */
 	const char *identity;
-	struct pitr moment;
+	struct pitr target;
 	notice_fn notice;               /* required; see pitr_open() */
 	_Bool reports_losses;           /* the caller reports lost data
 	                                 * itself */

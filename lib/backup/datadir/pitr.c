@@ -309,7 +309,7 @@ static int write_database(struct recovery *j, int *out_fd, struct err *e)
 static int load(struct recovery *j, const char *identity, struct err *e)
 {
 	j->d.in.identity = identity;
-	j->d.in.moment.stop = j->m->stop;
+	j->d.in.target.stop = j->m->stop;
 	if (database_load(&j->d, j->path, j->notice, e) < 0)
 		return -1;
 	return replay_base(&j->d.tree, &j->from, e);

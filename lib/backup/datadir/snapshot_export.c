@@ -162,7 +162,7 @@ static int run(struct exporter *x, struct err *e)
 	const struct snapshot_export_options *o = x->o;
 
 	x->in.identity = o->identity;
-	x->in.moment = o->moment;
+	x->in.target = o->target;
 	x->in.notice = o->notice;
 	if (check_output(o->output, e) < 0 ||
 	    atomic_file_open_path(&x->file, o->output, 0600, e) < 0 ||

@@ -14,7 +14,7 @@
 struct snapshot_export_options {
 	const char *file;               /* any format that archive_in.h reads */
 	const char *identity;           /* age identity file, or NULL */
-	struct pitr moment;             /* the recovery target */
+	struct pitr target;             /* the recovery target */
 	notice_fn notice;               /* required; see pitr_open() */
 	const char *output;
 	uint64_t bump_revision;         /* implies compaction; 0: none */

@@ -83,7 +83,7 @@ static int search_file(int fd, const struct age_keys *keys, uint64_t last,
                        struct changelog_index_point *p, struct err *e)
 {
 	struct changelog_reader_item it = { .type = CHANGELOG_FORMAT_ROW };
-	struct changes_in *in = NULL;
+	struct changelog_reader *in = NULL;
 	int rc = changelog_reader_new(&in, fd, keys, e);
 
 	while (rc == 0 && (rc = changelog_reader_next(in, &it, e)) == 0 &&

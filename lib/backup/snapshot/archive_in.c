@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "backup/snapshot/archive_index.h"
-#include "backup/snapshot/archive_member.h"
+#include "backup/snapshot/archive_part.h"
 #include "backup/snapshot/encrypted.h"
 #include "backup/snapshot/raw_db_in.h"
 #include "backup/snapshot/read_ahead.h"
@@ -26,7 +26,7 @@ struct archive_in {
 	uint64_t at, size;              /* read offset and file size */
 	char *data;
 	struct raw_db_in plain;         /* used for a raw database */
-	struct frames_in *f;
+	struct zstd_stream_in *f;
 	struct read_ahead *ahead;       /* decompresses `f` in a thread */
 	struct tarball_in *t;
 	struct tar_entry part;
@@ -125,7 +125,7 @@ static int check_entry(struct archive_in *a, struct err *e)
 	if (++a->parts > ARCHIVE_IN_PARTS)
 		return err_set(e, ERR_REFUSED, "the archive has more than %d "
 		               "members", ARCHIVE_IN_PARTS);
-	p->role = archive_member_role(p->name, a->form == FILE_TYPE_RKE_ZIP);
+	p->role = archive_part_role(p->name, a->form == FILE_TYPE_RKE_ZIP);
 	if (p->role == TAR_ENTRY_OTHER && p->size > 0 && detect_role(a, e) < 0)
 		return -1;
 	if (p->role != TAR_ENTRY_OTHER && (a->seen & 1U << p->role) != 0)
@@ -135,7 +135,7 @@ static int check_entry(struct archive_in *a, struct err *e)
 	a->seen |= 1U << p->role;
 	return p->size == TARBALL_SIZE_UNKNOWN
 	               ? 0
-	               : archive_member_check_size(p, e);
+	               : archive_part_check_size(p, e);
 }
 
 /* Read the next entry's header into `part`. */
@@ -168,7 +168,7 @@ static int start_packed(struct archive_in *a, struct err *e)
 static _Bool contains_tar(int fd)
 {
 	char b[TARBALL_BLOCK];
-	struct frames_in *f = NULL;
+	struct zstd_stream_in *f = NULL;
 	struct err e = ERR_INIT;
 	size_t len = 0;
 	_Bool other = zstd_stream_in_new(&f, fd, 0, UINT64_MAX, &e) == 0 &&
@@ -273,7 +273,7 @@ static int next_member(struct archive_in *a, const struct tar_entry **out,
 	a->primed = 0;
 	if (found && a->part.size == TARBALL_SIZE_UNKNOWN &&
 	    (count_bytes(a->fd, &a->part.size, e) < 0 ||
-	     archive_member_check_size(&a->part, e) < 0))
+	     archive_part_check_size(&a->part, e) < 0))
 		return -1;
 	if (!found && drain(a, e) < 0)
 		return -1;

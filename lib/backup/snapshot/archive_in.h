@@ -7,7 +7,7 @@
  * and their data in blocks. Directories, links and devices are skipped.
  *
  * The input is untrusted. Duplicate roles, more than ARCHIVE_IN_PARTS entries
- * and oversized entries (archive_member.h) give ERR_REFUSED. Damage and
+ * and oversized entries (archive_part.h) give ERR_REFUSED. Damage and
  * truncation give ERR_CORRUPT. A file that is neither an archive nor a database
  * gives ERR_FORM. Nothing is extracted, so entry names are never used as
  * paths. */

@@ -11,7 +11,7 @@
 
 struct archive_out {
 	struct snapshot_writer s;       /* base struct; must be first */
-	struct frames_out *f;
+	struct zstd_stream_out *f;
 	struct digest frame;            /* of the manifest's frame */
 	_Bool in_manifest;              /* set while that frame is written */
 };

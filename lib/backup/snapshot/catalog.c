@@ -315,7 +315,7 @@ static _Bool is_helper(const char *name)
 {
 	struct name n;
 
-	return name_parse_changes(name, &n) || local_store_is_pin(name) ||
+	return name_parse_changelog(name, &n) || local_store_is_pin(name) ||
 	       store_is_sidecar(name, NULL) || consistency_pending_is(name) ||
 	       (name[0] == '.' && (str_has_suffix(name, ".lock") ||
 	                           str_has_suffix(name, ".lifeboat-part") ||

@@ -28,7 +28,7 @@ static int compare_one(struct db_check *im, uint64_t revision,
 	int64_t member_rev = compaction(m->compact_revision);
 	uint32_t hash;
 
-	if (!m->answered)
+	if (!m->responded)
 		return 0;
 	if (member_rev < snapshot_rev) {
 		/* The member hashed rows that the snapshot has compacted. */

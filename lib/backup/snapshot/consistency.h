@@ -16,7 +16,7 @@
 struct consistency_member {
 	/* The member's response. Without one, `why` gives the reason, or is
 	 * empty if the check is deferred. */
-	_Bool answered;
+	_Bool responded;
 	uint32_t hash;
 	int64_t compact_revision;       /* -1: never compacted */
 	/* The hash is for the member's latest revision, which may have advanced

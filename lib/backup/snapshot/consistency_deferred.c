@@ -84,7 +84,7 @@ static int survey(struct etcd_discovery *r, struct etcd_cluster *members,
 	*e = is[0].err;
 	for (size_t k = 0; k < n; k++)
 		if (is[k].rc == 0) {
-			r->answered_by[k] = is[k].status.member_id;
+			r->member_at[k] = is[k].status.member_id;
 			r->endpoint = k;
 			rc = 0;
 		}
@@ -130,7 +130,7 @@ int consistency_deferred_ask(const struct etcd_client_options *o, int64_t from,
 		goto out;
 	out->cluster_id = members.cluster_id;
 	etcd_discovery_enter(r, &members, 0);
-	local = etcd_discovery_find(r, r->answered_by[r->endpoint]);
+	local = etcd_discovery_find(r, r->member_at[r->endpoint]);
 	if (local == NULL) {
 		(void)err_set(e, ERR_REFUSED, "%s does not list all members",
 		              etcd_client_url(r->client, r->endpoint));

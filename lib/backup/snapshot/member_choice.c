@@ -12,7 +12,7 @@
 static const char *unusable_reason(const struct member_choice *s,
                                    const struct member_choice_policy *policy)
 {
-	if (!s->answered)
+	if (!s->responded)
 		return s->why;
 	if (s->learner)
 		return "is a learner, which may lag behind";
@@ -29,7 +29,7 @@ static const char *append_reason(const struct member_choice *s,
 {
 	const char *why = unusable_reason(s, policy), *hint = strstr(why, HINT);
 
-	if (s->answered)
+	if (s->responded)
 		buf_printf(out, "%s ", s->endpoint);
 	buf_printf(out, "%.*s", hint == NULL ? (int)strlen(why)
 	                                     : (int)(hint - why), why);
@@ -54,7 +54,7 @@ static int same_cluster(const struct member_choice *all, size_t n,
 	for (size_t i = 0; i < n; i++) {
 		const struct member_choice *s = &all[i];
 
-		if (!s->answered)
+		if (!s->responded)
 			continue;
 		if (first == NULL)
 			first = s;
@@ -100,18 +100,19 @@ static int report_no_member(const struct member_choice *all, size_t n,
 {
 	struct buf why = BUF_INIT(BUF_MAX_LINE);
 	const char *hint = NULL, *next;
-	_Bool answered = 0, leaderless = 0;
+	_Bool responded = 0, leaderless = 0;
 
 	for (size_t i = 0; i < n; i++) {
-		answered = answered || all[i].answered;
-		leaderless = leaderless || (all[i].answered && !all[i].learner);
+		responded = responded || all[i].responded;
+		leaderless =
+			leaderless || (all[i].responded && !all[i].learner);
 		if (i > 0)
 			buf_puts(&why, "; ");
 		next = append_reason(&all[i], policy, &why);
 		if (hint == NULL)
 			hint = next;
 	}
-	(void)err_set(e, answered ? ERR_REFUSED : ERR_REMOTE,
+	(void)err_set(e, responded ? ERR_REFUSED : ERR_REMOTE,
 	              "no member to take a snapshot from: %s",
 	              why.data == NULL ? "no endpoints" : why.data);
 	buf_close(&why);
@@ -121,7 +122,7 @@ static int report_no_member(const struct member_choice *all, size_t n,
 		                "member's data");
 	if (hint != NULL)
 		return err_hint(e, "%s", hint);
-	return answered ? -1 : doc_hint_add(e);
+	return responded ? -1 : doc_hint_add(e);
 }
 
 int member_choice_choose(const struct member_choice *all, size_t n,

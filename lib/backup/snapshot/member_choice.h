@@ -15,7 +15,7 @@
 
 struct member_choice {
 	const char *endpoint;           /* URL */
-	_Bool answered;
+	_Bool responded;
 	const char *why;                /* the error, if it did not respond */
 	uint64_t cluster_id, member_id, leader;         /* leader 0: none */
 	uint64_t applied_index, revision;

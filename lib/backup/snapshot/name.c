@@ -227,7 +227,7 @@ _Bool name_parse(const char *file, struct name *out)
 	return 1;
 }
 
-_Bool name_parse_changes(const char *file, struct name *out)
+_Bool name_parse_changelog(const char *file, struct name *out)
 {
 	char stem[NAME_MAX_LEN + 1];
 	size_t len = strlen(file);

@@ -19,7 +19,7 @@ static void fill_source(struct member_choice *s, const char *url,
 		s->why = r->err.text;
 		return;
 	}
-	s->answered = 1;
+	s->responded = 1;
 	s->cluster_id = st->cluster_id;
 	s->member_id = st->member_id;
 	s->leader = st->no_leader ? 0 : st->leader_id;
@@ -48,7 +48,7 @@ static _Bool is_new_history(const struct take_options *o,
                             const struct member_choice *all, size_t n)
 {
 	for (size_t i = 0; i < n; i++)
-		if (all[i].answered &&
+		if (all[i].responded &&
 		    all[i].cluster_id == o->previous.cluster_id)
 			return 0;
 	return o->follow_cluster && o->previous.cluster_id != 0;
@@ -81,7 +81,7 @@ static int choose(struct take_run *t,
 	for (size_t i = 0; i < n; i++) {
 		fill_source(&all[i], etcd_client_url(t->client, i),
 		            &results[i]);
-		t->answered_by[i] = all[i].member_id;
+		t->member_at[i] = all[i].member_id;
 		/* Avoid a member that a quorum disagreed with: the choice
 		 * prefers a high applied index, so 0 ranks it last. */
 		if (all[i].member_id == t->outvoted)

@@ -85,7 +85,7 @@ static void record_hash(struct poll *l, struct etcd_discovery_member *m,
 	m->done = 1;
 	m->why[0] = '\0';
 	l->p->answer[m - l->p->reach.members] = (struct consistency_member){
-		.answered = 1, .hash = h->hash,
+		.responded = 1, .hash = h->hash,
 		.compact_revision = h->compact_revision, .inexact = newest,
 	};
 }
@@ -205,14 +205,14 @@ int take_hashkv(struct take_run *t, struct take_hashkv *p, struct err *e)
 		.endpoint = t->endpoint,
 	};
 	for (size_t k = 0; k < etcd_client_count(t->client); k++)
-		p->reach.answered_by[k] = t->answered_by[k];
+		p->reach.member_at[k] = t->member_at[k];
 	etcd_discovery_enter(&p->reach, &t->members, t->behind_proxy);
 	record_source(&l);
 	rc = etcd_discovery_all(&p->reach, visit, &l, e);
 	for (size_t i = 0; rc == 0 && i < p->reach.count; i++)
 		rc = visit_peer(&l, &p->reach.members[i], e);
 	for (size_t i = 0; i < p->reach.count; i++)
-		if (!p->answer[i].answered)
+		if (!p->answer[i].responded)
 			(void)snprintf(p->answer[i].why,
 			               sizeof(p->answer[i].why), "%s",
 			               p->reach.members[i].why);

@@ -19,7 +19,7 @@ struct take_run {
 	struct etcd_maintenance_status status;  /* of the member chosen */
 	size_t endpoint;                        /* its index */
 	/* The ID of the member behind each endpoint, or 0. */
-	uint64_t answered_by[ETCD_CLIENT_ENDPOINTS_MAX];
+	uint64_t member_at[ETCD_CLIENT_ENDPOINTS_MAX];
 	uint64_t outvoted;              /* member not to read from; or 0 */
 	_Bool balanced;                 /* `endpoint` is a load balancer */
 	_Bool new_history;              /* a restored or different cluster */

@@ -208,8 +208,8 @@ _Bool take_verify_is_outvoted(const struct take_run *t)
 	                           m->member_count))
 		return 0;
 	for (size_t k = 0; k < etcd_client_count(t->client); k++)
-		if (t->answered_by[k] != 0 &&
-		    t->answered_by[k] != t->status.member_id)
+		if (t->member_at[k] != 0 &&
+		    t->member_at[k] != t->status.member_id)
 			return 1;
 	return 0;
 }

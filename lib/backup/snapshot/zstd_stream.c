@@ -15,7 +15,7 @@ enum {
 	READ_OUT_SIZE = 256 << 10,
 };
 
-struct frames_out {
+struct zstd_stream_out {
 	ZSTD_CCtx *z;
 	zstd_stream_put put;
 	void *arg;
@@ -23,7 +23,7 @@ struct frames_out {
 	char out[OUT_SIZE];
 };
 
-struct frames_in {
+struct zstd_stream_in {
 	ZSTD_DCtx *z;
 	int fd;
 	uint64_t offset, left;
@@ -33,7 +33,7 @@ struct frames_in {
 	char out[READ_OUT_SIZE];
 };
 
-static int set(struct frames_out *f, ZSTD_cParameter p, int value,
+static int set(struct zstd_stream_out *f, ZSTD_cParameter p, int value,
                struct err *e)
 {
 	size_t rc = ZSTD_CCtx_setParameter(f->z, p, value);
@@ -46,7 +46,7 @@ static int set(struct frames_out *f, ZSTD_cParameter p, int value,
 
 /* Cap the window size. Fast levels keep their smaller default, because a larger
  * window would slow them down. */
-static int set_window(struct frames_out *f, int level, struct err *e)
+static int set_window(struct zstd_stream_out *f, int level, struct err *e)
 {
 	if (level < 4)
 		return 0;               /* 2 MiB or less already */
@@ -59,10 +59,11 @@ static _Bool zstd_has_threads(void)
 	return ZSTD_cParam_getBounds(ZSTD_c_nbWorkers).upperBound > 0;
 }
 
-int zstd_stream_out_new(struct frames_out **out, int level, unsigned workers,
-                        zstd_stream_put put, void *arg, struct err *e)
+int zstd_stream_out_new(struct zstd_stream_out **out, int level,
+                        unsigned workers, zstd_stream_put put, void *arg,
+                        struct err *e)
 {
-	struct frames_out *f;
+	struct zstd_stream_out *f;
 
 	if (level < ZSTD_STREAM_LEVEL_MIN || level > ZSTD_STREAM_LEVEL_MAX)
 		return err_set(e, ERR_USAGE,
@@ -92,14 +93,14 @@ fail:
 	return -1;
 }
 
-int zstd_stream_out_window(struct frames_out *f, int log, struct err *e)
+int zstd_stream_out_window(struct zstd_stream_out *f, int log, struct err *e)
 {
 	return set(f, ZSTD_c_windowLog, log, e);
 }
 
 /* Call the compressor once. *left is the amount that it still has to flush. */
-static int step(struct frames_out *f, ZSTD_inBuffer *in, ZSTD_EndDirective how,
-                size_t *left, struct err *e)
+static int step(struct zstd_stream_out *f, ZSTD_inBuffer *in,
+                ZSTD_EndDirective how, size_t *left, struct err *e)
 {
 	ZSTD_outBuffer o = { .dst = f->out, .size = sizeof(f->out) };
 	size_t rc = ZSTD_compressStream2(f->z, &o, in, how);
@@ -111,8 +112,8 @@ static int step(struct frames_out *f, ZSTD_inBuffer *in, ZSTD_EndDirective how,
 	return o.pos > 0 ? f->put(f->arg, f->out, o.pos, e) : 0;
 }
 
-int zstd_stream_out_write(struct frames_out *f, const void *data, size_t len,
-                          struct err *e)
+int zstd_stream_out_write(struct zstd_stream_out *f, const void *data,
+                          size_t len, struct err *e)
 {
 	ZSTD_inBuffer in = { .src = data, .size = len };
 	size_t left;
@@ -126,7 +127,8 @@ int zstd_stream_out_write(struct frames_out *f, const void *data, size_t len,
 	return 0;
 }
 
-static int drain(struct frames_out *f, ZSTD_EndDirective how, struct err *e)
+static int drain(struct zstd_stream_out *f, ZSTD_EndDirective how,
+                 struct err *e)
 {
 	ZSTD_inBuffer in = { .src = NULL };
 	size_t left = f->open ? 1 : 0;
@@ -137,12 +139,12 @@ static int drain(struct frames_out *f, ZSTD_EndDirective how, struct err *e)
 	return 0;
 }
 
-int zstd_stream_out_flush(struct frames_out *f, struct err *e)
+int zstd_stream_out_flush(struct zstd_stream_out *f, struct err *e)
 {
 	return drain(f, ZSTD_e_flush, e);
 }
 
-int zstd_stream_out_cut(struct frames_out *f, struct err *e)
+int zstd_stream_out_cut(struct zstd_stream_out *f, struct err *e)
 {
 	if (drain(f, ZSTD_e_end, e) < 0)
 		return -1;
@@ -150,7 +152,7 @@ int zstd_stream_out_cut(struct frames_out *f, struct err *e)
 	return 0;
 }
 
-void zstd_stream_out_free(struct frames_out *f)
+void zstd_stream_out_free(struct zstd_stream_out *f)
 {
 	if (f == NULL)
 		return;
@@ -158,10 +160,10 @@ void zstd_stream_out_free(struct frames_out *f)
 	free(f);
 }
 
-int zstd_stream_in_new(struct frames_in **out, int fd, uint64_t offset,
+int zstd_stream_in_new(struct zstd_stream_in **out, int fd, uint64_t offset,
                        uint64_t len, struct err *e)
 {
-	struct frames_in *f = calloc(1, sizeof(*f));
+	struct zstd_stream_in *f = calloc(1, sizeof(*f));
 
 	if (f == NULL || (f->z = ZSTD_createDCtx()) == NULL) {
 		free(f);
@@ -176,7 +178,7 @@ int zstd_stream_in_new(struct frames_in **out, int fd, uint64_t offset,
 }
 
 /* Refill the input; in.size is 0 at the end. */
-static int refill(struct frames_in *f, struct err *e)
+static int refill(struct zstd_stream_in *f, struct err *e)
 {
 	size_t want = f->left < IN_SIZE ? (size_t)f->left : IN_SIZE;
 	ssize_t n = file_read_at(f->fd, f->raw, want, f->offset);
@@ -189,7 +191,7 @@ static int refill(struct frames_in *f, struct err *e)
 	return 0;
 }
 
-int zstd_stream_in_fill(struct frames_in *f, void *to, size_t capacity,
+int zstd_stream_in_fill(struct zstd_stream_in *f, void *to, size_t capacity,
                         size_t *out_len, struct err *e)
 {
 	ZSTD_outBuffer o = { .dst = to, .size = capacity };
@@ -219,14 +221,14 @@ int zstd_stream_in_fill(struct frames_in *f, void *to, size_t capacity,
 	return 0;
 }
 
-int zstd_stream_in_read(struct frames_in *f, const void **out_data,
+int zstd_stream_in_read(struct zstd_stream_in *f, const void **out_data,
                         size_t *out_len, struct err *e)
 {
 	*out_data = f->out;
 	return zstd_stream_in_fill(f, f->out, sizeof(f->out), out_len, e);
 }
 
-int zstd_stream_in_feed(struct frames_in *f, const void *data, size_t len,
+int zstd_stream_in_feed(struct zstd_stream_in *f, const void *data, size_t len,
                         struct err *e)
 {
 	/* Consume the end of the previous flush, which produces no output. */
@@ -243,7 +245,7 @@ int zstd_stream_in_feed(struct frames_in *f, const void *data, size_t len,
 	return 0;
 }
 
-void zstd_stream_in_free(struct frames_in *f)
+void zstd_stream_in_free(struct zstd_stream_in *f)
 {
 	if (f == NULL)
 		return;

@@ -67,11 +67,11 @@ static int make_ca(const struct cert_pair *old, const struct cert_spec *spec,
 {
 	struct cert_spec same = *spec;
 
-	if (cert_make(spec, NULL, out_new, e) < 0)
+	if (cert_issue(spec, NULL, out_new, e) < 0)
 		return -1;
 	same.keep = &out_new->key;
 	same.from = 0;                  /* the old CA may have expired */
-	return cert_make(&same, old, out_cross, e);
+	return cert_issue(&same, old, out_cross, e);
 }
 
 /* Create the CA `ca` as the successor of `before`. The two names may be the

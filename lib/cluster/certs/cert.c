@@ -56,7 +56,7 @@ static EVP_PKEY *make_key(enum cert_key kind)
 	                               : EVP_RSA_gen(2048);
 }
 
-int cert_make_key(enum cert_key kind, struct buf *out, struct err *e)
+int cert_generate_key(enum cert_key kind, struct buf *out, struct err *e)
 {
 	EVP_PKEY *key = make_key(kind);
 	int rc = key == NULL ? fail("generate a key", e)
@@ -294,8 +294,8 @@ static int sign(X509 *x, const struct signer *s, const struct cert_spec *w,
 	return 0;
 }
 
-int cert_make(const struct cert_spec *spec, const struct cert_pair *ca,
-              struct cert_pair *out, struct err *e)
+int cert_issue(const struct cert_spec *spec, const struct cert_pair *ca,
+               struct cert_pair *out, struct err *e)
 {
 	struct cert_spec w = *spec;
 	struct signer s = { .count = 0 };

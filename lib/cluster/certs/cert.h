@@ -44,11 +44,12 @@ struct cert_info {
  * root is ignored. The certificate expires no later than any CA in the chain,
  * and must satisfy their constraints (otherwise ERR_REFUSED). The intermediate
  * CAs are appended, so clients need to trust only the root. */
-int cert_make(const struct cert_spec *spec, const struct cert_pair *ca,
-              struct cert_pair *out, struct err *e) MUST_USE;
+int cert_issue(const struct cert_spec *spec, const struct cert_pair *ca,
+               struct cert_pair *out, struct err *e) MUST_USE;
 void cert_pair_clear(struct cert_pair *p);
 /* Generate a private key, for use as `keep`, and append it to `out`. */
-int cert_make_key(enum cert_key kind, struct buf *out, struct err *e) MUST_USE;
+int cert_generate_key(enum cert_key kind, struct buf *out,
+                      struct err *e) MUST_USE;
 
 /* Find the next certificate's PEM block and advance `*at` past it. Return false
  * if there are no more. */

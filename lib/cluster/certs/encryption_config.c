@@ -63,7 +63,7 @@ static int take_providers(struct encryption_config *x,
 int encryption_config_parse(struct encryption_config *x, const char *path,
                             const struct buf *text, struct err *e)
 {
-	const struct yaml_notes silent = { .tell = NULL };
+	const struct yaml_notes silent = { .report = NULL };
 	const struct yaml_node *all, *r;
 	struct yaml *c = NULL;
 	int rc = yaml_parse_loose(&c, path, text->data, text->len, &silent, e);

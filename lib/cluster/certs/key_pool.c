@@ -16,7 +16,7 @@ static void *make_keys(void *arg)
 	while ((i = __atomic_fetch_add(&s->next, 1, __ATOMIC_RELAXED)) <
 	       s->count) {
 		s->list[i] = (struct buf)BUF_INIT(BUF_MAX_TEXT);
-		if (cert_make_key(s->kind, &s->list[i], &ignored) < 0)
+		if (cert_generate_key(s->kind, &s->list[i], &ignored) < 0)
 			file_wipe(&s->list[i]);
 	}
 	return NULL;

@@ -98,9 +98,9 @@ int kubeconfig_admin(const struct config *c, const struct state *s,
 	return rc;
 }
 
-int kubeconfig_make(const struct config *c, const struct state *s,
-                    const struct kubeconfig_user *p, struct buf *out,
-                    struct err *e)
+int kubeconfig_issue(const struct config *c, const struct state *s,
+                     const struct kubeconfig_user *p, struct buf *out,
+                     struct err *e)
 {
 	const struct cert_spec w = {
 		.name = p->user, .groups = p->groups, .client = 1,
@@ -114,7 +114,7 @@ int kubeconfig_make(const struct config *c, const struct state *s,
 		return err_set(e, ERR_MISSING,
 		               "the state file has no private key for '" PKI_CA
 		               "', which signs user certificates");
-	rc = cert_make(&w, ca, &pair, e);
+	rc = cert_issue(&w, ca, &pair, e);
 	if (rc == 0)
 		ca_rotate_add_cross_cert(s, PKI_CA, p->from, &pair.cert);
 	if (rc == 0)

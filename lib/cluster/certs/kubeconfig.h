@@ -32,8 +32,8 @@ struct kubeconfig_user {
 };
 
 /* Append a kubeconfig with a new certificate, which is stored nowhere else. */
-int kubeconfig_make(const struct config *c, const struct state *s,
-                    const struct kubeconfig_user *p, struct buf *out,
-                    struct err *e) MUST_USE;
+int kubeconfig_issue(const struct config *c, const struct state *s,
+                     const struct kubeconfig_user *p, struct buf *out,
+                     struct err *e) MUST_USE;
 
 #endif

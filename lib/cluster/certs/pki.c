@@ -27,7 +27,7 @@ struct issuer {
 	int64_t now;
 	struct key_pool *keys;          /* NULL: only list the changes */
 	_Bool etcd_ca;                  /* etcd has a dedicated CA */
-	struct config_hardening doors;
+	struct config_hardening hardening;
 	struct pki_changes *out;
 };
 
@@ -134,7 +134,7 @@ static int replace(const struct issuer *j, const char *name,
 
 	if (ca != NULL && check_signer(j, ca, e) < 0)
 		return -1;
-	if (cert_make(spec, signer, &made, e) == 0) {
+	if (cert_issue(spec, signer, &made, e) == 0) {
 		/* Keep the whole text: it may include the previous key. */
 		if (spec->keep != NULL) {
 			file_wipe(&made.key);
@@ -427,7 +427,7 @@ static int ensure_serving(const struct issuer *j, const struct config_node *n,
 	char name[STATE_NAME];
 	int rc;
 
-	if (!config_kubelet_certs(j->c, &j->doors))
+	if (!config_kubelet_certs(j->c, &j->hardening))
 		return 0;
 	add_node(&hosts, n);
 	pki_host_name("kube-kubelet", n, name);
@@ -476,7 +476,7 @@ static struct config_hardening hardening_of(const struct state *s,
 
 	for (size_t i = 0; i < c->count; i++)
 		d.kubelet_certs &= config_is_address(c->nodes[i].internal);
-	return is_new(s) ? d : s->doors;
+	return is_new(s) ? d : s->hardening;
 }
 
 static enum config_ca kind_of(const struct cert_pair *ca)
@@ -497,7 +497,7 @@ void pki_configure(const struct state *s, struct config *c)
 {
 	c->ca = kind_of(state_get(s, PKI_CA));
 	c->etcd_ca = pki_has_etcd_ca(s, c);
-	c->doors = hardening_of(s, c);
+	c->hardening = hardening_of(s, c);
 }
 
 static int ensure_all(const struct issuer *j, struct err *e)
@@ -524,13 +524,14 @@ int pki_update(struct state *s, const struct config *c, enum cert_key key,
 	struct key_pool keys = KEY_POOL_INIT;
 	struct issuer j = {
 		.s = s, .c = c, .key = key, .now = now, .out = out,
-		.etcd_ca = pki_has_etcd_ca(s, c), .doors = hardening_of(s, c),
+		.etcd_ca = pki_has_etcd_ca(s, c),
+		.hardening = hardening_of(s, c),
 	};
 	size_t before = out->count;
 	int rc;
 
 	if (make)
-		s->doors = j.doors;
+		s->hardening = j.hardening;
 	rc = ensure_all(&j, e);
 	if (rc < 0 || !make || out->count == before)
 		return rc;

@@ -29,7 +29,7 @@ static int make_next(struct state *s, enum cert_key key, int64_t now,
 	struct cert_pair *to = NULL;
 
 	pki_set_validity(&w, now);
-	if (cert_make(&w, NULL, &made, e) == 0)
+	if (cert_issue(&w, NULL, &made, e) == 0)
 		to = state_add(s, PKI_TOKENS_NEXT, e);
 	if (to == NULL) {
 		cert_pair_clear(&made);

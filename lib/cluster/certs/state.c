@@ -34,7 +34,8 @@ const struct cert_pair *state_get(const struct state *s, const char *name)
 
 const struct buf *state_encryption(const struct state *s)
 {
-	const struct state_file *custom = state_files_encryption(&s->files);
+	const struct state_file *custom =
+		state_custom_files_encryption(&s->files);
 
 	if (custom != NULL)
 		return &custom->data;
@@ -88,7 +89,7 @@ void state_clear(struct state *s)
 	free(s->list);
 	file_wipe(&s->encryption);
 	state_nodes_clear(&s->nodes);
-	state_files_clear(&s->files);
+	state_custom_files_clear(&s->files);
 	*s = (struct state)STATE_INIT;
 }
 
@@ -186,12 +187,13 @@ static int parse_lifeboat(struct state *s, const struct json *root,
 	if (parse_all(s, json_find(root, "certificates"), "cert", "key",
 	              e) < 0 ||
 	    state_nodes_read(&s->nodes, json_member(root, "nodes"), e) < 0 ||
-	    state_files_read(&s->files, json_member(root, "customFiles"),
-	                     e) < 0)
+	    state_custom_files_read(&s->files, json_member(root, "customFiles"),
+	                            e) < 0)
 		return -1;
-	if (json_opt_bool(root, "doors.loopback", &s->doors.loopback, e) < 0 ||
+	if (json_opt_bool(root, "doors.loopback", &s->hardening.loopback,
+	                  e) < 0 ||
 	    json_opt_bool(root, "doors.kubeletCertificates",
-	                  &s->doors.kubelet_certs, e) < 0 ||
+	                  &s->hardening.kubelet_certs, e) < 0 ||
 	    json_opt_str(root, "encryptionNext", &next, e) < 0 ||
 	    json_opt_str(root, "handedOver", &rke, e) < 0)
 		return -1;
@@ -316,16 +318,17 @@ static int print(const struct state *s, struct buf *text, struct err *e)
 		jsonout_str(&o, "encryption", s->encryption.data);
 	if (s->encryption_next[0] != '\0')
 		jsonout_str(&o, "encryptionNext", s->encryption_next);
-	if (s->doors.loopback || s->doors.kubelet_certs) {
+	if (s->hardening.loopback || s->hardening.kubelet_certs) {
 		jsonout_object(&o, "doors");
-		jsonout_bool(&o, "loopback", s->doors.loopback);
-		jsonout_bool(&o, "kubeletCertificates", s->doors.kubelet_certs);
+		jsonout_bool(&o, "loopback", s->hardening.loopback);
+		jsonout_bool(&o, "kubeletCertificates",
+		             s->hardening.kubelet_certs);
 		jsonout_end(&o);
 	}
 	if (s->nodes.count > 0)
 		state_nodes_print(&s->nodes, &o);
 	if (s->files.count > 0)
-		state_files_print(&s->files, &o);
+		state_custom_files_print(&s->files, &o);
 	jsonout_end(&o);
 	return buf_check(text, e);
 }

@@ -8,7 +8,7 @@
 #define CERTS_STATE_H
 
 #include "cluster/certs/cert.h"
-#include "cluster/certs/state_files.h"
+#include "cluster/certs/state_custom_files.h"
 #include "cluster/certs/state_nodes.h"
 #include "cluster/config/engine_id.h"
 
@@ -27,14 +27,15 @@ struct state {
 	/* The name of the newest key in `encryption` while Secrets are being
 	 * rewritten with it (see encryption_rotate.h); otherwise "". */
 	char encryption_next[64];
-	struct config_hardening doors;  /* fixed when the cluster is created */
+	/* Fixed when the cluster is created. */
+	struct config_hardening hardening;
 	enum engine_id engine;          /* kubeadm, once any host may have a
 	                                 * kubeadm component */
 	/* The Kubernetes version at the migration from RKE to kubeadm, as long
 	 * as a rollback is possible; otherwise "". */
 	char rke[64];
 	struct state_nodes nodes;
-	struct state_files files;       /* custom files; secret */
+	struct state_custom_files files; /* custom files; secret */
 };
 #define STATE_INIT { .encryption = BUF_INIT(BUF_MAX_TEXT), \
                      .nodes = STATE_NODES_INIT }

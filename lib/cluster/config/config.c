@@ -270,7 +270,7 @@ static int refuse_export(const char *path, struct err *e)
 int config_read(struct config *out, const char *path, struct diag *notes,
                 struct err *e)
 {
-	const struct yaml_notes loose = { .tell = add_warning, .arg = notes };
+	const struct yaml_notes loose = { .report = add_warning, .arg = notes };
 	struct config c = CONFIG_INIT;
 
 	if (yaml_read_loose(&c.file, path, &loose, e) < 0)
@@ -297,13 +297,13 @@ void config_clear(struct config *c)
 }
 
 _Bool config_kubelet_certs(const struct config *c,
-                           const struct config_hardening *doors)
+                           const struct config_hardening *hardening)
 {
 	static const char key[] = "services.kubelet."
 	                          "generate_serving_certificate";
 
 	return config_find(c, key) != NULL ? config_bool(c, key)
-	       : doors->kubelet_certs;
+	       : hardening->kubelet_certs;
 }
 
 int64_t config_snapshot_ms(const struct config *c)

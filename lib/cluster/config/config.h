@@ -74,7 +74,7 @@ struct config {
 	size_t warnings;                /* counted by validate_read() */
 	/* These are copied from the cluster state by pki_configure(). */
 	_Bool etcd_ca;
-	struct config_hardening doors;
+	struct config_hardening hardening;
 	enum config_ca ca;
 };
 #define CONFIG_INIT { .file = NULL }
@@ -127,7 +127,7 @@ _Bool config_bool(const struct config *c, const char *path);
 
 /* Return true if kubelets have serving certificates that API servers verify. */
 _Bool config_kubelet_certs(const struct config *c,
-                           const struct config_hardening *doors);
+                           const struct config_hardening *hardening);
 /* Return the snapshot interval. */
 int64_t config_snapshot_ms(const struct config *c);
 

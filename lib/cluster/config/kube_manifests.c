@@ -129,7 +129,7 @@ static int add_document(struct kube_manifests *m, const char *source,
                         unsigned number, const char *text, size_t len,
                         struct err *e)
 {
-	const struct yaml_notes no_warnings = { .tell = NULL };
+	const struct yaml_notes no_warnings = { .report = NULL };
 	const struct yaml_node *root;
 	struct yaml *c = NULL;
 	char name[300];
@@ -214,7 +214,7 @@ _Bool kube_manifests_has(const struct kube_manifests *m, const char *id)
 int kube_manifests_json(const struct kube_object *o, struct buf *out,
                         struct err *e)
 {
-	const struct yaml_notes no_warnings = { .tell = NULL };
+	const struct yaml_notes no_warnings = { .report = NULL };
 	struct yaml *c = NULL;
 
 	if (yaml_parse_loose(&c, o->name, o->text, o->len, &no_warnings, e) < 0)

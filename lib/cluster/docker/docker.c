@@ -49,7 +49,7 @@ static int negotiate_version(struct docker *d, struct err *e)
 	newest = minor_of(v, "ApiVersion");
 	oldest = minor_of(v, "MinAPIVersion");
 	docker_copy_text(v, "Version", d->version, sizeof(d->version));
-	docker_copy_text(v, "Arch", d->processor, sizeof(d->processor));
+	docker_copy_text(v, "Arch", d->arch, sizeof(d->arch));
 	d->oldest_api = oldest;
 	json_free(v);
 	chosen = newest < NEWEST ? newest : NEWEST;

@@ -25,7 +25,7 @@ struct docker {
 	const volatile sig_atomic_t *stop;      /* or NULL */
 	char api[8];                    /* "1.41" */
 	char version[32];               /* Docker version: "27.5.1" */
-	char processor[16];             /* Go architecture: "amd64", or "" */
+	char arch[16];                  /* Go architecture: "amd64", or "" */
 	unsigned oldest_api;            /* oldest API 1.x that it accepts */
 };
 #define DOCKER_INIT { .http = NULL }

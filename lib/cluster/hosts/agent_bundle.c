@@ -65,7 +65,7 @@ static int add_dependencies(struct agent_bundle *o, struct err *e)
 	if (rc == 0 && p.status != 0)
 		rc = err_set(e, ERR_SYS, "ldd cannot list the libraries that "
 		             "Lifeboat needs");
-	proc_said(&p, &output);
+	proc_output(&p, &output);
 	proc_stop(&p);
 	if (rc == 0)
 		add_libraries(o, output.data);

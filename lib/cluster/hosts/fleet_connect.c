@@ -45,8 +45,8 @@ static void begin(struct queue *q, struct connection *g)
 	g->phase = LOGGING_IN;
 	g->tries++;
 	q->progressed = 1;
-	if (g->tries == 1 &&
-	    ssh_config_make(&g->login, q->f->c, h->node, h->dir, &h->err) < 0) {
+	if (g->tries == 1 && ssh_config_build(&g->login, q->f->c, h->node,
+	                                      h->dir, &h->err) < 0) {
 		finish(q, g, 0);
 		return;
 	}

@@ -120,8 +120,8 @@ int ssh_poll(struct ssh *s, struct err *e)
 {
 	struct buf output = BUF_INIT(BUF_MAX_LINE);
 
-	if (proc_ended(&s->proc)) {
-		proc_said(&s->proc, &output);
+	if (proc_exited(&s->proc)) {
+		proc_output(&s->proc, &output);
 		s->turned_away = output.data != NULL && !s->ready &&
 		                 ssh_errors_is_throttled(output.data);
 		(void)ssh_errors(output.data == NULL ? "" : output.data,
@@ -141,7 +141,7 @@ _Bool ssh_refused(const struct ssh *s, struct err *e)
 	struct buf output = BUF_INIT(BUF_MAX_LINE);
 	_Bool found;
 
-	proc_said(&s->proc, &output);
+	proc_output(&s->proc, &output);
 	found = output.data != NULL &&
 	        ssh_errors_forward(output.data, s->user, s->address, e);
 	buf_close(&output);

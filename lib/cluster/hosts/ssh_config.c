@@ -109,8 +109,9 @@ static void add_targets(struct ssh_config *l, const struct config_node *n)
 	}
 }
 
-int ssh_config_make(struct ssh_config *l, const struct config *c,
-                    const struct config_node *n, const char *dir, struct err *e)
+int ssh_config_build(struct ssh_config *l, const struct config *c,
+                     const struct config_node *n, const char *dir,
+                     struct err *e)
 {
 	const struct yaml_node *jump = config_find(c, "bastion_host");
 	const char *jump_user = text_at(jump, "user");

@@ -22,9 +22,9 @@ struct ssh_config {
 /* Fill `l` for ssh_start(); `dir` is the directory for the host's sockets. Call
  * ssh_config_clear() only after the connection is established, because ssh
  * reads keys from `l`. */
-int ssh_config_make(struct ssh_config *l, const struct config *c,
-                    const struct config_node *n, const char *dir,
-                    struct err *e) MUST_USE;
+int ssh_config_build(struct ssh_config *l, const struct config *c,
+                     const struct config_node *n, const char *dir,
+                     struct err *e) MUST_USE;
 void ssh_config_clear(struct ssh_config *l);
 
 #endif

@@ -120,7 +120,7 @@ static int import_bundle(struct fleet_host *h, const struct agent_bundle *o,
 static int install(struct fleet_host *h, const struct agent_bundle *local,
                    struct err *e)
 {
-	const char *foreign = agent_bundle_foreign(docker_of(h)->processor);
+	const char *foreign = agent_bundle_foreign(docker_of(h)->arch);
 	struct agent_bundle other = AGENT_BUNDLE_INIT;
 	int rc;
 

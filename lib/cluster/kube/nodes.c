@@ -63,7 +63,8 @@ static void read_one(struct nodes_one *out, const struct json *j)
 		out->ready = strcmp(status, "True") == 0;
 		out->seen = strcmp(status, "Unknown") != 0;
 		copy_text(c, "message", out->why, sizeof(out->why));
-		copy_text(c, "lastHeartbeatTime", out->told, sizeof(out->told));
+		copy_text(c, "lastHeartbeatTime", out->heartbeat,
+		          sizeof(out->heartbeat));
 	}
 }
 
@@ -177,7 +178,7 @@ static _Bool has_reported(const struct nodes_one *n, const struct nodes *before)
 	const struct nodes_one *old = before == NULL ? NULL
 	                              : nodes_of(before, n->of);
 
-	return old == NULL || strcmp(old->told, n->told) != 0;
+	return old == NULL || strcmp(old->heartbeat, n->heartbeat) != 0;
 }
 
 static int check(const struct nodes *n, const struct fleet *f,
@@ -338,8 +339,8 @@ static int create_node(const struct node_maker *j, size_t number,
 	return rc;
 }
 
-int nodes_make(const struct session *session, size_t *out_changed,
-               _Bool *out_all, struct err *e)
+int nodes_create(const struct session *session, size_t *out_changed,
+                 _Bool *out_all, struct err *e)
 {
 	struct node_maker j = { .session = session };
 	struct nodes now = NODES_INIT;

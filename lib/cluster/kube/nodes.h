@@ -15,7 +15,7 @@ struct nodes_one {
 	char pressure[64];              /* such as "DiskPressure", which blocks
 	                                 * new pods; or "" */
 	_Bool seen, ready;              /* seen: the kubelet has reported */
-	char told[32];                  /* lastHeartbeatTime */
+	char heartbeat[32];             /* lastHeartbeatTime */
 	char why[200];                  /* why it is not ready */
 };
 
@@ -56,8 +56,8 @@ int nodes_wait(struct nodes *out, const struct session *session,
 /* Create the Node objects that kubelets have not registered yet. *out_all is
  * false if the kubelets must register themselves, because some of their flags
  * apply only at registration. */
-int nodes_make(const struct session *session, size_t *out_changed,
-               _Bool *out_all, struct err *e) MUST_USE;
+int nodes_create(const struct session *session, size_t *out_changed,
+                 _Bool *out_all, struct err *e) MUST_USE;
 /* Update the labels, annotations and taints of each node, and add the number of
  * changed nodes to *out_changed. */
 int nodes_mark(const struct session *session, size_t *out_changed,

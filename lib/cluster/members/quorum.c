@@ -34,12 +34,12 @@ static int request(struct fleet_host *h, void *arg, struct err *e)
 	return 0;                       /* an unhealthy host is not an error */
 }
 
-_Bool quorum_lives(struct session *session)
+_Bool quorum_has_leader(struct session *session)
 {
 	return quorum_healthy(session, NULL) > 0;
 }
 
-_Bool quorum_api_lives(struct session *session)
+_Bool quorum_api_is_healthy(struct session *session)
 {
 	struct query q = {
 		.id = &session->id, .way = FLEET_API, .path = "/healthz",

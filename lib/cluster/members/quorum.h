@@ -8,8 +8,8 @@
 
 /* Check whether any etcd member has a leader, and whether any API server is
  * healthy. */
-_Bool quorum_lives(struct session *session);
-_Bool quorum_api_lives(struct session *session);
+_Bool quorum_has_leader(struct session *session);
+_Bool quorum_api_is_healthy(struct session *session);
 /* Check that the member on `h` can be restarted. Fails with ERR_REFUSED if that
  * would cause quorum loss because other members are unhealthy. */
 int quorum_can_stop(const struct fleet_host *h, struct session *session,

@@ -136,23 +136,23 @@ int migrate_kubelets(struct migrate *h, struct rollout *r, struct err *e)
 
 	if (h->way == MIGRATE_NONE)
 		return 0;
-	if (postcheck_open(&h->proofs, session, h->way == MIGRATE_ROLLBACK,
-	                   &r->proof, e) < 0)
+	if (postcheck_open(&h->postcheck, session, h->way == MIGRATE_ROLLBACK,
+	                   &r->check, e) < 0)
 		return -1;
-	p.proof = r->proof;
+	p.check = r->check;
 	if (h->way == MIGRATE_ROLLBACK)
 		return 0;
 	reporter_step(&session->events, "kubelets");
 	/* Stop nothing until kubeadm has accepted the configuration on every
 	 * host. */
 	if (fleet_all(&session->fleet, ~0U, stage_all, session, e) < 0 ||
-	    postcheck_baseline(&h->proofs, e) < 0)
+	    postcheck_baseline(&h->postcheck, e) < 0)
 		return -1;
 	rc = rolling_update_run(session, &p, e);
 	r->changed += p.changed;
 	/* Create the kube-proxy pods now: later there is a period without a
 	 * leading controller manager, in which no pods are created. */
-	return rc < 0 || h->proofs.token.len == 0 ? rc
+	return rc < 0 || h->postcheck.token.len == 0 ? rc
 	       : kubeadm_objects_rollout(r, 1, e);
 }
 
@@ -190,5 +190,5 @@ int migrate_end(struct migrate *h, struct rollout *r, struct err *e)
 
 void migrate_clear(struct migrate *h)
 {
-	postcheck_clear(&h->proofs);
+	postcheck_clear(&h->postcheck);
 }

@@ -16,9 +16,9 @@ enum migrate_direction { MIGRATE_NONE, MIGRATE_TO_KUBEADM, MIGRATE_ROLLBACK };
 struct migrate {
 	struct session *session;
 	enum migrate_direction way;
-	struct postcheck proofs;
+	struct postcheck postcheck;
 };
-#define MIGRATE_INIT { .proofs = POSTCHECK_INIT }
+#define MIGRATE_INIT { .postcheck = POSTCHECK_INIT }
 
 /* Determine the direction; `session` must be connected. Fails with ERR_REFUSED
  * if a rollback is requested but impossible. Call migrate_clear() even on

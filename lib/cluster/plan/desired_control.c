@@ -200,7 +200,7 @@ static void add_api(const struct desired_builder *p)
 	add_plugin(p, &flags, "services.kube-api.event_rate_limit.enabled",
 	           "EventRateLimit");
 	set_audit(p, d, &flags);
-	if (config_kubelet_certs(p->c, &p->c->doors))
+	if (config_kubelet_certs(p->c, &p->c->hardening))
 		strvec_set(&flags, "kubelet-certificate-authority",
 		           DESIRED_SSL "kube-ca.pem");
 	desired_builder_finish(p, d, "kube-api", &flags, &d->entrypoint);
@@ -225,7 +225,7 @@ static void set_kubeconfig(const struct desired_builder *p,
  * insecure port, which the flag `address` binds. */
 static void set_loopback(const struct desired_builder *p, struct strvec *flags)
 {
-	if (!p->c->doors.loopback)
+	if (!p->c->hardening.loopback)
 		return;
 	strvec_set(flags, "bind-address", "127.0.0.1");
 	if (strvec_get(flags, "address") != NULL)

@@ -86,7 +86,7 @@ static void set_serving(const struct desired_builder *p, struct strvec *flags)
 {
 	char name[STATE_NAME];
 
-	if (!config_kubelet_certs(p->c, &p->c->doors))
+	if (!config_kubelet_certs(p->c, &p->c->hardening))
 		return;
 	pki_host_name("kube-kubelet", p->node, name);
 	strvec_set(flags, "tls-cert-file", DESIRED_SSL "%s.pem", name);

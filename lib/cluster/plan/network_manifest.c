@@ -260,7 +260,7 @@ static void print_map(struct print *p, const struct yaml_node *root)
 static int set_one(struct print *p, struct kube_manifests *all,
                    struct kube_object *o, struct err *e)
 {
-	const struct yaml_notes no_warnings = { .tell = NULL };
+	const struct yaml_notes no_warnings = { .report = NULL };
 	struct buf text = BUF_INIT(BUF_MAX_RPC);
 	struct yaml *y = NULL;
 	int rc;

@@ -51,7 +51,7 @@ static void add_path(struct builder *b, const char *flag, const char *inside)
  * Values that no bind covers may be secrets, and stay out of the request. */
 static void add_settings(struct builder *b, const struct strvec *settings)
 {
-	char flag[STATE_FILES_PATH], inside[PATH_MAX];
+	char flag[STATE_CUSTOM_FILES_PATH], inside[PATH_MAX];
 
 	for (size_t i = 0; i < settings->count; i++) {
 		const char *word = settings->list[i], *item;
@@ -161,7 +161,7 @@ static _Bool is_unavailable(const struct state_fileset *saved,
 
 	for (size_t i = 0; f != NULL && item == NULL && i < saved->count; i++) {
 		item = node_files_scan_find(host, f->path);
-		f = state_files_find(saved, f->source);
+		f = state_custom_files_find(saved, f->source);
 	}
 	return item != NULL && !can_save(item);
 }
@@ -173,7 +173,8 @@ void node_files_custom_compare(const struct state_fileset *saved, _Bool own,
 	for (size_t i = 0; i < host->count; i++) {
 		const struct node_files_scan_item *item = &host->list[i];
 		const char *path = item->file.path;
-		const struct state_file *copy = state_files_find(saved, path);
+		const struct state_file *copy =
+			state_custom_files_find(saved, path);
 
 		if (item->missing && copy != NULL)
 			strvec_add(out, "%s is missing on the host", path);
@@ -204,7 +205,8 @@ int node_files_custom_problems(const struct state_fileset *saved,
 		const struct state_file *f = &item->file;
 
 		if (item->problem[0] == '\0' ||
-		    (item->missing && state_files_find(saved, f->path) != NULL))
+		    (item->missing &&
+		     state_custom_files_find(saved, f->path) != NULL))
 			continue;
 		if (f->kind == STATE_FILE_ENCRYPTION && !can_save(item)) {
 			(void)err_set(e, ERR_REFUSED, "the encryption "
@@ -227,7 +229,7 @@ static int fetch(const struct node_files_scan_item *item,
                  node_files_custom_reader read, void *arg,
                  struct state_fileset *out, struct err *e)
 {
-	struct buf data = BUF_INIT(STATE_FILES_BYTES);
+	struct buf data = BUF_INIT(STATE_CUSTOM_FILES_BYTES);
 	char digest[DIGEST_HEX + 1];
 	int rc = -1;
 
@@ -238,7 +240,7 @@ static int fetch(const struct node_files_scan_item *item,
 		(void)err_set(e, ERR_BUSY, "%s changed while it was being "
 		              "read; run the command again", item->file.path);
 	else
-		rc = state_files_add(out, &item->file, &data, e);
+		rc = state_custom_files_add(out, &item->file, &data, e);
 	file_wipe(&data);
 	return rc;
 }
@@ -252,19 +254,20 @@ int node_files_custom_merge(const struct state_fileset *saved,
 
 	for (size_t i = 0; rc == 0 && i < host->count; i++) {
 		const struct node_files_scan_item *item = &host->list[i];
-		const struct state_file *copy = state_files_find(
+		const struct state_file *copy = state_custom_files_find(
 			saved, item->file.path);
 
 		if (!can_save(item))
 			continue;
 		if (copy != NULL && is_same(copy, &item->file))
-			rc = state_files_add(out, &item->file, &copy->data, e);
+			rc = state_custom_files_add(out, &item->file,
+			                            &copy->data, e);
 		else
 			rc = fetch(item, read, arg, out, e);
 	}
 	for (size_t i = 0; rc == 0 && i < saved->count; i++)
 		if (is_unavailable(saved, host, &saved->list[i]))
-			rc = state_files_add(out, &saved->list[i],
-			                     &saved->list[i].data, e);
+			rc = state_custom_files_add(out, &saved->list[i],
+			                            &saved->list[i].data, e);
 	return rc;
 }

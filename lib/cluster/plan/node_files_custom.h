@@ -1,5 +1,5 @@
-/* node_files_custom.h - decide which custom files (certs/state_files.h) to look
- * for on a node, and compare the result with the cluster state. */
+/* node_files_custom.h - decide which custom files (certs/state_custom_files.h)
+ * to look for on a node, and compare the result with the cluster state. */
 #ifndef PLAN_NODE_FILES_CUSTOM_H
 #define PLAN_NODE_FILES_CUSTOM_H
 

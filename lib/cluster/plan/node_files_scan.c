@@ -155,7 +155,7 @@ void node_files_scan_print(const struct node_files_scan *s, struct jsonout *o)
 	jsonout_list(o, NULL);
 	for (size_t i = 0; i < s->count; i++) {
 		jsonout_object(o, NULL);
-		state_files_print_header(&s->list[i].file, o);
+		state_custom_files_print_header(&s->list[i].file, o);
 		jsonout_str(o, "target", s->list[i].target);
 		jsonout_str(o, "problem", s->list[i].problem);
 		jsonout_bool(o, "missing", s->list[i].missing);
@@ -174,7 +174,7 @@ int node_files_scan_read(struct node_files_scan *out, const struct json *list,
 		const char *target, *problem;
 		struct node_files_scan_item item;
 
-		if (state_files_read_header(&item.file, j, e) < 0 ||
+		if (state_custom_files_read_header(&item.file, j, e) < 0 ||
 		    json_get_str(j, "target", &target, e) < 0 ||
 		    json_get_str(j, "problem", &problem, e) < 0 ||
 		    json_get_bool(j, "missing", &item.missing, e) < 0)
@@ -232,7 +232,7 @@ static int follow(struct scanner *s, const struct reference *parent,
 {
 	if (n->kind == YAML_SCALAR)
 		return n->key != NULL && is_path_key(n->key) &&
-		       strlen(n->text) < STATE_FILES_PATH
+		       strlen(n->text) < STATE_CUSTOM_FILES_PATH
 		       ? follow_value(s, parent, n->text, e) : 0;
 	for (n = n->first; n != NULL; n = n->next)
 		if (follow(s, parent, n, e) < 0)
@@ -479,7 +479,7 @@ static const char *load(struct scanner *s, const struct reference *r,
 	rooted_path(s->root, r->path, path);
 	if (s->out->count == NODE_FILES_SCAN_MAX)
 		return "and all further files exceed the limit of 256 files";
-	if (st->st_size > STATE_FILES_BYTES)
+	if (st->st_size > STATE_CUSTOM_FILES_BYTES)
 		return "is larger than 1 MiB";
 	if (s->bytes + (size_t)st->st_size > NODE_FILES_SCAN_TOTAL_BYTES)
 		return "exceeds the limit of 4 MiB for all files of a node";
@@ -487,8 +487,8 @@ static const char *load(struct scanner *s, const struct reference *r,
 	    file_read(target, text, &why) < 0 ||
 	    digest_of_hex(text->data, text->len, item->file.digest, &why) < 0)
 		return "cannot be read";
-	if (strlen(r->path) >= STATE_FILES_PATH ||
-	    strlen(target) >= STATE_FILES_PATH)
+	if (strlen(r->path) >= STATE_CUSTOM_FILES_PATH ||
+	    strlen(target) >= STATE_CUSTOM_FILES_PATH)
 		return "has a path of 200 bytes or more";
 	(void)snprintf(item->target, sizeof(item->target), "%.199s", target);
 	rooted_entry(s->root, r->path, path);
@@ -511,7 +511,7 @@ static const char *parse(const struct scanner *s, const struct reference *r,
 	if ((r->inside == NULL && !manifest) || text->len == 0)
 		return NULL;
 	if (yaml_parse_loose(out, r->path, text->data, text->len,
-	                     &(struct yaml_notes){ .tell = NULL }, &why) < 0)
+	                     &(struct yaml_notes){ .report = NULL }, &why) < 0)
 		return manifest || str_has_suffix(r->path, ".yaml") ||
 		       str_has_suffix(r->path, ".yml")
 		       ? "is invalid YAML, so files that it names are not saved"
@@ -528,7 +528,7 @@ static const char *parse(const struct scanner *s, const struct reference *r,
 static int visit(struct scanner *s, const struct reference *r, struct err *e)
 {
 	struct node_files_scan_item item = { .file.kind = r->kind };
-	struct buf text = BUF_INIT(STATE_FILES_BYTES);
+	struct buf text = BUF_INIT(STATE_CUSTOM_FILES_BYTES);
 	struct yaml *yaml = NULL;
 	const char *problem;
 	char path[PATH_MAX];
@@ -555,8 +555,9 @@ static int visit(struct scanner *s, const struct reference *r, struct err *e)
 	if (problem == NULL)
 		problem = parse(s, r, &text, &item, &yaml);
 	file_wipe(&text);
-	(void)snprintf(item.file.path, STATE_FILES_PATH, "%s", r->path);
-	(void)snprintf(item.file.source, STATE_FILES_PATH, "%s", r->source);
+	(void)snprintf(item.file.path, STATE_CUSTOM_FILES_PATH, "%s", r->path);
+	(void)snprintf(item.file.source, STATE_CUSTOM_FILES_PATH, "%s",
+	               r->source);
 	(void)snprintf(item.problem, sizeof(item.problem), "%s",
 	               problem == NULL ? "" : problem);
 	rc = append(s->out, &item, e);
@@ -572,7 +573,7 @@ static int visit(struct scanner *s, const struct reference *r, struct err *e)
 
 static int scan_flag(struct scanner *s, const char *word, struct err *e)
 {
-	char flag[STATE_FILES_PATH], path[PATH_MAX];
+	char flag[STATE_CUSTOM_FILES_PATH], path[PATH_MAX];
 	size_t n = strcspn(word, "=");
 	struct reference r = {
 		.path = path, .inside = word + n + (word[n] == '='),

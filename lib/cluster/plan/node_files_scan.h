@@ -1,4 +1,5 @@
-/* node_files_scan.h - find the custom files (certs/state_files.h) on a host.
+/* node_files_scan.h - find the custom files (certs/state_custom_files.h) on a
+ * host.
  *
  * The scan runs on the host and reports paths and digests, never contents,
  * because its output passes through Docker's log. */
@@ -7,7 +8,7 @@
 
 #include <limits.h>
 
-#include "cluster/certs/state_files.h"
+#include "cluster/certs/state_custom_files.h"
 #include "util/base/strvec.h"
 
 /* The words of a request.  Those that exclude files come first. */
@@ -26,8 +27,9 @@ enum { NODE_FILES_SCAN_MAX = 256, NODE_FILES_SCAN_TOTAL_BYTES = 4 << 20 };
 
 struct node_files_scan_item {
 	struct state_file file;         /* without contents */
-	char target[STATE_FILES_PATH];  /* with symbolic links resolved; ""
-	                                 * if the file cannot be saved */
+	char target[STATE_CUSTOM_FILES_PATH]; /* with symbolic links resolved;
+	                                       * "" if the file cannot be saved
+	                                       */
 	char problem[120];              /* "does not exist", or "" */
 	_Bool missing;
 };

@@ -100,7 +100,7 @@ int deploy_compare(const struct session *session, struct fleet_host *h,
 
 _Bool deploy_migrates(const struct deploy *p)
 {
-	return p->proof.run != NULL;
+	return p->check.run != NULL;
 }
 
 unsigned deploy_stop_s(const char *name)
@@ -117,7 +117,7 @@ static int wait_healthy(const struct engine_change *c, struct err *e)
 	if (component_health_wait(c->h, &p->session->id, c->want, e) < 0)
 		return -1;
 	return c->verdict == DRIFT_MISSING || !deploy_migrates(p) ? 0
-	       : p->proof.run(c->h, c->want->name, p->proof.arg, e);
+	       : p->check.run(c->h, c->want->name, p->check.arg, e);
 }
 
 /* A static pod needs kubeadm's kubelet, so a new host gets that first. */

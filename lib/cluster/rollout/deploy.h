@@ -30,7 +30,7 @@ struct deploy {
 	int (*may_stop)(struct fleet_host *h, const char *name, void *arg,
 	                struct err *e);
 	void *arg;
-	struct deploy_check proof;      /* optional */
+	struct deploy_check check;      /* optional */
 	size_t changed;                 /* number of changed containers */
 };
 

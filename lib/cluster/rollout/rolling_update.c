@@ -28,7 +28,7 @@ struct turn {
 	_Bool alone;                    /* holds cp_lock */
 	_Bool restarts;                 /* the new kubelet restarts all pods */
 	_Bool pods_stopped;                    /* its static pods are stopped */
-	char told[32];                  /* the old kubelet's last heartbeat */
+	char heartbeat[32];             /* the old kubelet's last heartbeat */
 };
 
 struct update {
@@ -141,7 +141,7 @@ static int begin_turn(struct update *j, struct fleet_host *h, struct err *e)
 		t->restarts =
 			upgrade_path_restart(&from, &j->session->k.version);
 		t->ready = n->ready;
-		(void)memcpy(t->told, n->told, sizeof(t->told));
+		(void)memcpy(t->heartbeat, n->heartbeat, sizeof(t->heartbeat));
 		t->drained = rolling_update_drains(j->session, h, &from);
 		rc = t->drained ? drain_node(j->session, n, &j->rules, e)
 		     : drain_cordon(j->session, n, e);
@@ -231,7 +231,7 @@ static void pass_turn(struct update *j, struct turn *t)
  * that. */
 static int end_turn(struct update *j, const struct fleet_host *h, struct err *e)
 {
-	const struct deploy_check *proof = &j->deploy.proof;
+	const struct deploy_check *check = &j->deploy.check;
 	struct turn *t = &j->of[h->number];
 	_Bool probe =
 		deploy_migrates(&j->deploy) && !t->drained && !t->restarts;
@@ -242,8 +242,8 @@ static int end_turn(struct update *j, const struct fleet_host *h, struct err *e)
 
 	while ((rc = read_node(j, h, &all, &n, e)) == 0 && n != NULL &&
 	       (t->ready > n->ready ||
-	        (t->new_kubelet && strcmp(n->told, t->told) == 0))) {
-		if (probe && !n->ready && proof->has_pod(h, proof->arg))
+	        (t->new_kubelet && strcmp(n->heartbeat, t->heartbeat) == 0))) {
+		if (probe && !n->ready && check->has_pod(h, check->arg))
 			pass_turn(j, t);
 		probe = probe && n->ready;
 		if (!wait_more(&w)) {

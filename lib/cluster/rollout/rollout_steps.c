@@ -164,9 +164,9 @@ int rollout_steps_etcd(struct rollout *r, struct err *e)
 {
 	static const char *const names[] = { "etcd", NULL };
 	struct deploy p = {
-		.session = r->session, .names = names, .proof = r->proof};
+		.session = r->session, .names = names, .check = r->check};
 
-	if (quorum_lives(r->session)) {
+	if (quorum_has_leader(r->session)) {
 		if (node_remove_check(r->session, e) < 0 ||
 		    join_all(r, e) < 0 || replace_members(r, &p, e) < 0)
 			return -1;
@@ -234,7 +234,7 @@ static void make_nodes_early(struct rollout *r)
 	struct err ignored = ERR_INIT;
 	_Bool all;
 
-	(void)!nodes_make(r->session, &r->changed, &all, &ignored);
+	(void)!nodes_create(r->session, &r->changed, &all, &ignored);
 }
 
 /* On a former worker, nginx-proxy still holds the API server's port. */
@@ -286,10 +286,10 @@ int rollout_steps_control(struct rollout *r, struct err *e)
 {
 	static const char *const names[] = { SERVER, CONTROLLERS, NULL };
 	struct deploy p = {
-		.session = r->session, .names = names, .proof = r->proof};
+		.session = r->session, .names = names, .check = r->check};
 	int rc;
 
-	if (quorum_api_lives(r->session)) {
+	if (quorum_api_is_healthy(r->session)) {
 		make_nodes_early(r);
 		p.may_stop = unbalance_api;
 		p.arg = r->session;
@@ -317,7 +317,7 @@ int rollout_steps_nodes(struct rollout *r, struct err *e)
 	_Bool all = 0;
 
 	if (kubelet_rbac_put(r->session, &r->changed, e) < 0 ||
-	    nodes_make(r->session, &r->changed, &all, e) < 0)
+	    nodes_create(r->session, &r->changed, &all, e) < 0)
 		return -1;
 	r->unmade = !all;
 	if (r->unmade)
@@ -342,7 +342,7 @@ int rollout_steps_workers(struct rollout *r, struct err *e)
 		NULL,
 	};
 	struct deploy p = {
-		.session = r->session, .names = names, .proof = r->proof};
+		.session = r->session, .names = names, .check = r->check};
 
 	if (rollout_steps_nodes(r, e) < 0 ||
 	    rolling_update_run(r->session, &p, e) < 0)
@@ -377,8 +377,8 @@ static void check_addresses(const struct rollout *r, const struct nodes *all)
 {
 	const struct config *c = &r->session->c;
 
-	for (size_t i = 0; config_kubelet_certs(c, &c->doors) && i < all->count;
-	     i++) {
+	for (size_t i = 0;
+	     config_kubelet_certs(c, &c->hardening) && i < all->count; i++) {
 		const struct nodes_one *n = &all->list[i];
 
 		if (n->of != NULL && n->address[0] != '\0' &&
@@ -435,7 +435,7 @@ int rollout_steps_snapshots(struct rollout *r, struct err *e)
 		DESIRED_PROGRAMS, "etcd-rolling-snapshots", NULL,
 	};
 	struct deploy p = {
-		.session = r->session, .names = names, .proof = r->proof};
+		.session = r->session, .names = names, .check = r->check};
 
 	return deploy_all(r, CONFIG_ETCD, &p, e) < 0 ? -1
 	       : finish(r, fleet_each(&r->session->fleet, ~0U, file_sync_sweep,

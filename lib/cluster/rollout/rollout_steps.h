@@ -13,7 +13,7 @@
 
 struct rollout {
 	struct session *session;
-	struct deploy_check proof;      /* checks for replaced components */
+	struct deploy_check check;      /* checks for replaced components */
 	size_t changed;                 /* containers, files and images */
 	_Bool bare;                     /* all hosts are new, even if restored
 	                                 * Node objects show them as ready */

@@ -1,5 +1,5 @@
-/* custom_files.c - collect the custom files (certs/state_files.h) of control
- * plane and etcd nodes, and restore them. */
+/* custom_files.c - collect the custom files (certs/state_custom_files.h) of
+ * control plane and etcd nodes, and restore them. */
 #include "cluster/session/custom_files.h"
 
 #include <stdio.h>
@@ -22,7 +22,7 @@ struct host_files {
 static void close_node(struct host_files *n)
 {
 	strvec_clear(&n->request.words);
-	state_files_clear_set(&n->saved);
+	state_custom_files_clear_set(&n->saved);
 	node_files_scan_clear(&n->found);
 }
 
@@ -30,19 +30,19 @@ static void close_node(struct host_files *n)
 static int open_node(struct host_files *n, struct fleet_host *h,
                      const struct session *session, struct err *e)
 {
-	const struct state_files *all = &session->state.files;
+	const struct state_custom_files *all = &session->state.files;
 
 	*n = (struct host_files){ .request = NODE_FILES_CUSTOM_REQUEST_INIT };
 	if (node_files_custom_request(&session->c, &session->k, h->number,
 	                              &n->request, e) < 0)
 		return -1;
 	if (n->request.words.count == 0 &&
-	    state_files_source(all, h->node) == NULL)
+	    state_custom_files_source(all, h->node) == NULL)
 		return 0;
 	if (component_has(h, (h->node->roles & CONFIG_CONTROL) != 0
 	                  ? "kube-apiserver" : "etcd", &n->live, e) < 0)
 		return -1;
-	return state_files_select(all, h->node, !n->live, &n->saved, e);
+	return state_custom_files_select(all, h->node, !n->live, &n->saved, e);
 }
 
 /* Run "lifeboat-onhost custom VERB WORDS...". */
@@ -103,7 +103,7 @@ static void compare(const struct host_files *n, const struct fleet_host *h,
 {
 	node_files_custom_compare(
 		&n->saved,
-		state_files_own(&session->state.files, h->node) != NULL,
+		state_custom_files_own(&session->state.files, h->node) != NULL,
 		&n->found, out);
 }
 
@@ -193,12 +193,12 @@ static int collect_host(struct fleet_host *h, void *arg, struct err *e)
 
 static void warn_about_key_mismatch(const struct session *session)
 {
-	const struct state_files *all = &session->state.files;
-	const struct state_file *newest = state_files_encryption(all);
+	const struct state_custom_files *all = &session->state.files;
+	const struct state_file *newest = state_custom_files_encryption(all);
 
 	for (size_t i = 0; newest != NULL && i < all->count; i++) {
-		const struct state_file *f = state_files_find(&all->list[i],
-		                                              newest->path);
+		const struct state_file *f =
+			state_custom_files_find(&all->list[i], newest->path);
 
 		if (f != NULL && strcmp(f->digest, newest->digest) != 0)
 			reporter_warn(
@@ -221,14 +221,14 @@ int custom_files_collect(struct session *session, _Bool *out_changed,
 	rc = fleet_all(&session->fleet, CONFIG_CONTROL | CONFIG_ETCD,
 	               collect_host, &c, e);
 	if (rc == 0 && c.differences > 0) {
-		rc = state_files_update(&session->state.files, &session->c,
-		                        c.sets, e);
+		rc = state_custom_files_update(&session->state.files,
+		                               &session->c, c.sets, e);
 		*out_changed = 1;
 	}
 	if (rc == 0)
 		warn_about_key_mismatch(session);
 	for (size_t i = 0; i < session->c.count; i++)
-		state_files_clear_set(&c.sets[i]);
+		state_custom_files_clear_set(&c.sets[i]);
 	free(c.sets);
 	return rc;
 }
@@ -243,7 +243,7 @@ static int pack(const struct state_file *f, struct memtar *p,
 		.mode = f->access.mode, .uid = f->access.uid,
 		.gid = f->access.gid,
 	};
-	char name[STATE_FILES_PATH + 8];
+	char name[STATE_CUSTOM_FILES_PATH + 8];
 
 	(void)snprintf(name, sizeof(name), "%.*s",
 	               (int)(strrchr(f->path, '/') + 1 - f->path), f->path);
@@ -291,7 +291,7 @@ static int restore_live(struct host_files *n, struct fleet_host *h,
 	if (scan(n, h, session, e) < 0)
 		return -1;
 	for (size_t i = 0; i < n->found.count; i++)
-		if (n->found.list[i].missing && state_files_find(
+		if (n->found.list[i].missing && state_custom_files_find(
 		    &n->saved, n->found.list[i].file.path) != NULL)
 			return send_files(n, h, session, out_changed, e);
 	return 0;
@@ -303,15 +303,16 @@ static void warn_about_static_pods(const struct host_files *n,
                                    const struct fleet_host *h,
                                    const struct session *session)
 {
-	const struct state_files *all = &session->state.files;
-	const struct state_fileset *from = state_files_source(all, h->node);
+	const struct state_custom_files *all = &session->state.files;
+	const struct state_fileset *from =
+		state_custom_files_source(all, h->node);
 
 	for (size_t i = 0; i < all->count; i++)
 		for (size_t k = 0; k < all->list[i].count; k++) {
 			const struct state_fileset *set = &all->list[i];
 			const struct state_file *f = &set->list[k];
-			_Bool copied = state_files_find(&n->saved,
-			                                f->path) != NULL;
+			_Bool copied = state_custom_files_find(&n->saved,
+			                                       f->path) != NULL;
 
 			if (f->kind != STATE_FILE_MANIFEST)
 				continue;
@@ -323,7 +324,7 @@ static void warn_about_static_pods(const struct host_files *n,
 				              "its host-specific settings",
 				              f->path, set->address);
 			else if (!copied &&
-			         state_files_own(all, h->node) == NULL)
+			         state_custom_files_own(all, h->node) == NULL)
 				reporter_warn(
 					&session->events, h->node->address,
 					"%s was not copied from %.60s because "
@@ -345,8 +346,8 @@ static int restore_fresh(struct host_files *n, struct fleet_host *h,
 		return -1;
 	for (size_t i = 0; i < n->found.count; i++) {
 		const struct state_file *f = &n->found.list[i].file;
-		const struct state_file *copy = state_files_find(&n->saved,
-		                                                 f->path);
+		const struct state_file *copy =
+			state_custom_files_find(&n->saved, f->path);
 
 		if (copy != NULL && strcmp(copy->digest, f->digest) != 0)
 			reporter_warn(&session->events, h->node->address,

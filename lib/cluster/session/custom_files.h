@@ -1,5 +1,5 @@
-/* custom_files.h - collect the custom files (certs/state_files.h) of control
- * plane and etcd nodes, and restore them.
+/* custom_files.h - collect the custom files (certs/state_custom_files.h) of
+ * control plane and etcd nodes, and restore them.
  *
  * A node that runs its components is the source of truth: the state follows its
  * files.  No function here overwrites or removes a file on a host. */

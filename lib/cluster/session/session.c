@@ -73,7 +73,7 @@ static void find_version(struct session *s)
 		read_running(s, &runs);
 	k8s_release_take_running(&s->k, &s->c, &runs, s->state.kubernetes);
 	observed_clear(&runs);
-	if (!s->keeps_doubt && k8s_release_warning(&s->k, warning))
+	if (!s->defer_warning && k8s_release_warning(&s->k, warning))
 		reporter_warn(&s->events, s->file, "%s", warning);
 }
 

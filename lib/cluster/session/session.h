@@ -20,7 +20,7 @@ struct session {
 	 * other one. */
 	_Bool may_migrate;
 	/* The caller prints the warning of k8s_release_warning() itself. */
-	_Bool keeps_doubt;
+	_Bool defer_warning;
 	/* Report damaged snapshots, but do not mark them as damaged. */
 	_Bool dry_run;
 	struct config c;

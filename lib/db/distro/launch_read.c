@@ -50,7 +50,7 @@ static int read_yaml(const char *root, const char *path, struct yaml **out,
 
 	if (found == 1 &&
 	    yaml_parse_loose(out, local, text.data, text.len,
-	                     &(struct yaml_notes){ .tell = NULL }, e) < 0)
+	                     &(struct yaml_notes){ .report = NULL }, e) < 0)
 		found = -1;
 	file_wipe(&text);
 	return found;

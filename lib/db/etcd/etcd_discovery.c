@@ -75,7 +75,7 @@ static _Bool is_user_endpoint(const struct etcd_discovery *r, uint64_t id,
                               const char *url)
 {
 	for (size_t k = 0; k < etcd_client_count(r->client); k++)
-		if (r->answered_by[k] == id &&
+		if (r->member_at[k] == id &&
 		    strcmp(etcd_client_url(r->client, k), url) == 0)
 			return 1;
 	return 0;
@@ -91,7 +91,7 @@ static const char *address(const struct etcd_discovery *r,
 	_Bool secure = is_secure(etcd_client_url(r->client, r->endpoint));
 
 	for (size_t k = 0; !other && k < etcd_client_count(r->client); k++)
-		if (r->answered_by[k] == m->id && n-- == 0)
+		if (r->member_at[k] == m->id && n-- == 0)
 			return etcd_client_url(r->client, k);
 	for (char **u = m->client_urls; u != NULL && *u != NULL; u++)
 		if (is_secure(*u) == (secure != other) &&
@@ -177,7 +177,7 @@ static int handle_result(const struct walk *w, const struct round *o, size_t k,
 	if (m != o->member[k])
 		set_reason(o->member[k], url, " leads to a different member");
 	if (m == NULL && o->member[k] != NULL) {
-		o->member[k]->stranger = result->status;
+		o->member[k]->unknown_server = result->status;
 		(void)snprintf(o->member[k]->stranger_url, ETCD_CLIENT_URL_MAX,
 		               "%s", url);
 	}
@@ -259,8 +259,8 @@ static uint64_t responding_member(const struct etcd_discovery *r, size_t k)
 
 _Bool etcd_discovery_is_balanced(const struct etcd_discovery *r, size_t k)
 {
-	for (int i = 0; i < CONNECTIONS && r->answered_by[k] != 0; i++)
-		if (responding_member(r, k) != r->answered_by[k])
+	for (int i = 0; i < CONNECTIONS && r->member_at[k] != 0; i++)
+		if (responding_member(r, k) != r->member_at[k])
 			return 1;
 	return 0;
 }

@@ -24,7 +24,7 @@ struct etcd_discovery_member {
 	/* A server that is not in the member list but responded at this
 	 * member's address `stranger_url`. Its member_id is 0 if there was
 	 * none. */
-	struct etcd_maintenance_status stranger;
+	struct etcd_maintenance_status unknown_server;
 	char stranger_url[ETCD_CLIENT_URL_MAX];
 };
 
@@ -33,7 +33,7 @@ struct etcd_discovery {
 	struct etcd_client *client;     /* for the user's endpoints */
 	size_t endpoint;                /* one of them that responds */
 	/* The member that each of those endpoints led to, or 0. */
-	uint64_t answered_by[ETCD_CLIENT_ENDPOINTS_MAX];
+	uint64_t member_at[ETCD_CLIENT_ENDPOINTS_MAX];
 	struct etcd_discovery_member members[ETCD_DISCOVERY_MEMBERS];
 	size_t count;
 };

@@ -179,7 +179,8 @@ int initial_cluster_bind_to_data(struct initial_cluster *m, const void *digest,
 	return rc;
 }
 
-static int make_ids(struct initial_cluster *m, const char *token, struct err *e)
+static int derive_ids(struct initial_cluster *m, const char *token,
+                      struct err *e)
 {
 	for (size_t i = 0; i < m->n; i++) {
 		sort_urls(&m->list[i]);
@@ -223,7 +224,7 @@ int initial_cluster_parse(struct initial_cluster *m,
 	if (got.list == NULL)
 		return err_nomem(e);
 	if (parse(&got, initial_cluster, e) < 0 ||
-	    make_ids(&got, token, e) < 0) {
+	    derive_ids(&got, token, e) < 0) {
 		initial_cluster_close(&got);
 		return err_wrap(e, "initial cluster");
 	}

@@ -100,8 +100,8 @@ int proc_start_self(struct proc *p, const char *const *argv, struct err *e)
 	return start(p, EXECUTABLE_SELF, argv, -1, e);
 }
 
-int proc_talk(struct proc *p, const char *const *argv, int *out_fd,
-              struct err *e)
+int proc_start_connected(struct proc *p, const char *const *argv, int *out_fd,
+                         struct err *e)
 {
 	int ends[2], rc;
 
@@ -117,7 +117,7 @@ int proc_talk(struct proc *p, const char *const *argv, int *out_fd,
 	return rc;
 }
 
-_Bool proc_ended(struct proc *p)
+_Bool proc_exited(struct proc *p)
 {
 	if (p->pid != 0 && waitpid(p->pid, &p->status, WNOHANG) == p->pid)
 		p->pid = 0;
@@ -129,7 +129,7 @@ int proc_wait(struct proc *p, const char *name, enum wait_limit limit,
 {
 	const struct wait w = wait_begin(limit);
 
-	while (!proc_ended(p)) {
+	while (!proc_exited(p)) {
 		if (wait_left(&w) == 0)
 			return err_set(e, ERR_REMOTE, "%s did not exit within "
 			               "%u minutes", name,
@@ -139,7 +139,7 @@ int proc_wait(struct proc *p, const char *name, enum wait_limit limit,
 	return 0;
 }
 
-void proc_said(const struct proc *p, struct buf *out)
+void proc_output(const struct proc *p, struct buf *out)
 {
 	off_t space = (off_t)(out->max - out->len), from;
 	char piece[1024];
@@ -160,7 +160,7 @@ void proc_said(const struct proc *p, struct buf *out)
 
 void proc_dismiss(struct proc *p)
 {
-	if (!proc_ended(p))
+	if (!proc_exited(p))
 		(void)kill(p->pid, SIGTERM);
 }
 
@@ -170,7 +170,7 @@ static _Bool exits_soon(struct proc *p)
 	 * make a later error suggest --timeout-factor. */
 	struct wait w = wait_begin_ms(wait_ms(WAIT_END));
 
-	while (!proc_ended(p))
+	while (!proc_exited(p))
 		if (!wait_more(&w))
 			return 0;
 	return 1;

@@ -1,8 +1,8 @@
 /* proc.h - starts and stops child processes.
  *
  * A child is terminated when the thread that started it exits for any reason.
- * It has no terminal, and no standard input unless proc_talk() started it.  Its
- * output is kept for proc_said(). */
+ * It has no terminal, and no standard input unless proc_start_connected()
+ * started it.  Its output is kept for proc_output(). */
 #ifndef BASE_PROC_H
 #define BASE_PROC_H
 
@@ -30,16 +30,16 @@ int proc_start_self(struct proc *p, const char *const *argv,
                     struct err *e) MUST_USE;
 /* Start a program whose standard input and output are connected to *out_fd,
  * which the caller closes.  Only its standard error is kept. */
-int proc_talk(struct proc *p, const char *const *argv, int *out_fd,
-              struct err *e) MUST_USE;
+int proc_start_connected(struct proc *p, const char *const *argv, int *out_fd,
+                         struct err *e) MUST_USE;
 /* Has the process exited?  Does not block. */
-_Bool proc_ended(struct proc *p);
+_Bool proc_exited(struct proc *p);
 /* Wait until it exits; ERR_REMOTE, naming it as `name`, if it is still running
  * at `limit`.  proc_stop() then kills it. */
 int proc_wait(struct proc *p, const char *name, enum wait_limit limit,
               struct err *e) MUST_USE;
 /* Append as much of the end of its output as fits in `out`. */
-void proc_said(const struct proc *p, struct buf *out);
+void proc_output(const struct proc *p, struct buf *out);
 /* Send SIGTERM without waiting. */
 void proc_dismiss(struct proc *p);
 /* Send SIGTERM, then SIGKILL if necessary.  Accepts a PROC_INIT process. */

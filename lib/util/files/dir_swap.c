@@ -99,7 +99,7 @@ static int open_dir(const char *at, const char *name, struct err *e)
 }
 
 /* Create a directory that survives a power loss. */
-static int make_dir(const char *at, const char *name, struct err *e)
+static int create_dir(const char *at, const char *name, struct err *e)
 {
 	int dir = open_dir(at, "", e), rc = 0;
 
@@ -187,11 +187,11 @@ int dir_swap_begin(struct dir_swap *s, struct err *e)
 {
 	if (mkdir(s->directory, 0700) < 0 && errno != EEXIST)
 		return err_sys(e, "cannot create '%s'", s->directory);
-	if (make_dir(s->directory, DIR_SWAP_AREA, e) < 0 ||
+	if (create_dir(s->directory, DIR_SWAP_AREA, e) < 0 ||
 	    dir_swap_each(s, finish_aside, NULL, e) < 0 ||
 	    dir_swap_each(s, find_other, s, e) < 0 ||
-	    make_dir(s->area, s->id, e) < 0 ||
-	    make_dir(s->own, "old", e) < 0)
+	    create_dir(s->area, s->id, e) < 0 ||
+	    create_dir(s->own, "old", e) < 0)
 		return -1;
 	if (read_phase(s, e) == 0)
 		return 0;
@@ -257,7 +257,7 @@ int dir_swap_aside(struct dir_swap *s, struct err *e)
 	return finish_aside(s, NULL, e);
 }
 
-int dir_swap_end(struct dir_swap *s, struct err *e)
+int dir_swap_commit(struct dir_swap *s, struct err *e)
 {
 	if (read_phase(s, e) < 0)
 		return -1;

@@ -50,13 +50,13 @@ int dir_swap_begin(struct dir_swap *s, struct err *e) MUST_USE;
  * if there are no new contents. */
 int dir_swap_apply(struct dir_swap *s, struct err *e) MUST_USE;
 /* Roll the swap back. Succeeds if it has not started, and fails with
- * ERR_REFUSED after dir_swap_end() or dir_swap_aside(). */
+ * ERR_REFUSED after dir_swap_commit() or dir_swap_aside(). */
 int dir_swap_rollback(struct dir_swap *s, struct err *e) MUST_USE;
 /* Move the old contents aside permanently, without replacing them. If this is
  * interrupted, the next dir_swap_begin() or dir_swap_aside() completes it. */
 int dir_swap_aside(struct dir_swap *s, struct err *e) MUST_USE;
 /* Commit the swap. The old contents are kept. */
-int dir_swap_end(struct dir_swap *s, struct err *e) MUST_USE;
+int dir_swap_commit(struct dir_swap *s, struct err *e) MUST_USE;
 /* Discard the new contents, if any, of a swap that did not take place. */
 int dir_swap_drop(struct dir_swap *s, struct err *e) MUST_USE;
 /* Remove the old contents of a committed swap. */

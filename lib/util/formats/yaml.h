@@ -35,8 +35,8 @@ int yaml_parse(struct yaml **out, const char *name, const char *text,
 /* Receives warnings about constructs that may surprise the file's author.
  * `tell` may be NULL. */
 struct yaml_notes {
-	void (*tell)(void *arg, unsigned line, unsigned column,
-	             const char *text);
+	void (*report)(void *arg, unsigned line, unsigned column,
+	               const char *text);
 	void *arg;
 };
 /* Read a file as leniently as RKE or kubectl would. For a duplicate key, maps

@@ -283,11 +283,11 @@ static int keep_anchor(struct build *b, const yaml_event_t *ev, struct err *e)
 static void end_early(struct build *b, yaml_mark_t at)
 {
 	b->end = 1;
-	if (b->notes->tell == NULL)
+	if (b->notes->report == NULL)
 		return;
-	b->notes->tell(b->notes->arg, (unsigned)at.line + 1,
-	               (unsigned)at.column + 1,
-	               "another document starts here; only the first is used");
+	b->notes->report(
+		b->notes->arg, (unsigned)at.line + 1, (unsigned)at.column + 1,
+		"another document starts here; only the first is used");
 }
 
 /* In lenient mode, reject a first document that is not a map. Stray text above

@@ -84,13 +84,13 @@ static void warn(const struct yaml_notes *notes, const struct yaml_node *first,
 {
 	char text[200];
 
-	if (notes->tell == NULL)
+	if (notes->report == NULL)
 		return;
 	(void)snprintf(text, sizeof(text),
 	               joined ? "'%.100s' is merged with its duplicate at %u:%u"
 	               : "'%.100s' is overridden by its duplicate at %u:%u",
 	               first->key, again->key_line, again->key_column);
-	notes->tell(notes->arg, first->key_line, first->key_column, text);
+	notes->report(notes->arg, first->key_line, first->key_column, text);
 }
 
 static void append(struct yaml_node *to, const struct yaml_node *more)

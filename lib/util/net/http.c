@@ -164,7 +164,7 @@ static int explain(struct transfer *t, CURLcode code, struct err *e)
 		.no_ca = t->http->id.ca.len == 0,
 		.ca_bundle = t->http->ca_bundle,
 		.connecting = c->unsent,
-		.no_word = c->status == 0,
+		.no_response = c->status == 0,
 		.limit_ms = c->unsent ? connect_ms(c) : c->total_ms,
 	};
 

@@ -94,10 +94,10 @@ static int tls_failed(const struct http_errors *w, struct err *e)
 static int lost(const struct http_errors *w, struct err *e)
 {
 	(void)err_set(e, ERR_REMOTE, "%s: connection lost: %s (%s)", w->where,
-		      w->no_word ? "the server sent no response"
+		      w->no_response ? "the server sent no response"
 				 : "the response was incomplete",
 		      w->detail);
-	if (!w->no_word)
+	if (!w->no_response)
 		return -1;
 	if (strncmp(w->where, "https:", 6) != 0)
 		return hint_scheme(w, e);

@@ -33,7 +33,7 @@ struct http_errors {
 	_Bool no_ca;            /* only the system's CAs are trusted */
 	const char *ca_bundle;  /* the system's CA file, or NULL */
 	_Bool connecting;       /* failed before the request was sent */
-	_Bool no_word;          /* no response was received */
+	_Bool no_response;      /* no response was received */
 	unsigned limit_ms;      /* the timeout that applied */
 };
 

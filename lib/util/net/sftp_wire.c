@@ -117,7 +117,7 @@ int sftp_wire_open(struct sftp_wire *w, const char *const *argv, struct err *e)
 	w->fd = -1;
 	w->out = (struct buf)BUF_INIT(SFTP_PACKET_MAX + 4);
 	w->in = (struct buf)BUF_INIT(4 * SFTP_PACKET_MAX);
-	return proc_talk(&w->proc, argv, &w->fd, e);
+	return proc_start_connected(&w->proc, argv, &w->fd, e);
 }
 
 void sftp_wire_close(struct sftp_wire *w)
@@ -136,9 +136,9 @@ static int fail(struct sftp_wire *w, struct err *e)
 	struct wait end = wait_begin_ms(wait_ms(WAIT_END));
 	struct buf output = BUF_INIT(BUF_MAX_LINE);
 
-	while (!proc_ended(&w->proc) && wait_more(&end))
+	while (!proc_exited(&w->proc) && wait_more(&end))
 		continue;
-	proc_said(&w->proc, &output);
+	proc_output(&w->proc, &output);
 	(void)ssh_errors(output.data == NULL ? "" : output.data, w->user,
 	                 w->host, e);
 	buf_close(&output);

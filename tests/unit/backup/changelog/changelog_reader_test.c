@@ -41,7 +41,7 @@ static struct { uint64_t size; size_t rows; int64_t ms; } ends[SECTIONS + 1];
 static struct buf file = BUF_INIT(1 << 20);
 
 /* Write revisions with one or more rows, in sections with zero or more. */
-static void write_some(struct changes_out *c)
+static void write_some(struct changelog_writer *c)
 {
 	int64_t now = NOW;
 	struct err e = ERR_INIT;
@@ -85,7 +85,7 @@ static int setup(void **state)
 {
 	const struct changelog_writer_options o = { .node = "n", .chain = 9 };
 	struct changelog_writer_options in = o;
-	struct changes_out *c = NULL;
+	struct changelog_writer *c = NULL;
 	struct err e = ERR_INIT;
 
 	if (tempdir_make(state) < 0)
@@ -123,7 +123,7 @@ static int put(const void *data, size_t len)
  * their number. Returns -1 on an error, after *good rows. */
 static int read_all(int fd, size_t *good, struct err *e)
 {
-	struct changes_in *c = NULL;
+	struct changelog_reader *c = NULL;
 	struct changelog_reader_item it;
 	int rc;
 
@@ -281,8 +281,8 @@ static int read_made(const struct made *m, size_t n, uint64_t last,
 	static const char zeros[64];
 	unsigned char head[CHANGELOG_FORMAT_HEAD + CHANGELOG_FORMAT_SECTION];
 	unsigned char key[REVISION_TOMBSTONE_BYTES];
-	struct frames_out *z = NULL;
-	struct changes_in *c = NULL;
+	struct zstd_stream_out *z = NULL;
+	struct changelog_reader *c = NULL;
 	struct changelog_reader_item it = { .type = CHANGELOG_FORMAT_ROW };
 	int fd, rc;
 
@@ -384,8 +384,8 @@ static void decrypts_with_a_key(void **state)
 	struct revision r = { .main = 1 };
 	struct changelog_reader_extent x;
 	struct changelog_reader_item it;
-	struct changes_out *out = NULL;
-	struct changes_in *in = NULL;
+	struct changelog_writer *out = NULL;
+	struct changelog_reader *in = NULL;
 	struct age_keys own = AGE_KEYS_INIT;
 	struct buf all = BUF_INIT(1 << 20);
 	struct err e = ERR_INIT;
@@ -429,7 +429,7 @@ static void decrypts_with_a_key(void **state)
 
 static void checks_the_file_header(void **state)
 {
-	struct changes_in *c = NULL;
+	struct changelog_reader *c = NULL;
 	struct err e = ERR_INIT;
 	char text[CHANGELOG_FORMAT_HEAD + 1] = "nodes:";
 	int fd = put(text, CHANGELOG_FORMAT_HEAD);

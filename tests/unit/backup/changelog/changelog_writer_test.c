@@ -22,7 +22,7 @@
 
 static int directory = -1;
 
-static struct changes_out *make(uint64_t after)
+static struct changelog_writer *make(uint64_t after)
 {
 	const struct changelog_writer_options o = {
 		.dir = directory,
@@ -31,14 +31,14 @@ static struct changes_out *make(uint64_t after)
 		.chain = 9,
 		.after_crc = 11,
 	};
-	struct changes_out *c = NULL;
+	struct changelog_writer *c = NULL;
 	struct err e = ERR_INIT;
 
 	assert_int_equal(changelog_writer_new(&c, &o, after, NOW, &e), 0);
 	return c;
 }
 
-static int row(struct changes_out *c, uint64_t main, uint64_t sub,
+static int row(struct changelog_writer *c, uint64_t main, uint64_t sub,
                const char *value, struct err *e)
 {
 	const struct revision r = { .main = main, .sub = sub };
@@ -63,7 +63,7 @@ static struct changelog_format_section section(const struct buf *b, size_t *at)
 
 static void writes_sections(void **state)
 {
-	struct changes_out *c = make(100);
+	struct changelog_writer *c = make(100);
 	struct buf b = BUF_INIT(1 << 20);
 	struct changelog_format_head h = { 0 };
 	struct changelog_format_section s;
@@ -106,7 +106,7 @@ static void writes_sections(void **state)
 
 static void refuses_a_gap(void **state)
 {
-	struct changes_out *c = make(200);
+	struct changelog_writer *c = make(200);
 	struct err e = ERR_INIT;
 
 	(void)state;
@@ -134,10 +134,10 @@ static uint64_t late_at(int fd, int64_t time_ms)
 
 static void marks_late_changes(void **state)
 {
-	struct changes_out *c = make(400);
+	struct changelog_writer *c = make(400);
 	int fd = openat(directory, changelog_writer_name(c),
 	                O_RDONLY | O_CLOEXEC);
-	struct changes_in *in = NULL;
+	struct changelog_reader *in = NULL;
 	struct changelog_reader_extent x;
 	struct changelog_reader_item it;
 	struct err e = ERR_INIT;
@@ -190,7 +190,7 @@ static int64_t chain_end_ms(uint64_t last)
 
 static void a_chain_does_not_cover_the_arrival_of_a_backlog(void **state)
 {
-	struct changes_out *c = make(500);
+	struct changelog_writer *c = make(500);
 	struct err e = ERR_INIT;
 
 	(void)state;
@@ -206,7 +206,7 @@ static void a_chain_does_not_cover_the_arrival_of_a_backlog(void **state)
 /* The writer starts twice within one second. */
 static void avoids_a_taken_name(void **state)
 {
-	struct changes_out *a = make(300), *b = make(300);
+	struct changelog_writer *a = make(300), *b = make(300);
 
 	(void)state;
 	assert_string_equal(changelog_writer_name(b),

@@ -26,7 +26,7 @@ static struct tree base = TREE_INIT;
 static uint64_t from;                   /* the base's revision */
 
 /* A put, or with version 0 a delete. */
-static void row(struct changes_out *c, uint64_t rev, const char *key,
+static void row(struct changelog_writer *c, uint64_t rev, const char *key,
                 uint64_t version, uint64_t lease)
 {
 	struct revision r = { .main = rev, .tombstone = version == 0 };
@@ -49,19 +49,20 @@ static void row(struct changes_out *c, uint64_t rev, const char *key,
 }
 
 /* Write a log that starts after revision `after`, and open it for reading. */
-static struct changes_out *begin(const char *node, uint64_t after, uint32_t crc)
+static struct changelog_writer *begin(const char *node, uint64_t after,
+                                      uint32_t crc)
 {
 	const struct changelog_writer_options o = {
 		.dir = directory, .node = node, .chain = 9, .after_crc = crc,
 	};
-	struct changes_out *c = NULL;
+	struct changelog_writer *c = NULL;
 	struct err e = ERR_INIT;
 
 	assert_int_equal(changelog_writer_new(&c, &o, after, NOW, &e), 0);
 	return c;
 }
 
-static int end(struct changes_out *c)
+static int end(struct changelog_writer *c)
 {
 	struct err e = ERR_INIT;
 	int fd;
@@ -99,7 +100,7 @@ static void continues_the_snapshot(void **state)
 {
 	struct db_check_summary before, sum;
 	struct err e = ERR_INIT;
-	struct changes_out *c = begin("a", from, 0);
+	struct changelog_writer *c = begin("a", from, 0);
 	int fds[2];
 
 	(void)state;
@@ -139,7 +140,7 @@ static void refuses_another_history(void **state)
 {
 	struct db_check_summary sum;
 	struct err e = ERR_INIT;
-	struct changes_out *c = begin("b", from, 12345);
+	struct changelog_writer *c = begin("b", from, 12345);
 	int fd;
 
 	(void)state;
@@ -156,7 +157,7 @@ static void refuses_other_rows_in_the_overlap(void **state)
 {
 	struct db_check_summary sum;
 	struct err e = ERR_INIT;
-	struct changes_out *c = begin("c", from - 1, 0);
+	struct changelog_writer *c = begin("c", from - 1, 0);
 	int fd;
 
 	(void)state;
@@ -225,7 +226,7 @@ static void detects_a_missing_file(void **state)
 
 	(void)state;
 	for (uint64_t after = from; after <= from + 2; after += 2) {
-		struct changes_out *c = begin("gap", after, 0);
+		struct changelog_writer *c = begin("gap", after, 0);
 
 		row(c, after + 1, "new", 1, 0);
 		(void)close(end(c));

@@ -13,7 +13,7 @@
 
 #include "backup/snapshot/archive_in.h"
 #include "backup/snapshot/archive_index.h"
-#include "backup/snapshot/archive_member.h"
+#include "backup/snapshot/archive_part.h"
 #include "backup/snapshot/archive_out.h"
 #include "backup/snapshot/rkezip_out.h"
 #include "tests/unit/support/tempdir.h"
@@ -371,7 +371,7 @@ static void members_get_their_roles(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(m) / sizeof(m[0]); i++)
-		if (archive_member_role(m[i].name, m[i].zip) != m[i].role)
+		if (archive_part_role(m[i].name, m[i].zip) != m[i].role)
 			fail_msg("'%s' is no %d", m[i].name, (int)m[i].role);
 }
 

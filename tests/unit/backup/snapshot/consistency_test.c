@@ -42,15 +42,15 @@ static enum verdict judge(struct consistency_member *m, size_t n, uint64_t rev)
 static void equal_on_all_is_verified(void **state)
 {
 	struct consistency_member m[] = {
-		{ .answered = 1, .hash = 84752913u, .compact_revision = -1 },
-		{ .answered = 1, .hash = 2535833480u, .compact_revision = 16 },
+		{ .responded = 1, .hash = 84752913u, .compact_revision = -1 },
+		{ .responded = 1, .hash = 2535833480u, .compact_revision = 16 },
 	};
 
 	(void)state;
 	assert_int_equal(load("hk-3.5.30-0"), 0);
 	assert_int_equal(judge(m, 2, 17), VERDICT_VERIFIED);
 	assert_int_equal(judge(m, 0, 17), VERDICT_UNPROVEN);
-	m[1].answered = 0;
+	m[1].responded = 0;
 	(void)strcpy(m[1].why, "no answer");
 	assert_int_equal(judge(m, 2, 17), VERDICT_UNPROVEN);
 	assert_string_equal(m[1].why, "no answer");
@@ -60,9 +60,9 @@ static void equal_on_all_is_verified(void **state)
 static void different_is_named(void **state)
 {
 	struct consistency_member m[] = {
-		{ .answered = 1, .hash = 84752913u, .compact_revision = -1 },
-		{ .answered = 1, .hash = 5, .compact_revision = -1 },
-		{ .answered = 0, .why = "down" },
+		{ .responded = 1, .hash = 84752913u, .compact_revision = -1 },
+		{ .responded = 1, .hash = 5, .compact_revision = -1 },
+		{ .responded = 0, .why = "down" },
 	};
 
 	(void)state;
@@ -84,10 +84,10 @@ static void different_is_named(void **state)
 static void a_majority_outvotes_a_different_member(void **state)
 {
 	struct consistency_member m[] = {
-		{ .answered = 1, .hash = 5, .compact_revision = -1 },
-		{ .answered = 1, .hash = 84752913u, .compact_revision = -1 },
-		{ .answered = 1, .hash = 84752913u, .compact_revision = -1 },
-		{ .answered = 0, .why = "down" },
+		{ .responded = 1, .hash = 5, .compact_revision = -1 },
+		{ .responded = 1, .hash = 84752913u, .compact_revision = -1 },
+		{ .responded = 1, .hash = 84752913u, .compact_revision = -1 },
+		{ .responded = 0, .why = "down" },
 	};
 
 	(void)state;
@@ -103,7 +103,7 @@ static void a_majority_outvotes_a_different_member(void **state)
 static void incomparable_compactions(void **state)
 {
 	struct consistency_member m = {
-		.answered = 1, .hash = 987427458u, .compact_revision = -1,
+		.responded = 1, .hash = 987427458u, .compact_revision = -1,
 	};
 
 	(void)state;

@@ -16,7 +16,7 @@ static void reset(void)
 
 	for (unsigned i = 0; i < 3; i++)
 		three[i] = (struct member_choice){
-			.endpoint = urls[i], .answered = 1, .cluster_id = 7,
+			.endpoint = urls[i], .responded = 1, .cluster_id = 7,
 			.member_id = i + 1, .leader = 1, .applied_index = 100,
 			.revision = 50,
 		};
@@ -92,7 +92,7 @@ static void refuses_what_cannot_be_trusted(void **state)
 	        "--new-cluster once, or use another directory");
 	p.cluster_id = 7;
 	for (int i = 0; i < 3; i++) {
-		three[i].answered = 0;
+		three[i].responded = 0;
 		three[i].why = "x: connection refused";
 	}
 	refuses(&p, ERR_REMOTE, "no member to take a snapshot from: x: "
@@ -115,7 +115,7 @@ static void a_member_without_a_leader_is_taken_on_request(void **state)
 	(void)state;
 	reset();
 	for (int i = 0; i < 3; i++) {
-		three[i].answered = i == 2;
+		three[i].responded = i == 2;
 		three[i].leader = 0;
 		three[i].why = "x: refused";
 	}

@@ -105,17 +105,17 @@ static void parses_change_log_names(void **state)
 	struct name n = { .time = 7 };
 
 	(void)state;
-	assert_true(name_parse_changes("20261123T050607Z-etcd-a-r000000012345"
-	                               ".changes", &n));
+	assert_true(name_parse_changelog("20261123T050607Z-etcd-a-r000000012345"
+	                                 ".changes", &n));
 	assert_int_equal(n.revision, 12345);
 	assert_string_equal(n.node, "etcd-a");
 	n.time = 7;
-	assert_false(name_parse_changes("lifeboat_1.0_amd64.changes", &n));
-	assert_false(name_parse_changes("2021-03-05T12:00:00Z_etcd.changes",
-	                                &n));
-	assert_false(name_parse_changes("20261123T050607Z-a-r000000012345",
-	                                &n));
-	assert_false(name_parse_changes(".changes", &n));
+	assert_false(name_parse_changelog("lifeboat_1.0_amd64.changes", &n));
+	assert_false(name_parse_changelog("2021-03-05T12:00:00Z_etcd.changes",
+	                                  &n));
+	assert_false(name_parse_changelog("20261123T050607Z-a-r000000012345",
+	                                  &n));
+	assert_false(name_parse_changelog(".changes", &n));
 	assert_int_equal(n.time, 7);
 }
 

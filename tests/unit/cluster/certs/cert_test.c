@@ -22,7 +22,7 @@ static int make_ca(void **state)
 	struct err e = ERR_INIT;
 
 	(void)state;
-	return cert_make(&w, NULL, &ca, &e);
+	return cert_issue(&w, NULL, &ca, &e);
 }
 
 static int drop_ca(void **state)
@@ -65,7 +65,7 @@ static void a_ca_issues_for_given_names(void **state)
 	struct err e = ERR_INIT;
 
 	(void)state;
-	assert_int_equal(cert_make(&w, &ca, &p, &e), 0);
+	assert_int_equal(cert_issue(&w, &ca, &p, &e), 0);
 	assert_int_equal(cert_read(p.cert.data, p.cert.len, &i, &e), 0);
 	assert_string_equal(i.name, "system:node:m1");
 	assert_string_equal(i.group, "system:nodes");
@@ -93,7 +93,7 @@ static void make_middle(const struct cert_pair *by, int64_t until,
 	};
 	struct err e = ERR_INIT;
 
-	assert_int_equal(cert_make(&w, by, out, &e), 0);
+	assert_int_equal(cert_issue(&w, by, out, &e), 0);
 	buf_puts(&out->cert, by->cert.data);
 }
 
@@ -112,7 +112,7 @@ static void intermediates_are_appended(void **state)
 
 	(void)state;
 	make_middle(&ca, FROM + 5 * DAY, &middle);
-	assert_int_equal(cert_make(&w, &middle, &p, &e), 0);
+	assert_int_equal(cert_issue(&w, &middle, &p, &e), 0);
 	at = p.cert.data;
 	assert_true(cert_next(&at, &text, &len));
 	assert_int_equal(cert_read(text, len, &i, &e), 0);
@@ -125,7 +125,7 @@ static void intermediates_are_appended(void **state)
 	assert_string_equal(i.name, "middle");
 	assert_false(cert_next(&at, &text, &len));
 	cert_pair_clear(&p);
-	assert_int_equal(cert_make(&late, &middle, &p, &e), -1);
+	assert_int_equal(cert_issue(&late, &middle, &p, &e), -1);
 	assert_int_equal(e.kind, ERR_REFUSED);
 	cert_pair_clear(&p);
 	cert_pair_clear(&middle);
@@ -141,7 +141,7 @@ static void a_key_can_be_kept(void **state)
 	struct err e = ERR_INIT;
 
 	(void)state;
-	assert_int_equal(cert_make(&w, &ca, &p, &e), 0);
+	assert_int_equal(cert_issue(&w, &ca, &p, &e), 0);
 	assert_string_equal(p.key.data, ca.key.data);
 	assert_false(cert_is_same(&p.cert, &ca.cert));
 	assert_true(cert_is_same(&ca.cert, &ca.cert));
@@ -170,8 +170,8 @@ static void invalid_pem_is_rejected(void **state)
 		assert_int_equal(cert_read(bad[k], strlen(bad[k]), &i, &e), -1);
 		assert_int_equal(e.kind, ERR_CORRUPT);
 	}
-	assert_int_equal(cert_make(&w, NULL, &p, &e), -1);
-	assert_int_equal(cert_make(&w, &none, &p, &e), -1);
+	assert_int_equal(cert_issue(&w, NULL, &p, &e), -1);
+	assert_int_equal(cert_issue(&w, &none, &p, &e), -1);
 	assert_int_equal(e.kind, ERR_CORRUPT);
 	cert_pair_clear(&p);
 }

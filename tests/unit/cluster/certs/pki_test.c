@@ -199,7 +199,7 @@ static void let_end(struct state *s, const char *name)
 
 	to = state_add(s, name, &e);
 	w.keep = &to->key;
-	assert_int_equal(cert_make(&w, NULL, &p, &e), 0);
+	assert_int_equal(cert_issue(&w, NULL, &p, &e), 0);
 	cert_pair_clear(to);
 	*to = p;
 }
@@ -269,8 +269,8 @@ static void a_ca_is_adopted_once(void **state)
 	struct err e = ERR_INIT;
 
 	(void)state;
-	assert_int_equal(cert_make(&w, NULL, &acme, &e), 0);
-	assert_int_equal(cert_make(&w, NULL, &other, &e), 0);
+	assert_int_equal(cert_issue(&w, NULL, &acme, &e), 0);
+	assert_int_equal(cert_issue(&w, NULL, &other, &e), 0);
 	assert_int_equal(pki_adopt(&s, &acme, &out, &e), 0);
 	assert_int_equal(out.count, 1);
 	assert_int_equal(pki_adopt(&s, &acme, &out, &e), 0);
@@ -483,7 +483,7 @@ static void reissue(struct state *s, const char *name, const char *cn,
 
 	cert_pair_clear(p);
 	pki_set_validity(&w, NOW);
-	assert_int_equal(cert_make(&w, state_get(s, PKI_CA), p, &e), 0);
+	assert_int_equal(cert_issue(&w, state_get(s, PKI_CA), p, &e), 0);
 }
 
 static void only_subjects_that_grant_rights_must_match(void **state)

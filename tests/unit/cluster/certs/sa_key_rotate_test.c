@@ -25,7 +25,7 @@ static void set_up(struct state *s)
 	struct err e = ERR_INIT;
 
 	pki_set_validity(&w, NOW);
-	assert_int_equal(cert_make(&w, NULL, tokens(s), &e), 0);
+	assert_int_equal(cert_issue(&w, NULL, tokens(s), &e), 0);
 }
 
 static unsigned count_keys(const struct buf *key)

@@ -31,8 +31,8 @@ static int set_up(void **state)
 	if (mkdtemp(dir) == NULL)
 		return -1;
 	(void)snprintf(path, sizeof(path), "%s/cluster.lifeboat", dir);
-	return cert_make(&w, NULL, &pair, &e) < 0 ? -1
-	       : cert_make(&w, NULL, &other, &e);
+	return cert_issue(&w, NULL, &pair, &e) < 0 ? -1
+	       : cert_issue(&w, NULL, &other, &e);
 }
 
 static int tear_down(void **state)

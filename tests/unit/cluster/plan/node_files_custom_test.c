@@ -126,7 +126,8 @@ static void collect(size_t node)
 
 	scan();
 	strvec_clear(&lines);
-	assert_int_equal(state_files_select(&s.files, n, 0, &saved, &e), 0);
+	assert_int_equal(state_custom_files_select(&s.files, n, 0, &saved, &e),
+	                 0);
 	node_files_custom_compare(&saved, 1, &found, &lines);
 	assert_int_equal(node_files_custom_merge(&saved, &found, read_local,
 	                                         NULL, &sets[node], &e),
@@ -134,8 +135,8 @@ static void collect(size_t node)
 	(void)strcpy(sets[node].name, n->name);
 	(void)strcpy(sets[node].address, n->address);
 	sets[node].control = 1;
-	assert_int_equal(state_files_update(&s.files, &c, sets, &e), 0);
-	state_files_clear_set(&saved);
+	assert_int_equal(state_custom_files_update(&s.files, &c, sets, &e), 0);
+	state_custom_files_clear_set(&saved);
 }
 
 /* Check the files that a new host gets, as "PATH " or "PATH=CONTENTS ". */
@@ -144,8 +145,9 @@ static void expect(size_t node, const char *want)
 	struct state_fileset set = STATE_FILESET_INIT;
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 
-	assert_int_equal(state_files_select(&s.files, &c.nodes[node], 1, &set,
-	                                    &e), 0);
+	assert_int_equal(state_custom_files_select(&s.files, &c.nodes[node], 1,
+	                                           &set, &e),
+	                 0);
 	buf_puts(&text, "");
 	for (size_t i = 0; i < set.count; i++) {
 		buf_puts(&text, set.list[i].path);
@@ -155,7 +157,7 @@ static void expect(size_t node, const char *want)
 	}
 	assert_string_equal(text.data, want);
 	buf_close(&text);
-	state_files_clear_set(&set);
+	state_custom_files_clear_set(&set);
 }
 
 static int problems(void)

@@ -93,7 +93,7 @@ static void new_flannel_needs_br_netfilter(void **state)
 static void wrong_cpu_is_refused_before_sending(void **state)
 {
 	const struct config_node node = { .address = "10.0.0.1" };
-	struct docker_link link = { .api = { .processor = "riscv64" } };
+	struct docker_link link = { .api = { .arch = "riscv64" } };
 	struct fleet_host h = {
 		.node = &node, .transport = &transport_docker, .link = &link,
 	};

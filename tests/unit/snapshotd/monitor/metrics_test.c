@@ -391,8 +391,8 @@ static void lagging_change_log_is_unhealthy(void **state)
 
 	(void)state;
 	assert_null(strstr(page(&m), "lifeboat_changes"));
-	m.changes = (struct metrics_changes){ .on = 1, .at_risk_ms = 59999,
-	                                      .revision = 12, .gaps = 2 };
+	m.changes = (struct metrics_changelog){ .on = 1, .at_risk_ms = 59999,
+	                                        .revision = 12, .gaps = 2 };
 	has(page(&m), "lifeboat_changes_at_risk_seconds 59.999");
 	has(page(&m), "lifeboat_changes_revision 12");
 	has(page(&m), "lifeboat_changes_holes_total 2");
@@ -430,7 +430,7 @@ static void json_marks_late_change_logs(void **state)
 		&m.dests[m.destination_count++].changes;
 
 	(void)state;
-	m.changes = (struct metrics_changes){ .on = 1, .at_risk_ms = 59999 };
+	m.changes = (struct metrics_changelog){ .on = 1, .at_risk_ms = 59999 };
 	*copy = (struct metrics_shipped){
 		.on = 1, .every_ms = 1000, .at_risk_ms = H * 1000 + 999,
 	};
@@ -527,8 +527,8 @@ static struct metrics full_sample(void)
 {
 	struct metrics m = sample();
 
-	m.changes = (struct metrics_changes){ .on = 1, .gaps = 2,
-	                                      .verified = MANIFEST_OK };
+	m.changes = (struct metrics_changelog){ .on = 1, .gaps = 2,
+	                                        .verified = MANIFEST_OK };
 	recovery_points_add(&m.changes.spans,
 	                    (struct recovery_points_span){1000, 5000});
 	recovery_points_add(&m.changes.spans,

@@ -16,7 +16,7 @@ static void wait_for(struct proc *p)
 {
 	const struct timespec pause = { .tv_nsec = 1000000 };
 
-	while (!proc_ended(p))
+	while (!proc_exited(p))
 		(void)nanosleep(&pause, NULL);
 }
 
@@ -34,13 +34,13 @@ static void a_program_is_heard_and_ends(void **state)
 	assert_int_equal(proc_start(&p, talks, &e), 0);
 	wait_for(&p);
 	assert_int_equal(WEXITSTATUS(p.status), 3);
-	proc_said(&p, &said);
+	proc_output(&p, &said);
 	assert_string_equal(said.data, "one\ntwo\n");
-	proc_said(&p, &end);
+	proc_output(&p, &end);
 	assert_string_equal(end.data, "two\n");
 	proc_stop(&p);
 	assert_int_equal(proc_start(&p, stays, &e), 0);
-	assert_false(proc_ended(&p));
+	assert_false(proc_exited(&p));
 	proc_stop(&p);
 	assert_int_equal(WTERMSIG(p.status), 15);
 	proc_stop(&p);
@@ -90,7 +90,7 @@ static void a_secret_is_a_file_for_our_programs(void **state)
 	argv[1] = m.path;
 	assert_int_equal(proc_start(&p, argv, &e), 0);
 	wait_for(&p);
-	proc_said(&p, &said);
+	proc_output(&p, &said);
 	assert_string_equal(said.data, "key\n");
 	proc_stop(&p);
 	buf_clear(&said);

@@ -15,7 +15,7 @@ static void silent(void *arg, unsigned line, unsigned column, const char *text)
 	fail_msg("%u:%u %s", line, column, text);
 }
 
-static const struct yaml_notes notes = { .tell = silent };
+static const struct yaml_notes notes = { .report = silent };
 
 static void print(const struct yaml_node *n, struct buf *out)
 {

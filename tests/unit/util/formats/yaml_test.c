@@ -349,7 +349,7 @@ static void loose_mode_accepts_foreign_files(void **state)
 		"---\n"
 		"other: [\n";
 	struct buf said = BUF_INIT(BUF_MAX_TEXT);
-	const struct yaml_notes notes = { .tell = collect, .arg = &said };
+	const struct yaml_notes notes = { .report = collect, .arg = &said };
 	struct yaml *c = NULL;
 	struct err e = ERR_INIT;
 	const struct yaml_node *n;

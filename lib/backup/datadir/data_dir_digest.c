@@ -1,6 +1,6 @@
-/* data_dir_identity.c - a digest of the data that a restored member starts
+/* data_dir_digest.c - a digest of the data that a restored member starts
  * with. */
-#include "backup/datadir/data_dir_identity.h"
+#include "backup/datadir/data_dir_digest.h"
 
 #include "db/mvcc/buckets.h"
 #include "util/base/bytes.h"
@@ -52,9 +52,9 @@ static int add_bucket(struct digest *d, struct tree *t, const char *name,
 	return rc;
 }
 
-int data_dir_identity(struct db_check *im, int fd,
-                      const struct membership_reset *refit,
-                      unsigned char out[DIGEST_LEN], struct err *e)
+int data_dir_digest(struct db_check *im, int fd,
+                    const struct membership_reset *refit,
+                    unsigned char out[DIGEST_LEN], struct err *e)
 {
 	struct digest d = DIGEST_INIT;
 	struct tree t = TREE_INIT;

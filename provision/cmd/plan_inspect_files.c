@@ -1,6 +1,7 @@
-/* plan_hosts.c - read the saved `docker inspect` output that `cluster plan
+/* plan_inspect_files.c - read the saved `docker inspect` output that `cluster
+ * plan
  * --running` names, and match each file to a node. */
-#include "provision/cmd/plan_hosts.h"
+#include "provision/cmd/plan_inspect_files.h"
 
 #include <dirent.h>
 #include <stdio.h>
@@ -194,8 +195,8 @@ static int read_item(struct plan_host *hosts, const struct config *c,
 	return rc;
 }
 
-int plan_hosts_read(const char *list, const struct config *c,
-                    struct plan_host **out, struct err *e)
+int plan_inspect_files_read(const char *list, const struct config *c,
+                            struct plan_host **out, struct err *e)
 {
 	char path[PATH_SIZE];
 	const char *item;
@@ -214,8 +215,9 @@ int plan_hosts_read(const char *list, const struct config *c,
 	return rc;
 }
 
-size_t plan_hosts_parts(const struct plan_host *hosts, const struct config *c,
-                        struct observed_container out[K8S_RELEASE_PARTS])
+size_t
+plan_inspect_files_parts(const struct plan_host *hosts, const struct config *c,
+                         struct observed_container out[K8S_RELEASE_PARTS])
 {
 	size_t count = 0;
 
@@ -232,7 +234,7 @@ size_t plan_hosts_parts(const struct plan_host *hosts, const struct config *c,
 	return count;
 }
 
-void plan_hosts_clear(struct plan_host *hosts, const struct config *c)
+void plan_inspect_files_clear(struct plan_host *hosts, const struct config *c)
 {
 	for (size_t i = 0; hosts != NULL && i < c->count; i++) {
 		free(hosts[i].file);

@@ -1,5 +1,5 @@
-/* state_files.c - store and select the custom files of each node. */
-#include "cluster/certs/state_files.h"
+/* state_custom_files.c - store and select the custom files of each node. */
+#include "cluster/certs/state_custom_files.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +10,7 @@
 #include "util/base/str.h"
 #include "util/files/file.h"
 
-enum { ENCODED_MAX = 2 * STATE_FILES_BYTES };
+enum { ENCODED_MAX = 2 * STATE_CUSTOM_FILES_BYTES };
 
 static const char *const kinds[] = {
 	[STATE_FILE_OTHER] = "file",
@@ -18,8 +18,8 @@ static const char *const kinds[] = {
 	[STATE_FILE_MANIFEST] = "staticPod",
 };
 
-const struct state_file *state_files_find(const struct state_fileset *set,
-                                          const char *path)
+const struct state_file *
+state_custom_files_find(const struct state_fileset *set, const char *path)
 {
 	for (size_t i = 0; set != NULL && i < set->count; i++)
 		if (strcmp(set->list[i].path, path) == 0)
@@ -27,8 +27,9 @@ const struct state_file *state_files_find(const struct state_fileset *set,
 	return NULL;
 }
 
-int state_files_add(struct state_fileset *set, const struct state_file *f,
-                    const struct buf *data, struct err *e)
+int state_custom_files_add(struct state_fileset *set,
+                           const struct state_file *f, const struct buf *data,
+                           struct err *e)
 {
 	struct state_file *more = array_grow(set->list, set->count, &set->room,
 	                                     sizeof(*more));
@@ -38,12 +39,12 @@ int state_files_add(struct state_fileset *set, const struct state_file *f,
 	set->list = more;
 	more += set->count++;
 	*more = *f;
-	more->data = (struct buf)BUF_INIT(STATE_FILES_BYTES);
+	more->data = (struct buf)BUF_INIT(STATE_CUSTOM_FILES_BYTES);
 	buf_append(&more->data, data->len == 0 ? "" : data->data, data->len);
 	return buf_check(&more->data, e);
 }
 
-void state_files_clear_set(struct state_fileset *set)
+void state_custom_files_clear_set(struct state_fileset *set)
 {
 	for (size_t i = 0; i < set->count; i++)
 		file_wipe(&set->list[i].data);
@@ -51,16 +52,17 @@ void state_files_clear_set(struct state_fileset *set)
 	*set = (struct state_fileset)STATE_FILESET_INIT;
 }
 
-void state_files_clear(struct state_files *s)
+void state_custom_files_clear(struct state_custom_files *s)
 {
 	for (size_t i = 0; i < s->count; i++)
-		state_files_clear_set(&s->list[i]);
+		state_custom_files_clear_set(&s->list[i]);
 	free(s->list);
-	*s = (struct state_files)STATE_FILES_INIT;
+	*s = (struct state_custom_files)STATE_CUSTOM_FILES_INIT;
 }
 
 /* Append an empty set, or return NULL. */
-static struct state_fileset *add_set(struct state_files *s, struct err *e)
+static struct state_fileset *add_set(struct state_custom_files *s,
+                                     struct err *e)
 {
 	struct state_fileset *more = array_grow(s->list, s->count, &s->room,
 	                                        sizeof(*more));
@@ -105,8 +107,8 @@ static int read_access(const struct json *j, struct state_file_access *out,
 	return 0;
 }
 
-int state_files_read_header(struct state_file *f, const struct json *j,
-                            struct err *e)
+int state_custom_files_read_header(struct state_file *f, const struct json *j,
+                                   struct err *e)
 {
 	*f = (struct state_file){ .kind = STATE_FILE_OTHER };
 	if (read_text(j, "path", f->path, sizeof(f->path), e) < 0 ||
@@ -150,11 +152,11 @@ static int read_file(struct state_fileset *set, const struct json *j,
 	const char *text;
 	int rc = -1;
 
-	if (state_files_read_header(&f, j, e) == 0 &&
+	if (state_custom_files_read_header(&f, j, e) == 0 &&
 	    json_get_u64(j, "generation", &f.generation, e) == 0 &&
 	    json_get_str(j, "base64", &text, e) == 0 &&
 	    decode(text, f.digest, &data, e) == 0)
-		rc = state_files_add(set, &f, &data, e);
+		rc = state_custom_files_add(set, &f, &data, e);
 	file_wipe(&data);
 	return rc == 0 ? 0 : err_wrap(e, "custom file '%s'", f.path);
 }
@@ -176,8 +178,8 @@ static int read_set(struct state_fileset *set, const struct json *j,
 	return 0;
 }
 
-int state_files_read(struct state_files *s, const struct json *list,
-                     struct err *e)
+int state_custom_files_read(struct state_custom_files *s,
+                            const struct json *list, struct err *e)
 {
 	for (size_t i = 0; i < json_count(list); i++) {
 		struct state_fileset *set = add_set(s, e);
@@ -200,7 +202,8 @@ static void print_access(const char *key, const struct state_file_access *a,
 	jsonout_end(o);
 }
 
-void state_files_print_header(const struct state_file *f, struct jsonout *o)
+void state_custom_files_print_header(const struct state_file *f,
+                                     struct jsonout *o)
 {
 	jsonout_str(o, "path", f->path);
 	jsonout_str(o, "source", f->source);
@@ -215,7 +218,7 @@ static void print_file(const struct state_file *f, struct jsonout *o)
 	struct buf text = BUF_INIT(ENCODED_MAX);
 
 	jsonout_object(o, NULL);
-	state_files_print_header(f, o);
+	state_custom_files_print_header(f, o);
 	jsonout_u64(o, "generation", f->generation);
 	base64_encode(&text, f->data.data, f->data.len, 0);
 	jsonout_str(o, "base64", text.len == 0 ? "" : text.data);
@@ -224,7 +227,8 @@ static void print_file(const struct state_file *f, struct jsonout *o)
 	file_wipe(&text);
 }
 
-void state_files_print(const struct state_files *s, struct jsonout *o)
+void state_custom_files_print(const struct state_custom_files *s,
+                              struct jsonout *o)
 {
 	jsonout_list(o, "customFiles");
 	for (size_t i = 0; i < s->count; i++) {
@@ -261,8 +265,9 @@ static uint64_t generation_of(const struct state_fileset *set)
 	return newest;
 }
 
-const struct state_fileset *state_files_own(const struct state_files *s,
-                                            const struct config_node *n)
+const struct state_fileset *
+state_custom_files_own(const struct state_custom_files *s,
+                       const struct config_node *n)
 {
 	const struct state_fileset *at_address = NULL;
 
@@ -277,10 +282,11 @@ const struct state_fileset *state_files_own(const struct state_files *s,
 	return at_address;
 }
 
-const struct state_fileset *state_files_source(const struct state_files *s,
-                                               const struct config_node *n)
+const struct state_fileset *
+state_custom_files_source(const struct state_custom_files *s,
+                          const struct config_node *n)
 {
-	const struct state_fileset *best = state_files_own(s, n);
+	const struct state_fileset *best = state_custom_files_own(s, n);
 
 	if (best != NULL)
 		return best;
@@ -291,22 +297,22 @@ const struct state_fileset *state_files_source(const struct state_files *s,
 	return best;
 }
 
-static _Bool is_everywhere(const struct state_files *s,
+static _Bool is_everywhere(const struct state_custom_files *s,
                            const struct config_node *n, const char *path)
 {
 	for (size_t i = 0; i < s->count; i++)
 		if (suits(&s->list[i], n) &&
-		    state_files_find(&s->list[i], path) == NULL)
+		    state_custom_files_find(&s->list[i], path) == NULL)
 			return 0;
 	return 1;
 }
 
-static const struct state_file *newest_copy(const struct state_files *s,
+static const struct state_file *newest_copy(const struct state_custom_files *s,
                                             const struct state_file *f)
 {
 	for (size_t i = 0; i < s->count; i++) {
-		const struct state_file *other = state_files_find(&s->list[i],
-		                                                  f->path);
+		const struct state_file *other =
+			state_custom_files_find(&s->list[i], f->path);
 
 		if (other != NULL && other->generation > f->generation)
 			f = other;
@@ -314,11 +320,12 @@ static const struct state_file *newest_copy(const struct state_files *s,
 	return f;
 }
 
-int state_files_select(const struct state_files *s, const struct config_node *n,
-                       _Bool fresh, struct state_fileset *out, struct err *e)
+int state_custom_files_select(const struct state_custom_files *s,
+                              const struct config_node *n, _Bool fresh,
+                              struct state_fileset *out, struct err *e)
 {
-	const struct state_fileset *from = state_files_source(s, n);
-	_Bool own = state_files_own(s, n) != NULL;
+	const struct state_fileset *from = state_custom_files_source(s, n);
+	_Bool own = state_custom_files_own(s, n) != NULL;
 
 	for (size_t i = 0; from != NULL && i < from->count; i++) {
 		const struct state_file *f = &from->list[i];
@@ -328,13 +335,14 @@ int state_files_select(const struct state_files *s, const struct config_node *n,
 			continue;
 		if (f->kind == STATE_FILE_ENCRYPTION && fresh)
 			f = newest_copy(s, f);
-		if (state_files_add(out, f, &f->data, e) < 0)
+		if (state_custom_files_add(out, f, &f->data, e) < 0)
 			return -1;
 	}
 	return 0;
 }
 
-const struct state_file *state_files_encryption(const struct state_files *s)
+const struct state_file *
+state_custom_files_encryption(const struct state_custom_files *s)
 {
 	const struct state_file *best = NULL;
 
@@ -354,14 +362,14 @@ const struct state_file *state_files_encryption(const struct state_files *s)
 /* Return the generation number for a collected file; the highest marks the
  * newest version. Contents that the state already has keep their number, so
  * that an outdated file on one node does not become the newest. */
-static uint64_t generation_for(const struct state_files *s,
+static uint64_t generation_for(const struct state_custom_files *s,
                                const struct state_file *f)
 {
 	uint64_t newest = 0;
 
 	for (size_t i = 0; i < s->count; i++) {
-		const struct state_file *old = state_files_find(&s->list[i],
-		                                                f->path);
+		const struct state_file *old =
+			state_custom_files_find(&s->list[i], f->path);
 
 		if (old != NULL && strcmp(old->digest, f->digest) == 0)
 			return old->generation;
@@ -371,23 +379,25 @@ static uint64_t generation_for(const struct state_files *s,
 	return newest + 1;
 }
 
-static int keep_set(const struct state_files *s, const struct config_node *n,
-                    struct state_fileset *out, struct err *e)
+static int keep_set(const struct state_custom_files *s,
+                    const struct config_node *n, struct state_fileset *out,
+                    struct err *e)
 {
-	const struct state_fileset *old = state_files_own(s, n);
+	const struct state_fileset *old = state_custom_files_own(s, n);
 
 	if (old == NULL)
 		return 0;
 	*out = *old;
 	out->list = NULL;
 	out->count = out->room = 0;
-	return state_files_select(s, n, 0, out, e);
+	return state_custom_files_select(s, n, 0, out, e);
 }
 
-int state_files_update(struct state_files *s, const struct config *c,
-                       struct state_fileset *sets, struct err *e)
+int state_custom_files_update(struct state_custom_files *s,
+                              const struct config *c,
+                              struct state_fileset *sets, struct err *e)
 {
-	struct state_files next = STATE_FILES_INIT;
+	struct state_custom_files next = STATE_CUSTOM_FILES_INIT;
 
 	for (size_t i = 0; i < c->count; i++) {
 		struct state_fileset *set = &sets[i], *slot;
@@ -406,10 +416,10 @@ int state_files_update(struct state_files *s, const struct config *c,
 		*slot = *set;
 		*set = (struct state_fileset)STATE_FILESET_INIT;
 	}
-	state_files_clear(s);
+	state_custom_files_clear(s);
 	*s = next;
 	return 0;
 fail:
-	state_files_clear(&next);
+	state_custom_files_clear(&next);
 	return -1;
 }

@@ -1,6 +1,6 @@
-/* archive_member.c - roles and size limits of the files in a snapshot
+/* archive_part.c - roles and size limits of the files in a snapshot
  * archive. */
-#include "backup/snapshot/archive_member.h"
+#include "backup/snapshot/archive_part.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -42,7 +42,7 @@ static uint64_t max_of(enum tar_entry_role role)
 {
 	switch (role) {
 	case TAR_ENTRY_DATABASE:
-		return ARCHIVE_MEMBER_DATABASE_MAX;
+		return ARCHIVE_PART_DATABASE_MAX;
 	case TAR_ENTRY_CONFIG:
 		return BUF_MAX_CONFIG;
 	case TAR_ENTRY_MANIFEST:
@@ -52,14 +52,14 @@ static uint64_t max_of(enum tar_entry_role role)
 	}
 }
 
-enum tar_entry_role archive_member_role(const char *name, _Bool zip)
+enum tar_entry_role archive_part_role(const char *name, _Bool zip)
 {
 	enum tar_entry_role role;
 
 	return zip && rke_role(name, &role) ? role : role_of(name);
 }
 
-int archive_member_check_size(const struct tar_entry *p, struct err *e)
+int archive_part_check_size(const struct tar_entry *p, struct err *e)
 {
 	if (p->role == TAR_ENTRY_OTHER || p->size <= max_of(p->role))
 		return 0;

@@ -1,7 +1,8 @@
-/* plan_hosts.h - read the saved `docker inspect` output that `cluster plan
+/* plan_inspect_files.h - read the saved `docker inspect` output that `cluster
+ * plan
  * --running` names, and match each file to a node. */
-#ifndef PROVISION_PLAN_HOSTS_H
-#define PROVISION_PLAN_HOSTS_H
+#ifndef PROVISION_PLAN_INSPECT_FILES_H
+#define PROVISION_PLAN_INSPECT_FILES_H
 
 #include "cluster/config/config.h"
 #include "cluster/plan/k8s_release.h"
@@ -13,14 +14,15 @@ struct plan_host {
 
 /* Read `list`, "FILE,ADDRESS=FILE,DIRECTORY". Each file describes one host, and
  * a directory stands for its *.json files. `out` has one entry per node; call
- * plan_hosts_clear() even on failure. */
-int plan_hosts_read(const char *list, const struct config *c,
-                    struct plan_host **out, struct err *e) MUST_USE;
+ * plan_inspect_files_clear() even on failure. */
+int plan_inspect_files_read(const char *list, const struct config *c,
+                            struct plan_host **out, struct err *e) MUST_USE;
 /* Find the containers that show the cluster's version (k8s_release_parts). Copy
  * the first match for each name to `out`, and return the number found. The
  * copies point into `hosts`, which may be NULL. */
-size_t plan_hosts_parts(const struct plan_host *hosts, const struct config *c,
-                        struct observed_container out[K8S_RELEASE_PARTS]);
-void plan_hosts_clear(struct plan_host *hosts, const struct config *c);
+size_t
+plan_inspect_files_parts(const struct plan_host *hosts, const struct config *c,
+                         struct observed_container out[K8S_RELEASE_PARTS]);
+void plan_inspect_files_clear(struct plan_host *hosts, const struct config *c);
 
 #endif

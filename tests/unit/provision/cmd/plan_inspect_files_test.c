@@ -1,4 +1,4 @@
-/* plan_hosts_test.c - matching the files of --running to nodes. */
+/* plan_inspect_files_test.c - matching the files of --running to nodes. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <cmocka.h>
 
-#include "provision/cmd/plan_hosts.h"
+#include "provision/cmd/plan_inspect_files.h"
 #include "tests/unit/support/tempdir.h"
 
 static struct config_node nodes[] = {
@@ -36,12 +36,12 @@ static void expect(const char *list, const char *first, const char *second)
 	struct plan_host *hosts = NULL;
 	struct err e = ERR_INIT;
 
-	if (plan_hosts_read(list, &config, &hosts, &e) < 0)
+	if (plan_inspect_files_read(list, &config, &hosts, &e) < 0)
 		fail_msg("%s", e.text);
 	for (int i = 0; i < 2; i++)
 		assert_string_equal(hosts[i].file == NULL ? ""
 		                    : strrchr(hosts[i].file, '/') + 1, want[i]);
-	plan_hosts_clear(hosts, &config);
+	plan_inspect_files_clear(hosts, &config);
 }
 
 static void expect_error(const char *list, enum err_kind kind, const char *text)
@@ -49,11 +49,12 @@ static void expect_error(const char *list, enum err_kind kind, const char *text)
 	struct plan_host *hosts = NULL;
 	struct err e = ERR_INIT;
 
-	assert_int_equal(plan_hosts_read(list, &config, &hosts, &e), -1);
+	assert_int_equal(plan_inspect_files_read(list, &config, &hosts, &e),
+	                 -1);
 	assert_int_equal(e.kind, kind);
 	if (strstr(e.text, text) == NULL)
 		fail_msg("'%s' instead of '%s'", e.text, text);
-	plan_hosts_clear(hosts, &config);
+	plan_inspect_files_clear(hosts, &config);
 }
 
 static void a_file_identifies_its_node(void **state)
@@ -105,11 +106,11 @@ static void the_first_host_with_a_component_is_used(void **state)
 	write_file("w.json", "kubelet", "--hostname-override=w1");
 	(void)snprintf(list, sizeof(list), "%s/w.json,%s/m.json", tempdir,
 	               tempdir);
-	assert_int_equal(plan_hosts_read(list, &config, &hosts, &e), 0);
-	assert_int_equal(plan_hosts_parts(hosts, &config, parts), 1);
+	assert_int_equal(plan_inspect_files_read(list, &config, &hosts, &e), 0);
+	assert_int_equal(plan_inspect_files_parts(hosts, &config, parts), 1);
 	assert_string_equal(parts[0].args.list[0], "--hostname-override=m1");
-	plan_hosts_clear(hosts, &config);
-	assert_int_equal(plan_hosts_parts(NULL, &config, parts), 0);
+	plan_inspect_files_clear(hosts, &config);
+	assert_int_equal(plan_inspect_files_parts(NULL, &config, parts), 0);
 }
 
 int main(void)
