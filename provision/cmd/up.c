@@ -102,15 +102,17 @@ static int preflight(struct up *u, _Bool exists, struct err *e)
 	struct diag n = DIAG_INIT;
 
 	reporter_step(&u->session.events, "hosts");
+	/* This comes first, because preflight_running() reports the hosts on
+	 * which it failed.  Later steps would skip them in silence. */
+	if (exists && u->session.k.engine == ENGINE_KUBEADM &&
+	    u->session.state.engine == ENGINE_KUBEADM)
+		preflight_kubeadm_check(&u->session.fleet, &u->session.k, 0,
+		                        &n);
 	if ((exists ? preflight_running(&u->session, &n, e)
 	     : preflight_run(&u->session, 0, &n, e)) < 0) {
 		diag_clear(&n);
 		return -1;
 	}
-	if (exists && u->session.k.engine == ENGINE_KUBEADM &&
-	    u->session.state.engine == ENGINE_KUBEADM)
-		preflight_kubeadm_check(&u->session.fleet, &u->session.k, 0,
-		                        &n);
 	return report_findings(u, &n, failed, e);
 }
 

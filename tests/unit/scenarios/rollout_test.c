@@ -320,6 +320,14 @@ static void reports_an_unreachable_host(void **state)
 	scenario_expect_no_change(UP, 1, "1 of 4 hosts could not be reached");
 }
 
+static void reports_a_host_whose_programs_cannot_be_checked(void **state)
+{
+	(void)state;
+	use_kubeadm();
+	scenario_options.fail_at = "\"programs\"";
+	scenario_expect_no_change(UP, EXIT_REFUSED, "failed the checks above");
+}
+
 static void removes_the_keys_of_a_lost_role(void **state)
 {
 	static const char key[] = SSL "kube-apiserver-key.pem";
@@ -405,6 +413,7 @@ int main(void)
 		SCENARIO(a_renamed_node_keeps_its_host),
 		SCENARIO(a_removed_host_of_another_cluster_is_not_cleaned),
 		SCENARIO(reports_an_unreachable_host),
+		SCENARIO(reports_a_host_whose_programs_cannot_be_checked),
 		SCENARIO(removes_the_keys_of_a_lost_role),
 		SCENARIO(refuses_hosts_of_another_cluster),
 		SCENARIO(refuses_a_running_cluster_without_its_state),
