@@ -56,6 +56,10 @@ static const char *resume_or_roll_back(void)
 {
 	static struct world interrupted;
 
+	/* While a member is down, `up` refuses to restart another one, so the
+	 * direction cannot always be changed before the run is repeated. */
+	if (world_count_healthy("etcd") < 3)
+		scenario_expect(UP, 0, "the cluster is up");
 	interrupted = world;
 	scenario_configure(ROLES, KUBEADM);
 	scenario_expect(UP, 0, "the cluster is up");
