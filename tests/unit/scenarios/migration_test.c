@@ -5,6 +5,8 @@
 #define ROLES "ce ce ce w"
 #define KUBEADM "engine: kubeadm\n"
 #define FINISH "cluster finish-migration --force"
+#define CONFIG "/api/v1/namespaces/kube-system/configmaps/kubeadm-config"
+#define PROXY "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy"
 #define BINDINGS "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/"
 #define ENCRYPT \
 	"services: {kube-api: {secrets_encryption_config: {enabled: true}}}\n"
@@ -45,8 +47,7 @@ static const char *is_rolled_back(void)
 		return "kubeadm still runs a component";
 	if (world_file(world.hosts, "/etc/kubernetes/pki/ca.crt") != NULL)
 		return "kubeadm's keys remain";
-	if (world_object("/apis/apps/v1/namespaces/kube-system/daemonsets/"
-	                 "kube-proxy") != NULL)
+	if (world_object(PROXY) != NULL)
 		return "kubeadm's kube-proxy remains";
 	return checks_cluster_runs();
 }
@@ -56,9 +57,12 @@ static const char *resume_or_roll_back(void)
 {
 	static struct world interrupted;
 
-	/* While a member is down, `up` refuses to restart another one, so the
-	 * direction cannot always be changed before the run is repeated. */
-	if (world_count_healthy("etcd") < 3)
+	/* In two states, the run must be repeated before the direction can
+	 * change.  While a member is down, `up` refuses to restart another one.
+	 * And a migration does not recreate the kube-proxy that a rollback has
+	 * deleted, as long as kubeadm-config remains. */
+	if (world_count_healthy("etcd") < 3 ||
+	    (world_object(CONFIG) != NULL && world_object(PROXY) == NULL))
 		scenario_expect(UP, 0, "the cluster is up");
 	interrupted = world;
 	scenario_configure(ROLES, KUBEADM);
