@@ -20,6 +20,8 @@
 /* The annotation on CONFIG that holds the digest of kube-proxy's settings.
  * Another one, DESIRED_DIGEST, holds the digest of kubeadm's configuration. */
 #define PROXY_DIGEST "lifeboat.proxy"
+/* The value of PROXY_DIGEST once a rollback may have deleted any object. */
+#define REMOVING "removing"
 
 struct objects {
 	struct rollout *r;
@@ -125,6 +127,8 @@ static int put_proxy(struct objects *j, struct err *e)
 static int put(struct objects *j, struct err *e)
 {
 	_Bool proxy = strcmp(annotation(j, PROXY_DIGEST), j->proxy) != 0;
+	_Bool incomplete = annotation(j, DESIRED_DIGEST)[0] == '\0' ||
+	                   strcmp(annotation(j, PROXY_DIGEST), REMOVING) == 0;
 	char patch[300];
 
 	if (!proxy && strcmp(annotation(j, DESIRED_DIGEST), j->digest) == 0)
@@ -133,7 +137,7 @@ static int put(struct objects *j, struct err *e)
 	reporter_change(&j->r->session->events, NULL, "kubeadm-config",
 	                "applying");
 	if (run(j, "upload-config", "all", e) < 0 ||
-	    (annotation(j, DESIRED_DIGEST)[0] == '\0' &&
+	    (incomplete &&
 	     run(j, "bootstrap-token", "--skip-token-print", e) < 0) ||
 	    (proxy && j->proxy[0] != '\0' && put_proxy(j, e) < 0))
 		return -1;
@@ -227,6 +231,12 @@ static int remove_all(const struct objects *j, struct err *e)
 
 	reporter_change(&j->r->session->events, NULL, "kubeadm-config",
 	                "removing");
+	/* Invalidate the digest first, so that a migration recreates the
+	 * objects if this run is interrupted. */
+	if (kube_api_send(j->r->session, "PATCH", CONFIG, "{\"metadata\":{"
+	                  "\"annotations\":{\"" PROXY_DIGEST "\":\"" REMOVING
+	                  "\"}}}", e) < 0)
+		return -1;
 	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
 		if (kube_api_delete(j->r->session, all[i], &j->r->changed, e) <
 		    0)
