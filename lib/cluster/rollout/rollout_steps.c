@@ -11,6 +11,7 @@
 #include "cluster/kube/nodes.h"
 #include "cluster/kube/san_check.h"
 #include "cluster/members/empty_etcd_guard.h"
+#include "cluster/members/member.h"
 #include "cluster/members/quorum.h"
 #include "cluster/rollout/component_health.h"
 #include "cluster/rollout/kubeadm_objects.h"
@@ -120,8 +121,19 @@ static int may_stop_live_etcd(struct fleet_host *h, const char *name, void *arg,
 	return quorum_step_down(h, session) ? DEPLOY_SOON : 0;
 }
 
-/* Replace one member at a time to keep quorum. The leader comes last, because
- * each leader change fails the requests in flight. */
+static int deploy_if_down(struct fleet_host *h, void *arg, struct err *e)
+{
+	const struct deploy *p = arg;
+	struct etcd_maintenance_status status;
+	struct err ignored = ERR_INIT;
+
+	return member_status(h, &p->session->id, &status, &ignored) == 0 ? 0
+	       : deploy_host(h, arg, e);
+}
+
+/* Replace one member at a time to keep quorum. Members that are down come
+ * first, because the quorum needs them while the others restart. The leader
+ * comes last, because each leader change fails the requests in flight. */
 static int replace_members(struct rollout *r, struct deploy *p, struct err *e)
 {
 	size_t last = quorum_leader(r->session), failed = 0;
@@ -130,6 +142,8 @@ static int replace_members(struct rollout *r, struct deploy *p, struct err *e)
 
 	p->may_stop = may_stop_live_etcd;
 	p->arg = r->session;
+	for (size_t i = 0; i < f->count && failed == 0; i++)
+		failed = fleet_one(f, i, CONFIG_ETCD, deploy_if_down, p);
 	for (size_t i = 0; i < f->count && failed == 0; i++)
 		if (i != last)
 			failed = fleet_one(f, i, CONFIG_ETCD, deploy_host, p);

@@ -5,7 +5,6 @@
 #define ROLES "ce ce ce w"
 #define KUBEADM "engine: kubeadm\n"
 #define FINISH "cluster finish-migration --force"
-#define CONFIG "/api/v1/namespaces/kube-system/configmaps/kubeadm-config"
 #define PROXY "/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy"
 #define BINDINGS "/apis/rbac.authorization.k8s.io/v1/clusterrolebindings/"
 #define ENCRYPT \
@@ -57,13 +56,6 @@ static const char *resume_or_roll_back(void)
 {
 	static struct world interrupted;
 
-	/* In two states, the run must be repeated before the direction can
-	 * change.  While a member is down, `up` refuses to restart another one.
-	 * And a migration does not recreate the kube-proxy that a rollback has
-	 * deleted, as long as kubeadm-config remains. */
-	if (world_count_healthy("etcd") < 3 ||
-	    (world_object(CONFIG) != NULL && world_object(PROXY) == NULL))
-		scenario_expect(UP, 0, "the cluster is up");
 	interrupted = world;
 	scenario_configure(ROLES, KUBEADM);
 	scenario_expect(UP, 0, "the cluster is up");
@@ -306,6 +298,36 @@ static void a_rollback_is_unfinished_while_a_host_is_down(void **state)
 	scenario_assert(is_rolled_back);
 }
 
+static void rolls_back_a_stopped_member_first(void **state)
+{
+	(void)state;
+	/* Migrate one member, and stop the next. */
+	scenario_configure(ROLES, KUBEADM);
+	scenario_options.kill_after = "\"place\",\"etcd\"";
+	assert_int_equal(scenario_run(UP), SCENARIO_KILLED);
+	scenario_options.kill_after = "/etcd/stop";
+	assert_int_equal(scenario_run(UP), SCENARIO_KILLED);
+	assert_int_equal(world_count_healthy("etcd"), 2);
+	scenario_options.invariant = is_safe;
+	scenario_configure(ROLES, "");
+	scenario_expect(UP, 0, "the cluster is up");
+	scenario_assert(is_rolled_back);
+}
+
+static void recreates_what_a_killed_rollback_deleted(void **state)
+{
+	(void)state;
+	migrate();
+	scenario_configure(ROLES, "");
+	scenario_options.kill_after = "configmaps/kube-proxy";
+	assert_int_equal(scenario_run(UP), SCENARIO_KILLED);
+	assert_null(world_object(PROXY));
+	migrate();
+	assert_non_null(world_object(PROXY));
+	scenario_assert(is_migrated);
+	scenario_expect_no_change(UP, 0, "nothing was changed");
+}
+
 static void finishes_only_a_complete_migration(void **state)
 {
 	(void)state;
@@ -360,6 +382,8 @@ int main(void)
 		SCENARIO(rolls_back_only_to_the_same_minor_version),
 		SCENARIO(rolls_back_without_a_snapshot),
 		SCENARIO(a_rollback_is_unfinished_while_a_host_is_down),
+		SCENARIO(rolls_back_a_stopped_member_first),
+		SCENARIO(recreates_what_a_killed_rollback_deleted),
 		SCENARIO(finishes_only_a_complete_migration),
 		SCENARIO(a_migration_survives_faults),
 		SCENARIO(a_rollback_survives_faults),
