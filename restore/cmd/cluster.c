@@ -46,14 +46,31 @@ static int roll_back(struct recovery *r, struct err *e)
 /* A rollback is impossible once any member has committed the new data. */
 static int check_rollback(const struct recovery *r, struct err *e)
 {
-	if (r->id[0] == '\0')
-		return err_set(e, ERR_MISSING, "there is no interrupted "
-		               "restore to roll back");
+	if (r->id[0] == '\0') {
+		(void)err_set(e, ERR_MISSING, "there is no interrupted "
+		              "restore to roll back");
+		return err_hint(e, "if an earlier rollback left services "
+		                "stopped, run 'lifeboat cluster up' to start "
+		                "them");
+	}
 	if (recovery_count(r, RECOVERY_ENDED) == 0)
 		return 0;
 	return err_set(e, ERR_REFUSED, "the data is restored, but the final "
 	               "steps have not run: run the command again without "
 	               "--abort");
+}
+
+/* Only the etcd hosts record an unfinished rollback, so a second run does not
+ * find one that failed elsewhere. */
+static int abort_restore(struct recovery *r, struct err *e)
+{
+	if (check_rollback(r, e) < 0)
+		return -1;
+	if (roll_back(r, e) == 0)
+		return 0;
+	return err_hint(e, "run the command again; if it finds nothing to roll "
+	                "back, run 'lifeboat cluster up' to start the "
+	                "remaining services");
 }
 
 /* Roll back a restore that failed with `e`. A signal that interrupted the
@@ -150,7 +167,7 @@ static int unify_hosts(struct recovery *r, struct err *e)
 static int restore(struct recovery *r, const struct settings *s, struct err *e)
 {
 	if (s->abort)
-		return check_rollback(r, e) < 0 ? -1 : roll_back(r, e);
+		return abort_restore(r, e);
 	r->task = recovery_decide(r, 0);
 	if (r->task != RECOVERY_NEW && r->task != RECOVERY_RESUME) {
 		if (unify_hosts(r, e) < 0)

@@ -350,6 +350,19 @@ static void rolls_back_a_host_that_was_lost_during_a_stop(void **state)
 	assert_true(checks_is_untouched(&before, 0, "kube-apiserver"));
 }
 
+static void names_the_repair_for_a_worker_that_abort_left(void **state)
+{
+	(void)state;
+	scenario_options.kill_after = "/kube-apiserver/start";
+	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
+	world.hosts[3].troubles = NODE_STAYS_UNREADY;
+	scenario_expect(ABORT, 1, "'lifeboat cluster up'");
+	world.hosts[3].troubles = 0;
+	scenario_expect(ABORT, EXIT_MISSING, "'lifeboat cluster up'");
+	scenario_expect(UP, 0, "the cluster is up");
+	scenario_assert(is_rolled_back);
+}
+
 static void a_second_restore_creates_another_cluster(void **state)
 {
 	(void)state;
@@ -430,6 +443,7 @@ int main(void)
 		TEST(cannot_abort_what_is_absent_or_committed),
 		TEST(rolls_back_after_ctrl_c),
 		TEST(rolls_back_a_host_that_was_lost_during_a_stop),
+		TEST(names_the_repair_for_a_worker_that_abort_left),
 		TEST(a_second_restore_creates_another_cluster),
 		TEST(includes_a_control_plane_node_without_etcd),
 		TEST(restores_on_the_remaining_host),
