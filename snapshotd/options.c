@@ -293,7 +293,7 @@ static const struct cli_cmd cmds[] = {
 	  "the configuration. SIGUSR1 takes a snapshot immediately." },
 	{ .name = "install", .args = "", .bit = INSTALL,
 	  .run = snapshotd_cmd_install,
-	  .help = "install and start the backup daemon as a systemd service",
+	  .help = "install and start the daemon as a systemd service",
 	  .example = "lifeboat-snapshotd install",
 	  .text = "The command finds the etcd of this host, writes "
 	  "/etc/lifeboat/snapshotd.yml and the systemd unit, starts the "

@@ -97,7 +97,7 @@ static int make_dir(void **state)
 static const char *scan(const char *name, enum file_type *form)
 {
 	static char out[600];
-	static const char letter[] = "DCSMO";
+	static const char letter[] = "DCSMNO";
 	struct archive_in *a = NULL;
 	struct err e = ERR_INIT;
 	const struct tar_entry *p;
