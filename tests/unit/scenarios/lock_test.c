@@ -81,6 +81,44 @@ static void loses_a_race_without_a_change(void **state)
 	assert_non_null(world_running(&world.hosts[1], "lifeboat-lock"));
 }
 
+/* Another operator wins the race for the second host, and releases the lock
+ * before the command has read who holds it. */
+static void hold_briefly(struct host *h, const char *what)
+{
+	static struct process *other;
+	static _Bool released;
+
+	if (world_number(h) != 1 || released)
+		return;
+	if (other != NULL) {
+		(void)memset(other, 0, sizeof(*other));
+		released = 1;
+	} else if (strstr(what, "create?name=lifeboat-lock") != NULL) {
+		other = add_container(1, "lifeboat-lock", 1);
+	}
+}
+
+static void takes_a_lock_that_has_just_been_released(void **state)
+{
+	(void)state;
+	scenario_options.before_call = hold_briefly;
+	scenario_options.invariant = holds_all_locks;
+	scenario_expect(REPLACE, 0, "has rejoined");
+}
+
+static void does_not_continue_without_a_lock(void **state)
+{
+	static const char *const calls[] = {
+		"/lifeboat-lock/json", "create?name=lifeboat-lock", NULL,
+	};
+
+	(void)state;
+	for (const char *const *call = calls; *call != NULL; call++) {
+		scenario_options.fail_at = *call;
+		scenario_expect_no_change(REPLACE, 1, "cannot lock the");
+	}
+}
+
 /* Two commands that lock in different orders could block each other. */
 static void locks_in_the_order_of_the_addresses(void **state)
 {
@@ -149,6 +187,8 @@ int main(void)
 		SCENARIO(every_changing_command_waits_for_the_holder),
 		SCENARIO(locks_every_reachable_host),
 		SCENARIO(loses_a_race_without_a_change),
+		SCENARIO(takes_a_lock_that_has_just_been_released),
+		SCENARIO(does_not_continue_without_a_lock),
 		SCENARIO(locks_in_the_order_of_the_addresses),
 		SCENARIO(needs_a_majority_of_the_etcd_hosts),
 		SCENARIO(removes_an_abandoned_lock_after_a_while),

@@ -222,6 +222,15 @@ static void a_host_that_loses_the_role_keeps_its_data(void **state)
 	assert_int_equal(world.hosts[0].data.hash, SCENARIO_LIVE_HASH);
 }
 
+static void stale_data_does_not_replace_the_members(void **state)
+{
+	(void)state;
+	world.hosts[4].data = (struct etcd_data){ 77, 78, 1, 0, 0 };
+	scenario_configure("c c c w e", "");
+	scenario_expect(UP, EXIT_REFUSED, "continuing would lose all of it");
+	assert_null(world_container(&world.hosts[4], "etcd"));
+}
+
 static void never_starts_an_empty_etcd(void **state)
 {
 	(void)state;
@@ -252,6 +261,7 @@ int main(void)
 		SCENARIO(replaces_a_lost_host),
 		SCENARIO(keeps_members_while_the_rest_has_no_quorum),
 		SCENARIO(a_host_that_loses_the_role_keeps_its_data),
+		SCENARIO(stale_data_does_not_replace_the_members),
 		SCENARIO(never_starts_an_empty_etcd),
 		SCENARIO(a_replacement_survives_every_fault),
 		SCENARIO(a_replacement_survives_faults_under_kubeadm),

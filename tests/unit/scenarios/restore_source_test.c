@@ -193,6 +193,35 @@ static void latest_is_a_survivor_with_newer_data(void **state)
 	                "192.0.2.3        live etcd data revision 41");
 }
 
+static void a_survivor_must_reach_the_change_log(void **state)
+{
+	(void)state;
+	give_samples(1, "changes", "true");
+	lose_quorum(31);
+	expect_revision("latest", 32);
+	world.hosts[0].data.revision = 32;
+	scenario_expect("restore cluster latest --dry-run", 0,
+	                "live etcd data revision 32");
+}
+
+static void a_survivor_is_used_without_any_snapshot(void **state)
+{
+	(void)state;
+	lose_quorum(40);
+	scenario_expect("restore cluster latest --dry-run", 0,
+	                "revision 40; there is no verified snapshot");
+	scenario_options.fail_at = "snapshot";
+	scenario_expect_no_change("restore cluster latest", 1, "192.0.2.1");
+}
+
+static void a_named_timeline_ignores_the_survivor(void **state)
+{
+	(void)state;
+	give_samples(0, "restored", "true");
+	lose_quorum(40);
+	expect_revision("--timeline 0-c393a9c8", 10);
+}
+
 static void a_host_that_cannot_be_listed_is_not_skipped(void **state)
 {
 	(void)state;
@@ -257,6 +286,9 @@ int main(void)
 		SCENARIO(refuses_latest_while_etcd_has_quorum),
 		SCENARIO(latest_is_the_longest_change_log),
 		SCENARIO(latest_is_a_survivor_with_newer_data),
+		SCENARIO(a_survivor_must_reach_the_change_log),
+		SCENARIO(a_survivor_is_used_without_any_snapshot),
+		SCENARIO(a_named_timeline_ignores_the_survivor),
 		SCENARIO(a_host_that_cannot_be_listed_is_not_skipped),
 		SCENARIO(latest_is_on_the_current_timeline),
 		SCENARIO(refuses_a_revision_that_hosts_have_on_two_timelines),

@@ -164,6 +164,50 @@ static void reverts_a_kubeadm_component_that_fails(void **state)
 	expect_reverts("engine: kubeadm");
 }
 
+/* Kill an update after it has started the first new etcd.  That etcd keeps
+ * running, but never becomes healthy. */
+static void expect_check_after_kill(const char *engine, const char *start)
+{
+	scenario_configure(ROLES, world_text("%s\nservices:\n" CHANGE("etcd"),
+	                                     engine));
+	scenario_options.invariant = checks_cluster_serves;
+	scenario_options.kill_after = start;
+	assert_int_equal(scenario_run(UP), SCENARIO_KILLED);
+	for (int i = 0; i < 3; i++) {
+		struct process *etcd = world_running(&world.hosts[i], "etcd");
+
+		if (strstr(etcd->config, CHANGED) != NULL)
+			etcd->healthy_at_ms = INT64_MAX;
+	}
+	scenario_expect(UP, 1, "so the old one was restarted");
+	assert_int_equal(checks_count_with("etcd", CHANGED), 0);
+	scenario_assert(checks_cluster_runs);
+}
+
+static void checks_the_container_of_a_killed_run(void **state)
+{
+	(void)state;
+	expect_check_after_kill("", "/etcd/start");
+}
+
+static void checks_the_static_pod_of_a_killed_run(void **state)
+{
+	(void)state;
+	use_kubeadm();
+	expect_check_after_kill("engine: kubeadm", "\"place\",\"etcd\"");
+}
+
+static void restarts_no_member_without_quorum_and_all_hosts(void **state)
+{
+	(void)state;
+	checks_power_off(&world.hosts[2]);
+	world_crash(&world.hosts[1], "etcd");
+	world.hosts[1].troubles = ETCD_CRASHES;
+	scenario_configure(ROLES, "services:\n" CHANGE("etcd"));
+	scenario_expect(UP, EXIT_REFUSED, "restart would cause quorum loss");
+	assert_int_equal(checks_count_with("etcd", CHANGED), 0);
+}
+
 static void keeps_a_member_that_the_quorum_needs(void **state)
 {
 	(void)state;
@@ -403,6 +447,9 @@ int main(void)
 		SCENARIO(starts_what_has_stopped),
 		SCENARIO(reverts_a_container_that_fails),
 		SCENARIO(reverts_a_kubeadm_component_that_fails),
+		SCENARIO(checks_the_container_of_a_killed_run),
+		SCENARIO(checks_the_static_pod_of_a_killed_run),
+		SCENARIO(restarts_no_member_without_quorum_and_all_hosts),
 		SCENARIO(keeps_a_member_that_the_quorum_needs),
 		SCENARIO(stops_at_a_node_that_stays_unready),
 		SCENARIO(respects_max_unavailable),

@@ -229,6 +229,8 @@ enum fault scenario_begin_call(struct host *h, const char *what,
 {
 	enum fault fault = FAULT_NONE;
 
+	if (scenario_options.before_call != NULL)
+		scenario_options.before_call(h, what);
 	run.what = what;
 	run.host = h;
 	run.numbered = numbered;

@@ -42,6 +42,8 @@ extern struct scenario_options {
 	 * text, or make that call fail. */
 	const char *kill_after, *fail_at;
 	enum fault fault;               /* at `fail_at`, if no plain error */
+	/* Lets a test change the world between two calls of a command. */
+	void (*before_call)(struct host *h, const char *what);
 } scenario_options;
 
 /* ---- cmocka fixtures ---- */
