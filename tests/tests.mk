@@ -24,6 +24,12 @@ include $(wildcard tests/*/*.mk)
 check: $(UNIT)
 	$(Q)scripts/run-tests $(RUN) $^
 
+# take_test.c replaces the calls to etcd.
+TAKE_TEST  := tests/unit/backup/snapshot/take_test
+TAKE_WRAPS := $(shell sed -n 's/^FAKE.[^,]*, \([a-z0-9_]*\),.*/-Wl,--wrap=\1/p' \
+                $(TAKE_TEST).c)
+$(BUILD)/$(TAKE_TEST): private ALL_LDFLAGS += $(TAKE_WRAPS)
+
 # The wrappers in wrap.c intercept the calls that our own objects make.
 FAULT  := $(patsubst %.c,$(BUILD)/%,$(wildcard tests/fault/*_fault.c))
 ENGINE := $(patsubst %,$(BUILD)/tests/fault/%.o,torture engine order wrap)

@@ -209,7 +209,7 @@ static void a_survivor_is_used_without_any_snapshot(void **state)
 	(void)state;
 	lose_quorum(40);
 	scenario_expect("restore cluster latest --dry-run", 0,
-	                "revision 40; there is no verified snapshot");
+	                "live etcd data revision 40;");
 	scenario_options.fail_at = "snapshot";
 	scenario_expect_no_change("restore cluster latest", 1, "192.0.2.1");
 }

@@ -179,15 +179,17 @@ static void expect_check_after_kill(const char *engine, const char *start)
 		if (strstr(etcd->config, CHANGED) != NULL)
 			etcd->healthy_at_ms = INT64_MAX;
 	}
-	scenario_expect(UP, 1, "so the old one was restarted");
-	assert_int_equal(checks_count_with("etcd", CHANGED), 0);
-	scenario_assert(checks_cluster_runs);
+	scenario_expect(UP, 1, "health check timed out");
+	assert_null(strstr(scenario_output(), "etcd replacing"));
 }
 
 static void checks_the_container_of_a_killed_run(void **state)
 {
 	(void)state;
 	expect_check_after_kill("", "/etcd/start");
+	assert_null(checks_output_has("so the old one was restarted"));
+	assert_int_equal(checks_count_with("etcd", CHANGED), 0);
+	scenario_assert(checks_cluster_runs);
 }
 
 static void checks_the_static_pod_of_a_killed_run(void **state)

@@ -442,7 +442,7 @@ static void a_replay_checks_its_base(void **state)
 	export("digest.db", ERR_CORRUPT, "digest mismatch");
 }
 
-static void omits_unreadable_changes_only_without_a_target(void **state)
+static void a_damaged_change_log_ends_the_window(void **state)
 {
 	(void)state;
 	shell("cp -r changes damaged && printf xxxx | dd bs=1 seek=400 "
@@ -491,7 +491,7 @@ int main(void)
 		TEST(reaches_exactly_the_target),
 		TEST(refuses_a_target_that_it_cannot_reach),
 		TEST(a_replay_checks_its_base),
-		TEST(omits_unreadable_changes_only_without_a_target),
+		TEST(a_damaged_change_log_ends_the_window),
 		TEST(stays_on_one_timeline),
 	};
 
