@@ -5,6 +5,7 @@
 
 setup_file() {
 	bats_require_minimum_version 1.5.0
+	[ -n "${LIFEBOAT_LONG-}" ] || return 0
 	setup
 	"$lab" up --for $$ --systemd --masters ${#masters[@]} --workers 2 >&2
 	describe 1.30.3 >cluster.yml
@@ -17,6 +18,7 @@ setup() {
 	load cluster
 	load watch
 	load kubeadm
+	long "tests/unit/scenarios covers the logic"
 	cd "$BATS_FILE_TMPDIR" || return 1
 }
 
@@ -32,7 +34,6 @@ setup() {
 }
 
 @test "up reports all blocking problems at once, and changes nothing" {
-	long "the migration prechecks"
 	there
 	cp cluster.yml good.yml
 	cp cluster.lifeboat good.lifeboat
@@ -97,7 +98,6 @@ setup() {
 }
 
 @test "cert rotate does not start the migration" {
-	long "a certificate rotation"
 	there
 	run -0 provision cert rotate --service kube-scheduler
 	[[ $output == *"kube-scheduler replacing"* ]]
@@ -124,14 +124,12 @@ setup() {
 }
 
 @test "kubeadm's own commands work on the migrated cluster" {
-	long "kubeadm's commands"
 	run -0 "$lab" ssh root@m1 kubeadm certs check-expiration
 	[[ $output == *etcd-server*front-proxy-ca* ]]
 	run -0 "$lab" ssh root@m1 kubeadm upgrade apply v1.30.3 --dry-run --yes
 }
 
 @test "the migrated cluster is restored from a snapshot" {
-	long "another restore"
 	provision snapshot save --name under-kubeadm
 	kubectl create configmap lost
 	run -0 restore cluster --snapshot under-kubeadm
@@ -156,7 +154,6 @@ setup() {
 }
 
 @test "a kubelet that a killed run did not check is checked by the next run" {
-	long "killed runs"
 	there
 	killed_at 'kubeadm-config applying' up
 	kubectl cordon w1
@@ -168,7 +165,6 @@ setup() {
 }
 
 @test "a failed component is rolled back, and a full disk stops the migration" {
-	long "injected failures"
 	there
 	cp cluster.yml good.yml
 	sed -i 's/kube-api: {/&extra_args: {api-audiences: other}, /' \
@@ -189,7 +185,6 @@ setup() {
 }
 
 @test "a migration or rollback resumes after being killed at any time" {
-	long "thirty killed runs"
 	RANDOM=${SEED:=$SRANDOM}
 	echo "SEED=$SEED reproduces this run"
 	for ((kills = 0; kills < 30; kills++)); do
@@ -203,7 +198,6 @@ setup() {
 }
 
 @test "cleanup removes RKE's containers, keys and RBAC, and prevents a rollback" {
-	long "a second migration"
 	run -0 provision cleanup --dry-run
 	[[ $output == *"192.168.0.14     kubelet would be removed"* ]]
 	"$lab" ssh root@w1 docker inspect kubelet >/dev/null
@@ -225,7 +219,6 @@ setup() {
 }
 
 @test "the cluster is upgraded one minor version at a time" {
-	long "an upgrade"
 	sed -i 's/v1.30.3/v1.32.3/' cluster.yml
 	"$lab" install 1.32.3 "${nodes[@]}"
 	run -4 provision up
@@ -239,7 +232,6 @@ setup() {
 }
 
 @test "a lost member is replaced, and a lost control plane is restored" {
-	long "lost hosts"
 	provision snapshot save --name last
 	run -0 restore drill
 	run -0 restore member --host m2
