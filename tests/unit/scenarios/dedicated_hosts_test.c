@@ -65,6 +65,18 @@ static void refuses_a_host_of_another_cluster_in_any_role(void **state)
 	}
 }
 
+static void refuses_a_host_that_kubeadm_manages(void **state)
+{
+	(void)state;
+	(void)world_write_file(&world.hosts[CONTROL2], (struct file){
+		.path = "/etc/kubernetes/manifests/kube-apiserver.yaml",
+		.data = world_text("{}"),
+	});
+	scenario_expect_no_change(RESTORE, EXIT_REFUSED, "managed by kubeadm");
+	scenario_expect_no_change("cluster remove --force", EXIT_REFUSED,
+	                          "managed by kubeadm");
+}
+
 /* ---- restoring ---- */
 
 static const char *stops_the_old_cluster_first(void)
@@ -256,6 +268,40 @@ static void a_migration_checks_each_role(void **state)
 	assert_non_null(checks_output_has("CPU, but only"));
 }
 
+static const char *failing;
+
+/* Another host's component fails while one is handed over to kubeadm. */
+static void fail_elsewhere(struct host *h, const char *what)
+{
+	_Bool etcd = strcmp(failing, "etcd") == 0;
+	struct host *other = &world.hosts[etcd ? ETCD3 : CONTROL2];
+
+	if (h != other && world_running(other, failing) != NULL &&
+	    strstr(what, world_text("\"place\",\"%s\"", failing)) != NULL)
+		world_crash(other, failing);
+}
+
+static void a_migration_stops_if_another_member_fails(void **state)
+{
+	(void)state;
+	scenario_configure(ROLES, KUBEADM);
+	scenario_options.before_call = fail_elsewhere;
+	failing = "etcd";
+	scenario_expect(UP, 1, "only 2 of the 3 etcd members are healthy");
+	for (int i = ETCD1; i <= ETCD3; i++)
+		assert_false(world_by_kubeadm(&world.hosts[i], "etcd"));
+}
+
+static void a_migration_stops_if_another_api_server_fails(void **state)
+{
+	(void)state;
+	scenario_configure(ROLES, KUBEADM);
+	scenario_options.before_call = fail_elsewhere;
+	failing = "kube-apiserver";
+	scenario_expect(UP, 1, "192.0.2.5");
+	assert_false(world_by_kubeadm(&world.hosts[CONTROL1], failing));
+}
+
 static const char *restarts_one_member_at_a_time(void)
 {
 	int cordoned = 0;
@@ -292,6 +338,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		SCENARIO(the_lock_needs_a_majority_of_the_etcd_hosts),
 		SCENARIO(refuses_a_host_of_another_cluster_in_any_role),
+		SCENARIO(refuses_a_host_that_kubeadm_manages),
 		SCENARIO(restores_every_member_and_restarts_every_node),
 		SCENARIO(a_restore_checks_every_member_first),
 		SCENARIO(rolls_back_if_a_member_has_other_data),
@@ -306,6 +353,8 @@ int main(void)
 		SCENARIO(remove_deletes_the_data),
 		SCENARIO(a_migration_needs_a_snapshot_of_each_member),
 		SCENARIO(a_migration_checks_each_role),
+		SCENARIO(a_migration_stops_if_another_member_fails),
+		SCENARIO(a_migration_stops_if_another_api_server_fails),
 		SCENARIO(migrates_and_then_changes_the_runtime),
 	};
 

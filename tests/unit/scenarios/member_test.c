@@ -131,6 +131,36 @@ static void keeps_data_that_is_ahead_of_the_cluster(void **state)
 	scenario_expect_no_change(REPLACE, EXIT_REFUSED, "ahead of");
 }
 
+static void a_failed_step_does_not_lead_to_the_next(void **state)
+{
+	(void)state;
+	before = world;
+	scenario_options.fail_at = "/etcd/stop";
+	scenario_expect(REPLACE, 1, "192.0.2.1");
+	assert_int_equal(world_live_etcd()->members[0].id,
+	                 before.hosts[0].data.member_id);
+
+	world = before;
+	scenario_options.fail_at = "\"aside\"";
+	scenario_expect(REPLACE, 1, "192.0.2.1");
+	assert_int_equal(world_count_members(world_live_etcd()), 2);
+}
+
+/* Two of the four remaining members are no majority. */
+static void a_removal_needs_more_than_half_of_the_rest(void **state)
+{
+	(void)state;
+	scenario_configure("ce ce ce w e e", "");
+	scenario_expect(UP, 0, "the cluster is up");
+	for (int i = 4; i < 6; i++) {
+		world.hosts[i].troubles = ETCD_CRASHES;
+		world_crash(&world.hosts[i], "etcd");
+	}
+	scenario_configure("c ce ce w e e", "");
+	scenario_expect(UP, EXIT_REFUSED, "of the 4 remaining ones only 2");
+	assert_int_equal(world_count_members(world_live_etcd()), 5);
+}
+
 static void reports_a_learner_that_fails(void **state)
 {
 	(void)state;
@@ -254,6 +284,8 @@ int main(void)
 		SCENARIO(refuses_a_host_that_is_not_a_reachable_member),
 		SCENARIO(refuses_to_join_a_split_brain),
 		SCENARIO(keeps_data_that_is_ahead_of_the_cluster),
+		SCENARIO(a_failed_step_does_not_lead_to_the_next),
+		SCENARIO(a_removal_needs_more_than_half_of_the_rest),
 		SCENARIO(reports_a_learner_that_fails),
 		SCENARIO(removes_an_abandoned_learner_but_no_other_alarm),
 		SCENARIO(up_reports_a_member_of_another_cluster),

@@ -220,6 +220,29 @@ static void keeps_a_member_that_the_quorum_needs(void **state)
 	assert_int_equal(checks_count_with("etcd", CHANGED), 0);
 }
 
+/* Two of four members are no majority. */
+static void counts_the_majority_of_an_even_cluster(void **state)
+{
+	(void)state;
+	scenario_configure(ROLES " e", "");
+	scenario_expect(UP, 0, "the cluster is up");
+	checks_power_off(&world.hosts[4]);
+	scenario_configure(ROLES " e", "services:\n" CHANGE("etcd"));
+	scenario_expect(UP, EXIT_REFUSED, "only 2 of the 3 other members");
+	assert_int_equal(checks_count_with("etcd", CHANGED), 0);
+}
+
+/* Such a cluster cannot keep its quorum, so that is no reason to refuse. */
+static void updates_a_cluster_of_two_members(void **state)
+{
+	(void)state;
+	scenario_configure("c ce ce w", "");
+	scenario_expect(UP, 0, "the cluster is up");
+	scenario_configure("c ce ce w", "services:\n" CHANGE("etcd"));
+	scenario_expect(UP, 0, "the cluster is up");
+	assert_int_equal(checks_count_with("etcd", CHANGED), 2);
+}
+
 static void stops_at_a_node_that_stays_unready(void **state)
 {
 	(void)state;
@@ -453,6 +476,8 @@ int main(void)
 		SCENARIO(checks_the_static_pod_of_a_killed_run),
 		SCENARIO(restarts_no_member_without_quorum_and_all_hosts),
 		SCENARIO(keeps_a_member_that_the_quorum_needs),
+		SCENARIO(counts_the_majority_of_an_even_cluster),
+		SCENARIO(updates_a_cluster_of_two_members),
 		SCENARIO(stops_at_a_node_that_stays_unready),
 		SCENARIO(respects_max_unavailable),
 		SCENARIO(drains_only_on_request_or_for_removal),

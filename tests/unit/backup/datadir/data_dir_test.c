@@ -453,6 +453,18 @@ static void a_damaged_change_log_ends_the_window(void **state)
 	export("damaged/latest", ERR_MISSING, "outside the recovery window");
 }
 
+static void latest_is_a_snapshot_that_is_ahead_of_the_log(void **state)
+{
+	(void)state;
+	shell("cp -r restored ahead && cd ahead && rm *175238Z* && "
+	      "truncate -s 300 *.changes");
+	expect_revision("ahead/latest", (struct pitr){ 0 }, 9);
+	shell("rm ahead/*.changes");
+	expect_revision("ahead/latest", (struct pitr){ 0 }, 9);
+	expect_revision("ahead/latest", (struct pitr){ .revision = 2 }, 2);
+	expect_revision("ahead/latest", (struct pitr){ .revision = 5 }, 5);
+}
+
 /* After a restore, revisions 3 to 8 exist on two timelines. */
 static void stays_on_one_timeline(void **state)
 {
@@ -492,6 +504,7 @@ int main(void)
 		TEST(refuses_a_target_that_it_cannot_reach),
 		TEST(a_replay_checks_its_base),
 		TEST(a_damaged_change_log_ends_the_window),
+		TEST(latest_is_a_snapshot_that_is_ahead_of_the_log),
 		TEST(stays_on_one_timeline),
 	};
 
