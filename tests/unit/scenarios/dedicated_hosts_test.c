@@ -160,6 +160,31 @@ static void a_restore_reports_a_failure_in_either_role(void **state)
 	scenario_expect(RESTORE, 1, "192.0.2.1");
 }
 
+static void fail_on_the_worker(struct host *h, const char *what)
+{
+	if (world_number(h) == WORKER && strstr(what, "/kube-proxy/start"))
+		scenario_options.fail_at = "/kube-proxy/start";
+}
+
+static void a_restore_reports_a_worker_that_fails(void **state)
+{
+	(void)state;
+	scenario_options.before_call = fail_on_the_worker;
+	scenario_expect(RESTORE, 1, "192.0.2.6");
+	assert_int_equal(count_with_old_data(), 0);
+}
+
+/* Unlisted nodes are removed only if all hosts are new. */
+static void a_restore_onto_one_new_host_keeps_other_nodes(void **state)
+{
+	(void)state;
+	scenario_configure("c e e e c", "");
+	world.hosts[ETCD3] = (struct host){ .roles = world.hosts[ETCD3].roles };
+	scenario_expect(RESTORE, 0, "restored data but not in cluster.yml");
+	scenario_assert(checks_cluster_runs);
+	assert_non_null(world_object("/api/v1/nodes/node6"));
+}
+
 static void latest_is_the_newest_survivor(void **state)
 {
 	(void)state;
@@ -344,6 +369,8 @@ int main(void)
 		SCENARIO(rolls_back_if_a_member_has_other_data),
 		SCENARIO(aborts_or_resumes_a_killed_restore),
 		SCENARIO(a_restore_reports_a_failure_in_either_role),
+		SCENARIO(a_restore_reports_a_worker_that_fails),
+		SCENARIO(a_restore_onto_one_new_host_keeps_other_nodes),
 		SCENARIO(latest_is_the_newest_survivor),
 		SCENARIO(updates_one_instance_at_a_time),
 		SCENARIO(keeps_a_member_that_the_quorum_needs),

@@ -232,7 +232,7 @@ static void counts_the_majority_of_an_even_cluster(void **state)
 	assert_int_equal(checks_count_with("etcd", CHANGED), 0);
 }
 
-/* Such a cluster cannot keep its quorum, so that is no reason to refuse. */
+/* Two members always lose quorum during a restart, so it is allowed. */
 static void updates_a_cluster_of_two_members(void **state)
 {
 	(void)state;
