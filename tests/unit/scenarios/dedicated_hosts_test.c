@@ -269,6 +269,16 @@ static void remove_deletes_the_data(void **state)
 	assert_int_equal(count_with_old_data(), 0);
 }
 
+static void remove_keeps_the_data_without_a_last_snapshot(void **state)
+{
+	(void)state;
+	world.lock_quorum = 0;
+	for (int i = ETCD1; i <= ETCD3; i++)
+		world.hosts[i].troubles = SNAPSHOT_FAILS;
+	scenario_expect("cluster remove --force", 0, "cannot take a snapshot");
+	assert_int_equal(count_with_old_data(), 3);
+}
+
 /* ---- migrating ---- */
 
 static void a_migration_needs_a_snapshot_of_each_member(void **state)
@@ -378,6 +388,7 @@ int main(void)
 		SCENARIO(moves_a_member_to_a_former_worker),
 		SCENARIO(never_starts_an_empty_etcd),
 		SCENARIO(remove_deletes_the_data),
+		SCENARIO(remove_keeps_the_data_without_a_last_snapshot),
 		SCENARIO(a_migration_needs_a_snapshot_of_each_member),
 		SCENARIO(a_migration_checks_each_role),
 		SCENARIO(a_migration_stops_if_another_member_fails),
