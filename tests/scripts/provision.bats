@@ -156,7 +156,7 @@ hint: run 'lifeboat cluster check --cluster cluster.yml' for details" ]
 	mkdir empty
 	cd empty
 	run -6 offline "$provision" up
-	[[ $output == *"cannot open 'cluster.yml'"* ]]
+	[[ $output == *"cluster.yml not found in the current directory"* ]]
 	[ -z "$(ls -A)" ]
 	echo 'nodes: 3' >cluster.yml
 	run -2 offline "$provision" up
