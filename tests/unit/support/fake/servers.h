@@ -18,7 +18,7 @@
 #define HELPER "lifeboat-onhost"
 
 #define EACH(item, array) \
-	for (__typeof__(&(array)[0]) item = &(array)[0]; \
+	for (__typeof__((array)[0]) *item = (array); \
 	     item < (array) + sizeof(array) / sizeof((array)[0]); item++)
 
 /* ---- scenario.c ---- */
