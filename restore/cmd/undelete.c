@@ -11,12 +11,11 @@
 #include "backup/snapshot/locator.h"
 #include "restore/conf/print_notice.h"
 #include "restore/conf/settings.h"
-#include "restore/objects/controller_owned.h"
 #include "restore/objects/deleted_namespace.h"
 #include "restore/objects/deleted_objects.h"
 #include "restore/objects/object_export.h"
+#include "restore/objects/recreate.h"
 #include "restore/objects/undelete_hints.h"
-#include "restore/objects/volumes.h"
 #include "util/base/escape.h"
 
 struct undelete {
@@ -24,195 +23,10 @@ struct undelete {
 	struct deleted_objects m;
 	struct object_export out;
 	struct undelete_hints todo;
-	struct tally remade, ended;     /* omitted objects, by resource */
-	_Bool omitted_volume;           /* `todo` has the reason */
+	struct recreate manifest;
 };
 
-/* ---- fields to omit ---- */
-
-/* Omit the server-set fields, and the annotations that mark a PVC as bound:
- * Kubernetes would treat a recreated PVC that has them as having lost its
- * volume. */
-static _Bool is_old(const char *owner, const char *key)
-{
-	return object_is_server_field(owner, key) ||
-	       (strcmp(owner, "annotations") == 0 &&
-	        (strcmp(key, "pv.kubernetes.io/bind-completed") == 0 ||
-	         strcmp(key, "pv.kubernetes.io/bound-by-controller") == 0));
-}
-
-/* The disk is gone, so the claim must get a new volume. */
-static _Bool is_old_claim(const char *owner, const char *key)
-{
-	return is_old(owner, key) || (strcmp(owner, "spec") == 0 &&
-	                              strcmp(key, "volumeName") == 0);
-}
-
-/* See struct volumes_plan. */
-static _Bool is_old_volume(const char *owner, const char *key)
-{
-	return is_old(owner, key) ||
-	       strcmp(key, "persistentVolumeReclaimPolicy") == 0;
-}
-
-static _Bool is_claim_uid(const char *owner, const char *key)
-{
-	return strcmp(owner, "claimRef") == 0 && strcmp(key, "uid") == 0;
-}
-
-static _Bool is_old_but_claim_uid(const char *owner, const char *key)
-{
-	return is_old(owner, key) && !is_claim_uid(owner, key);
-}
-
-static _Bool is_old_volume_but_claim_uid(const char *owner, const char *key)
-{
-	return is_old_volume(owner, key) && !is_claim_uid(owner, key);
-}
-
-/* The node may be gone; let the scheduler choose one. */
-static _Bool is_old_pod(const char *owner, const char *key)
-{
-	return is_old(owner, key) || (strcmp(owner, "spec") == 0 &&
-	                              strcmp(key, "nodeName") == 0);
-}
-
-/* A controller fills in the new token. */
-static _Bool is_old_token(const char *owner, const char *key)
-{
-	return is_old(owner, key) ||
-	       (owner[0] == '\0' && strcmp(key, "data") == 0) ||
-	       strcmp(key, "kubernetes.io/service-account.uid") == 0;
-}
-
-/* The API server generates a selector from the new UID and rejects the old
- * one. */
-static _Bool is_old_job(const char *owner, const char *key)
-{
-	return is_old(owner, key) ||
-	       (strcmp(owner, "spec") == 0 && strcmp(key, "selector") == 0) ||
-	       (strcmp(owner, "labels") == 0 &&
-	        (strcmp(key, "controller-uid") == 0 ||
-	         strcmp(key, "batch.kubernetes.io/controller-uid") == 0));
-}
-
-typedef _Bool (*skip)(const char *owner, const char *key);
-
-static skip skip_of(const struct resource_key *n, const struct json *j,
-                    _Bool gone)
-{
-	const char *type = json_text(json_member(j, "type"));
-	struct err ignored = ERR_INIT;
-	_Bool manual = 0;
-
-	if (strcmp(n->resource, "pods") == 0)
-		return is_old_pod;
-	if (strcmp(n->resource, "persistentvolumeclaims") == 0 && gone)
-		return is_old_claim;
-	if (strcmp(n->resource, "secrets") == 0 && type != NULL &&
-	    strcmp(type, "kubernetes.io/service-account-token") == 0)
-		return is_old_token;
-	if (strcmp(n->resource, "jobs") == 0 &&
-	    json_opt_bool(j, "spec.manualSelector", &manual, &ignored) == 0 &&
-	    !manual)
-		return is_old_job;
-	return is_old;
-}
-
-static skip skip_of_volume(const struct volumes_plan *p)
-{
-	if (p->retain)
-		return p->keep_claim_uid ? is_old_volume_but_claim_uid
-		       : is_old_volume;
-	return p->keep_claim_uid ? is_old_but_claim_uid : is_old;
-}
-
-/* ---- printing ---- */
-
-static int read_one(struct undelete *j, size_t i, struct document *out,
-                    struct err *e)
-{
-	struct record r;
-
-	keyspace_get(&j->m.d.view, i, &r);
-	return object_export_read(&j->out, &r, out, e);
-}
-
-static int print(struct undelete *j, const struct document *one, struct err *e)
-{
-	const struct resource_key *n = &one->names;
-	struct volumes_plan plan;
-	_Bool new_disk = 0;
-	skip skipped;
-
-	if (strcmp(n->resource, "persistentvolumeclaims") == 0 &&
-	    volumes_plan_claim(&j->m, one, &j->todo, &new_disk, e) < 0)
-		return -1;
-	skipped = skip_of(n, one->json, new_disk);
-	if (strcmp(n->resource, "persistentvolumes") == 0) {
-		if (volumes_plan_volume(&j->m, one, &j->todo, &plan, e) < 0)
-			return -1;
-		j->omitted_volume |= plan.omit;
-		if (plan.omit)
-			return 0;
-		skipped = skip_of_volume(&plan);
-	}
-	if (undelete_hints_wait(&j->todo, n,
-	                        live_objects_look(&j->m.now, &one->at, n),
-	                        e) < 0)
-		return -1;
-	undelete_hints_add(&j->todo, &one->at, n, one->json);
-	return object_export_print(&j->out, one, skipped, e);
-}
-
-static int print_one(struct undelete *j, size_t i, struct err *e)
-{
-	enum controller_owned remade = CONTROLLER_OWNED_NOT;
-	struct document one = DOCUMENT_INIT;
-	int rc = read_one(j, i, &one, e);
-
-	if (rc == 0)
-		rc = controller_owned_look(&j->m, &one.at, &one.names, one.json,
-		                           &remade, e);
-	if (rc == 0 && remade == CONTROLLER_OWNED_NOT)
-		rc = print(j, &one, e);
-	else if (rc == 0)
-		rc = tally_add(remade == CONTROLLER_OWNED_ENDED ? &j->ended
-		                                                : &j->remade,
-		               one.names.resource, 0, e);
-	object_export_free(&one);
-	return rc;
-}
-
-static void print_all(struct undelete *j)
-{
-	const size_t count = j->m.d.view.count;
-
-	for (unsigned rank = 0; rank < DELETED_OBJECTS_RANKS; rank++)
-		for (size_t i = 0; i < count; i++) {
-			struct err why = ERR_INIT;
-			struct record r;
-
-			if (j->m.ranks[i] != rank || print_one(j, i, &why) == 0)
-				continue;
-			keyspace_get(&j->m.d.view, i, &r);
-			object_export_fail(&j->out, &r, &why);
-		}
-}
-
 /* ---- the summary ---- */
-
-static void print_totals(const char *title, struct tally *t)
-{
-	if (t->count == 0)
-		return;
-	tally_sort(t);
-	(void)fprintf(stderr, "%s:", title);
-	for (size_t i = 0; i < t->count; i++)
-		(void)fprintf(stderr, "%s %zu %s", i > 0 ? "," : "",
-		              (size_t)t->list[i].count, t->list[i].name);
-	(void)fprintf(stderr, "\n");
-}
 
 /* The namespace controller deletes the contents one kind after another. */
 static void warn_half_deleted(const struct undelete *j,
@@ -291,8 +105,8 @@ static void warn_unknown(struct deleted_objects *m)
 		(void)fprintf(stderr, "warning: encrypted objects are assumed "
 		              "to be live, but may be Terminating; use "
 		              "--encryption-config to check them\n");
-	print_totals("warning: omitted, because the list does not show whether "
-	             "they still exist", &m->unknown);
+	recreate_print_totals("warning: omitted, because the list does not "
+	                      "show whether they still exist", &m->unknown);
 	if (m->unlisted.count > 0) {
 		(void)fprintf(stderr, "warning: these namespaces are skipped, "
 		              "because the list has no objects in them:");
@@ -313,10 +127,10 @@ static int summarize(struct undelete *j, struct err *e)
 	const struct deleted_objects *m = &j->m;
 
 	if (j->out.count == 0 && j->out.failed == 0 && m->unknown.count == 0 &&
-	    m->unlisted.count == 0 && !m->now.undecrypted && !j->omitted_volume)
+	    m->unlisted.count == 0 && !m->now.undecrypted &&
+	    !j->manifest.omitted_volume)
 		(void)fprintf(stderr, "nothing is missing\n");
-	print_totals("omitted, because controllers recreate them", &j->remade);
-	print_totals("omitted, because they had finished", &j->ended);
+	recreate_report(&j->manifest);
 	check_namespaces(j);
 	warn_unknown(&j->m);
 	warn_overwrite(j);
@@ -447,8 +261,7 @@ int restore_cmd_undelete(void *config, int argc, char **argv)
 		.s = config,
 		.m = DELETED_OBJECTS_INIT,
 		.out = OBJECT_EXPORT_INIT,
-		.remade = TALLY_INIT,
-		.ended = TALLY_INIT,
+		.manifest = { .m = &j.m, .todo = &j.todo },
 	};
 	struct err e = ERR_INIT;
 	int rc;
@@ -481,15 +294,14 @@ int restore_cmd_undelete(void *config, int argc, char **argv)
 	if (rc == 0 && j.m.picked == 0)
 		rc = fail_empty(&j, argv[0], &e);
 	if (rc == 0) {
-		print_all(&j);
+		recreate_all(&j.manifest);
 		rc = database_done(&j.m.d, &e);
 	}
 	if (rc == 0 && j.m.compared && !j.m.now.is_list)
 		rc = database_done(&j.m.now.d, &e);
 	if (rc == 0)
 		rc = summarize(&j, &e);
-	tally_clear(&j.remade);
-	tally_clear(&j.ended);
+	recreate_clear(&j.manifest);
 	undelete_hints_close(&j.todo);
 	deleted_objects_close(&j.m);
 	object_export_close(&j.out);
