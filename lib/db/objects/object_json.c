@@ -14,6 +14,9 @@
 
 enum { DEPTH_MAX = 40 };
 
+/* This annotation of `kubectl apply` repeats the values of a Secret. */
+#define LAST_APPLIED "kubectl.kubernetes.io/last-applied-configuration"
+
 struct printer {
 	struct object_print *p;
 	struct jsonout *o;
@@ -273,9 +276,9 @@ static int put_message(struct printer *j, const char *key,
 }
 
 /* Replace a Secret's value with a placeholder that no API server accepts. */
-static void put_hidden(struct printer *j, const char *key, size_t len)
+static void put_hidden(struct jsonout *o, const char *key, size_t len)
 {
-	jsonout_fmt(j->o, key, "(%zu bytes)", len);
+	jsonout_fmt(o, key, "(%zu bytes)", len);
 }
 
 static int put_value(struct printer *j, const char *key,
@@ -373,10 +376,8 @@ static int put_entry(struct printer *j, const struct proto_schema_field *f,
 	while (protobuf_next(&v, &at, in.data + in.len))
 		if (v.number == 2)
 			value = v;
-	if (j->hide &&
-	    (j->depth == 0 || strcmp(name, "kubectl.kubernetes.io/"
-	                             "last-applied-configuration") == 0))
-		put_hidden(j, name, value.len);
+	if (j->hide && (j->depth == 0 || strcmp(name, LAST_APPLIED) == 0))
+		put_hidden(j->o, name, value.len);
 	else
 		rc = put_value(j, name, f, &value);
 	free(name);
@@ -453,7 +454,49 @@ static int print_fields(struct printer *j, const struct proto_schema_message *m,
 	return 0;
 }
 
+/* ---- Secrets that are stored as JSON ---- */
+
+static size_t decoded_len(const struct json *value)
+{
+	const char *base64 = json_text(value);
+
+	return base64 == NULL ? 0 : strcspn(base64, "=") * 3 / 4;
+}
+
+/* Copy the member `key` of the object `owner`, without the Secret's values. */
+static void put_redacted(struct jsonout *o, const char *owner, const char *key,
+                         const struct json *value)
+{
+	struct buf text = BUF_INIT(BUF_MAX_RPC);
+	const struct json *member;
+	const char *name;
+	void *it = NULL;
+
+	if (strcmp(owner, "data") == 0) {
+		put_hidden(o, key, decoded_len(value));
+	} else if (strcmp(owner, "stringData") == 0 ||
+	           (key != NULL && strcmp(key, LAST_APPLIED) == 0)) {
+		put_hidden(o, key, json_text_len(value));
+	} else if ((name = json_each(value, &it, &member)) != NULL) {
+		jsonout_object(o, key);
+		for (; name != NULL; name = json_each(value, &it, &member))
+			put_redacted(o, key != NULL ? key : "", name, member);
+		jsonout_end(o);
+	} else {
+		json_print(value, &text, 0);
+		jsonout_raw(o, key, text.failed ? "null" : text.data);
+		o->b->failed |= text.failed;
+		buf_close(&text);
+	}
+}
+
 /* ---- objects ---- */
+
+static _Bool is_hidden(const struct object *o, const struct object_print *p)
+{
+	return !p->secrets && strcmp(o->kind, "Secret") == 0 &&
+	       strcmp(o->api_version, "v1") == 0;
+}
 
 static int print_protobuf(const struct object *ob, struct object_print *p,
                           struct buf *out, struct err *e)
@@ -462,9 +505,7 @@ static int print_protobuf(const struct object *ob, struct object_print *p,
 		proto_schema_of_kind(p->types, ob->api_version, ob->kind);
 	struct jsonout o = JSONOUT_INIT(out, 0);
 	struct printer j = {
-		.p = p, .o = &o, .e = e,
-		.hide = !p->secrets && strcmp(ob->kind, "Secret") == 0 &&
-		        strcmp(ob->api_version, "v1") == 0,
+		.p = p, .o = &o, .e = e, .hide = is_hidden(ob, p),
 	};
 	int rc;
 
@@ -480,16 +521,21 @@ static int print_protobuf(const struct object *ob, struct object_print *p,
 	return rc == 0 ? buf_check(out, e) : -1;
 }
 
-/* Copy the stored JSON verbatim, after checking that it is valid. */
-static int print_json(const struct object *o, struct buf *out, struct err *e)
+/* Copy the stored JSON after checking that it is valid. */
+static int print_json(const struct object *o, const struct object_print *p,
+                      struct buf *out, struct err *e)
 {
+	struct jsonout redacted = JSONOUT_INIT(out, 0);
 	struct json *j = NULL;
 
 	if (json_parse_stored(&j, (const char *)o->data, o->len, out->max, e) <
 	    0)
 		return -1;
+	if (is_hidden(o, p))
+		put_redacted(&redacted, "", NULL, j);
+	else
+		buf_append(out, o->data, o->len);
 	json_free(j);
-	buf_append(out, o->data, o->len);
 	return buf_check(out, e);
 }
 
@@ -500,7 +546,7 @@ int object_json(const struct object *o, struct object_print *p, struct buf *out,
 	case OBJECT_PROTOBUF:
 		return print_protobuf(o, p, out, e);
 	case OBJECT_JSON:
-		return print_json(o, out, e);
+		return print_json(o, p, out, e);
 	case OBJECT_ENCRYPTED:
 		return err_set(e, ERR_REFUSED, "the object is encrypted (%s)",
 		               o->provider);
@@ -516,7 +562,7 @@ int object_json_parse(const struct object *o, struct object_print *p,
 	struct buf text = BUF_INIT(BUF_MAX_RPC);
 	int rc;
 
-	if (o->form == OBJECT_JSON)
+	if (o->form == OBJECT_JSON && !is_hidden(o, p))
 		return json_parse_stored(out, (const char *)o->data, o->len,
 		                         text.max, e);
 	rc = object_json(o, p, &text, e);

@@ -154,12 +154,45 @@ static void reports_non_empty_unknown_fields(void **state)
 	proto_schema_close(&t);
 }
 
+static void hides_the_values_of_secrets_stored_as_json(void **state)
+{
+	static const char stored[] =
+		"{\"apiVersion\":\"v1\",\"kind\":\"Secret\",\"metadata\":{"
+		"\"name\":\"a\",\"finalizers\":[\"x\"],\"annotations\":{"
+		"\"kubectl.kubernetes.io/last-applied-configuration\":\"abc\"}"
+		"},\"data\":{\"p\":\"c2VzYW1lIQ==\"},"
+		"\"stringData\":{\"q\":\"open\"},\"immutable\":true}";
+	static const char hidden[] =
+		"{\"apiVersion\":\"v1\",\"kind\":\"Secret\",\"metadata\":{"
+		"\"name\":\"a\",\"finalizers\":[\"x\"],\"annotations\":{"
+		"\"kubectl.kubernetes.io/last-applied-configuration\":"
+		"\"(3 bytes)\"}},\"data\":{\"p\":\"(7 bytes)\"},"
+		"\"stringData\":{\"q\":\"(4 bytes)\"},\"immutable\":true}";
+	struct object o;
+
+	(void)state;
+	object_read(&o, stored, strlen(stored));
+	for (int shown = 0; shown < 2; shown++) {
+		struct object_print p = { .secrets = shown };
+		struct buf text = BUF_INIT(BUF_MAX_TEXT);
+		struct err e = ERR_INIT;
+		struct json *j = NULL;
+
+		assert_int_equal(object_json_parse(&o, &p, &j, &e), 0);
+		json_print(j, &text, 0);
+		assert_string_equal(text.data, shown ? stored : hidden);
+		json_free(j);
+		buf_close(&text);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(objects_are_printed_as_kubernetes_does),
 		cmocka_unit_test(
 			reports_non_empty_unknown_fields),
+		cmocka_unit_test(hides_the_values_of_secrets_stored_as_json),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
