@@ -67,16 +67,19 @@ static _Bool is_generated(const struct resource_key *n)
 
 /* Calico and other software store keys in the same etcd, and some look like
  * objects. */
-static _Bool is_foreign(const struct record *r)
+static _Bool is_foreign(const struct deleted_objects *m, const struct record *r)
 {
 	struct object o;
 
 	if (resource_key_has_default_prefix(r->key, r->key_len))
 		return 0;
-	/* An API server may use a prefix other than /registry, so decide by the
-	 * value's format. */
+	/* An API server may use another prefix.  Any program may store JSON,
+	 * so that counts only under a prefix that holds a cluster. */
 	object_read(&o, r->value, r->value_len);
-	return o.form != OBJECT_PROTOBUF && o.form != OBJECT_ENCRYPTED;
+	if (o.form == OBJECT_JSON)
+		return deleted_objects_find(m, r, "namespaces/kube-system") ==
+		       m->d.view.count;
+	return o.form == OBJECT_OTHER;
 }
 
 /* The Namespace is selected along with its contents, which cannot exist without
@@ -88,7 +91,7 @@ static _Bool is_wanted(struct deleted_objects *m, const struct record *r,
 
 	if (selector_has(&m->pick, r, n)) {
 		m->picked++;
-		return n->resource[0] != '\0' && !is_foreign(r);
+		return n->resource[0] != '\0' && !is_foreign(m, r);
 	}
 	return space != NULL && strcmp(n->resource, "namespaces") == 0 &&
 	       strcmp(n->name, space) == 0;
@@ -100,13 +103,12 @@ size_t deleted_objects_find(const struct deleted_objects *m,
                             const struct record *r, const char *rest)
 {
 	const char *key = (const char *)r->key;
-	const char *slash = memchr(key + 1, '/', r->key_len - 1);
+	const size_t len = resource_key_prefix_len(key, r->key_len);
 	char name[1024];
 
-	if (slash == NULL || slash - key > 256)
+	if (len == 0 || len > 256)
 		return m->d.view.count;
-	(void)snprintf(name, sizeof(name), "%.*s/%.700s", (int)(slash - key),
-	               key, rest);
+	(void)snprintf(name, sizeof(name), "%.*s/%.700s", (int)len, key, rest);
 	return keyspace_find(&m->d.view, name, strlen(name));
 }
 

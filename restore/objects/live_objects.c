@@ -507,14 +507,14 @@ static _Bool space_is_terminating(struct live_objects *p,
                                   const struct resource_key *n)
 {
 	const char *key = (const char *)r->key;
-	const char *slash = memchr(key + 1, '/', r->key_len - 1);
+	const size_t len = resource_key_prefix_len(key, r->key_len);
 	char space[KIND + sizeof(n->space)];
 	size_t at;
 
-	if (n->space[0] == '\0' || slash == NULL || slash - key > KIND / 2)
+	if (n->space[0] == '\0' || len == 0 || len > KIND / 2)
 		return 0;
-	(void)snprintf(space, sizeof(space), "%.*s/namespaces/%s",
-	               (int)(slash - key), key, n->space);
+	(void)snprintf(space, sizeof(space), "%.*s/namespaces/%s", (int)len,
+	               key, n->space);
 	at = keyspace_find(&p->d.view, space, strlen(space));
 	return at < p->d.view.count && is_terminating(p, at, "namespaces");
 }

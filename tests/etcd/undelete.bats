@@ -272,6 +272,29 @@ put_bytes() { # KEY FORMAT
 	run -6 "$restore" ls a.db ipam
 }
 
+@test "an --etcd-prefix may have several parts, and other keys keep their names" {
+	local deleted='"deletionTimestamp":"2026-01-01T10:00:00Z"'
+
+	put prod/namespaces/kube-system v1 Namespace kube-system
+	put prod/namespaces/bank v1 Namespace bank
+	put prod/example.org/boats/bank/b1 example.org/v1 Boat b1
+	put prod/apiextensions.k8s.io/customresourcedefinitions/boats.example.org \
+		apiextensions.k8s.io/v1 CustomResourceDefinition boats.example.org
+	etcd_ctl_at s put /app/jobs/bank/1 running
+	etcd_ctl_at s put /app/manifests/bank/1 '{"apiVersion":"v1","kind":"Pod"}'
+	save a.db
+	[ "$(undelete a.db -n bank | xargs)" = \
+		"Namespace/bank CustomResourceDefinition/boats.example.org Boat/b1" ]
+	run ! grep 'kind: Pod' printed
+	put prod/namespaces/bank v1 Namespace bank "$deleted"
+	save b.db
+	[ "$(undelete a.db b.db | xargs)" = "Namespace/bank Boat/b1" ]
+	"$restore" ls a.db boats | grep -E '^bank +boats.example.org/b1 '
+	run -6 "$restore" ls a.db jobs
+	[ "$("$restore" ls a.db /app/jobs --json | jq -c '[.key, .resource]')" = \
+		'["/app/jobs/bank/1",""]' ]
+}
+
 # An item of kubectl's output.
 item() { # KIND NAME [NAMESPACE]
 	jq -nc --arg kind "$1" --arg name "$2" --arg space "${3-}" \

@@ -67,9 +67,7 @@ static unsigned newest(const struct keyspace *v, const struct proto_schema *t,
                        const struct record *key, const char *directory)
 {
 	const char *at = (const char *)key->key;
-	const char *slash = key->key_len == 0 ? NULL
-	                    : memchr(at + 1, '/', key->key_len - 1);
-	const size_t n = slash == NULL ? 0 : (size_t)(slash - at);
+	const size_t n = resource_key_prefix_len(at, key->key_len);
 	char prefix[256];
 	unsigned found = 0, one;
 	struct record r;

@@ -223,6 +223,11 @@ _Bool selector_has(const struct selector *p, const struct record *r,
 {
 	_Bool is_object = resource_key_parse(out, r->key, r->key_len);
 
+	/* A deletion has no value that could show what the key was. */
+	if (is_object && r->value_len > 0 && selector_is_plain_key(r)) {
+		resource_key_clear(out);
+		is_object = 0;
+	}
 	if (p->prefix != NULL)
 		return r->key_len >= strlen(p->prefix) &&
 		       memcmp(r->key, p->prefix, strlen(p->prefix)) == 0;

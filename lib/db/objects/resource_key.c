@@ -7,6 +7,72 @@
 
 #include "util/base/str.h"
 
+/* ---- the API server's --etcd-prefix ---- */
+
+/* The directories of the built-in resources, between spaces.  The most frequent
+ * come first. */
+static const char namespaced[] =
+	" pods events leases secrets configmaps replicasets deployments "
+	"endpointslices serviceaccounts rolebindings roles jobs cronjobs "
+	"controllerrevisions daemonsets statefulsets persistentvolumeclaims "
+	"ingress networkpolicies horizontalpodautoscalers poddisruptionbudgets "
+	"limitranges resourcequotas controllers podtemplates "
+	"csistoragecapacities resourceclaims resourceclaimtemplates "
+	"leasecandidates podcertificaterequests ";
+static const char cluster_scoped[] =
+	" minions namespaces persistentvolumes clusterroles "
+	"clusterrolebindings masterleases peerserverleases ranges ipaddresses "
+	"servicecidrs csinodes csidrivers volumeattachments storageclasses "
+	"volumeattributesclasses priorityclasses runtimeclasses ingressclasses "
+	"flowschemas prioritylevelconfigurations certificatesigningrequests "
+	"clustertrustbundles podsecuritypolicy deviceclasses resourceslices "
+	"storageversions mutatingwebhookconfigurations "
+	"validatingwebhookconfigurations mutatingadmissionpolicies "
+	"mutatingadmissionpolicybindings validatingadmissionpolicies "
+	"validatingadmissionpolicybindings ";
+
+static _Bool is_listed(const char *list, const char *word, size_t len)
+{
+	for (const char *at = list; at[1] != '\0'; at = strchr(at + 1, ' '))
+		if (at[1] == word[0] && strcspn(at + 1, " ") == len &&
+		    memcmp(at + 1, word, len) == 0)
+			return 1;
+	return 0;
+}
+
+/* Can an object's key continue with the path component `word`, if `rest` more
+ * components follow it? */
+static _Bool is_directory(const char *word, size_t len, size_t rest)
+{
+	if (memchr(word, '.', len) != NULL)     /* an API group */
+		return rest == 2 || rest == 3;
+	if (rest == 3)
+		return is_listed(" services ", word, len);
+	if (rest == 2)
+		return is_listed(namespaced, word, len);
+	return rest == 1 && is_listed(cluster_scoped, word, len);
+}
+
+size_t resource_key_prefix_len(const void *key, size_t len)
+{
+	const char *start = key, *end = start + len;
+	const char *first = len < 3 || start[0] != '/' ? NULL
+	                    : memchr(start + 1, '/', len - 1);
+	const char *next;
+	size_t rest = 0;
+
+	if (first == NULL)
+		return 0;
+	for (const char *at = first + 1; at < end; at++)
+		rest += *at == '/';
+	for (const char *at = first; rest > 0; at = next, rest--) {
+		next = memchr(at + 1, '/', (size_t)(end - at - 1));
+		if (is_directory(at + 1, (size_t)(next - at - 1), rest))
+			return (size_t)(at - start);
+	}
+	return (size_t)(first - start);
+}
+
 /* ---- keys ---- */
 
 /* Resources whose name in etcd keys differs from their API name. */
@@ -73,16 +139,14 @@ _Bool resource_key_has_default_prefix(const void *key, size_t len)
 
 static _Bool split_key(struct resource_key *out, const void *key, size_t len)
 {
+	const size_t prefix_len = resource_key_prefix_len(key, len);
 	const char *at = key, *end = at + len;
 	char first[100], second[100];
 
-	if (len < 3 || at[0] != '/' || memchr(key, '\0', len) != NULL ||
+	if (prefix_len == 0 || memchr(key, '\0', len) != NULL ||
 	    is_foreign(key, len))
 		return 0;
-	at = memchr(at + 1, '/', len - 1);      /* after "/registry" */
-	if (at == NULL)
-		return 0;
-	at++;
+	at += prefix_len + 1;
 	if (!part(&at, end, first, sizeof(first)))
 		return 0;
 	str_copy_upto(out->resource, sizeof(out->resource), first,

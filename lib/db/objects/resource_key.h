@@ -14,6 +14,10 @@ struct resource_key {
 /* Split a key such as "/registry/deployments/shop/web".  Returns false, with
  * all names empty, if the key does not have the form of an object key. */
 _Bool resource_key_parse(struct resource_key *out, const void *key, size_t len);
+/* Return the length of the key's --etcd-prefix without a final slash, or 0 if
+ * it has none.  The prefix ends before the first API group or built-in resource
+ * that fits the rest of the key, or else after its first part. */
+size_t resource_key_prefix_len(const void *key, size_t len);
 void resource_key_clear(struct resource_key *n);
 /* Return whether the key is under the default --etcd-prefix of Kubernetes or
  * OpenShift. */

@@ -25,6 +25,17 @@ static void keys_are_objects(void **state)
 		  "prometheuses.monitoring.coreos.com", "mon", "k8s" },
 		{ "/kubernetes.io/clusterroles/system:node", "clusterroles", "",
 		  "system:node" },
+		{ "/clusters/prod/pods/shop/web", "pods", "shop", "web" },
+		{ "/registry/a/b/namespaces/pods", "namespaces", "", "pods" },
+		{ "/clusters/prod/services/specs/shop/web", "services", "shop",
+		  "web" },
+		{ "/clusters/prod/example.org/boats/b1", "boats.example.org",
+		  "", "b1" },
+		{ "/clusters/jobs/secrets/namespaces/a", "secrets",
+		  "namespaces", "a" },
+		{ "/k8s/crd.projectcalico.org/networkpolicies/shop/a",
+		  "networkpolicies.crd.projectcalico.org", "shop", "a" },
+		{ "/registry/widgets/pods/a.b", "widgets", "pods", "a.b" },
 	};
 	static const char *const none[] = {
 		"", "/", "//", "compact_rev_key", "/registry", "/registry/",
