@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "backup/datadir/database.h"
-#include "backup/query/selector.h"
+#include "backup/query/selector_filter.h"
 #include "restore/conf/print_notice.h"
 #include "restore/conf/settings.h"
 #include "restore/objects/object_export.h"
@@ -140,8 +140,12 @@ int restore_cmd_get(void *config, int argc, char **argv)
 	                        settings_namespace(s), &e);
 
 	/* For YAML, other keys are needed to detect the Kubernetes version. */
-	if (s->output != SETTINGS_YAML || s->for_version != NULL)
+	o.filter = selector_filter_for(&j.pick, SELECTOR_FILTER_VERSION);
+	if (s->output != SETTINGS_YAML || s->for_version != NULL) {
 		o.prefix = j.pick.prefix;
+		o.filter = selector_filter_for(&j.pick,
+		                               SELECTOR_FILTER_MATCHES);
+	}
 	j.d.in.identity = s->identity;
 	j.d.in.target = settings_pitr(s);
 	if (rc == 0)

@@ -8,7 +8,7 @@
 
 #include "backup/datadir/database.h"
 #include "backup/query/ls_table.h"
-#include "backup/query/selector.h"
+#include "backup/query/selector_filter.h"
 #include "db/mvcc/keyspace_sort.h"
 #include "db/objects/object.h"
 #include "restore/conf/print_notice.h"
@@ -175,12 +175,13 @@ int restore_cmd_ls(void *config, int argc, char **argv)
 	                        settings_namespace(s), &e);
 
 	o.prefix = j.pick.prefix;
+	o.filter = selector_filter_for(&j.pick, SELECTOR_FILTER_MATCHES);
 	j.d.in.identity = s->identity;
 	j.d.in.target = settings_pitr(s);
 	if (rc == 0)
 		rc = open_snapshot(&j, argv[0], &o, &e);
 	if (rc == 0 && !s->json)
-		rc = ls_table_open(&j.table, j.d.tree.map_len, &e);
+		rc = ls_table_open(&j.table, database_size(&j.d), &e);
 	if (rc == 0)
 		rc = selector_learn(&j.pick, &j.d.view, &e);
 	if (rc == 0)

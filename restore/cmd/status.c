@@ -73,16 +73,34 @@ static void keep_big(struct info *j, const struct record *r)
 	j->biggest[at] = *r;
 }
 
+/* Is the version of --for-version unable to read the object? */
+static _Bool is_unknown(const struct info *j, const struct record *r,
+                        struct object *o)
+{
+	unsigned since;
+
+	if (j->minor == 0)
+		return 0;
+	object_read(o, r->value, r->value_len);
+	since = o->form == OBJECT_PROTOBUF
+	        ? proto_schema_dropped_in(o->api_version, o->kind) : 0;
+	return since != 0 && since <= j->minor;
+}
+
+/* Only the size of the other values is needed. */
+static enum keyspace_keep keep_unknown(const void *arg, const struct record *r)
+{
+	struct object o;
+
+	return is_unknown(arg, r, &o) ? KEYSPACE_ROW : KEYSPACE_KEY;
+}
+
 static int count_unknown(struct info *j, const struct record *r, struct err *e)
 {
 	struct object o;
 	char name[sizeof(o.api_version) + sizeof(o.kind)];
-	unsigned since;
 
-	object_read(&o, r->value, r->value_len);
-	since = o.form == OBJECT_PROTOBUF
-	        ? proto_schema_dropped_in(o.api_version, o.kind) : 0;
-	if (since == 0 || since > j->minor)
+	if (!is_unknown(j, r, &o))
 		return 0;
 	(void)snprintf(name, sizeof(name), "%s %s", o.api_version, o.kind);
 	return tally_add(&j->unknown, name, r->key_len + r->value_len, e);
@@ -96,11 +114,13 @@ static int count(struct info *j, struct err *e)
 		uint64_t bytes;
 
 		keyspace_get(&j->d.view, i, &r);
+		if (count_unknown(j, &r, e) < 0)
+			return -1;
+		/* From here on, the value is not read. */
+		r.value_len += j->d.view.items[i].omitted;
 		bytes = r.key_len + r.value_len;
 		j->bytes += bytes;
 		keep_big(j, &r);
-		if (j->minor != 0 && count_unknown(j, &r, e) < 0)
-			return -1;
 		if (tally_add(&j->kinds,
 		              resource_key_parse(&n, r.key, r.key_len)
 		                      ? n.resource
@@ -336,7 +356,9 @@ int restore_cmd_status(void *config, int argc, char **argv)
 		.s = config, .d = DATABASE_INIT, .kinds = TALLY_INIT,
 		.spaces = TALLY_INIT, .unknown = TALLY_INIT,
 	};
-	const struct keyspace_options o = { .unsorted = 1 };
+	const struct keyspace_options o = {
+		.unsorted = 1, .filter = { keep_unknown, &j },
+	};
 	struct err e = ERR_INIT;
 	char path[PATH_MAX];
 	int rc;
@@ -345,6 +367,7 @@ int restore_cmd_status(void *config, int argc, char **argv)
 	j.d.in.identity = j.s->identity;
 	j.d.in.target = settings_pitr(j.s);
 	j.d.in.reports_losses = 1;
+	j.d.needs_summary = 1;
 	rc = kube_minor_wanted(j.s->for_version, &j.minor, &e);
 	if (rc == 0)
 		rc = database_open(&j.d, argv[0], &o, print_notice, &e);

@@ -29,7 +29,7 @@ static int open_view(struct keyspace *v, struct database *d, struct err *e)
 		.revision = d->view.revision, .prefix = K3S_BOOTSTRAP_PREFIX,
 	};
 
-	return keyspace_open(v, &d->tree, &o, e);
+	return database_view(d, v, &o, e);
 }
 
 /* New keys go first: all k3s clusters give their first key the same name, and

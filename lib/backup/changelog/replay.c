@@ -8,8 +8,9 @@
 #include "backup/changelog/changelog_reader.h"
 #include "db/bolt/bulk_load.h"
 #include "db/mvcc/buckets.h"
+#include "db/mvcc/db_check_leaf.h"
 #include "db/mvcc/fingerprint.h"
-#include "db/mvcc/keyspace.h"
+#include "db/mvcc/keyspace_subset.h"
 #include "db/mvcc/record.h"
 #include "db/mvcc/spill_array.h"
 #include "util/base/array.h"
@@ -55,6 +56,10 @@ struct replay_state {
 	 * snapshot's: the next row there, and how many were equal. */
 	size_t compared, matched;
 	uint64_t logged_after;          /* where the first file begins */
+	/* Only for replay_subset(), where `compared` counts within a run of the
+	 * row index. */
+	const struct db_check *checked;
+	size_t run;
 };
 
 /* ---- leases ---- */
@@ -103,36 +108,17 @@ static void leases_sort(struct leases *l)
 
 /* ---- selecting the surviving rows ---- */
 
-static int add_base_row(struct replay_state *j, const struct page_item *it,
+static int add_base_row(void *arg, const struct keyspace_row *row,
                         struct err *e)
 {
-	struct keyspace_row row;
+	struct replay_state *j = arg;
 
-	if (keyspace_row(&row, it, e) < 0)
-		return -1;
-	if (row.at.main > j->o->revision)
+	if (row->at.main > j->o->revision)
 		return 0;
-	if (row.at.main == j->from)
-		j->base_crc = changelog_format_crc(j->base_crc, &row.at,
-		                                   row.record, row.len);
-	return keyspace_add(&j->rows, &row, j->seed, e);
-}
-
-static int read_base(struct replay_state *j, struct err *e)
-{
-	struct tree_bucket b;
-	struct tree_cursor c;
-	struct page_item it;
-	_Bool found = 1;
-
-	if (tree_bucket(j->o->base, "key", &b, e) < 0 ||
-	    tree_first(&c, j->o->base, &b, e) < 0)
-		return -1;
-	while (found)
-		if (tree_next(&c, &it, &found, e) < 0 ||
-		    (found && add_base_row(j, &it, e) < 0))
-			return -1;
-	return 0;
+	if (row->at.main == j->from)
+		j->base_crc = changelog_format_crc(j->base_crc, &row->at,
+		                                   row->record, row->len);
+	return keyspace_add(&j->rows, row, j->seed, e);
 }
 
 /* Handles one row or lease from the change log. */
@@ -199,15 +185,54 @@ static int other_timeline(uint64_t revision, struct err *e)
 	               revision);
 }
 
-/* In a page a value is stored right after its key. */
-static struct revision base_revision(const struct keyspace_item *row)
+static const struct row *indexed_row(const struct replay_state *j)
 {
-	size_t len = row->tombstone ? REVISION_TOMBSTONE_BYTES : REVISION_BYTES;
-	struct revision at = { .main = 0 };
+	const struct row_index *r = &j->checked->rows;
 
-	/* keyspace_row() has already parsed this key. */
-	(void)revision_parse(&at, row->record - len, len);
-	return at;
+	return row_index_get(r, r->runs[j->run].first + (uint32_t)j->compared);
+}
+
+/* Get the revision of the snapshot's next row to compare, if there is one. */
+static _Bool next_base_row(struct replay_state *j, struct revision *out)
+{
+	const struct row_index *r;
+	const struct row *row;
+
+	if (j->checked == NULL) {
+		if (j->compared == j->number)
+			return 0;
+		*out = keyspace_item_row(&j->rows.items[j->compared]).at;
+		return 1;
+	}
+	r = &j->checked->rows;
+	for (; j->run < r->n_runs && j->compared == r->runs[j->run].count;
+	     j->run++)
+		j->compared = 0;
+	if (j->run == r->n_runs)
+		return 0;
+	row = indexed_row(j);
+	*out = (struct revision){ row->main, row->sub, row->tombstone };
+	return 1;
+}
+
+/* Does that row have the same value as `it`? The row index has only the length
+ * and the CRC32C of each row, including its revision. */
+static _Bool is_base_value(const struct replay_state *j,
+                           const struct changelog_reader_item *it)
+{
+	unsigned char key[REVISION_TOMBSTONE_BYTES];
+	const struct row *row;
+
+	if (j->checked == NULL) {
+		const struct keyspace_item *item = &j->rows.items[j->compared];
+
+		return item->len == it->len &&
+		       memcmp(item->record, it->value, it->len) == 0;
+	}
+	row = indexed_row(j);
+	return row->len == revision_format(&it->revision, key) + it->len &&
+	       row->crc == changelog_format_crc(0, &it->revision, it->value,
+	                                        it->len);
 }
 
 /* Compare a logged row with the snapshot. In the revisions that both cover,
@@ -217,19 +242,19 @@ static int compare_row(struct replay_state *j,
                        const struct changelog_reader_item *it, struct err *e)
 {
 	const struct revision *logged = &it->revision;
+	struct revision at;
 
-	for (; j->compared < j->number; j->compared++) {
-		const struct keyspace_item *row = &j->rows.items[j->compared];
-		struct revision at = base_revision(row);
-
+	if (logged->main == j->from)
+		j->crc = changelog_format_crc(logged->sub == 0 ? 0 : j->crc,
+		                              logged, it->value, it->len);
+	for (; next_base_row(j, &at); j->compared++) {
 		if (at.main <= j->logged_after)
 			continue;
 		if (at.main > logged->main ||
 		    (at.main == logged->main && at.sub > logged->sub))
 			break;
 		if (at.main != logged->main || at.sub != logged->sub ||
-		    at.tombstone != logged->tombstone || row->len != it->len ||
-		    memcmp(row->record, it->value, it->len) != 0)
+		    at.tombstone != logged->tombstone || !is_base_value(j, it))
 			return other_timeline(at.main, e);
 		j->compared++;
 		j->matched++;
@@ -249,10 +274,6 @@ static int add_change(struct replay_state *j,
 	if (it->type == CHANGELOG_FORMAT_GRANT)
 		return lease_add(&j->granted, (uint64_t)it->lease, it->ttl_s,
 		                 e);
-	if (it->revision.main == j->from)
-		j->crc =
-			changelog_format_crc(it->revision.sub == 0 ? 0 : j->crc,
-		                             &it->revision, it->value, it->len);
 	if (it->revision.main <= j->from)
 		return compare_row(j, it, e);
 	if (!record_key(it->value, it->len, &row.key, &row.key_len))
@@ -315,11 +336,9 @@ static int choose_rows(struct replay_state *j, struct err *e)
 	 * log. */
 	size_t most = t->map_len / 16 + j->unpacked / CHANGELOG_FORMAT_RECORD;
 
-	if (spill_array_open(&j->rows.bulk, most * sizeof(*j->rows.items), e) <
-	    0)
-		return -1;
-	j->rows.items = j->rows.bulk.at;
-	if (fingerprint_seed(&j->seed, e) < 0 || read_base(j, e) < 0)
+	if (keyspace_create(&j->rows, most, e) < 0 ||
+	    fingerprint_seed(&j->seed, e) < 0 ||
+	    keyspace_each(t, add_base_row, j, e) < 0)
 		return -1;
 	j->number = (uint32_t)j->rows.count;
 	if (read_changes(j, add_change, e) < 0 || check_history(j, e) < 0 ||
@@ -540,6 +559,15 @@ static int put_all(struct replay_state *j, struct bulk_load *d, struct err *e)
 	return rc;
 }
 
+static int check_not_compacted(const struct replay_state *j, struct err *e)
+{
+	if (j->o->revision >= j->compacted)
+		return 0;
+	return err_set(e, ERR_REFUSED, "revision %" PRIu64 " was compacted; "
+	               "the oldest available is %" PRIu64, j->o->revision,
+	               j->compacted);
+}
+
 /* Read the snapshot's revision, compact revision and leases. */
 static int read_meta(struct replay_state *j, struct err *e)
 {
@@ -551,10 +579,8 @@ static int read_meta(struct replay_state *j, struct err *e)
 	    buckets_revision(j->o->base, &j->meta, &j->from, e) < 0)
 		return -1;
 	j->compacted = buckets_compacted(&j->meta);
-	if (j->o->revision < j->compacted)
-		return err_set(e, ERR_REFUSED, "revision %" PRIu64 " was "
-		               "compacted; the oldest available is %" PRIu64,
-		               j->o->revision, j->compacted);
+	if (check_not_compacted(j, e) < 0)
+		return -1;
 	rc = buckets_copy(j->o->base, "lease", &leases, e);
 	for (size_t i = 0; rc == 0 && i < leases.n; i++)
 		if (record_parse_lease(&l, leases.items[i].value,
@@ -611,4 +637,41 @@ int replay_write(const struct replay_options *o, struct outfile *out,
 	free(j.granted.list);
 	free(j.named.list);
 	return rc;
+}
+
+/* ---- replaying onto a subset ---- */
+
+static int add_to_subset(struct replay_state *j,
+                         const struct changelog_reader_item *it, struct err *e)
+{
+	struct record r;
+
+	if (it->type != CHANGELOG_FORMAT_ROW)
+		return 0;
+	if (it->revision.main <= j->from)
+		return compare_row(j, it, e);
+	if (db_check_leaf_row(&r, &it->revision, it->value, it->len, e) < 0)
+		return err_wrap(e, "invalid record in the change log");
+	return keyspace_subset_apply(j->checked->subset, &it->revision, &r,
+	                             it->value, it->len, e);
+}
+
+int replay_subset(const struct replay_options *o, const struct db_check *base,
+                  struct err *e)
+{
+	const int64_t compacted = db_check_effective_compaction(&base->sum);
+	struct replay_state j = {
+		.o = o, .checked = base, .from = base->sum.revision,
+		.compacted = compacted > 0 ? (uint64_t)compacted : 0,
+	};
+
+	if (o->revision >= j.from)
+		j.base_crc = row_index_revision_crc(&base->rows, j.from);
+	if (measure(&j, e) < 0 || check_not_compacted(&j, e) < 0 ||
+	    keyspace_subset_resume(base->subset, o->revision,
+	                           j.unpacked / CHANGELOG_FORMAT_RECORD,
+	                           j.unpacked, e) < 0 ||
+	    read_changes(&j, add_to_subset, e) < 0 || check_history(&j, e) < 0)
+		return -1;
+	return keyspace_subset_compact(base->subset, e);
 }

@@ -12,6 +12,7 @@
 #include <stdint.h>
 
 #include "db/bolt/tree.h"
+#include "db/mvcc/db_check.h"
 #include "util/age/age_key.h"
 #include "util/files/outfile.h"
 
@@ -44,5 +45,10 @@ int replay_base(struct tree *base, uint64_t *out, struct err *e) MUST_USE;
  * reach the target revision. */
 int replay_write(const struct replay_options *o, struct outfile *out,
                  struct err *e) MUST_USE;
+/* Like replay_write(), but update only the rows in `base->subset`. `base` is
+ * the finished check of the snapshot, and replaces `o->base`. Leases are
+ * ignored. */
+int replay_subset(const struct replay_options *o, const struct db_check *base,
+                  struct err *e) MUST_USE;
 
 #endif

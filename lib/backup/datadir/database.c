@@ -2,6 +2,7 @@
 #include "backup/datadir/database.h"
 
 #include <fcntl.h>
+#include <limits.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -36,7 +37,8 @@ static int check(struct database *d, struct err *e)
 	d->judged = 1;
 	if (database_extract_judge(&d->in, e) < 0 || send_warnings(d, e) < 0)
 		return -1;
-	row_index_close(&d->in.image.rows);  /* free memory for a second file */
+	if (!d->streamed)       /* free memory for a second file */
+		row_index_close(&d->in.image.rows);
 	return etcd_compat_check(d->in.image.sum.storage_version, "", NULL,
 	                         NULL, e) == 0
 	               ? 0
@@ -70,21 +72,94 @@ static int explain_failure(struct database *d, const struct err *why,
 	return err_wrap(e, "'%s'", d->in.path);
 }
 
-int database_load(struct database *d, const char *path, notice_fn notice,
-                  struct err *e)
+static int load_tree(struct database *d, struct err *e)
 {
+	const _Bool plain = database_extract_is_plain(&d->in);
 	struct err why = ERR_INIT;
-	_Bool plain;
 
-	d->in.notice = notice;
-	if (open_scratch(d, e) < 0 ||
-	    database_extract_open(&d->in, path, 1, d->scratch, e) < 0)
-		return -1;
-	plain = database_extract_is_plain(&d->in);
 	if ((plain ? database_extract_inspect(&d->in, e) : unpack(d, e)) < 0)
 		return -1;
 	return tree_open(&d->tree, plain ? d->in.fd : d->copy.fd, &why) == 0
 	       ? 0 : explain_failure(d, &why, e);
+}
+
+int database_load(struct database *d, const char *path, notice_fn notice,
+                  struct err *e)
+{
+	d->in.notice = notice;
+	if (open_scratch(d, e) < 0 ||
+	    database_extract_open(&d->in, path, 1, d->scratch, e) < 0)
+		return -1;
+	return load_tree(d, e);
+}
+
+/* ---- streaming ---- */
+
+static int load_subset(struct database *d, struct err *e)
+{
+	d->streamed = 1;
+	if (database_extract_select(&d->in, &d->subset, e) < 0 ||
+	    check(d, e) < 0)
+		return -1;
+	return keyspace_subset_finish(&d->subset, &d->in.image, e);
+}
+
+int database_stream(struct database *d, const char *path, struct err *e)
+{
+	if (open_scratch(d, e) < 0 ||
+	    database_extract_open_stream(&d->in, path, path, d->scratch, e) < 0)
+		return -1;
+	return load_subset(d, e);
+}
+
+static int load_filtered(struct database *d, const char *path, struct err *e)
+{
+	char file[PATH_MAX];
+
+	if (pitr_select(d, path, file, e) < 0)
+		return -1;
+	if (!d->streamed) {
+		if (open_scratch(d, e) < 0 ||
+		    database_extract_open_stream(&d->in, path, file, d->scratch,
+		                                 e) < 0)
+			return -1;
+		if (database_extract_is_plain(&d->in))
+			return load_tree(d, e);
+		if (load_subset(d, e) < 0)
+			return -1;
+	}
+	database_extract_release(&d->in);
+	return 0;
+}
+
+/* ---- views ---- */
+
+int database_view(struct database *d, struct keyspace *v,
+                  const struct keyspace_options *o, struct err *e)
+{
+	return d->streamed ? keyspace_open_rows(v, &d->subset.rows, o, e)
+	                   : keyspace_open(v, &d->tree, o, e);
+}
+
+int database_each_row(struct database *d, keyspace_row_fn take, void *arg,
+                      struct err *e)
+{
+	if (!d->streamed)
+		return keyspace_each(&d->tree, take, arg, e);
+	for (size_t i = 0; i < d->subset.rows.count; i++) {
+		const struct keyspace_row row =
+			keyspace_item_row(&d->subset.rows.items[i]);
+
+		if (take(arg, &row, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+size_t database_size(const struct database *d)
+{
+	return d->streamed ? d->subset.base.used + d->subset.logged.used
+	                   : d->tree.map_len;
 }
 
 int database_open(struct database *d, const char *path,
@@ -94,9 +169,12 @@ int database_open(struct database *d, const char *path,
 	struct err why = ERR_INIT;
 
 	d->in.target.looks_back = o->revision != 0;
-	if (database_load(d, path, notice, e) < 0)
+	d->in.notice = notice;
+	d->subset.filter = o->filter;
+	if (o->filter.keep != NULL ? load_filtered(d, path, e) < 0
+	                           : database_load(d, path, notice, e) < 0)
 		return -1;
-	if (keyspace_open(&d->view, &d->tree, o, &why) < 0)
+	if (database_view(d, &d->view, o, &why) < 0)
 		return explain_failure(d, &why, e);
 	database_extract_hide_bar();
 	return 0;
@@ -111,13 +189,14 @@ int database_done(struct database *d, struct err *e)
 {
 	if (database_check(d, e) < 0)
 		return -1;
-	return tree_unchanged(&d->tree, e) == 0 ? 0
+	return d->streamed || tree_unchanged(&d->tree, e) == 0 ? 0
 	       : err_wrap(e, "'%s'", d->in.path);
 }
 
 void database_close(struct database *d)
 {
 	keyspace_close(&d->view);
+	keyspace_subset_close(&d->subset);
 	tree_close(&d->tree);
 	tempfile_close(&d->copy);
 	database_extract_close(&d->in);

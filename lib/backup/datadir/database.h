@@ -1,7 +1,9 @@
 /* database.h - open the database of a snapshot for random access.
  *
  * A plain database is read in place while a thread checks it. A database in an
- * archive is extracted to an anonymous file and checked during extraction. */
+ * archive is checked while it is read. With a filter, only the selected rows of
+ * the archive and of its change log are kept. Without one, the whole database
+ * is extracted to an anonymous file. */
 #ifndef DATADIR_DATABASE_H
 #define DATADIR_DATABASE_H
 
@@ -14,23 +16,43 @@ struct database {
 	struct tempfile copy;           /* the extracted database */
 	int scratch;                    /* the directory that holds the copy */
 	_Bool judged;
+	/* Set this before opening if `in.image` must describe the database
+	 * after a replay. It is then built in full, even with a filter. */
+	_Bool needs_summary;
+	_Bool streamed;                 /* `subset` is used instead of `tree` */
+	struct keyspace_subset subset;
 	struct tree tree;
 	struct keyspace view;
 };
 #define DATABASE_INIT \
 	{ \
 		.in = DATABASE_EXTRACT_INIT, .copy = TEMPFILE_INIT, \
-		.scratch = -1, .tree = TREE_INIT, .view = KEYSPACE_INIT \
+		.scratch = -1, .tree = TREE_INIT, .view = KEYSPACE_INIT, \
+		.subset = KEYSPACE_SUBSET_INIT \
 	}
 
 /* Open `path` and index the keys that `o` selects.  `notice` receives the
- * warnings of this and later calls.  Call database_close() even on failure. */
+ * warnings of this and later calls.  With `o->filter`, do not use `d->tree`,
+ * and expect only the selected rows in any view.  Call database_close() even on
+ * failure. */
 int database_open(struct database *d, const char *path,
                   const struct keyspace_options *o, notice_fn notice,
                   struct err *e) MUST_USE;
 /* Like database_open(), but only `d->tree` is set up. */
 int database_load(struct database *d, const char *path, notice_fn notice,
                   struct err *e) MUST_USE;
+/* Open another view of an open database, like keyspace_open(). */
+int database_view(struct database *d, struct keyspace *v,
+                  const struct keyspace_options *o, struct err *e) MUST_USE;
+/* Pass the rows of an open database to `take`, like keyspace_each(). */
+int database_each_row(struct database *d, keyspace_row_fn take, void *arg,
+                      struct err *e) MUST_USE;
+/* An upper bound for the total size of those rows, in bytes. */
+size_t database_size(const struct database *d);
+/* For pitr.c: check the snapshot `path` and fill `d->subset`, whose filter must
+ * be set. The row index in `d->in.image` remains open. */
+int database_stream(struct database *d, const char *path, struct err *e)
+	MUST_USE;
 /* Wait for the integrity check; ERR_CORRUPT describes the damage. Call this
  * before printing anything that the user may apply to a cluster. */
 int database_check(struct database *d, struct err *e) MUST_USE;

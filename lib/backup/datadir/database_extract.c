@@ -7,6 +7,7 @@
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "backup/snapshot/snapshot_file.h"
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"
 
@@ -33,12 +34,8 @@ static int check_unused(const struct database_extract *in, struct err *e)
 	return 0;
 }
 
-static int open_file(struct database_extract *in, struct err *e)
+static int open_archive(struct database_extract *in, struct err *e)
 {
-	in->target.stop = interrupt_flag();
-	if (pitr_open(&in->target, in->path, in->identity, in->notice, &in->fd,
-	              e) < 0)
-		return -1;
 	if (fstat(in->fd, &in->st) < 0)
 		return err_sys(e, "cannot stat '%s'", in->path);
 	if (archive_in_open(&in->archive, in->fd, e) < 0)
@@ -80,15 +77,64 @@ static int find_database(struct database_extract *in, _Bool skip_hash_check,
 	return 0;
 }
 
+static void begin(struct database_extract *in, const char *path, int scratch)
+{
+	in->path = path;
+	in->target.stop = interrupt_flag();
+	(void)snprintf(in->spill_dir, sizeof(in->spill_dir),
+	               "/proc/self/fd/%d", scratch);
+}
+
+static int open_file(struct database_extract *in, _Bool skip_hash_check,
+                     struct err *e)
+{
+	if (open_archive(in, e) < 0 ||
+	    find_database(in, skip_hash_check, e) < 0)
+		return -1;
+	return database_extract_is_plain(in) ? check_unused(in, e) : 0;
+}
+
 int database_extract_open(struct database_extract *in, const char *path,
                           _Bool skip_hash_check, int scratch, struct err *e)
 {
-	in->path = path;
-	(void)snprintf(in->spill_dir, sizeof(in->spill_dir),
-	               "/proc/self/fd/%d", scratch);
-	if (open_file(in, e) < 0 || find_database(in, skip_hash_check, e) < 0)
+	begin(in, path, scratch);
+	if (pitr_open(&in->target, path, in->identity, in->notice, &in->fd,
+	              e) < 0)
 		return -1;
-	return database_extract_is_plain(in) ? check_unused(in, e) : 0;
+	return open_file(in, skip_hash_check, e);
+}
+
+/* Leaves `in->source` NULL if the file cannot be streamed. */
+static int open_source(struct database_extract *in, const char *file,
+                       struct err *e)
+{
+	if (archive_source_open(&in->source, file, in->identity,
+	                        in->target.stop, e) < 0)
+		return -1;
+	if (in->source == NULL)
+		return 0;
+	if (archive_in_open_zstd(&in->archive, archive_source_read, in->source,
+	                         e) < 0)
+		return err_wrap(e, "'%s'", in->path);
+	if (in->archive == NULL) {
+		archive_source_close(in->source);
+		in->source = NULL;
+	}
+	return 0;
+}
+
+int database_extract_open_stream(struct database_extract *in, const char *path,
+                                 const char *file, int scratch, struct err *e)
+{
+	begin(in, path, scratch);
+	if (in->fd < 0 && open_source(in, file, e) < 0)
+		return -1;
+	if (in->source != NULL)
+		return find_database(in, 1, e);
+	if (in->fd < 0 && snapshot_file_open(file, in->identity,
+	                                     in->target.stop, &in->fd, e) < 0)
+		return -1;
+	return open_file(in, 1, e);
 }
 
 /* ---- copying ---- */
@@ -171,6 +217,19 @@ int database_extract_copy(struct database_extract *in, struct outfile *out,
 	return rc;
 }
 
+int database_extract_select(struct database_extract *in,
+                            struct keyspace_subset *subset, struct err *e)
+{
+	int rc = start_check(in, e);
+
+	if (rc == 0)
+		rc = keyspace_subset_open(subset, &in->image, e);
+	if (rc == 0)
+		rc = read_all(in, NULL, e);
+	database_extract_hide_bar();
+	return rc;
+}
+
 static void *inspect(void *arg)
 {
 	struct database_extract *in = arg;
@@ -211,6 +270,9 @@ static int check_unchanged(const struct database_extract *in, struct err *e)
 {
 	struct stat now;
 
+	/* A streamed file is read only once, and is covered by checksums. */
+	if (in->source != NULL)
+		return 0;
 	if (fstat(in->fd, &now) < 0)
 		return err_sys(e, "cannot stat '%s'", in->path);
 	if (now.st_size != in->st.st_size ||
@@ -277,13 +339,22 @@ void database_extract_warnings(const struct database_extract *in,
 		member_db_list_losses(&in->member, "accepted loss: ", lines);
 }
 
-void database_extract_close(struct database_extract *in)
+void database_extract_release(struct database_extract *in)
 {
 	end_inspection(in);
 	digest_thread_close(&in->hasher);
+	row_index_close(&in->image.rows);
+	archive_in_close(in->archive);
+	archive_source_close(in->source);
+	in->archive = NULL;
+	in->source = NULL;
+}
+
+void database_extract_close(struct database_extract *in)
+{
+	database_extract_release(in);
 	db_check_close(&in->image);
 	member_db_close(&in->member);
-	archive_in_close(in->archive);
 	if (in->fd >= 0)
 		(void)close(in->fd);
 	*in = (struct database_extract)DATABASE_EXTRACT_INIT;

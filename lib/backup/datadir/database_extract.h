@@ -12,8 +12,9 @@
 
 #include "backup/datadir/pitr.h"
 #include "backup/snapshot/archive_in.h"
+#include "backup/snapshot/archive_source.h"
 #include "backup/snapshot/member_db.h"
-#include "db/mvcc/db_check.h"
+#include "db/mvcc/keyspace_subset.h"
 #include "util/base/digest_thread.h"
 #include "util/files/outfile.h"
 
@@ -26,7 +27,8 @@ struct database_extract {
 	notice_fn notice;               /* required; see pitr_open() */
 	_Bool reports_losses;           /* the caller reports lost data
 	                                 * itself */
-	int fd;
+	int fd;                         /* -1 if `source` is set */
+	struct archive_source *source;
 	struct stat st;                 /* at the time of opening */
 	struct archive_in *archive;
 	enum file_type form;
@@ -59,11 +61,21 @@ void database_extract_accept_loss(const _Bool *flag);
 int database_extract_open(struct database_extract *in, const char *path,
                           _Bool skip_hash_check, int scratch, struct err *e)
 	MUST_USE;
+/* Like database_extract_open() for the file `file`, but ignore the target,
+ * accept a database without a digest, and avoid downloading or decrypting the
+ * file in advance. If `in->fd` is set, it is read instead. */
+int database_extract_open_stream(struct database_extract *in, const char *path,
+                                 const char *file, int scratch, struct err *e)
+	MUST_USE;
 /* Is the input a plain database rather than an archive? */
 _Bool database_extract_is_plain(const struct database_extract *in);
 /* Copy the database to the empty file `out` while checking it. */
 int database_extract_copy(struct database_extract *in, struct outfile *out,
                           struct err *e) MUST_USE;
+/* Check the database, and offer its rows to `subset` instead of copying it. */
+int database_extract_select(struct database_extract *in,
+                            struct keyspace_subset *subset, struct err *e)
+	MUST_USE;
 /* Start checking a plain database in place. database_extract_judge() waits for
  * the result. */
 int database_extract_inspect(struct database_extract *in, struct err *e)
@@ -75,6 +87,8 @@ int database_extract_judge(struct database_extract *in, struct err *e) MUST_USE;
 /* After the check, append the warnings and accepted losses, one per line. */
 void database_extract_warnings(const struct database_extract *in,
                                struct buf *lines);
+/* After the check, free the buffers and connections, but keep the results. */
+void database_extract_release(struct database_extract *in);
 void database_extract_close(struct database_extract *in);
 
 /* A progress bar is shown on a terminal. Hide it before printing results while

@@ -19,6 +19,7 @@
 #include "db/distro/distro.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
+#include "util/base/interrupt.h"
 #include "util/base/str.h"
 
 struct recovery {
@@ -37,7 +38,9 @@ struct recovery {
 	 * one. */
 	char plain[PATH_MAX];
 	_Bool is_plain;                 /* nothing needs to be replayed */
-	struct database d;              /* of the base snapshot */
+	struct database *d;             /* of the base snapshot */
+	_Bool streams;                  /* replay only onto `d->subset` */
+	_Bool omitted_changes;          /* see may_omit_changes() */
 	uint64_t from;                  /* its revision */
 	struct age_keys own;            /* decrypt the change log */
 	size_t later;                   /* the next file for later_file() */
@@ -240,7 +243,7 @@ static void hint_override(const struct recovery *j, char *out, size_t size)
 {
 	char id[TIMELINE_TEXT] = "ID";
 
-	if (j->m->changes == NULL)
+	if (j->m->changes == NULL && j->route.timeline != NULL)
 		(void)timeline_format(j->route.timeline->id, id);
 	(void)snprintf(out, size, "if you know that they belong together, name "
 	               "the snapshot of revision %" PRIu64 " and add --timeline"
@@ -269,15 +272,33 @@ static int later_file(void *arg)
 	return -1;
 }
 
-static int write_database(struct recovery *j, int *out_fd, struct err *e)
+static int write_database(struct recovery *j, const struct replay_options *o,
+                          int *out_fd, struct err *e)
+{
+	struct tempfile t = TEMPFILE_INIT;
+	struct outfile out = OUTFILE_INIT;
+	int rc = tempfile_open(&t, tempfile_dir(), e);
+
+	if (rc == 0)
+		rc = outfile_open(&out, t.fd, 0, "database", e);
+	out.lazy = 1;
+	if (rc == 0)
+		rc = replay_write(o, &out, e);
+	if (rc == 0)
+		rc = database_done(j->d, e);
+	if (rc == 0)
+		rc = database_rewrite_add_digest(&out, e);
+	outfile_close(&out);
+	return tempfile_keep(&t, rc, out_fd, e);
+}
+
+static int replay(struct recovery *j, int *out_fd, struct err *e)
 {
 	struct replay_options o = {
-		.base = &j->d.tree, .revision = j->point.revision,
+		.base = &j->d->tree, .revision = j->point.revision,
 		.own = &j->own, .later_file = later_file, .later_arg = j,
 		.out_unknown_leases = &j->unknown_leases,
 	};
-	struct tempfile t = TEMPFILE_INIT;
-	struct outfile out = OUTFILE_INIT;
 	int *fds = NULL, rc = 0;
 	char hint[160];
 
@@ -289,30 +310,27 @@ static int write_database(struct recovery *j, int *out_fd, struct err *e)
 		                          e);
 	}
 	o.files = fds;
-	if (rc == 0)
-		rc = tempfile_open(&t, tempfile_dir(), e);
-	if (rc == 0)
-		rc = outfile_open(&out, t.fd, 0, "database", e);
-	out.lazy = 1;
-	if (rc == 0)
-		rc = replay_write(&o, &out, e);
-	if (rc == 0)
-		rc = database_done(&j->d, e);
-	if (rc == 0)
-		rc = database_rewrite_add_digest(&out, e);
-	outfile_close(&out);
+	if (rc == 0 && j->streams)
+		rc = replay_subset(&o, &j->d->in.image, e);
+	else if (rc == 0)
+		rc = write_database(j, &o, out_fd, e);
 	free(fds);
-	return tempfile_keep(&t, rc, out_fd, e);
+	return rc;
 }
 
 /* Load the base snapshot, and read its revision from the database. */
 static int load(struct recovery *j, const char *identity, struct err *e)
 {
-	j->d.in.identity = identity;
-	j->d.in.target.stop = j->m->stop;
-	if (database_load(&j->d, j->path, j->notice, e) < 0)
+	if (j->streams) {
+		if (database_stream(j->d, j->path, e) < 0)
+			return -1;
+		j->from = j->d->in.image.sum.revision;
+		return 0;
+	}
+	j->d->in.identity = identity;
+	if (database_load(j->d, j->path, j->notice, e) < 0)
 		return -1;
-	return replay_base(&j->d.tree, &j->from, e);
+	return replay_base(&j->d->tree, &j->from, e);
 }
 
 /* Replace *fd with an archive of it and the base snapshot's other entries. */
@@ -492,7 +510,7 @@ static int recover(struct recovery *j, const char *path, const char *identity,
 			return 0;
 		j->point.revision = j->request.revision;
 	}
-	if (write_database(j, out_fd, e) < 0 ||
+	if (replay(j, out_fd, e) < 0 ||
 	    (j->m->whole && add_parts(j, identity, out_fd, e) < 0))
 		return j->m->changes != NULL ? -1 : err_wrap(e, "'%s'", path);
 	skip_routine(j);
@@ -524,37 +542,51 @@ _Bool pitr_is_latest(const char *path)
 	       access(path, F_OK) < 0;
 }
 
+/* Reach the target. Unless that builds *out_fd or fills `j->d->subset`, the
+ * snapshot to use is `j->plain`. */
+static int resolve(struct recovery *j, const char *path, const char *identity,
+                   int *out_fd, struct err *e)
+{
+	const struct pitr *m = j->m;
+	int rc = pitr_request(m, &j->request, e);
+
+	j->latest = pitr_is_latest(path);
+	if (rc == 0 && m->timeline != NULL && !pitr_is_asked(m) && !j->latest)
+		rc = pitr_refuse_timeline(path, e);
+	if (rc == 0 && (pitr_is_asked(m) || j->latest))
+		rc = recover(j, path, identity, out_fd, e);
+	if (rc < 0 && e->kind == ERR_MISSING && j->latest && j->store == NULL &&
+	    !locator_is_elsewhere(path))
+		hint_k3s(e);
+	if (j->points.damage.kind != ERR_NONE)
+		notice_send(j->notice, "warning: %s", j->points.damage.text);
+	if (rc < 0 && may_omit_changes(j, e)) {
+		notice_send(j->notice, "warning: using the snapshot without "
+		            "the changes after it: %s", e->text);
+		j->omitted_changes = 1;
+		rc = 0;
+	}
+	buf_close(&j->point.record);
+	recovery_points_clear(&j->points);
+	catalog_clear(&j->all);
+	store_close(j->store);
+	age_key_clear(&j->own);
+	return rc;
+}
+
+#define RECOVERY_INIT(target, print, base) { \
+	.m = (target), .notice = (print), .d = (base), .all = CATALOG_INIT, \
+	.points = RECOVERY_POINTS_INIT, .point = CHANGELOG_INDEX_POINT_INIT, \
+	.own = AGE_KEYS_INIT }
+
 int pitr_open(const struct pitr *m, const char *path, const char *identity,
               notice_fn notice, int *out_fd, struct err *e)
 {
-	struct recovery j = {
-		.m = m, .notice = notice,
-		.latest = pitr_is_latest(path), .d = DATABASE_INIT,
-		.all = CATALOG_INIT, .points = RECOVERY_POINTS_INIT,
-		.point = CHANGELOG_INDEX_POINT_INIT, .own = AGE_KEYS_INIT,
-	};
-	int fd = -1, rc = pitr_request(m, &j.request, e);
+	struct database base = DATABASE_INIT;
+	struct recovery j = RECOVERY_INIT(m, notice, &base);
+	int fd = -1, rc = resolve(&j, path, identity, &fd, e);
 
-	if (rc == 0 && m->timeline != NULL && !pitr_is_asked(m) && !j.latest)
-		rc = pitr_refuse_timeline(path, e);
-	if (rc == 0 && (pitr_is_asked(m) || j.latest))
-		rc = recover(&j, path, identity, &fd, e);
-	if (rc < 0 && e->kind == ERR_MISSING && j.latest && j.store == NULL &&
-	    !locator_is_elsewhere(path))
-		hint_k3s(e);
-	if (j.points.damage.kind != ERR_NONE)
-		notice_send(notice, "warning: %s", j.points.damage.text);
-	if (rc < 0 && may_omit_changes(&j, e)) {
-		notice_send(notice, "warning: using the snapshot without the "
-		            "changes after it: %s", e->text);
-		rc = 0;
-	}
-	database_close(&j.d);
-	buf_close(&j.point.record);
-	recovery_points_clear(&j.points);
-	catalog_clear(&j.all);
-	store_close(j.store);
-	age_key_clear(&j.own);
+	database_close(&base);
 	if (rc < 0)
 		return -1;
 	if (fd < 0)
@@ -562,4 +594,29 @@ int pitr_open(const struct pitr *m, const char *path, const char *identity,
 		                          identity, m->stop, out_fd, e);
 	*out_fd = fd;
 	return 0;
+}
+
+int pitr_select(struct database *d, const char *path, char file[PATH_MAX],
+                struct err *e)
+{
+	struct database base = DATABASE_INIT;
+	struct recovery j = RECOVERY_INIT(&d->in.target, d->in.notice,
+	                                  d->needs_summary ? &base : d);
+	const struct database settings = *d;
+	int fd = -1, rc;
+
+	d->in.target.stop = interrupt_flag();
+	j.streams = !d->needs_summary;
+	rc = resolve(&j, path, d->in.identity, &fd, e);
+	database_close(&base);
+	if (j.omitted_changes) {
+		database_close(d);
+		*d = settings;
+	}
+	if (fd >= 0)
+		d->in.fd = fd;
+	d->in.path = path;
+	(void)snprintf(file, PATH_MAX, "%s",
+	               j.plain[0] != '\0' ? j.plain : path);
+	return rc;
 }

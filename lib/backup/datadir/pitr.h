@@ -5,6 +5,7 @@
 #ifndef DATADIR_PITR_H
 #define DATADIR_PITR_H
 
+#include <limits.h>
 #include <signal.h>
 #include <stdint.h>
 
@@ -55,5 +56,12 @@ int pitr_refuse_timeline(const char *name, struct err *e);
  * are passed to `notice`.  ERR_MISSING describes the recovery window. */
 int pitr_open(const struct pitr *m, const char *path, const char *identity,
               notice_fn notice, int *out_fd, struct err *e) MUST_USE;
+
+struct database;
+/* Like pitr_open(), with the target and other settings in `d`, but replay only
+ * the rows that its filter selects.  If `d->streamed` is then set, `d` has
+ * them.  Otherwise the caller reads `d->in.fd` if it is set, or else `file`. */
+int pitr_select(struct database *d, const char *path, char file[PATH_MAX],
+                struct err *e) MUST_USE;
 
 #endif

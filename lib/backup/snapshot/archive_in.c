@@ -11,7 +11,6 @@
 #include "backup/snapshot/encrypted.h"
 #include "backup/snapshot/raw_db_in.h"
 #include "backup/snapshot/read_ahead.h"
-#include "backup/snapshot/zstd_stream.h"
 #include "util/files/file.h"
 #include "util/pack/tarball.h"
 
@@ -25,6 +24,7 @@ struct archive_in {
 	int fd;
 	uint64_t at, size;              /* read offset and file size */
 	char *data;
+	size_t head_len;                /* unread tar bytes in `data` */
 	struct raw_db_in plain;         /* used for a raw database */
 	struct zstd_stream_in *f;
 	struct read_ahead *ahead;       /* decompresses `f` in a thread */
@@ -50,7 +50,11 @@ static int read_tar_block(void *arg, const void **data, size_t *len,
 	struct archive_in *a = arg;
 	size_t n = 0;
 
-	if (a->ahead != NULL) {
+	if (a->head_len > 0) {
+		*data = a->data;
+		*len = a->head_len;
+		a->head_len = 0;
+	} else if (a->ahead != NULL) {
 		if (read_ahead_next(a->ahead, data, len, e) < 0)
 			return -1;
 	} else if (a->f != NULL) {
@@ -163,32 +167,28 @@ static int start_packed(struct archive_in *a, struct err *e)
 	return 0;
 }
 
-/* Return true unless the zstd stream clearly contains something other than a
- * tar archive. Damage is reported later, when the stream is read. */
-static _Bool contains_tar(int fd)
+/* Start reading the tar archive in `a->f`. `a->t` remains NULL if the stream
+ * contains something else. */
+static int start_zstd(struct archive_in *a, struct err *e)
 {
-	char b[TARBALL_BLOCK];
-	struct zstd_stream_in *f = NULL;
-	struct err e = ERR_INIT;
-	size_t len = 0;
-	_Bool other = zstd_stream_in_new(&f, fd, 0, UINT64_MAX, &e) == 0 &&
-	              zstd_stream_in_fill(f, b, sizeof(b), &len, &e) == 0 &&
-	              !file_type_is_tar(b, len);
-
-	zstd_stream_in_free(f);
-	return !other;
+	if (zstd_stream_in_fill(a->f, a->data, TARBALL_BLOCK, &a->head_len,
+	                        e) < 0)
+		return -1;
+	if (!file_type_is_tar(a->data, a->head_len))
+		return 0;
+	if (read_ahead_new(&a->ahead, decompress, a->f, e) < 0)
+		return -1;
+	return tarball_in_stream(&a->t, read_tar_block, a, e);
 }
 
 static int start(struct archive_in *a, struct err *e)
 {
 	switch (a->form) {
 	case FILE_TYPE_TAR_ZSTD:
-		if (!contains_tar(a->fd))
-			return start_packed(a, e);
 		if (zstd_stream_in_new(&a->f, a->fd, 0, UINT64_MAX, e) < 0 ||
-		    read_ahead_new(&a->ahead, decompress, a->f, e) < 0)
+		    start_zstd(a, e) < 0)
 			return -1;
-		return tarball_in_stream(&a->t, read_tar_block, a, e);
+		return a->t != NULL ? 0 : start_packed(a, e);
 	case FILE_TYPE_TAR:
 		return tarball_in_stream(&a->t, read_tar_block, a, e);
 	case FILE_TYPE_TAR_GZIP:
@@ -237,6 +237,24 @@ int archive_in_open(struct archive_in **out, int fd, struct err *e)
 	}
 	*out = a;
 	return 0;
+}
+
+int archive_in_open_zstd(struct archive_in **out, zstd_stream_get get,
+                         void *arg, struct err *e)
+{
+	struct archive_in *a = in_new(-1, 0, e);
+	int rc;
+
+	if (a == NULL)
+		return -1;
+	a->form = FILE_TYPE_TAR_ZSTD;
+	rc = zstd_stream_in_from(&a->f, get, arg, e);
+	if (rc == 0)
+		rc = start_zstd(a, e);
+	*out = rc == 0 && a->t != NULL ? a : NULL;
+	if (*out == NULL)
+		archive_in_close(a);
+	return rc;
 }
 
 /* ---- reading ---- */

@@ -18,6 +18,7 @@
 #include <stdint.h>
 
 #include "backup/snapshot/file_type.h"
+#include "backup/snapshot/zstd_stream.h"
 #include "util/base/buf.h"
 #include "util/base/err.h"
 #include "util/pack/tar_entry.h"
@@ -29,6 +30,10 @@ struct archive_in;
 /* Start reading the regular file `fd`, which is borrowed. On success, call
  * archive_in_close(). */
 int archive_in_open(struct archive_in **out, int fd, struct err *e) MUST_USE;
+/* Like archive_in_open(), for a zstd stream that `get` returns. `get` is called
+ * in another thread. *out is NULL if the content is not a tar archive. */
+int archive_in_open_zstd(struct archive_in **out, zstd_stream_get get,
+                         void *arg, struct err *e) MUST_USE;
 /* Return the file type. For a zip, it is final only after the database entry
  * has been reached. */
 enum file_type archive_in_form(const struct archive_in *a);

@@ -79,6 +79,15 @@ _Bool file_type_is_tar(const void *data, size_t len)
 	       memcmp((const char *)data + TAR_MAGIC_AT, "ustar", 5) == 0;
 }
 
+_Bool file_type_starts_as(const void *data, size_t len, enum file_type form)
+{
+	for (size_t i = 0; i < sizeof(magics) / sizeof(magics[0]); i++)
+		if (magics[i].form == form && len >= magics[i].len &&
+		    memcmp(data, magics[i].magic, magics[i].len) == 0)
+			return 1;
+	return 0;
+}
+
 static _Bool holds_database(int fd)
 {
 	char b[4];
@@ -118,8 +127,7 @@ int file_type_recognise(int fd, enum file_type *out, struct err *e)
 	if (n == 0)
 		return err_set(e, ERR_CORRUPT, "the file is empty");
 	for (size_t i = 0; i < sizeof(magics) / sizeof(magics[0]); i++)
-		if ((size_t)n >= magics[i].len &&
-		    memcmp(b, magics[i].magic, magics[i].len) == 0) {
+		if (file_type_starts_as(b, (size_t)n, magics[i].form)) {
 			*out = magics[i].form;
 			return 0;
 		}

@@ -44,5 +44,8 @@ _Bool file_type_has_digest(uint64_t size);
  * the rest to `digest`. */
 size_t file_type_split(uint64_t done, uint64_t size, const void *data,
                        size_t len, unsigned char digest[FILE_TYPE_DIGEST]);
+/* Do the bytes start with the magic number of this compressed or encrypted
+ * type? */
+_Bool file_type_starts_as(const void *data, size_t len, enum file_type form);
 
 #endif

@@ -27,6 +27,8 @@ struct zstd_stream_in {
 	ZSTD_DCtx *z;
 	int fd;
 	uint64_t offset, left;
+	zstd_stream_get get;            /* if set, used instead of `fd` */
+	void *arg;
 	_Bool inside;                   /* within a frame */
 	ZSTD_inBuffer in;
 	char raw[IN_SIZE];
@@ -177,12 +179,27 @@ int zstd_stream_in_new(struct zstd_stream_in **out, int fd, uint64_t offset,
 	return 0;
 }
 
+int zstd_stream_in_from(struct zstd_stream_in **out, zstd_stream_get get,
+                        void *arg, struct err *e)
+{
+	if (zstd_stream_in_new(out, -1, 0, 0, e) < 0)
+		return -1;
+	(*out)->get = get;
+	(*out)->arg = arg;
+	return 0;
+}
+
 /* Refill the input; in.size is 0 at the end. */
 static int refill(struct zstd_stream_in *f, struct err *e)
 {
 	size_t want = f->left < IN_SIZE ? (size_t)f->left : IN_SIZE;
-	ssize_t n = file_read_at(f->fd, f->raw, want, f->offset);
+	ssize_t n;
 
+	if (f->get != NULL) {
+		f->in = (ZSTD_inBuffer){ .src = NULL };
+		return f->get(f->arg, &f->in.src, &f->in.size, e);
+	}
+	n = file_read_at(f->fd, f->raw, want, f->offset);
 	if (n < 0)
 		return err_sys(e, "cannot read the archive");
 	f->in = (ZSTD_inBuffer){ .src = f->raw, .size = (size_t)n };

@@ -45,6 +45,12 @@ void zstd_stream_out_free(struct zstd_stream_out *f);
  * file. `fd` is borrowed. Skippable frames are ignored. */
 int zstd_stream_in_new(struct zstd_stream_in **out, int fd, uint64_t offset,
                        uint64_t len, struct err *e) MUST_USE;
+/* Like zstd_stream_in_new(), but `get` returns each block of the input, and
+ * length 0 at its end. */
+typedef int (*zstd_stream_get)(void *arg, const void **out_data,
+                               size_t *out_len, struct err *e);
+int zstd_stream_in_from(struct zstd_stream_in **out, zstd_stream_get get,
+                        void *arg, struct err *e) MUST_USE;
 /* Return the next block, valid until the next call; length 0 at the end. Fails
  * with ERR_CORRUPT if the data is damaged or ends within a frame. */
 int zstd_stream_in_read(struct zstd_stream_in *f, const void **out_data,

@@ -59,8 +59,8 @@ static int get_chunk(struct s3 *s, const char *key, uint64_t from, uint64_t to,
 	return rc;
 }
 
-static int get(struct s3 *s, const char *key, uint64_t from, uint64_t to,
-               const struct tempfile *out, struct digest *d, struct err *e)
+int s3_get_range(struct s3 *s, const char *key, uint64_t from, uint64_t to,
+                 const struct tempfile *out, struct err *e)
 {
 	struct buf chunk = BUF_INIT(S3_BODY_MAX);
 	int rc = 0;
@@ -70,8 +70,6 @@ static int get(struct s3 *s, const char *key, uint64_t from, uint64_t to,
 		               : from + S3_BODY_MAX;
 
 		rc = get_chunk(s, key, from, end, &chunk, e);
-		if (rc == 0 && d != NULL)
-			digest_update(d, chunk.data, chunk.len);
 		if (rc == 0)
 			rc = tempfile_write(out, from, chunk.data, chunk.len,
 			                    e);
@@ -81,31 +79,61 @@ static int get(struct s3 *s, const char *key, uint64_t from, uint64_t to,
 	return rc;
 }
 
-int s3_get_range(struct s3 *s, const char *key, uint64_t from, uint64_t to,
-                 const struct tempfile *out, struct err *e)
+static int begin_reading(struct s3 *s, const char *key, struct store_reader *r,
+                         struct err *e)
 {
-	return get(s, key, from, to, out, NULL, e);
+	struct s3_get_head h;
+
+	if (s3_get_head(s, key, &h, e) < 0)
+		return -1;
+	r->size = h.size;
+	(void)memcpy(r->sha256, h.sha256, sizeof(r->sha256));
+	digest_clear(&r->digest);
+	return digest_init(&r->digest, e);
+}
+
+static int check_digest(struct s3 *s, const char *key, struct store_reader *r,
+                        struct err *e)
+{
+	char hex[DIGEST_HEX + 1];
+
+	if (digest_final_hex(&r->digest, hex, e) < 0)
+		return -1;
+	if (r->sha256[0] == '\0' || strcmp(hex, r->sha256) == 0)
+		return 0;
+	return err_set(e, ERR_CORRUPT, "'%s' in '%s' is damaged: its SHA-256 "
+	               "differs from the one recorded at upload", key,
+	               s3_name(s));
+}
+
+int s3_get_next(struct s3 *s, const char *key, struct store_reader *r,
+                struct err *e)
+{
+	uint64_t end;
+
+	if (r->at == 0 && begin_reading(s, key, r, e) < 0)
+		return -1;
+	end = r->size - r->at < r->block.max ? r->size : r->at + r->block.max;
+	if (end > r->at && get_chunk(s, key, r->at, end, &r->block, e) < 0)
+		return -1;
+	digest_update(&r->digest, r->block.data, r->block.len);
+	r->at = end;
+	return end < r->size ? 0 : check_digest(s, key, r, e);
 }
 
 int s3_get_all(struct s3 *s, const char *key, const struct tempfile *out,
                struct err *e)
 {
-	char hex[DIGEST_HEX + 1] = "";
-	struct digest d = DIGEST_INIT;
-	struct s3_get_head h;
-	int rc = s3_get_head(s, key, &h, e);
+	struct store_reader r = STORE_READER_INIT;
+	int rc;
 
-	if (rc == 0)
-		rc = digest_init(&d, e);
-	if (rc == 0)
-		rc = get(s, key, 0, h.size, out, &d, e);
-	if (rc == 0)
-		rc = digest_final_hex(&d, hex, e);
-	if (rc == 0 && h.sha256[0] != '\0' && strcmp(hex, h.sha256) != 0)
-		rc = err_set(e, ERR_CORRUPT, "'%s' in '%s' is damaged: its "
-		             "SHA-256 differs from the one recorded at upload",
-		             key,
-		             s3_name(s));
-	digest_clear(&d);
+	r.block.max = S3_BODY_MAX;
+	do {
+		rc = s3_get_next(s, key, &r, e);
+		if (rc == 0)
+			rc = tempfile_write(out, r.at - r.block.len,
+			                    r.block.data, r.block.len, e);
+	} while (rc == 0 && r.at < r.size);
+	store_reader_close(&r);
 	return rc;
 }

@@ -161,6 +161,15 @@ static int open_file(struct store *s, const char *name, int *out_fd,
 	return tempfile_keep(&t, rc, out_fd, e);
 }
 
+static int read_next(struct store *s, const char *name, struct store_reader *r,
+                     struct err *e)
+{
+	char key[KEY_MAX];
+
+	set_key(s, name, key);
+	return s3_get_next(of(s)->s3, key, r, e);
+}
+
 static int range(struct store *s, const char *name, uint64_t from, uint64_t to,
                  const struct tempfile *out, struct err *e)
 {
@@ -321,7 +330,7 @@ static const struct store_ops ops = {
 	.list = list, .stat = item, .open = open_file, .glance = glance,
 	.put = put, .append = append, .join = join, .remove = remove_file,
 	.pin = pin, .note = note, .check_access = check_access,
-	.close = release,
+	.read = read_next, .close = release,
 };
 
 /* Normalise a prefix such as "a/b" or "/a/b/" to "a/b/". */

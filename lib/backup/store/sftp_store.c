@@ -116,8 +116,11 @@ static int write_chunk(void *arg, uint64_t at, const void *data, size_t len,
 
 /* Download a byte range, reconnecting and resuming if the connection is
  * lost. */
-static int range(struct store *s, const char *name, uint64_t from, uint64_t to,
-                 const struct tempfile *out, struct err *e)
+static int download(struct store *s, const char *name, uint64_t from,
+                    uint64_t to,
+                    int (*take)(void *arg, uint64_t at, const void *data,
+                                size_t len, struct err *e),
+                    void *arg, struct err *e)
 {
 	struct sftp *sftp = of(s)->sftp;
 	unsigned tries = 0;
@@ -127,8 +130,7 @@ static int range(struct store *s, const char *name, uint64_t from, uint64_t to,
 	while (from < to) {
 		uint64_t end = to - from < AT_ONCE ? to : from + AT_ONCE;
 
-		if (sftp_io_read(sftp, path, from, end, write_chunk,
-		                 (void *)(uintptr_t)out, e) == 0) {
+		if (sftp_io_read(sftp, path, from, end, take, arg, e) == 0) {
 			from = end;
 			tries = 0;
 			continue;
@@ -142,28 +144,74 @@ static int range(struct store *s, const char *name, uint64_t from, uint64_t to,
 	return 0;
 }
 
+static int range(struct store *s, const char *name, uint64_t from, uint64_t to,
+                 const struct tempfile *out, struct err *e)
+{
+	return download(s, name, from, to, write_chunk, (void *)(uintptr_t)out,
+	                e);
+}
+
 static int glance(struct store *s, const struct store_item *i, size_t end,
                   int *out_fd, struct err *e)
 {
 	return remote_common_open_ends(s, i, end, range, out_fd, e);
 }
 
-static int open_file(struct store *s, const char *name, int *out_fd,
+static int find_size(struct store *s, const char *name, uint64_t *out,
                      struct err *e)
 {
 	struct store_item i;
-	struct tempfile t;
-	int rc;
 
 	if (item(s, name, &i, e) < 0)
 		return -1;
 	if (i.type != STORE_FILE)
 		return err_set(e, ERR_REFUSED, "'%s' is not a regular file",
 		               name);
+	*out = i.size;
+	return 0;
+}
+
+static int open_file(struct store *s, const char *name, int *out_fd,
+                     struct err *e)
+{
+	struct tempfile t;
+	uint64_t size = 0;
+	int rc;
+
+	if (find_size(s, name, &size, e) < 0)
+		return -1;
 	rc = tempfile_open(&t, tempfile_dir(), e);
 	if (rc == 0)
-		rc = range(s, name, 0, i.size, &t, e);
+		rc = range(s, name, 0, size, &t, e);
 	return tempfile_keep(&t, rc, out_fd, e);
+}
+
+static int copy_chunk(void *arg, uint64_t at, const void *data, size_t len,
+                      struct err *e)
+{
+	struct store_reader *r = arg;
+
+	(void)e;
+	(void)memcpy(r->block.data + (at - r->at), data, len);
+	return 0;
+}
+
+static int read_next(struct store *s, const char *name, struct store_reader *r,
+                     struct err *e)
+{
+	size_t len;
+
+	if (r->at == 0 && find_size(s, name, &r->size, e) < 0)
+		return -1;
+	len = r->size - r->at < r->block.max ? r->size - r->at : r->block.max;
+	if (buf_reserve(&r->block, len) == NULL)
+		return err_nomem(e);
+	if (download(s, name, r->at, r->at + len, copy_chunk, r, e) < 0)
+		return -1;
+	r->block.len = len;
+	r->block.data[len] = '\0';
+	r->at += len;
+	return 0;
 }
 
 /* ---- writing ---- */
@@ -423,7 +471,8 @@ static void release(struct store *s)
 static const struct store_ops ops = {
 	.list = list, .stat = item, .open = open_file, .glance = glance,
 	.put = put, .append = append, .remove = remove_file, .pin = pin,
-	.note = note, .check_access = check_access, .close = release,
+	.note = note, .check_access = check_access, .read = read_next,
+	.close = release,
 };
 
 static int set_up(struct sftp_store *f, const struct sftp_store_options *o,

@@ -129,6 +129,21 @@ int store_open(struct store *s, const char *name, int *out_fd, struct err *e)
 	return check(name, e) < 0 ? -1 : s->ops->open(s, name, out_fd, e);
 }
 
+int store_read(struct store *s, const char *name, struct store_reader *r,
+               struct err *e)
+{
+	buf_clear(&r->block);
+	if (r->at > 0 && r->at == r->size)
+		return 0;
+	return check(name, e) < 0 ? -1 : s->ops->read(s, name, r, e);
+}
+
+void store_reader_close(struct store_reader *r)
+{
+	buf_close(&r->block);
+	digest_clear(&r->digest);
+}
+
 int store_open_ends(struct store *s, const struct store_item *i, size_t end,
                     int *out_fd, struct err *e)
 {

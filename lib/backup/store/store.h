@@ -11,10 +11,11 @@
 #include <stdint.h>
 
 #include "util/base/buf.h"
+#include "util/base/digest.h"
 
 enum {
 	STORE_NAME_MAX = 255, STORE_ITEMS_MAX = 100000,
-	STORE_BYTES_MAX = 1 << 20,
+	STORE_BYTES_MAX = 1 << 20, STORE_READ_MAX = 8 << 20,
 };
 
 enum store_type {
@@ -49,12 +50,26 @@ struct store_bytes {
 	size_t len;                     /* 1 to STORE_BYTES_MAX */
 };
 
+/* The state of reading a remote file in order. */
+struct store_reader {
+	struct buf block;               /* the last bytes read */
+	uint64_t at, size;              /* next offset, and the file's size */
+	/* For S3: the SHA-256 recorded at upload or "", and the actual one. */
+	char sha256[DIGEST_HEX + 1];
+	struct digest digest;
+};
+#define STORE_READER_INIT \
+	{ .block = BUF_INIT(STORE_READ_MAX), .digest = DIGEST_INIT }
+
 struct store;
 struct store_ops {
 	int (*list)(struct store *s, struct store_list *out, struct err *e);
 	int (*stat)(struct store *s, const char *name, struct store_item *out,
 	            struct err *e);
 	int (*open)(struct store *s, const char *name, int *out_fd,
+	            struct err *e);
+	/* NULL unless the backend is S3 or SFTP. */
+	int (*read)(struct store *s, const char *name, struct store_reader *r,
 	            struct err *e);
 	int (*glance)(struct store *s, const struct store_item *i, size_t end,
 	              int *out_fd, struct err *e);
@@ -92,6 +107,13 @@ int store_stat(struct store *s, const char *name, struct store_item *out,
  * gives ERR_REFUSED, without blocking. */
 int store_open(struct store *s, const char *name, int *out_fd,
                struct err *e) MUST_USE;
+/* Replace r->block with the next bytes of a file in S3 or SFTP; it is empty
+ * at the end. Like store_open(), this detects damage where the store has a
+ * checksum, but only with the last block. Fails with ERR_MISSING for a file in
+ * segments. Call store_reader_close() afterwards. */
+int store_read(struct store *s, const char *name, struct store_reader *r,
+               struct err *e) MUST_USE;
+void store_reader_close(struct store_reader *r);
 /* Open a file to read its first and last `end` bytes. A remote store may fetch
  * only these, and the rest then reads as zeros. */
 int store_open_ends(struct store *s, const struct store_item *i, size_t end,

@@ -50,6 +50,8 @@ struct db_check_summary {
 	struct db_check_bucket buckets[DB_CHECK_BUCKETS_MAX];
 };
 
+struct keyspace_subset;
+
 struct db_check {
 	struct scan scan;
 	struct row_index rows;
@@ -62,6 +64,9 @@ struct db_check {
 	/* The `members` bucket as a JSON object keyed by ID, without the
 	 * closing "}". Entries that are invalid or do not fit are omitted. */
 	struct buf members;
+	/* If set, it is offered every valid row, including those of pages that
+	 * turn out to be free. */
+	struct keyspace_subset *subset;
 	int at;                         /* bucket being walked, or -1 */
 };
 #define DB_CHECK_INIT { .findings = CHECK_ERRORS_INIT, .rows = ROW_INDEX_INIT, \

@@ -1,9 +1,10 @@
 /* db_check_leaf.c - classifies leaf pages and validates their rows. */
 #include "db/mvcc/db_check_leaf.h"
 
+#include <inttypes.h>
+
 #include "db/mvcc/db_check_zeros.h"
-#include "db/mvcc/record.h"
-#include "db/mvcc/revision.h"
+#include "db/mvcc/keyspace_subset.h"
 #include "util/base/bytes.h"
 #include "util/base/crc32c.h"
 
@@ -83,6 +84,18 @@ static enum row_fault check_row(const struct revision *rev,
 	return rec->version < 1 ? ROW_VERSION : ROW_FINE;
 }
 
+int db_check_leaf_row(struct record *out, const struct revision *at,
+                      const void *data, size_t len, struct err *e)
+{
+	enum row_fault fault = record_parse(out, data, len)
+	                       ? check_row(at, out, len == 0) : ROW_VALUE;
+
+	if (fault == ROW_FINE)
+		return 0;
+	return err_set(e, ERR_CORRUPT, "revision %" PRIu64 ".%" PRIu64 " %s",
+	               at->main, at->sub, row_fault_texts[fault]);
+}
+
 static int log_row(struct db_check *c, const struct page_item *it,
                    enum row_fault *fault, struct err *e)
 {
@@ -97,6 +110,10 @@ static int log_row(struct db_check *c, const struct page_item *it,
 		*fault = ROW_VALUE;
 	else
 		*fault = check_row(&rev, &rec, it->value_len == 0);
+	if (c->subset != NULL && *fault == ROW_FINE &&
+	    keyspace_subset_offer(c->subset, c->rows.n_rows, &rev, &rec, it,
+	                          e) < 0)
+		return -1;
 	row.main = rev.main;
 	row.sub = (uint32_t)rev.sub;
 	row.tombstone = rev.tombstone;

@@ -4,6 +4,8 @@
 #define MVCC_DB_CHECK_LEAF_H
 
 #include "db/mvcc/db_check.h"
+#include "db/mvcc/record.h"
+#include "db/mvcc/revision.h"
 
 /* The contents of a leaf page, as inferred from the format of its keys. */
 enum db_check_leaf_kind {
@@ -20,5 +22,9 @@ size_t db_check_leaf_edge(void *arg, const struct scan_leaf *sum, _Bool last,
 /* Return the text for sum->fault, which follows "revision N", or NULL if there
  * is no fault. */
 const char *db_check_leaf_fault_text(const struct scan_leaf *sum);
+/* Decode a row that is not from a page, and apply the same checks. Fails with
+ * ERR_CORRUPT if it is invalid. */
+int db_check_leaf_row(struct record *out, const struct revision *at,
+                      const void *data, size_t len, struct err *e) MUST_USE;
 
 #endif

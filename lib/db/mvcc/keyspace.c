@@ -64,50 +64,84 @@ int keyspace_row(struct keyspace_row *out, const struct page_item *it,
 	return err_set(e, ERR_CORRUPT, "bucket 'key' contains an invalid row");
 }
 
-int keyspace_add(struct keyspace *v, const struct keyspace_row *row,
-                 uint64_t seed, struct err *e)
+int keyspace_create(struct keyspace *v, size_t most_rows, struct err *e)
+{
+	*v = (struct keyspace)KEYSPACE_INIT;
+	if (spill_array_open(&v->bulk, most_rows * sizeof(*v->items), e) < 0)
+		return -1;
+	v->items = v->bulk.at;
+	return 0;
+}
+
+int keyspace_append(struct keyspace *v, const struct keyspace_item *it,
+                    struct err *e)
 {
 	if (spill_array_grow(&v->bulk, (v->count + 1) * sizeof(*v->items), e) <
 	    0)
 		return -1;
-	v->items[v->count++] = (struct keyspace_item){
+	v->items[v->count++] = *it;
+	return 0;
+}
+
+int keyspace_add(struct keyspace *v, const struct keyspace_row *row,
+                 uint64_t seed, struct err *e)
+{
+	const struct keyspace_item it = {
 		.record = row->record, .len = row->len,
 		.tombstone = row->at.tombstone,
 		.part = fingerprint_of(seed, row->key, row->key_len),
 	};
-	return 0;
+
+	return keyspace_append(v, &it, e);
 }
 
-static int add_if_selected(struct loader *ld, const struct page_item *it,
+struct keyspace_row keyspace_item_row(const struct keyspace_item *it)
+{
+	size_t len = it->tombstone ? REVISION_TOMBSTONE_BYTES : REVISION_BYTES;
+	struct keyspace_row row = { .record = it->record, .len = it->len };
+
+	/* Both were validated when the item was added. */
+	(void)revision_parse(&row.at, it->record - len, len);
+	(void)record_key(it->record, it->len, &row.key, &row.key_len);
+	return row;
+}
+
+static _Bool is_selected(const struct loader *ld,
+                         const struct keyspace_row *row)
+{
+	/* A restore that bumps the revision adds an entry without a key. */
+	return row->at.main <= ld->v->revision && row->key_len > 0 &&
+	       row->key_len >= ld->prefix_len &&
+	       memcmp(row->key, ld->prefix, ld->prefix_len) == 0;
+}
+
+static int add_if_selected(void *arg, const struct keyspace_row *row,
                            struct err *e)
 {
-	struct keyspace_row row;
+	const struct loader *ld = arg;
 
-	if (keyspace_row(&row, it, e) < 0)
-		return -1;
-	/* A restore that bumps the revision adds an entry without a key. */
-	if (row.at.main > ld->v->revision || row.key_len == 0 ||
-	    row.key_len < ld->prefix_len ||
-	    memcmp(row.key, ld->prefix, ld->prefix_len) != 0)
-		return 0;
-	return keyspace_add(ld->v, &row, ld->seed, e);
+	return is_selected(ld, row) ? keyspace_add(ld->v, row, ld->seed, e) : 0;
 }
 
-static int read_rows(struct loader *ld, struct tree *t,
-                     const struct tree_bucket *b, struct err *e)
+int keyspace_each(struct tree *t, keyspace_row_fn take, void *arg,
+                  struct err *e)
 {
+	struct keyspace_row row;
+	struct tree_bucket b;
 	struct tree_cursor c;
 	struct page_item it;
-	_Bool found = 1;
+	_Bool found;
 
-	if (tree_first(&c, t, b, e) < 0)
+	if (tree_bucket(t, "key", &b, e) < 0 || tree_first(&c, t, &b, e) < 0)
 		return -1;
-	while (found) {
-		if (tree_next(&c, &it, &found, e) < 0 ||
-		    (found && add_if_selected(ld, &it, e) < 0))
+	for (;;) {
+		if (tree_next(&c, &it, &found, e) < 0)
+			return -1;
+		if (!found)
+			return 0;
+		if (keyspace_row(&row, &it, e) < 0 || take(arg, &row, e) < 0)
 			return -1;
 	}
-	return 0;
 }
 
 int keyspace_newest(struct keyspace *v, struct err *e)
@@ -138,25 +172,36 @@ int keyspace_newest(struct keyspace *v, struct err *e)
 
 /* ---- the view ---- */
 
+static int begin(struct loader *ld, size_t most_rows,
+                 const struct keyspace_options *o, struct err *e)
+{
+	ld->prefix = o->prefix == NULL ? "" : o->prefix;
+	ld->prefix_len = strlen(ld->prefix);
+	return keyspace_create(ld->v, most_rows, e);
+}
+
+static int finish(struct keyspace *v, const struct keyspace_options *o,
+                  struct err *e)
+{
+	if (keyspace_newest(v, e) < 0)
+		return -1;
+	if (!o->unsorted)
+		keyspace_sort(v->items, v->count);
+	return 0;
+}
+
 int keyspace_open(struct keyspace *v, struct tree *t,
                   const struct keyspace_options *o, struct err *e)
 {
-	struct loader ld = {
-		.v = v, .prefix = o->prefix == NULL ? "" : o->prefix,
-	};
+	struct loader ld = { .v = v };
 	struct tree_bucket b;
 	struct page_item last;
 	struct revision r = { .main = 0 };
 	_Bool found;
 
-	*v = (struct keyspace)KEYSPACE_INIT;
-	ld.prefix_len = strlen(ld.prefix);
 	/* Each row needs at least a 16-byte element in its page. */
-	if (spill_array_open(&v->bulk, t->map_len / 16 * sizeof(*v->items), e) <
-	    0)
-		return -1;
-	v->items = v->bulk.at;
-	if (read_compaction(t, &v->compact_revision, e) < 0 ||
+	if (begin(&ld, t->map_len / 16, o, e) < 0 ||
+	    read_compaction(t, &v->compact_revision, e) < 0 ||
 	    tree_bucket(t, "key", &b, e) < 0 ||
 	    tree_last(t, &b, &last, &found, e) < 0)
 		return -1;
@@ -167,12 +212,31 @@ int keyspace_open(struct keyspace *v, struct tree *t,
 	ld.newest = (int64_t)r.main < v->compact_revision
 	           ? (uint64_t)v->compact_revision : r.main;
 	if (check_revision(&ld, o->revision, e) < 0 ||
-	    fingerprint_seed(&ld.seed, e) < 0 || read_rows(&ld, t, &b, e) < 0 ||
-	    keyspace_newest(v, e) < 0)
+	    fingerprint_seed(&ld.seed, e) < 0 ||
+	    keyspace_each(t, add_if_selected, &ld, e) < 0)
 		return -1;
-	if (!o->unsorted)
-		keyspace_sort(v->items, v->count);
-	return 0;
+	return finish(v, o, e);
+}
+
+int keyspace_open_rows(struct keyspace *v, const struct keyspace *rows,
+                       const struct keyspace_options *o, struct err *e)
+{
+	struct loader ld = { .v = v, .newest = rows->revision };
+
+	if (begin(&ld, rows->count, o, e) < 0)
+		return -1;
+	v->compact_revision = rows->compact_revision;
+	if (check_revision(&ld, o->revision, e) < 0)
+		return -1;
+	for (size_t i = 0; i < rows->count; i++) {
+		struct keyspace_row row = keyspace_item_row(&rows->items[i]);
+
+		keyspace_prefetch(rows->items, i, rows->count);
+		if (is_selected(&ld, &row) &&
+		    keyspace_append(v, &rows->items[i], e) < 0)
+			return -1;
+	}
+	return finish(v, o, e);
 }
 
 void keyspace_get(const struct keyspace *v, size_t i, struct record *out)

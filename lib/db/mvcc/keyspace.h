@@ -11,17 +11,34 @@
 #include "db/mvcc/revision.h"
 #include "db/mvcc/spill_array.h"
 
+enum keyspace_keep {
+	KEYSPACE_DROP,
+	KEYSPACE_KEY,                   /* keep the row with an empty value */
+	KEYSPACE_ROW,
+};
+
+/* Selects the rows that a query needs, so that the others need not be stored
+ * (keyspace_subset.h). It is an optimisation: a view may have other rows too.
+ * KEYSPACE_DROP must depend only on the key, because the older rows of a key
+ * would otherwise replace the dropped ones. */
+struct keyspace_filter {
+	enum keyspace_keep (*keep)(const void *arg, const struct record *r);
+	const void *arg;
+};
+
 struct keyspace_options {
 	uint64_t revision;              /* 0 means the newest */
 	const char *prefix;             /* key prefix; NULL means all keys */
 	_Bool unsorted;                 /* keep revision order, which is
 	                                 * faster */
+	struct keyspace_filter filter;  /* optional; see database_open() */
 };
 
 struct keyspace_item {
 	const unsigned char *record;    /* in the mapping */
 	uint32_t len;
-	uint32_t tombstone;
+	uint32_t tombstone : 1;
+	uint32_t omitted : 31;          /* value bytes that a filter removed */
 	uint64_t part;                  /* key fingerprint or sort key */
 };
 
@@ -46,11 +63,28 @@ struct keyspace {
  * even on failure. */
 int keyspace_open(struct keyspace *v, struct tree *t,
                   const struct keyspace_options *o, struct err *e) MUST_USE;
+/* Like keyspace_open(), but for `rows`, which are in revision order, and each
+ * stored after its revision as in a page. */
+int keyspace_open_rows(struct keyspace *v, const struct keyspace *rows,
+                       const struct keyspace_options *o, struct err *e)
+	MUST_USE;
+/* Pass all rows of `t`, including superseded ones and tombstones, to `take` in
+ * revision order. */
+typedef int (*keyspace_row_fn)(void *arg, const struct keyspace_row *row,
+                               struct err *e);
+int keyspace_each(struct tree *t, keyspace_row_fn take, void *arg,
+                  struct err *e) MUST_USE;
+/* Decode an item whose record is stored after its revision. */
+struct keyspace_row keyspace_item_row(const struct keyspace_item *it);
 /* Decode a row of the `key` bucket. Fails with ERR_CORRUPT if it is invalid. */
 int keyspace_row(struct keyspace_row *out, const struct page_item *it,
                  struct err *e) MUST_USE;
-/* Append a row with the fingerprint of its key. `v->bulk` must have been opened
- * with enough capacity. */
+/* Create an empty list with capacity for `most_rows` items. */
+int keyspace_create(struct keyspace *v, size_t most_rows, struct err *e)
+	MUST_USE;
+int keyspace_append(struct keyspace *v, const struct keyspace_item *it,
+                    struct err *e) MUST_USE;
+/* Append a row with the fingerprint of its key. */
 int keyspace_add(struct keyspace *v, const struct keyspace_row *row,
                  uint64_t seed, struct err *e) MUST_USE;
 /* Keep only the newest row of each key, and drop it too if it is a tombstone.

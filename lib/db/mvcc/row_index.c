@@ -56,8 +56,8 @@ static int grow(struct row_index *r, struct err *e)
 
 	if (r->n_rows > UINT32_MAX - ROW_INDEX_CHUNK)
 		return err_set(e, ERR_LIMIT, "too many rows");
-	if (!r->sealed &&
-	    r->n_chunks - r->n_spilled >= ROW_INDEX_CHUNKS_IN_MEMORY) {
+	if (!r->sealed && r->n_chunks - r->n_spilled >=
+	    ROW_INDEX_CHUNKS_IN_MEMORY + r->extra_bytes / CHUNK_BYTES) {
 		if (spill_one(r, &chunk, e) < 0)
 			return -1;
 	} else {

@@ -44,6 +44,7 @@ struct row_index {
 	struct row **chunks;            /* NULL where spilled */
 	uint32_t n_chunks, n_rows, n_spilled;
 	struct row *tail;               /* the chunk being filled */
+	size_t extra_bytes;             /* more memory to use before spilling */
 	_Bool sealed;                   /* spilling has stopped */
 	struct tempfile spill;          /* open when n_spilled > 0 */
 	const char *spill_dir;          /* borrowed */

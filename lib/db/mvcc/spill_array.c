@@ -9,30 +9,46 @@
 
 enum { STEP = 8 << 20 };
 
+static void *map_memory(void *at, size_t len)
+{
+	return mmap(at, len, PROT_READ | PROT_WRITE,
+	            MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE |
+	            (at != NULL ? MAP_FIXED : 0), -1, 0);
+}
+
 /* Fall back to anonymous memory if no file can be created or mapped. */
-static void *map(struct spill_array *b)
+static void *map(struct spill_array *b, size_t head)
 {
 	struct err ignored = ERR_INIT;
 	void *p = MAP_FAILED;
 
-	if (tempfile_open(&b->file, tempfile_dir(), &ignored) == 0 &&
+	b->len = head - head % (size_t)sysconf(_SC_PAGESIZE);
+	if (head < b->max &&
+	    tempfile_open(&b->file, tempfile_dir(), &ignored) == 0 &&
 	    ftruncate(b->file.fd, (off_t)b->max) == 0)
 		p = mmap(NULL, b->max, PROT_READ | PROT_WRITE, MAP_SHARED,
 		         b->file.fd, 0);
-	if (p != MAP_FAILED)
+	if (p != MAP_FAILED && (b->len == 0 || map_memory(p, b->len) == p))
 		return p;
+	if (p != MAP_FAILED)
+		(void)munmap(p, b->max);
 	tempfile_close(&b->file);
 	b->len = b->max;
-	return mmap(NULL, b->max, PROT_READ | PROT_WRITE,
-	            MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE, -1, 0);
+	return map_memory(NULL, b->max);
 }
 
 int spill_array_open(struct spill_array *b, size_t max, struct err *e)
 {
+	return spill_array_open_head(b, max, SPILL_ARRAY_HEAD, e);
+}
+
+int spill_array_open_head(struct spill_array *b, size_t max, size_t head,
+                          struct err *e)
+{
 	*b = (struct spill_array)SPILL_ARRAY_INIT;
 	b->max = max;
 	if (max > SPILL_ARRAY_IN_MEMORY) {
-		b->at = map(b);
+		b->at = map(b, head);
 		if (b->at != MAP_FAILED)
 			return 0;
 		b->at = NULL;

@@ -1,0 +1,114 @@
+#!/usr/bin/env bats
+# Queries read archives and change logs as streams. They need no temporary file,
+# and print the same as for the extracted database.
+# run, lib.sh and snap.bash set variables.
+# shellcheck disable=SC2154,SC1091
+
+setup() {
+	bats_require_minimum_version 1.5.0
+	source "$BATS_TEST_DIRNAME/lib.sh"
+	source "$BATS_TEST_DIRNAME/snap.bash"
+	etcd_setup
+	snap_setup
+	D=$BATS_TEST_TMPDIR
+	export AWS_SHARED_CREDENTIALS_FILE=$D/none AWS_EC2_METADATA_DISABLED=true
+	etcd_start m "$(etcd_versions | tail -n 1)" "$etcd_dir/m" --unsafe-no-fsync
+	snap_to m
+	age-keygen -o "$D/key" 2>/dev/null
+}
+
+teardown() { etcd_teardown; }
+
+put() { # DIRECTORY KIND NAME [FIELDS]: print the revision
+	"$probe" "${to[@]}" put "/registry/$1/$3" "{\"apiVersion\":\"v1\",\"kind\":\"$2\",
+		\"metadata\":{\"name\":\"$3\"},\"data\":{\"n\":\"$RANDOM\"}${4-}}" | cut -d = -f 2
+}
+
+# Pages are freed and reused, so they are not in revision order.
+write_objects() {
+	local i
+
+	put namespaces Namespace shop
+	put apiextensions.k8s.io/customresourcedefinitions CustomResourceDefinition \
+		boats.example.org ',"spec":{"names":{"plural":"boats","shortNames":["bt"]}}'
+	for i in 1 2 3 4 5 6; do
+		put configmaps/shop ConfigMap "prices-$((RANDOM % 4))"
+		put configmaps/blog ConfigMap "prices-$i"
+		put example.org/boats/shop Boat "b$((RANDOM % 3))"
+		put example.org/rafts/blog Raft "r$i"
+	done
+	etcd_ctl_at m del /registry/configmaps/blog/prices-2
+} >/dev/null
+
+# A directory in which no file can be created.
+no_files() { TMPDIR=/proc "$@"; }
+
+same() { # COMMAND SNAPSHOT DATABASE WORDS [OPTION...]
+	local want
+
+	# shellcheck disable=SC2086  # words
+	run --separate-stderr "$restore" "$1" "$3" $4
+	want="$status $output $(grep '^hint' <<<"$stderr" || true)"
+	# shellcheck disable=SC2086  # words
+	run --separate-stderr no_files "$restore" "$1" "$2" $4 "${@:5}"
+	echo "$1 $4: $stderr"
+	diff <(echo "$want") - <<<"$status $output $(grep '^hint' <<<"$stderr" || true)"
+}
+
+is_recorded() { curl -s "$(metrics_url)/metrics" | grep -qx "lifeboat_changes_revision $1"; }
+
+@test "a selection at a point in time equals that of the extracted database" {
+	RANDOM=7
+	write_objects
+	etcd_ctl_at m compaction 15 --physical >/dev/null
+	snap_run daemon --creation 12h --jitter 0s --node m --listen 127.0.0.1:0 \
+		--recipients "$(age-keygen -y "$D/key")"
+	until_true logged verdict=verified
+	until_true logged following
+	write_objects
+	revision=$(put configmaps/shop ConfigMap new)
+	until_true is_recorded "$(put configmaps/shop ConfigMap late)"
+	at=(--identity "$D/key" --revision "$revision")
+	"$restore" export "$folder/latest" "$D/whole.db" "${at[@]}"
+	db=$D/whole.db
+	for words in '' '-n shop' 'cm' 'cm -n blog' 'bt -n shop' 'cm/prices-9 -n shop' \
+		'raftz -n shop' 'rafts -n shop' '/registry/configmaps/s' '-n none'; do
+		same ls "$folder/latest" "$db" "--json $words" "${at[@]}"
+	done
+	same get "$folder/latest" "$db" 'cm -n shop' "${at[@]}"
+	[[ $output == *"name: new"* && $output != *"name: late"* ]]
+	same get "$folder/latest" "$db" 'bt/b1 -o json' "${at[@]}"
+	[[ $output == *'"Boat"'* ]]
+}
+
+@test "a remote archive of several blocks is streamed, and checked to its end" {
+	snap_store
+	write_objects
+	for i in {1..9}; do etcd_put_noise m "noise-$i" 1000000; done
+	save --name plain --to s3://bucket/a
+	save --name sealed --to s3://bucket/a --recipients "$(age-keygen -y "$D/key")"
+	"$restore" unpack "$folder/plain.tar.zst" "$D/parts"
+	db=$D/parts/db
+	# Serve SFTP on standard input, without a connection.
+	mkdir "$D/bin"
+	printf '#!/bin/sh\nexec %q serve sftp --stdio --config %q %q\n' \
+		"$("$etcd_root/scripts/object-store" --list)/rclone" "$D/none" \
+		"$D/store/bucket" >"$D/bin/ssh"
+	chmod +x "$D/bin/ssh"
+	PATH=$D/bin:$PATH
+	for url in s3://bucket/a ssh://localhost/a; do
+		same ls "$url/plain.tar.zst" "$db" '--json -n shop'
+		same ls "$url/sealed.tar.zst.age" "$db" --json --identity "$D/key"
+		[[ $status -eq 0 && $output == *noise-9* ]]
+	done
+	fields='del(.form, .taken, .verdict)'
+	diff <("$restore" status --json "$db" | jq "$fields") \
+		<(no_files "$restore" status --json s3://bucket/a/plain.tar.zst | jq "$fields")
+
+	truncate -s -200 "$D"/store/bucket/a/{plain.tar.zst,sealed.tar.zst.age}
+	for file in plain.tar.zst sealed.tar.zst.age; do
+		run -3 --separate-stderr "$restore" ls "ssh://localhost/a/$file" \
+			-n shop --identity "$D/key"
+		[[ $output == '' && $stderr == *truncated* ]]
+	done
+}
