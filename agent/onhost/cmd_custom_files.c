@@ -10,18 +10,18 @@
 
 #include "agent/onhost/cmd_install.h"
 #include "agent/onhost/host_ns.h"
-#include "cluster/plan/node_files_scan.h"
+#include "cluster/plan/custom_files_scan.h"
 #include "util/files/dir_walk.h"
 #include "util/files/file.h"
 
 static int scan(char **request, struct jsonout *o, struct err *e)
 {
-	struct node_files_scan found = NODE_FILES_SCAN_INIT;
-	int rc = node_files_scan_run("", (const char *const *)request, &found,
-	                             e);
+	struct custom_files_scan found = CUSTOM_FILES_SCAN_INIT;
+	int rc = custom_files_scan_run("", (const char *const *)request, &found,
+	                               e);
 
-	node_files_scan_print(&found, o);
-	node_files_scan_clear(&found);
+	custom_files_scan_print(&found, o);
+	custom_files_scan_clear(&found);
 	return rc;
 }
 

@@ -8,7 +8,7 @@
 /* Handle the operator's own files on a control plane node.
  * argv is one of the following.  Both print a JSON list.
  *
- *	scan WORD...    run a request of plan/node_files_scan.h
+ *	scan WORD...    run a request of plan/custom_files_scan.h
  *	create DIRECTORY=MODE:UID:GID...
  *	                create these directories, then the files below /stage
  *	                and /pods, unless they exist; list the new files */

@@ -9,8 +9,8 @@
 #include "cluster/certs/state_file.h"
 #include "cluster/config/validate.h"
 #include "cluster/config/validate_security.h"
+#include "cluster/plan/custom_files_plan.h"
 #include "cluster/plan/k8s_release.h"
-#include "cluster/plan/node_files_custom.h"
 #include "cluster/preflight/preflight.h"
 #include "cluster/session/custom_files.h"
 #include "provision/conf/settings.h"
@@ -133,7 +133,7 @@ static void check_readers(const char *path, struct diag *n)
 static int check_encryption(const struct config *c, const struct state *s,
                             struct diag *n, struct err *e)
 {
-	struct node_files_custom_request r = NODE_FILES_CUSTOM_REQUEST_INIT;
+	struct custom_files_plan_request r = CUSTOM_FILES_PLAN_REQUEST_INIT;
 	struct k8s_release k = K8S_RELEASE_INIT;
 	int rc;
 
@@ -143,7 +143,7 @@ static int check_encryption(const struct config *c, const struct state *s,
 		return 0;
 	rc = k8s_release_open(&k, c, e);
 	for (size_t i = 0; rc == 0 && i < c->count; i++) {
-		rc = node_files_custom_request(c, &k, i, &r, e);
+		rc = custom_files_plan_request(c, &k, i, &r, e);
 		strvec_clear(&r.words);
 	}
 	if (rc == 0 && r.encryption[0] != '\0')

@@ -13,8 +13,8 @@
 #include "cluster/plan/node_files.h"
 #include "cluster/plan/redact.h"
 #include "cluster/plan/upgrade_path.h"
-#include "provision/cmd/plan_engine.h"
 #include "provision/cmd/plan_inspect_files.h"
+#include "provision/cmd/plan_migration.h"
 #include "provision/conf/settings.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
@@ -529,7 +529,7 @@ int provision_cmd_plan(void *config, int argc, char **argv)
 	if (rc == 0)
 		rc = find_left(&p, &e);
 	if (rc == 0 && changes_engine(&p))
-		rc = plan_engine_print(p.s, file, &e);
+		rc = plan_migration_print(p.s, file, &e);
 	else if (rc == 0)
 		rc = p.s->json ? print_json(&p, &e) : print_text(&p, &e);
 	plan_inspect_files_clear(p.hosts, &p.c);

@@ -8,7 +8,7 @@
 
 #include "backup/snapshot/archive_in.h"
 #include "backup/snapshot/manifest_parse.h"
-#include "cluster/plan/node_files_scan.h"
+#include "cluster/plan/custom_files_scan.h"
 #include "snapshotd/conf/discovery.h"
 #include "util/files/file.h"
 #include "util/files/rooted.h"
@@ -17,16 +17,16 @@ enum { WARNINGS_MAX = 5 };
 
 /* The keys come first, so that the size limit never excludes them. */
 static const char *const request[] = {
-	NODE_FILES_SCAN_PATH "/etc/kubernetes/pki",
-	NODE_FILES_SCAN_PATH "/etc/kubernetes/ssl",
-	NODE_FILES_SCAN_PATH "/etc/ssl/etcd/ssl",
-	NODE_FILES_SCAN_PATH "/etc/etcd.env",
-	NODE_FILES_SCAN_PATH "/etc/kubernetes/admin.conf",
-	NODE_FILES_SCAN_PATH "/etc/kubernetes/kubeadm-config.yaml",
-	NODE_FILES_SCAN_PATH "/var/lib/kubelet/config.yaml",
-	NODE_FILES_SCAN_PATH "/var/lib/kubelet/instance-config.yaml",
-	NODE_FILES_SCAN_PATH "/var/lib/kubelet/kubeadm-flags.env",
-	NODE_FILES_SCAN_ALL_PODS, NULL,
+	CUSTOM_FILES_SCAN_PATH "/etc/kubernetes/pki",
+	CUSTOM_FILES_SCAN_PATH "/etc/kubernetes/ssl",
+	CUSTOM_FILES_SCAN_PATH "/etc/ssl/etcd/ssl",
+	CUSTOM_FILES_SCAN_PATH "/etc/etcd.env",
+	CUSTOM_FILES_SCAN_PATH "/etc/kubernetes/admin.conf",
+	CUSTOM_FILES_SCAN_PATH "/etc/kubernetes/kubeadm-config.yaml",
+	CUSTOM_FILES_SCAN_PATH "/var/lib/kubelet/config.yaml",
+	CUSTOM_FILES_SCAN_PATH "/var/lib/kubelet/instance-config.yaml",
+	CUSTOM_FILES_SCAN_PATH "/var/lib/kubelet/kubeadm-flags.env",
+	CUSTOM_FILES_SCAN_ALL_PODS, NULL,
 };
 
 static int add_entry(struct memtar *out, const char *name, unsigned type,
@@ -60,7 +60,7 @@ static int add_file(struct memtar *out, const struct state_file *f,
 	return add_entry(out, f->path + 1, 0, &f->access, text, e);
 }
 
-static int add_all(const char *root, const struct node_files_scan *found,
+static int add_all(const char *root, const struct custom_files_scan *found,
                    struct memtar *out, struct manifest *m, struct err *e)
 {
 	char dir[STATE_CUSTOM_FILES_PATH] = "";
@@ -68,7 +68,7 @@ static int add_all(const char *root, const struct node_files_scan *found,
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < found->count; i++) {
-		const struct node_files_scan_item *item = &found->list[i];
+		const struct custom_files_scan_item *item = &found->list[i];
 		struct buf text = BUF_INIT(STATE_CUSTOM_FILES_BYTES);
 		const char *problem = item->problem;
 		struct err why = ERR_INIT;
@@ -93,7 +93,7 @@ static int add_all(const char *root, const struct node_files_scan *found,
 int node_backup_collect(const struct settings *s, struct memtar *out,
                         struct manifest *m, struct err *e)
 {
-	struct node_files_scan found = NODE_FILES_SCAN_INIT;
+	struct custom_files_scan found = CUSTOM_FILES_SCAN_INIT;
 	const char *root = distro_root(s->host_root);
 	struct err why = ERR_INIT;
 	int rc;
@@ -102,12 +102,12 @@ int node_backup_collect(const struct settings *s, struct memtar *out,
 		return 0;
 	if (root == NULL || strcmp(root, "/") == 0)
 		root = "";
-	if (node_files_scan_run(root, request, &found, &why) < 0)
+	if (custom_files_scan_run(root, request, &found, &why) < 0)
 		manifest_warn(m, "the node files are incomplete: %s", why.text);
 	else if (found.count == 0)
 		manifest_warn(m, "this host has no node files to save");
 	rc = add_all(root, &found, out, m, e);
-	node_files_scan_clear(&found);
+	custom_files_scan_clear(&found);
 	return rc < 0 || out->tar.len == 0 ? rc : memtar_finish(out, e);
 }
 

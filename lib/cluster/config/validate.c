@@ -7,9 +7,9 @@
 
 #include "cluster/config/cidr.h"
 #include "cluster/config/kubeadm.h"
+#include "cluster/config/network_plugin.h"
 #include "cluster/config/nginx_conf.h"
 #include "cluster/config/object_store.h"
-#include "cluster/config/pod_network.h"
 #include "cluster/config/reservations.h"
 #include "cluster/config/validate_interpolated_values.h"
 #include "cluster/config/validate_nodes.h"
@@ -65,7 +65,7 @@ static void check_aliases(const struct validator *j)
 
 static void check_enums(const struct validator *j)
 {
-	char networks[POD_NETWORK_NAMES];
+	char networks[NETWORK_PLUGIN_NAMES];
 	const struct {
 		enum diag_level level;
 		const char *path, *words;
@@ -82,7 +82,7 @@ static void check_enums(const struct validator *j)
 		{ DIAG_ERROR, "kubeadm.defaults", "rke kubeadm" },
 	};
 
-	pod_network_names(networks);
+	network_plugin_names(networks);
 	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++) {
 		const char *word = config_text(j->c, known[i].path);
 
@@ -244,7 +244,7 @@ static void check_ranges(const struct validator *j)
 	static const char flag[] = "service-cluster-ip-range";
 	const char *services = range_of(j, "kube-api", key, flag);
 	const char *other = range_of(j, "kube-controller", key, flag);
-	const char *pods = pod_network_cidr(j->c);
+	const char *pods = network_plugin_cidr(j->c);
 	const char *server = config_text(j->c, dns);
 
 	/* Network manifests use the key even when a flag overrides it. */
@@ -380,7 +380,7 @@ static void check_timeout_factor(const struct validator *j)
 
 static void check_mtu(const struct validator *j)
 {
-	const struct pod_network *n = pod_network_of(j->c);
+	const struct network_plugin *n = network_plugin_of(j->c);
 
 	if (n != NULL && n->fixed_mtu &&
 	    config_number(j->c, "network.mtu") != 0)
@@ -396,9 +396,9 @@ static void check_routes(const struct validator *j)
 	static const char key[] = "network.plugin";
 	struct err e = ERR_INIT;
 
-	if (pod_network_check_routes(j->c, &e) == 0)
+	if (network_plugin_check_routes(j->c, &e) == 0)
 		return;
-	if (pod_network_is(j->c, POD_NETWORK_ON_HOSTS))
+	if (network_plugin_is(j->c, NETWORK_PLUGIN_ON_HOSTS))
 		report(j, DIAG_ERROR, key, "%s", e.text);
 	else if (config_find(j->c, key) == NULL)
 		report(j, DIAG_WARNING, key, "a new cluster cannot use the "
@@ -409,12 +409,12 @@ static void check_manifest(const struct validator *j)
 {
 	static const char key[] = "network.manifest";
 	static const char sha256[] = "network.manifest.sha256";
-	const struct pod_network *n = pod_network_of(j->c);
+	const struct network_plugin *n = network_plugin_of(j->c);
 	const char *digest = config_text(j->c, sha256);
 
 	if (config_find(j->c, key) == NULL)
 		return;
-	if (n == NULL || !pod_network_comes_later(j->c))
+	if (n == NULL || !network_plugin_comes_later(j->c))
 		report(j, DIAG_ERROR, key, "this key requires network.plugin "
 		       "canal, calico or flannel");
 	if ((config_find(j->c, "network.manifest.url") == NULL) ==

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/config/network_plugin.h"
 #include "cluster/config/object_store.h"
-#include "cluster/config/pod_network.h"
 #include "cluster/config/type_check.h"
 #include "util/base/escape.h"
 
@@ -69,7 +69,7 @@ static void check_value(const struct yaml_node *n, const char *path,
 static void check_rule(const struct config *c, const struct rule *r,
                        struct diag *notes)
 {
-	const struct pod_network *network = pod_network_of(c);
+	const struct network_plugin *network = network_plugin_of(c);
 	const struct yaml_node *n = config_find(c, r->path);
 
 	if (n == NULL || (r->network != NULL && network != NULL &&

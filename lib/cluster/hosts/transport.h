@@ -1,6 +1,10 @@
 /* transport.h - the interface for running Lifeboat's programs on a host,
  * reading its files and locking it.
  *
+ * A run can hold two things on a host.  The cluster lock excludes other runs
+ * that would change the cluster.  A lease excludes none: it shows other runs
+ * that this run's programs and temporary services are still in use.
+ *
  * fleet_connect() chooses the implementation.  Calls block, and only one thread
  * at a time may use a host. */
 #ifndef HOSTS_TRANSPORT_H
@@ -39,8 +43,9 @@ struct transport {
 	void (*close)(struct fleet_host *h);
 	MUST_USE int (*facts)(struct fleet_host *h, struct transport_facts *out,
 	                      struct err *e);
-	/* Send the bundle, unless the host has it.  Programs, the lock, the
-	 * lease, and reading files with `in` NULL require it. */
+	/* Send the bundle, unless the host has it.  It is required to run
+	 * programs, to take the lock or a lease, and to read files other than
+	 * through a service. */
 	MUST_USE int (*install)(struct fleet_host *h,
 	                        const struct agent_bundle *bundle,
 	                        struct err *e);
@@ -54,10 +59,10 @@ struct transport {
 	                      struct err *e);
 	MUST_USE int (*stop)(struct fleet_host *h, struct err *e);
 
-	/* Paths are those that the service `in` sees, or the agent if `in` is
-	 * NULL.  read() streams a file or directory as a tar archive, or fails
-	 * with ERR_MISSING.  find() sets *out to the index of the first of `n`
-	 * paths that exists, or to -1. */
+	/* `in` names the service in whose file system the paths are resolved;
+	 * NULL selects the agent's.  read() streams a file or directory as a
+	 * tar archive, or fails with ERR_MISSING.  find() sets *out to the
+	 * index of the first of `n` paths that exists, or to -1. */
 	MUST_USE int (*read)(struct fleet_host *h, const char *in,
 	                     const char *path, const struct stream_sink *tar,
 	                     struct err *e);
@@ -75,8 +80,7 @@ struct transport {
 	/* Try to remove an abandoned lock, if it still has that ID. */
 	void (*break_lock)(struct fleet_host *h, const char *id);
 
-	/* Take a lease, unless the run has one.  It shows other runs that this
-	 * run's programs and temporary services are still in use. */
+	/* Take a lease, unless the run has one. */
 	MUST_USE int (*lease)(struct fleet_host *h, struct err *e);
 	/* Remove the programs and temporary services that killed runs left on
 	 * the host. If h->exclusive is set, the caller must hold the cluster

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "cluster/config/pod_network.h"
+#include "cluster/config/network_plugin.h"
 #include "cluster/plan/network_manifest.h"
 #include "util/base/embed.h"
 
@@ -92,7 +92,7 @@ static void write_word(const char *word, size_t len, const struct config *c,
 
 static _Bool is_wanted(const struct default_addons *b, const struct config *c)
 {
-	const struct pod_network *n = pod_network_of(c);
+	const struct network_plugin *n = network_plugin_of(c);
 
 	if (b->network == NULL)
 		return strcmp(config_text(c, b->provider), "none") != 0;

@@ -8,8 +8,8 @@
 #include "cluster/config/yaml_json.h"
 #include "cluster/plan/desired_kubeadm.h"
 #include "cluster/plan/drift.h"
+#include "cluster/plan/kube_proxy_config.h"
 #include "cluster/plan/kubeadm_patch.h"
-#include "cluster/plan/kubeadm_proxy.h"
 #include "util/base/str.h"
 #include "util/formats/yamlout.h"
 
@@ -225,7 +225,7 @@ static int put_proxy(const struct kubeadm_config *t, struct jsonout *o,
 {
 	const struct desired_container *d = desired_find(t->d, "kube-proxy");
 
-	return d == NULL ? 0 : kubeadm_proxy_put(t->c, d, o, e);
+	return d == NULL ? 0 : kube_proxy_config_put(t->c, d, o, e);
 }
 
 int kubeadm_config_proxy(const struct kubeadm_config *t, struct buf *out,

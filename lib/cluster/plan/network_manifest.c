@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/config/pod_network.h"
+#include "cluster/config/network_plugin.h"
 #include "cluster/config/yaml_json.h"
 #include "util/base/embed.h"
 
@@ -47,14 +47,14 @@ static void take_named(const struct config *c, struct network_manifest *out)
 _Bool network_manifest_find(const struct config *c, const struct k8s_release *k,
                             struct network_manifest *out)
 {
-	const struct pod_network *n = pod_network_of(c);
+	const struct network_plugin *n = network_plugin_of(c);
 
 	*out = (struct network_manifest){ .network = n == NULL ? "" : n->name };
 	if (config_find(c, "network.manifest") != NULL)
 		take_named(c, out);
 	/* The upstream manifests support only IPv4, and IPv6 would take more
 	 * than a changed setting. */
-	else if (n != NULL && n->installer == POD_NETWORK_UPSTREAM &&
+	else if (n != NULL && n->installer == NETWORK_PLUGIN_UPSTREAM &&
 	         strchr(config_text(c, PODS), ':') == NULL)
 		find_row(n->name, &k->version, out);
 	return out->from[0] != '\0';

@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/config/pod_network.h"
+#include "cluster/config/network_plugin.h"
 #include "cluster/config/reservations.h"
 #include "cluster/config/version.h"
 #include "cluster/engine/component.h"
@@ -378,7 +378,7 @@ static void check_tools(const struct preflight *j, size_t host,
 _Bool preflight_wants_bridge(const struct config *c,
                              const struct k8s_release *k)
 {
-	const struct pod_network *n = pod_network_of(c);
+	const struct network_plugin *n = network_plugin_of(c);
 	struct version v;
 
 	return n != NULL && strcmp(n->name, "flannel") == 0 &&

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/config/pod_network.h"
+#include "cluster/config/network_plugin.h"
 #include "cluster/plan/network_manifest.h"
 #include "cluster/rollout/apply_set.h"
 #include "util/files/file.h"
@@ -103,7 +103,7 @@ int addons_network_check(const struct session *session, struct err *e)
 static _Bool addons_have_network(const struct kube_manifests *own,
                                  const struct config *c)
 {
-	const struct pod_network *n = pod_network_of(c);
+	const struct network_plugin *n = network_plugin_of(c);
 
 	for (size_t i = 0; i < own->count; i++)
 		if (strncmp(own->list[i].api, "operator.tigera.io/", 19) == 0 ||
@@ -205,7 +205,8 @@ int addons_network_rollout(struct rollout *r, const struct kube_manifests *own,
 	    !addons_have_network(own, &r->session->c))
 		rc = apply(r, &a, &m, e);
 	r->no_manifest |= !found &&
-	                  pod_network_is(&r->session->c, POD_NETWORK_UPSTREAM);
+	                  network_plugin_is(&r->session->c,
+	                                    NETWORK_PLUGIN_UPSTREAM);
 	r->changed += a.changed;
 	apply_set_clear(&a);
 	return rc;

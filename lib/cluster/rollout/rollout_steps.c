@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/config/pod_network.h"
+#include "cluster/config/network_plugin.h"
 #include "cluster/engine/component.h"
 #include "cluster/kube/drain.h"
 #include "cluster/kube/kubelet_rbac.h"
@@ -434,7 +434,7 @@ int rollout_steps_network_ready(struct rollout *r, struct err *e)
 	int rc;
 
 	if (!r->wants_network || r->no_manifest ||
-	    !pod_network_comes_later(&r->session->c))
+	    !network_plugin_comes_later(&r->session->c))
 		return 0;
 	reporter_step(&r->session->events, "pod network");
 	rc = nodes_wait(&all, r->session, NODES_READY, NULL, WAIT_NODE, e);

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "cluster/config/kubeadm.h"
-#include "cluster/config/pod_network.h"
+#include "cluster/config/network_plugin.h"
 #include "cluster/kube/kube_api.h"
 #include "cluster/kube/nodes.h"
 #include "util/base/digest.h"
@@ -42,7 +42,7 @@ static int count_existing(struct fleet_host *h, void *arg, struct err *e)
  * provides. */
 static void write_path(const struct config *c, char out[200])
 {
-	const struct pod_network *n = pod_network_of(c);
+	const struct network_plugin *n = network_plugin_of(c);
 
 	(void)snprintf(out, 200, "/apis/apps/v1/daemonsets?%s%s",
 	               n == NULL || n->daemon == NULL ? "limit=1"
@@ -62,7 +62,8 @@ static int has_other(const struct setup *setup, _Bool *out, struct err *e)
 	if (kube_api_call(setup->r->session, &c, e) < 0)
 		return -1;
 	*out = json_count(json_member(j, "items")) > 0 &&
-	       !pod_network_is(&setup->r->session->c, POD_NETWORK_WITH_ADDONS);
+	       !network_plugin_is(&setup->r->session->c,
+	                          NETWORK_PLUGIN_WITH_ADDONS);
 	for (size_t i = 0; !setup->r->bare && i < setup->nodes.count; i++)
 		*out = *out || setup->nodes.list[i].ready;
 	json_free(j);
@@ -72,9 +73,9 @@ static int has_other(const struct setup *setup, _Bool *out, struct err *e)
 static int is_managed(struct setup *setup, _Bool *out, struct err *e)
 {
 	const struct config *c = &setup->r->session->c;
-	_Bool named = pod_network_of(c) != NULL, other = 0;
+	_Bool named = network_plugin_of(c) != NULL, other = 0;
 
-	*out = pod_network_is(c, POD_NETWORK_ON_HOSTS);
+	*out = network_plugin_is(c, NETWORK_PLUGIN_ON_HOSTS);
 	if (*out)
 		return 0;
 	if (!named && fleet_all(&setup->r->session->fleet, ~0U, count_existing,
@@ -96,7 +97,7 @@ static void add_arguments(const struct setup *setup, const struct fleet_host *h,
 	const struct config *c = &setup->r->session->c;
 	const struct nodes_one *own = nodes_of(&setup->nodes, h->node);
 
-	strvec_add(args, "%s", pod_network_cidr(c));
+	strvec_add(args, "%s", network_plugin_cidr(c));
 	strvec_add(args, "%s", own == NULL ? "" : own->pods);
 	for (size_t i = 0; i < c->count; i++) {
 		const struct nodes_one *n = nodes_of(&setup->nodes,
@@ -239,10 +240,10 @@ int route_network_check_new(const struct session *s, struct err *e)
 {
 	const struct config *c = &s->c;
 
-	if (pod_network_of(c) != NULL &&
-	    !pod_network_is(c, POD_NETWORK_ON_HOSTS))
+	if (network_plugin_of(c) != NULL &&
+	    !network_plugin_is(c, NETWORK_PLUGIN_ON_HOSTS))
 		return 0;
-	if (pod_network_check_routes(c, e) < 0)
+	if (network_plugin_check_routes(c, e) < 0)
 		return -1;
 	return need_plugins(&s->fleet, e);
 }

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cluster/config/kubeadm.h"
-#include "cluster/config/pod_network.h"
+#include "cluster/config/network_plugin.h"
 #include "cluster/engine/component.h"
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/hosts/agent.h"
@@ -75,7 +75,7 @@ static int clean_network(struct fleet_host *h, const struct uninstall *c,
 {
 	const char *args[] = {
 		"-c", clean_network_script, "sh",
-		pod_network_cidr(&c->session->c), NULL,
+		network_plugin_cidr(&c->session->c), NULL,
 	};
 	const struct agent o = {
 		.image = c->session->k.images[K8S_RELEASE_KUBERNETES],

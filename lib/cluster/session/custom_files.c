@@ -8,22 +8,22 @@
 
 #include "cluster/engine/component.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/plan/node_files_custom.h"
+#include "cluster/plan/custom_files_plan.h"
 #include "cluster/session/file_sync.h"
 
 /* What is known about the custom files of one node. */
 struct host_files {
 	_Bool live;                     /* the node has its components */
-	struct node_files_custom_request request;
+	struct custom_files_plan_request request;
 	struct state_fileset saved;
-	struct node_files_scan found;
+	struct custom_files_scan found;
 };
 
 static void close_node(struct host_files *n)
 {
 	strvec_clear(&n->request.words);
 	state_custom_files_clear_set(&n->saved);
-	node_files_scan_clear(&n->found);
+	custom_files_scan_clear(&n->found);
 }
 
 /* The host is not contacted if there is nothing to look for or to restore. */
@@ -32,8 +32,8 @@ static int open_node(struct host_files *n, struct fleet_host *h,
 {
 	const struct state_custom_files *all = &session->state.files;
 
-	*n = (struct host_files){ .request = NODE_FILES_CUSTOM_REQUEST_INIT };
-	if (node_files_custom_request(&session->c, &session->k, h->number,
+	*n = (struct host_files){ .request = CUSTOM_FILES_PLAN_REQUEST_INIT };
+	if (custom_files_plan_request(&session->c, &session->k, h->number,
 	                              &n->request, e) < 0)
 		return -1;
 	if (n->request.words.count == 0 &&
@@ -72,14 +72,14 @@ static int scan(struct host_files *n, struct fleet_host *h,
 	struct json *list = NULL;
 	int rc = -1;
 
-	node_files_scan_clear(&n->found);
+	custom_files_scan_clear(&n->found);
 	if (n->request.words.count == 0)
 		return 0;
 	/* Hosts of a kubeadm cluster got the image when they were connected. */
 	if ((h->engine == ENGINE_KUBEADM ||
 	     agent_bundle_send(h, &image, e) == 0) &&
 	    run(h, "scan", &n->request.words, NULL, &list, e) == 0)
-		rc = node_files_scan_read(&n->found, list, e);
+		rc = custom_files_scan_read(&n->found, list, e);
 	json_free(list);
 	return rc;
 }
@@ -89,7 +89,7 @@ static int warn_about_problems(const struct host_files *n,
                                const struct session *session, struct err *e)
 {
 	struct strvec lines = STRVEC_INIT;
-	int rc = node_files_custom_problems(&n->saved, &n->found, &lines, e);
+	int rc = custom_files_plan_problems(&n->saved, &n->found, &lines, e);
 
 	for (size_t i = 0; i < lines.count; i++)
 		reporter_warn(&session->events, h->node->address, "%s",
@@ -101,7 +101,7 @@ static int warn_about_problems(const struct host_files *n,
 static void compare(const struct host_files *n, const struct fleet_host *h,
                     const struct session *session, struct strvec *out)
 {
-	node_files_custom_compare(
+	custom_files_plan_compare(
 		&n->saved,
 		state_custom_files_own(&session->state.files, h->node) != NULL,
 		&n->found, out);
@@ -113,7 +113,7 @@ static int list_problems(const struct host_files *n, struct strvec *out,
 {
 	struct err why = ERR_INIT;
 
-	if (node_files_custom_problems(&n->saved, &n->found, out, &why) < 0)
+	if (custom_files_plan_problems(&n->saved, &n->found, out, &why) < 0)
 		strvec_add(out, "%.*s", (int)strcspn(why.text, "\n"), why.text);
 	return strvec_check(out, e);
 }
@@ -161,7 +161,7 @@ static int collect_live(struct collection *c, struct fleet_host *h,
 	if (scan(n, h, c->session, e) < 0 ||
 	    warn_about_problems(n, h, c->session, e) < 0)
 		return -1;
-	if (node_files_custom_merge(&n->saved, &n->found, read_file, h, set,
+	if (custom_files_plan_merge(&n->saved, &n->found, read_file, h, set,
 	                            e) < 0)
 		return err_wrap(e, "%s", h->node->address);
 	(void)snprintf(set->name, sizeof(set->name), "%s", h->node->name);

@@ -1,4 +1,4 @@
-/* node_files_custom_test.c - tests of scanning and saving custom files. */
+/* custom_files_plan_test.c - tests of scanning and saving custom files. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -11,8 +11,8 @@
 
 #include "cluster/certs/encryption_rotate.h"
 #include "cluster/certs/pki.h"
+#include "cluster/plan/custom_files_plan.h"
 #include "cluster/plan/node_files.h"
-#include "cluster/plan/node_files_custom.h"
 #include "tests/unit/support/tempdir.h"
 #include "util/files/file.h"
 
@@ -28,7 +28,7 @@ enum { M1, M2, M3, WORKER, NODES };
 static struct config c;
 static struct k8s_release k;
 static struct state s;
-static struct node_files_scan found;
+static struct custom_files_scan found;
 static struct strvec lines;
 static struct err e;
 
@@ -43,7 +43,7 @@ static int set_up(void **state)
 static int tear_down(void **state)
 {
 	strvec_clear(&lines);
-	node_files_scan_clear(&found);
+	custom_files_scan_clear(&found);
 	state_clear(&s);
 	k8s_release_close(&k);
 	config_clear(&c);
@@ -91,20 +91,20 @@ static void configure(const char *engine, const char *api)
  * does. */
 static void scan(void)
 {
-	struct node_files_custom_request r = NODE_FILES_CUSTOM_REQUEST_INIT;
+	struct custom_files_plan_request r = CUSTOM_FILES_PLAN_REQUEST_INIT;
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 0);
 	struct json *j = NULL;
 
-	node_files_scan_clear(&found);
-	assert_int_equal(node_files_custom_request(&c, &k, M1, &r, &e), 0);
-	assert_int_equal(node_files_scan_run(tempdir, (const char *const *)
-	                                     r.words.list, &found, &e), 0);
-	node_files_scan_print(&found, &o);
+	custom_files_scan_clear(&found);
+	assert_int_equal(custom_files_plan_request(&c, &k, M1, &r, &e), 0);
+	assert_int_equal(custom_files_scan_run(tempdir, (const char *const *)
+	                                       r.words.list, &found, &e), 0);
+	custom_files_scan_print(&found, &o);
 	assert_null(strstr(text.data, "hush"));
-	node_files_scan_clear(&found);
+	custom_files_scan_clear(&found);
 	assert_int_equal(json_parse(&j, text.data, text.len, text.max, &e), 0);
-	assert_int_equal(node_files_scan_read(&found, j, &e), 0);
+	assert_int_equal(custom_files_scan_read(&found, j, &e), 0);
 	json_free(j);
 	buf_close(&text);
 	strvec_clear(&r.words);
@@ -128,8 +128,8 @@ static void collect(size_t node)
 	strvec_clear(&lines);
 	assert_int_equal(state_custom_files_select(&s.files, n, 0, &saved, &e),
 	                 0);
-	node_files_custom_compare(&saved, 1, &found, &lines);
-	assert_int_equal(node_files_custom_merge(&saved, &found, read_local,
+	custom_files_plan_compare(&saved, 1, &found, &lines);
+	assert_int_equal(custom_files_plan_merge(&saved, &found, read_local,
 	                                         NULL, &sets[node], &e),
 	                 0);
 	(void)strcpy(sets[node].name, n->name);
@@ -166,7 +166,7 @@ static int problems(void)
 
 	scan();
 	strvec_clear(&lines);
-	return node_files_custom_problems(
+	return custom_files_plan_problems(
 		s.files.count > 0 ? s.files.list : &none, &found, &lines, &e);
 }
 
@@ -288,7 +288,7 @@ static void a_file_that_changes_while_it_is_read_is_refused(void **state)
 	put(KEYS, "one");
 	scan();
 	put(KEYS, "o");
-	assert_int_equal(node_files_custom_merge(&none, &found, read_local,
+	assert_int_equal(custom_files_plan_merge(&none, &found, read_local,
 	                                         NULL, &out, &e),
 	                 -1);
 	assert_int_equal(e.kind, ERR_BUSY);
@@ -406,11 +406,11 @@ static void an_adopted_audit_policy_is_not_replaced(void **state)
 static void an_rke_cluster_is_scanned_only_if_flags_name_files(void **state)
 {
 #define RKE "kubernetes_version: v1.30.3-rancher1-1\nprefix_path: /opt\n"
-	struct node_files_custom_request r = NODE_FILES_CUSTOM_REQUEST_INIT;
+	struct custom_files_plan_request r = CUSTOM_FILES_PLAN_REQUEST_INIT;
 
 	(void)state;
 	configure(RKE, "secrets_encryption_config: {enabled: true}");
-	assert_int_equal(node_files_custom_request(&c, &k, M1, &r, &e), 0);
+	assert_int_equal(custom_files_plan_request(&c, &k, M1, &r, &e), 0);
 	assert_int_equal(r.words.count, 0);
 	configure(RKE, "extra_args: {oidc-ca-file: /etc/kubernetes/dex.pem}");
 	put("/opt/etc/kubernetes/dex.pem", "");

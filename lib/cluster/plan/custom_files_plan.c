@@ -1,6 +1,6 @@
-/* node_files_custom.c - build scan requests, and merge their results into the
+/* custom_files_plan.c - build scan requests, and merge their results into the
  * cluster state. */
-#include "cluster/plan/node_files_custom.h"
+#include "cluster/plan/custom_files_plan.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -18,7 +18,7 @@ struct builder {
 	struct strvec skip;             /* host paths */
 	struct strvec binds;            /* of the current container */
 	struct strvec words;
-	struct node_files_custom_request *out;
+	struct custom_files_plan_request *out;
 };
 
 /* Return true for flags that name a component's output files, which are not
@@ -34,16 +34,16 @@ static void add_path(struct builder *b, const char *flag, const char *inside)
 {
 	char path[PATH_MAX];
 
-	if (!node_files_scan_to_host(&b->binds, inside, path) ||
+	if (!custom_files_scan_to_host(&b->binds, inside, path) ||
 	    strvec_has(&b->skip, path))
 		return;
 	if (is_output(flag)) {
 		strvec_add(&b->skip, "%s", path);
 		return;
 	}
-	strvec_add(&b->words, NODE_FILES_SCAN_FILE "%s=%s", flag, inside);
+	strvec_add(&b->words, CUSTOM_FILES_SCAN_FILE "%s=%s", flag, inside);
 	b->out->files++;
-	if (strcmp(flag, NODE_FILES_SCAN_ENCRYPTION_FLAG) == 0)
+	if (strcmp(flag, CUSTOM_FILES_SCAN_ENCRYPTION_FLAG) == 0)
 		(void)snprintf(b->out->encryption, PATH_MAX, "%s", path);
 }
 
@@ -78,14 +78,14 @@ static void add_container(struct builder *b, const struct desired_container *d)
 	}
 	for (size_t i = 0; i < d->binds.count; i++)
 		strvec_add(&b->binds, "%s", d->binds.list[i]);
-	strvec_add(&b->words, NODE_FILES_SCAN_CONTAINER);
+	strvec_add(&b->words, CUSTOM_FILES_SCAN_CONTAINER);
 	for (size_t i = 0; i < b->binds.count; i++)
-		strvec_add(&b->words, NODE_FILES_SCAN_BIND "%s",
+		strvec_add(&b->words, CUSTOM_FILES_SCAN_BIND "%s",
 		           b->binds.list[i]);
 	add_settings(b, &d->entrypoint);
 	add_settings(b, &d->args);
 	add_settings(b, &d->env);
-	strvec_add(&b->words, NODE_FILES_SCAN_MOUNTS);
+	strvec_add(&b->words, CUSTOM_FILES_SCAN_MOUNTS);
 	b->words.failed |= b->binds.failed;
 	strvec_clear(&b->binds);
 }
@@ -93,16 +93,16 @@ static void add_container(struct builder *b, const struct desired_container *d)
 static void join(const struct builder *b, _Bool pods, struct strvec *out)
 {
 	for (size_t i = 0; i < b->skip.count; i++)
-		strvec_add(out, NODE_FILES_SCAN_SKIP "%s", b->skip.list[i]);
+		strvec_add(out, CUSTOM_FILES_SCAN_SKIP "%s", b->skip.list[i]);
 	for (size_t i = 0; i < b->words.count; i++)
 		strvec_add(out, "%s", b->words.list[i]);
 	if (pods)
-		strvec_add(out, NODE_FILES_SCAN_PODS);
+		strvec_add(out, CUSTOM_FILES_SCAN_PODS);
 }
 
-int node_files_custom_request(const struct config *c,
+int custom_files_plan_request(const struct config *c,
                               const struct k8s_release *k, size_t node,
-                              struct node_files_custom_request *out,
+                              struct custom_files_plan_request *out,
                               struct err *e)
 {
 	struct builder b = { .out = out };
@@ -138,7 +138,7 @@ out:
 
 /* ---- the host and the state ---- */
 
-static _Bool can_save(const struct node_files_scan_item *item)
+static _Bool can_save(const struct custom_files_scan_item *item)
 {
 	return item->target[0] != '\0';
 }
@@ -154,24 +154,24 @@ static _Bool is_same(const struct state_file *a, const struct state_file *b)
  * on up the chain: the scan cannot follow the references in a file that it
  * could not read. */
 static _Bool is_unavailable(const struct state_fileset *saved,
-                            const struct node_files_scan *host,
+                            const struct custom_files_scan *host,
                             const struct state_file *f)
 {
-	const struct node_files_scan_item *item = NULL;
+	const struct custom_files_scan_item *item = NULL;
 
 	for (size_t i = 0; f != NULL && item == NULL && i < saved->count; i++) {
-		item = node_files_scan_find(host, f->path);
+		item = custom_files_scan_find(host, f->path);
 		f = state_custom_files_find(saved, f->source);
 	}
 	return item != NULL && !can_save(item);
 }
 
-void node_files_custom_compare(const struct state_fileset *saved, _Bool own,
-                               const struct node_files_scan *host,
+void custom_files_plan_compare(const struct state_fileset *saved, _Bool own,
+                               const struct custom_files_scan *host,
                                struct strvec *out)
 {
 	for (size_t i = 0; i < host->count; i++) {
-		const struct node_files_scan_item *item = &host->list[i];
+		const struct custom_files_scan_item *item = &host->list[i];
 		const char *path = item->file.path;
 		const struct state_file *copy =
 			state_custom_files_find(saved, path);
@@ -189,19 +189,19 @@ void node_files_custom_compare(const struct state_fileset *saved, _Bool own,
 		const struct state_file *f = &saved->list[i];
 
 		if ((own || f->kind == STATE_FILE_MANIFEST) &&
-		    node_files_scan_find(host, f->path) == NULL &&
+		    custom_files_scan_find(host, f->path) == NULL &&
 		    !is_unavailable(saved, host, f))
 			strvec_add(out, "%s is no longer in use, but is still "
 			           "in the cluster state", f->path);
 	}
 }
 
-int node_files_custom_problems(const struct state_fileset *saved,
-                               const struct node_files_scan *host,
+int custom_files_plan_problems(const struct state_fileset *saved,
+                               const struct custom_files_scan *host,
                                struct strvec *out, struct err *e)
 {
 	for (size_t i = 0; i < host->count; i++) {
-		const struct node_files_scan_item *item = &host->list[i];
+		const struct custom_files_scan_item *item = &host->list[i];
 		const struct state_file *f = &item->file;
 
 		if (item->problem[0] == '\0' ||
@@ -225,8 +225,8 @@ int node_files_custom_problems(const struct state_fileset *saved,
 	return strvec_check(out, e);
 }
 
-static int fetch(const struct node_files_scan_item *item,
-                 node_files_custom_reader read, void *arg,
+static int fetch(const struct custom_files_scan_item *item,
+                 custom_files_plan_reader read, void *arg,
                  struct state_fileset *out, struct err *e)
 {
 	struct buf data = BUF_INIT(STATE_CUSTOM_FILES_BYTES);
@@ -245,15 +245,15 @@ static int fetch(const struct node_files_scan_item *item,
 	return rc;
 }
 
-int node_files_custom_merge(const struct state_fileset *saved,
-                            const struct node_files_scan *host,
-                            node_files_custom_reader read, void *arg,
+int custom_files_plan_merge(const struct state_fileset *saved,
+                            const struct custom_files_scan *host,
+                            custom_files_plan_reader read, void *arg,
                             struct state_fileset *out, struct err *e)
 {
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < host->count; i++) {
-		const struct node_files_scan_item *item = &host->list[i];
+		const struct custom_files_scan_item *item = &host->list[i];
 		const struct state_file *copy = state_custom_files_find(
 			saved, item->file.path);
 

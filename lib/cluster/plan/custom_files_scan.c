@@ -1,5 +1,6 @@
-/* node_files_scan.c - follow flags, mounts and static pods to custom files. */
-#include "cluster/plan/node_files_scan.h"
+/* custom_files_scan.c - find a host's custom files by following flags, mounts
+ * and static pods. */
+#include "cluster/plan/custom_files_scan.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -25,7 +26,7 @@ struct scanner {
 	struct strvec binds;            /* of the current container */
 	size_t bytes;
 	_Bool all_pods;                 /* the control plane is included */
-	struct node_files_scan *out;
+	struct custom_files_scan *out;
 };
 
 /* A path to look at, and what refers to it. */
@@ -83,8 +84,8 @@ static void normalize(const char *path, char out[PATH_MAX])
 	out[n] = '\0';
 }
 
-_Bool node_files_scan_to_host(const struct strvec *binds, const char *path,
-                              char out[PATH_MAX])
+_Bool custom_files_scan_to_host(const struct strvec *binds, const char *path,
+                                char out[PATH_MAX])
 {
 	char inside[PATH_MAX], to[PATH_MAX], joined[2 * PATH_MAX];
 	struct kubeadm_patch_volume v;
@@ -128,8 +129,8 @@ static _Bool is_config_directory(const char *path)
 
 /* ---- the result ---- */
 
-const struct node_files_scan_item *node_files_scan_find(
-	const struct node_files_scan *s, const char *path)
+const struct custom_files_scan_item *custom_files_scan_find(
+	const struct custom_files_scan *s, const char *path)
 {
 	for (size_t i = 0; i < s->count; i++)
 		if (strcmp(s->list[i].file.path, path) == 0)
@@ -137,10 +138,10 @@ const struct node_files_scan_item *node_files_scan_find(
 	return NULL;
 }
 
-static int append(struct node_files_scan *s,
-                  const struct node_files_scan_item *item, struct err *e)
+static int append(struct custom_files_scan *s,
+                  const struct custom_files_scan_item *item, struct err *e)
 {
-	struct node_files_scan_item *more =
+	struct custom_files_scan_item *more =
 		array_grow(s->list, s->count, &s->room, sizeof(*more));
 
 	if (more == NULL)
@@ -150,7 +151,8 @@ static int append(struct node_files_scan *s,
 	return 0;
 }
 
-void node_files_scan_print(const struct node_files_scan *s, struct jsonout *o)
+void custom_files_scan_print(const struct custom_files_scan *s,
+                             struct jsonout *o)
 {
 	jsonout_list(o, NULL);
 	for (size_t i = 0; i < s->count; i++) {
@@ -164,15 +166,16 @@ void node_files_scan_print(const struct node_files_scan *s, struct jsonout *o)
 	jsonout_end(o);
 }
 
-int node_files_scan_read(struct node_files_scan *out, const struct json *list,
-                         struct err *e)
+int custom_files_scan_read(struct custom_files_scan *out,
+                           const struct json *list,
+                           struct err *e)
 {
 	if (json_get_list(list, "", &list, e) < 0)
 		return -1;
 	for (size_t i = 0; i < json_count(list); i++) {
 		const struct json *j = json_item(list, i);
 		const char *target, *problem;
-		struct node_files_scan_item item;
+		struct custom_files_scan_item item;
 
 		if (state_custom_files_read_header(&item.file, j, e) < 0 ||
 		    json_get_str(j, "target", &target, e) < 0 ||
@@ -188,10 +191,10 @@ int node_files_scan_read(struct node_files_scan *out, const struct json *list,
 	return 0;
 }
 
-void node_files_scan_clear(struct node_files_scan *s)
+void custom_files_scan_clear(struct custom_files_scan *s)
 {
 	free(s->list);
-	*s = (struct node_files_scan)NODE_FILES_SCAN_INIT;
+	*s = (struct custom_files_scan)CUSTOM_FILES_SCAN_INIT;
 }
 
 /* ---- files that a configuration file names ---- */
@@ -222,7 +225,7 @@ static int follow_value(struct scanner *s, const struct reference *parent,
 	(void)snprintf(inside, sizeof(inside), "%.*s%s", r.required ? 0
 	               : (int)(slash + 1 - parent->inside), parent->inside,
 	               value);
-	return node_files_scan_to_host(&s->binds, inside, path)
+	return custom_files_scan_to_host(&s->binds, inside, path)
 	               ? visit(s, &r, e)
 	               : 0;
 }
@@ -342,11 +345,11 @@ static int follow_arguments(struct scanner *s, const struct reference *pod,
 				.path = path, .source = pod->path,
 				.inside = equals == NULL ? word : equals + 1,
 				.required = s->all_pods && strstr(word,
-				    NODE_FILES_SCAN_ENCRYPTION_FLAG) == word,
+				    CUSTOM_FILES_SCAN_ENCRYPTION_FLAG) == word,
 			};
 
-			if (node_files_scan_to_host(&s->binds, r.inside,
-			                            path) &&
+			if (custom_files_scan_to_host(&s->binds, r.inside,
+			                              path) &&
 			    is_configuration(s, word, path) &&
 			    visit(s, &r, e) < 0)
 				return -1;
@@ -471,17 +474,17 @@ static void rooted_entry(const char *root, const char *path, char out[PATH_MAX])
 /* Read the file into `text`.  Return why it cannot be saved, or NULL. */
 static const char *load(struct scanner *s, const struct reference *r,
                         const struct stat *st,
-                        struct node_files_scan_item *item, struct buf *text)
+                        struct custom_files_scan_item *item, struct buf *text)
 {
 	char path[PATH_MAX], target[PATH_MAX];
 	struct err why = ERR_INIT;
 
 	rooted_path(s->root, r->path, path);
-	if (s->out->count == NODE_FILES_SCAN_MAX)
+	if (s->out->count == CUSTOM_FILES_SCAN_MAX)
 		return "and all further files exceed the limit of 256 files";
 	if (st->st_size > STATE_CUSTOM_FILES_BYTES)
 		return "is larger than 1 MiB";
-	if (s->bytes + (size_t)st->st_size > NODE_FILES_SCAN_TOTAL_BYTES)
+	if (s->bytes + (size_t)st->st_size > CUSTOM_FILES_SCAN_TOTAL_BYTES)
 		return "exceeds the limit of 4 MiB for all files of a node";
 	if (realpath(path, target) == NULL ||
 	    file_read(target, text, &why) < 0 ||
@@ -503,7 +506,7 @@ static const char *load(struct scanner *s, const struct reference *r,
 /* Parse a file that may name others.  Return its problem, or NULL. */
 static const char *parse(const struct scanner *s, const struct reference *r,
                          const struct buf *text,
-                         struct node_files_scan_item *item, struct yaml **out)
+                         struct custom_files_scan_item *item, struct yaml **out)
 {
 	_Bool manifest = r->kind == STATE_FILE_MANIFEST;
 	struct err why = ERR_INIT;      /* never shown: it may quote a secret */
@@ -527,7 +530,7 @@ static const char *parse(const struct scanner *s, const struct reference *r,
 
 static int visit(struct scanner *s, const struct reference *r, struct err *e)
 {
-	struct node_files_scan_item item = { .file.kind = r->kind };
+	struct custom_files_scan_item item = { .file.kind = r->kind };
 	struct buf text = BUF_INIT(STATE_CUSTOM_FILES_BYTES);
 	struct yaml *yaml = NULL;
 	const char *problem;
@@ -535,9 +538,9 @@ static int visit(struct scanner *s, const struct reference *r, struct err *e)
 	struct stat st;
 	int rc;
 
-	if (s->out->count > NODE_FILES_SCAN_MAX ||
+	if (s->out->count > CUSTOM_FILES_SCAN_MAX ||
 	    (!r->requested && is_excluded(s, r->path)) ||
-	    node_files_scan_find(s->out, r->path) != NULL)
+	    custom_files_scan_find(s->out, r->path) != NULL)
 		return 0;
 	rooted_path(s->root, r->path, path);
 	if (stat(path, &st) < 0) {
@@ -581,9 +584,9 @@ static int scan_flag(struct scanner *s, const char *word, struct err *e)
 	};
 
 	(void)snprintf(flag, sizeof(flag), "%.*s", (int)n, word);
-	if (strcmp(flag, NODE_FILES_SCAN_ENCRYPTION_FLAG) == 0)
+	if (strcmp(flag, CUSTOM_FILES_SCAN_ENCRYPTION_FLAG) == 0)
 		r.kind = STATE_FILE_ENCRYPTION;
-	return node_files_scan_to_host(&s->binds, r.inside, path)
+	return custom_files_scan_to_host(&s->binds, r.inside, path)
 	               ? visit(s, &r, e)
 	               : 0;
 }
@@ -616,28 +619,29 @@ static int scan_word(struct scanner *s, const char *word, struct err *e)
 {
 	const char *value;
 
-	if ((value = str_skip_prefix(word, NODE_FILES_SCAN_FILE)) != NULL)
+	if ((value = str_skip_prefix(word, CUSTOM_FILES_SCAN_FILE)) != NULL)
 		return scan_flag(s, value, e);
-	if (strcmp(word, NODE_FILES_SCAN_MOUNTS) == 0)
+	if (strcmp(word, CUSTOM_FILES_SCAN_MOUNTS) == 0)
 		return scan_mounts(s, e);
-	if ((value = str_skip_prefix(word, NODE_FILES_SCAN_PATH)) != NULL)
+	if ((value = str_skip_prefix(word, CUSTOM_FILES_SCAN_PATH)) != NULL)
 		return scan_path(s, value, e);
-	s->all_pods = strcmp(word, NODE_FILES_SCAN_ALL_PODS) == 0;
-	if (s->all_pods || strcmp(word, NODE_FILES_SCAN_PODS) == 0)
+	s->all_pods = strcmp(word, CUSTOM_FILES_SCAN_ALL_PODS) == 0;
+	if (s->all_pods || strcmp(word, CUSTOM_FILES_SCAN_PODS) == 0)
 		return scan_pods(s, e);
-	if ((value = str_skip_prefix(word, NODE_FILES_SCAN_SKIP)) != NULL)
+	if ((value = str_skip_prefix(word, CUSTOM_FILES_SCAN_SKIP)) != NULL)
 		strvec_add(&s->skip, "%s", value);
-	else if ((value = str_skip_prefix(word, NODE_FILES_SCAN_BIND)) != NULL)
+	else if ((value = str_skip_prefix(word,
+	                                  CUSTOM_FILES_SCAN_BIND)) != NULL)
 		strvec_add(&s->binds, "%s", value);
-	else if (strcmp(word, NODE_FILES_SCAN_CONTAINER) == 0)
+	else if (strcmp(word, CUSTOM_FILES_SCAN_CONTAINER) == 0)
 		strvec_clear(&s->binds);
 	else
 		return err_set(e, ERR_USAGE, "invalid request '%.100s'", word);
 	return strvec_check(&s->binds, e);
 }
 
-int node_files_scan_run(const char *root, const char *const *request,
-                        struct node_files_scan *out, struct err *e)
+int custom_files_scan_run(const char *root, const char *const *request,
+                          struct custom_files_scan *out, struct err *e)
 {
 	struct scanner s = { .root = root, .out = out };
 	int rc = 0;

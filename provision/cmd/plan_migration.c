@@ -1,5 +1,6 @@
-/* plan_engine.c - the plan for a migration to kubeadm or a rollback to RKE. */
-#include "provision/cmd/plan_engine.h"
+/* plan_migration.c - the plan for a migration to kubeadm or a rollback to
+ * RKE. */
+#include "provision/cmd/plan_migration.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -152,7 +153,8 @@ static int print_json(const struct migrate *h, const struct diag *notes,
 	return cli_print(&text, e);
 }
 
-int plan_engine_print(const struct settings *s, const char *file, struct err *e)
+int plan_migration_print(const struct settings *s, const char *file,
+                         struct err *e)
 {
 	const struct fleet_options o = {
 		.accept_new = s->accept_new_hosts,

@@ -1,22 +1,23 @@
-/* pod_network.c - the table of pod networks, and the checks for `routes`. */
-#include "cluster/config/pod_network.h"
+/* network_plugin.c - the table of network plugins, and the checks for
+ * `routes`. */
+#include "cluster/config/network_plugin.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "cluster/config/cidr.h"
 
-static const struct pod_network all[] = {
-	{ "none", POD_NETWORK_BY_USER, 0, NULL },
-	{ "routes", POD_NETWORK_ON_HOSTS, 1, NULL },
-	{ "flannel", POD_NETWORK_WITH_ADDONS, 1, NULL },
-	{ "calico", POD_NETWORK_UPSTREAM, 0, "calico-node" },
-	{ "canal", POD_NETWORK_UPSTREAM, 0, "canal" },
-	{ "weave", POD_NETWORK_BY_USER, 0, NULL },
-	{ "aci", POD_NETWORK_BY_USER, 0, NULL },
+static const struct network_plugin all[] = {
+	{ "none", NETWORK_PLUGIN_BY_USER, 0, NULL },
+	{ "routes", NETWORK_PLUGIN_ON_HOSTS, 1, NULL },
+	{ "flannel", NETWORK_PLUGIN_WITH_ADDONS, 1, NULL },
+	{ "calico", NETWORK_PLUGIN_UPSTREAM, 0, "calico-node" },
+	{ "canal", NETWORK_PLUGIN_UPSTREAM, 0, "canal" },
+	{ "weave", NETWORK_PLUGIN_BY_USER, 0, NULL },
+	{ "aci", NETWORK_PLUGIN_BY_USER, 0, NULL },
 };
 
-const struct pod_network *pod_network_of(const struct config *c)
+const struct network_plugin *network_plugin_of(const struct config *c)
 {
 	static const char key[] = "network.plugin";
 
@@ -27,21 +28,21 @@ const struct pod_network *pod_network_of(const struct config *c)
 	return NULL;
 }
 
-_Bool pod_network_is(const struct config *c,
-                     enum pod_network_installer installer)
+_Bool network_plugin_is(const struct config *c,
+                        enum network_plugin_installer installer)
 {
-	const struct pod_network *n = pod_network_of(c);
+	const struct network_plugin *n = network_plugin_of(c);
 
 	return n != NULL && n->installer == installer;
 }
 
-_Bool pod_network_comes_later(const struct config *c)
+_Bool network_plugin_comes_later(const struct config *c)
 {
-	return pod_network_is(c, POD_NETWORK_WITH_ADDONS) ||
-	       pod_network_is(c, POD_NETWORK_UPSTREAM);
+	return network_plugin_is(c, NETWORK_PLUGIN_WITH_ADDONS) ||
+	       network_plugin_is(c, NETWORK_PLUGIN_UPSTREAM);
 }
 
-const char *pod_network_cidr(const struct config *c)
+const char *network_plugin_cidr(const struct config *c)
 {
 	return config_text_in(
 		config_find(c, "services.kube-controller.extra_args"),
@@ -49,9 +50,9 @@ const char *pod_network_cidr(const struct config *c)
 		config_text(c, "services.kube-controller.cluster_cidr"));
 }
 
-int pod_network_check_routes(const struct config *c, struct err *e)
+int network_plugin_check_routes(const struct config *c, struct err *e)
 {
-	const char *cidr = pod_network_cidr(c);
+	const char *cidr = network_plugin_cidr(c);
 	const char *ipv6 = NULL;
 
 	if (cidr_is_valid(cidr) && strchr(cidr, ':') != NULL)
@@ -69,11 +70,11 @@ int pod_network_check_routes(const struct config *c, struct err *e)
 	               ipv6);
 }
 
-void pod_network_names(char out[POD_NETWORK_NAMES])
+void network_plugin_names(char out[NETWORK_PLUGIN_NAMES])
 {
 	size_t len = 0;
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++)
-		len += (size_t)snprintf(out + len, POD_NETWORK_NAMES - len,
+		len += (size_t)snprintf(out + len, NETWORK_PLUGIN_NAMES - len,
 		                        "%s%s", i == 0 ? "" : " ", all[i].name);
 }

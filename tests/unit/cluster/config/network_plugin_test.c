@@ -1,4 +1,4 @@
-/* pod_network_test.c - tests of the table of pod networks. */
+/* network_plugin_test.c - tests of the table of pod networks. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,7 +7,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "cluster/config/pod_network.h"
+#include "cluster/config/network_plugin.h"
 #include "cluster/plan/default_addons.h"
 
 static void read_config(struct config *c, const char *text)
@@ -22,15 +22,15 @@ static void read_config(struct config *c, const char *text)
 /* Return the installer of the network in `text`, or -1 if it names none. */
 static int installer_of(const char *text)
 {
-	const struct pod_network *n;
+	const struct network_plugin *n;
 	struct config c;
 	int who;
 
 	read_config(&c, text);
-	n = pod_network_of(&c);
+	n = network_plugin_of(&c);
 	who = n == NULL ? -1 : (int)n->installer;
 	if (n != NULL)
-		assert_true(pod_network_is(&c, n->installer));
+		assert_true(network_plugin_is(&c, n->installer));
 	config_clear(&c);
 	return who;
 }
@@ -39,13 +39,13 @@ static void the_plugin_selects_the_installer(void **state)
 {
 	(void)state;
 	assert_int_equal(installer_of("network: {plugin: routes}"),
-	                 POD_NETWORK_ON_HOSTS);
+	                 NETWORK_PLUGIN_ON_HOSTS);
 	assert_int_equal(installer_of("network: {plugin: flannel}"),
-	                 POD_NETWORK_WITH_ADDONS);
+	                 NETWORK_PLUGIN_WITH_ADDONS);
 	assert_int_equal(installer_of("network: {plugin: canal}"),
-	                 POD_NETWORK_UPSTREAM);
+	                 NETWORK_PLUGIN_UPSTREAM);
 	assert_int_equal(installer_of("network: {plugin: none}"),
-	                 POD_NETWORK_BY_USER);
+	                 NETWORK_PLUGIN_BY_USER);
 	/* RKE's default, canal, is not installed unless it is named. */
 	assert_int_equal(installer_of("network: {plugin: ''}"), -1);
 	assert_int_equal(installer_of("a: b"), -1);
@@ -54,10 +54,10 @@ static void the_plugin_selects_the_installer(void **state)
 /* Check for each network whether it has a built-in manifest. */
 static void addon_networks_have_manifests(void **state)
 {
-	char names[POD_NETWORK_NAMES], text[60];
+	char names[NETWORK_PLUGIN_NAMES], text[60];
 
 	(void)state;
-	pod_network_names(names);
+	network_plugin_names(names);
 	for (char *at = names, *name; (name = strsep(&at, " ")) != NULL;) {
 		_Bool has = 0;
 
@@ -68,8 +68,8 @@ static void addon_networks_have_manifests(void **state)
 		}
 		(void)snprintf(text, sizeof(text), "network: {plugin: %s}",
 		               name);
-		assert_int_equal(installer_of(text) == POD_NETWORK_WITH_ADDONS,
-		                 has);
+		assert_int_equal(installer_of(text) ==
+		                 NETWORK_PLUGIN_WITH_ADDONS, has);
 	}
 }
 

@@ -1,5 +1,5 @@
-/* kubeadm_proxy.c - map kube-proxy flags to KubeProxyConfiguration keys. */
-#include "cluster/plan/kubeadm_proxy.h"
+/* kube_proxy_config.c - map kube-proxy flags to KubeProxyConfiguration keys. */
+#include "cluster/plan/kube_proxy_config.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -131,8 +131,9 @@ static void put_flags(const struct desired_container *d,
 		jsonout_end(o);
 }
 
-int kubeadm_proxy_put(const struct config *c, const struct desired_container *d,
-                      struct jsonout *o, struct err *e)
+int kube_proxy_config_put(const struct config *c,
+                          const struct desired_container *d,
+                          struct jsonout *o, struct err *e)
 {
 	const struct yaml_node *own = config_find(c, "kubeadm.proxy_config");
 

@@ -1,0 +1,13 @@
+/* plan_migration.h - the plan for a migration to kubeadm or a rollback to RKE.
+ * It queries the hosts but changes nothing. */
+#ifndef PROVISION_PLAN_MIGRATION_H
+#define PROVISION_PLAN_MIGRATION_H
+
+#include "provision/conf/settings.h"
+
+/* Print what `up` would do on each host. Fails with ERR_REFUSED, after printing
+ * them, if there are blocking problems. */
+int plan_migration_print(const struct settings *s, const char *file,
+                         struct err *e) MUST_USE;
+
+#endif
