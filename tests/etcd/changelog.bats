@@ -343,7 +343,7 @@ put_leased() { # FIRST LAST TTL
 }
 
 ttls_known() { # REVISION
-	run --separate-stderr "$restore" ls "$folder/latest" --revision "$1"
+	run --separate-stderr "$restore" status "$folder/latest" --revision "$1"
 	[[ $status -eq 0 && $stderr != *"the TTL of"* ]]
 }
 
@@ -365,7 +365,7 @@ ttls_known() { # REVISION
 	daemon
 	until_true is_recorded 6
 	stop_cleanly
-	run -0 --separate-stderr "$restore" ls "$folder/latest" --revision 5
+	run -0 --separate-stderr "$restore" status "$folder/latest" --revision 5
 	[[ $stderr == *"warning: the TTL of 1 lease was not recorded"* ]]
 	start_on back "$folder/latest" --revision 4
 	for lease in 1:7200 2:3600 44c:3600; do

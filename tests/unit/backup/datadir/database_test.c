@@ -96,7 +96,7 @@ static void make_history(enum fault f)
 	}
 	last = at.main;
 	base = 20 + draw(60);
-	compacted = draw(3) == 0 ? 0 : base - 1 - draw(15);
+	compacted = draw(3) == 0 ? 0 : base - 2 - draw(15);
 }
 
 static _Bool is_in_snapshot(size_t i)
@@ -246,7 +246,7 @@ static void write_files(unsigned seed, enum fault f)
 	write_archive(f);
 	if (f == DAMAGED_ARCHIVE || f == DAMAGED_CIPHERTEXT)
 		flip(archive, 400 + (off_t)draw(400));
-	while (f == OTHER_ROW && c->at.main != base)
+	while (f == OTHER_ROW && c->at.main != base - 1)
 		c--;
 	if (f == OTHER_ROW)
 		c->record.data[c->record.len - 1] ^= 1;
@@ -254,7 +254,7 @@ static void write_files(unsigned seed, enum fault f)
 	if (f == INVALID_ROW)
 		encode(c, last + 1, 1, 1);
 	write_log(f, f == OTHER_CRC || f == LOG_FROM_SNAPSHOT
-	             ? base : base - 1 - draw(18), middle);
+	             ? base : base - 2 - draw(18), middle);
 	write_log(f == OTHER_CRC ? INTACT : f, middle + (f == GAP), last);
 }
 
@@ -313,6 +313,9 @@ static enum err_kind query(uint64_t revision, _Bool filtered, struct buf *out)
 	struct err why = ERR_INIT;
 	int rc;
 
+	/* Without this option, an older revision is rebuilt too. */
+	if (revision % 2 == 0)
+		o.revision = 0;
 	o.filter.keep = filtered ? keep : NULL;
 	d.in.identity = identity;
 	d.in.target.revision = revision;
@@ -375,7 +378,9 @@ static void streaming_changes_no_result(void **state)
 			fail_msg("seed %u: unexpected result", seed);
 		(void)compare(0, f);
 		(void)compare(base, f);
-		(void)compare(base - 1 - draw(18), f);
+		(void)compare(base - 1, f);
+		(void)compare(base - 2, f);
+		(void)compare(base - 3 - draw(18), f);
 		(void)compare(base + 1 + draw(last - base), f);
 		assert_int_not_equal(compare(last + 1, f), ERR_NONE);
 	}
