@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "backup/query/selector_filter.h"
 #include "backup/snapshot/locator.h"
 #include "restore/conf/print_notice.h"
 #include "restore/conf/settings.h"
@@ -232,8 +233,12 @@ static int retry_as_b(struct undelete *j, int argc, char **argv, struct err *e)
 
 static int open_inputs(struct undelete *j, int argc, char **argv, struct err *e)
 {
-	const struct keyspace_options o = { .revision = j->s->revision };
 	struct deleted_objects *m = &j->m;
+	const struct keyspace_options o = {
+		.revision = j->s->revision,
+		.filter = selector_filter_for(&m->pick,
+		                              SELECTOR_FILTER_RELATED),
+	};
 
 	/* Check the files one at a time to limit memory use. */
 	if (database_open(&m->d, argv[0], &o, print_notice, e) < 0 ||

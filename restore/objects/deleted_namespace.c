@@ -59,26 +59,11 @@ static void add_row(struct search *s, const struct revision *at,
 
 /* ---- the history in the database ---- */
 
-static int search_database(struct search *s, struct err *e)
+static int take_row(void *arg, const struct keyspace_row *row, struct err *e)
 {
-	struct keyspace_row row;
-	struct tree_bucket b;
-	struct tree_cursor c;
-	struct page_item it;
-	_Bool found;
-
-	if (tree_bucket(&s->d->tree, "key", &b, e) < 0 ||
-	    tree_first(&c, &s->d->tree, &b, e) < 0)
-		return -1;
-	for (;;) {
-		if (tree_next(&c, &it, &found, e) < 0)
-			return -1;
-		if (!found)
-			return 0;
-		if (keyspace_row(&row, &it, e) < 0)
-			return -1;
-		add_row(s, &row.at, row.record, row.len);
-	}
+	(void)e;
+	add_row(arg, &row->at, row->record, row->len);
+	return 0;
 }
 
 /* ---- the change log, which outlasts compaction ---- */
@@ -182,6 +167,7 @@ static int check_revision(struct search *s, struct err *e)
 {
 	const struct keyspace_options o = {
 		.revision = s->deleted - 1, .prefix = s->key,
+		.filter = s->d->subset.filter,
 	};
 	struct database d = DATABASE_INIT;
 	struct record r;
@@ -216,7 +202,7 @@ _Bool deleted_namespace_explain(struct database *d,
 	struct err why = ERR_INIT;
 	int rc = 0;
 
-	if (search_database(&s, &why) < 0 ||
+	if (database_each_row(d, take_row, &s, &why) < 0 ||
 	    (!s.seen && search_change_log(&s, &why) < 0) || s.deleted == 0)
 		return 0;
 	for (int i = 0; rc == 0 && i < ATTEMPTS_MAX; i++)

@@ -77,6 +77,8 @@ is_recorded() { curl -s "$(metrics_url)/metrics" | grep -qx "lifeboat_changes_re
 	done
 	same get "$folder/latest" "$db" 'cm -n shop' "${at[@]}"
 	[[ $output == *"name: new"* && $output != *"name: late"* ]]
+	same undelete "$folder/latest" "$db" '-n shop' "${at[@]}"
+	[[ $output == *"kind: CustomResourceDefinition"* && $output == *"kind: Boat"* ]]
 	same get "$folder/latest" "$db" 'bt/b1 -o json' "${at[@]}"
 	[[ $output == *'"Boat"'* ]]
 }
