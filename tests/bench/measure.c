@@ -3,7 +3,7 @@
  * Usage: measure COMMAND...
  *
  * Prints the wall, user and system time in seconds, then the peak memory in KiB
- * with and without mapped files. */
+ * with and without mapped files, and the KiB written to files on a disk. */
 #include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
@@ -72,10 +72,10 @@ int main(int argc, char **argv)
 	if (wait4(pid, &status, 0, &use) != pid)
 		return 1;
 	(void)clock_gettime(CLOCK_MONOTONIC, &to);
-	(void)printf("%.3f %.3f %.3f %ld %ld\n",
+	(void)printf("%.3f %.3f %.3f %ld %ld %ld\n",
 	             (double)(to.tv_sec - from.tv_sec) +
 	             (double)(to.tv_nsec - from.tv_nsec) / 1e9,
 	             seconds(&use.ru_utime), seconds(&use.ru_stime),
-	             use.ru_maxrss, own);
+	             use.ru_maxrss, own, use.ru_oublock / 2);
 	return WIFEXITED(status) ? WEXITSTATUS(status) : 1;
 }
