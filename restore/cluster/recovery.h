@@ -78,7 +78,8 @@ struct recovery {
 	/* The snapshot. */
 	const char *identity;           /* age identity file, or NULL */
 	struct pitr target;             /* the recovery target */
-	char at[TIME_PARSE_TEXT];       /* see pitr_fix_time() */
+	char at[TIME_PARSE_TEXT];       /* stores `target.at` as an absolute
+	                                 * time */
 	_Bool explicit_target;          /* refuse a plain "latest" while etcd
 	                                 * has quorum */
 	_Bool hosts_only;               /* a name never means a local file */

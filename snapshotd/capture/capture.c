@@ -58,7 +58,7 @@ static void log_leases(struct capture *f, const struct err *e)
 
 static int queue_lease(void *leases, int64_t id, struct err *e)
 {
-	return lease_cache_add(leases, id, e);
+	return lease_queue_add(leases, id, e);
 }
 
 /* Queue a TTL request for every lease in etcd, because the previous capture
@@ -155,14 +155,14 @@ static int request_leases(struct capture *f, struct err *e)
 	struct err why = ERR_INIT;
 	int64_t id, ttl;
 
-	while (wait_left(&w) > 0 && (id = lease_cache_next(&r->leases)) != 0) {
+	while (wait_left(&w) > 0 && (id = lease_queue_next(&r->leases)) != 0) {
 		if (etcd_watch_lease(f->client, f->endpoint, id, &ttl,
 		                     &why) < 0) {
 			log_leases(f, &why);
 			return 0;
 		}
 		f->leases_fail = 0;
-		lease_cache_done(&r->leases);
+		lease_queue_done(&r->leases);
 		if (ttl > 0 && changelog_writer_lease(r->out, id, ttl, e) < 0)
 			return -1;
 	}
@@ -250,7 +250,7 @@ static int follow(struct capture *f, struct err *e)
 		if (check_progress(f, safe_ms, e) < 0)
 			return -1;
 		if (f->leases_fail ||
-		    lease_cache_next(&f->recorder.leases) == 0)
+		    lease_queue_next(&f->recorder.leases) == 0)
 			watch_thread_wait(f->watch, UINT64_MAX, SECTION_MS);
 	}
 }

@@ -31,7 +31,7 @@ static int begin_file(struct recorder *r, uint64_t after, struct err *e)
 	r->file_ms = r->section_ms = clock_monotonic_ms();
 	r->last = after;
 	state->revision = after;
-	lease_cache_forget(&r->leases);
+	lease_queue_forget(&r->leases);
 	return after < r->backlog_until
 	       ? changelog_writer_late(r->out, r->complete_ms, e) : 0;
 }
@@ -157,16 +157,16 @@ int recorder_row(struct recorder *r, const struct revision *at,
 	r->last = at->main;
 	r->last_ms = at_ms;
 	if (at->tombstone) {
-		lease_cache_note_delete(&r->leases);
+		lease_queue_note_delete(&r->leases);
 		return 0;
 	}
 	return record_parse(&record, value, len)
-	       ? lease_cache_note_put(&r->leases, &record, e) : 0;
+	       ? lease_queue_note_put(&r->leases, &record, e) : 0;
 }
 
 void recorder_close(struct recorder *r)
 {
 	changelog_writer_free(r->out);
 	r->out = NULL;
-	lease_cache_close(&r->leases);
+	lease_queue_close(&r->leases);
 }

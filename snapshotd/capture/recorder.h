@@ -13,7 +13,7 @@
 #include "backup/changelog/changelog_reader.h"
 #include "backup/changelog/changelog_writer.h"
 #include "snapshotd/capture/capture.h"
-#include "snapshotd/capture/lease_cache.h"
+#include "snapshotd/capture/lease_queue.h"
 
 /* etcd had no revision above `revision` when the request was sent. */
 struct recorder_checkpoint {
@@ -27,7 +27,7 @@ struct recorder {
 	const struct capture_task *task;
 	struct changelog_writer_options o;  /* of the next file */
 	struct recorder_checkpoint checkpoint;
-	struct lease_cache leases;
+	struct lease_queue leases;
 	struct changelog_writer *out;
 	/* Monotonic times at which the file and its last section were
 	 * written. */

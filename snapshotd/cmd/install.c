@@ -15,7 +15,7 @@
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/work/install_plan.h"
 #include "snapshotd/work/repository.h"
-#include "snapshotd/work/systemd.h"
+#include "snapshotd/work/systemctl.h"
 #include "util/base/clock.h"
 #include "util/base/wait.h"
 
@@ -24,7 +24,7 @@ enum { POLL_MS = 500 };
 struct install {
 	struct settings *s;
 	struct install_plan plan;
-	struct systemd_state before;
+	struct systemctl_state before;
 	_Bool restarts;                 /* or only reloads the service */
 	int64_t started_s;
 	/* This node's newest snapshot before the installation, or "". */
@@ -44,12 +44,12 @@ static int check_service(struct install *in, struct err *e)
 {
 	const char *config = in->s->config_read;
 
-	if (systemd_check(e) < 0 || check_root(in->s, e) < 0 ||
-	    systemd_state(&in->before, e) < 0)
+	if (systemctl_check(e) < 0 || check_root(in->s, e) < 0 ||
+	    systemctl_state(&in->before, e) < 0)
 		return -1;
 	if (in->before.masked) {
-		(void)err_set(e, ERR_REFUSED, SYSTEMD_SERVICE " is masked");
-		return err_hint(e, "run 'systemctl unmask " SYSTEMD_SERVICE
+		(void)err_set(e, ERR_REFUSED, SYSTEMCTL_SERVICE " is masked");
+		return err_hint(e, "run 'systemctl unmask " SYSTEMCTL_SERVICE
 		                "'");
 	}
 	if (config != NULL && strcmp(config, SETTINGS_FILE) != 0)
@@ -159,15 +159,15 @@ static int start(struct install *in, struct err *e)
 	/* The link of a unit that was removed must be replaced. */
 	const _Bool relink = p->count > 0 &&
 	                     p->steps[p->count - 1].action == INSTALL_REMOVE;
-	struct systemd_state now;
+	struct systemctl_state now;
 
 	in->started_s = clock_wall_ns() / CLOCK_NS;
-	if (systemd_reload_units(e) < 0 ||
-	    systemd_control(relink ? "reenable" : "enable", e) < 0 ||
-	    systemd_control(in->restarts ? "restart" : "reload", e) < 0 ||
-	    systemd_state(&now, e) < 0)
+	if (systemctl_reload_units(e) < 0 ||
+	    systemctl_run(relink ? "reenable" : "enable", e) < 0 ||
+	    systemctl_run(in->restarts ? "restart" : "reload", e) < 0 ||
+	    systemctl_state(&now, e) < 0)
 		return -1;
-	(void)printf("%s " SYSTEMD_SERVICE "\n",
+	(void)printf("%s " SYSTEMCTL_SERVICE "\n",
 	             in->restarts ? "started" : "reloaded");
 	/* Request a snapshot to test the service if it was started and already
 	 * has one, or was only reloaded and has none. A daemon that starts
@@ -186,17 +186,17 @@ static int poll_service(const struct install *in, struct err *e)
 	 * timeout. */
 	struct err ignored = ERR_INIT;
 	char newest[STORE_NAME_MAX + 1];
-	struct systemd_state now;
+	struct systemctl_state now;
 	_Bool failed;
 
-	if (find_newest(in->s, newest, e) < 0 || systemd_state(&now, e) < 0)
+	if (find_newest(in->s, newest, e) < 0 || systemctl_state(&now, e) < 0)
 		return -1;
 	if (!now.active)
 		return err_set(e, ERR_REMOTE, "the service has stopped");
 	if (newest[0] != '\0' &&
 	    (!in->restarts || strcmp(newest, in->previous) != 0))
 		return 1;
-	failed = systemd_log(in->started_s, &log, &ignored) == 0 &&
+	failed = systemctl_log(in->started_s, &log, &ignored) == 0 &&
 	         log.len > 0 && strstr(log.data, "snapshot-failed") != NULL;
 	buf_close(&log);
 	return failed ? err_set(e, ERR_REMOTE, "the first snapshot failed") : 0;
@@ -224,7 +224,7 @@ static void print_log(const struct install *in)
 	struct buf log = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
 
-	if (systemd_log(in->started_s, &log, &e) < 0)
+	if (systemctl_log(in->started_s, &log, &e) < 0)
 		warnx("warning: %s", e.text);
 	else if (log.len > 0)
 		(void)fprintf(stderr, "the service logged:\n%s", log.data);
@@ -239,19 +239,19 @@ static int roll_back(struct install *in, struct err *e)
 	int rc = 0;
 
 	if (touched && in->restarts) {
-		rc |= systemd_control("stop", &why);
+		rc |= systemctl_run("stop", &why);
 		print_log(in);
 		/* Ignore errors: reset-failed can fail if the unit is not in
 		 * the failed state. */
-		(void)!systemd_control("reset-failed", &ignored);
+		(void)!systemctl_run("reset-failed", &ignored);
 	}
 	if (touched && !in->before.enabled)
-		rc |= systemd_control("disable", &why);
+		rc |= systemctl_run("disable", &why);
 	rc |= install_plan_roll_back(&in->plan, &why);
 	if (touched)
-		rc |= systemd_reload_units(&why);
+		rc |= systemctl_reload_units(&why);
 	if (touched && in->before.active)
-		rc |= systemd_control("start", &why);
+		rc |= systemctl_run("start", &why);
 	if (rc < 0)
 		return err_hint(e, "the rollback failed too: %.200s; run "
 		                "'lifeboat daemon uninstall'", why.text);
@@ -274,7 +274,7 @@ static int install(struct install *in, struct err *e)
 	               is_outdated(in->before.pid);
 	if (s->dry_run) {
 		rc = install_plan_apply(&in->plan, 1, e);
-		(void)printf("would enable and %s " SYSTEMD_SERVICE "\n",
+		(void)printf("would enable and %s " SYSTEMCTL_SERVICE "\n",
 		             in->restarts ? "start" : "reload");
 		return rc;
 	}
@@ -306,11 +306,11 @@ int snapshotd_cmd_install(void *config, int argc, char **argv)
 static int uninstall(const struct settings *s, struct install_plan *plan,
                      struct err *e)
 {
-	struct systemd_state state;
+	struct systemctl_state state;
 	_Bool runs;
 
-	if (systemd_check(e) < 0 || check_root(s, e) < 0 ||
-	    systemd_state(&state, e) < 0 ||
+	if (systemctl_check(e) < 0 || check_root(s, e) < 0 ||
+	    systemctl_state(&state, e) < 0 ||
 	    (!state.masked && install_plan_uninstall(plan, e) < 0))
 		return -1;
 	runs = state.enabled || state.pid != 0;
@@ -318,15 +318,15 @@ static int uninstall(const struct settings *s, struct install_plan *plan,
 		(void)printf("the service is not installed\n");
 		return 0;
 	}
-	if (runs && !s->dry_run && (systemd_control("stop", e) < 0 ||
-	                            systemd_control("disable", e) < 0))
+	if (runs && !s->dry_run && (systemctl_run("stop", e) < 0 ||
+	                            systemctl_run("disable", e) < 0))
 		return -1;
 	if (runs)
-		(void)printf("%s " SYSTEMD_SERVICE "\n", s->dry_run
+		(void)printf("%s " SYSTEMCTL_SERVICE "\n", s->dry_run
 		             ? "would stop and disable"
 		             : "stopped and disabled");
 	if (install_plan_apply(plan, s->dry_run, e) < 0 ||
-	    (!s->dry_run && systemd_reload_units(e) < 0))
+	    (!s->dry_run && systemctl_reload_units(e) < 0))
 		return -1;
 	(void)printf("the snapshots in %s and " SETTINGS_FILE " are kept\n",
 	             s->dir);

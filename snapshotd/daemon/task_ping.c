@@ -11,8 +11,8 @@
 
 enum { EVERY_MS = 60000 };
 
-/* Tell `snapshot save` to leave the pings to the daemon.  If the lock is
- * unavailable, both send pings until a later attempt succeeds. */
+/* While the daemon holds this lock, `snapshot save` sends no pings.  If the
+ * lock is unavailable, both send pings until a later attempt succeeds. */
 static void take_lock(struct daemon *d)
 {
 	if (!d->ping.locked)

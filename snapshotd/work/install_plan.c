@@ -10,7 +10,7 @@
 
 #include "backup/snapshot/locator.h"
 #include "snapshotd/work/repository.h"
-#include "snapshotd/work/systemd.h"
+#include "snapshotd/work/systemctl.h"
 #include "util/base/embed.h"
 #include "util/cli/cli_value.h"
 #include "util/files/atomic_file.h"
@@ -21,7 +21,7 @@
 EMBED_FILE(unit_template, "share/systemd/lifeboat-snapshotd.service.in");
 EMBED_FILE(config_template, "share/debian/snapshotd.yml");
 
-#define UNIT "/etc/systemd/system/" SYSTEMD_SERVICE
+#define UNIT "/etc/systemd/system/" SYSTEMCTL_SERVICE
 /* The first lines of a unit that an installation owns. */
 #define UNIT_MARK "# Written by 'lifeboat daemon install'.  Use 'systemctl " \
                   "edit' to change it.\n"
@@ -274,9 +274,9 @@ static int read_own_unit(char copy[PATH_MAX], struct err *e)
 static const char *find_packaged_unit(void)
 {
 	static const char *const units[] = {
-		"/usr/local/lib/systemd/system/" SYSTEMD_SERVICE,
-		"/usr/lib/systemd/system/" SYSTEMD_SERVICE,
-		"/lib/systemd/system/" SYSTEMD_SERVICE, NULL,
+		"/usr/local/lib/systemd/system/" SYSTEMCTL_SERVICE,
+		"/usr/lib/systemd/system/" SYSTEMCTL_SERVICE,
+		"/lib/systemd/system/" SYSTEMCTL_SERVICE, NULL,
 	};
 	const char *const *unit = units;
 
@@ -406,7 +406,7 @@ int install_plan_uninstall(struct install_plan *p, struct err *e)
 	/* Keep the executable if `make install` has since installed its own
 	 * unit, which uses the same path. */
 	if (copy[0] != '\0' && !exists("/usr/local/lib/systemd/system/"
-	                               SYSTEMD_SERVICE) &&
+	                               SYSTEMCTL_SERVICE) &&
 	    add_removal(p, copy, e) < 0)
 		return -1;
 	return add_removal(p, UNIT, e);

@@ -49,7 +49,8 @@ const char *timeline_format(struct timeline_id id, char out[TIMELINE_TEXT]);
 _Bool timeline_parse(const char *text, struct timeline_id *out);
 
 const char *timeline_origin_word(enum timeline_origin origin);
-/* NULL and the words of later versions give TIMELINE_UNKNOWN. */
+/* Return TIMELINE_UNKNOWN for NULL or an unrecognised value, such as one that a
+ * newer release wrote. */
 enum timeline_origin timeline_origin_parse(const char *word);
 
 /* Is it impossible for one history to contain both positions? */

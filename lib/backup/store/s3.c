@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/store/s3_endpoint_rewrite.h"
 #include "backup/store/s3_errors.h"
-#include "backup/store/s3_region.h"
 #include "util/base/base64.h"
 #include "util/base/clock.h"
 #include "util/base/digest.h"
@@ -296,8 +296,9 @@ static int try_once(struct s3 *s, struct attempt *t, struct err *e)
 static _Bool switch_region(struct s3 *s, const char *region)
 {
 	size_t start = s->in_path ? 0 : strlen(s->bucket) + 1;
-	_Bool moved = s3_region_move(s->host + start, sizeof(s->host) - start,
-	                             s->region, region) ||
+	_Bool moved = s3_endpoint_rewrite(s->host + start,
+	                                  sizeof(s->host) - start, s->region,
+	                                  region) ||
 	              strcmp(s->region, region) != 0;
 
 	(void)snprintf(s->region, sizeof(s->region), "%s", region);

@@ -218,7 +218,8 @@ static void a_repeated_restore_is_not_a_return(void **state)
 		{ "a1", "a", { 1, 1 }, 5100, 110, 400, 5, 0 },
 		{ "a2", "a", { 1, 2 }, 4500, 4, 400, 4, 0 },
 		{ "a3", "a", { 1, 3 }, 5300, 5410, 400, 3, 0 },
-		/* Another node that saw no restore proves the opposite. */
+		/* A second node saw no restore, so its files show that a1 and
+		 * a3 are on the same timeline. */
 		{ "b1", "b", { 2, 1 }, 5110, 120, 400, 5, 0 },
 		{ "b2", "b", { 2, 1 }, 5400, 5520, 400, 1, 0 },
 	};

@@ -1,6 +1,6 @@
-/* lease_cache.c - a queue of lease IDs, with a cache against repeated
+/* lease_queue.c - a queue of lease IDs, with a cache against repeated
  * requests. */
-#include "snapshotd/capture/lease_cache.h"
+#include "snapshotd/capture/lease_queue.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -14,7 +14,7 @@ static int by_id(const void *a, const void *b)
 	return (*x > *y) - (*x < *y);
 }
 
-static void remove_duplicates(struct lease_cache *l)
+static void remove_duplicates(struct lease_queue *l)
 {
 	size_t kept = 0;
 
@@ -27,7 +27,7 @@ static void remove_duplicates(struct lease_cache *l)
 
 /* The queue grows only if at least half of its entries are distinct, so its
  * size depends on the number of leases and not on the number of puts. */
-static int reserve(struct lease_cache *l, struct err *e)
+static int reserve(struct lease_queue *l, struct err *e)
 {
 	int64_t *queue;
 
@@ -45,7 +45,7 @@ static int reserve(struct lease_cache *l, struct err *e)
 	return 0;
 }
 
-int lease_cache_add(struct lease_cache *l, int64_t id, struct err *e)
+int lease_queue_add(struct lease_queue *l, int64_t id, struct err *e)
 {
 	if (id == 0)
 		return 0;
@@ -55,43 +55,43 @@ int lease_cache_add(struct lease_cache *l, int64_t id, struct err *e)
 	return 0;
 }
 
-int lease_cache_note_put(struct lease_cache *l, const struct record *r,
+int lease_queue_note_put(struct lease_queue *l, const struct record *r,
                          struct err *e)
 {
 	/* Mix all bits of the lease ID: the low ones are a counter, and the
 	 * high ones a member ID. */
 	uint64_t hash = (uint64_t)r->lease * 0x9e3779b97f4a7c15u;
-	struct lease_cache_seen *seen =
-		&l->cache[hash >> (64 - LEASE_CACHE_BITS)];
+	struct lease_queue_seen *seen =
+		&l->cache[hash >> (64 - LEASE_QUEUE_CACHE_BITS)];
 	_Bool maybe_reused = r->version == 1 && seen->deletes != l->deletes;
 
 	if (r->lease == 0 || (seen->id == r->lease && !maybe_reused))
 		return 0;
-	*seen = (struct lease_cache_seen){ r->lease, l->deletes };
-	return lease_cache_add(l, r->lease, e);
+	*seen = (struct lease_queue_seen){ r->lease, l->deletes };
+	return lease_queue_add(l, r->lease, e);
 }
 
-void lease_cache_note_delete(struct lease_cache *l)
+void lease_queue_note_delete(struct lease_queue *l)
 {
 	l->deletes++;
 }
 
-int64_t lease_cache_next(const struct lease_cache *l)
+int64_t lease_queue_next(const struct lease_queue *l)
 {
 	return l->count > 0 ? l->queue[l->count - 1] : 0;
 }
 
-void lease_cache_done(struct lease_cache *l)
+void lease_queue_done(struct lease_queue *l)
 {
 	l->count--;
 }
 
-void lease_cache_forget(struct lease_cache *l)
+void lease_queue_forget(struct lease_queue *l)
 {
 	(void)memset(l->cache, 0, sizeof(l->cache));
 }
 
-void lease_cache_close(struct lease_cache *l)
+void lease_queue_close(struct lease_queue *l)
 {
 	free(l->queue);
 	l->queue = NULL;

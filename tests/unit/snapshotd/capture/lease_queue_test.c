@@ -6,24 +6,24 @@
 
 #include <cmocka.h>
 
-#include "snapshotd/capture/lease_cache.h"
+#include "snapshotd/capture/lease_queue.h"
 
-static struct lease_cache queue;
+static struct lease_queue queue;
 
 static void put(int64_t lease, int64_t version)
 {
 	const struct record r = { .lease = lease, .version = version };
 	struct err e = ERR_INIT;
 
-	assert_int_equal(lease_cache_note_put(&queue, &r, &e), 0);
+	assert_int_equal(lease_queue_note_put(&queue, &r, &e), 0);
 }
 
 static size_t drain(void)
 {
 	size_t n = 0;
 
-	for (; lease_cache_next(&queue) != 0; n++)
-		lease_cache_done(&queue);
+	for (; lease_queue_next(&queue) != 0; n++)
+		lease_queue_done(&queue);
 	return n;
 }
 
@@ -34,11 +34,11 @@ static void a_lease_is_requested_once(void **state)
 	put(7, 1);
 	put(-8, 1);
 	put(7, 1);
-	assert_int_equal(lease_cache_next(&queue), -8);
+	assert_int_equal(lease_queue_next(&queue), -8);
 	assert_int_equal(drain(), 2);
 	put(7, 2);
 	assert_int_equal(drain(), 0);
-	lease_cache_forget(&queue);
+	lease_queue_forget(&queue);
 	put(7, 3);
 	assert_int_equal(drain(), 1);
 }
@@ -48,7 +48,7 @@ static void an_id_is_requested_again_after_a_delete(void **state)
 	(void)state;
 	put(9, 1);
 	assert_int_equal(drain(), 1);
-	lease_cache_note_delete(&queue);
+	lease_queue_note_delete(&queue);
 	put(9, 1);
 	assert_int_equal(drain(), 1);
 }
@@ -69,15 +69,15 @@ static void repeated_ids_do_not_grow_the_queue(void **state)
 
 	(void)state;
 	for (int i = 0; i < 100000; i++)
-		assert_int_equal(lease_cache_add(&queue, 1 + i % 3, &e), 0);
+		assert_int_equal(lease_queue_add(&queue, 1 + i % 3, &e), 0);
 	assert_in_range(queue.capacity, 3, 1000);
 }
 
 static int reset(void **state)
 {
 	(void)state;
-	lease_cache_close(&queue);
-	lease_cache_forget(&queue);
+	lease_queue_close(&queue);
+	lease_queue_forget(&queue);
 	return 0;
 }
 

@@ -1,6 +1,6 @@
-/* s3_region.h - rewrite an S3 endpoint for another region. */
-#ifndef STORE_S3_REGION_H
-#define STORE_S3_REGION_H
+/* s3_endpoint_rewrite.h - rewrite an S3 endpoint for another region. */
+#ifndef STORE_S3_ENDPOINT_REWRITE_H
+#define STORE_S3_ENDPOINT_REWRITE_H
 
 #include <stddef.h>
 
@@ -8,7 +8,7 @@
  * "s3.us-1.example.org:443", or insert it into the global AWS endpoint. Returns
  * false, with the endpoint unchanged, if neither applies or the region is not
  * valid in a host name. */
-_Bool s3_region_move(char *endpoint, size_t size, const char *old,
-                     const char *region);
+_Bool s3_endpoint_rewrite(char *endpoint, size_t size, const char *old,
+                          const char *region);
 
 #endif

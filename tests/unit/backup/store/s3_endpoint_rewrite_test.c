@@ -1,4 +1,4 @@
-/* s3_region_test.c - tests for rewriting an endpoint's region. */
+/* s3_endpoint_rewrite_test.c - tests for rewriting an endpoint's region. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,15 +7,16 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "backup/store/s3_region.h"
+#include "backup/store/s3_endpoint_rewrite.h"
 
 static void expect(const char *endpoint, const char *region, const char *moved)
 {
 	char text[40];
 
 	(void)snprintf(text, sizeof(text), "%s", endpoint);
-	assert_int_equal(s3_region_move(text, sizeof(text), "us-east-1",
-	                                region), strcmp(endpoint, moved) != 0);
+	assert_int_equal(s3_endpoint_rewrite(text, sizeof(text), "us-east-1",
+	                                     region),
+	                 strcmp(endpoint, moved) != 0);
 	assert_string_equal(text, moved);
 }
 

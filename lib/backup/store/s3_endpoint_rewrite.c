@@ -1,5 +1,5 @@
-/* s3_region.c - rewrite an S3 endpoint for another region. */
-#include "backup/store/s3_region.h"
+/* s3_endpoint_rewrite.c - rewrite an S3 endpoint for another region. */
+#include "backup/store/s3_endpoint_rewrite.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -27,8 +27,8 @@ static char *find(char *endpoint, const char *region)
 	return NULL;
 }
 
-_Bool s3_region_move(char *endpoint, size_t size, const char *old,
-                     const char *region)
+_Bool s3_endpoint_rewrite(char *endpoint, size_t size, const char *old,
+                          const char *region)
 {
 	char rest[300];
 	char *at = find(endpoint, old);

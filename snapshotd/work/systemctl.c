@@ -1,5 +1,5 @@
-/* systemd.c - runs systemctl and journalctl. */
-#include "snapshotd/work/systemd.h"
+/* systemctl.c - runs systemctl and journalctl. */
+#include "snapshotd/work/systemctl.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,7 +9,7 @@
 
 #include "util/base/proc.h"
 
-int systemd_check(struct err *e)
+int systemctl_check(struct err *e)
 {
 	if (access("/run/systemd/system", F_OK) == 0)
 		return 0;
@@ -46,20 +46,20 @@ static int systemctl(const char *verb, const char *unit, struct err *e)
 	return rc;
 }
 
-int systemd_control(const char *verb, struct err *e)
+int systemctl_run(const char *verb, struct err *e)
 {
-	return systemctl(verb, SYSTEMD_SERVICE, e);
+	return systemctl(verb, SYSTEMCTL_SERVICE, e);
 }
 
-int systemd_reload_units(struct err *e)
+int systemctl_reload_units(struct err *e)
 {
 	return systemctl("daemon-reload", NULL, e);
 }
 
-int systemd_state(struct systemd_state *out, struct err *e)
+int systemctl_state(struct systemctl_state *out, struct err *e)
 {
 	static const char *const argv[] = {
-		"systemctl", "show", SYSTEMD_SERVICE,
+		"systemctl", "show", SYSTEMCTL_SERVICE,
 		"--property=UnitFileState,ActiveState,MainPID", NULL,
 	};
 	struct buf said = BUF_INIT(BUF_MAX_LINE);
@@ -68,7 +68,7 @@ int systemd_state(struct systemd_state *out, struct err *e)
 	                  ? strstr(said.data, "MainPID=") : NULL;
 
 	if (pid != NULL)
-		*out = (struct systemd_state){
+		*out = (struct systemctl_state){
 			.enabled = strstr(said.data, "=enabled\n") != NULL,
 			.masked = strstr(said.data, "=masked") != NULL,
 			.active = strstr(said.data, "=active\n") != NULL ||
@@ -77,16 +77,16 @@ int systemd_state(struct systemd_state *out, struct err *e)
 		};
 	else if (rc == 0)
 		rc = err_set(e, ERR_REMOTE, "'systemctl show' did not report "
-		             "the state of " SYSTEMD_SERVICE);
+		             "the state of " SYSTEMCTL_SERVICE);
 	buf_close(&said);
 	return rc;
 }
 
-int systemd_log(int64_t since_s, struct buf *out, struct err *e)
+int systemctl_log(int64_t since_s, struct buf *out, struct err *e)
 {
 	char since[40];
 	const char *const argv[] = {
-		"journalctl", "--unit", SYSTEMD_SERVICE, since, "--lines=20",
+		"journalctl", "--unit", SYSTEMCTL_SERVICE, since, "--lines=20",
 		"--output=cat", "--quiet", "--no-pager", NULL,
 	};
 

@@ -1,0 +1,27 @@
+/* systemctl.h - controls the daemon's service with systemctl and journalctl. */
+#ifndef SNAPSHOTD_SYSTEMCTL_H
+#define SNAPSHOTD_SYSTEMCTL_H
+
+#include <stdint.h>
+#include <sys/types.h>
+
+#include "util/base/buf.h"
+
+#define SYSTEMCTL_SERVICE "lifeboat-snapshotd.service"
+
+struct systemctl_state {
+	_Bool enabled, masked;
+	_Bool active;                   /* running, and not about to restart */
+	pid_t pid;                      /* 0 if it is not running */
+};
+
+/* Fail with ERR_REFUSED unless the host was booted with systemd. */
+int systemctl_check(struct err *e) MUST_USE;
+int systemctl_state(struct systemctl_state *out, struct err *e) MUST_USE;
+/* Run `systemctl VERB` for the service, and wait for it. */
+int systemctl_run(const char *verb, struct err *e) MUST_USE;
+int systemctl_reload_units(struct err *e) MUST_USE;
+/* Append the last lines that the service has logged since `since_s`. */
+int systemctl_log(int64_t since_s, struct buf *out, struct err *e) MUST_USE;
+
+#endif
