@@ -46,7 +46,7 @@ struct replay_state {
 	struct spill_array text;        /* content of the surviving logged
 	                                 * rows */
 	size_t text_len;
-	size_t done;                    /* rows that have their content */
+	size_t done;                    /* rows whose record is loaded */
 	uint32_t number;                /* sequence number of the next row */
 	struct leases granted, named;
 	size_t unknown;                 /* leases in use with unknown TTL */
