@@ -50,20 +50,27 @@ static _Bool has_selector(const struct deleted_objects *m,
 	return selects;
 }
 
-/* Up to Kubernetes 1.23, a controller creates a token such as "web-token-x7k2p"
- * for each ServiceAccount. */
-static _Bool is_token_of_controller(const struct resource_key *n,
-                                    const struct json *j)
+enum { TOKEN_SUFFIX = sizeof("-token-x7k2p") - 1 };
+
+_Bool controller_owned_is_token_name(const char *name)
+{
+	const size_t len = strlen(name);
+
+	return len > TOKEN_SUFFIX &&
+	       str_has_prefix(name + len - TOKEN_SUFFIX, "-token-") &&
+	       strspn(name + len - 5, "bcdfghjklmnpqrstvwxz2456789") == 5;
+}
+
+_Bool controller_owned_is_token(const struct resource_key *n,
+                                const struct json *j)
 {
 	const char *account =
 		annotation(j, "kubernetes.io/service-account.name");
-	const size_t len = strlen(account);
 
 	return json_is_text(j, "type", "kubernetes.io/service-account-token") &&
-	       strncmp(n->name, account, len) == 0 &&
-	       strncmp(n->name + len, "-token-", 7) == 0 &&
-	       strlen(n->name + len + 7) == 5 &&
-	       strspn(n->name + len + 7, "bcdfghjklmnpqrstvwxz2456789") == 5;
+	       controller_owned_is_token_name(n->name) &&
+	       strlen(n->name) == strlen(account) + TOKEN_SUFFIX &&
+	       str_has_prefix(n->name, account);
 }
 
 /* The API server maintains its default flow control objects unless the
@@ -124,7 +131,7 @@ static _Bool is_system_managed(const struct deleted_objects *m,
 	if (strcmp(n->resource, "serviceaccounts") == 0)
 		return is_plain_account(n, j);
 	return strcmp(n->resource, "secrets") == 0 &&
-	       is_token_of_controller(n, j);
+	       controller_owned_is_token(n, j);
 }
 
 /* ---- objects that an owner creates ---- */
@@ -155,6 +162,39 @@ static _Bool is_created_once(const struct resource_key *n,
 	        strcmp(n->resource, "persistentvolumes") == 0 ||
 	        strcmp(n->resource, "persistentvolumeclaims") == 0) &&
 	       !json_is_text(owner, "kind", "Pod");
+}
+
+_Bool controller_owned_by_paused(struct deleted_objects *m,
+                                 const struct record *r,
+                                 const struct resource_key *n,
+                                 const struct json *j)
+{
+	const struct json *owner = controller_of(j);
+	struct document deployment = DOCUMENT_INIT;
+	struct err unused = ERR_INIT;
+	struct record found;
+	uint64_t replicas = 0;
+	_Bool paused = 0;
+	char rest[700];
+	size_t at;
+
+	if (strcmp(n->resource, "replicasets") != 0 ||
+	    !json_is_text(owner, "kind", "Deployment") ||
+	    json_opt_u64(j, "spec.replicas", &replicas, &unused) < 0 ||
+	    replicas == 0)
+		return 0;
+	(void)snprintf(rest, sizeof(rest), "deployments/%s/%.300s", n->space,
+	               json_text_at(owner, "name"));
+	at = deleted_objects_find(m, r, rest);
+	if (m->ranks[at] >= DELETED_OBJECTS_RANKS)
+		return 0;
+	keyspace_get(&m->d.view, at, &found);
+	/* An unreadable Deployment is reported when it is printed. */
+	if (object_export_read(m->reader, &found, &deployment, &unused) < 0 ||
+	    json_opt_bool(deployment.json, "spec.paused", &paused, &unused) < 0)
+		paused = 0;
+	object_export_free(&deployment);
+	return paused;
 }
 
 /* ---- finished objects ---- */
@@ -190,6 +230,7 @@ int controller_owned_look(struct deleted_objects *m, const struct record *r,
 	if (m->pick.name != NULL)       /* requested by name */
 		return 0;
 	if (owner != NULL && !is_created_once(n, owner) &&
+	    !controller_owned_by_paused(m, r, n, j) &&
 	    deleted_objects_returns(m, json_text_at(owner, "uid"), &returns,
 	                            e) < 0)
 		return -1;

@@ -7,6 +7,7 @@
 
 #include "db/mvcc/fingerprint.h"
 #include "db/objects/object.h"
+#include "util/base/str.h"
 
 /* ---- creation order ---- */
 
@@ -20,13 +21,21 @@ static const char *const first[] = {
 	"resourcequotas", "persistentvolumeclaims", "services",
 };
 
+/* These send requests to a server, which must be restored before them. */
+static const char *const last[] = {
+	"apiservices.apiregistration.k8s.io", "mutatingwebhookconfigurations",
+	"validatingwebhookconfigurations", NULL,
+};
+
 #define FIRST (sizeof(first) / sizeof(first[0]))
-_Static_assert(FIRST < DELETED_OBJECTS_RANKS, "each has its rank");
+_Static_assert(FIRST + 1 < DELETED_OBJECTS_RANKS, "each has its rank");
 
 static unsigned char rank_of(const char *resource)
 {
 	unsigned char i = 0;
 
+	if (str_is_one_of(resource, last))
+		return DELETED_OBJECTS_LAST;
 	while (i < FIRST && strcmp(first[i], resource) != 0)
 		i++;
 	return i;
@@ -124,7 +133,18 @@ size_t deleted_objects_find_volume(const struct deleted_objects *m,
 	return deleted_objects_find(m, &claim->at, rest);
 }
 
-static void add_needed(struct deleted_objects *m, size_t at)
+size_t deleted_objects_find_definition(const struct deleted_objects *m,
+                                       const struct record *r,
+                                       const struct resource_key *n)
+{
+	char rest[300];
+
+	(void)snprintf(rest, sizeof(rest), "apiextensions.k8s.io/"
+	               "customresourcedefinitions/%s", n->resource);
+	return deleted_objects_find(m, r, rest);
+}
+
+void deleted_objects_add(struct deleted_objects *m, size_t at)
 {
 	struct record needed;
 	struct resource_key n;
@@ -152,25 +172,22 @@ static void add_volume(struct deleted_objects *m, const struct record *r,
 	if (object_export_read(m->reader, r, &claim, &unused) == 0 &&
 	    (!alive || live_objects_describe(&m->now, r, &now, &unused) < 0 ||
 	     json_is_text(claim.json, "spec.volumeName", now.bound_to)))
-		add_needed(m, deleted_objects_find_volume(m, &claim));
+		deleted_objects_add(m, deleted_objects_find_volume(m, &claim));
 	object_export_free(&claim);
 }
 
 static void add_needs(struct deleted_objects *m, size_t i)
 {
-	char rest[700];
 	struct record r;
 	struct resource_key n;
 
 	keyspace_get(&m->d.view, i, &r);
 	(void)resource_key_parse(&n, r.key, r.key_len);
-	if (strcmp(n.resource, "persistentvolumeclaims") == 0) {
+	if (strcmp(n.resource, "persistentvolumeclaims") == 0)
 		add_volume(m, &r, 0);
-	} else if (strchr(n.resource, '.') != NULL) {
-		(void)snprintf(rest, sizeof(rest), "apiextensions.k8s.io/"
-		               "customresourcedefinitions/%s", n.resource);
-		add_needed(m, deleted_objects_find(m, &r, rest));
-	}
+	else if (strchr(n.resource, '.') != NULL)
+		deleted_objects_add(m,
+		                    deleted_objects_find_definition(m, &r, &n));
 }
 
 static int choose(struct deleted_objects *m, size_t i, struct err *e)
@@ -201,10 +218,19 @@ static int choose(struct deleted_objects *m, size_t i, struct err *e)
 	return 0;
 }
 
+static void forget_choice(struct deleted_objects *m)
+{
+	free(m->ranks);
+	m->picked = 0;
+	tally_clear(&m->unknown);
+	tally_clear(&m->unlisted);
+}
+
 int deleted_objects_choose(struct deleted_objects *m, struct err *e)
 {
 	const size_t count = m->d.view.count;
 
+	forget_choice(m);
 	m->ranks = malloc(count + 1);
 	if (m->ranks == NULL)
 		return err_nomem(e);
@@ -220,63 +246,81 @@ int deleted_objects_choose(struct deleted_objects *m, struct err *e)
 
 _Bool deleted_objects_is_reversed(const struct deleted_objects *m)
 {
-	return m->compared && !m->now.is_list &&
+	return m->compared && !m->now.is_list && m->now.source.look == NULL &&
 	       m->now.d.view.revision < m->d.view.revision;
 }
 
 /* ---- owners ---- */
 
-static _Bool is_back(struct deleted_objects *m, size_t i,
-                     const struct record *r)
+static _Bool is_back(struct deleted_objects *m, size_t i)
 {
 	struct resource_key n;
+	struct record r;
 
+	keyspace_get(&m->d.view, i, &r);
 	return m->ranks[i] != DELETED_OBJECTS_NOT ||
-	       (resource_key_parse(&n, r->key, r->key_len) &&
-	        !live_objects_is_lost(live_objects_look(&m->now, r, &n)));
+	       (resource_key_parse(&n, r.key, r.key_len) &&
+	        !live_objects_is_lost(live_objects_look(&m->now, &r, &n)));
 }
 
-static int index_surviving_uids(struct deleted_objects *m, struct err *e)
+static int by_fingerprint(const void *a, const void *b)
+{
+	const struct deleted_objects_uid *x = a, *y = b;
+
+	return (x->fingerprint > y->fingerprint) -
+	       (x->fingerprint < y->fingerprint);
+}
+
+/* The index does not record which objects exist, because finding that out can
+ * cost a request for each. */
+static int index_uids(struct deleted_objects *m, struct err *e)
 {
 	struct err unused = ERR_INIT;
 	struct object_meta meta;
 	struct object o;
 	struct record r;
 
-	if (fingerprint_seed(&m->seed, e) < 0 ||
-	    fingerprint_set_open(&m->back, m->d.view.count, e) < 0)
+	if (fingerprint_seed(&m->seed, e) < 0)
 		return -1;
+	m->uids = calloc(m->d.view.count + 1, sizeof(*m->uids));
+	if (m->uids == NULL)
+		return err_nomem(e);
 	for (size_t i = 0; i < m->d.view.count; i++) {
 		keyspace_get(&m->d.view, i, &r);
 		/* An owner that cannot be decrypted cannot be printed either,
 		 * so the objects that it owns are restored themselves. */
-		if (!is_back(m, i, &r) ||
-		    object_export_decrypt(m->reader, &r, &o, &unused) < 0)
+		if (object_export_decrypt(m->reader, &r, &o, &unused) < 0)
 			continue;
 		object_meta(&o, &meta);
 		if (meta.uid[0] != '\0')
-			(void)fingerprint_set_add(&m->back, fingerprint_of(
-				m->seed, meta.uid, strlen(meta.uid)));
+			m->uids[i] = (struct deleted_objects_uid){
+				fingerprint_of(m->seed, meta.uid,
+				               strlen(meta.uid)), i,
+			};
 	}
+	qsort(m->uids, m->d.view.count, sizeof(*m->uids), by_fingerprint);
 	return 0;
 }
 
 int deleted_objects_returns(struct deleted_objects *m, const char *uid,
                             _Bool *out, struct err *e)
 {
-	if (m->back.slots == NULL && index_surviving_uids(m, e) < 0)
+	struct deleted_objects_uid key = { .index = 0 };
+	const struct deleted_objects_uid *found;
+
+	if (m->uids == NULL && index_uids(m, e) < 0)
 		return -1;
-	*out = fingerprint_set_has(&m->back, fingerprint_of(m->seed, uid,
-	                                                    strlen(uid)));
+	key.fingerprint = fingerprint_of(m->seed, uid, strlen(uid));
+	found = bsearch(&key, m->uids, m->d.view.count, sizeof(key),
+	                by_fingerprint);
+	*out = found != NULL && is_back(m, found->index);
 	return 0;
 }
 
 void deleted_objects_close(struct deleted_objects *m)
 {
-	free(m->ranks);
-	fingerprint_set_close(&m->back);
-	tally_clear(&m->unknown);
-	tally_clear(&m->unlisted);
+	forget_choice(m);
+	free(m->uids);
 	live_objects_close(&m->now);
 	database_close(&m->d);
 	*m = (struct deleted_objects)DELETED_OBJECTS_INIT;

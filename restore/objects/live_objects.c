@@ -155,6 +155,19 @@ static struct item item_from_json(const struct json *j)
 	};
 }
 
+/* Keep the text of the newest item if undelete needs more than its details. */
+static int keep_text(struct live_objects *p, struct json_peek text,
+                     struct err *e)
+{
+	struct live_objects_object *o = &p->list[p->count - 1];
+
+	if (strcmp(o->kind, "Service") != 0 &&
+	    strcmp(o->kind, "CustomResourceDefinition") != 0)
+		return 0;
+	o->text = strndup(text.at, (size_t)(text.end - text.at));
+	return o->text == NULL ? err_nomem(e) : 0;
+}
+
 static int parse_one(struct live_objects *p, struct json_peek text,
                      struct err *e)
 {
@@ -166,6 +179,8 @@ static int parse_one(struct live_objects *p, struct json_peek text,
 		const struct item i = item_from_json(j);
 
 		rc = add(p, &i, e);
+		if (rc == 0 && i.name != NULL)
+			rc = keep_text(p, text, e);
 	}
 	json_free(j);
 	return rc;
@@ -526,6 +541,8 @@ enum live_objects_state live_objects_look(struct live_objects *p,
 	const struct live_objects_object *listed;
 	size_t at;
 
+	if (p->source.look != NULL)
+		return p->source.look(p->source.arg, r, n);
 	if (p->is_list)
 		return state_in_list(p, r, n, &listed);
 	at = keyspace_find(&p->d.view, r->key, r->key_len);
@@ -537,23 +554,45 @@ enum live_objects_state live_objects_look(struct live_objects *p,
 	       : LIVE_OBJECTS_YES;
 }
 
-static int describe_stored(struct live_objects *p, const struct record *r,
-                           struct live_objects_details *out, struct err *e)
+static int read_stored(struct live_objects *p, size_t at, struct json **out,
+                       struct err *e)
 {
 	struct document one = DOCUMENT_INIT;
 	struct record now;
 	int rc;
 
-	keyspace_get(&p->d.view, keyspace_find(&p->d.view, r->key, r->key_len),
-	             &now);
+	keyspace_get(&p->d.view, at, &now);
 	rc = object_export_read(p->reader, &now, &one, e);
 	if (rc == 0) {
-		const struct item i = item_from_json(one.json);
-
-		describe_item(&i, out);
+		*out = one.json;
+		one.json = NULL;
 	}
 	object_export_free(&one);
 	return rc == 0 ? 0 : err_wrap(e, "'%s'", p->d.in.path);
+}
+
+/* Read an existing object from the cluster or the snapshot. */
+static int read_current(struct live_objects *p, const struct record *r,
+                        struct json **out, struct err *e)
+{
+	if (p->source.read != NULL)
+		return p->source.read(p->source.arg, r, out, e);
+	return read_stored(p, keyspace_find(&p->d.view, r->key, r->key_len),
+	                   out, e);
+}
+
+static int describe_stored(struct live_objects *p, const struct record *r,
+                           struct live_objects_details *out, struct err *e)
+{
+	struct json *j = NULL;
+	struct item i;
+
+	if (read_current(p, r, &j, e) < 0)
+		return -1;
+	i = item_from_json(j);
+	describe_item(&i, out);
+	json_free(j);
+	return 0;
 }
 
 int live_objects_describe(struct live_objects *p, const struct record *r,
@@ -565,9 +604,10 @@ int live_objects_describe(struct live_objects *p, const struct record *r,
 	*out = (struct live_objects_details){ .state = LIVE_OBJECTS_NO };
 	if (!resource_key_parse(&n, r->key, r->key_len))
 		return 0;
-	if (!p->is_list) {
+	if (p->source.look != NULL || !p->is_list) {
 		out->state = live_objects_look(p, r, &n);
-		return out->state == LIVE_OBJECTS_NO ? 0
+		return out->state == LIVE_OBJECTS_NO ||
+		       live_objects_is_unknown(out->state) ? 0
 		       : describe_stored(p, r, out, e);
 	}
 	out->state = state_in_list(p, r, &n, &o);
@@ -579,6 +619,59 @@ int live_objects_describe(struct live_objects *p, const struct record *r,
 	return 0;
 }
 
+static int parse_listed(const struct live_objects_object *o, struct json **out,
+                        struct err *e)
+{
+	return json_parse_stored(out, o->text, strlen(o->text), BUF_MAX_STATE,
+	                         e);
+}
+
+int live_objects_read(struct live_objects *p, const struct record *r,
+                      struct json **out, struct err *e)
+{
+	const struct live_objects_object *o;
+	struct resource_key n;
+
+	*out = NULL;
+	if (!resource_key_parse(&n, r->key, r->key_len) ||
+	    live_objects_look(p, r, &n) != LIVE_OBJECTS_YES)
+		return 0;
+	if (p->source.look != NULL || !p->is_list)
+		return read_current(p, r, out, e);
+	(void)state_in_list(p, r, &n, &o);
+	return o == NULL || o->text == NULL ? 0 : parse_listed(o, out, e);
+}
+
+void live_objects_each_service(struct live_objects *p,
+                               void (*visit)(void *arg, const struct json *j),
+                               void *arg)
+{
+	struct err unused = ERR_INIT;
+	struct resource_key n;
+	struct record r;
+	struct json *j;
+
+	if (p->source.look != NULL)
+		return;
+	for (size_t i = 0; i < p->count; i++) {
+		if (p->list[i].text == NULL ||
+		    strcmp(p->list[i].kind, "Service") != 0 ||
+		    parse_listed(&p->list[i], &j, &unused) < 0)
+			continue;
+		visit(arg, j);
+		json_free(j);
+	}
+	for (size_t i = 0; i < p->d.view.count; i++) {
+		keyspace_get(&p->d.view, i, &r);
+		if (!resource_key_parse(&n, r.key, r.key_len) ||
+		    strcmp(n.resource, "services") != 0 ||
+		    read_stored(p, i, &j, &unused) < 0)
+			continue;
+		visit(arg, j);
+		json_free(j);
+	}
+}
+
 void live_objects_close(struct live_objects *p)
 {
 	for (size_t i = 0; i < p->count; i++) {
@@ -587,6 +680,7 @@ void live_objects_close(struct live_objects *p)
 		free(p->list[i].name);
 		free(p->list[i].uid);
 		free(p->list[i].bound_to);
+		free(p->list[i].text);
 	}
 	free(p->list);
 	tally_clear(&p->kinds);

@@ -11,6 +11,7 @@
 struct live_objects_object {
 	char *kind, *space, *name;
 	char *uid, *bound_to;           /* NULL where they are not needed */
+	char *text;                     /* the JSON of a Service or a CRD */
 	_Bool terminating, deletes_disk;
 };
 
@@ -45,7 +46,18 @@ struct live_objects_details {
 	_Bool deletes_disk;             /* the reclaim policy is Delete */
 };
 
+/* Queries a running cluster. `look` reports a failure as LIVE_OBJECTS_UNKNOWN.
+ * `read` sets *out to NULL if the object does not exist. */
+struct live_objects_source {
+	enum live_objects_state (*look)(void *arg, const struct record *r,
+	                                const struct resource_key *n);
+	int (*read)(void *arg, const struct record *r, struct json **out,
+	            struct err *e);
+	void *arg;
+};
+
 struct live_objects {
+	struct live_objects_source source;      /* if set, it is used alone */
 	struct database d;
 	struct object_export *reader;   /* borrowed; set it before opening */
 	struct live_objects_object *list;  /* kubectl items, by name */
@@ -78,6 +90,14 @@ enum live_objects_state live_objects_look(struct live_objects *p,
 int live_objects_describe(struct live_objects *p, const struct record *r,
                           struct live_objects_details *out, struct err *e)
 	MUST_USE;
+/* Read the current version of a CRD. Free *out with json_free(); it is NULL
+ * unless the state is LIVE_OBJECTS_YES, and also if the list was YAML. */
+int live_objects_read(struct live_objects *p, const struct record *r,
+                      struct json **out, struct err *e) MUST_USE;
+/* Call `visit` for each readable Service of a snapshot or a JSON list. */
+void live_objects_each_service(struct live_objects *p,
+                               void (*visit)(void *arg, const struct json *j),
+                               void *arg);
 void live_objects_close(struct live_objects *p);
 
 #endif

@@ -7,9 +7,9 @@
 #include "backup/query/kube_minor.h"
 #include "backup/query/selector.h"
 #include "db/objects/api_convert.h"
-#include "util/base/escape.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
+#include "util/formats/json_edit.h"
 #include "util/formats/yamlout.h"
 
 enum { LOSSY_MAX = 10 };                /* objects listed by name */
@@ -91,13 +91,16 @@ static _Bool is_skipped(const char *line,
 	return 0;
 }
 
-static void title_of(const struct record *r, const struct resource_key *n,
-                     char shown[ESCAPE_MAX])
+const char *object_export_title(const struct record *r, char out[ESCAPE_MAX])
 {
-	char title[1024];
+	char name[750], title[1024];
+	struct resource_key n;
 
-	selector_title(r, n, title, sizeof(title));
-	(void)escape_name(title, shown);
+	(void)resource_key_parse(&n, r->key, r->key_len);
+	selector_title(r, &n, name, sizeof(name));
+	(void)snprintf(title, sizeof(title), "%s%s%s", name,
+	               n.space[0] != '\0' ? " in namespace " : "", n.space);
+	return escape_name(title, out);
 }
 
 void object_export_report_unknown(struct object_export *d,
@@ -117,13 +120,10 @@ void object_export_report_unknown(struct object_export *d,
 		d->lossy += first;
 		if (d->lossy > LOSSY_MAX)
 			return;
-		title_of(&one->at, &one->names, title);
 		if (first)
-			(void)fprintf(stderr, "warning: %s%s%s has unknown "
-			              "fields, which are omitted:\n", title,
-			              one->names.space[0] != '\0'
-			              ? " in namespace " : "",
-			              one->names.space);
+			(void)fprintf(stderr, "warning: %s has unknown fields, "
+			              "which are omitted:\n",
+			              object_export_title(&one->at, title));
 		str_copy_upto(line, sizeof(line), at, n);
 		(void)fprintf(stderr, "  %s\n", escape_name(line, shown));
 		first = 0;
@@ -139,27 +139,45 @@ static void find_version(struct object_export *d, const struct record *r)
 	d->cluster = NULL;
 }
 
+int object_export_convert(struct object_export *d, const struct document *one,
+                          struct json **out, struct err *e)
+{
+	find_version(d, &one->at);
+	if (api_convert_object(one->json, d->minor, out, e) < 0)
+		return -1;
+	return *out != NULL ? 0 : json_edit_copy(one->json, out, e);
+}
+
+int object_export_write(struct object_export *d, const struct json *object,
+                        struct err *e)
+{
+	struct buf yaml = BUF_INIT(BUF_MAX_RPC);
+	int rc;
+
+	yamlout_json(&yaml, object, NULL);
+	rc = buf_check(&yaml, e);
+	if (rc == 0) {
+		(void)printf("%s%s", d->count++ > 0 ? "---\n" : "", yaml.data);
+		d->old += api_convert_is_old(object, d->minor);
+	}
+	file_wipe(&yaml);
+	return rc;
+}
+
 int object_export_print(struct object_export *d, const struct document *one,
                         _Bool (*skip)(const char *owner, const char *key),
                         struct err *e)
 {
-	struct buf yaml = BUF_INIT(BUF_MAX_RPC);
 	struct json *served = NULL;
-	int rc;
+	int rc = object_export_convert(d, one, &served, e);
 
-	find_version(d, &one->at);
-	rc = api_convert_object(one->json, d->minor, &served, e);
-	if (rc == 0) {
-		yamlout_json(&yaml, served != NULL ? served : one->json, skip);
-		rc = buf_check(&yaml, e);
-	}
-	json_free(served);
-	if (rc == 0) {
-		(void)printf("%s%s", d->count++ > 0 ? "---\n" : "", yaml.data);
-		d->old += api_convert_is_old(one->json, d->minor);
+	if (rc == 0 && skip != NULL)
+		json_edit_prune(served, "", skip);
+	if (rc == 0)
+		rc = object_export_write(d, served, e);
+	if (rc == 0)
 		object_export_report_unknown(d, one, skip);
-	}
-	file_wipe(&yaml);
+	json_free(served);
 	return rc;
 }
 
@@ -167,13 +185,9 @@ void object_export_fail(struct object_export *d, const struct record *r,
                         const struct err *why)
 {
 	char title[ESCAPE_MAX];
-	struct resource_key n;
 
-	(void)resource_key_parse(&n, r->key, r->key_len);
-	title_of(r, &n, title);
-	(void)fprintf(stderr, "warning: %s%s%s is omitted: %s\n", title,
-	              n.space[0] != '\0' ? " in namespace " : "", n.space,
-	              why->text);
+	(void)fprintf(stderr, "warning: %s is omitted: %s\n",
+	              object_export_title(r, title), why->text);
 	if (d->failed++ == 0)
 		d->why = why->kind;
 }

@@ -7,6 +7,7 @@
 #include "db/objects/object.h"
 #include "db/objects/resource_key.h"
 #include "restore/objects/secret_keys.h"
+#include "util/base/escape.h"
 
 struct object_export {
 	struct proto_schema types;
@@ -62,10 +63,19 @@ int object_export_read(struct object_export *d, const struct record *r,
 void object_export_free(struct document *one);
 
 /* Print the object in an API version that the target serves. `skip` is passed
- * to yamlout_json(). Unknown fields are reported on standard error. */
+ * to json_edit_prune(). Unknown fields are reported on standard error. */
 int object_export_print(struct object_export *d, const struct document *one,
                         _Bool (*skip)(const char *owner, const char *key),
                         struct err *e) MUST_USE;
+/* The two halves of object_export_print(), for callers that edit the object in
+ * between. The first returns a copy; free it with json_free(). The second does
+ * not report unknown fields. */
+int object_export_convert(struct object_export *d, const struct document *one,
+                          struct json **out, struct err *e) MUST_USE;
+int object_export_write(struct object_export *d, const struct json *object,
+                        struct err *e) MUST_USE;
+/* Format "deployments/web in namespace shop" for messages. Returns `out`. */
+const char *object_export_title(const struct record *r, char out[ESCAPE_MAX]);
 /* Only report the unknown fields. */
 void object_export_report_unknown(struct object_export *d,
                                   const struct document *one,

@@ -5,7 +5,12 @@
 #include <string.h>
 
 #include "restore/objects/controller_owned.h"
+#include "restore/objects/dependents.h"
+#include "restore/objects/pod_spec.h"
+#include "restore/objects/token_references.h"
 #include "restore/objects/volumes.h"
+#include "util/base/str.h"
+#include "util/formats/json_edit.h"
 
 /* ---- fields to omit ---- */
 
@@ -106,7 +111,99 @@ static skip skip_of_volume(const struct volumes_plan *p)
 	return p->keep_claim_uid ? is_old_but_claim_uid : is_old;
 }
 
+/* ---- adapting ---- */
+
+/* Only the top level has server-set fields; the rest is the user's data. */
+static int adapt_custom(struct recreate *j, const struct document *one,
+                        struct json *object, struct buf *notes, struct err *e)
+{
+	const _Bool had_status = json_count(json_member(object, "status")) > 0;
+
+	json_edit_prune(json_edit_member(object, "metadata"), "metadata",
+	                object_is_server_field);
+	if (custom_resource_load(&j->definition, j->m, one, e) < 0 ||
+	    custom_resource_adapt(&j->definition, object, notes, e) < 0)
+		return -1;
+	if (had_status && json_member(object, "status") == NULL)
+		return tally_add(&j->without_status, one->names.resource, 0, e);
+	return 0;
+}
+
+static void note_load_balancer(const struct json *service, struct buf *notes)
+{
+	const struct json *first =
+		json_find(service, "status.loadBalancer.ingress[0]");
+	const char *ip = json_text_at(first, "ip");
+
+	if (first != NULL && !json_is_text(service, "spec.loadBalancerIP", ip))
+		buf_printf(notes, "its load balancer had the address %s, and "
+		           "may get another\n", ip[0] != '\0' ? ip
+		           : json_text_at(first, "hostname"));
+}
+
+static int adapt_built_in(struct recreate *j, const struct document *one,
+                          skip skipped, struct json *object, struct buf *notes,
+                          struct err *e)
+{
+	struct json *pod;
+
+	json_edit_prune(object, "", skipped);
+	pod = pod_spec_find(object);
+	pod_spec_drop_ephemeral(pod, notes);
+	/* A plain create request accepts duplicates. */
+	if (j->sink == NULL)
+		pod_spec_drop_duplicates(pod, notes);
+	if (skipped == is_old_token)
+		buf_puts(notes, "it gets a new token, and the old one is no "
+		         "longer valid\n");
+	if (strcmp(one->names.resource, "services") != 0)
+		return 0;
+	note_load_balancer(one->json, notes);
+	return service_addresses_adapt(&j->addresses, &j->m->now, object, notes,
+	                               e);
+}
+
+static int adapt(struct recreate *j, const struct document *one, skip skipped,
+                 struct json *object, struct err *e)
+{
+	struct buf notes = BUF_INIT(BUF_MAX_RPC);
+	int rc;
+
+	if (custom_resource_is(&one->names))
+		rc = adapt_custom(j, one, object, &notes, e);
+	else
+		rc = adapt_built_in(j, one, skipped, object, &notes, e);
+	if (rc == 0)
+		rc = token_references_adapt(j->m, one, object, &notes, e);
+	if (rc == 0 && json_find(one->json, "metadata.ownerReferences[0]"))
+		rc = tally_add(&j->ownerless, one->names.resource, 0, e);
+	if (rc == 0)
+		rc = buf_check(&notes, e);
+	if (rc == 0) {
+		recreate_print_notes(&one->at, &notes);
+		object_export_report_unknown(j->m->reader, one, skipped);
+	}
+	buf_close(&notes);
+	return rc;
+}
+
 /* ---- printing ---- */
+
+static int emit(struct recreate *j, const struct document *one, unsigned rank,
+                skip skipped, struct err *e)
+{
+	struct json *object = NULL;
+	int rc = object_export_convert(j->m->reader, one, &object, e);
+
+	if (rc == 0)
+		rc = adapt(j, one, skipped, object, e);
+	if (rc == 0 && j->sink != NULL)
+		return j->sink(j->arg, one, rank, object, e);
+	if (rc == 0)
+		rc = object_export_write(j->m->reader, object, e);
+	json_free(object);
+	return rc;
+}
 
 static int read_one(struct recreate *j, size_t i, struct document *out,
                     struct err *e)
@@ -117,7 +214,8 @@ static int read_one(struct recreate *j, size_t i, struct document *out,
 	return object_export_read(j->m->reader, &r, out, e);
 }
 
-static int print(struct recreate *j, const struct document *one, struct err *e)
+static int print(struct recreate *j, const struct document *one, unsigned rank,
+                 struct err *e)
 {
 	const struct resource_key *n = &one->names;
 	struct volumes_plan plan;
@@ -141,7 +239,7 @@ static int print(struct recreate *j, const struct document *one, struct err *e)
 	                        e) < 0)
 		return -1;
 	undelete_hints_add(j->todo, &one->at, n, one->json);
-	return object_export_print(j->m->reader, one, skipped, e);
+	return emit(j, one, rank, skipped, e);
 }
 
 static int print_one(struct recreate *j, size_t i, struct err *e)
@@ -154,7 +252,7 @@ static int print_one(struct recreate *j, size_t i, struct err *e)
 		rc = controller_owned_look(j->m, &one.at, &one.names, one.json,
 		                           &remade, e);
 	if (rc == 0 && remade == CONTROLLER_OWNED_NOT)
-		rc = print(j, &one, e);
+		rc = print(j, &one, j->m->ranks[i], e);
 	else if (rc == 0)
 		rc = tally_add(remade == CONTROLLER_OWNED_ENDED ? &j->ended
 		                                                : &j->remade,
@@ -167,6 +265,7 @@ void recreate_all(struct recreate *j)
 {
 	const size_t count = j->m->d.view.count;
 
+	dependents_add(j->m);
 	for (unsigned rank = 0; rank < DELETED_OBJECTS_RANKS; rank++)
 		for (size_t i = 0; i < count; i++) {
 			struct err why = ERR_INIT;
@@ -181,6 +280,20 @@ void recreate_all(struct recreate *j)
 }
 
 /* ---- the report ---- */
+
+void recreate_print_notes(const struct record *r, const struct buf *notes)
+{
+	char title[ESCAPE_MAX], line[ESCAPE_MAX], shown[ESCAPE_MAX];
+	size_t n;
+
+	for (size_t at = 0; at < notes->len; at += n + 1) {
+		n = strcspn(notes->data + at, "\n");
+		str_copy_upto(line, sizeof(line), notes->data + at, n);
+		(void)fprintf(stderr, "note: %s: %s\n",
+		              object_export_title(r, title),
+		              escape_name(line, shown));
+	}
+}
 
 void recreate_print_totals(const char *title, struct tally *t)
 {
@@ -199,10 +312,19 @@ void recreate_report(struct recreate *j)
 	recreate_print_totals("omitted, because controllers recreate them",
 	                      &j->remade);
 	recreate_print_totals("omitted, because they had finished", &j->ended);
+	recreate_print_totals("note: restored without their owner references",
+	                      &j->ownerless);
+	recreate_print_totals("note: restored without their status, which "
+	                      "their operators maintain", &j->without_status);
 }
 
 void recreate_clear(struct recreate *j)
 {
+	custom_resource_clear(&j->definition);
+	service_addresses_clear(&j->addresses);
+	j->omitted_volume = 0;
+	tally_clear(&j->ownerless);
+	tally_clear(&j->without_status);
 	tally_clear(&j->remade);
 	tally_clear(&j->ended);
 }

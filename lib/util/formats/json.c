@@ -9,6 +9,7 @@
 #include <jansson.h>
 
 #include "util/files/file.h"
+#include "util/formats/json_edit.h"
 
 enum {
 	KEY_MAX = 256,                  /* bytes of one key in a path */
@@ -428,4 +429,80 @@ void json_print(const struct json *j, struct buf *b, _Bool indent)
 
 	if (json_dump_callback(in(j), to_buf, b, flags) != 0)
 		b->failed = 1;
+}
+
+/* ---- editing ---- */
+
+static json_t *editable(const struct json *j)
+{
+	return (json_t *)(uintptr_t)j;
+}
+
+int json_edit_copy(const struct json *j, struct json **out, struct err *e)
+{
+	json_t *copy = json_deep_copy(in(j));
+
+	if (copy == NULL)
+		return err_nomem(e);
+	*out = (struct json *)(void *)copy;
+	return 0;
+}
+
+struct json *json_edit_find(struct json *j, const char *path)
+{
+	return (struct json *)(uintptr_t)json_find(j, path);
+}
+
+struct json *json_edit_member(struct json *j, const char *key)
+{
+	return (struct json *)(uintptr_t)json_member(j, key);
+}
+
+struct json *json_edit_item(struct json *j, size_t i)
+{
+	return (struct json *)(uintptr_t)json_item(j, i);
+}
+
+int json_edit_set_text(struct json *object, const char *key, const char *text,
+                       struct err *e)
+{
+	if (json_object_set_new(editable(object), key, json_string(text)) < 0)
+		return err_nomem(e);
+	return 0;
+}
+
+void json_edit_remove(struct json *object, const char *key)
+{
+	/* It only fails if there is nothing to remove. */
+	(void)json_object_del(editable(object), key);
+}
+
+void json_edit_remove_item(struct json *list, size_t i)
+{
+	/* It only fails if there is nothing to remove. */
+	(void)json_array_remove(editable(list), i);
+}
+
+void json_edit_prune(struct json *j, const char *owner,
+                     _Bool (*skip)(const char *owner, const char *key))
+{
+	json_t *v = editable(j);
+	void *next = json_object_iter(v);
+
+	for (size_t i = 0; i < json_array_size(v); i++)
+		json_edit_prune(json_edit_item(j, i), owner, skip);
+	while (next != NULL) {
+		const char *key = json_object_iter_key(next);
+
+		next = json_object_iter_next(v, next);
+		if (skip(owner, key))
+			json_edit_remove(j, key);
+		else
+			json_edit_prune(json_edit_member(j, key), key, skip);
+	}
+}
+
+_Bool json_edit_is_equal(const struct json *a, const struct json *b)
+{
+	return a == b || json_equal(in(a), in(b));
 }

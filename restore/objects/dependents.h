@@ -1,0 +1,13 @@
+/* dependents.h - select the deleted objects that belong to selected ones,
+ * although the user's selection does not match them. */
+#ifndef RESTORE_DEPENDENTS_H
+#define RESTORE_DEPENDENTS_H
+
+#include "restore/objects/deleted_objects.h"
+
+/* After deleted_objects_choose(), add the ReplicaSets of paused Deployments. If
+ * a whole namespace is compared with the current state, also add the admission
+ * webhooks that it serves. */
+void dependents_add(struct deleted_objects *m);
+
+#endif

@@ -1,0 +1,158 @@
+#!/usr/bin/env bats
+# undelete adapts stored objects so that they can be created, and reports each
+# change. tests/kube/apply.bats checks the results against real API servers.
+
+setup() {
+	bats_require_minimum_version 1.5.0
+	cd "$BATS_TEST_TMPDIR" || return 1
+	# shellcheck source=tests/etcd/lib.sh
+	source "$BATS_TEST_DIRNAME/lib.sh"
+	etcd_setup
+	restore=$etcd_root/${BUILD:-build}/lifeboat-restore
+	etcd_start s "$(etcd_versions | head -n 1)" "$etcd_dir/s" --unsafe-no-fsync
+}
+
+teardown() { etcd_teardown; }
+
+save() { etcd_ctl_at s snapshot save "$PWD/$1" >/dev/null; }
+
+# Store an object as JSON. REST has its other members, and META those of its
+# metadata.
+put() { # KEY VERSION KIND REST [META]
+	local space=''
+
+	[[ $1 != */shop/* ]] || space=',"namespace":"shop"'
+	etcd_ctl_at s put "/registry/$1" "{\"apiVersion\":\"$2\",\"kind\":\"$3\",
+		\"metadata\":{\"name\":\"${1##*/}\"$space${5:+,$5}},$4}" >/dev/null
+}
+del() { etcd_ctl_at s del --prefix "/registry/$1" >/dev/null; }
+
+# Write the manifest to "all.yml", and the messages to "stderr".
+undelete() { "$restore" undelete "$@" >all.yml 2>stderr; }
+
+# Does the manifest contain TEXT, apart from line breaks and indentation?
+has() { # TEXT
+	cat all.yml stderr
+	{ cat all.yml; echo ---; } | tr -s ' \n' ' ' | grep -qF -- "$1"
+}
+
+@test "Pods lose what a new Pod cannot have, and nothing else" {
+	local token=web-token-x7k2p path=/var/run/secrets/kubernetes.io/serviceaccount
+
+	put secrets/shop/$token v1 Secret '"type":"kubernetes.io/service-account-token"' \
+		'"annotations":{"kubernetes.io/service-account.name":"web"}'
+	put secrets/shop/own-token-bcdfg v1 Secret '"type":"Opaque"'
+	put serviceaccounts/shop/web v1 ServiceAccount \
+		'"secrets":[{"name":"'$token'"},{"name":"own-token-bcdfg"}]'
+	put pods/shop/tool v1 Pod '"spec":{"ephemeralContainers":[{"name":"debugger"}],
+		"volumes":[{"name":"t","secret":{"secretName":"'$token'"}}],
+		"containers":[{"volumeMounts":[{"name":"t","mountPath":"'$path'"}]}]}'
+	# shellcheck disable=SC2016  # Kubernetes expands it
+	put deployments/shop/api apps/v1 Deployment '"spec":{"template":{"spec":{
+		"volumes":[{"name":"t","secret":{"secretName":"'$token'"}}],
+		"containers":[{"env":[{"name":"A","value":"1"},{"name":"P","value":"x"},
+		{"name":"A","value":"2"},{"name":"P","value":"$(P):y"}]}]}}}'
+	save a.db
+	undelete a.db -n shop
+	has 'secrets: - name: own-token-bcdfg ---'
+	has 'spec: containers: - volumeMounts: [] volumes: [] ---'
+	# shellcheck disable=SC2016
+	has 'env: - name: P value: x - name: A value: "2" - name: P value: $(P):y'
+	grep 'pods/tool .*ephemeral container debugger is omitted' stderr
+	grep 'deployments/api .*"A"; the earlier one has no effect' stderr
+	grep 'deployments/api .*"P", which server-side apply rejects' stderr
+	grep "deployments/api .*refers to the generated token Secret $token" stderr
+	# A token that still exists is still used.
+	del pods/
+	save b.db
+	undelete a.db b.db -n shop
+	has "secretName: $token"
+}
+
+@test "custom resources follow their current definition" {
+	local open='{"type":"object","x-kubernetes-preserve-unknown-fields":true}'
+
+	define() { # PLURAL VERSIONS [SPEC]
+		put "apiextensions.k8s.io/customresourcedefinitions/$1.example.org" \
+			apiextensions.k8s.io/v1 CustomResourceDefinition \
+			"\"spec\":{\"versions\":[$2]${3:+,$3}}"
+	}
+	version() { # NAME SERVED SCHEMA [REST]
+		echo "{\"name\":\"$1\",\"served\":$2,\"storage\":$2,
+			\"schema\":{\"openAPIV3Schema\":$3}${4:+,$4}}"
+	}
+	for kind in boats oars sails; do define $kind "$(version v0 true "$open")"; done
+	put example.org/boats/shop/boat example.org/v0 Boat \
+		'"spec":{"metadata":{"uid":"mine"}},"status":{"phase":"Done"}'
+	put example.org/oars/shop/oar example.org/v0 Oar '"status":{"wet":true},
+		"spec":{"old":1,"free":{"a":1},"parts":[{"size":1,"old":2}],"map":{"k":1}}'
+	put example.org/sails/shop/sail example.org/v0 Sail '"spec":{}'
+	save a.db
+	del example.org/
+	define boats "$(version v0 false "$open"),$(version v1 true "$open")"
+	define oars "$(version v0 true '{"properties":{"spec":{"properties":{
+		"free":'"$open"',"map":{"additionalProperties":{"type":"integer"}},
+		"parts":{"items":{"properties":{"size":{"type":"integer"}}}}}}}}' \
+		'"subresources":{"status":{}}')"
+	define sails "$(version v0 false "$open"),$(version v1 true "$open")" \
+		'"conversion":{"strategy":"Webhook"}'
+	save b.db
+	run -4 undelete a.db b.db -n shop
+	has 'apiVersion: example.org/v1 kind: Boat'
+	has 'spec: metadata: uid: mine status: phase: Done ---'
+	has 'spec: free: a: 1 map: k: 1 parts: - size: 1 ---'
+	grep 'boat .*converted from .* to example.org/v1' stderr
+	grep -F 'field spec.parts[0].old is omitted' stderr
+	grep 'without their status.*: 1 oars.example.org$' stderr
+	grep 'sail .*is omitted: .*only a webhook can convert it' stderr
+}
+
+@test "a Service gives up only the addresses that another Service has" {
+	local now
+
+	put services/specs/shop/web v1 Service '"spec":{"clusterIP":"127.43.0.9",
+		"clusterIPs":["127.43.0.9"],"ports":[{"nodePort":31080},{"nodePort":31443}]},
+		"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.7"}]}}'
+	save a.db
+	del services/
+	put services/specs/bank/other v1 Service \
+		'"spec":{"clusterIP":"127.43.0.9","ports":[{"nodePort":31080}]}' \
+		'"namespace":"bank"'
+	save b.db
+	etcd_ctl_at s get /registry/services/specs/bank/other --print-value-only |
+		jq '{items: [., {kind: "Service",
+		metadata: {name: "x", namespace: "shop"}}]}' >now.json
+	for now in b.db now.json; do
+		undelete a.db $now -n shop
+		has 'spec: ports: - {} - nodePort: 31443 ---'
+		grep 'node port 31080 now belongs to Service bank/other' stderr
+		grep 'cluster IP 127.43.0.9 now belongs' stderr
+		grep 'load balancer had the address 192.0.2.7' stderr
+	done
+}
+
+@test "a paused Deployment brings its ReplicaSet, and webhooks come last" {
+	local owner='"ownerReferences":[{"kind":"Deployment","name":"web","uid":"1",
+		"controller":true}]'
+
+	hook() { # NAME NAMESPACE
+		put "mutatingwebhookconfigurations/$1" admissionregistration.k8s.io/v1 \
+			MutatingWebhookConfiguration \
+			'"webhooks":[{"clientConfig":{"service":{"namespace":"'"$2"'"}}}]'
+	}
+	names() { sed -n 's/^  name: //p' all.yml | xargs; }
+	hook own shop
+	hook unrelated bank
+	put deployments/shop/web apps/v1 Deployment '"spec":{"paused":true}' '"uid":"1"'
+	put replicasets/shop/web-new apps/v1 ReplicaSet '"spec":{"replicas":2}' "$owner"
+	put replicasets/shop/web-old apps/v1 ReplicaSet '"spec":{"replicas":0}' "$owner"
+	put statefulsets/shop/server apps/v1 StatefulSet '"spec":{}'
+	save a.db
+	del ''
+	save b.db
+	undelete a.db b.db -n shop
+	[ "$(names)" = "web web-new server own" ]
+	grep 'without their owner references: 1 replicasets' stderr
+	undelete a.db b.db deploy/web -n shop
+	[ "$(names)" = "web web-new" ]
+}
