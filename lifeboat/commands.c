@@ -82,7 +82,28 @@ static const struct frontend_command commands[] = {
 	  .cluster_route = {
 		.backend = BACKEND_PROVISION, .command = "status",
 	  },
-	  .own = "cluster", .run = translate_status },
+	  .own = "cluster", .run = translate_local_or_cluster },
+	{ .cmd = {
+		.name = "defrag",
+		.example = "lifeboat defrag --dry-run\n"
+		"lifeboat defrag",
+		.text = "The command takes a snapshot, compacts etcd's "
+		"history, defragments one member at a time with the leader "
+		"last, and disarms the NOSPACE alarm. A member blocks its "
+		"clients while it is defragmented, so all members must be "
+		"healthy before each one. --dry-run also shows what fills the "
+		"database.\n\n"
+		"The command works on the cluster.yml of --cluster or of the "
+		"current directory. Without one, or with an option such as "
+		"--endpoints, it finds etcd as 'lifeboat snapshot save' does.",
+	  },
+	  .route = {
+		.backend = BACKEND_SNAPSHOTD, .command = "defrag",
+	  },
+	  .cluster_route = {
+		.backend = BACKEND_PROVISION, .command = "defrag",
+	  },
+	  .own = "cluster", .run = translate_local_or_cluster },
 	{ .cmd = {
 		.name = "snapshot save", .args = "[NAME]", .max_args = 1,
 		.example = "lifeboat snapshot save first",

@@ -95,12 +95,12 @@ int translate_prepare(struct invocation *inv)
 
 /* ---- status and the daemon ---- */
 
-int translate_status(struct invocation *inv)
+int translate_local_or_cluster(struct invocation *inv)
 {
 	_Bool local = inv->print_config;
 
-	/* Show the local daemon's status if the user gave an option that
-	 * 'cluster status' does not accept. */
+	/* Use the local machine if the user gave an option that the command
+	 * does not accept for a cluster. */
 	for (size_t i = 0; i < inv->count; i++)
 		if (!inv->options[i].internal &&
 		    backend_option(&inv->command->cluster_route,

@@ -10,7 +10,8 @@
 /* Apply --config and --dir; runs before every command. */
 int translate_prepare(struct invocation *inv);
 
-int translate_status(struct invocation *inv);
+/* Prefer the cluster.yml in the current directory to the local machine. */
+int translate_local_or_cluster(struct invocation *inv);
 int translate_save(struct invocation *inv);
 int translate_list(struct invocation *inv);
 int translate_fetch(struct invocation *inv);

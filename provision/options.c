@@ -7,7 +7,7 @@
 
 enum { CHECK = 1, LB = 2, PLAN = 4, INIT = 8, CERT = 16, UP = 32,
        KUBECONFIG = 64, SNAPSHOT = 128, STATUS = 256, REMOVE = 512,
-       CLEANUP = 1024, ADOPT = 2048 };
+       CLEANUP = 1024, ADOPT = 2048, DEFRAG = 4096 };
 
 #define AT(field) offsetof(struct settings, field)
 
@@ -17,7 +17,7 @@ static const char *const key_types[] = { "rsa-2048", "ecdsa-p256", NULL };
 static const struct cli_opt opts[] = {
 	{ .name = "json", .type = CLI_FLAG, .offset = AT(json),
 	  .cmds = CHECK | PLAN | CERT | UP | SNAPSHOT | STATUS | REMOVE |
-	          CLEANUP,
+	          CLEANUP | DEFRAG,
 	  .help = "print the result as JSON" },
 	{ .name = "hosts", .type = CLI_FLAG, .offset = AT(hosts), .cmds = CHECK,
 	  .help = "also connect to the hosts and check their disks, clocks, "
@@ -25,11 +25,11 @@ static const struct cli_opt opts[] = {
 	{ .name = "accept-new-hosts", .type = CLI_FLAG,
 	  .offset = AT(accept_new_hosts),
 	  .cmds = CHECK | UP | SNAPSHOT | STATUS | CERT | REMOVE | PLAN |
-	          CLEANUP | ADOPT,
+	          CLEANUP | ADOPT | DEFRAG,
 	  .help = "trust the SSH keys of hosts that are not in known_hosts "
 	  "yet; a changed key is still refused" },
 	CLI_TIMEOUTS_ROW(AT(timeout_factor), CHECK | UP | SNAPSHOT | STATUS |
-	                 CERT | REMOVE | PLAN | CLEANUP | ADOPT),
+	                 CERT | REMOVE | PLAN | CLEANUP | ADOPT | DEFRAG),
 	{ .name = "node-size", .type = CLI_TEXT, .offset = AT(node_size),
 	  .arg = "CPU,MEMORY,DISK", .cmds = PLAN,
 	  .help = "show what a node of this size, such as "
@@ -41,8 +41,11 @@ static const struct cli_opt opts[] = {
 	  "the output of 'docker inspect $(docker ps -aq)' on one host, or "
 	  "is a directory of such .json files" },
 	{ .name = "dry-run", .type = CLI_FLAG, .offset = AT(dry_run),
-	  .cmds = CERT | CLEANUP,
+	  .cmds = CERT | CLEANUP | DEFRAG,
 	  .help = "show what would be done, without changing anything" },
+	{ .name = "skip-snapshot", .type = CLI_FLAG,
+	  .offset = AT(skip_snapshot), .cmds = DEFRAG,
+	  .help = "do not take a snapshot first" },
 	{ .name = "kubeconfig", .type = CLI_PATH, .offset = AT(kubeconfig),
 	  .arg = "FILE", .cmds = ADOPT,
 	  .help = "an administrator's kubeconfig with a client certificate "
@@ -220,6 +223,11 @@ static const struct cli_cmd cmds[] = {
 	  "and members that are not in cluster.yml, stale snapshots, and "
 	  "certificates that expire soon. The exit code is 0 if there is no "
 	  "problem, 3 if data differs, and 1 otherwise." },
+	{ .name = "defrag", .args = "[FILE]", .max_args = 1, .bit = DEFRAG,
+	  .run = provision_cmd_defrag,
+	  .help = "free space in etcd's database",
+	  .example = "lifeboat-provision defrag --dry-run",
+	  .text = "See 'lifeboat help defrag'." },
 	{ .name = "remove", .args = "[FILE]", .max_args = 1, .bit = REMOVE,
 	  .run = provision_cmd_remove,
 	  .help = "remove a cluster from its hosts",

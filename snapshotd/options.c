@@ -10,11 +10,11 @@
 enum {
 	RUN = 1, SAVE = 2, LIST = 4, VERIFY = 8, PRUNE = 16, PIN = 32,
 	DRILL = 64, COMPARE = 128, STATUS = 256, INSTALL = 512,
-	UNINSTALL = 1024, DELETE = 2048,
+	UNINSTALL = 1024, DELETE = 2048, DEFRAG = 4096,
 	TAKES = RUN | SAVE,
-	CONNECTS = TAKES | COMPARE,
+	CONNECTS = TAKES | COMPARE | DEFRAG,
 	RETAINS = RUN | PRUNE,
-	ALL = 1023 | DELETE,
+	ALL = 1023 | DELETE | DEFRAG,
 };
 
 static const char *const formats[] = { "archive", "rke-zip", NULL };
@@ -254,7 +254,7 @@ static const struct cli_opt opts[] = {
 	  "exit" },
 	{ .name = "json", .type = CLI_FLAG, .offset = AT(json),
 	  .cmds = RUN | SAVE | STATUS | LIST | VERIFY | PRUNE | DELETE |
-	          DRILL,
+	          DRILL | DEFRAG,
 	  .help = "print the result as JSON" },
 	{ .name = "quiet", .letter = 'q', .type = CLI_FLAG, .offset = AT(quiet),
 	  .cmds = SAVE | LIST | VERIFY | DRILL,
@@ -265,8 +265,11 @@ static const struct cli_opt opts[] = {
 	  .help = "show what would be deleted and why, without deleting "
 	  "anything" },
 	{ .name = "dry-run", .type = CLI_FLAG, .offset = AT(dry_run),
-	  .cmds = INSTALL | UNINSTALL,
+	  .cmds = INSTALL | UNINSTALL | DEFRAG,
 	  .help = "show what would be changed, without changing anything" },
+	{ .name = "skip-snapshot", .type = CLI_FLAG,
+	  .offset = AT(skip_snapshot), .cmds = DEFRAG,
+	  .help = "do not take a snapshot first" },
 	{ .name = NULL },
 };
 
@@ -358,6 +361,11 @@ static const struct cli_cmd cmds[] = {
 	  "binary, and space for the database in the snapshot directory.\n\n"
 	  "Without an argument, the newest verified snapshot is used. If "
 	  "that one fails, older ones are tried and the exit code is 3." },
+	{ .name = "defrag", .args = "", .bit = DEFRAG,
+	  .run = snapshotd_cmd_defrag,
+	  .help = "free space in etcd's database",
+	  .example = "lifeboat-snapshotd defrag --dry-run",
+	  .text = "See 'lifeboat help defrag'." },
 	{ .name = "prune", .args = "", .bit = PRUNE, .run = snapshotd_cmd_prune,
 	  .help = "delete snapshots according to the retention rules",
 	  .example = "lifeboat-snapshotd prune --dry-run --keep 10 "

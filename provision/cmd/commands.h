@@ -7,6 +7,7 @@ int provision_cmd_adopt(void *config, int argc, char **argv);
 int provision_cmd_cert(void *config, int argc, char **argv);
 int provision_cmd_check(void *config, int argc, char **argv);
 int provision_cmd_cleanup(void *config, int argc, char **argv);
+int provision_cmd_defrag(void *config, int argc, char **argv);
 int provision_cmd_init(void *config, int argc, char **argv);
 int provision_cmd_kubeconfig(void *config, int argc, char **argv);
 int provision_cmd_lb(void *config, int argc, char **argv);

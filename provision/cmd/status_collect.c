@@ -8,10 +8,12 @@
 #include "cluster/config/nginx_conf.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/kube/system_pods.h"
+#include "cluster/members/member.h"
 #include "cluster/rollout/deploy.h"
 #include "cluster/rollout/load_balancer.h"
 #include "cluster/rollout/rke_state.h"
 #include "cluster/session/custom_files.h"
+#include "db/etcd/etcd_quota.h"
 #include "util/base/clock.h"
 
 /* ---- hosts ---- */
@@ -51,6 +53,25 @@ static int collect_host(struct fleet_host *h, void *arg, struct err *e)
 		                        e);
 	return rc < 0 || (h->node->roles & CONFIG_CONTROL) == 0 ? rc
 	       : file_sync_has_ca_key(h, &l->session, &own->has_ca_key, e);
+}
+
+/* A member without a readable quota only gets no early warning. */
+static int collect_quota(struct fleet_host *h, void *arg, struct err *e)
+{
+	struct status_collect *l = arg;
+	const struct divergence_one *m = &l->etcd[h->number];
+	struct err ignored = ERR_INIT;
+	struct etcd_client *c;
+
+	if (!m->answers)
+		return 0;
+	c = member_client(h, &l->session.id, e);
+	if (c == NULL)
+		return -1;
+	(void)!etcd_quota_read(c, 0, &m->is, &l->hosts[h->number].quota,
+	                       &ignored);
+	etcd_client_free(c);
+	return 0;
 }
 
 size_t status_collect_off(const struct status_host *h)
@@ -187,6 +208,7 @@ int status_collect(struct status_collect *l, struct err *e)
 	if (l->hosts == NULL || l->etcd == NULL)
 		return err_nomem(e);
 	divergence_read(&l->session, l->etcd, &l->members);
+	(void)fleet_each(&l->session.fleet, CONFIG_ETCD, collect_quota, l);
 	l->leaderless = is_leaderless(l);
 	if (!l->leaderless)
 		collect_nodes(l);

@@ -20,6 +20,7 @@ struct status_host {
 	_Bool has_ca_key;               /* RKE left the CA key on this host */
 	struct strvec stale_files;      /* custom files that `up` would sync */
 	struct json *daemon;            /* the daemon's status, or NULL */
+	uint64_t quota;                 /* of its etcd; 0: unknown */
 	_Bool compared;                 /* `containers` is complete */
 	const struct nodes_one *node;   /* NULL: the host has no Node object */
 };

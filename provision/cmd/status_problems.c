@@ -6,6 +6,7 @@
 #include "cluster/config/kubeadm.h"
 #include "cluster/members/quorum.h"
 #include "cluster/migrate/migrate.h"
+#include "db/etcd/etcd_quota.h"
 #include "provision/cmd/status_collect.h"
 #include "util/base/clock.h"
 #include "util/base/units.h"
@@ -143,44 +144,54 @@ static void check_member(const struct status_collect *l, size_t i,
 			h->node->address, h->node->address);
 }
 
-#define SLOW "--command-timeout=10m"
-
-/* etcdctl is not installed on the hosts, but etcd's container has it, and its
- * environment names the certificates.  Without --physical, the defragmentation
- * could start before the compaction has freed anything. */
-static void advise_on_full(const struct status_collect *l, size_t host,
-                           struct strvec *out)
+/* Name what fills the database if a daemon has found that out. */
+static void advise_on_space(const struct status_collect *l, const char *host,
+                            const char *problem, struct strvec *out)
 {
-	const struct config_node *node = &l->session.c.nodes[host];
-	char where[300] = "", etcdctl[400] = "docker exec etcd etcdctl";
+	const char *largest = NULL;
 
-	if (l->session.state.engine == ENGINE_KUBEADM)
-		(void)snprintf(etcdctl, sizeof(etcdctl), "kubectl -n "
-		               "kube-system exec etcd-%s -- etcdctl",
-		               node->name);
-	else
-		(void)snprintf(where, sizeof(where), "on %s, ", node->address);
-	strvec_add(out, "etcd is full and rejects writes (NOSPACE alarm): "
-	           "%srun '%s compact %" PRIu64 " --physical " SLOW "', then "
-	           "'%s defrag --cluster " SLOW "', then '%s alarm disarm'",
-	           where, etcdctl, (uint64_t)l->etcd[host].is.revision, etcdctl,
-	           etcdctl);
+	for (size_t i = 0; largest == NULL && i < l->session.fleet.count; i++)
+		if (l->hosts[i].daemon != NULL)
+			largest = json_text(json_find(l->hosts[i].daemon,
+			                              "database.largest"));
+	strvec_add(out, "%s%s%s%s: run 'lifeboat defrag'", host, problem,
+	           largest != NULL ? "; largest parts: " : "",
+	           largest != NULL ? largest : "");
+}
+
+/* Members grow together, so only the first one is reported. */
+static void check_quota(const struct status_collect *l, struct strvec *out)
+{
+	char size[ETCD_QUOTA_TEXT], problem[ETCD_QUOTA_TEXT + 32];
+
+	for (size_t i = 0; i < l->session.fleet.count; i++) {
+		const uint64_t bytes = l->etcd[i].is.db_size;
+
+		if (!etcd_quota_is_near(bytes, l->hosts[i].quota))
+			continue;
+		(void)snprintf(problem, sizeof(problem),
+		               ": etcd is nearly full: %s",
+		               etcd_quota_format(bytes, l->hosts[i].quota,
+		                                 size));
+		advise_on_space(l, l->session.c.nodes[i].address, problem, out);
+		return;
+	}
 }
 
 /* Each member reports the alarms of the whole cluster. */
 static void check_alarms(const struct status_collect *l, struct strvec *out)
 {
-	const size_t none = l->session.fleet.count;
-	size_t full = none;
-	_Bool corrupt = 0;
+	_Bool full = 0, corrupt = 0;
 
 	for (size_t i = 0; i < l->session.fleet.count; i++) {
-		if (full == none && l->etcd[i].is.no_space)
-			full = i;
+		full |= l->etcd[i].is.no_space;
 		corrupt |= l->etcd[i].is.corrupt;
 	}
-	if (full != none)
-		advise_on_full(l, full, out);
+	if (full)
+		advise_on_space(l, "", "etcd is full and rejects writes "
+		                "(NOSPACE alarm)", out);
+	else
+		check_quota(l, out);
 	if (corrupt)
 		strvec_add(
 			out,

@@ -12,6 +12,7 @@
 #include "cluster/engine/component.h"
 #include "cluster/kube/kubelet_rbac.h"
 #include "cluster/kube/secrets_reencrypt.h"
+#include "cluster/members/quorum.h"
 #include "cluster/migrate/migrate.h"
 #include "cluster/migrate/precheck.h"
 #include "cluster/preflight/preflight.h"
@@ -269,9 +270,12 @@ static void grant_early(struct up *u)
 		                        &ignored);
 }
 
+/* An alarm would make the later steps time out.  It is checked after the etcd
+ * step, which may have to raise the quota or renew certificates first. */
 static int roll_out_control_plane(struct rollout *r, struct err *e)
 {
 	return step(r, "etcd", rollout_steps_etcd, e) < 0 ||
+	       quorum_check_alarms(r->session, e) < 0 ||
 	       step(r, "control plane", rollout_steps_control, e) < 0 ? -1
 	       : step(r, "snapshots", rollout_steps_snapshots, e);
 }

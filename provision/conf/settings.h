@@ -16,6 +16,7 @@ struct settings {
 	char *snapshot, *identity;      /* for cert recover */
 	char *name, *output;            /* for snapshot save and fetch */
 	_Bool accept_reset;
+	_Bool skip_snapshot;            /* for defrag */
 	struct s3_flags store;          /* overrides s3backupconfig */
 	char *user, *group;             /* for kubeconfig */
 	char *kubeconfig, *ssh_user;    /* for adopt */

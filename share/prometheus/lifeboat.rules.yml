@@ -115,6 +115,29 @@ groups:
           summary: "etcd on {{ $labels.instance }} has lost its data and restarted empty"
           description: "`lifeboat snapshot list` shows the last state with the data. Restore it, or confirm an intended reset with `lifeboat snapshot save --accept-reset`."
 
+      - alert: LifeboatDatabaseNearlyFull
+        # etcd's database has reached 80% of its quota.
+        expr: >-
+          (lifeboat_database_size_bytes / lifeboat_database_quota_bytes >= 0.8)
+          + ignoring(part) group_left(part) 0 * lifeboat_database_largest_part_bytes
+          or ignoring(part)
+          lifeboat_database_size_bytes / lifeboat_database_quota_bytes >= 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The etcd database on {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its quota{{ with $labels.part }}; largest part: {{ . }}{{ end }}"
+          description: "etcd rejects writes at its quota. Run `lifeboat defrag --dry-run` on the host to see what fills the database, and `lifeboat defrag` to free space."
+
+      - alert: LifeboatDatabaseFull
+        # etcd has a NOSPACE alarm.
+        expr: lifeboat_database_nospace == 1
+        labels:
+          severity: critical
+        annotations:
+          summary: "etcd on {{ $labels.instance }} has reached its quota and rejects writes"
+          description: "Run `lifeboat defrag` on one etcd host."
+
       - alert: LifeboatOtherCluster
         # The number of snapshots from other clusters rose in the last day.
         expr: delta(lifeboat_archives_of_other_clusters[1d]) > 0

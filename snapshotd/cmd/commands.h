@@ -11,6 +11,7 @@ int snapshotd_cmd_uninstall(void *config, int argc, char **argv);
 
 int snapshotd_cmd_save(void *config, int argc, char **argv);
 int snapshotd_cmd_compare(void *config, int argc, char **argv);
+int snapshotd_cmd_defrag(void *config, int argc, char **argv);
 int snapshotd_cmd_drill(void *config, int argc, char **argv);
 
 int snapshotd_cmd_status(void *config, int argc, char **argv);

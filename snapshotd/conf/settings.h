@@ -71,6 +71,7 @@ struct settings {
 	char *listen, *ping_url, *ping_url_file;
 	int log_format, log_level;
 	_Bool json, dry_run, check, quiet;
+	_Bool skip_snapshot;            /* for defrag */
 	_Bool has_endpoints;            /* endpoints were set explicitly */
 	_Bool has_connection;           /* endpoints or a TLS file were set */
 };

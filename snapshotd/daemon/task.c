@@ -19,6 +19,7 @@ static const struct task_type *const types[TASK_TYPES] = {
 	[TASK_VERIFY_LOG] = &task_verify_log,
 	[TASK_DRILL] = &task_drill,
 	[TASK_CONSISTENCY] = &task_consistency,
+	[TASK_QUOTA] = &task_quota,
 	[TASK_PING] = &task_ping,
 };
 

@@ -22,7 +22,7 @@
  * upload its last section during shutdown. */
 enum task_id {
 	TASK_CAPTURE, TASK_SNAPSHOT, TASK_SHIP, TASK_UPLOAD, TASK_VERIFY_LOG,
-	TASK_DRILL, TASK_CONSISTENCY, TASK_PING, TASK_TYPES,
+	TASK_DRILL, TASK_CONSISTENCY, TASK_QUOTA, TASK_PING, TASK_TYPES,
 };
 
 struct task_snapshot_result {
@@ -48,6 +48,11 @@ union task_result {
 		struct err err;
 		struct changelog_verify check;
 	} verify_log;
+	struct {
+		_Bool ok;
+		struct err err;
+		struct database_status database;
+	} quota;
 };
 
 struct task {
@@ -81,7 +86,8 @@ struct task_type {
 };
 
 extern const struct task_type task_capture, task_snapshot, task_ship,
-	task_upload, task_verify_log, task_drill, task_consistency, task_ping;
+	task_upload, task_verify_log, task_drill, task_consistency, task_quota,
+	task_ping;
 
 /* ---- for the event loop ---- */
 

@@ -234,6 +234,21 @@ static void print_changes(const struct metrics *m, struct jsonout *o)
 	jsonout_end(o);
 }
 
+static void print_database(const struct database_status *s, struct jsonout *o)
+{
+	char usage[DB_USAGE_TEXT];
+
+	jsonout_object(o, "database");
+	jsonout_u64(o, "size_bytes", s->size);
+	if (s->quota > 0)
+		jsonout_u64(o, "quota_bytes", s->quota);
+	jsonout_bool(o, "nospace", s->no_space);
+	jsonout_bool(o, "warning", database_status_warns(s));
+	if (s->usage.count > 0)
+		jsonout_str(o, "largest", db_usage_format(&s->usage, usage));
+	jsonout_end(o);
+}
+
 /* Some values are written twice: under their current name, and then under the
  * name that earlier releases used. */
 unsigned health_print_json(const struct metrics *m, struct buf *b)
@@ -260,6 +275,8 @@ unsigned health_print_json(const struct metrics *m, struct buf *b)
 	jsonout_i64(&o, "next_run", m->next_at);
 	jsonout_u64(&o, "failures_consecutive", m->consecutive_failures);
 	jsonout_u64(&o, "failures_in_row", m->consecutive_failures);
+	if (m->database.known)
+		print_database(&m->database, &o);
 	if (m->changes.on)
 		print_changes(m, &o);
 	recovery_points_print_json(&m->changes.spans, "recoveryWindows", &o);

@@ -232,6 +232,21 @@ static void print_attempts(const struct metrics *m, struct buf *b)
 	put(b, MEMBERS_DIVERGED, m->members_diverged);
 }
 
+static void print_database(const struct database_status *s, struct buf *b)
+{
+	const struct db_usage_part *part = &s->usage.largest[0];
+	const struct sample largest = integer(part->name, part->bytes);
+
+	if (!s->known)
+		return;
+	put(b, DATABASE_SIZE, s->size);
+	if (s->quota > 0)
+		put(b, DATABASE_QUOTA, s->quota);
+	put(b, DATABASE_NOSPACE, s->no_space);
+	if (s->usage.count > 0)
+		put_all(b, DATABASE_LARGEST, &largest, 1);
+}
+
 static void print_dir(const struct metrics *m, struct buf *b)
 {
 	struct sample counts[VERDICT_N], sizes[VERDICT_N];
@@ -319,6 +334,7 @@ void metrics_print(const struct metrics *m, struct buf *b)
 	print_verified(m, b);
 	print_durations(m, b);
 	print_attempts(m, b);
+	print_database(&m->database, b);
 	print_dir(m, b);
 	print_changes(m, b);
 	print_destinations(m, b);

@@ -13,6 +13,7 @@
 #include "backup/snapshot/catalog.h"
 #include "backup/snapshot/retention.h"
 #include "snapshotd/conf/destinations.h"
+#include "snapshotd/monitor/database_status.h"
 #include "util/base/buf.h"
 #include "util/base/err.h"
 #include "util/net/httpd.h"
@@ -121,6 +122,7 @@ struct metrics {
 	uint64_t waiting;               /* with a deferred consistency check */
 	struct metrics_destination dests[DESTINATIONS_MAX];
 	size_t destination_count;
+	struct database_status database;
 	struct metrics_drill drill;
 	struct metrics_ping ping;
 	struct metrics_changelog changes;

@@ -64,6 +64,20 @@ METRIC(DATA_LOST, gauge, "lifeboat_data_lost", "", "",
        "1 if etcd restarted empty, until it is restored or the reset is "
        "accepted.")
 
+/* ---- etcd database ---- */
+
+METRIC(DATABASE_SIZE, gauge, "lifeboat_database_size_bytes", "", "",
+       "Size of the database of the fullest etcd member among the endpoints; "
+       "absent if none responds.")
+METRIC(DATABASE_QUOTA, gauge, "lifeboat_database_quota_bytes", "", "",
+       "Backend quota of that member; absent if etcd does not report it.")
+METRIC(DATABASE_NOSPACE, gauge, "lifeboat_database_nospace", "", "",
+       "1 if etcd has a NOSPACE alarm and rejects writes, otherwise 0.")
+METRIC(DATABASE_LARGEST, gauge, "lifeboat_database_largest_part_bytes", "part",
+       "",
+       "Size of the resource or key prefix that uses the most space, with its "
+       "history, or of the unused pages; absent below 80% of the quota.")
+
 /* ---- Snapshot directory ---- */
 
 METRIC(ARCHIVES, gauge, "lifeboat_archives", "verdict", "",

@@ -29,7 +29,7 @@ __attribute__((format(printf, 4, 5)))
 static void line(const struct lines *l, enum state state, const char *title,
                  const char *fmt, ...)
 {
-	char text[600];
+	char text[DATABASE_STATUS_TEXT];
 	va_list ap;
 
 	va_start(ap, fmt);
@@ -87,6 +87,17 @@ static void print_snapshots(const struct metrics *m, const struct lines *l)
 	                 ? m->next_at - m->now.wall : 0) * 1000, wait);
 	line(l, NEUTRAL, "next", "%s, in %s", format_time(m->next_at, time),
 	     wait);
+}
+
+static void print_database(const struct database_status *s,
+                           const struct lines *l)
+{
+	enum state state = database_status_warns(s) ? WARNING : NEUTRAL;
+	char text[DATABASE_STATUS_TEXT];
+
+	if (s->known || s->why[0] != '\0')
+		line(l, s->no_space ? FAILING : state, "database", "%s",
+		     database_status_format(s, text));
 }
 
 static void print_dir(const struct metrics *m, const struct lines *l)
@@ -235,6 +246,7 @@ static void print_all(const struct metrics *m, const struct lines *l)
 	line(l, h.ok ? GOOD : FAILING, "health", "%s: %s",
 	     h.ok ? "ok" : "failing", h.why);
 	print_snapshots(m, l);
+	print_database(&m->database, l);
 	print_dir(m, l);
 	print_changes(m, l);
 	print_windows(m, l);

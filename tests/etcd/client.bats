@@ -250,7 +250,7 @@ present() { # NAME
 		probe fill 4000 10000
 		[ "$status" -eq 4 ]
 		[ "$output" = "refused: $URL: etcdserver: mvcc: database space exceeded
-hint: compact, defragment, then disarm the NOSPACE alarm" ]
+hint: run 'lifeboat defrag' to free space and clear the NOSPACE alarm" ]
 		probe status
 		[[ "$output" == *"no_space=1" ]]
 		probe alarms disarm

@@ -38,11 +38,13 @@ fill() { ! head -c 200000 /dev/zero | etcdctl put big; }
 	start_etcd --quota-backend-bytes 2000000
 	await fill
 	run -1 "$bin/lifeboat" cluster status
-	advice=$(grep 'NOSPACE alarm' <<<"$output")
-	[[ $advice == *"on $h1, run 'docker exec etcd etcdctl compact "* ]]
+	[[ $output == *"(NOSPACE alarm): run 'lifeboat defrag'"* ]]
 	run ! etcdctl put ready 2
-	grep -oP "'docker exec etcd \K[^']*" <<<"$advice" >steps
-	bash -ex steps
+	run -4 "$bin/lifeboat" defrag --dry-run
+	[[ $output == *"all etcd hosts must be reachable: $h2"* ]]
+	cluster_yml "$h1" >cluster.yml
+	run -0 "$bin/lifeboat" defrag --skip-snapshot
+	[[ $output == *"of the 1.9 MiB quota"* ]]
 	head -c 200000 /dev/zero | etcdctl put big
 }
 

@@ -140,6 +140,7 @@ backup_tasks() { # WORK BIN
 	hosts_wait_healthy m1 m2 m3
 	host_put ConfigMap configmaps/shop/prices
 	host_put ConfigMap configmaps/shop/hours
+	host_script m1 "$(step 1 docs/defrag.md 'Compact and defragment etcd')"
 	host_script m1 "$(step 1 docs/runbook.md 'The database is full')"
 
 	config=$(step 1 docs/backup.md 'Set the connection yourself')

@@ -62,8 +62,9 @@ interrupted() { # PHASE [ID]
 			found+="$program $command"$'\n'
 		done
 	done
-	# These two need systemd, and are tested in tests/etcd/service.bats.
-	diff <(printf %s "$found" | grep -vxE 'snapshotd (un)?install' | sort) \
+	# These need systemd or etcd, and are tested in tests/etcd/service.bats,
+	# tests/etcd/defrag.bats and tests/unit/scenarios/defrag_test.c.
+	diff <(printf %s "$found" | grep -vE ' ((un)?install|defrag)$' | sort) \
 		<(sed -n 's/^@test "\([a-z]* [a-z-]*\): .*/\1/p' "$BATS_TEST_FILENAME" |
 			sort -u)
 }

@@ -260,6 +260,40 @@ int quorum_check(struct session *session, struct err *e)
 	return rc;
 }
 
+static int refuse_alarm(const struct etcd_maintenance_status *is, struct err *e)
+{
+	if (is->corrupt) {
+		(void)err_set(e, ERR_CORRUPT, "etcd rejects writes because its "
+		              "members hold different data (CORRUPT alarm)");
+		return err_hint(e, "'lifeboat cluster status' names the member "
+		                "to replace");
+	}
+	if (!is->no_space)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "etcd is full and rejects writes "
+	              "(NOSPACE alarm)");
+	return err_hint(e, "run 'lifeboat defrag', which also clears the alarm "
+	                "after the quota was raised; then run this again");
+}
+
+/* Each member reports the alarms of the whole cluster. */
+int quorum_check_alarms(const struct session *session, struct err *e)
+{
+	int rc = 0;
+
+	for (size_t i = 0; i < session->fleet.count; i++) {
+		const struct fleet_host *h = &session->fleet.hosts[i];
+		struct etcd_maintenance_status is;
+
+		if (!h->up || (h->node->roles & CONFIG_ETCD) == 0)
+			continue;
+		rc = member_status(h, &session->id, &is, e);
+		if (rc == 0)
+			return refuse_alarm(&is, e);
+	}
+	return rc;
+}
+
 /* ---- membership ---- */
 
 _Bool quorum_is_at(const struct etcd_cluster_member *m,

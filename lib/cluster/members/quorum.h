@@ -43,5 +43,7 @@ _Bool quorum_is_known(const struct config *c,
 /* Check that all connected members belong to one cluster and follow one leader.
  * The error names a member that does not. */
 int quorum_check(struct session *session, struct err *e) MUST_USE;
+/* Check that no alarm makes etcd reject writes. */
+int quorum_check_alarms(const struct session *session, struct err *e) MUST_USE;
 
 #endif

@@ -396,6 +396,26 @@ void *etcd_client_ask(struct etcd_client *c, size_t endpoint,
 	return message;
 }
 
+int etcd_client_get(struct etcd_client *c, size_t endpoint, const char *path,
+                    struct buf *body, struct err *e)
+{
+	char url[ETCD_CLIENT_URL_MAX + METHOD_MAX];
+	struct http_call get = {
+		.url = url, .version = HTTP_1,
+		.on_data = buf_collect, .arg = body,
+		.connect_ms = c->connect_ms, .total_ms = c->call_ms,
+	};
+
+	(void)snprintf(url, sizeof(url), "%s%s", c->servers[endpoint].url,
+	               path);
+	if (http_run(c->http, &get, c->stop, e) < 0)
+		return -1;
+	if (get.status != 200)
+		return err_set(e, ERR_REMOTE, "%s returned HTTP status %d", url,
+		               get.status);
+	return 0;
+}
+
 void etcd_client_call_all(struct etcd_client *c,
                           const struct etcd_client_rpc *rpc,
                           struct etcd_client_result *answers)

@@ -103,6 +103,9 @@ void *etcd_client_ask(struct etcd_client *c, size_t endpoint,
 void etcd_client_call_all(struct etcd_client *c,
                           const struct etcd_client_rpc *rpc,
                           struct etcd_client_result *answers);
+/* Append the body of an HTTP GET of `path`, such as "/metrics", to `body`. */
+int etcd_client_get(struct etcd_client *c, size_t endpoint, const char *path,
+                    struct buf *body, struct err *e) MUST_USE;
 /* Report that the response to `method` could not be decoded. */
 int etcd_client_undecodable(const char *method, struct err *e);
 

@@ -12,7 +12,7 @@
 	X(COMPACTED, "required revision has been compacted", ERR_REFUSED, "") \
 	X(FUTURE, "required revision is a future revision", ERR_REMOTE, "") \
 	X(NO_SPACE, "database space exceeded", ERR_REFUSED, \
-	  "compact, defragment, then disarm the NOSPACE alarm") \
+	  "run 'lifeboat defrag' to free space and clear the NOSPACE alarm") \
 	X(TOO_MANY, "too many requests", ERR_REMOTE, "") \
 	X(NOT_LEADER, "not leader", ERR_REFUSED, "") \
 	X(NO_LEADER, "no leader", ERR_REMOTE, \

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "db/etcd/rpc.pb-c.h"
+#include "util/base/wait.h"
 
 /* Maintenance/Alarm's actions. */
 enum { ALARM_GET = 0, ALARM_DEACTIVATE = 2 };
@@ -49,6 +50,7 @@ static int decode_status(const struct buf *b,
 		.raft_applied = r->raft_applied_index,
 		.db_size = not_negative(r->db_size),
 		.db_in_use = not_negative(r->db_size_in_use),
+		.db_quota = not_negative(r->db_size_quota),
 		.learner = r->is_learner,
 		.no_leader = r->leader == 0,
 	};
@@ -112,6 +114,38 @@ int etcd_maintenance_move_leader(struct etcd_client *c, size_t endpoint,
 		.request = &m.base };
 
 	m.id = to;
+	return etcd_client_call(c, endpoint, &rpc, NULL, e);
+}
+
+/* ---- reclaiming space ---- */
+
+/* Both calls process the whole database, so they get as long as a learner does
+ * to receive it. */
+#define WHOLE_DATABASE_MS wait_ms(WAIT_LEARNER)
+
+int etcd_maintenance_compact(struct etcd_client *c, size_t endpoint,
+                             int64_t revision, struct err *e)
+{
+	Etcd__CompactionRequest m = ETCD__COMPACTION_REQUEST__INIT;
+	const struct etcd_client_rpc rpc = { .method = "KV/Compact",
+		.request = &m.base, .total_ms = WHOLE_DATABASE_MS };
+
+	m.revision = revision;
+	m.physical = 1;
+	if (etcd_client_call(c, endpoint, &rpc, NULL, e) == 0)
+		return 0;
+	/* Before it refuses a physical compaction, the member waits for the
+	 * earlier ones (compactBarrier() in etcd's mvcc/kvstore.go). */
+	return etcd_client_fault(c) == ETCD_FAULT_COMPACTED ? 0 : -1;
+}
+
+int etcd_maintenance_defragment(struct etcd_client *c, size_t endpoint,
+                                struct err *e)
+{
+	Etcd__Empty m = ETCD__EMPTY__INIT;
+	const struct etcd_client_rpc rpc = { .method = "Maintenance/Defragment",
+		.request = &m.base, .total_ms = WHOLE_DATABASE_MS };
+
 	return etcd_client_call(c, endpoint, &rpc, NULL, e);
 }
 

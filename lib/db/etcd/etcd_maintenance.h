@@ -1,4 +1,4 @@
-/* etcd_maintenance.h - member status, hashes, alarms and snapshots.
+/* etcd_maintenance.h - status, compaction, hashes, alarms and snapshots.
  *
  * `endpoint` is an index below etcd_client_count(). The *_all functions query
  * every endpoint concurrently and return one result per endpoint, in order.
@@ -20,6 +20,7 @@ struct etcd_maintenance_status {
 	int64_t revision;
 	uint64_t raft_term, raft_index, raft_applied;
 	uint64_t db_size, db_in_use;    /* bytes */
+	uint64_t db_quota;              /* 0: not reported; see etcd_quota.h */
 	char version[ETCD_MAINTENANCE_VERSION_MAX];             /* "3.5.16" */
 	char storage_version[ETCD_MAINTENANCE_VERSION_MAX];     /* "" <= 3.5 */
 	_Bool learner, no_space, corrupt, no_leader;
@@ -45,6 +46,15 @@ void etcd_maintenance_status_all(
 /* Transfer leadership to member `to`. `endpoint` must be the leader. */
 int etcd_maintenance_move_leader(struct etcd_client *c, size_t endpoint,
                                  uint64_t to, struct err *e) MUST_USE;
+
+/* Discard the cluster's history before `revision`, unless that has been done.
+ * Returns when the member at `endpoint` has deleted its old rows. */
+int etcd_maintenance_compact(struct etcd_client *c, size_t endpoint,
+                             int64_t revision, struct err *e) MUST_USE;
+/* Rewrite one member's database without its unused pages. The member blocks
+ * its clients meanwhile, and continues even if the call is interrupted. */
+int etcd_maintenance_defragment(struct etcd_client *c, size_t endpoint,
+                                struct err *e) MUST_USE;
 
 struct etcd_maintenance_hash {
 	uint64_t member_id;

@@ -187,12 +187,9 @@ static void member_problems_are_distinguished(void **state)
 	       "and rejects writes (NOSPACE alarm): ...\netcd member x, ab "
 	       "belongs to no host in cluster.yml\n");
 	set_up(&c);
-	c.l.session.state.engine = ENGINE_KUBEADM;
 	c.etcd[1].is.no_space = 1;
-	c.etcd[1].is.revision = 9;
 	expect(&c, "etcd is full and rejects writes (NOSPACE alarm): run "
-	       "'kubectl -n kube-system exec etcd-m2 -- etcdctl compact 9 "
-	       "...\n");
+	       "'lifeboat defrag'\n");
 	set_up(&c);
 	c.etcd[0].data = DIVERGENCE_FOREIGN;
 	c.etcd[0].answers = 0;

@@ -371,6 +371,8 @@ FAKE(int, etcd_maintenance_status, struct etcd_client *c, size_t endpoint,
 		.cluster_id = data->cluster_id, .member_id = data->member_id,
 		.leader_id = leader < 0 ? 0 : c->cluster->members[leader].id,
 		.revision = (int64_t)data->revision, .version = "3.5.12",
+		.db_size = c->host->db_size, .db_quota = ETCD_QUOTA,
+		.db_in_use = 1, .no_space = c->cluster->no_space,
 	};
 	return end(c, e);
 }
@@ -410,6 +412,12 @@ FAKE(int, etcd_maintenance_alarms, struct etcd_client *c, size_t endpoint,
 		out->count = c->cluster->alarm != 0;
 		out->list[0].member_id = c->cluster->alarm;
 		out->list[0].type = ETCD_MAINTENANCE_CORRUPT;
+		if (c->cluster->no_space)
+			out->list[out->count++] =
+				(struct etcd_maintenance_alarm){
+					c->host->data.member_id,
+					ETCD_MAINTENANCE_NOSPACE,
+				};
 	}
 	return end(c, e);
 }
@@ -417,9 +425,40 @@ FAKE(int, etcd_maintenance_alarms, struct etcd_client *c, size_t endpoint,
 FAKE(int, etcd_maintenance_disarm, struct etcd_client *c,
      const struct etcd_maintenance_alarm *alarm, struct err *e)
 {
-	if (begin(c, "alarm disarm", QUORUM_AND_LOCK) &&
-	    c->cluster->alarm == alarm->member_id)
+	if (!begin(c, "alarm disarm", QUORUM_AND_LOCK))
+		return end(c, e);
+	if (alarm->type == ETCD_MAINTENANCE_NOSPACE)
+		c->cluster->no_space = 0;
+	else if (c->cluster->alarm == alarm->member_id)
 		c->cluster->alarm = 0;
+	return end(c, e);
+}
+
+FAKE(int, etcd_maintenance_compact, struct etcd_client *c, size_t endpoint,
+     int64_t revision, struct err *e)
+{
+	(void)endpoint;
+	(void)revision;
+	if (begin(c, "compact", QUORUM_AND_LOCK))
+		c->cluster->compacted = 1;
+	return end(c, e);
+}
+
+FAKE(int, etcd_maintenance_defragment, struct etcd_client *c, size_t endpoint,
+     struct err *e)
+{
+	(void)endpoint;
+	if (begin(c, "defragment", QUORUM_AND_LOCK) && c->cluster->compacted)
+		c->host->db_size /= 2;
+	return end(c, e);
+}
+
+FAKE(int, etcd_kv_revision, struct etcd_client *c, size_t endpoint,
+     int64_t *out, struct err *e)
+{
+	(void)endpoint;
+	if (begin(c, "revision", QUORUM))
+		*out = (int64_t)c->host->data.revision;
 	return end(c, e);
 }
 
@@ -436,6 +475,8 @@ FAKE(int, etcd_maintenance_snapshot, struct etcd_client *c, size_t endpoint,
 		return -1;
 	out->size = world_length(database) - sizeof(out->digest);
 	(void)memcpy(out->digest, database + out->size, sizeof(out->digest));
+	if (sink->size(sink->arg, out->size, e) < 0)
+		return -1;
 	return sink->data(sink->arg, database, out->size, e);
 }
 

@@ -28,6 +28,7 @@ enum {
 	HOSTS = 6, CONTAINERS = 20, FILES = 128, SWAPS = 4, ETCDS = 6,
 	OBJECTS = 40,
 	KUBEADM_COMPONENTS = 5,
+	ETCD_QUOTA = 1 << 30,
 	STARTUP_MS = 100,               /* until a process is healthy */
 };
 
@@ -101,6 +102,7 @@ struct host {
 	struct kubeadm_component kubeadm[KUBEADM_COMPONENTS];
 	struct file files[FILES];
 	struct etcd_data data;
+	uint64_t db_size;
 	struct swap swaps[SWAPS];
 	const char *snapshot_dir;       /* a local directory, or NULL */
 	const char *snapshot_list;      /* its listing in JSON */
@@ -116,6 +118,7 @@ struct etcd_member {
 struct etcd {
 	uint64_t id, last_member_id;
 	uint64_t alarm;                 /* the member that raised one, or 0 */
+	_Bool no_space, compacted;      /* the NOSPACE alarm; no history */
 	struct etcd_member members[HOSTS];
 	int leader;                     /* a host number */
 	unsigned elections;             /* leaders that were simply stopped */

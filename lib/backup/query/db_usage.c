@@ -1,0 +1,240 @@
+/* db_usage.c - sums the rows of a streamed database by resource. */
+#include "backup/query/db_usage.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "db/etcd/etcd_maintenance.h"
+#include "db/mvcc/db_check_leaf.h"
+#include "db/mvcc/record.h"
+#include "db/objects/resource_key.h"
+#include "util/base/array.h"
+#include "util/base/crc32c.h"
+#include "util/base/escape.h"
+#include "util/base/str.h"
+#include "util/base/units.h"
+
+#define OTHER_KEYS "other keys"
+
+/* Keys that would start a group beyond GROUPS_MAX count as OTHER_KEYS. */
+enum { GROUPS_MAX = 2048, SLOTS = 2 * GROUPS_MAX };
+
+struct counter {
+	struct db_check check;
+	const char *spill_dir;
+	struct db_usage_part slots[SLOTS];      /* a hash table, by name */
+	size_t groups;
+	/* The slot of each row in check.rows.  Only the tree walk at the end
+	 * shows which of them are in free pages. */
+	uint16_t *slot_of;
+	size_t rows, room;
+};
+
+static void name_group(const char *key, size_t len, char out[DB_USAGE_NAME])
+{
+	const char *slash = len > 1 ? memchr(key + 1, '/', len - 1) : NULL;
+	struct resource_key object;
+
+	if (resource_key_has_default_prefix(key, len) &&
+	    resource_key_parse(&object, key, len))
+		str_copy_upto(out, DB_USAGE_NAME, object.resource,
+		              strlen(object.resource));
+	else if (slash != NULL && key[0] != '\0')
+		str_copy_upto(out, DB_USAGE_NAME, key,
+		              (size_t)(slash + 1 - key));
+	else
+		(void)strcpy(out, OTHER_KEYS);
+}
+
+/* Return the slot that has this name, or the free one where it belongs. */
+static uint16_t find_slot(const struct counter *n, const char *name)
+{
+	uint32_t at = crc32c_update(0, name, strlen(name)) % SLOTS;
+
+	while (n->slots[at].name[0] != '\0' &&
+	       strcmp(n->slots[at].name, name) != 0)
+		at = (at + 1) % SLOTS;
+	return (uint16_t)at;
+}
+
+static uint16_t slot_of_key(struct counter *n, const void *key, size_t len)
+{
+	char name[DB_USAGE_NAME];
+	uint16_t slot;
+
+	name_group(key, len, name);
+	slot = find_slot(n, name);
+	if (n->slots[slot].name[0] == '\0' && n->groups >= GROUPS_MAX)
+		slot = find_slot(n, strcpy(name, OTHER_KEYS));
+	if (n->slots[slot].name[0] == '\0') {
+		(void)strcpy(n->slots[slot].name, name);
+		n->groups++;
+	}
+	return slot;
+}
+
+static int note_row(struct counter *n, uint32_t row, const struct page_item *it,
+                    struct err *e)
+{
+	const unsigned char *key;
+	size_t len;
+	uint16_t slot = record_key(it->value, it->value_len, &key, &len)
+	                ? slot_of_key(n, key, len) : slot_of_key(n, "", 0);
+
+	/* Pages of leases also add rows, which are never counted. */
+	while (n->rows <= row) {
+		uint16_t *list = array_grow(n->slot_of, n->rows, &n->room,
+		                            sizeof(*list));
+
+		if (list == NULL)
+			return err_nomem(e);
+		n->slot_of = list;
+		list[n->rows++] = slot;
+	}
+	return 0;
+}
+
+/* This and on_edge() pass the scan's calls on to the check. */
+static int on_leaf(void *arg, const struct page *p, struct scan_leaf *sum,
+                   struct err *e)
+{
+	struct counter *n = arg;
+
+	if (db_check_leaf_take(&n->check, p, sum, e) < 0)
+		return -1;
+	if (sum->kind != DB_CHECK_LEAF_ROWS)
+		return 0;
+	for (unsigned i = 0; i < p->count; i++) {
+		const struct page_item it = page_item(p, i);
+
+		if (note_row(n, sum->tag + i, &it, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+static size_t on_edge(void *arg, const struct scan_leaf *sum, _Bool last,
+                      unsigned char *key)
+{
+	struct counter *n = arg;
+
+	return db_check_leaf_edge(&n->check, sum, last, key);
+}
+
+static int on_size(void *arg, uint64_t image_bytes, struct err *e)
+{
+	struct counter *n = arg;
+
+	if (db_check_open(&n->check, image_bytes, 1, n->spill_dir, e) < 0)
+		return -1;
+	n->check.scan.owner = (struct scan_owner){ on_leaf, on_edge, n };
+	return 0;
+}
+
+static int on_data(void *arg, const void *data, size_t len, struct err *e)
+{
+	struct counter *n = arg;
+
+	return db_check_feed(&n->check, data, len, e);
+}
+
+/* The check has marked the newest row of each key that still exists. */
+static void sum_rows(struct counter *n)
+{
+	const struct row_index *rows = &n->check.rows;
+	/* The few rows of an inline bucket do not pass through on_leaf(). */
+	const uint16_t other = slot_of_key(n, "", 0);
+
+	for (size_t r = 0; r < rows->n_runs; r++)
+		for (uint32_t i = 0; i < rows->runs[r].count; i++) {
+			const uint32_t at = rows->runs[r].first + i;
+			const struct row *row = row_index_get(rows, at);
+			struct db_usage_part *p =
+				n->slots + (at < n->rows ? n->slot_of[at]
+				                         : other);
+
+			p->bytes += row->len;
+			if (!row->newest)
+				p->history_bytes += row->len;
+		}
+}
+
+static int by_falling_size(const void *a, const void *b)
+{
+	const struct db_usage_part *x = a, *y = b;
+
+	if (x->bytes != y->bytes)
+		return x->bytes < y->bytes ? 1 : -1;
+	return strcmp(x->name, y->name);
+}
+
+static void summarize(struct counter *n, struct db_usage *out)
+{
+	struct db_usage_part *unused = &n->slots[find_slot(n, DB_USAGE_UNUSED)];
+	char shown[ESCAPE_MAX];
+
+	*out = (struct db_usage){ .count = 0 };
+	sum_rows(n);
+	for (size_t i = 0; i < SLOTS; i++)
+		out->live_bytes += n->slots[i].bytes -
+		                   n->slots[i].history_bytes;
+	(void)strcpy(unused->name, DB_USAGE_UNUSED);
+	unused->bytes += n->check.sum.free_pages * n->check.sum.page_size;
+	qsort(n->slots, SLOTS, sizeof(n->slots[0]), by_falling_size);
+	for (size_t i = 0; i < DB_USAGE_LARGEST && n->slots[i].bytes > 0; i++) {
+		struct db_usage_part *p = &out->largest[out->count++];
+
+		*p = n->slots[i];
+		(void)escape_name(p->name, shown);
+		str_copy_upto(p->name, sizeof(p->name), shown, strlen(shown));
+	}
+}
+
+int db_usage_read(struct db_usage *out, struct etcd_client *c, size_t endpoint,
+                  const char *spill_dir, struct err *e)
+{
+	struct counter *n = calloc(1, sizeof(*n));
+	const struct snapshot_stream_sink sink = {
+		.size = on_size, .data = on_data, .arg = n,
+	};
+	struct etcd_maintenance_snapshot got;
+	int rc = -1;
+
+	if (n == NULL)
+		return err_nomem(e);
+	n->check = (struct db_check)DB_CHECK_INIT;
+	n->spill_dir = spill_dir;
+	if (etcd_maintenance_snapshot(c, endpoint, &sink, &got, e) == 0 &&
+	    db_check_finish(&n->check, e) == 0 &&
+	    check_errors_check(&n->check.findings, e) == 0) {
+		summarize(n, out);
+		rc = 0;
+	}
+	db_check_close(&n->check);
+	free(n->slot_of);
+	free(n);
+	return rc;
+}
+
+const char *db_usage_format(const struct db_usage *u, char out[DB_USAGE_TEXT])
+{
+	size_t len = 0;
+
+	(void)strcpy(out, "no keys");
+	for (size_t i = 0; i < u->count && len < DB_USAGE_TEXT; i++) {
+		const struct db_usage_part *p = &u->largest[i];
+		const unsigned percent =
+			(unsigned)(100 * p->history_bytes / p->bytes);
+		char size[UNITS_TEXT], history[32] = "";
+
+		units_format_bytes(p->bytes, size);
+		if (percent > 0)
+			(void)snprintf(history, sizeof(history),
+			               " (%u%% history)", percent);
+		len += (size_t)snprintf(out + len, DB_USAGE_TEXT - len,
+		                        "%s%s %s%s", i > 0 ? ", " : "", p->name,
+		                        size, history);
+	}
+	return out;
+}

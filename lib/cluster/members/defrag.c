@@ -1,0 +1,408 @@
+/* defrag.c - the checks and steps of `lifeboat defrag`. */
+#include "cluster/members/defrag.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "backup/query/db_usage.h"
+#include "db/etcd/etcd_kv.h"
+#include "db/etcd/etcd_quota.h"
+#include "util/base/escape.h"
+#include "util/base/units.h"
+#include "util/base/wait.h"
+#include "util/files/tempfile.h"
+
+__attribute__((format(printf, 4, 5)))
+static void report(const struct defrag *d, const struct defrag_member *m,
+                   const char *what, const char *fmt, ...)
+{
+	char how[DB_USAGE_TEXT];
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(how, sizeof(how), fmt, ap);
+	va_end(ap);
+	reporter_change(d->events, m != NULL ? m->name : NULL, what, how);
+}
+
+/* ---- the members ---- */
+
+static int refuse_unhealthy(struct err *e)
+{
+	if (e->kind != ERR_REMOTE)
+		return -1;
+	e->kind = ERR_REFUSED;
+	(void)err_wrap(e, "all etcd members must be healthy, because each one "
+	               "pauses while it is defragmented");
+	return err_hint(e, "start or replace that member first");
+}
+
+int defrag_add(struct defrag *d, const char *name, struct etcd_client *client,
+               struct err *e)
+{
+	struct defrag_member *m;
+	char shown[ESCAPE_MAX];
+
+	if (client == NULL)
+		return -1;
+	if (d->count == ETCD_DISCOVERY_MEMBERS) {
+		etcd_client_free(client);
+		return err_set(e, ERR_LIMIT, "etcd has too many members");
+	}
+	m = &d->members[d->count++];
+	*m = (struct defrag_member){ .client = client };
+	(void)snprintf(m->name, sizeof(m->name), "%.255s",
+	               escape_name(name, shown));
+	if (etcd_maintenance_status(client, 0, &m->is, e) < 0)
+		return refuse_unhealthy(e);
+	/* A learner refuses maintenance requests. */
+	if (m->is.learner)
+		etcd_client_free(d->members[--d->count].client);
+	return 0;
+}
+
+struct search {
+	struct defrag *d;
+	struct etcd_discovery reach;
+};
+
+static int add_found(void *arg, struct etcd_discovery_member *m,
+                     struct etcd_client *c, size_t k,
+                     const struct etcd_maintenance_status *is, struct err *e)
+{
+	struct search *s = arg;
+	char label[ETCD_CLUSTER_LABEL];
+
+	m->done = 1;
+	return defrag_add(s->d, etcd_cluster_label(m->is->name, is->member_id,
+	                                           label),
+	                  etcd_discovery_connect(&s->reach,
+	                                         etcd_client_url(c, k), e), e);
+}
+
+static int search_members(struct search *s, struct etcd_cluster *all,
+                          struct err *e)
+{
+	struct etcd_discovery *r = &s->reach;
+	char label[ETCD_CLUSTER_LABEL], shown[ESCAPE_MAX];
+
+	if (etcd_cluster_list(r->client, ETCD_CLIENT_ANY, 0, all, e) < 0)
+		return -1;
+	for (size_t k = 0; k < etcd_client_count(r->client); k++) {
+		struct etcd_maintenance_status is;
+		struct err ignored = ERR_INIT;  /* its member is reported */
+
+		if (etcd_maintenance_status(r->client, k, &is, &ignored) < 0)
+			continue;
+		if (is.cluster_id != all->cluster_id)
+			return err_set(e, ERR_REFUSED, "split brain: the "
+			               "endpoints belong to different "
+			               "clusters");
+		r->member_at[k] = is.member_id;
+		r->endpoint = k;
+	}
+	etcd_discovery_enter(r, all, 0);
+	if (etcd_discovery_all(r, add_found, s, e) < 0)
+		return -1;
+	for (size_t i = 0; i < r->count; i++) {
+		const struct etcd_discovery_member *m = &r->members[i];
+
+		if (m->done)
+			continue;
+		(void)escape_name(etcd_cluster_label(m->is->name, m->is->id,
+		                                     label), shown);
+		(void)err_set(e, ERR_REMOTE, "%.64s: %s", shown, m->why);
+		return refuse_unhealthy(e);
+	}
+	return 0;
+}
+
+int defrag_discover(struct defrag *d, const struct etcd_client_options *o,
+                    struct err *e)
+{
+	struct search s = {
+		.d = d,
+		.reach = { .options = o, .client = etcd_client_new(o, e) },
+	};
+	struct etcd_cluster all = ETCD_CLUSTER_INIT;
+	int rc = s.reach.client == NULL ? -1 : search_members(&s, &all, e);
+
+	etcd_cluster_clear(&all);
+	etcd_client_free(s.reach.client);
+	return rc;
+}
+
+void defrag_close(struct defrag *d)
+{
+	while (d->count > 0)
+		etcd_client_free(d->members[--d->count].client);
+}
+
+/* ---- checks ---- */
+
+/* A member serves a linearizable read only once it has caught up. */
+static int check_member(struct defrag_member *m, struct err *e)
+{
+	struct etcd_maintenance_status is;
+	int64_t revision;
+
+	if (etcd_kv_revision(m->client, 0, &revision, e) < 0 ||
+	    etcd_maintenance_status(m->client, 0, &is, e) < 0)
+		return err_wrap(e, "%s", m->name);
+	if (is.member_id != m->is.member_id)
+		return err_set(e, ERR_REFUSED, "the endpoint of %s forwards to "
+		               "several members; give each member's own "
+		               "endpoint", m->name);
+	m->is = is;
+	if (!is.corrupt)
+		return 0;
+	(void)err_set(e, ERR_CORRUPT, "etcd has a CORRUPT alarm, and a "
+	              "compaction would discard the history that shows which "
+	              "member is right");
+	return err_hint(e, "replace the diverged member first");
+}
+
+static int check_health(struct defrag *d, enum wait_limit limit, struct err *e)
+{
+	struct wait w = wait_begin(limit);
+
+	for (size_t i = 0; i < d->count; i++)
+		while (check_member(&d->members[i], e) < 0)
+			if (e->kind != ERR_REMOTE || !wait_more(&w))
+				return -1;
+	return 0;
+}
+
+static size_t count_with_id(const struct defrag *d,
+                            const struct etcd_cluster *all, uint64_t id)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < d->count; i++)
+		n += d->members[i].is.cluster_id == all->cluster_id &&
+		     d->members[i].is.member_id == id;
+	return n;
+}
+
+/* Check that the added members are exactly the voters of one cluster. */
+static int check_membership(const struct defrag *d, struct err *e)
+{
+	struct etcd_cluster all = ETCD_CLUSTER_INIT;
+	size_t voters = 0, found = 0;
+
+	if (d->count == 0)
+		return err_set(e, ERR_REFUSED, "no etcd member was found");
+	if (etcd_cluster_list(d->members[0].client, 0, 0, &all, e) < 0)
+		return -1;
+	for (size_t i = 0; i < all.count; i++) {
+		voters += !all.members[i].learner;
+		found += count_with_id(d, &all, all.members[i].id) == 1;
+	}
+	if (voters < all.count)
+		reporter_warn(d->events, "etcd", "learners cannot be "
+		              "defragmented, and are skipped");
+	etcd_cluster_clear(&all);
+	if (found == voters && found == d->count)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "etcd has %zu voting members, and %zu of "
+	              "the %zu servers that respond are among them", voters,
+	              found, d->count);
+	return err_hint(e, "'lifeboat member list' shows the members");
+}
+
+/* ---- sizes ---- */
+
+static int read_quotas(struct defrag *d, struct err *e)
+{
+	for (size_t i = 0; i < d->count; i++) {
+		struct defrag_member *m = &d->members[i];
+		char text[ETCD_QUOTA_TEXT];
+
+		/* Any other failure is reported as "quota unknown". */
+		if (etcd_quota_read(m->client, 0, &m->is, &m->quota, e) < 0 &&
+		    e->kind == ERR_STOPPED)
+			return -1;
+		report(d, m, "database", "is %s",
+		       etcd_quota_format(m->is.db_size, m->quota, text));
+	}
+	return 0;
+}
+
+/* Return the member that is closest to its quota, or else the largest. */
+static const struct defrag_member *fullest(const struct defrag *d)
+{
+	const struct defrag_member *best = d->members;
+
+	for (const struct defrag_member *m = best; m < d->members + d->count;
+	     m++)
+		if (etcd_quota_is_fuller(m->is.db_size, m->quota,
+		                         best->is.db_size, best->quota))
+			best = m;
+	return best;
+}
+
+static int report_usage(const struct defrag *d, struct db_usage *out,
+                        struct err *e)
+{
+	char text[DB_USAGE_TEXT];
+
+	if (db_usage_read(out, fullest(d)->client, 0, tempfile_dir(), e) < 0)
+		return err_wrap(e, "cannot determine what fills the database");
+	report(d, NULL, "largest", "parts: %s", db_usage_format(out, text));
+	return 0;
+}
+
+/* ---- the steps ---- */
+
+/* Choose again each time, because the leader may change during a run. */
+static struct defrag_member *next_member(struct defrag *d)
+{
+	struct defrag_member *leader = NULL;
+
+	for (struct defrag_member *m = d->members; m < d->members + d->count;
+	     m++) {
+		if (m->done)
+			continue;
+		if (!etcd_maintenance_leads(&m->is))
+			return m;
+		leader = m;
+	}
+	return leader;
+}
+
+static const char *role_of(const struct defrag_member *m)
+{
+	return etcd_maintenance_leads(&m->is) ? "leader" : "follower";
+}
+
+static int show_plan(struct defrag *d, int64_t revision, struct err *e)
+{
+	struct db_usage usage;
+	struct defrag_member *m;
+	char live[UNITS_TEXT];
+
+	if (report_usage(d, &usage, e) < 0)
+		return -1;
+	reporter_step(d->events, "plan");
+	if (d->snapshot != NULL)
+		report(d, NULL, "snapshot", "would be taken");
+	report(d, NULL, "history", "before revision %" PRId64 " would be "
+	       "compacted", revision);
+	for (; (m = next_member(d)) != NULL; m->done = 1)
+		report(d, m, role_of(m), "would be defragmented");
+	if (d->members[0].is.no_space)
+		report(d, NULL, "NOSPACE alarm", "would be disarmed");
+	units_format_bytes(usage.live_bytes, live);
+	(void)snprintf(d->summary, sizeof(d->summary), "dry run: nothing was "
+	               "changed; the current keys and values, which would "
+	               "remain, take %s", live);
+	return 0;
+}
+
+/* The first request compacts the whole cluster, but each member deletes its
+ * rows in the background.  Repeating the request waits for that. */
+static int shrink(struct defrag *d, struct defrag_member *m, int64_t revision,
+                  struct err *e)
+{
+	char before[UNITS_TEXT], after[ETCD_QUOTA_TEXT];
+
+	units_format_bytes(m->is.db_size, before);
+	report(d, m, role_of(m), "is being compacted and defragmented");
+	if (etcd_maintenance_compact(m->client, 0, revision, e) < 0)
+		return err_wrap(e, "cannot compact %s", m->name);
+	if (etcd_maintenance_defragment(m->client, 0, e) < 0)
+		return err_wrap(e, "cannot defragment %s", m->name);
+	if (check_health(d, WAIT_ETCD, e) < 0)
+		return err_wrap(e, "etcd is not healthy after defragmenting %s",
+		                m->name);
+	report(d, m, "database", "was %s and is now %s", before,
+	       etcd_quota_format(m->is.db_size, m->quota, after));
+	return 0;
+}
+
+/* Alarms of removed members are included: they block writes too. */
+static int disarm(const struct defrag *d, struct err *e)
+{
+	struct etcd_client *c = d->members[0].client;
+	struct etcd_maintenance_alarms alarms;
+	size_t n = 0;
+
+	if (etcd_maintenance_alarms(c, 0, &alarms, e) < 0)
+		return -1;
+	for (size_t i = 0; i < alarms.count; i++) {
+		if (alarms.list[i].type != ETCD_MAINTENANCE_NOSPACE)
+			continue;
+		if (etcd_maintenance_disarm(c, &alarms.list[i], e) < 0)
+			return err_wrap(e, "cannot disarm the NOSPACE alarm");
+		n++;
+	}
+	if (n > 0)
+		report(d, NULL, "NOSPACE alarm", "was disarmed");
+	return 0;
+}
+
+#define MORE_SPACE "delete objects that you do not need, or raise etcd's " \
+                   "--quota-backend-bytes"
+
+static int finish(struct defrag *d, struct err *e)
+{
+	const struct defrag_member *m = fullest(d);
+	const _Bool near = etcd_quota_is_near(m->is.db_size, m->quota);
+	const _Bool full = near && m->is.db_size >= m->quota;
+	struct db_usage usage;
+	char size[ETCD_QUOTA_TEXT];
+
+	(void)etcd_quota_format(m->is.db_size, m->quota, size);
+	reporter_step(d->events, "result");
+	if (!full && disarm(d, e) < 0)
+		return -1;
+	if (near && report_usage(d, &usage, e) < 0)
+		reporter_warn(d->events, "etcd", "%s", e->text);
+	if (full) {
+		(void)err_set(e, ERR_REFUSED, "etcd still rejects writes: "
+		              "without its history, the database of %s is %s",
+		              m->name, size);
+		return err_hint(e, MORE_SPACE ", then run 'lifeboat defrag' "
+		                "again");
+	}
+	if (near)
+		reporter_warn(d->events, m->name, "the database will soon be "
+		              "full again: " MORE_SPACE);
+	(void)snprintf(d->summary, sizeof(d->summary), "etcd is defragmented; "
+	               "the database is %s", size);
+	return 0;
+}
+
+int defrag_run(struct defrag *d, struct err *e)
+{
+	struct defrag_member *m;
+	int64_t revision;
+
+	reporter_step(d->events, "members");
+	if (check_membership(d, e) < 0 || check_health(d, WAIT_LAG, e) < 0)
+		return refuse_unhealthy(e);
+	if (read_quotas(d, e) < 0)
+		return -1;
+	/* Choose a revision that every member has reached, so that the
+	 * snapshot holds all history that is discarded. */
+	revision = d->members[0].is.revision;
+	for (size_t i = 0; i < d->count; i++)
+		if (d->members[i].is.revision < revision)
+			revision = d->members[i].is.revision;
+	if (d->dry_run)
+		return show_plan(d, revision, e);
+	if (d->snapshot != NULL) {
+		reporter_step(d->events, "snapshot");
+		if (d->snapshot(d->arg, e) < 0)
+			return err_wrap(e, "etcd was not changed");
+	}
+	reporter_step(d->events, "defragment");
+	for (; (m = next_member(d)) != NULL; m->done = 1)
+		if (shrink(d, m, revision, e) < 0)
+			return err_hint(e, "check the member's log and free "
+			                "disk space, then run 'lifeboat "
+			                "defrag' again");
+	return finish(d, e);
+}

@@ -1,0 +1,49 @@
+/* defrag.h - free the space in a running etcd, and clear its NOSPACE alarm.
+ *
+ * The steps are: take a snapshot; compact the history that the snapshot holds;
+ * defragment one member at a time, with the leader last and a health check of
+ * all members after each; and disarm the alarm.  Every step can be repeated, so
+ * the next run completes an interrupted one. */
+#ifndef MEMBERS_DEFRAG_H
+#define MEMBERS_DEFRAG_H
+
+#include "cluster/hosts/reporter.h"
+#include "db/etcd/etcd_discovery.h"
+
+struct defrag_member {
+	char name[ETCD_CLIENT_URL_MAX];
+	struct etcd_client *client;     /* for this member only */
+	struct etcd_maintenance_status is;
+	uint64_t quota;                 /* 0: unknown */
+	_Bool done;
+};
+
+struct defrag {
+	/* Set by the caller. */
+	const struct reporter *events;
+	_Bool dry_run;
+	/* Takes the snapshot, and fails if the members differ; NULL skips the
+	 * step. */
+	int (*snapshot)(void *arg, struct err *e);
+	void *arg;
+	/* Private; must be zero at first. */
+	struct defrag_member members[ETCD_DISCOVERY_MEMBERS];
+	size_t count;
+	char summary[160];              /* the result of defrag_run() */
+};
+
+/* Add a member, and take ownership of its client.  A NULL client is a failure
+ * that `e` already describes. */
+int defrag_add(struct defrag *d, const char *name, struct etcd_client *client,
+               struct err *e) MUST_USE;
+/* Add all voting members of the cluster at these endpoints. */
+int defrag_discover(struct defrag *d, const struct etcd_client_options *o,
+                    struct err *e) MUST_USE;
+/* Fails with ERR_REFUSED before any change unless all voting members have been
+ * added and are healthy, and with ERR_CORRUPT if there is a CORRUPT alarm.  If
+ * the current keys alone exceed the quota, the alarm stays and the error is
+ * ERR_REFUSED. */
+int defrag_run(struct defrag *d, struct err *e) MUST_USE;
+void defrag_close(struct defrag *d);
+
+#endif

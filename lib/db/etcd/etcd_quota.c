@@ -1,0 +1,80 @@
+/* etcd_quota.c - reads a member's backend quota and compares sizes with it. */
+#include "db/etcd/etcd_quota.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/base/units.h"
+
+#define QUOTA_LINE "\netcd_server_quota_backend_bytes "
+
+uint64_t etcd_quota_parse(const char *metrics)
+{
+	const char *line = strstr(metrics, QUOTA_LINE);
+	char *end;
+	double bytes;
+
+	if (line == NULL)
+		return 0;
+	bytes = strtod(line + strlen(QUOTA_LINE), &end);
+	/* A negative value disables the quota. */
+	if (*end != '\n' || !(bytes >= 1 && bytes < 0x1p63))
+		return 0;
+	return (uint64_t)bytes;
+}
+
+int etcd_quota_read(struct etcd_client *c, size_t endpoint,
+                    const struct etcd_maintenance_status *is,
+                    uint64_t *out_bytes, struct err *e)
+{
+	struct buf metrics = BUF_INIT(BUF_MAX_RPC);
+	uint64_t bytes = is->db_quota;
+	int rc = 0;
+
+	if (bytes == 0)
+		rc = etcd_client_get(c, endpoint, "/metrics", &metrics, e);
+	if (rc == 0 && metrics.data != NULL)
+		bytes = etcd_quota_parse(metrics.data);
+	buf_close(&metrics);
+	if (rc < 0)
+		return -1;
+	if (bytes == 0)
+		return err_set(e, ERR_MISSING, "%s reports no quota",
+		               etcd_client_url(c, endpoint));
+	*out_bytes = bytes;
+	return 0;
+}
+
+static double percent(uint64_t size, uint64_t quota)
+{
+	return 100 * (double)size / (double)quota;
+}
+
+_Bool etcd_quota_is_near(uint64_t size, uint64_t quota)
+{
+	return quota > 0 && percent(size, quota) >= ETCD_QUOTA_WARN_PERCENT;
+}
+
+_Bool etcd_quota_is_fuller(uint64_t size, uint64_t quota, uint64_t other_size,
+                           uint64_t other_quota)
+{
+	if (quota == 0 || other_quota == 0)
+		return size > other_size;
+	return percent(size, quota) > percent(other_size, other_quota);
+}
+
+const char *etcd_quota_format(uint64_t size, uint64_t quota,
+                              char out[ETCD_QUOTA_TEXT])
+{
+	char used[UNITS_TEXT], limit[UNITS_TEXT];
+
+	units_format_bytes(size, used);
+	units_format_bytes(quota, limit);
+	if (quota == 0)
+		(void)snprintf(out, ETCD_QUOTA_TEXT, "%s, quota unknown", used);
+	else
+		(void)snprintf(out, ETCD_QUOTA_TEXT, "%s, %.0f%% of the %s "
+		               "quota", used, percent(size, quota), limit);
+	return out;
+}

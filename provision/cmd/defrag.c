@@ -1,0 +1,90 @@
+/* defrag.c - `lifeboat defrag` for the etcd hosts of a cluster.yml. */
+#include "provision/cmd/commands.h"
+
+#include <stdio.h>
+
+#include "cluster/backups/snapshots_take.h"
+#include "cluster/members/defrag.h"
+#include "cluster/members/member.h"
+#include "provision/conf/settings.h"
+#include "util/base/interrupt.h"
+
+/* One snapshot is enough, but no host may have found diverged members. */
+static int save(void *arg, struct err *e)
+{
+	struct session *session = arg;
+	size_t taken = 0;
+
+	snapshots_take(session, NULL, 1, NULL);
+	for (size_t i = 0; i < session->fleet.count; i++) {
+		const struct fleet_host *h = &session->fleet.hosts[i];
+
+		if ((h->node->roles & CONFIG_ETCD) == 0)
+			continue;
+		if (h->err.kind == ERR_NONE) {
+			reporter_change(&session->events, h->node->address,
+			                "snapshot", "saved");
+			taken++;
+			continue;
+		}
+		*e = h->err;
+		if (e->kind == ERR_CORRUPT || e->kind == ERR_STOPPED)
+			return -1;
+		reporter_warn(&session->events, h->node->address, "no snapshot "
+		              "was taken: %s", fleet_reason(h));
+	}
+	if (taken > 0)
+		return 0;
+	(void)err_set(e, e->kind, "no host could take a snapshot");
+	return err_hint(e, "--skip-snapshot continues without one");
+}
+
+static int add_members(struct defrag *d, const struct session *session,
+                       struct err *e)
+{
+	for (size_t i = 0; i < session->fleet.count; i++) {
+		const struct fleet_host *h = &session->fleet.hosts[i];
+
+		if ((h->node->roles & CONFIG_ETCD) == 0)
+			continue;
+		if (!h->up)
+			return err_set(e, ERR_REFUSED, "all etcd hosts must be "
+			               "reachable: %.400s", h->err.text);
+		if (defrag_add(d, h->node->address,
+		               member_client(h, &session->id, e), e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+int provision_cmd_defrag(void *config, int argc, char **argv)
+{
+	const struct settings *s = config;
+	const struct fleet_options o = {
+		.accept_new = s->accept_new_hosts,
+		.stop = interrupt_by_signal(),
+		.changes = !s->dry_run,
+	};
+	struct session session = SESSION_INIT;
+	struct defrag d = {
+		.events = &session.events, .dry_run = s->dry_run,
+		.snapshot = s->skip_snapshot ? NULL : save, .arg = &session,
+	};
+	struct err e = ERR_INIT;
+	int rc;
+
+	session.events.json = s->json;
+	rc = session_open(&session, provision_cluster_file(argc, argv), &o, &e);
+	if (rc == 0)
+		rc = add_members(&d, &session, &e);
+	if (rc == 0)
+		rc = defrag_run(&d, &e);
+	if (rc == 0 && s->json)
+		reporter_end(&session.events, s->dry_run ? "dry run" : NULL,
+		             "done");
+	else if (rc == 0)
+		(void)printf("%s\n", d.summary);
+	defrag_close(&d);
+	session_close(&session);
+	return rc == 0 ? 0 : provision_fail(&e);
+}

@@ -1,0 +1,90 @@
+/* defrag.c - `lifeboat defrag` for the local etcd or the given endpoints. */
+#include "snapshotd/cmd/commands.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "backup/snapshot/consistency.h"
+#include "cluster/members/defrag.h"
+#include "snapshotd/conf/discovery.h"
+#include "snapshotd/work/repository.h"
+#include "util/files/file.h"
+
+struct local_defrag {
+	struct settings *s;
+	struct take_options take;
+	struct reporter events;
+	struct defrag defrag;
+};
+
+static int save(void *arg, struct err *e)
+{
+	struct local_defrag *l = arg;
+	struct take_result r = TAKE_RESULT_INIT;
+	char text[BUF_MAX_LINE];
+	int rc = repository_save(l->s, &l->take, &r, e);
+
+	if (rc < 0 && e->kind != ERR_CORRUPT && e->kind != ERR_STOPPED)
+		(void)err_hint(e, "--dir selects another snapshot directory, "
+		               "and --skip-snapshot continues without one");
+	if (rc == 0) {
+		(void)snprintf(text, sizeof(text), "saved as %s/%s (%s)",
+		               l->s->dir, r.file,
+		               verdict_word(r.manifest.verdict));
+		reporter_change(&l->events, NULL, "snapshot", text);
+	}
+	if (rc == 0 && consistency_count(&r.manifest, MANIFEST_DIFFERENT) > 0) {
+		(void)err_set(e, ERR_CORRUPT, "members hold different data");
+		rc = err_hint(e, "replace the diverged member first");
+	}
+	take_clear(&r);
+	return rc;
+}
+
+static int run(struct local_defrag *l, const char *password, struct err *e)
+{
+	struct settings *s = l->s;
+	char node[256];
+
+	/* An unreachable destination must not delay the repair.  The daemon
+	 * uploads the snapshot later. */
+	free(s->to);
+	s->to = strdup("");
+	if (s->to == NULL)
+		return err_nomem(e);
+	if (discovery_apply(s, e) < 0)
+		return -1;
+	discovery_report(s);
+	settings_take(s, settings_node(s, node), password, &l->take);
+	if (defrag_discover(&l->defrag, &l->take.etcd, e) < 0)
+		return -1;
+	return defrag_run(&l->defrag, e);
+}
+
+int snapshotd_cmd_defrag(void *config, int argc, char **argv)
+{
+	struct settings *s = config;
+	struct local_defrag l = {
+		.s = s, .events = { .json = s->json },
+		.defrag = {
+			.events = &l.events, .dry_run = s->dry_run,
+			.snapshot = s->skip_snapshot ? NULL : save, .arg = &l,
+		},
+	};
+	struct buf password = BUF_INIT(BUF_MAX_LINE);
+	struct err e = ERR_INIT;
+	int rc = etcd_flags_password(&s->etcd, &password, &e);
+
+	(void)argc;
+	(void)argv;
+	if (rc == 0)
+		rc = run(&l, password.data, &e);
+	if (rc == 0 && s->json)
+		reporter_end(&l.events, s->dry_run ? "dry run" : NULL, "done");
+	else if (rc == 0)
+		(void)printf("%s\n", l.defrag.summary);
+	defrag_close(&l.defrag);
+	file_wipe(&password);
+	return rc == 0 ? 0 : snapshotd_fail(&e);
+}

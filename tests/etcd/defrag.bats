@@ -1,0 +1,153 @@
+#!/usr/bin/env bats
+# `lifeboat defrag`, and the daemon's warning before etcd reaches its quota.
+# shellcheck disable=SC2154,SC1091  # set by run, lib.sh and snap.bash
+
+setup() {
+	bats_require_minimum_version 1.5.0
+	source "$BATS_TEST_DIRNAME/lib.sh"
+	source "$BATS_TEST_DIRNAME/snap.bash"
+	etcd_setup
+	snap_setup
+	lifeboat=$etcd_root/${BUILD:-build}/lifeboat
+	cd "$BATS_TEST_TMPDIR" || return 1
+}
+
+teardown() { etcd_teardown; }
+
+start() { # VERSION COUNT
+	etcd_cluster_start "$1" "$etcd_dir/$1" "$2" --unsafe-no-fsync -- \
+		--quota-backend-bytes 4000000 --backend-batch-limit 1
+	snap_to m1
+}
+
+# Write until etcd is full.  Each "N" in KEY becomes the number of the write.
+fill() { # KEY
+	local i
+
+	for ((i = 0; i < 100; i++)); do
+		etcd_put_noise m1 "${1//N/$i}" 200000 || break
+	done
+	until_true has_alarm
+}
+
+has_alarm() { [[ $(etcd_ctl_at m1 alarm list) == *NOSPACE* ]]; }
+
+field() { # NAME FIELD
+	etcd_ctl_at "$1" endpoint status -w json | jq ".[0].Status.$2"
+}
+
+defrag() { "$lifeboat" defrag --dir "$folder" "${to[@]}" "$@"; }
+
+@test "a full cluster accepts writes again, and keeps its keys" {
+	for version in $(etcd_versions); do
+		start "$version" 3
+		etcd_ctl_at m1 put /registry/pods/shop/web kept
+		fill /registry/secrets/shop/big
+
+		run -0 defrag --dry-run
+		[[ $output == *"of the 3.8 MiB quota"* ]]
+		[[ $output =~ "secrets "[0-9.]+" "[KM]"iB ("[5-9][0-9]"% history)" ]]
+		[[ $output == *follower*follower*"leader would be"*"nothing was changed"* ]]
+		has_alarm
+		[ -z "$(ls "$folder")" ]
+		etcd_ctl_at m1 get --rev 2 none
+
+		run -0 defrag
+		[[ $output == *snapshot*verified*follower*follower*leader*disarmed* ]]
+		for member in m1 m2 m3; do
+			[ "$(field $member dbSize)" -lt 1000000 ]
+		done
+		etcd_put_noise m2 /new 200000
+		[[ $(etcd_ctl_at m3 get /registry/pods/shop/web) == *kept ]]
+		# The snapshot has the history that was discarded.
+		"$lifeboat" snapshot info latest --dir "$folder" --json |
+			jq -e '.rows > 3'
+
+		etcd_kill m3
+		run -4 defrag
+		[[ $output == *"all etcd members must be healthy"*"m3: "* ]]
+		etcd_kill m1
+		etcd_kill m2
+		find "$folder" -mindepth 1 -delete
+	done
+}
+
+@test "the alarm stays until the current keys fit" {
+	for version in $(etcd_versions); do
+		start "$version" 1
+		fill /app/N
+		etcd_stop m1
+		printf '%s\0' --quota-backend-bytes 500000 >>"$(etcd_home m1)/args"
+		etcd_relaunch m1
+		etcd_wait m1
+		run -4 defrag --skip-snapshot
+		[[ $output == *"/app/ "*"etcd still rejects writes"* ]]
+		has_alarm
+		[ -z "$(ls "$folder")" ]
+
+		etcd_ctl_at m1 del --prefix /app/
+		run -0 --separate-stderr defrag --skip-snapshot --json
+		jq -se '.[-1].how == "done" and any(.how == "was disarmed")' <<<"$output"
+		etcd_ctl_at m1 put new key
+		etcd_kill m1
+	done
+}
+
+@test "nothing is compacted without a snapshot, or with a CORRUPT alarm" {
+	start "$(etcd_versions | tail -n 1)" 1
+	etcd_ctl_at m1 put key old
+	etcd_ctl_at m1 put key new
+	run ! "$lifeboat" defrag --dir missing "${to[@]}"
+	[[ $output == *"etcd was not changed"*"--skip-snapshot"* ]]
+	curl -fsS "$(etcd_url m1)/v3/maintenance/alarm" \
+		-d '{"action": "ACTIVATE", "alarm": "CORRUPT", "memberID": "1"}'
+	run -3 defrag --skip-snapshot
+	[[ $output == *"CORRUPT alarm"* ]]
+	etcd_ctl_at m1 alarm disarm
+	[[ $(etcd_ctl_at m1 get --rev 2 key) == *old ]]
+}
+
+serves() { curl -sS "$(metrics_url)$1" | tee page | grep -qe "$2"; } # PATH PATTERN
+
+@test "the daemon warns before the quota, and names what fills the database" {
+	start "$(etcd_versions | tail -n 1)" 1
+	snap_run daemon --listen 127.0.0.1:0 --pitr-window 0
+	until_true logged listen
+	until_true serves /status '^database .* of the 3.8 MiB quota$'
+	until [ "$(field m1 dbSize)" -gt 3200000 ]; do
+		etcd_put_noise m1 "/registry/events/shop/$((++n))" 200000
+	done
+	kill -HUP "$daemon"
+	until_true serves /status "nearly full: .*events .*'lifeboat defrag'"
+	logged 'nearly full'
+	serves /healthz.json '"largest": ".*events '
+	serves /metrics '^lifeboat_database_quota_bytes 4000000$'
+	grep '^lifeboat_database_largest_part_bytes{part="' page
+	grep -x 'lifeboat_database_nospace 0' page
+}
+
+@test "the alert names the largest part, and also fires without it" {
+	promtool=$("$etcd_root/scripts/promtool" --list) ||
+		skip "there is no promtool; see scripts/promtool"
+	cat >test.yml <<-END
+	rule_files: [$etcd_root/share/prometheus/lifeboat.rules.yml]
+	tests:
+	- interval: 1m
+	  input_series:
+	  - {series: 'lifeboat_database_size_bytes{instance="a"}', values: 90+0x9}
+	  - {series: 'lifeboat_database_size_bytes{instance="b"}', values: 80+0x9}
+	  - {series: 'lifeboat_database_size_bytes{instance="c"}', values: 79+0x9}
+	  - {series: 'lifeboat_database_quota_bytes{instance="a"}', values: 100+0x9}
+	  - {series: 'lifeboat_database_quota_bytes{instance="b"}', values: 100+0x9}
+	  - {series: 'lifeboat_database_quota_bytes{instance="c"}', values: 100+0x9}
+	  - series: lifeboat_database_largest_part_bytes{instance="a",part="pods"}
+	    values: 50+0x9
+	  promql_expr_test:
+	  - expr: count by (instance, part) (ALERTS{alertname=~".*NearlyFull",alertstate="firing"})
+	    eval_time: 6m
+	    exp_samples:
+	    - {labels: '{instance="a",part="pods"}', value: 1}
+	    - {labels: '{instance="b"}', value: 1}
+	END
+	"$promtool" test rules test.yml
+}
