@@ -186,6 +186,8 @@ static int open_b(struct undelete *j, const char *name, struct err *e)
 	if (resolver.resolve != NULL && !is_file(name) &&
 	    resolver.resolve(resolver.arg, &name, e) < 0)
 		return -1;
+	j->m.now.filter = selector_filter_for(&j->m.pick,
+	                                      SELECTOR_FILTER_RELATED);
 	return live_objects_open(&j->m.now, name, e);
 }
 

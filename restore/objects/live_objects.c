@@ -372,7 +372,7 @@ static int read_output(struct live_objects *p, const char *path, struct err *e)
 
 int live_objects_open(struct live_objects *p, const char *path, struct err *e)
 {
-	const struct keyspace_options o = { .revision = 0 };
+	const struct keyspace_options o = { .filter = p->filter };
 	struct err why = ERR_INIT;
 
 	if (database_open(&p->d, path, &o, print_notice, &why) == 0)

@@ -59,6 +59,7 @@ struct live_objects_source {
 struct live_objects {
 	struct live_objects_source source;      /* if set, it is used alone */
 	struct database d;
+	struct keyspace_filter filter;  /* optional; set it before opening */
 	struct object_export *reader;   /* borrowed; set it before opening */
 	struct live_objects_object *list;  /* kubectl items, by name */
 	size_t count, capacity;

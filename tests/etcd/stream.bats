@@ -103,6 +103,11 @@ is_recorded() { curl -s "$(metrics_url)/metrics" | grep -qx "lifeboat_changes_re
 		same ls "$url/sealed.tar.zst.age" "$db" --json --identity "$D/key"
 		[[ $status -eq 0 && $output == *noise-9* ]]
 	done
+	etcd_ctl_at m del --prefix /registry/configmaps/shop/ >/dev/null
+	save --name later
+	run -0 --separate-stderr no_files "$restore" undelete s3://bucket/a/plain.tar.zst \
+		"$folder/later.tar.zst" -n shop
+	[[ $output == *"kind: ConfigMap"* && $output != *"kind: Boat"* ]]
 	fields='del(.form, .taken, .verdict)'
 	diff <("$restore" status --json "$db" | jq "$fields") \
 		<(no_files "$restore" status --json s3://bucket/a/plain.tar.zst | jq "$fields")

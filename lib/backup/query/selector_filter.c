@@ -69,6 +69,10 @@ static _Bool shows_version(const struct resource_key *n)
 
 static _Bool is_related(const struct selector *p, const struct resource_key *n)
 {
+	/* `undelete A B /KEY` is first parsed as a kind and a name, and a key
+	 * can select objects of any namespace. */
+	if (p->name != NULL && p->name[0] == '/')
+		return 1;
 	return p->space == NULL || n->space[0] == '\0' ||
 	       strcmp(p->space, n->space) == 0 ||
 	       strcmp(n->resource, "services") == 0;
