@@ -136,6 +136,35 @@ static const struct cli_opt opts[] = {
 	{ .name = "until", .type = CLI_TEXT, .offset = AT(until), .arg = "TIME",
 	  .cmds = LOG,
 	  .help = "show changes up to this time" },
+	{ .name = "from-revision", .type = CLI_COUNT,
+	  .offset = AT(from_revision), .arg = "N", .cmds = LOG, .min = 1,
+	  .max = INT64_MAX, .help = "show changes from this revision on" },
+	{ .name = "to-revision", .type = CLI_COUNT, .offset = AT(to_revision),
+	  .arg = "N", .cmds = LOG | DIFF, .min = 1, .max = INT64_MAX,
+	  .help = "show changes up to and including this revision" },
+	{ .name = "to", .type = CLI_TEXT, .offset = AT(to), .arg = "TIME",
+	  .cmds = DIFF,
+	  .help = "read B as of this time, as --at does for A" },
+	{ .name = "last", .similar = "tail max-count", .type = CLI_COUNT,
+	  .offset = AT(last), .arg = "N", .cmds = LOG, .min = 1,
+	  .max = INT64_MAX, .help = "show only the last N matching changes" },
+	{ .name = "deletions", .similar = "deleted", .type = CLI_FLAG,
+	  .offset = AT(deletions), .cmds = LOG,
+	  .help = "show only deletions, and the updates that start one" },
+	{ .name = "expand", .type = CLI_FLAG, .offset = AT(expand), .cmds = LOG,
+	  .help = "list every object of a mass deletion" },
+	{ .name = "patch", .letter = 'p', .type = CLI_FLAG, .offset = AT(patch),
+	  .cmds = LOG | DIFF,
+	  .help = "show the fields of every created, changed and deleted "
+	  "object" },
+	{ .name = "name-only", .type = CLI_FLAG, .offset = AT(name_only),
+	  .cmds = DIFF, .help = "list the objects without their fields" },
+	{ .name = "follow", .letter = 'f', .type = CLI_FLAG,
+	  .offset = AT(follow), .cmds = LOG,
+	  .help = "keep running, and show new changes as they are recorded" },
+	{ .name = "top", .type = CLI_FLAG, .offset = AT(top), .cmds = LOG,
+	  .help = "show the kinds, objects and field managers with the most "
+	  "writes, including leases and events" },
 	{ .name = "at", .similar = "time target-time", .type = CLI_TEXT,
 	  .offset = AT(at), .arg = "TIME", .cmds = PITR,
 	  .help = "use the change log to recover the data as of this time: "
@@ -155,8 +184,8 @@ static const struct cli_opt opts[] = {
 	  .choices = outputs,
 	  .help = "output format; raw is the value as stored in etcd" },
 	{ .name = "show-secrets", .type = CLI_FLAG, .offset = AT(show_secrets),
-	  .cmds = GET,
-	  .help = "print the contents of Secrets instead of their lengths" },
+	  .cmds = GET | DIFF | LOG,
+	  .help = "print the values of Secrets instead of hiding them" },
 	{ .name = "for-version", .type = CLI_TEXT, .offset = AT(for_version),
 	  .arg = "X.Y", .cmds = GET | UNDELETE | STATUS,
 	  .help = "convert objects to the API versions that this Kubernetes "
@@ -164,7 +193,7 @@ static const struct cli_opt opts[] = {
 	  "nodes report" },
 	{ .name = "encryption-config", .type = CLI_PATH,
 	  .offset = AT(encryption_config), .arg = "FILE",
-	  .cmds = DIFF | GET | UNDELETE,
+	  .cmds = DIFF | GET | UNDELETE | LOG,
 	  .help = "decrypt Secrets with the keys in this file: the API "
 	  "server's EncryptionConfiguration, or the cluster state" },
 	{ .name = "token-file", .type = CLI_PATH, .offset = AT(token_file),
@@ -310,10 +339,12 @@ static const struct cli_cmd cmds[] = {
 	  "object has been recreated. '-o json' prints all fields." },
 	{ .name = "diff", .args = "A B [KIND[/NAME]|/KEY]", .min_args = 2,
 	  .max_args = 4, .bit = DIFF, .run = restore_cmd_diff,
-	  .help = "list the objects that differ between two snapshots",
+	  .help = "compare two snapshots or points in time",
 	  .example = "lifeboat-restore diff before-upgrade latest -n shop",
 	  .text = "Objects that are only in B are marked with +, those only "
-	  "in A with -, and changed ones with ~." },
+	  "in A with -, and changed ones with ~, followed by the fields that "
+	  "differ. --at and --revision select a point in time for A; --to and "
+	  "--to-revision select one for B." },
 	{ .name = "undelete", .args = "A [B] [KIND[/NAME]]", .min_args = 1,
 	  .max_args = 4, .bit = UNDELETE, .run = restore_cmd_undelete,
 	  .help = "print a manifest that recreates deleted objects",
@@ -334,7 +365,8 @@ static const struct cli_cmd cmds[] = {
 	  .text = "The first argument selects the change log: a snapshot "
 	  "directory, a destination, or a snapshot stored there, such as "
 	  "'latest'. Each line shows the time, revision, operation, "
-	  "namespace and object. Pass an earlier time to --at, or an "
+	  "namespace and object, and the field manager if the object "
+	  "records it. Pass an earlier time to --at, or an "
 	  "earlier revision to --revision, to recover the data from before "
 	  "a change. Leases and events are shown only if KIND selects them." },
 	{ .name = NULL },

@@ -1,16 +1,15 @@
-/* diff.c - `diff`: list the objects that differ between two snapshots. */
+/* diff.c - `diff`: compare two snapshots or points in time. */
 #include "restore/cmd/commands.h"
 
 #include <stdio.h>
 #include <string.h>
 
 #include "backup/datadir/database.h"
-#include "backup/query/selector.h"
+#include "backup/query/selector_filter.h"
 #include "db/mvcc/keyspace_sort.h"
-#include "db/objects/object.h"
 #include "restore/conf/print_notice.h"
 #include "restore/conf/settings.h"
-#include "restore/objects/secret_keys.h"
+#include "restore/history/object_diff.h"
 #include "util/base/colour.h"
 #include "util/base/escape.h"
 #include "util/files/file.h"
@@ -26,44 +25,67 @@ struct diff {
 	struct database d[2];
 	size_t count[CHANGES];
 	struct secret_keys keys;
+	struct object_diff fields;
 	struct buf plain[2];            /* the last decrypted values */
 	size_t undecrypted;             /* changes that may be re-encryptions */
 };
 
-static int print(struct diff *j, enum change c, const struct record *r,
-                 struct err *e)
+/* Added and removed objects show their fields only with --patch. */
+static int show_fields(struct diff *j, const struct record *before,
+                       const struct record *after, struct jsonout *json,
+                       struct err *e)
+{
+	if (j->s->name_only ||
+	    (!j->s->patch && (before == NULL || after == NULL)))
+		return 0;
+	return object_diff_show(&j->fields, before, after, json, e);
+}
+
+static void print_title(enum change c, const struct record *r,
+                        struct resource_key *n)
 {
 	static const char signs[CHANGES] = { '+', '-', '~' };
 	static const enum colour colours[CHANGES] = {
 		COLOUR_GOOD, COLOUR_BAD, COLOUR_WARNING,
 	};
-	struct buf line = BUF_INIT(BUF_MAX_TEXT);
-	struct jsonout o = JSONOUT_INIT(&line, 0);
 	char title[1024], shown[ESCAPE_MAX];
+
+	if (selector_is_plain_key(r))
+		resource_key_clear(n);
+	selector_title(r, n, title, sizeof(title));
+	(void)printf("%s%c%s %-16s  %s\n", colour_begin(colours[c]), signs[c],
+	             colour_end(colours[c]), n->space,
+	             escape_name(title, shown));
+}
+
+/* `before` is NULL for an added key, and `after` for a removed one. */
+static int print(struct diff *j, enum change c, const struct record *before,
+                 const struct record *after, struct err *e)
+{
+	const struct record *r = c == REMOVED ? before : after;
+	struct buf line = BUF_INIT(BUF_MAX_STATE);
+	struct jsonout o = JSONOUT_INIT(&line, 0);
 	struct resource_key n;
-	int rc = 0;
+	int rc;
 
 	if (!selector_has(&j->pick, r, &n))
 		return 0;
 	j->count[c]++;
 	if (!j->s->json) {
-		if (selector_is_plain_key(r))
-			resource_key_clear(&n);
-		selector_title(r, &n, title, sizeof(title));
-		(void)printf("%s%c%s %-16s  %s\n", colour_begin(colours[c]),
-		             signs[c], colour_end(colours[c]), n.space,
-		             escape_name(title, shown));
-		return 0;
+		print_title(c, r, &n);
+		return show_fields(j, before, after, NULL, e);
 	}
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "change", words[c]);
 	selector_json(&o, r, &n);
 	jsonout_i64(&o, "modRevision", r->mod_revision);
+	rc = show_fields(j, before, after, &o, e);
 	jsonout_end(&o);
-	rc = buf_check(&line, e);
+	if (rc == 0)
+		rc = buf_check(&line, e);
 	if (rc == 0)
 		(void)printf("%s\n", line.data);
-	buf_close(&line);
+	file_wipe(&line);
 	return rc;
 }
 
@@ -74,30 +96,16 @@ static _Bool is_equal(const struct record *x, const struct record *y)
 	        memcmp(x->value, y->value, x->value_len) == 0);
 }
 
-/* Point `r` at its plain text.  Return false if no key fits. */
-static _Bool decrypt(struct diff *j, struct record *r, struct buf *plain)
-{
-	struct err unused = ERR_INIT;   /* see warn_undecrypted() */
-	struct object o;
-
-	object_read(&o, r->value, r->value_len);
-	if (o.form != OBJECT_ENCRYPTED)
-		return 1;
-	if (secret_keys_decrypt(&j->keys, r, plain, &unused) < 0)
-		return 0;
-	r->value = (const unsigned char *)plain->data;
-	r->value_len = plain->len;
-	return 1;
-}
-
 /* A key rotation changes the stored value of every Secret, but not its data. */
 static _Bool is_changed(struct diff *j, struct record x, struct record y)
 {
+	struct err unused = ERR_INIT;   /* see warn_undecrypted() */
 	struct resource_key n;
 
 	if (is_equal(&x, &y) || !selector_has(&j->pick, &y, &n))
 		return 0;
-	if (decrypt(j, &x, &j->plain[0]) && decrypt(j, &y, &j->plain[1]))
+	if (object_diff_decrypt(&j->keys, &x, &j->plain[0], &unused) == 0 &&
+	    object_diff_decrypt(&j->keys, &y, &j->plain[1], &unused) == 0)
 		return !is_equal(&x, &y);
 	j->undecrypted++;
 	return 1;
@@ -138,27 +146,54 @@ static int compare(struct diff *j, struct err *e)
 		else
 			c = page_key_cmp(x.key, x.key_len, y.key, y.key_len);
 		if (c != 0)
-			rc = c < 0 ? print(j, REMOVED, &x, e)
-			     : print(j, ADDED, &y, e);
+			rc = c < 0 ? print(j, REMOVED, &x, NULL, e)
+			     : print(j, ADDED, NULL, &y, e);
 		else if (is_changed(j, x, y))
-			rc = print(j, CHANGED, &y, e);
+			rc = print(j, CHANGED, &x, &y, e);
 		i += c <= 0;
 		k += c >= 0;
 	}
 	return rc;
 }
 
+/* --timeline applies to B only if a point in time is given for it. */
+static struct pitr second_target(const struct settings *s)
+{
+	struct pitr target = { .at = s->to, .revision = s->to_revision };
+
+	if (pitr_is_asked(&target))
+		target.timeline = s->timeline;
+	return target;
+}
+
+static int check_options(const struct settings *s, struct err *e)
+{
+	const struct pitr target = second_target(s);
+	struct recovery_points_request request;
+
+	if (s->patch && s->name_only)
+		return err_set(e, ERR_USAGE,
+		               "--patch and --name-only cannot be combined");
+	if (s->to != NULL && s->to_revision != 0)
+		return err_set(e, ERR_USAGE,
+		               "--to and --to-revision cannot be combined");
+	/* Report a mistyped time before A is read. */
+	return pitr_request(&target, &request, e);
+}
+
 static int open_both(struct diff *j, char **files, struct err *e)
 {
 	const struct keyspace_options o = {
 		.prefix = j->pick.prefix, .unsorted = 1,
+		.filter = selector_filter_for(&j->pick,
+		                              SELECTOR_FILTER_MATCHES),
 	};
 
 	/* Check the files one at a time to limit memory use. */
 	for (int i = 0; i < 2; i++) {
 		j->d[i].in.identity = j->s->identity;
-		if (i == 0)
-			j->d[i].in.target = settings_pitr(j->s);
+		j->d[i].in.target = i == 0 ? settings_pitr(j->s)
+		                           : second_target(j->s);
 		if (database_open(&j->d[i], files[i], &o, print_notice,
 		                  e) < 0 ||
 		    database_check(&j->d[i], e) < 0)
@@ -189,6 +224,10 @@ int restore_cmd_diff(void *config, int argc, char **argv)
 	int rc = selector_parse(&j.pick, argc - 2, argv + 2,
 	                        settings_namespace(j.s), &e);
 
+	j.fields.keys = &j.keys;
+	j.fields.show_secrets = j.s->show_secrets;
+	if (rc == 0)
+		rc = check_options(j.s, &e);
 	if (rc == 0)
 		rc = secret_keys_open(&j.keys, j.s->encryption_config,
 		                      j.s->token_file, &e);
@@ -199,6 +238,7 @@ int restore_cmd_diff(void *config, int argc, char **argv)
 	if (rc == 0)
 		rc = compare(&j, &e);
 	warn_undecrypted(&j);
+	object_diff_close(&j.fields);
 	secret_keys_clear(&j.keys);
 	for (int i = 0; i < 2; i++) {
 		if (rc == 0)

@@ -142,7 +142,7 @@ static void search_host(struct secret_keys *k)
 	    encryption_config_read(&k->config, d.encryption_config, e) == 0)
 		(void)fprintf(stderr, "using the encryption keys in %s\n",
 		              d.encryption_config);
-	if (read_token(&d, &k->token, k->host_token, e) == 1 &&
+	if (k->count > 0 && read_token(&d, &k->token, k->host_token, e) == 1 &&
 	    load_all(k, e) == 0)
 		(void)fprintf(stderr, "using the server token in %s\n",
 		              k->host_token);
@@ -155,7 +155,7 @@ int secret_keys_decrypt(struct secret_keys *k, const struct record *r,
 {
 	int rc;
 
-	if (k->search_host && k->count > 0)
+	if (k->search_host)
 		search_host(k);
 	buf_clear(out);
 	rc = encryption_config_decrypt(&k->config, r->key, r->key_len, r->value,

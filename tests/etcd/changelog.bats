@@ -295,7 +295,7 @@ log_matches_etcd() {
 	until_true is_recorded $((last + 1))
 	run ! logged changes-missed
 	stop_cleanly
-	[ "$("$restore" log "$folder" | grep -c delete)" -eq 100000 ]
+	[ "$("$restore" log "$folder" --expand | grep -c delete)" -eq 100000 ]
 }
 
 now() { date -u +%Y-%m-%dT%H:%M:%S.%3NZ; }

@@ -171,7 +171,7 @@ matches_fixture() { # FILE WHAT...
 	etcd_ctl_at s put /registry/configmaps/shop/new other >/dev/null
 	save b.db
 	cd "$etcd_dir"
-	run -0 "$restore" diff a.db b.db
+	run -0 "$restore" diff a.db b.db --name-only
 	[ "$output" = "+ shop              configmaps/new
 ~ shop              configmaps/settings
 - shop              deployments/web

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/query/field_manager.h"
 #include "db/objects/object.h"
 #include "db/objects/resource_key.h"
 #include "util/formats/json.h"
@@ -14,6 +15,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
+	static struct field_manager_list managers;
 	static struct proto_schema types;
 	struct object_print p = { .types = &types, .secrets = size % 2 == 0 };
 	struct buf json = BUF_INIT(BUF_MAX_STATE);
@@ -31,6 +33,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		abort();
 	object_read(&o, data, size);
 	object_meta(&o, &meta);
+	field_manager_read(&managers, &o);
 	if (object_json(&o, &p, &json, &e) == 0) {
 		/* The parser may reject only duplicate keys, NULs and excessive
 		 * nesting. */

@@ -1,0 +1,454 @@
+/* log_walk.c - visit each row of a store's change logs once, oldest first. */
+#include "restore/history/log_walk.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "backup/snapshot/timeline_select.h"
+#include "util/base/clock.h"
+#include "util/base/interrupt.h"
+
+/* The change log of an idle etcd may be a minute behind.  An open-ended request
+ * gets a warning only if the log ends earlier than this. */
+enum { STALE_MS = 120000 };
+
+static const char ends_earlier[] = "the change log ends earlier";
+static const char starts_later[] = "the change log starts later";
+static const char has_gap[] = "the change log has a gap";
+
+__attribute__((format(printf, 2, 3)))
+static void notify(const struct log_walk *w, const char *fmt, ...)
+{
+	char line[BUF_MAX_LINE];
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(line, sizeof(line), fmt, ap);
+	va_end(ap);
+	if (w->visitor->notice != NULL)
+		w->visitor->notice(w->visitor->arg, line);
+}
+
+/* ---- the requested range ---- */
+
+static _Bool in_period(const struct log_walk *w, int64_t from_ms,
+                       int64_t until_ms)
+{
+	return until_ms >= w->range.since_ms && from_ms <= w->range.until_ms;
+}
+
+/* Does the range overlap the revisions from `after` + 1 to `last`? */
+static _Bool in_revisions(const struct log_walk *w, uint64_t after,
+                          uint64_t last)
+{
+	return last >= w->from && (w->to == 0 || after < w->to);
+}
+
+static _Bool has_chain(const struct log_walk *w,
+                       const struct changelog_index_chain *c)
+{
+	return in_period(w, c->from_ms, c->until_ms) &&
+	       in_revisions(w, c->after, c->last);
+}
+
+/* Check whether a change is certainly after the requested range. For a change
+ * that was recorded late, only a time interval is known; it is listed if that
+ * interval may overlap the range. */
+static _Bool is_after_range(const struct log_walk *w,
+                            const struct changelog_reader_item *it)
+{
+	return it->time_ms > w->range.until_ms &&
+	       (it->earliest_ms == 0 || it->earliest_ms >= w->range.until_ms);
+}
+
+/* Format the part of a period that is within the requested range. */
+static void format_period(const struct log_walk *w, int64_t from_ms,
+                          int64_t until_ms, char from[TIME_PARSE_TEXT],
+                          char until[TIME_PARSE_TEXT])
+{
+	const struct time_parse_range *r = &w->range;
+
+	time_parse_format(from_ms > r->since_ms ? from_ms : r->since_ms, from);
+	time_parse_format(until_ms < r->until_ms ? until_ms : r->until_ms,
+	                  until);
+}
+
+void log_walk_period(const struct log_walk *w, char from[TIME_PARSE_TEXT],
+                     char until[TIME_PARSE_TEXT])
+{
+	format_period(w, w->at.first_ms, w->at.handled_ms, from, until);
+}
+
+/* ---- rows ---- */
+
+/* `previous_ms` is the time of the row before, or of the file's start. */
+static int visit(struct log_walk *w, const struct changelog_reader_item *it,
+                 int64_t previous_ms, struct err *e)
+{
+	struct log_walk_row *row = &w->at.row;
+
+	row->item = it;
+	row->in_range = it->time_ms >= w->range.since_ms &&
+	                it->revision.main >= w->from;
+	row->is_first = w->at.visited == 0 ||
+	                it->revision.main > w->at.visited + 1;
+	if (row->is_first) {
+		row->known_after = it->revision.main - 1;
+		row->known_since_ms = previous_ms;
+	}
+	w->at.visited = it->revision.main;
+	if (interrupt_check(e) < 0)
+		return -1;
+	return w->visitor->row(w->visitor->arg, row, e);
+}
+
+/* A file may have grown since it was indexed, so stop at revision `last`. */
+static int read_file(struct log_walk *w, int fd, uint64_t last, struct err *e)
+{
+	struct changelog_reader_item it = { .type = CHANGELOG_FORMAT_ROW };
+	struct changelog_reader *in = NULL;
+	int rc = changelog_reader_new(&in, fd, w->keys, e);
+	int64_t previous_ms = rc == 0 ? changelog_reader_head(in)->time_ms : 0;
+
+	while (rc == 0 && (rc = changelog_reader_next(in, &it, e)) == 0 &&
+	       it.type != 0 && !is_after_range(w, &it)) {
+		if (it.type != CHANGELOG_FORMAT_ROW)
+			continue;
+		if (it.revision.main > last)
+			break;
+		if (it.revision.main > w->at.handled)
+			rc = visit(w, &it, previous_ms, e);
+		previous_ms = it.time_ms;
+	}
+	changelog_reader_free(in);
+	return rc;
+}
+
+static int read_chain(struct log_walk *w, const struct changelog_index_chain *c,
+                      struct err *e)
+{
+	struct changelog_index_point p = CHANGELOG_INDEX_POINT_INIT;
+	struct changelog_index *l = &w->points.changes;
+	const uint64_t last = w->to != 0 && w->to < c->last ? w->to : c->last;
+	int *fds = NULL, rc = 0;
+	size_t n = 0;
+
+	/* Stop just before the range, which includes its first millisecond. */
+	if (w->range.since_ms > c->from_ms &&
+	    w->range.since_ms > w->at.handled_ms)
+		rc = changelog_index_find(l, c, w->range.since_ms - 1,
+		                          UINT64_MAX, &p, e);
+	if (p.revision < w->at.handled)
+		p.revision = w->at.handled;
+	if (p.revision + 1 < w->from)
+		p.revision = w->from - 1;
+	if (rc == 0)
+		rc = changelog_index_open(l, c, p.revision, last, &fds, &n, e);
+	w->at.row.chain = c;
+	for (size_t i = 0; rc == 0 && i < n; i++)
+		rc = read_file(w, fds[i], last, e);
+	free(fds);
+	buf_close(&p.record);
+	return rc;
+}
+
+/* ---- unknown periods ---- */
+
+static void warn_period(const struct log_walk *w, int64_t from_ms,
+                        int64_t until_ms, const char *reason)
+{
+	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT];
+
+	if (from_ms > until_ms || until_ms <= w->range.since_ms ||
+	    from_ms >= w->range.until_ms)
+		return;
+	format_period(w, from_ms, until_ms, from, until);
+	notify(w, "warning: changes from %s to %s are unknown: %s", from, until,
+	       reason);
+}
+
+static void warn_revisions(const struct log_walk *w, uint64_t after,
+                           uint64_t last, const char *reason)
+{
+	if (after < last && in_revisions(w, after, last))
+		notify(w, "warning: revisions %" PRIu64 " to %" PRIu64 " are "
+		       "unknown: %s", after < w->from ? w->from : after + 1,
+		       w->to != 0 && w->to < last ? w->to : last, reason);
+}
+
+static void check_start(struct log_walk *w,
+                        const struct changelog_index_chain *c)
+{
+	w->at.first_ms = c->from_ms;
+	w->at.first = c->after;
+	if (w->range.since_ms != 0)
+		warn_period(w, w->range.since_ms, c->from_ms, starts_later);
+	/* Revision 1 is the empty database. */
+	if (w->from != 0)
+		warn_revisions(w, 1, c->after, starts_later);
+}
+
+/* The chain `c` (one node's consecutive change log files) starts after all
+ * earlier chains ended. Warn of a gap, unless it continues at the same
+ * revision, which means that nothing was written in between. */
+static void check_gap(struct log_walk *w, const struct changelog_index_chain *c)
+{
+	if (recovery_points_timeline(&w->points, c) != w->at.timeline ||
+	    (c->after != w->at.handled &&
+	     in_revisions(w, w->at.handled, c->after)))
+		warn_period(w, w->at.handled_ms, c->from_ms, has_gap);
+	else if (in_period(w, w->at.handled_ms, c->from_ms) &&
+	         in_revisions(w, w->at.handled, c->after))
+		w->at.covered = 1;
+}
+
+int log_walk_check_end(struct log_walk *w, _Bool is_empty, struct err *e)
+{
+	const int64_t now_ms = clock_wall_ns() / CLOCK_MS;
+	const _Bool was_stale = w->at.is_stale;
+
+	w->at.is_stale = now_ms - w->at.handled_ms > STALE_MS;
+	if (w->to != 0)
+		warn_revisions(w, w->at.handled, w->to, ends_earlier);
+	else if (w->range.until_ms != INT64_MAX)
+		warn_period(w, w->at.handled_ms, w->range.until_ms,
+		            ends_earlier);
+	else if (is_empty || (w->at.is_stale && !was_stale))
+		warn_period(w, w->at.handled_ms, now_ms, ends_earlier);
+	if (w->points.changes.unreadable.kind != ERR_NONE)
+		return changelog_index_check_skipped(&w->points.changes, e);
+	return 0;
+}
+
+int log_walk_check_covered(const struct log_walk *w, struct err *e)
+{
+	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT];
+
+	if (w->at.covered)
+		return 0;
+	time_parse_format(w->at.first_ms, from);
+	time_parse_format(w->at.handled_ms, until);
+	(void)err_set(e, ERR_MISSING, "the change log does not cover the "
+	              "requested period");
+	return err_hint(e, "it starts at %s (after revision %" PRIu64 ") and "
+	                "ends at %s (revision %" PRIu64 ")", from, w->at.first,
+	                until, w->at.handled);
+}
+
+/* ---- chain by chain ---- */
+
+static void announce_timeline(const struct log_walk *w,
+                              const struct timelines_one *timeline)
+{
+	struct buf text = BUF_INIT(BUF_MAX_LINE);
+
+	if (w->points.timelines.count < 2 ||
+	    !in_period(w, timeline->from_ms, timeline->until_ms))
+		return;
+	timeline_select_describe(timeline, &text);
+	notify(w, "--- %s", text.data == NULL ? "" : text.data);
+	buf_close(&text);
+}
+
+/* Several nodes may have recorded the same revisions of a timeline. */
+static int add_chain(struct log_walk *w, const struct changelog_index_chain *c,
+                     struct err *e)
+{
+	struct log_walk_position *at = &w->at;
+	const struct timelines_one *timeline =
+		recovery_points_timeline(&w->points, c);
+	const _Bool overlaps = timeline == at->timeline &&
+	                       (c->from_ms < at->handled_ms ||
+	                        c->after < at->handled);
+
+	if (at->handled_ms == 0)
+		check_start(w, c);
+	else if (!overlaps)
+		check_gap(w, c);
+	else if (in_period(w, c->from_ms, at->handled_ms))
+		warn_revisions(w, at->handled, c->after, has_gap);
+	if (timeline != at->timeline) {
+		announce_timeline(w, timeline);
+		at->visited = 0;
+	}
+	if (!overlaps)
+		at->handled = c->after;
+	at->timeline = timeline;
+	at->chain_id = w->points.changes.files[c->first].head.chain;
+	if (has_chain(w, c)) {
+		at->covered = 1;
+		if (c->last > at->handled && read_chain(w, c, e) < 0)
+			return -1;
+	}
+	if (c->last > at->handled)
+		at->handled = c->last;
+	if (c->until_ms > at->handled_ms)
+		at->handled_ms = c->until_ms;
+	return 0;
+}
+
+static int add_timeline(struct log_walk *w,
+                        const struct timelines_one *timeline, struct err *e)
+{
+	const struct changelog_index *l = &w->points.changes;
+
+	for (size_t i = 0; i < l->count; i++)
+		if (recovery_points_timeline(&w->points, &l->chains[i]) ==
+		            timeline &&
+		    add_chain(w, &l->chains[i], e) < 0)
+			return -1;
+	return 0;
+}
+
+static int fail_no_log(const struct log_walk *w, struct err *e)
+{
+	if (changelog_index_check_skipped(&w->points.changes, e) < 0)
+		return -1;
+	if (w->points.changes.count > 0)
+		return err_set(e, ERR_MISSING,
+		               "'%s' has no change log for timeline %s",
+		               w->source->label, w->timeline);
+	(void)err_set(e, ERR_MISSING, "'%s' has no change log",
+	              w->source->label);
+	return err_hint(e, "'lifeboat daemon run' records one next to its "
+	                "snapshots");
+}
+
+int log_walk_run(struct log_walk *w, const struct log_walk_visitor *v,
+                 struct err *e)
+{
+	const struct timelines *all = &w->points.timelines;
+
+	w->visitor = v;
+	w->at = (struct log_walk_position){ .timeline = NULL };
+	for (size_t i = 0; i < all->count; i++)
+		if ((w->only == NULL || w->only == all->list[i]) &&
+		    add_timeline(w, all->list[i], e) < 0)
+			return -1;
+	return w->at.timeline != NULL ? 0 : fail_no_log(w, e);
+}
+
+/* ---- opening ---- */
+
+static int check_chain(struct log_walk *w,
+                       const struct changelog_index_chain *c, struct err *e)
+{
+	struct changelog_index *l = &w->points.changes;
+	uint64_t from[2], to[2];
+
+	if (!has_chain(w, c))
+		return 0;
+	if (changelog_index_around(l, c, w->range.since_ms - 1, from, e) < 0 ||
+	    changelog_index_around(l, c, w->range.until_ms, to, e) < 0)
+		return -1;
+	if (from[0] + 1 < w->from)
+		from[0] = w->from - 1;
+	if (w->to != 0 && w->to < to[1])
+		to[1] = w->to;
+	return changelog_index_check(l, c, from[0], to[1], e);
+}
+
+/* Find damaged change log files before the walk, so that another node's files
+ * can supply the missing changes. Damage splits a chain (changelog_index.h) in
+ * two and renumbers all chains. */
+static int report_damage(struct log_walk *w, struct err *e)
+{
+	const struct changelog_index *l = &w->points.changes;
+	struct err why = ERR_INIT;
+
+	for (size_t i = 0; i < l->count; )
+		if (check_chain(w, &l->chains[i], e) == 0)
+			i++;
+		else if (e->kind == ERR_CORRUPT)
+			i = 0;
+		else
+			return -1;
+	if (l->invalid.kind != ERR_NONE)
+		notify(w, "warning: %s", l->invalid.text);
+	for (size_t i = 0; i < l->count; i++)
+		if (l->chains[i].from_ms <= w->range.until_ms &&
+		    changelog_index_check_end(l, &l->chains[i], &why) < 0)
+			notify(w, "warning: %s", why.text);
+	return 0;
+}
+
+static int read_index(struct log_walk *w, struct err *e)
+{
+	w->points = (struct recovery_points)RECOVERY_POINTS_INIT;
+	if (recovery_points_read(&w->points, w->source->store,
+	                         w->source->snapshots, e) < 0)
+		return -1;
+	w->points.changes.own = w->keys;
+	return w->points.changes.count > 0 ? 0 : fail_no_log(w, e);
+}
+
+static int by_begin(const void *a, const void *b)
+{
+	const struct changelog_index_chain *x = a, *y = b;
+
+	return (x->from_ms > y->from_ms) - (x->from_ms < y->from_ms);
+}
+
+static void sort_chains(struct changelog_index *l)
+{
+	qsort(l->chains, l->count, sizeof(*l->chains), by_begin);
+}
+
+int log_walk_open(struct log_walk *w, const struct log_walk_visitor *v,
+                  struct err *e)
+{
+	const struct timeline_select_request r = { .name = w->timeline };
+
+	w->visitor = v;
+	if (read_index(w, e) < 0)
+		return -1;
+	if (r.name != NULL &&
+	    timeline_select(&w->points.timelines, &r, &w->only, e) < 0)
+		return -1;
+	if (report_damage(w, e) < 0)
+		return -1;
+	sort_chains(&w->points.changes);
+	return 0;
+}
+
+void log_walk_close(struct log_walk *w)
+{
+	recovery_points_clear(&w->points);
+}
+
+/* ---- following ---- */
+
+/* A chain of another timeline takes over if etcd was restored. */
+static _Bool continues(const struct log_walk *w,
+                       const struct changelog_index_chain *c)
+{
+	const struct log_walk_position *at = &w->at;
+
+	if (recovery_points_timeline(&w->points, c) == at->timeline)
+		return c->last > at->handled || c->until_ms > at->handled_ms;
+	return c->until_ms > at->handled_ms &&
+	       (c->from_ms >= at->handled_ms || at->timeline == NULL ||
+	        at->timeline->abandoned);
+}
+
+int log_walk_resume(struct log_walk *w, struct err *e)
+{
+	struct changelog_index *l = &w->points.changes;
+
+	log_walk_close(w);
+	w->at.timeline = NULL;
+	if (log_source_refresh(w->source, e) < 0 || read_index(w, e) < 0)
+		return -1;
+	sort_chains(l);
+	for (size_t i = 0; i < l->count; i++)
+		if (l->files[l->chains[i].first].head.chain == w->at.chain_id)
+			w->at.timeline = recovery_points_timeline(
+				&w->points, &l->chains[i]);
+	for (size_t i = 0; i < l->count; i++)
+		if (continues(w, &l->chains[i]) &&
+		    add_chain(w, &l->chains[i], e) < 0)
+			return -1;
+	return log_walk_check_end(w, 0, e);
+}

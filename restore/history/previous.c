@@ -1,0 +1,177 @@
+/* previous.c - the previous version of each key, while `log` walks the rows. */
+#include "restore/history/previous.h"
+
+#include <search.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/base/str.h"
+
+enum { VALUES_MAX = 512 << 20 };
+
+/* ---- versions seen during the walk ---- */
+
+static int by_key(const void *a, const void *b)
+{
+	const struct record *x = &((const struct previous_version *)a)->record;
+	const struct record *y = &((const struct previous_version *)b)->record;
+
+	return page_key_cmp(x->key, x->key_len, y->key, y->key_len);
+}
+
+static struct previous_version *find(const struct previous *p,
+                                     const struct record *r)
+{
+	const struct previous_version wanted = { .record = *r };
+	void *const *node = tfind(&wanted, &p->versions, by_key);
+
+	return node == NULL ? NULL : *node;
+}
+
+const struct previous_version *previous_find(const struct previous *p,
+                                             const struct record *r)
+{
+	return find(p, r);
+}
+
+void previous_remove(struct previous *p, const struct record *r)
+{
+	struct previous_version *v = find(p, r);
+
+	if (v == NULL)
+		return;
+	(void)tdelete(v, &p->versions, by_key);
+	p->bytes -= v->record.value_len;
+	free(v);
+}
+
+/* Copy `len` bytes to *at, advance it, and return the copy. */
+static void *append(unsigned char **at, const void *data, size_t len)
+{
+	void *copy = *at;
+
+	if (len > 0)
+		(void)memcpy(copy, data, len);
+	*at += len;
+	return copy;
+}
+
+int previous_store(struct previous *p, const struct previous_version *v,
+                   struct err *e)
+{
+	const struct record *r = &v->record;
+	const size_t value_len = p->keeps_values ? r->value_len : 0;
+	const size_t marks_len = v->n_marks * sizeof(*v->marks);
+	struct previous_version *copy;
+	unsigned char *at;
+
+	previous_remove(p, r);
+	if (p->bytes + value_len > VALUES_MAX)
+		return err_set(e, ERR_LIMIT, "the changed objects take more "
+		               "than %d MiB; select a kind, a namespace or a "
+		               "shorter period", VALUES_MAX >> 20);
+	copy = malloc(sizeof(*copy) + marks_len + r->key_len + value_len);
+	if (copy == NULL)
+		return err_nomem(e);
+	*copy = *v;
+	at = (unsigned char *)(copy + 1);
+	copy->marks = append(&at, v->marks, marks_len);
+	copy->record.key = append(&at, r->key, r->key_len);
+	copy->record.value = append(&at, r->value, value_len);
+	copy->record.value_len = value_len;
+	if (tsearch(copy, &p->versions, by_key) == NULL) {
+		free(copy);
+		return err_nomem(e);
+	}
+	p->bytes += value_len;
+	return 0;
+}
+
+void previous_clear(struct previous *p)
+{
+	tdestroy(p->versions, free);
+	p->versions = NULL;
+	p->bytes = 0;
+	database_close(&p->snapshot);
+	p->is_open = p->has_failed = 0;
+}
+
+/* ---- versions in a snapshot ---- */
+
+/* The revision that the snapshot is read at is of no interest here. */
+static void print_warning(const char *line)
+{
+	if (!str_has_prefix(line, "warning: "))
+		return;
+	(void)fflush(stdout);
+	(void)fprintf(stderr, "%s\n", line);
+}
+
+/* Choose the newest snapshot before the row, which needs the least replay. */
+static const struct catalog_entry *choose_snapshot(
+	const struct previous *p, const struct log_walk_row *row)
+{
+	const struct recovery_points *m = &p->walk->points;
+	const struct catalog_entry *best = NULL;
+
+	for (size_t i = 0; i < m->snapshots->count; i++) {
+		const struct catalog_entry *en = &m->snapshots->entries[i];
+
+		if (recovery_points_is_base(m, en, row->chain) &&
+		    en->revision < row->item->revision.main &&
+		    (best == NULL || en->revision > best->revision))
+			best = en;
+	}
+	return best;
+}
+
+/* A key that the walk has not seen has had the same value ever since
+ * `known_after`, so one state serves all later rows. */
+static int open_snapshot(struct previous *p, const struct log_walk_row *row,
+                         struct err *e)
+{
+	const char *location = p->walk->source->location;
+	const struct catalog_entry *en = choose_snapshot(p, row);
+	struct err why = ERR_INIT;
+
+	if (en == NULL || location[0] == '\0')
+		return 0;
+	(void)snprintf(p->path, sizeof(p->path), "%s%s", location, en->name);
+	p->snapshot.in.identity = p->identity;
+	if (en->revision < row->known_after)
+		p->snapshot.in.target.revision = row->known_after;
+	p->is_open = database_open(&p->snapshot, p->path, &p->keys,
+	                           print_warning, &why) == 0 &&
+	             database_check(&p->snapshot, &why) == 0;
+	p->has_failed = !p->is_open;
+	if (p->has_failed && why.kind == ERR_STOPPED) {
+		*e = why;
+		return -1;
+	}
+	if (p->has_failed)
+		notice_send(print_warning, "warning: cannot read previous "
+		            "versions from a snapshot: %s", why.text);
+	return 0;
+}
+
+int previous_from_snapshot(struct previous *p, const struct log_walk_row *row,
+                           const struct record *r, struct record *out,
+                           struct err *e)
+{
+	const struct keyspace *view = &p->snapshot.view;
+	size_t i;
+
+	if (!p->is_open && !p->has_failed && open_snapshot(p, row, e) < 0)
+		return -1;
+	if (!p->is_open)
+		return 0;
+	i = keyspace_find(view, r->key, r->key_len);
+	if (i == view->count)
+		return 0;
+	keyspace_get(view, i, out);
+	/* Do not present another history's value as the previous one. */
+	return row->item->revision.tombstone ||
+	       (out->create_revision == r->create_revision &&
+	        out->version == r->version - 1);
+}
