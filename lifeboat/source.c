@@ -102,18 +102,24 @@ int source_locate(struct source *out, const struct invocation *inv,
 	               "snapshotd.yml", dest);
 }
 
-/* Move --at, --revision and --timeline into `out`. The download from the hosts
+/* Move the options for a point in time into `out`. The download from the hosts
  * applies them, so the backend must not apply them again. */
-static int take_time(struct invocation *inv, struct pitr *out, struct err *e)
+static int take_time(struct invocation *inv, enum source_need need,
+                     struct pitr *out, struct err *e)
 {
 	const struct cli_opt number = { .type = CLI_COUNT, .max = INT64_MAX };
-	const char *revision = invocation_take(inv, "revision");
+	const _Bool is_first = need == SOURCE_AT_TIME;
+	const char *option = is_first ? "revision" : "to-revision";
+	const char *revision = invocation_take(inv, option);
 
-	out->at = invocation_take(inv, "at");
-	out->timeline = invocation_take(inv, "timeline");
+	out->at = invocation_take(inv, is_first ? "at" : "to");
 	if (revision != NULL &&
 	    cli_value_set(&number, &out->revision, revision, e) < 0)
-		return err_wrap(e, "--revision");
+		return err_wrap(e, "--%s", option);
+	if (is_first)
+		out->timeline = invocation_take(inv, "timeline");
+	else if (pitr_is_asked(out))
+		out->timeline = invocation_get(inv, "timeline");
 	return 0;
 }
 
@@ -140,7 +146,8 @@ int source_open(struct source *out, struct invocation *inv, const char *arg,
 	}
 	if (need == SOURCE_FILE)
 		source_note_latest(inv, arg);
-	if (need == SOURCE_AT_TIME && take_time(inv, &request.time, e) < 0)
+	if ((need == SOURCE_AT_TIME || need == SOURCE_TO_TIME) &&
+	    take_time(inv, need, &request.time, e) < 0)
 		return -1;
 	if (fetch_from_hosts(&request, &out->fd, e) < 0)
 		return -1;

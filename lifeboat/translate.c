@@ -231,12 +231,12 @@ static int read_snapshots(struct invocation *inv, const struct backend_route *r,
 	struct err e = ERR_INIT;
 	int rc = 0, code;
 
-	/* --at, --revision and --timeline apply to the first snapshot only. */
+	/* --at applies to the first snapshot, and --to to the second. */
 	for (int i = 0; rc == 0 && i < count; i++) {
 		rc = source_open(&sources[i], inv, inv->argv[i], need, &e);
 		inv->argv[i] = sources[i].text;
 		if (need == SOURCE_AT_TIME)
-			need = SOURCE_NEWEST;
+			need = SOURCE_TO_TIME;
 	}
 	take_source_options(inv);
 	code = rc < 0 ? cli_fail(&e) : invocation_run(inv, r);

@@ -1,0 +1,18 @@
+#!/usr/bin/env bats
+# `diff` and `log` on the change logs of mock hosts.
+# shellcheck disable=SC2154  # set by run and mock/hosts.bash
+
+load mock/hosts
+
+@test "diff compares two points in time on the hosts, and log cannot follow them" {
+	rm "$MOCK_DIR"/snapshots/*
+	cp "$root"/tests/data/released/6c1e28a/changes/* "$MOCK_DIR/snapshots"
+	run -0 "$bin/lifeboat" diff latest latest --revision 3 --to-revision 4 \
+		--cluster cluster.yml
+	[[ $output == *"configmaps/c3"$'\n'"1 added, 0 removed, 0 changed" ]]
+	run -0 "$bin/lifeboat" diff latest latest --revision 3 \
+		--to 2026-12-26T15:52:59.600Z --cluster cluster.yml
+	[[ $output == *"configmaps/c4"$'\n'"2 added, 0 removed, 0 changed" ]]
+	run -2 "$bin/lifeboat" log --follow --cluster cluster.yml
+	[[ $output == *"--follow cannot read the hosts"* ]]
+}
