@@ -89,6 +89,23 @@ static _Bool has_quorum(const struct status_collect *l)
 	return 0;
 }
 
+/* A survivor names its old leader until the election timeout, and members may
+ * still run on hosts that SSH cannot reach.  The loss is therefore certain only
+ * if members respond and none of them has a leader. */
+static void check_quorum(const struct status_collect *l, struct strvec *out)
+{
+	const size_t members = config_count(&l->session.c, CONFIG_ETCD);
+	size_t responding = 0;
+
+	for (size_t i = 0; i < l->session.fleet.count; i++)
+		responding += l->etcd[i].answers;
+	if (members == 0 || responding > members / 2)
+		return;
+	strvec_add(out, "etcd %s lost quorum: %zu of %zu members respond",
+	           responding > 0 && !has_quorum(l) ? "has" : "may have",
+	           responding, members);
+}
+
 /* `up` only restarts the member, which does not help if its data is damaged. */
 static void report_member_down(const struct status_collect *l, size_t i,
                                struct strvec *out)
@@ -313,6 +330,7 @@ static void check_engine(const struct session *session, struct strvec *out)
 
 void status_problems(const struct status_collect *l, struct strvec *out)
 {
+	check_quorum(l, out);
 	if (!l->has_api && fleet_count(&l->session.fleet, CONFIG_CONTROL) == 0)
 		strvec_add(out, "the state of the API servers and nodes is "
 		           "unknown: no control plane host could be queried");

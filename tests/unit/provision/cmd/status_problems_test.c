@@ -195,16 +195,22 @@ static void member_problems_are_distinguished(void **state)
 	c.etcd[0].answers = 0;
 	c.etcd[1].answers = 0;
 	(void)err_set(&c.etcd[1].err, ERR_REMOTE, "refused");
-	expect(&c, "10.0.0.1: etcd belongs to another cluster, ...\n10.0.0.2: "
+	expect(&c, "etcd may have lost quorum: 0 of 2 members respond\n"
+	       "10.0.0.1: etcd belongs to another cluster, ...\n10.0.0.2: "
 	       "etcd does not respond: refused\n");
 	set_up(&c);
 	c.etcd[0].data = DIVERGENCE_FOREIGN;
 	expect(&c, "10.0.0.1: split brain: ...\n");
 	set_up(&c);
 	c.etcd[1].answers = 0;
-	expect(&c, "10.0.0.2: etcd does not respond: ...\n"
+	expect(&c, "etcd may have lost quorum: 1 of 2 members respond\n"
+	       "10.0.0.2: etcd does not respond: ...\n"
 	       "10.0.0.2: if etcd cannot start because its data or WAL is "
 	       "damaged, run 'lifeboat member replace 10.0.0.2'\n");
+	c.etcd[0].is.leader_id = 0;
+	expect(&c, "etcd has lost quorum: 1 of 2 members respond\n"
+	       "10.0.0.1: etcd has no leader\n"
+	       "10.0.0.2: etcd does not respond: ...\n");
 }
 
 static void old_snapshots_and_certificates_are_reported(void **state)
