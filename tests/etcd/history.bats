@@ -115,6 +115,14 @@ logged_as() { # JQ ARG...
 	[ "$(logged_as .manager cm --from-revision 5)" = "alice null null" ]
 	[ "$(logged_as .manager secrets)" = "null null" ]
 	[ "$(logged_as .manager secrets --encryption-config "$keys")" = "null vault" ]
+
+	# On a k3s server, the host's keys are used.
+	server=$BATS_TEST_TMPDIR/host/var/lib/rancher/k3s/server
+	mkdir -p "$server"/{cred,db/etcd}
+	echo "listen-client-urls: $(etcd_url live)" >"$server/db/etcd/config"
+	cp "$keys" "$server/cred/encryption-config.json"
+	export LIFEBOAT_HOST_ROOT=$BATS_TEST_TMPDIR/host
+	[ "$(logged_as .manager secrets)" = "null vault" ]
 }
 
 @test "log --patch shows each change, with the first old value from a snapshot" {
@@ -257,10 +265,11 @@ logged_as() { # JQ ARG...
 	follower=$!
 	snap_register follower $follower
 	write first
+	write second
 	stop
-	etcd_ctl_at m put second 1
+	etcd_ctl_at m put third 1
 	start
-	write third
+	write fourth
 	stop
 	restore_with_same_id m "$BATS_TEST_TMPDIR/early.db"
 	start
@@ -268,5 +277,5 @@ logged_as() { # JQ ARG...
 	stop
 	kill $follower
 	[ "$(jq -r '"\(.revision) \(.key)"' "$out" | paste -sd,)" = \
-		"3 first,4 second,5 third,3 restored" ]
+		"3 first,4 second,5 third,6 fourth,3 restored" ]
 }
