@@ -119,8 +119,9 @@ static const struct cli_opt opts[] = {
 	  .offset = AT(explicit_target), .cmds = CLUSTER,
 	  .help = "refuse 'latest' while etcd has quorum" },
 	{ .name = "other-cluster", .type = CLI_FLAG,
-	  .offset = AT(other_cluster), .cmds = CLUSTER,
-	  .help = "accept a snapshot of a cluster that has a different CA" },
+	  .offset = AT(other_cluster), .cmds = CLUSTER | UNDELETE,
+	  .help = "accept a snapshot of a different cluster, such as one that "
+	  "has another CA" },
 	{ .name = "namespace", .letter = 'n', .type = CLI_TEXT,
 	  .offset = AT(space), .arg = "NAME",
 	  .cmds = LS | GET | DIFF | UNDELETE | LOG,
@@ -204,6 +205,21 @@ static const struct cli_opt opts[] = {
 	  .cmds = UNDELETE,
 	  .help = "confirm that B is a complete kubectl listing of all "
 	  "kinds, so that a kind it lacks has no objects" },
+	{ .name = "apply", .type = CLI_FLAG, .offset = AT(apply),
+	  .cmds = UNDELETE,
+	  .help = "create the objects that are missing from the live cluster "
+	  "instead of printing a manifest; shows the plan and asks for "
+	  "confirmation" },
+	{ .name = "yes", .type = CLI_FLAG, .offset = AT(yes), .cmds = UNDELETE,
+	  .help = "do not ask for confirmation" },
+	{ .name = "kubeconfig", .type = CLI_PATH, .offset = AT(kubeconfig),
+	  .arg = "FILE", .cmds = UNDELETE,
+	  .help = "kubeconfig for --apply; the default is $KUBECONFIG or "
+	  "~/.kube/config" },
+	{ .name = "context", .type = CLI_TEXT, .offset = AT(context),
+	  .arg = "NAME", .cmds = UNDELETE,
+	  .help = "kubeconfig context for --apply, instead of the current "
+	  "one" },
 	{ .name = "identity", .letter = 'i', .type = CLI_PATH,
 	  .offset = AT(identity), .arg = "FILE",
 	  .cmds = EXPORT | DATA_DIR | CLUSTER | REBUILD | DRILL | LS | GET |

@@ -10,6 +10,7 @@
 
 #include "backup/query/selector_filter.h"
 #include "backup/snapshot/locator.h"
+#include "restore/apply/apply.h"
 #include "restore/conf/print_notice.h"
 #include "restore/conf/settings.h"
 #include "restore/objects/deleted_namespace.h"
@@ -25,6 +26,7 @@ struct undelete {
 	struct object_export out;
 	struct undelete_hints todo;
 	struct recreate manifest;
+	struct live_cluster cluster;    /* with --apply */
 };
 
 /* ---- the summary ---- */
@@ -188,7 +190,12 @@ static int open_b(struct undelete *j, const char *name, struct err *e)
 		return -1;
 	j->m.now.filter = selector_filter_for(&j->m.pick,
 	                                      SELECTOR_FILTER_RELATED);
-	return live_objects_open(&j->m.now, name, e);
+	if (live_objects_open(&j->m.now, name, e) < 0)
+		return -1;
+	if (j->s->apply)
+		return err_set(e, ERR_REFUSED, "--apply compares with the live "
+		               "cluster; omit the second snapshot or list");
+	return 0;
 }
 
 /* Is the second argument certainly B, the current state, and not a kind? */
@@ -262,6 +269,23 @@ static int load_keys(struct undelete *j, struct err *e)
 	                        two ? &j->m.now.d : NULL, e);
 }
 
+static int print_objects(struct undelete *j, struct err *e)
+{
+	recreate_all(&j->manifest);
+	if (database_done(&j->m.d, e) < 0)
+		return -1;
+	if (j->m.compared && !j->m.now.is_list &&
+	    database_done(&j->m.now.d, e) < 0)
+		return -1;
+	return summarize(j, e);
+}
+
+static int apply_objects(struct undelete *j, struct err *e)
+{
+	check_namespaces(j);
+	return apply_run(&j->cluster, &j->m, j->s, e);
+}
+
 int restore_cmd_undelete(void *config, int argc, char **argv)
 {
 	struct undelete j = {
@@ -287,6 +311,8 @@ int restore_cmd_undelete(void *config, int argc, char **argv)
 			.token_file = j.s->token_file,
 		}, &e);
 	if (rc == 0)
+		rc = apply_connect(&j.cluster, j.s, &e);
+	if (rc == 0)
 		rc = open_inputs(&j, argc, argv, &e);
 	if (rc == 0)
 		rc = load_keys(&j, &e);
@@ -300,14 +326,9 @@ int restore_cmd_undelete(void *config, int argc, char **argv)
 	 * kubectl. */
 	if (rc == 0 && j.m.picked == 0)
 		rc = fail_empty(&j, argv[0], &e);
-	if (rc == 0) {
-		recreate_all(&j.manifest);
-		rc = database_done(&j.m.d, &e);
-	}
-	if (rc == 0 && j.m.compared && !j.m.now.is_list)
-		rc = database_done(&j.m.now.d, &e);
 	if (rc == 0)
-		rc = summarize(&j, &e);
+		rc = j.s->apply ? apply_objects(&j, &e) : print_objects(&j, &e);
+	live_cluster_close(&j.cluster);
 	recreate_clear(&j.manifest);
 	undelete_hints_close(&j.todo);
 	deleted_objects_close(&j.m);

@@ -41,6 +41,8 @@ struct settings {
 	struct etcd_flags etcd;
 	uint64_t timeout_factor;        /* --timeout-factor */
 	char *start;                    /* shell command */
+	_Bool apply, yes;
+	char *kubeconfig, *context;
 };
 
 /* Return the selected namespace, or NULL for all namespaces. */

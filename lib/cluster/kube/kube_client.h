@@ -1,0 +1,42 @@
+/* kube_client.h - Kubernetes API requests with the user's kubeconfig. Unlike
+ * kube_api.h, it needs neither a cluster.yml nor SSH. All calls block. */
+#ifndef KUBE_KUBE_CLIENT_H
+#define KUBE_KUBE_CLIENT_H
+
+#include "util/formats/json.h"
+#include "util/net/http.h"
+
+struct kube_client {
+	char context[256], server[1024];
+	struct buf authorization;       /* the header line; may be empty */
+	struct http *http;
+};
+
+/* One request. Zero means "default" or "none" in every field. */
+struct kube_client_call {
+	const char *method;             /* NULL: GET */
+	const char *path;               /* already percent-encoded */
+	const char *body;
+	const char *header;             /* an Accept or Content-Type header */
+	struct json **out;              /* the response; the caller frees it */
+	struct buf *warnings;           /* receives one line for each */
+
+	/* Results: */
+	int status;                     /* HTTP status, or 0 if no response */
+	char reason[64];                /* of a failure, such as "Invalid" */
+};
+
+/* The arguments are those of kubeconfig_in_read(). No request is sent. Call
+ * kube_client_close() even on failure. */
+int kube_client_open(struct kube_client *c, const char *kubeconfig,
+                     const char *context, struct err *e) MUST_USE;
+/* Send a request. A response other than 2xx fails with the server's message:
+ * ERR_MISSING for 404, ERR_REMOTE for 429 and 5xx, and otherwise ERR_REFUSED.
+ * A GET is retried for a while after 429 and 5xx. A caught signal (interrupt.h)
+ * aborts the request with ERR_STOPPED. */
+int kube_client_send(struct kube_client *c, struct kube_client_call *call,
+                     struct err *e) MUST_USE;
+/* Accepts a zeroed client. */
+void kube_client_close(struct kube_client *c);
+
+#endif

@@ -1,0 +1,257 @@
+/* kubeconfig_in.c - reading the server and credentials from a kubeconfig. */
+#include "cluster/kube/kubeconfig_in.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster/config/config.h"
+#include "util/base/env.h"
+#include "util/base/escape.h"
+#include "util/base/str.h"
+#include "util/base/strvec.h"
+#include "util/files/file.h"
+#include "util/formats/yaml.h"
+
+#define ADMIN_HINT "pass --kubeconfig FILE with a client certificate or a " \
+	"token, such as /etc/kubernetes/admin.conf of a control plane node"
+
+enum { FILES_MAX = 64, TOKEN_MAX = 64 << 10 };
+
+/* Several files are merged: the first one that defines a name wins. */
+struct files {
+	struct yaml *yaml[FILES_MAX];
+	struct strvec paths;
+};
+
+/* A context, cluster or user. */
+struct entry {
+	const struct yaml_node *map;
+	const char *file;
+};
+
+/* ---- files ---- */
+
+static int add_file(struct files *f, const char *path, struct err *e)
+{
+	const struct yaml_notes quiet = { .report = NULL };
+	struct yaml *yaml;
+
+	if (f->paths.count == FILES_MAX)
+		return err_set(e, ERR_LIMIT, "KUBECONFIG names more than %d "
+		               "files", FILES_MAX);
+	if (yaml_read_loose(&yaml, path, &quiet, e) < 0)
+		return -1;
+	f->yaml[f->paths.count] = yaml;
+	strvec_add(&f->paths, "%s", path);
+	return strvec_check(&f->paths, e);
+}
+
+/* Like kubectl, skip the files that do not exist. */
+static int add_default_files(struct files *f, struct err *e)
+{
+	const char *list = env_get("KUBECONFIG"), *home = env_get("HOME");
+	const char *at, *item;
+	char standard[PATH_MAX], path[PATH_MAX];
+	size_t len;
+
+	(void)snprintf(standard, sizeof(standard), "%s/.kube/config",
+	               home != NULL ? home : "~");
+	at = list != NULL ? list : standard;
+	while (str_list_next(&at, list != NULL ? ":" : "", &item, &len)) {
+		str_copy_upto(path, sizeof(path), item, len);
+		if ((access(path, F_OK) == 0 || errno != ENOENT) &&
+		    add_file(f, path, e) < 0)
+			return -1;
+	}
+	if (f->paths.count > 0)
+		return 0;
+	(void)err_set(e, ERR_USAGE, "kubeconfig '%.200s' does not exist",
+	              list != NULL ? list : standard);
+	return err_hint(e, ADMIN_HINT);
+}
+
+/* For the kind "user", find the `user` of the named item of "users". */
+static int find(const struct files *f, const char *kind, const char *name,
+                struct entry *out, struct err *e)
+{
+	char key[16], shown[ESCAPE_MAX];
+
+	(void)snprintf(key, sizeof(key), "%ss", kind);
+	for (size_t i = 0; i < f->paths.count; i++) {
+		const struct yaml_node *n = yaml_get(yaml_root(f->yaml[i]),
+		                                     key);
+
+		for (n = n == NULL ? NULL : n->first; n != NULL; n = n->next) {
+			if (strcmp(config_text_in(n, "name", ""), name) != 0)
+				continue;
+			*out = (struct entry){
+				yaml_get(n, kind), f->paths.list[i],
+			};
+			return 0;
+		}
+	}
+	return err_set(e, ERR_USAGE, "kubeconfig '%.200s' has no %s '%.100s'",
+	               f->paths.list[0], kind, escape_name(name, shown));
+}
+
+/* ---- entries ---- */
+
+static const char *text_of(const struct entry *from, const char *key)
+{
+	return config_text_in(from->map, key, "");
+}
+
+static int refuse_unsupported(const struct entry *from, struct err *e)
+{
+	static const char *const all[][2] = {
+		{ "exec", "an exec credential plugin" },
+		{ "auth-provider", "an auth provider" },
+		{ "password", "basic authentication" },
+		{ "as", "impersonation" }, { "proxy-url", "a proxy" },
+		{ "tls-server-name", "tls-server-name" },
+	};
+
+	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
+		const struct yaml_node *n = yaml_get(from->map, all[i][0]);
+
+		if (n == NULL || (n->first == NULL &&
+		                  text_of(from, all[i][0])[0] == '\0'))
+			continue;
+		(void)err_set(e, ERR_USAGE, "kubeconfig '%.200s' uses %s, "
+		              "which Lifeboat does not support", from->file,
+		              all[i][1]);
+		return err_hint(e, ADMIN_HINT);
+	}
+	return 0;
+}
+
+/* A relative path starts at the directory of the kubeconfig. */
+static void resolve(const struct entry *from, const char *path,
+                    char out[PATH_MAX])
+{
+	const char *slash = strrchr(from->file, '/');
+	const _Bool relative = path[0] != '/' && path[0] != '\0' &&
+	                       slash != NULL;
+
+	(void)snprintf(out, PATH_MAX, "%.*s%s",
+	               relative ? (int)(slash + 1 - from->file) : 0, from->file,
+	               path);
+}
+
+static int read_pem(const struct entry *from, const char *key,
+                    struct kubeconfig_in_pem *out, struct err *e)
+{
+	const char *text;
+	char data[40];
+
+	(void)snprintf(data, sizeof(data), "%s-data", key);
+	text = text_of(from, data);
+	if (text[0] != '\0' &&
+	    memfile_open(&out->data, text, strlen(text), e) < 0)
+		return -1;
+	resolve(from, text[0] != '\0' ? out->data.path : text_of(from, key),
+	        out->path);
+	return 0;
+}
+
+static _Bool is_one_word(const char *text)
+{
+	for (; *text != '\0'; text++)
+		if (*text <= ' ' || *text > '~')
+			return 0;
+	return 1;
+}
+
+static int read_cluster(struct kubeconfig_in *k, const struct entry *cluster,
+                        struct err *e)
+{
+	const char *server = text_of(cluster, "server");
+	size_t len = strlen(server);
+
+	if (!str_has_prefix(server, "https://") || !is_one_word(server) ||
+	    len >= sizeof(k->server))
+		return err_set(e, ERR_USAGE, "kubeconfig '%.200s' has no valid "
+		               "https server for the selected context",
+		               cluster->file);
+	while (server[len - 1] == '/')
+		len--;
+	str_copy_upto(k->server, sizeof(k->server), server, len);
+	k->insecure = strcmp(text_of(cluster, "insecure-skip-tls-verify"),
+	                     "true") == 0;
+	if (refuse_unsupported(cluster, e) < 0)
+		return -1;
+	return read_pem(cluster, "certificate-authority", &k->ca, e);
+}
+
+static int read_user(struct kubeconfig_in *k, const struct entry *user,
+                     struct err *e)
+{
+	char path[PATH_MAX];
+
+	if (refuse_unsupported(user, e) < 0 ||
+	    read_pem(user, "client-certificate", &k->cert, e) < 0 ||
+	    read_pem(user, "client-key", &k->key, e) < 0)
+		return -1;
+	resolve(user, text_of(user, "tokenFile"), path);
+	if (path[0] == '\0')
+		buf_puts(&k->token, text_of(user, "token"));
+	else if (file_read_secret(path, &k->token, e) < 0)
+		return -1;
+	/* The token becomes part of an HTTP header. */
+	if (k->token.failed ||
+	    (k->token.len > 0 && !is_one_word(k->token.data)))
+		return err_set(e, ERR_USAGE, "kubeconfig '%.200s' has an "
+		               "invalid token", user->file);
+	return 0;
+}
+
+static int read_context(struct kubeconfig_in *k, const struct files *f,
+                        const char *name, struct err *e)
+{
+	struct entry context = { .map = NULL }, cluster = context;
+	struct entry user = context;
+
+	for (size_t i = 0; name[0] == '\0' && i < f->paths.count; i++)
+		name = config_text_in(yaml_root(f->yaml[i]), "current-context",
+		                      "");
+	if (name[0] == '\0')
+		return err_set(e, ERR_USAGE, "'%.200s' is not a kubeconfig, or "
+		               "has no current context", f->paths.list[0]);
+	str_copy_upto(k->context, sizeof(k->context), name, strlen(name));
+	if (find(f, "context", name, &context, e) < 0 ||
+	    find(f, "cluster", text_of(&context, "cluster"), &cluster, e) < 0 ||
+	    find(f, "user", text_of(&context, "user"), &user, e) < 0 ||
+	    read_cluster(k, &cluster, e) < 0)
+		return -1;
+	return read_user(k, &user, e);
+}
+
+int kubeconfig_in_read(struct kubeconfig_in *k, const char *file,
+                       const char *context, struct err *e)
+{
+	const struct kubeconfig_in_pem none = { .data = MEMFILE_INIT };
+	struct files f = { .paths = STRVEC_INIT };
+	int rc;
+
+	*k = (struct kubeconfig_in){
+		.ca = none, .cert = none, .key = none,
+		.token = BUF_INIT(TOKEN_MAX),
+	};
+	rc = file != NULL ? add_file(&f, file, e) : add_default_files(&f, e);
+	if (rc == 0)
+		rc = read_context(k, &f, context != NULL ? context : "", e);
+	for (size_t i = 0; i < FILES_MAX; i++)
+		yaml_free(f.yaml[i]);
+	strvec_clear(&f.paths);
+	return rc;
+}
+
+void kubeconfig_in_close(struct kubeconfig_in *k)
+{
+	memfile_close(&k->ca.data);
+	memfile_close(&k->cert.data);
+	memfile_close(&k->key.data);
+	file_wipe(&k->token);
+}

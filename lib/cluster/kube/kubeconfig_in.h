@@ -1,0 +1,35 @@
+/* kubeconfig_in.h - reading the server and credentials from a kubeconfig.
+ *
+ * Client certificates and bearer tokens are supported. Settings that Lifeboat
+ * cannot honour, such as exec plugins and impersonation, are refused. */
+#ifndef KUBE_KUBECONFIG_IN_H
+#define KUBE_KUBECONFIG_IN_H
+
+#include <limits.h>
+
+#include "util/base/buf.h"
+#include "util/files/memfile.h"
+
+/* A certificate or key. Embedded data is kept in memory, as base64. */
+struct kubeconfig_in_pem {
+	char path[PATH_MAX];            /* "" if there is none */
+	struct memfile data;
+};
+
+struct kubeconfig_in {
+	char context[256];
+	char server[1024];              /* https URL without a trailing slash */
+	struct kubeconfig_in_pem ca, cert, key;
+	_Bool insecure;                 /* insecure-skip-tls-verify */
+	struct buf token;
+};
+
+/* Read the context `context`, or the current one if that is NULL. If `file` is
+ * NULL, use the files in $KUBECONFIG or else ~/.kube/config, as kubectl does.
+ * Invalid and unsupported files are ERR_USAGE. Call kubeconfig_in_close() even
+ * on failure. */
+int kubeconfig_in_read(struct kubeconfig_in *k, const char *file,
+                       const char *context, struct err *e) MUST_USE;
+void kubeconfig_in_close(struct kubeconfig_in *k);
+
+#endif

@@ -1,0 +1,20 @@
+/* apply.h - `undelete --apply`: create the missing objects in a running
+ * cluster. */
+#ifndef RESTORE_APPLY_H
+#define RESTORE_APPLY_H
+
+#include "restore/apply/live_cluster.h"
+#include "restore/conf/settings.h"
+
+/* Check the options and, with --apply, connect to the cluster. Call it before
+ * the snapshot is read, so that a wrong kubeconfig fails at once. `c` must be
+ * zeroed; call live_cluster_close() even on failure. */
+int apply_connect(struct live_cluster *c, const struct settings *s,
+                  struct err *e) MUST_USE;
+/* Compare the open snapshot of `m` with the cluster, show the plan, ask for
+ * confirmation, create the objects and print a summary. Blocks. Fails unless
+ * every missing object was restored. */
+int apply_run(struct live_cluster *c, struct deleted_objects *m,
+              const struct settings *s, struct err *e) MUST_USE;
+
+#endif

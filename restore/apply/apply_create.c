@@ -1,0 +1,255 @@
+/* apply_create.c - carry out a plan. */
+#include "restore/apply/apply_create.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "restore/apply/apply_order.h"
+#include "restore/objects/recreate.h"
+#include "util/base/interrupt.h"
+#include "util/base/wait.h"
+#include "util/files/file.h"
+#include "util/formats/jsonout.h"
+
+enum { RETRY_MS = 180000 };             /* a webhook's server starts */
+
+/* One attempt to create an object. */
+struct attempt {
+	struct live_cluster *cluster;
+	struct apply_step *step;
+	struct kube_client_call call;   /* the last request */
+	struct buf notes;
+};
+
+/* ---- requests ---- */
+
+static int send_call(struct attempt *a, const struct buf *body, struct err *e)
+{
+	a->call.body = body->data;
+	if (buf_check(body, e) < 0)
+		return -1;
+	return kube_client_send(&a->cluster->client, &a->call, e);
+}
+
+static int post(struct attempt *a, _Bool dry_run, struct err *e)
+{
+	const struct json *object = a->step->object;
+	char collection[LIVE_CLUSTER_PATH], path[LIVE_CLUSTER_PATH + 16];
+	struct buf body = BUF_INIT(BUF_MAX_RPC);
+	int rc;
+
+	live_cluster_path(json_text_at(object, "apiVersion"), a->step->resource,
+	                  json_text_at(object, "metadata.namespace"), "",
+	                  collection);
+	(void)snprintf(path, sizeof(path), "%s%s", collection,
+	               dry_run ? "?dryRun=All" : "");
+	a->call = (struct kube_client_call){
+		.method = "POST", .path = path,
+		.warnings = dry_run ? NULL : &a->notes,
+	};
+	json_print(object, &body, 0);
+	rc = send_call(a, &body, e);
+	a->call.path = a->call.body = NULL;
+	file_wipe(&body);
+	return rc;
+}
+
+/* Without a UID, claimRef reserves the volume for a new claim of that name. */
+static int release_volume(struct attempt *a, struct err *e)
+{
+	struct buf body = BUF_INIT(BUF_MAX_LINE);
+	struct jsonout o = JSONOUT_INIT(&body, 0);
+	char path[LIVE_CLUSTER_PATH];
+	int rc;
+
+	jsonout_list(&o, NULL);
+	jsonout_object(&o, NULL);
+	jsonout_str(&o, "op", "test");
+	jsonout_str(&o, "path", "/spec/claimRef/uid");
+	jsonout_str(&o, "value", a->step->old_claim_uid);
+	jsonout_end(&o);
+	jsonout_raw(&o, NULL,
+	            "{\"op\":\"remove\",\"path\":\"/spec/claimRef/uid\"}");
+	jsonout_end(&o);
+	apply_plan_volume_path(a->step, path);
+	a->call = (struct kube_client_call){
+		.method = "PATCH", .path = path,
+		.header = "Content-Type: application/json-patch+json",
+	};
+	rc = send_call(a, &body, e);
+	a->call.path = a->call.body = NULL;
+	buf_close(&body);
+	return rc;
+}
+
+/* The volume comes first, so that a run that is interrupted in between still
+ * finds the claim missing. A dry run keeps the volume unchanged if the claim
+ * would be refused, unless an admission webhook does not allow dry runs. */
+static int rebind(struct attempt *a, struct err *e)
+{
+	char volume[ESCAPE_MAX];
+
+	if (post(a, 1, e) < 0 &&
+	    strstr(e->text, "does not support dry run") == NULL)
+		return -1;
+	(void)escape_name(json_text_at(a->step->object, "spec.volumeName"),
+	                  volume);
+	if (release_volume(a, e) < 0)
+		return err_wrap(e, "cannot rebind its volume %.200s", volume);
+	a->step->old_claim_uid[0] = '\0';
+	(void)printf("rebound persistentvolumes/%s\n", volume);
+	return 0;
+}
+
+static int create(struct attempt *a, struct err *e)
+{
+	struct apply_step *s = a->step;
+
+	if (s->old_claim_uid[0] != '\0' && rebind(a, e) < 0)
+		return -1;
+	/* Each repetition removes an address, so the loop ends. */
+	while (post(a, 0, e) < 0)
+		if (strcmp(s->resource, "services") != 0 ||
+		    !service_addresses_drop_rejected(s->object, e->text,
+		                                     &a->notes))
+			return -1;
+	return 0;
+}
+
+/* ---- one step ---- */
+
+/* Is the error likely to go away once controllers have caught up, or once the
+ * server of an existing admission webhook runs again? */
+static _Bool is_temporary(const struct apply_plan *p, const struct attempt *a,
+                          const struct err *why)
+{
+	static const char *const forbidden[] = {
+		"error looking up service account", "status unknown for quota",
+		"because it is being terminated",
+	};
+
+	/* The kind is not served until its new definition is established. */
+	for (size_t i = 0; a->call.status == 404 && i < p->count; i++)
+		if (apply_order_is_definition(a->step, &p->steps[i]))
+			return 1;
+	for (size_t i = 0; i < sizeof(forbidden) / sizeof(forbidden[0]); i++)
+		if (a->call.status == 403 &&
+		    strstr(why->text, forbidden[i]) != NULL)
+			return 1;
+	return why->kind == ERR_REMOTE || why->kind == ERR_STOPPED ||
+	       strcmp(a->call.reason, "Conflict") == 0;
+}
+
+/* Returns false if the API server did not respond. */
+static _Bool run_step(const struct apply_plan *p, struct live_cluster *c,
+                      struct apply_step *s)
+{
+	struct attempt a = {
+		.cluster = c, .step = s, .notes = BUF_INIT(BUF_MAX_TEXT),
+	};
+	struct err why = ERR_INIT;
+	char title[ESCAPE_MAX];
+
+	(void)object_export_title(&s->at, title);
+	if (create(&a, &why) == 0) {
+		s->state = APPLY_CREATED;
+		(void)printf("created %s\n", title);
+	} else if (strcmp(a.call.reason, "AlreadyExists") == 0) {
+		s->state = APPLY_EXISTS;
+	} else if (!is_temporary(p, &a, &why)) {
+		s->state = APPLY_FAILED;
+	} else if (s->why.kind != why.kind && why.kind != ERR_STOPPED) {
+		(void)fprintf(stderr, "retrying %s: %s\n", title, why.text);
+	}
+	s->why = why;
+	(void)fflush(stdout);
+	recreate_print_notes(&s->at, &a.notes);
+	buf_close(&a.notes);
+	return a.call.status != 0 || s->state != APPLY_PENDING;
+}
+
+/* ---- all steps ---- */
+
+static _Bool is_missing(const struct apply_step *s)
+{
+	return s->state == APPLY_PENDING || s->state == APPLY_FAILED;
+}
+
+/* Does step `i` need a missing one? All steps before `from` exist. */
+static _Bool is_blocked(struct apply_plan *p, size_t from, size_t i)
+{
+	struct apply_step *s = &p->steps[i];
+	char title[ESCAPE_MAX];
+
+	for (size_t n = from; n < i; n++) {
+		const struct apply_step *earlier = &p->steps[n];
+
+		if (!is_missing(earlier) || !apply_order_needs(s, earlier))
+			continue;
+		(void)err_set(&s->why, ERR_REFUSED, "it needs %.400s",
+		              object_export_title(&earlier->at, title));
+		if (earlier->state == APPLY_FAILED)
+			s->state = APPLY_FAILED;
+		return 1;
+	}
+	return 0;
+}
+
+static size_t count_pending(const struct apply_plan *p, size_t from, size_t to)
+{
+	size_t count = 0;
+
+	for (size_t i = from; i < to; i++)
+		count += p->steps[i].state == APPLY_PENDING;
+	return count;
+}
+
+/* Try each pending step in [from, to) once. */
+static void run_pass(struct apply_plan *p, struct live_cluster *c, size_t from,
+                     size_t to)
+{
+	size_t first_missing = 0;
+
+	for (size_t i = from; i < to && *interrupt_flag() == 0; i++) {
+		while (first_missing < i &&
+		       !is_missing(&p->steps[first_missing]))
+			first_missing++;
+		if (p->steps[i].state == APPLY_PENDING &&
+		    !is_blocked(p, first_missing, i) &&
+		    !run_step(p, c, &p->steps[i]))
+			return;
+	}
+}
+
+/* A step that is retried must not delay the later ones: they may include the
+ * server of the admission webhook that it waits for. */
+static void run_range(struct apply_plan *p, struct live_cluster *c, size_t from,
+                      size_t to)
+{
+	struct wait w = wait_begin_ms(RETRY_MS);
+	size_t pending = to - from, before;
+
+	do {
+		before = pending;
+		run_pass(p, c, from, to);
+		pending = count_pending(p, from, to);
+		if (pending < before)
+			w = wait_begin_ms(RETRY_MS);
+	} while (pending > 0 && *interrupt_flag() == 0 && wait_more(&w));
+}
+
+void apply_create_all(struct apply_plan *p, struct live_cluster *c)
+{
+	size_t webhooks = 0;
+
+	while (webhooks < p->count && !p->steps[webhooks].last)
+		webhooks++;
+	run_range(p, c, 0, webhooks);
+	if (*interrupt_flag() != 0)
+		return;
+	/* Give up on the rest, so that the webhooks do not wait for them. */
+	for (size_t i = 0; i < webhooks; i++)
+		if (p->steps[i].state == APPLY_PENDING)
+			p->steps[i].state = APPLY_FAILED;
+	run_range(p, c, webhooks, p->count);
+}

@@ -1,0 +1,92 @@
+/* apply_order.c - the dependencies between the steps of a plan. */
+#include "restore/apply/apply_order.h"
+
+#include <string.h>
+
+#include "restore/objects/pod_spec.h"
+#include "util/base/str.h"
+
+static const char *name_of(const struct apply_step *s)
+{
+	return json_text_at(s->object, "metadata.name");
+}
+
+static const char *space_of(const struct apply_step *s)
+{
+	return json_text_at(s->object, "metadata.namespace");
+}
+
+static _Bool is(const struct apply_step *s, const char *resource)
+{
+	return strcmp(s->resource, resource) == 0;
+}
+
+_Bool apply_order_is_definition(const struct apply_step *step,
+                                const struct apply_step *earlier)
+{
+	return str_has_prefix(earlier->resource, "customresourcedefinitions") &&
+	       is(step, name_of(earlier));
+}
+
+/* A StatefulSet would replace a missing claim, which is named
+ * TEMPLATE-SET-ORDINAL, with one that has an empty disk. */
+static _Bool is_claim_of(const struct apply_step *set, const char *claim)
+{
+	const struct json *all = json_find(set->object,
+	                                   "spec.volumeClaimTemplates");
+
+	for (size_t i = 0; i < json_count(all); i++) {
+		const char *rest = str_skip_prefix(
+			claim, json_text_at(json_item(all, i),
+			                    "metadata.name"));
+
+		if (rest == NULL || rest[0] != '-')
+			continue;
+		rest = str_skip_prefix(rest + 1, name_of(set));
+		if (rest != NULL && rest[0] == '-' &&
+		    rest[1 + strspn(rest + 1, "0123456789")] == '\0')
+			return 1;
+	}
+	return 0;
+}
+
+/* A webhook without its server can block requests in the whole cluster. */
+static _Bool may_serve(const struct apply_step *server,
+                       const struct apply_step *hook)
+{
+	const struct json *all = json_find(hook->object, "webhooks");
+
+	if (!is(server, "services") && pod_spec_find(server->object) == NULL)
+		return 0;
+	for (size_t i = 0; i < json_count(all); i++)
+		if (json_is_text(json_item(all, i),
+		                 "clientConfig.service.namespace",
+		                 space_of(server)))
+			return 1;
+	return json_is_text(hook->object, "spec.service.namespace",
+	                    space_of(server));
+}
+
+_Bool apply_order_needs(const struct apply_step *step,
+                        const struct apply_step *earlier)
+{
+	const struct json *annotations = json_find(step->object,
+	                                           "metadata.annotations");
+
+	if (step->last)
+		return may_serve(earlier, step);
+	if (is(earlier, "namespaces"))
+		return strcmp(name_of(earlier), space_of(step)) == 0;
+	if (apply_order_is_definition(step, earlier))
+		return 1;
+	if (strcmp(space_of(step), space_of(earlier)) != 0)
+		return 0;
+	/* A token Secret without its ServiceAccount is deleted at once. */
+	if (is(step, "secrets") && is(earlier, "serviceaccounts"))
+		return json_is_text(json_member(
+			annotations, "kubernetes.io/service-account.name"), "",
+			name_of(earlier));
+	return is(step, "statefulsets") &&
+	       is(earlier, "persistentvolumeclaims") &&
+	       is_claim_of(step, name_of(earlier));
+}

@@ -1,0 +1,17 @@
+/* apply_order.h - the dependencies between the steps of a plan.
+ *
+ * The plan is already in creation order. These rules apply when a step is
+ * delayed or fails, and cover the cases in which continuing would do harm. */
+#ifndef RESTORE_APPLY_ORDER_H
+#define RESTORE_APPLY_ORDER_H
+
+#include "restore/apply/apply_plan.h"
+
+/* Must `step` wait until `earlier` has been created? */
+_Bool apply_order_needs(const struct apply_step *step,
+                        const struct apply_step *earlier);
+/* Is `earlier` the definition of the custom resource `step`? */
+_Bool apply_order_is_definition(const struct apply_step *step,
+                                const struct apply_step *earlier);
+
+#endif

@@ -1,0 +1,253 @@
+/* apply_plan.c - the objects that `undelete --apply` creates, in order. */
+#include "restore/apply/apply_plan.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "restore/objects/recreate.h"
+#include "util/base/array.h"
+#include "util/formats/jsonout.h"
+
+/* ---- objects ---- */
+
+static int add_step(void *arg, const struct document *one, unsigned rank,
+                    struct json *object, struct err *e)
+{
+	struct apply_plan *p = arg;
+	struct apply_step *steps = array_grow(p->steps, p->count, &p->capacity,
+	                                      sizeof(*steps));
+	char *resource = strdup(one->names.resource);
+
+	if (steps != NULL)
+		p->steps = steps;
+	if (steps == NULL || resource == NULL) {
+		free(resource);
+		json_free(object);
+		return err_nomem(e);
+	}
+	steps[p->count++] = (struct apply_step){
+		.at = one->at, .resource = resource, .object = object,
+		.last = rank == DELETED_OBJECTS_LAST,
+	};
+	return 0;
+}
+
+static int add_steps(struct apply_plan *p, struct live_cluster *c,
+                     struct err *e)
+{
+	struct undelete_hints hints;
+	struct recreate objects = {
+		.m = c->m, .todo = &hints, .sink = add_step, .arg = p,
+	};
+	int rc;
+
+	undelete_hints_init(&hints);
+	recreate_all(&objects);
+	recreate_report(&objects);
+	object_export_warn(c->m->reader);
+	/* These steps are only needed with kubectl. */
+	buf_clear(&hints.lists[UNDELETE_HINTS_WAIT]);
+	buf_clear(&hints.lists[UNDELETE_HINTS_REBIND]);
+	hints.custom = hints.big = 0;
+	rc = live_cluster_check(c, e);
+	if (rc == 0)
+		rc = undelete_hints_print(&hints, c->m, e);
+	recreate_clear(&objects);
+	undelete_hints_close(&hints);
+	return rc;
+}
+
+/* ---- volumes ---- */
+
+void apply_plan_volume_path(const struct apply_step *claim,
+                            char out[LIVE_CLUSTER_PATH])
+{
+	live_cluster_path("v1", "persistentvolumes", "",
+	                  json_text_at(claim->object, "spec.volumeName"), out);
+}
+
+/* The claim does not exist, so a volume that names it is released, even if its
+ * phase does not show that yet. */
+static int plan_rebind(struct apply_step *claim, struct live_cluster *c,
+                       struct err *e)
+{
+	const struct json *meta = json_find(claim->object, "metadata"), *ref;
+	char path[LIVE_CLUSTER_PATH];
+	struct json *volume;
+
+	if (strcmp(claim->resource, "persistentvolumeclaims") != 0 ||
+	    json_text_at(claim->object, "spec.volumeName")[0] == '\0')
+		return 0;
+	apply_plan_volume_path(claim, path);
+	if (live_cluster_get(c, path, &volume, e) < 0)
+		return err_wrap(e, "cannot check the volume of a claim, so "
+		                "nothing was changed");
+	ref = json_find(volume, "spec.claimRef");
+	if (json_is_text(ref, "namespace", json_text_at(meta, "namespace")) &&
+	    json_is_text(ref, "name", json_text_at(meta, "name")))
+		(void)snprintf(claim->old_claim_uid,
+		               sizeof(claim->old_claim_uid), "%s",
+		               json_text_at(ref, "uid"));
+	json_free(volume);
+	return 0;
+}
+
+/* ---- permissions ---- */
+
+struct permission {
+	const char *verb, *api_version, *resource, *space;
+};
+
+struct review {
+	struct live_cluster *cluster;
+	struct tally asked;
+	size_t denied;
+};
+
+static void format_review(const struct permission *p, struct buf *out)
+{
+	const char *slash = strchr(p->api_version, '/');
+	struct jsonout o = JSONOUT_INIT(out, 0);
+
+	jsonout_object(&o, NULL);
+	jsonout_str(&o, "apiVersion", "authorization.k8s.io/v1");
+	jsonout_str(&o, "kind", "SelfSubjectAccessReview");
+	jsonout_object(&o, "spec");
+	jsonout_object(&o, "resourceAttributes");
+	jsonout_str(&o, "verb", p->verb);
+	jsonout_text(&o, "group", p->api_version,
+	             slash != NULL ? (size_t)(slash - p->api_version) : 0);
+	jsonout_text(&o, "resource", p->resource, strcspn(p->resource, "."));
+	jsonout_str(&o, "namespace", p->space);
+	jsonout_end(&o);
+	jsonout_end(&o);
+	jsonout_end(&o);
+}
+
+/* Ask the API server, as `kubectl auth can-i` does. */
+static int ask(struct live_cluster *c, const struct permission *p,
+               _Bool *out_allowed, struct err *e)
+{
+	struct buf body = BUF_INIT(BUF_MAX_TEXT);
+	struct json *result = NULL;
+	struct kube_client_call call = {
+		.method = "POST", .out = &result,
+		.path = "/apis/authorization.k8s.io/v1/"
+		"selfsubjectaccessreviews",
+	};
+	int rc;
+
+	format_review(p, &body);
+	call.body = body.data;
+	rc = buf_check(&body, e);
+	if (rc == 0)
+		rc = kube_client_send(&c->client, &call, e);
+	if (rc == 0)
+		rc = json_get_bool(result, "status.allowed", out_allowed, e);
+	json_free(result);
+	buf_close(&body);
+	return rc == 0 ? 0 : err_wrap(e, "cannot check the RBAC permissions");
+}
+
+static void deny(struct review *r, const char *permission)
+{
+	char shown[ESCAPE_MAX];
+
+	r->denied++;
+	(void)fprintf(stderr, "missing permission: %s\n",
+	              escape_name(permission, shown));
+}
+
+static int require(struct review *r, const struct permission *p, struct err *e)
+{
+	_Bool allowed = 0;
+	char text[600];
+
+	(void)snprintf(text, sizeof(text), "%s %s%s%s", p->verb, p->resource,
+	               p->space[0] != '\0' ? " in namespace " : "", p->space);
+	if (tally_find(&r->asked, text) != NULL)
+		return 0;
+	if (ask(r->cluster, p, &allowed, e) < 0)
+		return -1;
+	if (!allowed)
+		deny(r, text);
+	return tally_add(&r->asked, text, 0, e);
+}
+
+static int review_step(struct review *r, const struct apply_step *s,
+                       struct err *e)
+{
+	const struct permission create = {
+		"create", json_text_at(s->object, "apiVersion"), s->resource,
+		json_text_at(s->object, "metadata.namespace"),
+	}, rebind = { "patch", "v1", "persistentvolumes", "" };
+
+	if (require(r, &create, e) < 0)
+		return -1;
+	return s->old_claim_uid[0] != '\0' ? require(r, &rebind, e) : 0;
+}
+
+static int check_permissions(const struct apply_plan *p, struct live_cluster *c,
+                             struct err *e)
+{
+	const struct tally *unreadable = &c->m->unknown;
+	struct review r = { .cluster = c, .asked = TALLY_INIT };
+	char text[300];
+	int rc = 0;
+
+	for (size_t i = 0; i < unreadable->count; i++) {
+		(void)snprintf(text, sizeof(text), "get %s",
+		               unreadable->list[i].name);
+		deny(&r, text);
+	}
+	for (size_t i = 0; rc == 0 && i < p->count; i++)
+		rc = review_step(&r, &p->steps[i], e);
+	tally_clear(&r.asked);
+	if (rc < 0 || r.denied == 0)
+		return rc;
+	(void)err_set(e, ERR_REFUSED, "the user of the kubeconfig lacks the "
+	              "RBAC permissions above; nothing was changed");
+	return err_hint(e, "use an administrator's kubeconfig, or select only "
+	                "the kinds that this user can restore");
+}
+
+/* ---- the plan ---- */
+
+int apply_plan_make(struct apply_plan *p, struct live_cluster *c, struct err *e)
+{
+	if (add_steps(p, c, e) < 0)
+		return -1;
+	for (size_t i = 0; i < p->count; i++)
+		if (plan_rebind(&p->steps[i], c, e) < 0)
+			return -1;
+	return check_permissions(p, c, e);
+}
+
+void apply_plan_print(const struct apply_plan *p, const struct live_cluster *c)
+{
+	char shown[ESCAPE_MAX];
+
+	(void)printf("plan for %s (context %s):\n", c->client.server,
+	             escape_name(c->client.context, shown));
+	for (size_t i = 0; i < p->count; i++) {
+		const struct apply_step *s = &p->steps[i];
+		const char *volume = json_text_at(s->object, "spec.volumeName");
+
+		if (s->old_claim_uid[0] != '\0')
+			(void)printf("  rebind persistentvolumes/%s\n",
+			             escape_name(volume, shown));
+		(void)printf("  create %s\n",
+		             object_export_title(&s->at, shown));
+	}
+}
+
+void apply_plan_clear(struct apply_plan *p)
+{
+	for (size_t i = 0; i < p->count; i++) {
+		free(p->steps[i].resource);
+		json_free(p->steps[i].object);
+	}
+	free(p->steps);
+	*p = (struct apply_plan){ .steps = NULL };
+}

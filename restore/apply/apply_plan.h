@@ -1,0 +1,44 @@
+/* apply_plan.h - the objects that `undelete --apply` creates, in order. Making
+ * a plan does not change the cluster. */
+#ifndef RESTORE_APPLY_PLAN_H
+#define RESTORE_APPLY_PLAN_H
+
+#include "restore/apply/live_cluster.h"
+
+enum apply_state {
+	APPLY_PENDING,
+	APPLY_CREATED,
+	APPLY_EXISTS,                   /* something else created it first */
+	APPLY_FAILED,
+};
+
+struct apply_step {
+	struct record at;               /* borrowed from the snapshot */
+	char *resource;                 /* as in struct resource_key */
+	struct json *object;
+	_Bool last;                     /* it has the rank of webhooks */
+	/* For a claim whose released volume is still reserved for the old
+	 * claim, the UID of that claim; otherwise "". */
+	char old_claim_uid[64];
+	enum apply_state state;
+	struct err why;                 /* of the last attempt */
+};
+
+struct apply_plan {
+	struct apply_step *steps;
+	size_t count, capacity;
+};
+
+/* Fill the zeroed plan with the chosen objects of `c`, and print the warnings
+ * about them. Fails with ERR_REFUSED if the user lacks an RBAC permission that
+ * the plan needs. Call apply_plan_clear() even on failure. */
+int apply_plan_make(struct apply_plan *p, struct live_cluster *c,
+                    struct err *e) MUST_USE;
+/* Print the steps to standard output. */
+void apply_plan_print(const struct apply_plan *p, const struct live_cluster *c);
+/* Format the API path of the volume of a claim. */
+void apply_plan_volume_path(const struct apply_step *claim,
+                            char out[LIVE_CLUSTER_PATH]);
+void apply_plan_clear(struct apply_plan *p);
+
+#endif

@@ -1,0 +1,270 @@
+/* live_cluster.c - ask a running cluster which objects of a snapshot exist. */
+#include "restore/apply/live_cluster.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "backup/query/kube_minor.h"
+#include "util/base/str.h"
+#include "util/net/url.h"
+
+/* ---- paths ---- */
+
+void live_cluster_path(const char *api_version, const char *resource,
+                       const char *space, const char *name,
+                       char out[LIVE_CLUSTER_PATH])
+{
+	struct buf path = BUF_INIT(LIVE_CLUSTER_PATH - 1);
+	char plural[200];
+
+	str_copy_upto(plural, sizeof(plural), resource, strcspn(resource, "."));
+	buf_puts(&path, strchr(api_version, '/') != NULL ? "/apis/" : "/api/");
+	url_escape(&path, api_version, "/");
+	buf_puts(&path, space[0] != '\0' ? "/namespaces/" : "");
+	url_escape(&path, space, "");
+	buf_puts(&path, "/");
+	url_escape(&path, plural, "");
+	buf_puts(&path, name[0] != '\0' ? "/" : "");
+	url_escape(&path, name, ":");
+	/* A truncated path could name another object. No server has this
+	 * one. */
+	(void)snprintf(out, LIVE_CLUSTER_PATH, "%s",
+	               path.failed ? "/api/invalid" : path.data);
+	buf_close(&path);
+}
+
+/* Remember a version in which the cluster serves the resource of `one`. */
+static int learn_version(struct live_cluster *c, const struct document *one,
+                         struct err *e)
+{
+	struct custom_resource custom = { .definition = NULL };
+	const char *version, *served;
+	struct json *object = NULL;
+	int rc = object_export_convert(c->m->reader, one, &object, e);
+
+	if (rc == 0 && custom_resource_is(&one->names))
+		rc = custom_resource_load(&custom, c->m, one, e);
+	version = json_text_at(object, "apiVersion");
+	served = custom_resource_version(&custom, version);
+	if (served != NULL)
+		strvec_set(&c->versions, one->names.resource, "%.*s/%s",
+		           (int)strcspn(version, "/"), version, served);
+	else if (rc == 0)
+		strvec_set(&c->versions, one->names.resource, "%s", version);
+	custom_resource_clear(&custom);
+	json_free(object);
+	return rc;
+}
+
+void live_cluster_path_of(struct live_cluster *c, const struct record *r,
+                          const struct resource_key *n,
+                          char out[LIVE_CLUSTER_PATH])
+{
+	struct document one = DOCUMENT_INIT;
+	struct err unused = ERR_INIT;
+	const char *version;
+
+	/* An unreadable object is usually an encrypted Secret, so look for it
+	 * in the core group. If it is not found, the error is reported when the
+	 * object is prepared. */
+	if (strvec_get(&c->versions, n->resource) == NULL &&
+	    object_export_read(c->m->reader, r, &one, &unused) == 0)
+		(void)!learn_version(c, &one, &unused);
+	object_export_free(&one);
+	version = strvec_get(&c->versions, n->resource);
+	live_cluster_path(version != NULL ? version : "v1", n->resource,
+	                  n->space, n->name, out);
+}
+
+/* ---- lookups ---- */
+
+int live_cluster_get(struct live_cluster *c, const char *path,
+                     struct json **out, struct err *e)
+{
+	struct kube_client_call call = { .path = path, .out = out };
+
+	*out = NULL;
+	if (kube_client_send(&c->client, &call, e) < 0 && call.status != 404)
+		return -1;
+	return 0;
+}
+
+static enum live_objects_state query(struct live_cluster *c, const char *path)
+{
+	enum live_objects_state state = LIVE_OBJECTS_UNKNOWN;
+	struct err why = ERR_INIT;
+	struct json *meta = NULL;
+	struct kube_client_call call = {
+		.path = path, .out = &meta,
+		.header = "Accept: application/json;as=PartialObjectMetadata;"
+		"g=meta.k8s.io;v=v1,application/json",
+	};
+
+	if (kube_client_send(&c->client, &call, &why) == 0) {
+		state = json_find(meta, "metadata.deletionTimestamp") != NULL
+		        ? LIVE_OBJECTS_TERMINATING : LIVE_OBJECTS_YES;
+	} else if (call.status == 404) {
+		state = LIVE_OBJECTS_NO;
+	} else if (call.status != 403) {
+		(void)err_wrap(&why, "cannot read %.150s", path);
+		c->failure = why;
+	}
+	json_free(meta);
+	return state;
+}
+
+static enum live_objects_state state_of(struct live_cluster *c,
+                                        const char *path)
+{
+	const struct tally_one *known = tally_find(&c->states, path);
+	enum live_objects_state state;
+
+	if (known != NULL)
+		return (enum live_objects_state)known->bytes;
+	if (c->failure.kind != ERR_NONE)
+		return LIVE_OBJECTS_UNKNOWN;
+	state = query(c, path);
+	(void)!tally_add(&c->states, path, state, &c->failure);
+	return state;
+}
+
+static enum live_objects_state look(void *arg, const struct record *r,
+                                    const struct resource_key *n)
+{
+	enum live_objects_state space = LIVE_OBJECTS_YES;
+	struct live_cluster *c = arg;
+	char path[LIVE_CLUSTER_PATH];
+
+	/* Events are numerous, and are never restored. */
+	if (strcmp(n->resource, "events") == 0)
+		return LIVE_OBJECTS_NO;
+	if (n->space[0] != '\0') {
+		live_cluster_path("v1", "namespaces", "", n->space, path);
+		space = state_of(c, path);
+	}
+	if (space == LIVE_OBJECTS_NO)
+		return LIVE_OBJECTS_NO;
+	if (space == LIVE_OBJECTS_TERMINATING)
+		return LIVE_OBJECTS_SPACE_TERMINATING;
+	live_cluster_path_of(c, r, n, path);
+	return state_of(c, path);
+}
+
+static int read_object(void *arg, const struct record *r, struct json **out,
+                       struct err *e)
+{
+	char path[LIVE_CLUSTER_PATH];
+	struct resource_key n;
+
+	(void)resource_key_parse(&n, r->key, r->key_len);
+	live_cluster_path_of(arg, r, &n, path);
+	return live_cluster_get(arg, path, out, e);
+}
+
+void live_cluster_attach(struct live_cluster *c, struct deleted_objects *m)
+{
+	c->m = m;
+	m->compared = 1;
+	m->now.source = (struct live_objects_source){ look, read_object, c };
+	m->reader->minor = c->minor;
+	m->reader->cluster = NULL;
+}
+
+int live_cluster_check(const struct live_cluster *c, struct err *e)
+{
+	if (c->failure.kind == ERR_NONE)
+		return strvec_check(&c->versions, e);
+	*e = c->failure;
+	return -1;
+}
+
+void live_cluster_forget(struct live_cluster *c)
+{
+	tally_clear(&c->states);
+	strvec_clear(&c->versions);
+}
+
+/* ---- identity ---- */
+
+enum match { MATCH_UNKNOWN, MATCH_SAME, MATCH_DIFFERENT };
+
+/* Compare the UID of a Namespace in the snapshot and in the cluster. */
+static int compare_namespace(struct live_cluster *c, const char *name,
+                             enum match *out, struct err *e)
+{
+	struct live_objects_details now;
+	struct object_meta then;
+	struct resource_key n;
+	struct record r;
+	struct object o;
+
+	*out = MATCH_UNKNOWN;
+	for (size_t i = 0; i < c->m->d.view.count; i++) {
+		keyspace_get(&c->m->d.view, i, &r);
+		if (!resource_key_parse(&n, r.key, r.key_len) ||
+		    strcmp(n.resource, "namespaces") != 0 ||
+		    strcmp(n.name, name) != 0)
+			continue;
+		if (object_export_decrypt(c->m->reader, &r, &o, e) < 0) {
+			secret_keys_hint(&c->m->reader->keys, e);
+			return err_wrap(e, "cannot read namespace %s", name);
+		}
+		if (live_objects_describe(&c->m->now, &r, &now, e) < 0)
+			return -1;
+		object_meta(&o, &then);
+		if (now.uid[0] != '\0' && then.uid[0] != '\0')
+			*out = strcmp(now.uid, then.uid) == 0 ? MATCH_SAME
+			       : MATCH_DIFFERENT;
+		break;
+	}
+	return live_cluster_check(c, e);
+}
+
+/* kube-system cannot be deleted, so its UID identifies a cluster. A user who
+ * cannot read it may still be able to read the selected namespace. */
+int live_cluster_check_identity(struct live_cluster *c, struct err *e)
+{
+	const char *space = c->m->pick.space;
+	enum match system, selected = MATCH_UNKNOWN;
+
+	if (compare_namespace(c, "kube-system", &system, e) < 0)
+		return -1;
+	if (system == MATCH_UNKNOWN && space != NULL &&
+	    compare_namespace(c, space, &selected, e) < 0)
+		return -1;
+	if (system == MATCH_SAME || selected == MATCH_SAME)
+		return 0;
+	if (system == MATCH_DIFFERENT)
+		(void)err_set(e, ERR_REFUSED, "the backup is of another "
+		              "cluster than %.100s: the UIDs of namespace "
+		              "kube-system differ", c->client.server);
+	else
+		(void)err_set(e, ERR_REFUSED, "cannot check that the backup is "
+		              "of the cluster at %.100s: that needs namespace "
+		              "kube-system in the backup, and the RBAC "
+		              "permission to get it", c->client.server);
+	return err_hint(e, "select another --kubeconfig or --context, or add "
+	                "--other-cluster to restore into this cluster anyway");
+}
+
+/* ---- connecting ---- */
+
+int live_cluster_open(struct live_cluster *c, const char *kubeconfig,
+                      const char *context, struct err *e)
+{
+	struct json *version = NULL;
+
+	if (kube_client_open(&c->client, kubeconfig, context, e) < 0)
+		return -1;
+	if (live_cluster_get(c, "/version", &version, e) < 0)
+		return err_wrap(e, "cannot use the cluster of the kubeconfig");
+	c->minor = kube_minor_read(json_text_at(version, "gitVersion"));
+	json_free(version);
+	return 0;
+}
+
+void live_cluster_close(struct live_cluster *c)
+{
+	live_cluster_forget(c);
+	kube_client_close(&c->client);
+}

@@ -1,0 +1,50 @@
+/* live_cluster.h - ask a running cluster which objects of a snapshot exist.
+ * Nothing here changes the cluster. */
+#ifndef RESTORE_LIVE_CLUSTER_H
+#define RESTORE_LIVE_CLUSTER_H
+
+#include "cluster/kube/kube_client.h"
+#include "restore/objects/custom_resource.h"
+#include "util/base/strvec.h"
+
+enum { LIVE_CLUSTER_PATH = 2048 };
+
+struct live_cluster {
+	struct kube_client client;
+	unsigned minor;                 /* of its Kubernetes version */
+	struct deleted_objects *m;      /* borrowed */
+	struct tally states;            /* by path; `bytes` is the state */
+	struct strvec versions;         /* "RESOURCE=APIVERSION" */
+	struct err failure;             /* of the first failed lookup */
+};
+
+/* Connect; the arguments are those of kubeconfig_in_read(). `c` must be zeroed.
+ * Call live_cluster_close() even on failure. */
+int live_cluster_open(struct live_cluster *c, const char *kubeconfig,
+                      const char *context, struct err *e) MUST_USE;
+/* Make the cluster the current state of `m`. An object that the user may not
+ * read is LIVE_OBJECTS_UNKNOWN. Other errors are kept for
+ * live_cluster_check(). */
+void live_cluster_attach(struct live_cluster *c, struct deleted_objects *m);
+int live_cluster_check(const struct live_cluster *c, struct err *e) MUST_USE;
+/* Discard the cached results of all lookups. */
+void live_cluster_forget(struct live_cluster *c);
+/* Fail with ERR_REFUSED unless the snapshot is known to be of this cluster. */
+int live_cluster_check_identity(struct live_cluster *c,
+                                struct err *e) MUST_USE;
+/* Read an object. *out is NULL if it does not exist; free it with
+ * json_free(). */
+int live_cluster_get(struct live_cluster *c, const char *path,
+                     struct json **out, struct err *e) MUST_USE;
+/* Format the API path of an object, or of its collection if `name` is "".
+ * `resource` is as in struct resource_key. */
+void live_cluster_path(const char *api_version, const char *resource,
+                       const char *space, const char *name,
+                       char out[LIVE_CLUSTER_PATH]);
+/* Format the API path of the snapshot's record `r`, whose parsed key is `n`. */
+void live_cluster_path_of(struct live_cluster *c, const struct record *r,
+                          const struct resource_key *n,
+                          char out[LIVE_CLUSTER_PATH]);
+void live_cluster_close(struct live_cluster *c);
+
+#endif

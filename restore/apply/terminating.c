@@ -1,0 +1,153 @@
+/* terminating.c - wait until the deletion of the selected objects has
+ * finished. */
+#include "restore/apply/terminating.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "restore/objects/controller_owned.h"
+#include "restore/objects/dependents.h"
+#include "restore/objects/volumes.h"
+#include "util/base/interrupt.h"
+#include "util/base/wait.h"
+
+enum { TERMINATING_MS = 600000 };       /* allows long grace periods */
+
+/* Set *out if the object is restored. A volume that is at risk of being deleted
+ * with its claim is added to `hints`. */
+static int is_restored(struct deleted_objects *m, const struct document *one,
+                       struct undelete_hints *hints, _Bool *out, struct err *e)
+{
+	struct volumes_plan volume = { .omit = 0 };
+	enum controller_owned owned;
+	_Bool new_disk;
+
+	if (controller_owned_look(m, &one->at, &one->names, one->json, &owned,
+	                          e) < 0)
+		return -1;
+	if (strcmp(one->names.resource, "persistentvolumeclaims") == 0 &&
+	    volumes_plan_claim(m, one, hints, &new_disk, e) < 0)
+		return -1;
+	if (strcmp(one->names.resource, "persistentvolumes") == 0 &&
+	    volumes_plan_volume(m, one, hints, &volume, e) < 0)
+		return -1;
+	*out = owned == CONTROLLER_OWNED_NOT && !volume.omit;
+	return 0;
+}
+
+/* If the snapshot's i-th object has to wait, add the path to wait for. */
+static int add_blocker(struct live_cluster *c, size_t i, struct tally *paths,
+                       struct undelete_hints *hints, struct err *e)
+{
+	struct document one = DOCUMENT_INIT;
+	struct err unused = ERR_INIT;
+	char path[LIVE_CLUSTER_PATH];
+	enum live_objects_state state;
+	struct resource_key n;
+	_Bool restored = 0;
+	struct record r;
+
+	keyspace_get(&c->m->d.view, i, &r);
+	(void)resource_key_parse(&n, r.key, r.key_len);
+	state = live_objects_look(&c->m->now, &r, &n);
+	if (state == LIVE_OBJECTS_NO)
+		return 0;
+	/* The same errors are reported when the plan is made. */
+	if (object_export_read(c->m->reader, &r, &one, &unused) == 0)
+		(void)!is_restored(c->m, &one, hints, &restored, &unused);
+	object_export_free(&one);
+	if (!restored)
+		return 0;
+	if (state == LIVE_OBJECTS_SPACE_TERMINATING)
+		live_cluster_path("v1", "namespaces", "", n.space, path);
+	else
+		live_cluster_path_of(c, &r, &n, path);
+	return tally_add(paths, path, 0, e);
+}
+
+static int find_blockers(struct live_cluster *c, struct tally *paths,
+                         struct err *e)
+{
+	struct deleted_objects *m = c->m;
+	struct undelete_hints hints;
+	int rc = deleted_objects_choose(m, e);
+
+	undelete_hints_init(&hints);
+	if (rc == 0)
+		dependents_add(m);
+	for (size_t i = 0; rc == 0 && i < m->d.view.count; i++)
+		if (m->ranks[i] < DELETED_OBJECTS_RANKS)
+			rc = add_blocker(c, i, paths, &hints, e);
+	if (rc == 0)
+		rc = live_cluster_check(c, e);
+	/* This warning cannot wait; the others follow with the plan. */
+	for (size_t i = 0; i < UNDELETE_HINTS_LISTS; i++)
+		if (i != UNDELETE_HINTS_RETENTION)
+			buf_clear(&hints.lists[i]);
+	if (rc == 0 && paths->count > 0)
+		rc = undelete_hints_print(&hints, m, e);
+	undelete_hints_close(&hints);
+	return rc;
+}
+
+/* Set `title` to "Namespace shop" if the object is Terminating, or else to "".
+ * One that has already been recreated is not. */
+static int poll_object(struct live_cluster *c, const char *path,
+                       char title[ESCAPE_MAX], struct err *e)
+{
+	struct json *now;
+	char text[400];
+
+	if (live_cluster_get(c, path, &now, e) < 0)
+		return -1;
+	(void)snprintf(text, sizeof(text), "%.60s %.300s",
+	               json_text_at(now, "kind"),
+	               json_text_at(now, "metadata.name"));
+	(void)escape_name(json_find(now, "metadata.deletionTimestamp") != NULL
+	                  ? text : "", title);
+	json_free(now);
+	return interrupt_check(e);
+}
+
+static int wait_for(struct live_cluster *c, const char *path, struct wait *w,
+                    struct err *e)
+{
+	char title[ESCAPE_MAX];
+
+	for (_Bool first = 1; ; first = 0) {
+		if (poll_object(c, path, title, e) < 0)
+			return -1;
+		if (title[0] == '\0')
+			return 0;
+		if (first)
+			(void)fprintf(stderr, "waiting for %s to finish "
+			              "terminating\n", title);
+		if (!wait_more(w))
+			break;
+	}
+	(void)err_set(e, ERR_REMOTE, "%.200s is still Terminating; nothing was "
+	              "changed", title);
+	return err_hint(e, "'kubectl describe' shows the finalizers that block "
+	                "its deletion; resolve them, and run this command "
+	                "again");
+}
+
+int terminating_wait(struct live_cluster *c, struct err *e)
+{
+	struct wait w = wait_begin_ms(TERMINATING_MS);
+	struct tally paths = TALLY_INIT;
+	_Bool waited;
+	int rc;
+
+	/* Volumes and other objects may change during the wait, so choose
+	 * again afterwards. */
+	do {
+		live_cluster_forget(c);
+		rc = find_blockers(c, &paths, e);
+		for (size_t i = 0; rc == 0 && i < paths.count; i++)
+			rc = wait_for(c, paths.list[i].name, &w, e);
+		waited = paths.count > 0;
+		tally_clear(&paths);
+	} while (rc == 0 && waited);
+	return rc;
+}
