@@ -108,6 +108,9 @@ is_recorded() { curl -s "$(metrics_url)/metrics" | grep -qx "lifeboat_changes_re
 	run -0 --separate-stderr no_files "$restore" undelete s3://bucket/a/plain.tar.zst \
 		"$folder/later.tar.zst" -n shop
 	[[ $output == *"kind: ConfigMap"* && $output != *"kind: Boat"* ]]
+	run -0 --separate-stderr no_files "$restore" diff s3://bucket/a/plain.tar.zst \
+		"$folder/later.tar.zst" -n shop
+	[[ $output == *"0 added, "[1-4]" removed, 0 changed" ]]
 	fields='del(.form, .taken, .verdict)'
 	diff <("$restore" status --json "$db" | jq "$fields") \
 		<(no_files "$restore" status --json s3://bucket/a/plain.tar.zst | jq "$fields")
