@@ -53,6 +53,12 @@ run_script() { bash -euxo pipefail -c "$1"; }
 	run_script "$(step 3 docs/undelete.md 'Recover a deleted namespace')"
 	[ "$(kubectl get secret database -n shop -o 'jsonpath={.data.password}')" = YQ== ]
 
+	kubectl label secret database -n shop tier=db --field-manager=alice
+	timeout 30 sh -c 'until lifeboat log latest secrets -n shop --patch >history &&
+		grep -F "(manager: alice)" history; do sleep 0.2; done'
+	grep -F '+ metadata.labels.tier: "db"' history
+	grep -F '+ data.password: (hidden)' history
+
 	kubectl delete configmap greeting -n lifeboat-test
 	script=$(page docs/undelete.md 'Compare with the live cluster' | tr -d '\0')
 	run_script "${script/-n shop/-n lifeboat-test}"
