@@ -277,26 +277,25 @@ static const struct frontend_command commands[] = {
 	  },
 	  .run = translate_pin },
 	{ .cmd = {
-		.name = "ls", .args = "SNAPSHOT [KIND[/NAME]|/KEY]",
-		.min_args = 1, .max_args = 3,
-		.example = "lifeboat ls latest deploy,svc -n shop",
+		.name = "ls", .args = "[SNAPSHOT] [KIND[/NAME]|/KEY]",
+		.max_args = 3,
+		.example = "lifeboat ls deploy,svc -n shop",
 	  },
 	  .route = {
 		.backend = BACKEND_RESTORE, .command = "ls",
 	  },
-	  .own = LOCATION_OR_CLUSTER, .run = translate_read },
+	  .own = LOCATION_OR_CLUSTER, .run = translate_ls },
 	{ .cmd = {
-		.name = "get", .args = "SNAPSHOT KIND/NAME|/KEY", .min_args = 2,
-		.max_args = 3,
-		.example = "lifeboat get latest configmap/settings -n shop "
-		"--at 14:30",
+		.name = "get", .args = "[SNAPSHOT] KIND/NAME|/KEY",
+		.min_args = 1, .max_args = 3,
+		.example = "lifeboat get configmap/settings -n shop --at 14:30",
 	  },
 	  .route = {
 		.backend = BACKEND_RESTORE, .command = "get",
 	  },
-	  .own = LOCATION_OR_CLUSTER, .run = translate_read },
+	  .own = LOCATION_OR_CLUSTER, .run = translate_get },
 	{ .cmd = {
-		.name = "diff", .args = "A B [KIND[/NAME]|/KEY]", .min_args = 2,
+		.name = "diff", .args = "[A [B]] [KIND[/NAME]|/KEY]",
 		.max_args = 4,
 		.example = "lifeboat diff before-upgrade latest -n shop",
 	  },
@@ -305,7 +304,7 @@ static const struct frontend_command commands[] = {
 	  },
 	  .own = LOCATION_OR_CLUSTER, .run = translate_diff },
 	{ .cmd = {
-		.name = "log", .args = "[SNAPSHOT|DIR [KIND[/NAME]|/KEY]]",
+		.name = "log", .args = "[SNAPSHOT|DIR] [KIND[/NAME]|/KEY]",
 		.max_args = 3,
 		.example = "lifeboat log latest namespaces --since 14:00",
 	  },
@@ -314,10 +313,22 @@ static const struct frontend_command commands[] = {
 	  },
 	  .own = LOCATION_OR_CLUSTER, .run = translate_log },
 	{ .cmd = {
-		.name = "undelete", .args = "A [B] [KIND[/NAME]]",
-		.min_args = 1, .max_args = 4,
-		.example = "lifeboat undelete latest -n shop >shop.yml\n"
+		.name = "undelete", .args = "[A [B]] [KIND[/NAME]]",
+		.max_args = 4,
+		.example = "lifeboat undelete -n shop >shop.yml\n"
 		"kubectl apply --server-side -f shop.yml",
+		.text = "Without a snapshot, Lifeboat finds the last deletion "
+		"of the object or namespace, and takes the state just before "
+		"it, or the one that --at or --revision selects. Objects that "
+		"exist in the newest backup are left out.\n\n"
+		"With snapshots, the manifest contains the objects that are "
+		"in A but not in B. B is a later snapshot, or a file with the "
+		"output of 'kubectl get -A -o json' for all kinds. Without B, "
+		"it contains all selected objects of A, including those that "
+		"still exist.\n\n"
+		"Objects that controllers recreate, such as the Pods of a "
+		"Deployment, are omitted. Any remaining manual steps are "
+		"printed to standard error.",
 	  },
 	  .route = {
 		.backend = BACKEND_RESTORE, .command = "undelete",

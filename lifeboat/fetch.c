@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "backup/snapshot/locator.h"
+#include "backup/snapshot/locator_download.h"
 #include "backup/snapshot/verify.h"
 #include "cluster/backups/changelog_hosts.h"
 #include "restore/cluster/recovery.h"
@@ -56,35 +57,81 @@ static int download(struct recovery *r, const struct fetch_request *request,
 	return 0;
 }
 
-int fetch_from_hosts(const struct fetch_request *request, int *out_fd,
-                     struct err *e)
+/* A connection to the etcd hosts, and what has been read through it. */
+struct connection {
+	const struct fetch_request *request;
+	struct recovery r;
+	struct snapshots all;
+	struct catalog snapshots;
+	struct store *logs;
+	int fds[2];                     /* see struct backups_hosts */
+	_Bool closed;
+};
+#define CONNECTION_INIT(wanted) { .request = (wanted), .r = RECOVERY_INIT, \
+	.all = SNAPSHOTS_INIT, .snapshots = CATALOG_INIT, .fds = { -1, -1 } }
+
+static int open_connection(struct connection *c, struct err *e)
 {
 	const struct fleet_options options = {
 		.roles = CONFIG_ETCD, .stop = interrupt_by_signal(),
-		.accept_new = request->accept_new_hosts,
+		.accept_new = c->request->accept_new_hosts,
 	};
-	struct recovery r = RECOVERY_INIT;
-	int rc;
 
 	/* Use the mode of a restore drill, which changes nothing on the hosts
 	 * and tolerates unreachable ones. */
-	r.command = RECOVERY_DRILL;
-	r.hosts_only = 1;
-	r.identity = request->identity;
-	r.session.events.quiet = request->quiet;
-	rc = session_open(&r.session, request->cluster, &options, e);
-	if (rc == 0) {
-		rc = download(&r, request, e);
-		warn_of_hosts(&r.session, "snapshots");
-	}
-	if (rc == 0)
-		rc = file_open(r.path, out_fd, e);
-	recovery_clear(&r);
+	c->r.command = RECOVERY_DRILL;
+	c->r.hosts_only = 1;
+	c->r.identity = c->request->identity;
+	c->r.session.events.quiet = c->request->quiet;
+	return session_open(&c->r.session, c->request->cluster, &options, e);
+}
+
+static void close_connection(void *arg)
+{
+	struct connection *c = arg;
+
+	if (c->closed)
+		return;
+	c->closed = 1;
+	store_close(c->logs);
+	catalog_clear(&c->snapshots);
+	snapshots_clear(&c->all);
+	recovery_clear(&c->r);
 	/* Restore the default handlers, so that Ctrl-C stops the backend
 	 * command that runs next even if it never checks the interrupt flag. */
 	(void)signal(SIGINT, SIG_DFL);
 	(void)signal(SIGTERM, SIG_DFL);
+}
+
+int fetch_from_hosts(const struct fetch_request *request, int *out_fd,
+                     struct err *e)
+{
+	struct connection c = CONNECTION_INIT(request);
+	int rc = open_connection(&c, e);
+
+	if (rc == 0) {
+		rc = download(&c.r, request, e);
+		warn_of_hosts(&c.r.session, "snapshots");
+	}
+	if (rc == 0)
+		rc = file_open(c.r.path, out_fd, e);
+	close_connection(&c);
 	return rc < 0 ? -1 : interrupt_check(e);
+}
+
+_Bool fetch_has_snapshot(const struct fetch_request *request)
+{
+	struct connection c = CONNECTION_INIT(request);
+	const struct snapshots_one *named;
+	struct err ignored = ERR_INIT;
+	const _Bool found =
+		open_connection(&c, &ignored) == 0 &&
+		snapshots_read(&c.all, &c.r.session, &ignored) == 0 &&
+		snapshots_search(&c.all, &c.r.session, request->name, &named,
+		                 &ignored) == 0;
+
+	close_connection(&c);
+	return found;
 }
 
 /* Read the change logs from the etcd hosts if they have any, and otherwise from
@@ -113,42 +160,92 @@ static int choose_logs(struct session *session, struct snapshots *all,
 	return 0;
 }
 
+/* Connect, and set the change logs and snapshots of `out`. */
+static int list_backups(struct connection *c, struct backups_hosts *out,
+                        struct err *e)
+{
+	struct session *session = &c->r.session;
+	const char *name = c->request->name;
+	const struct snapshots_one *named;
+	_Bool in_bucket;
+
+	if (open_connection(c, e) < 0 ||
+	    snapshots_read(&c->all, session, e) < 0)
+		return -1;
+	/* The snapshot name does not affect which changes are shown, but an
+	 * unknown name is an error, as it is with a local snapshot
+	 * directory. */
+	if (strcmp(name, CATALOG_LATEST) != 0 &&
+	    snapshots_search(&c->all, session, name, &named, e) < 0)
+		return -1;
+	if (changelog_hosts_open(&c->logs, &c->snapshots, session, &c->all,
+	                         e) < 0 ||
+	    choose_logs(session, &c->all, c->logs, &in_bucket, e) < 0)
+		return -1;
+	out->logs = in_bucket ? c->all.store : c->logs;
+	out->snapshots = in_bucket ? &c->all.stored : &c->snapshots;
+	return 0;
+}
+
 int fetch_change_logs(const struct fetch_request *request,
                       int (*use)(void *arg, struct store *logs,
                                  const struct catalog *snapshots),
                       void *arg, struct err *e)
 {
-	const struct fleet_options options = {
-		.roles = CONFIG_ETCD, .stop = interrupt_by_signal(),
-		.accept_new = request->accept_new_hosts,
-	};
-	struct session session = SESSION_INIT;
-	struct snapshots all = SNAPSHOTS_INIT;
-	struct catalog snapshots = CATALOG_INIT;
-	const struct snapshots_one *named;
-	struct store *logs = NULL;
-	_Bool in_bucket;
-	int rc = -1;
+	struct connection c = CONNECTION_INIT(request);
+	struct backups_hosts hosts;
+	int rc = list_backups(&c, &hosts, e);
 
-	if (session_open(&session, request->cluster, &options, e) < 0 ||
-	    snapshots_read(&all, &session, e) < 0)
-		goto out;
-	/* The snapshot name does not affect which changes are shown, but an
-	 * unknown name is an error, as it is with a local snapshot
-	 * directory. */
-	if (strcmp(request->name, CATALOG_LATEST) != 0 &&
-	    snapshots_search(&all, &session, request->name, &named, e) < 0)
-		goto out;
-	if (changelog_hosts_open(&logs, &snapshots, &session, &all, e) < 0 ||
-	    choose_logs(&session, &all, logs, &in_bucket, e) < 0)
-		goto out;
-	rc = in_bucket ? use(arg, all.store, &all.stored)
-	               : use(arg, logs, &snapshots);
-out:
-	store_close(logs);
-	catalog_clear(&snapshots);
-	snapshots_clear(&all);
-	session_close(&session);
+	if (rc == 0)
+		rc = use(arg, hosts.logs, hosts.snapshots);
+	close_connection(&c);
+	return rc;
+}
+
+static void close_fd(int *fd)
+{
+	if (*fd >= 0)
+		(void)close(*fd);
+	*fd = -1;
+}
+
+static int download_state(void *arg, const char *name,
+                          const struct pitr *target, const char **out_label,
+                          struct err *e)
+{
+	const struct fetch_request request = {
+		.name = name, .time = *target, .with_changes = 1,
+	};
+	struct connection *c = arg;
+	int *fd = &c->fds[c->fds[0] >= 0], rc;
+
+	close_fd(fd);
+	rc = download(&c->r, &request, e);
+	if (rc == 0)
+		rc = file_open(c->r.path, fd, e);
+	atomic_file_close(&c->r.stage);
+	close_fd(&c->r.file);
+	if (rc == 0)
+		*out_label = locator_download_add(name, *fd);
+	return rc;
+}
+
+int fetch_backups(const struct fetch_request *request,
+                  int (*use)(void *arg, const struct backups_hosts *hosts),
+                  void *arg, struct err *e)
+{
+	struct connection c = CONNECTION_INIT(request);
+	struct backups_hosts hosts = {
+		.download = download_state, .disconnect = close_connection,
+		.arg = &c,
+	};
+	int rc = list_backups(&c, &hosts, e);
+
+	if (rc == 0)
+		rc = use(arg, &hosts);
+	close_connection(&c);
+	close_fd(&c.fds[0]);
+	close_fd(&c.fds[1]);
 	return rc;
 }
 

@@ -4,6 +4,7 @@
 
 #include "backup/datadir/pitr.h"
 #include "backup/snapshot/catalog.h"
+#include "restore/objects/backups.h"
 
 struct fetch_request {
 	const char *cluster;    /* path of cluster.yml */
@@ -26,6 +27,13 @@ int fetch_change_logs(const struct fetch_request *request,
                       int (*use)(void *arg, struct store *logs,
                                  const struct catalog *snapshots),
                       void *arg, struct err *e) MUST_USE;
+
+/* Like fetch_change_logs(), but `use` can also download snapshots. */
+int fetch_backups(const struct fetch_request *request,
+                  int (*use)(void *arg, const struct backups_hosts *hosts),
+                  void *arg, struct err *e) MUST_USE;
+/* Does the cluster have the named snapshot?  False if that is unknown. */
+_Bool fetch_has_snapshot(const struct fetch_request *request);
 
 /* Copy the snapshot that `text` names (see locator.h) to the file or directory
  * `output`, which is the current directory if NULL, and print its path.  The

@@ -10,6 +10,8 @@
 
 #include "lifeboat/invocation.h"
 
+#define SOURCE_CLUSTER "cluster.yml"    /* in the current directory */
+
 struct source {
 	char text[PATH_MAX];    /* the argument for the backend */
 	int fd;                 /* a download from the hosts, or -1 */

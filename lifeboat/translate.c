@@ -11,12 +11,11 @@
 #include "lifeboat/fetch.h"
 #include "lifeboat/frontend.h"
 #include "lifeboat/source.h"
+#include "lifeboat/source_default.h"
 #include "restore/cmd/commands.h"
 #include "util/base/env.h"
 #include "util/base/str.h"
 #include "util/formats/yaml.h"
-
-#define DEFAULT_CLUSTER "cluster.yml"
 
 static _Bool has(const struct invocation *inv, const char *option)
 {
@@ -108,7 +107,7 @@ int translate_local_or_cluster(struct invocation *inv)
 			local = 1;
 	if (has(inv, "cluster"))
 		return run_on_cluster(inv);
-	if (local || access(DEFAULT_CLUSTER, F_OK) < 0)
+	if (local || access(SOURCE_CLUSTER, F_OK) < 0)
 		return run_route(inv);
 	(void)invocation_take(inv, "config");
 	return run_on_cluster(inv);
@@ -250,8 +249,32 @@ int translate_read(struct invocation *inv)
 	return read_snapshots(inv, &inv->command->route, 1, SOURCE_AT_TIME);
 }
 
+int translate_ls(struct invocation *inv)
+{
+	(void)source_default_apply(inv, 1);
+	return translate_read(inv);
+}
+
+int translate_get(struct invocation *inv)
+{
+	(void)source_default_apply(inv, 1);
+	if (inv->argc < 2)
+		return invocation_refuse("'get' needs an object: KIND/NAME or "
+		                         "/KEY");
+	return translate_read(inv);
+}
+
+static _Bool has_point_in_time(const struct invocation *inv)
+{
+	return has(inv, "at") || has(inv, "revision") || has(inv, "timeline");
+}
+
 int translate_diff(struct invocation *inv)
 {
+	if (source_default_apply(inv, 2) == 2 && !has_point_in_time(inv) &&
+	    !has(inv, "to") && !has(inv, "to-revision"))
+		return invocation_refuse("'diff' needs a snapshot, --at TIME "
+		                         "or --revision N");
 	return read_snapshots(inv, &inv->command->route, 2, SOURCE_AT_TIME);
 }
 
@@ -270,11 +293,49 @@ static int open_second(void *arg, const char **name, struct err *e)
 	return 0;
 }
 
+static int run_search(void *arg, const struct backups_hosts *hosts)
+{
+	restore_cmd_undelete_search(hosts);
+	return run_route(arg);
+}
+
+static int search_deletion(struct invocation *inv)
+{
+	const struct fetch_request request = {
+		.cluster = invocation_get(inv, "cluster"), .name = inv->argv[0],
+		.identity = invocation_get(inv, "identity"),
+		.accept_new_hosts = invocation_flag(inv, "accept-new-hosts"),
+	};
+	const char *kind = inv->argc > 1 ? inv->argv[1] : "";
+	const char *slash = strchr(kind, '/');
+	struct err e = ERR_INIT;
+	int code;
+
+	if (kind[0] == '/' ||
+	    (inv->argc < 3 && (slash == NULL || slash[1] == '\0') &&
+	     (!has(inv, "namespace") ||
+	      invocation_flag(inv, "all-namespaces"))))
+		return invocation_refuse("'undelete' needs -n NAMESPACE, "
+		                         "KIND/NAME, --at TIME or a snapshot");
+	if (request.cluster == NULL || !source_is_on_hosts(inv, request.name)) {
+		restore_cmd_undelete_search(NULL);
+		return translate_read(inv);
+	}
+	take_source_options(inv);
+	code = fetch_backups(&request, run_search, inv, &e);
+	return code < 0 ? cli_fail(&e) : code;
+}
+
 int translate_undelete(struct invocation *inv)
 {
 	struct second_snapshot b = { .inv = inv, .source = SOURCE_INIT };
 	int code;
 
+	if (source_default_apply(inv, 1) == 1) {
+		if (!has_point_in_time(inv))
+			return search_deletion(inv);
+		source_default_insert(inv, 1);
+	}
 	restore_cmd_undelete_resolve_with(open_second, &b);
 	code = translate_read(inv);
 	restore_cmd_undelete_resolve_with(NULL, NULL);
@@ -318,19 +379,14 @@ static int log_on_hosts(struct invocation *inv)
 
 int translate_log(struct invocation *inv)
 {
-	char latest[] = CATALOG_LATEST, *argv[] = { latest, NULL };
 	int code;
 
-	if (inv->argc == 0) {
-		inv->argc = 1;
-		inv->argv = argv;
-	}
+	(void)source_default_apply(inv, 1);
 	if (has(inv, "cluster") && source_is_on_hosts(inv, inv->argv[0]) &&
 	    !str_has_suffix(inv->argv[0], ":"))
 		code = log_on_hosts(inv);
 	else
 		code = translate_read(inv);
-	inv->argv = NULL;
 	return code;
 }
 
@@ -442,7 +498,7 @@ static int choose_members(const struct invocation *inv, _Bool *use_cluster)
 	};
 
 	*use_cluster = has(inv, "cluster") || (!has(inv, "endpoints") &&
-	                                       access(DEFAULT_CLUSTER,
+	                                       access(SOURCE_CLUSTER,
 	                                              F_OK) == 0);
 	if (has(inv, "cluster") && has(inv, "endpoints"))
 		return invocation_refuse("--endpoints cannot be combined with "

@@ -21,6 +21,8 @@ int translate_in_store(struct invocation *inv);
 int translate_pin(struct invocation *inv);
 /* Commands that read the database of their first argument. */
 int translate_read(struct invocation *inv);
+int translate_ls(struct invocation *inv);
+int translate_get(struct invocation *inv);
 int translate_diff(struct invocation *inv);
 int translate_undelete(struct invocation *inv);
 int translate_extract(struct invocation *inv);

@@ -33,6 +33,11 @@ typedef int (*restore_cmd_resolver)(void *arg, const char **name,
  * is, it is passed to `resolve`, unless that is NULL. */
 void restore_cmd_undelete_resolve_with(restore_cmd_resolver resolve, void *arg);
 
+/* Make the next `undelete` search for the deletion.  Its first argument is a
+ * form of "latest", which is ignored unless `hosts` is NULL. */
+struct backups_hosts;
+void restore_cmd_undelete_search(const struct backups_hosts *hosts);
+
 /* Make `log` read this store, unless it is NULL.  Its first argument is then
  * only a label for messages.  Both values are borrowed. */
 struct store;

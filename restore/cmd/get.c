@@ -161,7 +161,7 @@ int restore_cmd_get(void *config, int argc, char **argv)
 	if (rc == 0)
 		rc = secret_keys_load(&j.out.keys, &j.d, NULL, &e);
 	if (rc == 0)
-		rc = selector_learn(&j.pick, &j.d.view, &e);
+		rc = secret_keys_learn(&j.out.keys, &j.pick, &j.d.view, &e);
 	object_export_for(&j.out, &j.d.view);
 	if (rc == 0)
 		rc = print_all(&j, &e);

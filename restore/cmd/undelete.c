@@ -15,6 +15,7 @@
 #include "restore/conf/settings.h"
 #include "restore/objects/deleted_namespace.h"
 #include "restore/objects/deleted_objects.h"
+#include "restore/objects/deleted_state.h"
 #include "restore/objects/object_export.h"
 #include "restore/objects/recreate.h"
 #include "restore/objects/undelete_hints.h"
@@ -22,6 +23,7 @@
 
 struct undelete {
 	const struct settings *s;
+	struct deleted_state state;     /* if no snapshot is given */
 	struct deleted_objects m;
 	struct object_export out;
 	struct undelete_hints todo;
@@ -173,6 +175,17 @@ void restore_cmd_undelete_resolve_with(restore_cmd_resolver resolve, void *arg)
 	resolver.arg = arg;
 }
 
+static struct {
+	_Bool enabled;
+	const struct backups_hosts *hosts;
+} search;
+
+void restore_cmd_undelete_search(const struct backups_hosts *hosts)
+{
+	search.enabled = 1;
+	search.hosts = hosts;
+}
+
 static _Bool is_file(const char *path)
 {
 	struct stat st;
@@ -201,7 +214,7 @@ static int open_b(struct undelete *j, const char *name, struct err *e)
 /* Is the second argument certainly B, the current state, and not a kind? */
 static _Bool is_clearly_b(int argc, char **argv)
 {
-	if (argc < 2)
+	if (argc < 2 || search.enabled)
 		return 0;
 	return argc == 4 || strcmp(argv[1], CATALOG_LATEST) == 0 ||
 	       (argc == 3 && strchr(argv[1], '/') != NULL) ||
@@ -249,10 +262,19 @@ static int open_inputs(struct undelete *j, int argc, char **argv, struct err *e)
 		                              SELECTOR_FILTER_RELATED),
 	};
 
+	m->now.filter = o.filter;
+	if (search.enabled) {
+		j->state.backups = (struct backups){
+			.latest = argv[0], .hosts = search.hosts,
+			.identity = j->s->identity, .filter = o.filter,
+		};
+		search.enabled = 0;
+		return deleted_state_open(&j->state, m, e);
+	}
 	/* Check the files one at a time to limit memory use. */
 	if (database_open(&m->d, argv[0], &o, print_notice, e) < 0 ||
 	    database_check(&m->d, e) < 0 ||
-	    selector_learn(&m->pick, &m->d.view, e) < 0)
+	    secret_keys_learn(&j->out.keys, &m->pick, &m->d.view, e) < 0)
 		return -1;
 	if (m->compared)
 		return open_b(j, argv[1], e);

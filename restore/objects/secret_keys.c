@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "db/distro/distro.h"
+#include "db/objects/object.h"
 #include "util/files/file.h"
 
 int secret_keys_open(struct secret_keys *k, const char *encryption_config,
@@ -161,6 +162,36 @@ int secret_keys_decrypt(struct secret_keys *k, const struct record *r,
 	rc = encryption_config_decrypt(&k->config, r->key, r->key_len, r->value,
 	                               r->value_len, out, e);
 	k->failed |= rc < 0;
+	return rc;
+}
+
+struct definition {
+	struct secret_keys *keys;
+	struct buf plain;
+};
+
+/* Without its key, a CRD only fails to supply its short names. */
+static void decrypt_definition(void *arg, struct record *r)
+{
+	struct definition *d = arg;
+	struct err unused = ERR_INIT;
+	struct object o;
+
+	object_read(&o, r->value, r->value_len);
+	if (o.form != OBJECT_ENCRYPTED ||
+	    secret_keys_decrypt(d->keys, r, &d->plain, &unused) < 0)
+		return;
+	r->value = (const unsigned char *)d->plain.data;
+	r->value_len = d->plain.len;
+}
+
+int secret_keys_learn(struct secret_keys *k, struct selector *p,
+                      const struct keyspace *v, struct err *e)
+{
+	struct definition d = { k, BUF_INIT(BUF_MAX_RPC) };
+	const int rc = selector_learn_with(p, v, decrypt_definition, &d, e);
+
+	file_wipe(&d.plain);
 	return rc;
 }
 

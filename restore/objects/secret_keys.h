@@ -9,6 +9,7 @@
 #include <limits.h>
 
 #include "backup/datadir/database.h"
+#include "backup/query/selector.h"
 #include "cluster/certs/encryption_config.h"
 #include "cluster/certs/k3s_bootstrap.h"
 
@@ -36,6 +37,9 @@ int secret_keys_load(struct secret_keys *k, struct database *first,
 /* Replace the contents of `out` with the decrypted value of `r`. */
 int secret_keys_decrypt(struct secret_keys *k, const struct record *r,
                         struct buf *out, struct err *e) MUST_USE;
+/* Like selector_learn(), but decrypt the CRDs for which there is a key. */
+int secret_keys_learn(struct secret_keys *k, struct selector *p,
+                      const struct keyspace *v, struct err *e) MUST_USE;
 /* If a value could not be decrypted, add hints to `e`. */
 void secret_keys_hint(const struct secret_keys *k, struct err *e);
 void secret_keys_clear(struct secret_keys *k);

@@ -107,12 +107,10 @@ quick_start() { # WORK BIN RKE_ZIP
 
 	host_script m1 "$(step 3 README.md 'Quick start' | grep -v '^kubectl ')
 		grep 'name: prices' shop.yml"
-	host_script m1 "$(step 1 docs/undelete.md 'Recover a deleted namespace')" \
-		2>"$1/hint" || [ $? -eq 6 ]
-	grep -Fx "$(page docs/undelete.md 'Recover a deleted namespace' text |
-		tr -d '\0' | sed "s/232/$((revision + 1))/; s/231/$revision/")" "$1/hint"
-	script=$(step 2 docs/undelete.md 'Recover a deleted namespace')
-	host_script m1 "${script/231/$revision}; grep 'name: hours' shop.yml"
+	host_script m1 "$(step 1 docs/undelete.md 'Recover a deleted namespace')
+		grep 'name: hours' shop.yml" 2>"$1/note"
+	grep -x "$(page docs/undelete.md 'Recover a deleted namespace' text |
+		tr -d '\0' | sed "s/2026[^;]*/.*/; s/231/$revision/")" "$1/note"
 	host_script m1 "$(step 1 docs/pitr.md '1. Find the point in time')"
 	script=$(step 1 docs/pitr.md '2. Check the data')
 	host_script m1 "${script/812344/$revision} | grep hours"

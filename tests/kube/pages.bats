@@ -21,11 +21,11 @@ teardown() {
 run_script() { bash -euxo pipefail -c "$1"; }
 
 @test "quick-start.md and undelete.md recover a deleted namespace" {
-	local version revision script
+	local version script
 
 	version=$(kube_versions | tail -n 1)
-	kube_start a "$version" --controllers
 	cd "$etcd_dir"
+	kube_start a "$version" --controllers -- --etcd-prefix=/clusters/prod
 	PATH=$kube_root/${BUILD:-build}:$(kube_bin "$version"):$PATH
 	export KUBECONFIG=$etcd_dir/a/kubeconfig LIFEBOAT_CONFIG=$PWD/snapshotd.yml
 	mkdir snapshots
@@ -45,12 +45,8 @@ run_script() { bash -euxo pipefail -c "$1"; }
 	kubectl delete namespace shop
 	timeout 30 sh -c 'until lifeboat log latest namespaces |
 		grep " delete .*namespaces/shop"; do sleep 0.2; done'
-	run -6 run_script "$(step 1 docs/undelete.md 'Recover a deleted namespace')"
-	[[ $output =~ retry\ with\ --revision\ ([0-9]+) ]]
-	revision=${BASH_REMATCH[1]}
-	script=$(step 2 docs/undelete.md 'Recover a deleted namespace')
-	run_script "${script/231/$revision}"
-	run_script "$(step 3 docs/undelete.md 'Recover a deleted namespace')"
+	run_script "$(step 1 docs/undelete.md 'Recover a deleted namespace')"
+	run_script "$(step 2 docs/undelete.md 'Recover a deleted namespace')"
 	[ "$(kubectl get secret database -n shop -o 'jsonpath={.data.password}')" = YQ== ]
 
 	kubectl label secret database -n shop tier=db --field-manager=alice

@@ -135,7 +135,7 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 2 "cannot be combined" lifeboat ls one -d s --cluster cluster.yml
 	expect 6 "snapshot directory 'gone' does not exist" lifeboat ls latest -d gone
 	expect 6 "there is also no snapshot 'eno' in 's'" lifeboat ls eno -c c.yml
-	expect 6 "cannot open 'no/file'" lifeboat log no/file
+	expect 6 "cannot open 'gone/file'" lifeboat log gone/file
 	expect 2 "'tape' is not defined" lifeboat ls latest --destination tape -c c.yml
 	expect 2 "different locations" lifeboat snapshot pin s/one nas:one -c c.yml
 }
@@ -155,6 +155,14 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 0 "" lifeboat log --cluster cluster.yml --accept-new-hosts
 	expect 6 absent lifeboat log absent --cluster cluster.yml
 	expect 2 "cannot be combined" lifeboat log -d . --cluster cluster.yml
+}
+
+@test "next to a cluster.yml, queries reach the hosts by themselves" {
+	echo 'dir: gone' >c.yml
+	export LIFEBOAT_CONFIG=$PWD/c.yml
+	expect 0 configmaps/c14 lifeboat ls configmaps
+	expect 0 configmaps/c14 lifeboat ls configmaps --cluster cluster.yml
+	expect 6 "'nowhere' is not in the change log" lifeboat undelete -n nowhere
 }
 
 @test "a download from the hosts goes to TMPDIR, and leaves other runs alone" {

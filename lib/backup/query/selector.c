@@ -159,6 +159,13 @@ static void learn_one(struct selector *p, const struct record *r,
 
 int selector_learn(struct selector *p, const struct keyspace *v, struct err *e)
 {
+	return selector_learn_with(p, v, NULL, NULL, e);
+}
+
+int selector_learn_with(struct selector *p, const struct keyspace *v,
+                        void (*decrypt)(void *arg, struct record *r), void *arg,
+                        struct err *e)
+{
 	static const char part[] = "/customresourcedefinitions/";
 	const size_t n_kinds = p->n_kinds;
 	struct record r;
@@ -166,10 +173,12 @@ int selector_learn(struct selector *p, const struct keyspace *v, struct err *e)
 
 	for (size_t i = 0; n_kinds > 0 && i < v->count; i++) {
 		keyspace_get(v, i, &r);
-		if (r.key_len > sizeof(part) &&
-		    memmem(r.key, r.key_len, part, strlen(part)) != NULL &&
-		    resource_key_parse(&n, r.key, r.key_len))
-			learn_one(p, &r, &n, n_kinds);
+		if (memmem(r.key, r.key_len, part, strlen(part)) == NULL ||
+		    !resource_key_parse(&n, r.key, r.key_len))
+			continue;
+		if (decrypt != NULL)
+			decrypt(arg, &r);
+		learn_one(p, &r, &n, n_kinds);
 	}
 	return check_overflow(p, e);
 }

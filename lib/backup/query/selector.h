@@ -35,6 +35,11 @@ int selector_parse(struct selector *p, int argc, char **argv, const char *space,
  * selector_has(). */
 int selector_learn(struct selector *p, const struct keyspace *v,
                    struct err *e) MUST_USE;
+/* The same, for CRDs that may be encrypted: `decrypt` may replace the value of
+ * each.  It is optional. */
+int selector_learn_with(struct selector *p, const struct keyspace *v,
+                        void (*decrypt)(void *arg, struct record *r), void *arg,
+                        struct err *e) MUST_USE;
 /* Is one of the kinds a well-known one, or does `v` have a key of such a kind
  * or with the requested prefix? */
 _Bool selector_is_recognized(const struct selector *p,

@@ -118,6 +118,14 @@ static int find_dir(char out[PATH_MAX], struct err *e)
 	return 0;
 }
 
+_Bool locator_has_directory(void)
+{
+	struct err ignored = ERR_INIT;  /* reported when a name is looked up */
+	char dir[PATH_MAX];
+
+	return find_dir(dir, &ignored) < 0 || !is_absent(dir);
+}
+
 static int fail_no_file(const char *text, struct err *e)
 {
 	(void)err_set(e, ERR_MISSING, "cannot open '%s': %s", text,

@@ -25,6 +25,8 @@ void locator_configure(const char *config, const char *dir);
  * error if the variable and its former name disagree. */
 int locator_config_from_env(const char **out, struct err *e) MUST_USE;
 
+/* Return false only if the snapshot directory certainly does not exist. */
+_Bool locator_has_directory(void);
 /* Is `text` a URL, "DESTINATION:NAME" or the label of a download (see
  * locator_download.h), as opposed to a local file? */
 _Bool locator_is_elsewhere(const char *text);

@@ -1,7 +1,6 @@
 /* locator_download.c - a store that consists of one downloaded file. */
 #include "backup/snapshot/locator_download.h"
 
-#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -88,9 +87,10 @@ static const struct store_ops ops = {
 
 const char *locator_download_add(const char *name, int fd)
 {
-	struct download *d = &downloads[count];
+	struct download *d;
 
-	assert(count < DOWNLOADS_MAX);
+	count -= count == DOWNLOADS_MAX;
+	d = &downloads[count];
 	*d = (struct download){ .store = { .ops = &ops }, .fd = fd };
 	/* A name can be downloaded twice, at different points in time. */
 	(void)snprintf(d->label, sizeof(d->label), "%.200s (%sfrom the hosts)",

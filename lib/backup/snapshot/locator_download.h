@@ -7,7 +7,7 @@
 #include "backup/store/store.h"
 
 /* Register `fd`, which is borrowed for the rest of the command, and return its
- * label.  At most two files can be registered. */
+ * label.  At most two files are registered; a third replaces the second. */
 const char *locator_download_add(const char *name, int fd);
 /* Return a read-only store that contains only the file `label`, or NULL if no
  * file has that label. */

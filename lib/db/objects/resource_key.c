@@ -235,3 +235,26 @@ _Bool resource_key_matches(const char *word, const char *resource)
 	return word[n] == '\0' || resource[m] == '\0' ||
 	       strcasecmp(word + n, resource + m) == 0;
 }
+
+static _Bool matches_any(const char *word, const char *list)
+{
+	struct resource_key n;
+	size_t len;
+
+	for (const char *at = list + 1; *at != '\0'; at += len + 1) {
+		len = strcspn(at, " ");
+		str_copy_upto(n.resource, sizeof(n.resource), at, len);
+		rename_resource(&n);
+		if (resource_key_matches(word, n.resource))
+			return 1;
+	}
+	return 0;
+}
+
+_Bool resource_key_is_builtin(const char *word)
+{
+	return matches_any(word, namespaced) ||
+	       matches_any(word, cluster_scoped) ||
+	       matches_any(word, " services endpoints apiservices "
+	                   "customresourcedefinitions ");
+}

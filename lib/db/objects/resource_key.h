@@ -25,5 +25,7 @@ _Bool resource_key_has_default_prefix(const void *key, size_t len);
 /* Return whether `word`, such as "deploy", "deployment", "deployments.apps" or
  * "Deployment", refers to `resource`. */
 _Bool resource_key_matches(const char *word, const char *resource);
+/* Return whether `word` refers to a resource of Kubernetes itself. */
+_Bool resource_key_is_builtin(const char *word);
 
 #endif

@@ -1,0 +1,165 @@
+/* deleted_state.c - choose the states that `undelete` compares. */
+#include "restore/objects/deleted_state.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "util/base/escape.h"
+
+enum { TITLE = 200 };
+
+/* ---- messages ---- */
+
+static void format_title(const struct deletion_search *s, char out[TITLE])
+{
+	const struct selector *p = s->subject;
+	const char *kind = s->key[0] != '\0' ? s->names.resource : p->word;
+	const char *space = s->key[0] != '\0' ? s->names.space : p->space;
+	char text[TITLE], shown[ESCAPE_MAX];
+
+	if (strcmp(kind, "namespaces") == 0)
+		(void)snprintf(text, TITLE, "namespace '%.63s'", p->name);
+	else if (space == NULL || space[0] == '\0')
+		(void)snprintf(text, TITLE, "%.50s/%.63s", kind, p->name);
+	else
+		(void)snprintf(text, TITLE, "%.50s/%.63s in namespace '%.63s'",
+		               kind, p->name, space);
+	(void)snprintf(out, TITLE, "%.199s", escape_name(text, shown));
+}
+
+static const char *format_time(int64_t ms, char out[TIME_PARSE_TEXT])
+{
+	if (ms == 0)
+		return "an unknown time";
+	time_parse_format(ms, out);
+	return out;
+}
+
+static void report(const struct deletion_search *s, uint64_t revision)
+{
+	char title[TITLE], from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT];
+
+	format_title(s, title);
+	if (revision + 1 == s->gone.revision)
+		(void)fprintf(stderr, "%s was deleted %s %s; using the state "
+		              "just before, at revision %" PRIu64 "\n", title,
+		              s->gone.timed ? "at" : "before",
+		              format_time(s->gone.time_ms, until), revision);
+	else
+		(void)fprintf(stderr, "warning: %s was deleted between %s and "
+		              "%s, where the backups have a gap; using the "
+		              "state at revision %" PRIu64 ", which lacks any "
+		              "changes made in the gap\n", title,
+		              format_time(s->state_ms, from),
+		              format_time(s->gone.time_ms, until), revision);
+	if (s->exists)
+		(void)fprintf(stderr, "note: it has been recreated since; "
+		              "objects that exist again are left as they "
+		              "are\n");
+	if (s->earlier.changed)
+		(void)fprintf(stderr, "note: it was also deleted at %s; for "
+		              "the state before that, add --revision %" PRIu64
+		              "\n", format_time(s->earlier.time_ms, from),
+		              s->earlier.revision - 1);
+}
+
+static int fail_not_found(const struct deletion_search *s, struct err *e)
+{
+	const struct timelines_one *timeline = s->backups->timeline;
+	char title[TITLE], time[TIME_PARSE_TEXT];
+	const char *end = format_time(timeline != NULL ? timeline->until_ms : 0,
+	                              time);
+
+	format_title(s, title);
+	if (s->gone.changed) {
+		(void)err_set(e, ERR_MISSING, "%s was deleted by revision %"
+		              PRIu64 ", and no backup has the state before "
+		              "that", title, s->gone.revision);
+	} else if (s->exists) {
+		(void)err_set(e, ERR_MISSING, "no deletion of %s is recorded: "
+		              "it exists in the newest backup, of %s", title,
+		              end);
+		(void)err_hint(e, "if it was deleted after that, give 'latest' "
+		               "as the first argument");
+		if (strcmp(s->names.resource, "namespaces") == 0)
+			(void)err_hint(e, "for objects that were deleted from "
+			               "it, give KIND/NAME or --at TIME");
+	} else {
+		(void)err_set(e, ERR_MISSING, "%s is not in the change log or "
+		              "in any snapshot", title);
+		(void)err_hint(e, "check the spelling; the backups end at %s",
+		               end);
+	}
+	if (s->backups->points.timelines.count > 1)
+		(void)err_hint(e, "only the current timeline was searched; "
+		               "select another with --timeline");
+	return -1;
+}
+
+/* ---- the search ---- */
+
+/* Decide whose deletion to search for. */
+static int choose_subject(struct deleted_state *t, struct selector *pick,
+                          struct err *e)
+{
+	char kind[] = "namespaces", *argv[] = { kind };
+
+	/* A Namespace is of no use without its contents. */
+	if (pick->name != NULL && pick->n_kinds == 1 &&
+	    resource_key_matches(pick->word, kind))
+		*pick = (struct selector){ .space = pick->name };
+	t->search.subject = pick->name != NULL ? pick : &t->namespace;
+	if (pick->name != NULL)
+		return 0;
+	if (selector_parse(&t->namespace, 1, argv, NULL, e) < 0)
+		return -1;
+	t->namespace.name = pick->space;
+	return 0;
+}
+
+/* A backup that cannot be read may be a better one than the search finds. */
+static void warn_unreadable(const struct catalog *all)
+{
+	char shown[ESCAPE_MAX];
+
+	for (size_t i = 0; i < all->count; i++)
+		if (catalog_is_unknown(&all->entries[i]))
+			(void)fprintf(stderr, "warning: snapshot %s cannot be "
+			              "read, and is not searched\n",
+			              escape_name(all->entries[i].name, shown));
+}
+
+static int search(struct deleted_state *t, struct deleted_objects *m,
+                  struct err *e)
+{
+	struct secret_keys *keys = &m->reader->keys;
+	struct deletion_search *s = &t->search;
+
+	s->backups = &t->backups;
+	s->reader = m->reader;
+	if (choose_subject(t, &m->pick, e) < 0 ||
+	    backups_open_newest(&t->backups, &m->now.d, e) < 0 ||
+	    secret_keys_load(keys, &m->now.d, NULL, e) < 0 ||
+	    secret_keys_learn(keys, &m->pick, &m->now.d.view, e) < 0)
+		return -1;
+	warn_unreadable(t->backups.points.snapshots);
+	if (deletion_search_run(s, &m->now.d, &m->d, e) < 0)
+		return -1;
+	if (!s->found)
+		return fail_not_found(s, e);
+	report(s, m->d.view.revision);
+	if (m->pick.space == NULL && s->names.space[0] != '\0')
+		m->pick.space = s->names.space;
+	m->compared = 1;
+	return secret_keys_learn(keys, &m->pick, &m->d.view, e);
+}
+
+int deleted_state_open(struct deleted_state *t, struct deleted_objects *m,
+                       struct err *e)
+{
+	const int rc = search(t, m, e);
+
+	backups_close(&t->backups);
+	return rc;
+}

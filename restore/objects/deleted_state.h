@@ -1,0 +1,22 @@
+/* deleted_state.h - choose the two states that `undelete` compares when it is
+ * given no snapshot, and explain the choice on standard error. */
+#ifndef RESTORE_DELETED_STATE_H
+#define RESTORE_DELETED_STATE_H
+
+#include "restore/objects/deleted_objects.h"
+#include "restore/objects/deletion_search.h"
+
+struct deleted_state {
+	struct backups backups;         /* see backups.h for what to set */
+	struct deletion_search search;
+	struct selector namespace;
+};
+
+/* Find the last deletion of the object that `m->pick` names, or else of its
+ * namespace.  Open the state before it as `m->d`, and the newest state as
+ * `m->now`.  ERR_MISSING if the backups have no such deletion.  `t` must
+ * outlive `m`, and needs no cleanup. */
+int deleted_state_open(struct deleted_state *t, struct deleted_objects *m,
+                       struct err *e) MUST_USE;
+
+#endif

@@ -1,0 +1,377 @@
+/* deletion_search.c - find the last state before an object's deletion began. */
+#include "restore/objects/deletion_search.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/base/escape.h"
+#include "util/base/interrupt.h"
+#include "util/base/str.h"
+
+enum state { GONE, TERMINATING, LIVE };
+
+/* ---- the object's rows ---- */
+
+/* Returns 1 if the key is that of the object. */
+static int match(struct deletion_search *s, const struct record *r,
+                 struct err *e)
+{
+	const size_t len = strlen(s->subject->name);
+	char key[sizeof(s->key)], shown[2][ESCAPE_MAX];
+	struct resource_key n;
+
+	if (r->key_len < len || r->key_len >= sizeof(key) ||
+	    memcmp(r->key + r->key_len - len, s->subject->name, len) != 0 ||
+	    !selector_has(s->subject, r, &n))
+		return 0;
+	str_copy_upto(key, sizeof(key), r->key, r->key_len);
+	if (s->key[0] != '\0' && strcmp(key, s->key) != 0) {
+		(void)err_set(e, ERR_USAGE, "several objects match: %.150s and "
+		              "%.150s", escape_name(s->key, shown[0]),
+		              escape_name(key, shown[1]));
+		return err_hint(e, "give one kind, and the namespace with -n");
+	}
+	(void)memcpy(s->key, key, sizeof(key));
+	s->names = n;
+	return 1;
+}
+
+/* Without the key, a half-deleted namespace would pass for a complete one. */
+static int read_state(struct deletion_search *s, const struct record *r,
+                      enum state *out, struct err *e)
+{
+	char shown[ESCAPE_MAX];
+	struct object_meta meta;
+	struct object o;
+
+	if (object_export_decrypt(s->reader, r, &o, e) < 0) {
+		secret_keys_hint(&s->reader->keys, e);
+		return err_wrap(e, "cannot read %.100s",
+		                escape_name(s->key, shown));
+	}
+	object_meta(&o, &meta);
+	*out = meta.ending ? TERMINATING : LIVE;
+	return 0;
+}
+
+static int look_up(struct deletion_search *s, const struct database *d,
+                   enum state *out, struct record *out_record, struct err *e)
+{
+	*out = GONE;
+	for (size_t i = 0; i < d->view.count; i++) {
+		struct record r;
+		int rc;
+
+		keyspace_get(&d->view, i, &r);
+		rc = match(s, &r, e);
+		if (rc < 0 || (rc > 0 && read_state(s, &r, out, e) < 0))
+			return -1;
+		if (rc > 0)
+			*out_record = r;
+	}
+	return 0;
+}
+
+/* Finds the first row of the last deletion up to the revision `until`. */
+struct row_scan {
+	struct deletion_search *s;
+	uint64_t until;
+	struct deletion_search_point first;
+};
+
+/* Rows must be passed in the order of their revisions. */
+static int add_row(struct row_scan *c, const struct changelog_reader_item *it,
+                   struct err *e)
+{
+	enum state state = GONE;
+	struct record r;
+	int rc;
+
+	if (it->revision.main > c->until ||
+	    !record_parse(&r, it->value, it->len))
+		return 0;
+	rc = match(c->s, &r, e);
+	if (rc <= 0)
+		return rc;
+	if (!it->revision.tombstone && read_state(c->s, &r, &state, e) < 0)
+		return -1;
+	if (state == LIVE)
+		c->first.changed = 0;
+	else if (!c->first.changed)
+		c->first = (struct deletion_search_point){
+			.revision = it->revision.main, .time_ms = it->time_ms,
+			.changed = 1, .timed = it->earliest_ms == 0,
+		};
+	return 0;
+}
+
+/* ---- the change log ---- */
+
+static _Bool is_current(const struct backups *b,
+                        const struct changelog_index_chain *c)
+{
+	return b->timeline != NULL &&
+	       recovery_points_timeline(&b->points, c) == b->timeline;
+}
+
+/* Find an intact file with the changes of `revision`.  Returns 0 if there is
+ * none.  Damage splits a chain and renumbers all of them. */
+static int find_file(struct backups *b, uint64_t revision, int *out_fd,
+                     struct err *e)
+{
+	struct changelog_index *l = &b->points.changes;
+
+	for (size_t i = 0; i < l->count; ) {
+		const struct changelog_index_chain *c = &l->chains[i++];
+		size_t k = c->first;
+
+		if (!is_current(b, c) || revision <= c->after ||
+		    revision > c->last)
+			continue;
+		if (changelog_index_check(l, c, revision - 1, revision,
+		                          e) < 0) {
+			if (e->kind != ERR_CORRUPT)
+				return -1;
+			(void)fprintf(stderr, "warning: %s\n", e->text);
+			i = 0;
+			continue;
+		}
+		while (k + 1 < c->first + c->count &&
+		       l->files[k + 1].head.after < revision)
+			k++;
+		return changelog_index_fd(l, k, out_fd, e) < 0 ? -1 : 1;
+	}
+	return 0;
+}
+
+/* Move `p` back to the deletion if the file has it, or else to its start. */
+static int scan_file(struct deletion_search *s, int fd,
+                     struct deletion_search_point *p, struct err *e)
+{
+	struct row_scan c = { .s = s, .until = p->revision };
+	struct changelog_reader_item it;
+	struct changelog_reader *in = NULL;
+	int rc = changelog_reader_new(&in, fd, &s->backups->keys, e);
+
+	while (rc == 0 && (rc = changelog_reader_next(in, &it, e)) == 0 &&
+	       it.type != 0)
+		if (it.type == CHANGELOG_FORMAT_ROW)
+			rc = add_row(&c, &it, e);
+	if (rc == 0 && c.first.changed)
+		*p = c.first;
+	else if (rc == 0)
+		*p = (struct deletion_search_point){
+			.revision = changelog_reader_head(in)->after,
+			.time_ms = changelog_reader_head(in)->time_ms,
+		};
+	changelog_reader_free(in);
+	return rc;
+}
+
+/* Move `p` back to the deletion and return 1, or to a gap and return 0. */
+static int search_log(struct deletion_search *s,
+                      struct deletion_search_point *p, struct err *e)
+{
+	int fd, rc;
+
+	while ((rc = find_file(s->backups, p->revision, &fd, e)) > 0) {
+		if (interrupt_check(e) < 0 || scan_file(s, fd, p, e) < 0)
+			return -1;
+		if (p->changed)
+			return 1;
+	}
+	return rc;
+}
+
+/* ---- snapshots ---- */
+
+static int open_state(struct deletion_search *s, const char *name,
+                      uint64_t revision, struct database *d, struct err *e)
+{
+	char shown[ESCAPE_MAX];
+
+	if (revision == 0)
+		(void)fprintf(stderr, "searching snapshot %s\n",
+		              escape_name(name, shown));
+	s->snapshot = name;
+	s->state_ms = 0;
+	return backups_open(s->backups, name, revision, d, e);
+}
+
+static int take_row(void *arg, const struct keyspace_row *row, struct err *e)
+{
+	return add_row(arg, &(struct changelog_reader_item){
+		.revision = row->at, .value = row->record, .len = row->len,
+	}, e);
+}
+
+/* A snapshot has the changes since etcd's last compaction, so the first one
+ * after a gap may have the deletion.  `open` is the last state opened. */
+static int search_history(struct deletion_search *s, struct database *open,
+                          struct database *d, struct err *e)
+{
+	const struct catalog *all = s->backups->points.snapshots;
+	struct row_scan c = { .s = s, .until = s->gone.revision };
+	const struct catalog_entry *first = NULL;
+
+	for (size_t i = 0; i < all->count; i++) {
+		const struct catalog_entry *en = &all->entries[i];
+
+		if (backups_is_current(s->backups, en) &&
+		    en->revision >= c.until &&
+		    en->hash_compact_revision < (int64_t)c.until &&
+		    (first == NULL || en->revision < first->revision))
+			first = en;
+	}
+	if (first != NULL && first->revision < open->view.revision) {
+		if (open_state(s, first->name, 0, d, e) < 0)
+			return -1;
+		open = d;
+	}
+	if (first != NULL && first->revision == open->view.revision)
+		s->snapshot = first->name;
+	if (database_each_row(open, take_row, &c, e) < 0)
+		return -1;
+	if (c.first.changed)
+		s->gone = (struct deletion_search_point){
+			.revision = c.first.revision, .changed = 1,
+			.time_ms = s->gone.time_ms,
+		};
+	return 0;
+}
+
+/* Return the newest snapshot before `revision`, or NULL.  Those of other tools
+ * have no known revision, and are taken in the order of their times. */
+static const struct catalog_entry *previous_snapshot(struct deletion_search *s,
+                                                     uint64_t revision)
+{
+	const struct catalog *all = s->backups->points.snapshots;
+	const struct catalog_entry *best = NULL;
+
+	while (s->backups->timeline == NULL && s->next_entry > 0)
+		if (backups_is_current(s->backups,
+		                       &all->entries[--s->next_entry]))
+			return &all->entries[s->next_entry];
+	for (size_t i = 0; s->backups->timeline != NULL && i < all->count;
+	     i++) {
+		const struct catalog_entry *en = &all->entries[i];
+
+		if (backups_is_current(s->backups, en) &&
+		    en->revision < revision &&
+		    (best == NULL || en->revision > best->revision))
+			best = en;
+	}
+	return best;
+}
+
+/* Return the recoverable chain that ends last before `revision`, or NULL. */
+static const struct changelog_index_chain *
+previous_chain(const struct backups *b, uint64_t revision)
+{
+	const struct recovery_points *m = &b->points;
+	const struct changelog_index_chain *best = NULL;
+
+	for (size_t i = 0; i < m->changes.count; i++) {
+		const struct changelog_index_chain *c = &m->changes.chains[i];
+
+		if (!is_current(b, c) || c->last >= revision ||
+		    (best != NULL && c->last <= best->last))
+			continue;
+		for (size_t k = 0; k < m->snapshots->count; k++)
+			if (recovery_points_is_base(
+				m, &m->snapshots->entries[k], c))
+				best = c;
+	}
+	return best;
+}
+
+/* Open the last state before a gap.  Returns 0 if there is none. */
+static int open_previous(struct deletion_search *s, struct database *d,
+                         struct err *e)
+{
+	const uint64_t revision = s->gone.revision;
+	const struct changelog_index_chain *c =
+		previous_chain(s->backups, revision);
+	const struct catalog_entry *en;
+
+	while ((en = previous_snapshot(s, revision)) != NULL &&
+	       (c == NULL || en->revision > c->last)) {
+		if (open_state(s, en->name, 0, d, e) < 0)
+			return -1;
+		s->state_ms = en->taken * 1000;
+		if (d->view.revision < revision)
+			return 1;
+	}
+	if (c == NULL)
+		return 0;
+	if (open_state(s, CATALOG_LATEST, c->last, d, e) < 0)
+		return -1;
+	s->state_ms = c->until_ms;
+	return 1;
+}
+
+/* ---- the search ---- */
+
+/* Move s->gone back, and open the last recoverable state before it.  Returns 0
+ * if there is none. */
+static int step_back(struct deletion_search *s, struct database *open,
+                     struct database *d, struct err *e)
+{
+	const int in_log = search_log(s, &s->gone, e);
+
+	if (in_log < 0 || (in_log == 0 && search_history(s, open, d, e) < 0))
+		return -1;
+	if (s->gone.changed) {
+		if (open_state(s, in_log ? CATALOG_LATEST : s->snapshot,
+		               s->gone.revision - 1, d, e) == 0)
+			return 1;
+		/* The revision is compacted, or outside the recovery window. */
+		if (e->kind != ERR_REFUSED && e->kind != ERR_MISSING)
+			return -1;
+	}
+	return open_previous(s, d, e);
+}
+
+/* Set `p` to the latest point at which an object that is now in `state` was not
+ * live. */
+static void start_at(struct deletion_search_point *p, enum state state,
+                     const struct record *r, uint64_t revision, int64_t time_ms)
+{
+	*p = (struct deletion_search_point){
+		.revision = revision, .time_ms = time_ms,
+		.changed = state == TERMINATING,
+	};
+	if (state == TERMINATING)
+		p->revision = (uint64_t)r->mod_revision;
+	else if (state == LIVE)
+		p->revision = (uint64_t)r->create_revision - 1;
+}
+
+int deletion_search_run(struct deletion_search *s, struct database *newest,
+                        struct database *d, struct err *e)
+{
+	const struct timelines_one *timeline = s->backups->timeline;
+	struct record r = { .key = NULL };
+	enum state state;
+
+	s->snapshot = CATALOG_LATEST;
+	s->state_ms = timeline != NULL ? timeline->until_ms : 0;
+	s->next_entry = s->backups->points.snapshots->count;
+	if (look_up(s, newest, &state, &r, e) < 0)
+		return -1;
+	s->exists = state == LIVE;
+	for (struct database *open = newest; !s->found; open = d) {
+		int rc;
+
+		start_at(&s->gone, state, &r, open->view.revision, s->state_ms);
+		rc = step_back(s, open, d, e);
+		if (rc <= 0)
+			return rc;
+		if (look_up(s, d, &state, &r, e) < 0)
+			return -1;
+		s->found = state == LIVE;
+	}
+	start_at(&s->earlier, LIVE, &r, 0, 0);
+	return search_log(s, &s->earlier, e) < 0 ? -1 : 0;
+}

@@ -1,0 +1,132 @@
+#!/usr/bin/env bats
+# Without a snapshot argument, undelete finds the deletion, and the other queries
+# read the newest state.
+# run, lib.sh and snap.bash set variables, and each test runs in a subshell.
+# shellcheck disable=SC2154,SC1091,SC2030,SC2031
+
+setup() {
+	bats_require_minimum_version 1.5.0
+	source "$BATS_TEST_DIRNAME/lib.sh"
+	source "$BATS_TEST_DIRNAME/snap.bash"
+	etcd_setup
+	snap_setup
+	cd "$BATS_TEST_TMPDIR" || return 1
+	PATH=$etcd_root/${BUILD:-build}:$PATH
+	etcd_start live "$(etcd_versions | tail -n 1)" "$etcd_dir/live" \
+		--unsafe-no-fsync
+	printf '%s\n' "endpoints: $(etcd_url live)" "dir: $folder" >config.yml
+	export LIFEBOAT_CONFIG=$PWD/config.yml
+	put namespaces/shop Namespace           # revision 2
+	put configmaps/shop/a ConfigMap         # 3
+	lifeboat snapshot save first
+	put configmaps/shop/b ConfigMap         # 4
+}
+
+teardown() { etcd_teardown; }
+
+put() { # KEY KIND [METADATA]
+	etcd_ctl_at live put "/registry/$1" "{\"apiVersion\":\"v1\",\"kind\":\"$2\",
+		\"metadata\":{\"name\":\"${1##*/}\"${3:+,$3}}}" >/dev/null
+}
+del() { etcd_ctl_at live del --prefix "/registry/$1" >/dev/null; }
+
+record() { # FIRST LAST [NODE]
+	"$etcd_root/${BUILD:-build}/tests/etcd/follow" "$(etcd_url live)" \
+		"$folder" "$@" >/dev/null
+}
+
+# Four revisions: as in Kubernetes, the Namespace outlives its contents.
+delete_namespace() {
+	local terminating='"deletionTimestamp":"2026-01-01T10:00:00Z"'
+
+	put namespaces/shop Namespace "$terminating"
+	del configmaps/shop/
+	put namespaces/shop Namespace "$terminating"
+	del namespaces/shop
+}
+
+expect() { # NAMES ARG...
+	run -0 --separate-stderr lifeboat undelete "${@:2}"
+	echo "$stderr"
+	[ "$(sed -n 's/^  name: //p' <<<"$output" | xargs)" = "$1" ]
+}
+
+@test "a deletion is found in the change log, and the last of two is used" {
+	delete_namespace                        # 5 to 8
+	record 4 8 a
+	expect "shop a b" -n shop
+	[[ $stderr == "namespace 'shop' was deleted at 2"*"at revision 4" ]]
+	expect "shop a b" ns/shop --destination "$folder"
+	expect "shop a b" cm -n shop --revision 4
+	expect "shop b" cm/b
+	[[ $stderr == "configmaps/b in namespace 'shop' was deleted at "* ]]
+	run -6 --separate-stderr lifeboat undelete -n shpo
+	[[ -z $output && $stderr == *"'shpo' is not in the change log or in any"* ]]
+
+	put namespaces/shop Namespace           # 9
+	put configmaps/shop/a ConfigMap         # 10
+	record 4 10 b
+	expect b -n shop
+	[[ $stderr == *"at revision 4"*"has been recreated since"* ]]
+
+	delete_namespace                        # 11 to 14
+	record 4 14 c
+	expect "shop a" -n shop
+	[[ $stderr == *"at revision 10"*"also deleted at "*"--revision 4" ]]
+	expect "shop a b" -n shop --revision 4
+}
+
+@test "a deletion inside a gap gives the last state before the gap" {
+	record 4 4 a
+	put configmaps/shop/c ConfigMap         # 5
+	delete_namespace                        # 6 to 9
+	lifeboat snapshot save history
+	expect "shop a b c" -n shop
+	[[ $stderr == *"was deleted before "*"at revision 5" ]]
+
+	rm "$folder"/history*
+	put namespaces/other Namespace          # 10
+	etcd_ctl_at live compact --physical 10
+	lifeboat snapshot save compacted
+	expect "shop a b" -n shop
+	[[ $stderr == *"warning: namespace 'shop' was deleted between "*gap*"revision 4,"* ]]
+	rm "$folder"/*.changes
+	expect "shop a" -n shop
+	[[ $stderr == *"searching snapshot first"*gap*"revision 3,"* ]]
+}
+
+@test "nothing is printed for a live, ambiguous or unreadable object" {
+	put configmaps/bank/b ConfigMap         # 5
+	etcd_ctl_at live put /registry/namespaces/vault k8s:enc:aescbc:v1:k:0123
+	record 4 6 a
+	run -6 --separate-stderr lifeboat undelete -n shop
+	[[ -z $output && $stderr == *"no deletion of namespace 'shop' is recorded"* ]]
+	run -2 lifeboat undelete cm/b
+	[[ $output == *"several objects match"* ]]
+	run -4 lifeboat undelete -n vault
+	[[ $output == *--encryption-config* ]]
+	run -2 lifeboat undelete
+	run -2 lifeboat undelete cm
+}
+
+@test "ls, get, diff and log default to latest, but a snapshot's name comes first" {
+	put example.org/boats/shop/b1 Boat      # 5
+	record 4 5 a
+	mkdir cm
+	lifeboat ls | grep configmaps/b
+	lifeboat ls cm -n shop | grep configmaps/b
+	lifeboat ls boats -n shop | grep /b1
+	lifeboat ls /registry/configmaps/ | grep configmaps/b
+	lifeboat get cm/b | grep 'name: b'
+	lifeboat get configmap b -n shop | grep 'name: b'
+	lifeboat log cm/b | grep 'create .*configmaps/b'
+	lifeboat diff first | grep '^2 added'
+	lifeboat diff first cm | grep '^1 added'
+	lifeboat diff --revision 4 | grep '^1 added'
+	run -2 lifeboat diff
+	run -2 lifeboat get first
+	run -6 lifeboat ls frist
+	[[ $output == *"no snapshot 'frist'"* ]]
+	lifeboat snapshot save secrets
+	lifeboat ls secrets | grep configmaps/b
+}
