@@ -61,6 +61,7 @@ JSON_INTERNAL = (
     "lib/db/objects/*",
     "lib/util/formats/jsonout.c",
     "provision/cmd/adopt_file.c",
+    "restore/apply/*",
     "snapshotd/daemon/task_drill.c",
 )
 
