@@ -385,6 +385,15 @@ static const struct frontend_command commands[] = {
 		.backend = BACKEND_RESTORE, .command = "cleanup",
 	  } },
 	{ .cmd = {
+		.name = "rescue", .args = "SOURCE...", .min_args = 1,
+		.max_args = -1,
+		.example = "lifeboat rescue /var/lib/etcd --dry-run\n"
+		"lifeboat rescue m1 m2 m3 --output rescued.tar.zst",
+	  },
+	  .route = {
+		.backend = BACKEND_RESTORE, .command = "rescue",
+	  } },
+	{ .cmd = {
 		.name = "member list",
 		.help = "list the etcd members and compare their data",
 		.example = "P=/etc/kubernetes/pki/etcd\n"

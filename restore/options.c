@@ -9,7 +9,7 @@
 enum { DATA_DIR = 1, CLUSTER = 2, CLEANUP = 4, LS = 8, GET = 16, DIFF = 32,
        UNDELETE = 64, STATUS = 128, VERIFY = 256, UNPACK = 512,
        REBUILD = 1024, MEMBER = 2048, DRILL = 4096, LOG = 8192,
-       EXPORT = 16384,
+       EXPORT = 16384, RESCUE = 1 << 20,
        PITR = DATA_DIR | STATUS | LS | GET | DIFF | UNDELETE | CLUSTER |
               EXPORT | REBUILD };
 
@@ -67,6 +67,17 @@ static const struct cli_opt opts[] = {
 	  .cmds = EXPORT | DATA_DIR | LS | GET | DIFF | UNDELETE,
 	  .help = "use a member's database even if it is behind its WAL or "
 	  "has zeroed pages inside values; the missing data is lost" },
+	{ .name = "accept-loss", .type = CLI_FLAG, .offset = AT(accept_loss),
+	  .cmds = RESCUE,
+	  .help = "write the snapshot even if data is lost; the exit code is "
+	  "still 3" },
+	{ .name = "output", .letter = 'o', .type = CLI_PATH,
+	  .offset = AT(output_file), .arg = "FILE", .cmds = RESCUE,
+	  .help = "snapshot to create: NAME.tar.zst for an archive, or NAME.db "
+	  "for a plain etcd snapshot" },
+	{ .name = "dry-run", .type = CLI_FLAG, .offset = AT(dry_run),
+	  .cmds = RESCUE,
+	  .help = "show what can be recovered, but write no snapshot" },
 	{ .name = "server-version", .type = CLI_TEXT,
 	  .offset = AT(server_version), .arg = "X.Y", .cmds = DATA_DIR,
 	  .help = "version of the etcd that will use the data; warns if the "
@@ -223,12 +234,12 @@ static const struct cli_opt opts[] = {
 	{ .name = "identity", .letter = 'i', .type = CLI_PATH,
 	  .offset = AT(identity), .arg = "FILE",
 	  .cmds = EXPORT | DATA_DIR | CLUSTER | REBUILD | DRILL | LS | GET |
-	          DIFF | UNDELETE | STATUS | VERIFY | UNPACK | LOG,
+	          DIFF | UNDELETE | STATUS | VERIFY | UNPACK | LOG | RESCUE,
 	  .help = "decrypt snapshots with the age identity (private key) in "
 	  "this file" },
 	{ .name = "json", .type = CLI_FLAG, .offset = AT(json),
 	  .cmds = EXPORT | DATA_DIR | CLUSTER | REBUILD | MEMBER | DRILL | LS |
-	          DIFF | STATUS | VERIFY | LOG,
+	          DIFF | STATUS | VERIFY | LOG | RESCUE,
 	  .help = "print the result as JSON" },
 	{ .name = "quiet", .letter = 'q', .type = CLI_FLAG, .offset = AT(quiet),
 	  .cmds = EXPORT | DATA_DIR | DRILL | VERIFY,
@@ -338,6 +349,18 @@ static const struct cli_cmd cmds[] = {
 	  "does not stop or change them.\n\n"
 	  "These distributions do not bump the revision when they restore, "
 	  "so use --bump-revision. It implies --mark-compacted here." },
+	{ .name = "rescue", .args = "SOURCE...", .min_args = 1, .max_args = -1,
+	  .bit = RESCUE, .run = restore_cmd_rescue,
+	  .help = "recover the data of an etcd that does not start",
+	  .example = "lifeboat-restore rescue /var/lib/etcd --dry-run",
+	  .text = "Each SOURCE is the data directory or WAL directory of a "
+	  "stopped member, or a snapshot or change log file. The command "
+	  "salvages the intact pages of the databases, fills gaps from the "
+	  "other sources, replays the WAL, and writes the result as a "
+	  "snapshot. The sources are never modified.\n\n"
+	  "The verdict is 'confirmed', 'complete', 'keys missing' or "
+	  "'uncertain'. With the last two, the exit code is 3, and the "
+	  "snapshot is written only with --accept-loss." },
 	{ .name = "ls", .args = "SNAPSHOT [KIND[/NAME]|/KEY]", .min_args = 1,
 	  .max_args = 3, .bit = LS, .run = restore_cmd_ls,
 	  .help = "list the objects in a snapshot",

@@ -385,6 +385,9 @@ static int verify(struct recovery *r, const char *name, struct err *e)
 	if (rc == 0 && !v.ok)
 		rc = err_set(e, ERR_CORRUPT, "'%s' is %s", name,
 		             verdict_word(v.verdict));
+	if (rc == 0 && v.manifest.rescue_lost_data)
+		reporter_warn(&r->session.events, "snapshot", "'%.200s' is the "
+		              "result of a rescue that lost data", name);
 	if (rc == 0) {
 		r->revision = v.sum.revision;
 		r->image_bytes = v.image_bytes;

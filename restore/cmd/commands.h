@@ -18,6 +18,7 @@ int restore_cmd_status(void *config, int argc, char **argv);
 int restore_cmd_verify(void *config, int argc, char **argv);
 int restore_cmd_unpack(void *config, int argc, char **argv);
 int restore_cmd_export(void *config, int argc, char **argv);
+int restore_cmd_rescue(void *config, int argc, char **argv);
 int restore_cmd_ls(void *config, int argc, char **argv);
 int restore_cmd_get(void *config, int argc, char **argv);
 int restore_cmd_diff(void *config, int argc, char **argv);

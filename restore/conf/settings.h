@@ -18,6 +18,7 @@ struct settings {
 	_Bool mark_compacted, compact, clear_alarms, skip_hash_check, json,
 		quiet;
 	_Bool accept_loss;
+	char *output_file;
 	char *cluster_yml, *snapshot, *host;
 	_Bool dry_run, abort, other_cluster, accept_new_hosts;
 	_Bool explicit_target;          /* refuse a plain "latest" while etcd

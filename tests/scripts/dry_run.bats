@@ -162,3 +162,9 @@ interrupted() { # PHASE [ID]
 	dry_run snapshotd delete zip-3.4.23 --dir "$MOCK_DIR/snapshots"
 	[[ $output == *"would delete zip-3.4.23.zip"* ]]
 }
+
+@test "restore rescue: no file is created" {
+	dry_run_with_flags restore rescue "$archive" --output rescued.db
+	dry_run restore rescue "$archive" --output rescued.db
+	[[ $output == *"no revision is lost"* ]]
+}

@@ -22,6 +22,7 @@ docs/rebuild.md|Rebuild the cluster|tests/lab/restore.bats
 docs/remove-cluster.md|Remove the cluster|tests/lab/up.bats
 docs/replace-member.md|With a cluster.yml|tests/lab/restore.bats
 docs/replace-member.md|Without a cluster.yml|tests/etcd/member_replace.bats
+docs/rescue.md|Rescue a cluster|tests/etcd/rescue.bats
 docs/restore-cluster.md|Restore the cluster|tests/lab/restore.bats
 docs/runbook.md|etcd has quorum|tests/etcd/member_replace.bats
 docs/runbook.md|Quorum is lost|tests/lab/restore.bats

@@ -27,6 +27,7 @@ static void clear_texts(struct manifest *m)
 	free(m->server_version);
 	free(m->cluster_version);
 	free(m->storage_version);
+	free(m->rescue_verdict);
 }
 
 void manifest_clear(struct manifest *m)

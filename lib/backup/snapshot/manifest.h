@@ -111,6 +111,11 @@ struct manifest {
 	size_t check_count;
 	char *warnings[MANIFEST_WARNINGS];
 	size_t warning_count;
+	/* Only if `lifeboat rescue` wrote the snapshot.  `rescue_json` is the
+	 * whole report; it is borrowed, and is printed but not parsed. */
+	char *rescue_verdict;
+	_Bool rescue_lost_data;
+	const char *rescue_json;
 	_Bool failed;                   /* a setter has failed */
 };
 #define MANIFEST_INIT { .compact_revision = -1, .hash_compact_revision = -1 }

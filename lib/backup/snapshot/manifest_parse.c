@@ -38,6 +38,7 @@ static const struct field texts[] = {
 	{ "etcd.serverVersion", AT(server_version), 0 },
 	{ "etcd.clusterVersion", AT(cluster_version), 0 },
 	{ "etcd.storageVersion", AT(storage_version), 0 },
+	{ "rescue.verdict", AT(rescue_verdict), 0 },
 };
 static const struct field numbers[] = {
 	{ "durationMs", AT(duration_ms), 0 },
@@ -297,6 +298,7 @@ static int parse_rest(struct manifest *m, const struct json *j, struct err *e)
 	if (word(j, "verdict", verdicts, VERDICTS_PUBLISHED, &verdict,
 	         e) < 0 ||
 	    word(j, "trigger", triggers, COUNT(triggers), &trigger, e) < 0 ||
+	    json_opt_bool(j, "rescue.lostData", &m->rescue_lost_data, e) < 0 ||
 	    u32(j, "hashKv.hash", &m->hash, e) < 0 ||
 	    json_get_str(j, "database.statusHash", &hex, e) < 0)
 		return -1;

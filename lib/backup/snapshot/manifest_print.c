@@ -141,6 +141,8 @@ int manifest_print(const struct manifest *m, struct buf *b, struct err *e)
 	print_database(&o, m);
 	print_members(&o, m);
 	print_checks(&o, m);
+	if (m->rescue_json != NULL)
+		jsonout_raw(&o, "rescue", m->rescue_json);
 	jsonout_end(&o);
 	return buf_check(b, e);
 }

@@ -61,6 +61,9 @@ void verify_print(struct buf *out, const char *name,
 		             "hash_kv %u\n", (unsigned long long)s->revision,
 		             (unsigned long long)s->rows.live_keys,
 		             s->status_hash, r->hash_kv);
+	if (r->manifest.rescue_verdict != NULL)
+		buf_printf(out, "  written by 'lifeboat rescue', with the "
+		           "verdict '%s'\n", r->manifest.rescue_verdict);
 	if (r->form == FILE_TYPE_DB_BARE)
 		buf_printf(out, "  this is a member's own database file; to "
 		           "recover from it, see %s\n",

@@ -34,8 +34,8 @@ static _Bool is_all_zeros(const struct page_item *it,
 	       bytes_are_zero(r.value, r.value_len);
 }
 
-static _Bool has_zeroed_block(const struct page *p, size_t used,
-                              const struct page_item *it)
+_Bool db_check_zeros_in(const struct page *p, size_t used,
+                        const struct page_item *it)
 {
 	const size_t start = (size_t)(it->value - p->data);
 	const size_t end = start + it->value_len;
@@ -57,7 +57,7 @@ _Bool db_check_zeros_any(const struct page *p)
 	for (unsigned i = 0; used > BLOCK && i < p->count; i++) {
 		const struct page_item it = page_item(p, i);
 
-		if (has_zeroed_block(p, used, &it))
+		if (db_check_zeros_in(p, used, &it))
 			return 1;
 	}
 	return 0;
@@ -92,7 +92,7 @@ void db_check_zeros_report(struct check_errors *f, const struct page *p,
 	for (unsigned i = 0; i < p->count; i++) {
 		const struct page_item it = page_item(p, i);
 
-		if (has_zeroed_block(p, used, &it))
+		if (db_check_zeros_in(p, used, &it))
 			report_item(f, &it, page, bucket);
 	}
 }

@@ -15,6 +15,9 @@
 #include "db/bolt/check_errors.h"
 #include "db/bolt/page.h"
 
+/* Return whether `it` is such a value.  `used` bytes of its leaf are in use. */
+_Bool db_check_zeros_in(const struct page *p, size_t used,
+                        const struct page_item *it);
 /* Return whether the validated leaf `p` contains such a value. */
 _Bool db_check_zeros_any(const struct page *p);
 /* Add a finding for each such value. `p` is the content of page `page`. */

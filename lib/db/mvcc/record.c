@@ -98,3 +98,20 @@ _Bool record_parse_lease(struct record_lease *l, const void *data, size_t len)
 	*l = got;
 	return 1;
 }
+
+static void format_number(struct buf *out, unsigned field, int64_t value)
+{
+	if (value != 0)
+		protobuf_put_u64(out, field, (uint64_t)value);
+}
+
+void record_format(const struct record *r, struct buf *out)
+{
+	protobuf_put_bytes(out, 1, r->key, r->key_len);
+	format_number(out, 2, r->create_revision);
+	format_number(out, 3, r->mod_revision);
+	format_number(out, 4, r->version);
+	if (r->value_len > 0)
+		protobuf_put_bytes(out, 5, r->value, r->value_len);
+	format_number(out, 6, r->lease);
+}

@@ -1,40 +1,9 @@
 /* request.c - evaluates Raft requests against a view of the keys. */
 #include "db/mvcc/request.h"
 
-#include "util/formats/protobuf.h"
-
-/* Field numbers and values from etcd's raft_internal.proto and rpc.proto. */
-enum {
-	REQUEST_V2 = 2, REQUEST_PUT = 4, REQUEST_DELETE = 5, REQUEST_TXN = 6,
-	REQUEST_LEASE_REVOKE = 9,
-};
-enum {
-	AUTH_ENABLE = 1000, AUTH_DISABLE = 1011,
-	USER_ADD = 1100, USER_DELETE = 1101, USER_PASSWORD = 1103,
-	USER_GRANT = 1104, USER_REVOKE = 1105,
-	ROLE_ADD = 1200, ROLE_DELETE = 1201, ROLE_GRANT = 1203,
-	ROLE_REVOKE = 1204,
-};
-enum { DELETE_KEY = 1, DELETE_END = 2, REVOKE_ID = 1 };
-enum { TXN_COMPARE = 1, TXN_SUCCESS = 2, TXN_FAILURE = 3 };
-enum { OP_PUT = 2, OP_DELETE = 3, OP_TXN = 4 };
-enum {
-	COMPARE_RESULT = 1, COMPARE_TARGET = 2, COMPARE_KEY = 3,
-	COMPARE_OPERAND = 4,            /* plus the target */
-	COMPARE_END = 64,
-};
-enum { EQUAL, GREATER, LESS, NOT_EQUAL };
-enum { TARGET_VERSION, TARGET_CREATE, TARGET_MOD, TARGET_VALUE, TARGET_LEASE };
-
-enum { TXN_DEPTH_MAX = 16 };
+#include "db/mvcc/request_fields.h"
 
 enum outcome { SUCCEEDS, FAILS, UNDECIDED };
-
-static struct protobuf_field field_of(const struct protobuf_field *message,
-                                      uint32_t number)
-{
-	return protobuf_find(message->data, message->len, number);
-}
 
 static _Bool deletes_keys(const struct protobuf_field *request,
                           const struct keyspace *keys)
@@ -88,33 +57,43 @@ static int order_of(const struct record *r, uint64_t target,
 	return (numbers[target] > wanted) - (numbers[target] < wanted);
 }
 
+_Bool request_compare(const struct protobuf_field *compare,
+                      const struct record *r)
+{
+	static const struct record missing;
+	const uint64_t result = field_of(compare, COMPARE_RESULT).varint;
+	const uint64_t target = field_of(compare, COMPARE_TARGET).varint;
+	const struct protobuf_field operand =
+		field_of(compare, COMPARE_OPERAND + (uint32_t)target);
+	int order;
+
+	/* A missing key compares as zeros, but fails every value comparison. */
+	if (target > TARGET_LEASE || (r == NULL && target == TARGET_VALUE))
+		return 0;
+	order = order_of(r != NULL ? r : &missing, target, &operand);
+	return (result == EQUAL && order == 0) ||
+	       (result == GREATER && order > 0) ||
+	       (result == LESS && order < 0) ||
+	       (result == NOT_EQUAL && order != 0);
+}
+
 static enum outcome evaluate(const struct protobuf_field *compare,
                              const struct keyspace *keys)
 {
-	const uint64_t result = field_of(compare, COMPARE_RESULT).varint;
-	const uint64_t target = field_of(compare, COMPARE_TARGET).varint;
 	const struct protobuf_field key = field_of(compare, COMPARE_KEY);
-	struct protobuf_field operand;
-	struct record r = { .key = NULL };
+	struct record r;
 	size_t at;
-	int order;
 
-	if (keys == NULL || result > NOT_EQUAL || target > TARGET_LEASE ||
+	if (keys == NULL ||
+	    field_of(compare, COMPARE_RESULT).varint > NOT_EQUAL ||
+	    field_of(compare, COMPARE_TARGET).varint > TARGET_LEASE ||
 	    field_of(compare, COMPARE_END).len > 0)
 		return UNDECIDED;
-	/* A missing key compares as zeros, but fails every value comparison. */
 	at = keyspace_find(keys, key.data, key.len);
-	if (at < keys->count)
-		keyspace_get(keys, at, &r);
-	else if (target == TARGET_VALUE)
-		return FAILS;
-	operand = field_of(compare, COMPARE_OPERAND + (uint32_t)target);
-	order = order_of(&r, target, &operand);
-	if ((result == EQUAL && order == 0) ||
-	    (result == GREATER && order > 0) || (result == LESS && order < 0) ||
-	    (result == NOT_EQUAL && order != 0))
-		return SUCCEEDS;
-	return FAILS;
+	if (at == keys->count)
+		return request_compare(compare, NULL) ? SUCCEEDS : FAILS;
+	keyspace_get(keys, at, &r);
+	return request_compare(compare, &r) ? SUCCEEDS : FAILS;
 }
 
 static enum outcome evaluate_all(const struct protobuf_field *txn,
@@ -200,15 +179,59 @@ _Bool request_changes_data(const void *request, size_t len,
 		case REQUEST_LEASE_REVOKE:
 			return revokes_keys(&f, keys);
 		case REQUEST_PUT:
-		case AUTH_ENABLE: case AUTH_DISABLE:
-		case USER_ADD: case USER_DELETE: case USER_PASSWORD:
-		case USER_GRANT: case USER_REVOKE:
-		case ROLE_ADD: case ROLE_DELETE: case ROLE_GRANT:
-		case ROLE_REVOKE:
 			return 1;
 		default:
-			break;
+			if (changes_auth(f.number))
+				return 1;
 		}
 	}
 	return 0;
+}
+
+struct protobuf_field request_body(const void *request, size_t len)
+{
+	const unsigned char *at = request, *end = at + len;
+	struct protobuf_field f;
+
+	while (at < end) {
+		if (!protobuf_next(&f, &at, end))
+			return (struct protobuf_field){ .number = UINT32_MAX };
+		if (f.type == PROTOBUF_BYTES && f.number != REQUEST_HEADER)
+			return f;
+	}
+	return (struct protobuf_field){ .data = end };
+}
+
+static int each_write_in(const struct protobuf_field *txn, unsigned depth,
+                         request_write_fn visit, void *arg, struct err *e)
+{
+	const unsigned char *at = txn->data, *end = at + txn->len;
+	struct protobuf_field f, op;
+
+	while (depth <= TXN_DEPTH_MAX && protobuf_next(&f, &at, end)) {
+		const unsigned char *inner = f.data;
+
+		if (f.number == TXN_COMPARE ||
+		    !protobuf_next(&op, &inner, f.data + f.len))
+			continue;
+		if (((op.number == OP_PUT || op.number == OP_DELETE) &&
+		     visit(arg, &op, depth, e) < 0) ||
+		    (op.number == OP_TXN &&
+		     each_write_in(&op, depth + 1, visit, arg, e) < 0))
+			return -1;
+	}
+	return 0;
+}
+
+int request_each_write(const struct protobuf_field *body,
+                       request_write_fn visit, void *arg, struct err *e)
+{
+	struct protobuf_field op = *body;
+
+	if (body->number == REQUEST_TXN)
+		return each_write_in(body, 1, visit, arg, e);
+	if (body->number != REQUEST_PUT && body->number != REQUEST_DELETE)
+		return 0;
+	op.number = body->number == REQUEST_PUT ? OP_PUT : OP_DELETE;
+	return visit(arg, &op, 0, e);
 }

@@ -10,6 +10,7 @@
 #include <stddef.h>
 
 #include "db/mvcc/keyspace.h"
+#include "util/formats/protobuf.h"
 
 /* Return whether the request would change the data in the sorted view `keys`
  * or, if that is NULL, whether it could change any data. When in doubt, return
@@ -17,5 +18,19 @@
  * request. */
 _Bool request_changes_data(const void *request, size_t len,
                            const struct keyspace *keys);
+/* Evaluate one Compare message for the key `r`, or for a missing key if `r` is
+ * NULL. */
+_Bool request_compare(const struct protobuf_field *compare,
+                      const struct record *r);
+/* Return the field that holds the request itself.  Its number is 0 if there is
+ * none, and UINT32_MAX if the message is malformed. */
+struct protobuf_field request_body(const void *request, size_t len);
+/* Call `visit` for each put and delete in any branch of `body`.  The number of
+ * `op` is OP_PUT or OP_DELETE, and `depth` is its level of nesting. */
+typedef int (*request_write_fn)(void *arg, const struct protobuf_field *op,
+                                unsigned depth, struct err *e);
+int request_each_write(const struct protobuf_field *body,
+                       request_write_fn visit, void *arg,
+                       struct err *e) MUST_USE;
 
 #endif

@@ -3,6 +3,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -86,5 +88,14 @@ int raft_files_list(const char *dir, const char *suffix, struct raft_file **out,
 		qsort(f.list, f.count, sizeof(*f.list), by_age);
 	*out = f.list;
 	*out_count = f.count;
+	return 0;
+}
+
+int raft_files_path(const char *dir, const struct raft_file *file,
+                    const char *suffix, char out[PATH_MAX], struct err *e)
+{
+	if (snprintf(out, PATH_MAX, "%s/%016" PRIx64 "-%016" PRIx64 "%s", dir,
+	             file->sequence, file->index, suffix) >= PATH_MAX)
+		return err_set(e, ERR_LIMIT, "the WAL path is too long");
 	return 0;
 }

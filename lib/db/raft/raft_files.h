@@ -5,6 +5,7 @@
 #ifndef RAFT_RAFT_FILES_H
 #define RAFT_RAFT_FILES_H
 
+#include <limits.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -20,5 +21,9 @@ struct raft_file {
  * directory that does not exist has none. */
 int raft_files_list(const char *dir, const char *suffix, struct raft_file **out,
                     size_t *out_count, struct err *e) MUST_USE;
+/* Format the path of a listed file. */
+int raft_files_path(const char *dir, const struct raft_file *file,
+                    const char *suffix, char out[PATH_MAX], struct err *e)
+	MUST_USE;
 
 #endif

@@ -129,6 +129,7 @@ static int parse_record(const struct wal_in *w, size_t len,
 			r->len = f.len;
 		}
 	}
+	r->data_offset = w->at + 8 + (uint64_t)(r->data - w->frame);
 	return 0;
 }
 
@@ -302,6 +303,28 @@ int wal_in_resume(struct wal_in *w, enum wal_rest *out, struct err *e)
 		*out = WAL_REST_EMPTY;
 	else
 		*out = is_torn(&s) ? WAL_REST_TORN : WAL_REST_DAMAGED;
+	return 0;
+}
+
+int wal_in_next_intact(struct wal_in *w, struct wal_record *out, _Bool *found,
+                       _Bool *out_damaged, struct err *e)
+{
+	enum wal_rest rest = WAL_REST_RECORDS;
+
+	*out_damaged = 0;
+	while (rest == WAL_REST_RECORDS) {
+		if (wal_in_next(w, out, found, e) < 0 && e->kind != ERR_CORRUPT)
+			return -1;
+		if (*found)
+			return 0;
+		if (wal_in_resume(w, &rest, e) < 0)
+			return -1;
+		/* etcd syncs a segment's first records before it renames the
+		 * segment into place, so an empty one is damaged. */
+		if (rest == WAL_REST_RECORDS || rest == WAL_REST_DAMAGED ||
+		    w->at == 0)
+			*out_damaged = 1;
+	}
 	return 0;
 }
 

@@ -20,6 +20,12 @@ enum {
 	WAL_NAME_LEN = 37,
 };
 
+/* Field numbers in the data of each record type. */
+enum { WAL_METADATA_MEMBER = 1, WAL_METADATA_CLUSTER = 2 };
+enum { WAL_ENTRY_TYPE = 1, WAL_ENTRY_TERM, WAL_ENTRY_INDEX, WAL_ENTRY_DATA };
+enum { WAL_STATE_COMMIT = 3 };
+enum { WAL_SNAPSHOT_INDEX = 1, WAL_SNAPSHOT_TERM = 2 };
+
 /* ---- writing ---- */
 
 struct wal_out {
@@ -45,7 +51,7 @@ struct wal_record {
 	uint32_t crc;
 	const unsigned char *data;      /* valid until the next call */
 	size_t len;
-	uint64_t offset;                /* of its frame */
+	uint64_t offset, data_offset;   /* of its frame, and of `data` */
 };
 
 struct wal_in {
@@ -80,6 +86,11 @@ enum wal_rest {
  * continues after the damage.  The first intact record there is skipped: it
  * only supplies the checksum that the next one is verified against. */
 int wal_in_resume(struct wal_in *w, enum wal_rest *out, struct err *e) MUST_USE;
+/* Read the next record, resuming after damage.  *out_damaged says whether
+ * records were lost before it, or before the end if *found is false.  A torn
+ * last record is not damage: it was never synced, so never acknowledged. */
+int wal_in_next_intact(struct wal_in *w, struct wal_record *out, _Bool *found,
+                       _Bool *out_damaged, struct err *e) MUST_USE;
 void wal_in_close(struct wal_in *w);
 
 #endif

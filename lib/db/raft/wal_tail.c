@@ -2,7 +2,6 @@
 #include "db/raft/wal_tail.h"
 
 #include <limits.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -12,9 +11,6 @@
 #include "util/files/file.h"
 #include "util/formats/protobuf.h"
 
-/* Field numbers of raftpb.Entry, raftpb.HardState and walpb.Snapshot. */
-enum { ENTRY_TYPE = 1, ENTRY_INDEX = 3, ENTRY_DATA = 4 };
-enum { STATE_COMMIT = 3, SNAPSHOT_INDEX = 1 };
 enum { ENTRY_NORMAL = 0 };
 
 static uint64_t larger(uint64_t a, uint64_t b)
@@ -26,7 +22,7 @@ static int take_entry(struct wal_tail *t, const struct wal_record *r,
                       struct err *e)
 {
 	struct wal_tail_entry entry = {
-		.index = protobuf_find(r->data, r->len, ENTRY_INDEX).varint,
+		.index = protobuf_find(r->data, r->len, WAL_ENTRY_INDEX).varint,
 		.request = r->data,
 	};
 
@@ -36,9 +32,10 @@ static int take_entry(struct wal_tail *t, const struct wal_record *r,
 	t->damaged_end = 0;
 	if (entry.index <= t->after)
 		return 0;
-	if (protobuf_find(r->data, r->len, ENTRY_TYPE).varint == ENTRY_NORMAL) {
+	if (protobuf_find(r->data, r->len, WAL_ENTRY_TYPE).varint ==
+	    ENTRY_NORMAL) {
 		struct protobuf_field data =
-			protobuf_find(r->data, r->len, ENTRY_DATA);
+			protobuf_find(r->data, r->len, WAL_ENTRY_DATA);
 
 		entry.request = data.data;
 		entry.len = data.len;
@@ -53,10 +50,10 @@ static int take_record(struct wal_tail *t, const struct wal_record *r,
 		return take_entry(t, r, e);
 	if (r->type == WAL_STATE)
 		t->commit_index = larger(t->commit_index, protobuf_find(
-			r->data, r->len, STATE_COMMIT).varint);
+			r->data, r->len, WAL_STATE_COMMIT).varint);
 	if (r->type == WAL_SNAPSHOT) {
 		t->snapshot_index = larger(t->snapshot_index, protobuf_find(
-			r->data, r->len, SNAPSHOT_INDEX).varint);
+			r->data, r->len, WAL_SNAPSHOT_INDEX).varint);
 		t->last_index = larger(t->last_index, t->snapshot_index);
 	}
 	return 0;
@@ -64,30 +61,20 @@ static int take_record(struct wal_tail *t, const struct wal_record *r,
 
 static int read_records(struct wal_tail *t, struct wal_in *w, struct err *e)
 {
-	enum wal_rest rest = WAL_REST_RECORDS;
-
-	while (rest == WAL_REST_RECORDS) {
+	for (;;) {
 		struct wal_record r;
-		_Bool found;
+		_Bool found, damaged;
 
-		if (interrupt_check(e) < 0)
+		if (interrupt_check(e) < 0 ||
+		    wal_in_next_intact(w, &r, &found, &damaged, e) < 0)
 			return -1;
-		if (wal_in_next(w, &r, &found, e) < 0 && e->kind != ERR_CORRUPT)
-			return -1;
-		if (found) {
-			if (take_record(t, &r, e) < 0)
-				return -1;
-			continue;
-		}
-		if (wal_in_resume(w, &rest, e) < 0)
-			return -1;
-		/* etcd syncs a segment's first records before it renames the
-		 * segment into place, so an empty one is damaged. */
-		if (rest == WAL_REST_RECORDS || rest == WAL_REST_DAMAGED ||
-		    w->at == 0)
+		if (damaged)
 			t->damaged_end = 1;
+		if (!found)
+			return 0;
+		if (take_record(t, &r, e) < 0)
+			return -1;
 	}
-	return 0;
 }
 
 int wal_tail_read_segment(struct wal_tail *t, int fd, struct err *e)
@@ -105,13 +92,11 @@ int wal_tail_read_segment(struct wal_tail *t, int fd, struct err *e)
 static int read_named(struct wal_tail *t, const char *wal_dir,
                       const struct raft_file *segment, struct err *e)
 {
-	char name[WAL_NAME_LEN + 1], path[PATH_MAX];
+	char path[PATH_MAX];
 	int fd, rc;
 
-	wal_name(segment->sequence, segment->index, name);
-	if (snprintf(path, sizeof(path), "%s/%s", wal_dir, name) >= PATH_MAX)
-		return err_set(e, ERR_LIMIT, "the WAL path is too long");
-	if (file_open(path, &fd, e) < 0)
+	if (raft_files_path(wal_dir, segment, ".wal", path, e) < 0 ||
+	    file_open(path, &fd, e) < 0)
 		return -1;
 	rc = wal_tail_read_segment(t, fd, e);
 	(void)close(fd);

@@ -1,0 +1,463 @@
+/* rescue.c - runs the steps of a rescue. */
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+
+#include "backup/rescue/rescue_run.h"
+#include "util/base/array.h"
+#include "util/base/escape.h"
+
+#define AUTH_BUCKETS (1u << RESCUE_USERS | 1u << RESCUE_ROLES)
+
+/* ---- sources and states ---- */
+
+int rescue_add_source(struct rescue *r, enum rescue_source_kind kind,
+                      const char *path, struct rescue_source **out,
+                      struct err *e)
+{
+	struct rescue_source **list, *s;
+	char name[ESCAPE_MAX];
+
+	if (r->source_count == RESCUE_SOURCES_MAX)
+		return err_set(e, ERR_LIMIT, "there are more than %d sources",
+		               RESCUE_SOURCES_MAX);
+	list = array_grow(r->sources, r->source_count, &r->source_capacity,
+	                  sizeof(struct rescue_source *));
+	if (list == NULL)
+		return err_nomem(e);
+	r->sources = list;
+	s = calloc(1, sizeof(*s));
+	if (s == NULL)
+		return err_nomem(e);
+	*out = list[r->source_count++] = s;
+	s->kind = kind;
+	s->weight = RESCUE_UNCHECKED;
+	s->name = strdup(escape_name(path, name));
+	return s->name == NULL ? err_nomem(e) : 0;
+}
+
+static void free_source(struct rescue_source *s)
+{
+	if (s->map != NULL)
+		(void)munmap(s->map, s->map_size);
+	salvage_close(&s->file);
+	revision_set_close(&s->covered);
+	rescue_close_state(&s->state);
+	free(s->rows.rows);
+	free(s->name);
+	free(s);
+}
+
+void rescue_describe(struct rescue *r, const char *name, const char *fmt, ...)
+{
+	char text[BUF_MAX_LINE];
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(text, sizeof(text), fmt, ap);
+	va_end(ap);
+	buf_printf(&r->report.sources, "%s: %s\n", name, text);
+}
+
+int rescue_set_cluster(struct rescue *r, uint64_t id, const char *name,
+                       struct err *e)
+{
+	if (r->report.cluster_id == 0)
+		r->report.cluster_id = id;
+	if (id == 0 || id == r->report.cluster_id)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "'%.200s' belongs to cluster %" PRIx64
+	              ", but the sources before it belong to cluster %" PRIx64,
+	              name, id, r->report.cluster_id);
+	return err_hint(e, "give only the files of one cluster; a restore also "
+	                "changes the cluster ID");
+}
+
+const char *rescue_bucket_name(enum rescue_bucket b)
+{
+#define X(bucket, name) name,
+	static const char *const names[] = { RESCUE_BUCKETS(X) };
+#undef X
+
+	return names[b];
+}
+
+int rescue_copy_bucket(struct mem_bucket *to, const struct mem_bucket *from,
+                       struct err *e)
+{
+	for (size_t i = 0; i < from->n; i++) {
+		const struct mem_bucket_item *it = &from->items[i];
+
+		if (mem_bucket_put(to, it->key, it->key_len, it->value,
+		                   it->value_len, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+int rescue_copy_state(struct rescue_state *to, const struct rescue_state *from,
+                      struct err *e)
+{
+	*to = *from;
+	(void)memset(to->buckets, 0, sizeof(to->buckets));
+	for (enum rescue_bucket b = 0; b < RESCUE_BUCKET_COUNT; b++)
+		if (rescue_copy_bucket(&to->buckets[b], &from->buckets[b], e) <
+		    0)
+			return -1;
+	return 0;
+}
+
+void rescue_close_state(struct rescue_state *s)
+{
+	for (enum rescue_bucket b = 0; b < RESCUE_BUCKET_COUNT; b++)
+		mem_bucket_close(&s->buckets[b]);
+}
+
+static void close_data(struct rescue_data *d)
+{
+	free(d->known.rows);
+	free(d->rejected.rows);
+	revision_set_close(&d->lost);
+	row_store_close(&d->store);
+	rescue_close_state(&d->state);
+	*d = (struct rescue_data)RESCUE_DATA_INIT;
+}
+
+/* ---- combining ---- */
+
+static _Bool is_unrelated(const struct rescue_source *s)
+{
+	return s->differed > 0 && s->agreed == 0;
+}
+
+static int merge_all(struct rescue *r, struct err *e)
+{
+	close_data(&r->data);
+	return rescue_merge(r->sources, r->source_count, &r->data, e);
+}
+
+/* Databases and plain snapshots have no cluster ID, but their rows show whether
+ * they share a history.  Until then, the WAL may not continue a snapshot. */
+static int check_related(struct rescue *r, struct err *e)
+{
+	if (r->source_count > 1 && merge_all(r, e) < 0)
+		return -1;
+	for (size_t i = r->source_count; i-- > 0;) {
+		struct rescue_source *s = r->sources[i];
+
+		if (is_unrelated(s)) {
+			(void)err_set(e, ERR_REFUSED, "'%.200s' has no row in "
+			              "common with the other sources, so it "
+			              "belongs to another cluster", s->name);
+			return err_hint(e,
+			                "give only the files of one cluster");
+		}
+		if (s->kind == RESCUE_SNAPSHOT &&
+		    (s->identified
+		     ? raft_log_find(r->log, s->state.index + 1) != NULL
+		     : s->state.index < r->log->last_index))
+			s->end_unsure = s->agreed == 0 || s->differed > 0;
+	}
+	return 0;
+}
+
+/* Apply the WAL to one source alone, and keep the result if it is exact. */
+static int derive(struct rescue *r, struct rescue_source *s, struct err *e)
+{
+	struct rescue_data d = RESCUE_DATA_INIT;
+	const struct row_store_list old_rows = s->rows;
+	const struct rescue_state old_state = s->state;
+	int rc = rescue_merge(&s, 1, &d, e);
+
+	if (rc == 0)
+		rc = rescue_replay(r, s, &d, e);
+	if (rc == 0 && d.lost.count == 0 && d.doubt == NULL) {
+		s->rows = d.known;
+		s->state = d.state;
+		d.known = old_rows;
+		d.state = old_state;
+		s->derived = s->has_end = 1;
+		s->end_unsure = 0;
+		if (s->kind == RESCUE_SNAPSHOT && d.aligned)
+			s->weight = RESCUE_CHECKED;
+		rc = revision_set_add(&s->covered, revision_set_at(0),
+		                      revision_set_at(s->state.revision + 1),
+		                      e);
+	}
+	close_data(&d);
+	return rc;
+}
+
+/* A WAL that has not been purged yet needs no database. */
+static int add_empty(struct rescue *r, const struct rescue_source *newest,
+                     struct err *e)
+{
+	static const enum rescue_bucket copied[] = {
+		RESCUE_CLUSTER, RESCUE_MEMBERS, RESCUE_REMOVED, RESCUE_META,
+	};
+	struct rescue_source *s;
+
+	if (rescue_add_source(r, RESCUE_EMPTY, "the WAL", &s, e) < 0)
+		return -1;
+	s->weight = RESCUE_CHECKED;
+	s->verified = s->has_state = s->has_end = 1;
+	s->state.revision = 1;
+	for (size_t i = 0; newest != NULL && i < sizeof(copied) /
+	     sizeof(copied[0]); i++)
+		if (rescue_copy_bucket(&s->state.buckets[copied[i]],
+		                       &newest->state.buckets[copied[i]],
+		                       e) < 0)
+			return -1;
+	return 0;
+}
+
+static int survey(struct rescue *r, struct err *e)
+{
+	const struct rescue_source *newest = NULL;
+
+	for (size_t i = 0; i < r->source_count; i++) {
+		const struct rescue_source *s = r->sources[i];
+
+		if (s->has_state &&
+		    (newest == NULL || s->state.index > newest->state.index))
+			newest = s;
+	}
+	if (newest != NULL) {
+		r->database_index = newest->state.index;
+		if ((newest->state.damaged & 1u << RESCUE_MEMBERS) == 0 &&
+		    rescue_copy_bucket(&r->members,
+		                       &newest->state.buckets[RESCUE_MEMBERS],
+		                       e) < 0)
+			return -1;
+	}
+	return r->from_start ? add_empty(r, newest, e) : 0;
+}
+
+/* Bring the sources to the same index, so that they can outvote each other. */
+static int derive_all(struct rescue *r, struct err *e)
+{
+	close_data(&r->data);
+	for (size_t i = 0; r->source_count > 1 && i < r->source_count; i++) {
+		struct rescue_source *s = r->sources[i];
+
+		if (s->has_state && s->state.damaged == 0 &&
+		    derive(r, s, e) < 0)
+			return -1;
+	}
+	if (merge_all(r, e) < 0)
+		return -1;
+	if (!r->from_start || !is_unrelated(r->sources[r->source_count - 1]))
+		return 0;
+	/* The cluster was started from a copied database. */
+	free_source(r->sources[--r->source_count]);
+	return merge_all(r, e);
+}
+
+/* ---- the base ---- */
+
+/* Rank the sources whose state the final replay could start from. */
+static _Bool is_better_base(const struct rescue *r,
+                            const struct rescue_source *a,
+                            const struct rescue_source *b)
+{
+	const struct rescue_source *const both[2] = { a, b };
+	uint64_t ranks[2][6];
+
+	for (int i = 0; i < 2; i++) {
+		const struct rescue_source *s = both[i];
+		const uint64_t index = s->state.index;
+		const uint64_t rank[6] = {
+			s->has_end && (index >= r->database_index ||
+			               (!s->derived && raft_log_is_whole(
+			                r->log, index + 1, r->database_index))),
+			index, UINT64_MAX - s->outvoted, !s->end_unsure,
+			s->state.damaged == 0, s->kind != RESCUE_EMPTY,
+		};
+
+		(void)memcpy(ranks[i], rank, sizeof(rank));
+	}
+	for (int i = 0; i < 6; i++)
+		if (ranks[0][i] != ranks[1][i])
+			return ranks[0][i] > ranks[1][i];
+	return 0;
+}
+
+static struct rescue_source *choose_base(const struct rescue *r)
+{
+	struct rescue_source *best = NULL;
+
+	for (size_t i = 0; i < r->source_count; i++) {
+		struct rescue_source *s = r->sources[i];
+
+		if (s->has_state && s->state.revision >= r->data.compacted &&
+		    (best == NULL || is_better_base(r, s, best)))
+			best = s;
+	}
+	return best;
+}
+
+static _Bool has_same_auth(const struct rescue_state *a,
+                           const struct rescue_state *b)
+{
+	static const char key[] = "authRevision";
+	const struct mem_bucket_item *x, *y;
+
+	x = mem_bucket_find(&a->buckets[RESCUE_AUTH], key, strlen(key));
+	y = mem_bucket_find(&b->buckets[RESCUE_AUTH], key, strlen(key));
+	return x != NULL && y != NULL &&
+	       page_key_cmp(x->value, x->value_len, y->value, y->value_len) ==
+	               0;
+}
+
+/* Replace the damaged buckets of `to` with those of an equivalent state. */
+static int borrow_buckets(struct rescue_state *to,
+                          const struct rescue_state *from, struct err *e)
+{
+	unsigned wanted = to->damaged & ~from->damaged;
+
+	if (to->index != from->index)
+		wanted &= has_same_auth(to, from) ? AUTH_BUCKETS : 0;
+	to->damaged &= ~wanted;
+	for (enum rescue_bucket b = 0; b < RESCUE_BUCKET_COUNT; b++)
+		if ((wanted & 1u << b) != 0 &&
+		    rescue_copy_bucket(&to->buckets[b], &from->buckets[b], e) <
+		            0)
+			return -1;
+	return 0;
+}
+
+/* Rows after the compaction are never deleted, so a free or orphaned page has
+ * them as reliably as the tree.  Earlier ones there may belong to deleted keys,
+ * and are left out. */
+static int add_unreached(struct rescue *r, const struct rescue_source *base,
+                         struct err *e)
+{
+	const size_t count = r->source_count;
+	const uint64_t compacted = r->data.compacted;
+	const struct revision from = revision_set_at(compacted + 1);
+	const struct revision to = revision_set_at(
+		base->has_end ? base->state.revision + 1 : REVISION_SET_END);
+	struct revision_set wanted = REVISION_SET_INIT;
+	int rc;
+
+	if (!revision_set_overlaps(&r->data.lost, from, to))
+		return 0;
+	rc = revision_set_add(&wanted, from, to, e);
+	if (rc == 0)
+		rc = revision_set_remove_except(&wanted, from, to,
+		                                &r->data.lost, e);
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		const struct rescue_source *s = r->sources[i];
+		struct rescue_source *pages;
+
+		if (s->kind != RESCUE_DATABASE)
+			continue;
+		rc = rescue_add_source(r, RESCUE_UNREACHED, s->name, &pages, e);
+		if (rc < 0)
+			break;
+		pages->origin = s->origin;
+		pages->compacted = pages->finished = compacted;
+		rc = rescue_salvage_unreached(s, &wanted, pages, e);
+	}
+	revision_set_close(&wanted);
+	return rc < 0 ? -1 : merge_all(r, e);
+}
+
+static int fail_empty(const struct rescue *r, struct err *e)
+{
+	(void)err_set(e, ERR_CORRUPT, "nothing can be recovered: no database "
+	              "or snapshot is usable, and %s", r->log->count == 0
+	              ? "there are no WAL entries"
+	              : "the WAL does not start with an empty cluster");
+	return err_hint(e, "add a snapshot, or the data directory of another "
+	                "member");
+}
+
+static int run(struct rescue *r, struct err *e)
+{
+	struct rescue_source *base;
+
+	if (rescue_input(r, e) < 0 || rescue_align_index(r, e) < 0 ||
+	    check_related(r, e) < 0 || survey(r, e) < 0 || derive_all(r, e) < 0)
+		return -1;
+	base = choose_base(r);
+	if (base == NULL)
+		return fail_empty(r, e);
+	if (add_unreached(r, base, e) < 0)
+		return -1;
+	for (size_t i = 0; i < r->source_count; i++) {
+		struct rescue_source *s = r->sources[i];
+
+		if (s->has_state &&
+		    borrow_buckets(&base->state, &s->state, e) < 0)
+			return -1;
+		free(s->rows.rows);
+		s->rows = (struct row_store_list){ .rows = NULL };
+	}
+	if (rescue_replay(r, base, &r->data, e) < 0 ||
+	    rescue_align_ttls(r, &r->data, e) < 0)
+		return -1;
+	return rescue_report(r, e);
+}
+
+int rescue_new(struct rescue **out, const struct rescue_options *o,
+               struct err *e)
+{
+	struct rescue *r = *out = calloc(1, sizeof(*r));
+
+	if (r == NULL)
+		return err_nomem(e);
+	r->options = o;
+	r->data = (struct rescue_data)RESCUE_DATA_INIT;
+	r->report.sources.max = r->report.losses.max = BUF_MAX_RPC;
+	r->report.warnings.max = r->report.named_keys.max = BUF_MAX_RPC;
+	return run(r, e);
+}
+
+const struct rescue_report *rescue_result(const struct rescue *r)
+{
+	return &r->report;
+}
+
+void rescue_free(struct rescue *r)
+{
+	if (r == NULL)
+		return;
+	close_data(&r->data);
+	for (size_t i = 0; i < r->source_count; i++)
+		free_source(r->sources[i]);
+	for (size_t i = 0; i < r->log_count; i++)
+		raft_log_close(&r->logs[i].log);
+	free(r->sources);
+	free(r->logs);
+	free(r->puts.list);
+	free(r->leases.list);
+	mem_bucket_close(&r->members);
+	spill_arena_close(&r->values);
+	revision_set_close(&r->report.lost);
+	buf_close(&r->report.sources);
+	buf_close(&r->report.losses);
+	buf_close(&r->report.warnings);
+	buf_close(&r->report.named_keys);
+	free(r);
+}
+
+const char *rescue_verdict_word(enum rescue_verdict v)
+{
+#define X(verdict, word, text) word,
+	static const char *const words[] = { RESCUE_VERDICTS(X) };
+#undef X
+
+	return words[v];
+}
+
+const char *rescue_verdict_text(enum rescue_verdict v)
+{
+#define X(verdict, word, text) text,
+	static const char *const texts[] = { RESCUE_VERDICTS(X) };
+#undef X
+
+	return texts[v];
+}

@@ -1,0 +1,109 @@
+/* rescue.h - builds the newest recoverable state of an etcd cluster from
+ * damaged data directories, snapshots and change logs.
+ *
+ *	rescue_input.c     find the files, and choose the WAL
+ *	rescue_database.c  open a database or a snapshot
+ *	rescue_salvage.c   read its intact rows and buckets
+ *	rescue_changes.c   read the rows of a change log
+ *	rescue_merge.c     combine the rows, vote, and find the lost revisions
+ *	rescue_align.c     find the WAL entry that wrote a row
+ *	rescue_replay.c    rebuild lost and newer revisions from the WAL
+ *	rescue_report.c    reach a verdict, and name lost keys
+ *	rescue_write.c     write the snapshot
+ *
+ * The sources are only read.  They are mapped, so an I/O error raises SIGBUS.
+ * Memory use is about 100 bytes per row, and 25 more per row and source. */
+#ifndef RESCUE_RESCUE_H
+#define RESCUE_RESCUE_H
+
+#include "db/mvcc/revision_set.h"
+#include "util/base/buf.h"
+
+/* Columns: verdict, its name in output and manifests, and its description. */
+#define RESCUE_VERDICTS(X) \
+	X(RESCUE_CONFIRMED, "confirmed", \
+	  "no revision is lost, and independent sources confirm the values") \
+	X(RESCUE_COMPLETE, "complete", \
+	  "no revision is lost, but no second source confirms the values") \
+	X(RESCUE_KEYS_MISSING, "keys missing", \
+	  "an unknown number of keys is lost; the others are current") \
+	X(RESCUE_UNCERTAIN, "uncertain", \
+	  "keys may be missing or stale, and deleted keys may be back")
+
+enum rescue_verdict {
+#define X(verdict, word, text) verdict,
+	RESCUE_VERDICTS(X)
+#undef X
+};
+
+enum { RESCUE_SOURCES_MAX = 1024, RESCUE_NAMED_MAX = 1000 };
+
+struct rescue_options {
+	/* Data directories, WAL directories, databases, snapshots and change
+	 * logs, in any order. */
+	char *const *paths;
+	size_t path_count;
+	const char *identity;           /* age identity file, or NULL */
+};
+
+struct rescue_report {
+	enum rescue_verdict verdict;
+	uint64_t cluster_id;            /* 0: unknown */
+	uint64_t revision, keys;
+	uint64_t index;                 /* of the last applied Raft entry */
+	uint64_t replayed;              /* entries after the newest database */
+	uint64_t uncommitted;           /* of them, not recorded as committed */
+	/* The intact WALs of voting members, and the number of those members,
+	 * or 0 if it is unknown.  See rescue_has_quorum(). */
+	unsigned intact_logs, voters;
+	/* Revisions whose rows are lost or guessed.  The last range ends at
+	 * REVISION_SET_END if the newest writes are among them. */
+	struct revision_set lost;
+	/* These texts have one item per line, and are safe to print. */
+	struct buf sources;             /* "PATH: its condition" */
+	struct buf losses;              /* why data is lost */
+	struct buf warnings;
+	struct buf named_keys;          /* up to RESCUE_NAMED_MAX keys that are
+	                                 * probably lost; never a full list */
+};
+
+struct rescue;
+
+/* Read the sources and compute the result, which writes only anonymous
+ * temporary files.  Loss is reported in the verdict.  Fails with ERR_BUSY if
+ * etcd is running, with ERR_REFUSED if the sources belong to different clusters
+ * or a newer etcd, and with ERR_CORRUPT if nothing is recoverable.  Call
+ * rescue_free() afterwards, even on failure. */
+int rescue_new(struct rescue **out, const struct rescue_options *o,
+               struct err *e) MUST_USE;
+/* The report is valid until rescue_free().  After a failure, only its `sources`
+ * are set. */
+const struct rescue_report *rescue_result(const struct rescue *r);
+/* Write the members of a JSON object that describes the report. */
+struct jsonout;
+void rescue_report_json(const struct rescue_report *r, struct jsonout *out);
+/* Append up to `max` lost ranges as "5-9, 12, 20 and later". */
+void rescue_report_ranges(const struct rescue_report *r, size_t max,
+                          struct buf *out);
+/* Check a name for rescue_write() before the work starts. */
+int rescue_write_check(const char *path, struct err *e) MUST_USE;
+/* Write the result, whatever its verdict, to a new file with mode 0600: a plain
+ * etcd snapshot if the name ends in ".db", or else an archive with a manifest.
+ * The file is verified before it gets its name. */
+int rescue_write(const struct rescue *r, const char *path,
+                 uint32_t *out_hash_kv, struct err *e) MUST_USE;
+void rescue_free(struct rescue *r);
+
+const char *rescue_verdict_word(enum rescue_verdict v);
+const char *rescue_verdict_text(enum rescue_verdict v);
+static inline _Bool rescue_has_loss(const struct rescue_report *r)
+{
+	return r->verdict >= RESCUE_KEYS_MISSING;
+}
+/* Only the logs of a quorum are known to have every acknowledged write. */
+static inline _Bool rescue_has_quorum(const struct rescue_report *r)
+{
+	return r->voters > 0 && r->intact_logs > r->voters / 2;
+}
+
+#endif

@@ -1,0 +1,279 @@
+/* rescue_align.c - relates rows and leases to WAL entries.
+ *
+ * Entries do not record revisions.  But if the key and value of a row occur in
+ * exactly one entry, then that entry wrote the row, and a replay can start
+ * there.  Such a pair is an anchor. */
+#include <stdlib.h>
+
+#include "backup/rescue/rescue_run.h"
+#include "db/mvcc/fingerprint.h"
+#include "db/mvcc/request.h"
+#include "db/mvcc/request_fields.h"
+#include "util/base/array.h"
+#include "util/base/bytes.h"
+
+enum {
+	ANCHOR_ROWS_MAX = 4096,         /* rows that are tried */
+	/* An anchor is preferably this many revisions before the target, so
+	 * that the replay can be checked against them. */
+	ANCHOR_DISTANCE = 4,
+	GUESSED_TTL_S = 3600,
+};
+
+/* ---- the index ---- */
+
+struct indexer {
+	struct rescue *r;
+	uint64_t index;
+};
+
+static uint64_t put_id(const struct rescue *r, const void *key, size_t key_len,
+                       const void *value, size_t value_len)
+{
+	return fingerprint_of(fingerprint_of(r->seed, key, key_len), value,
+	                      value_len);
+}
+
+static int add_mention(struct rescue_mentions *m, uint64_t id, uint64_t index,
+                       struct err *e)
+{
+	struct rescue_mention *list =
+		array_grow(m->list, m->count, &m->capacity, sizeof(*list));
+
+	if (list == NULL)
+		return err_nomem(e);
+	m->list = list;
+	list[m->count++] = (struct rescue_mention){ id, index };
+	return 0;
+}
+
+static int add_put(void *arg, const struct protobuf_field *put, unsigned depth,
+                   struct err *e)
+{
+	const struct indexer *x = arg;
+	const struct protobuf_field key = field_of(put, PUT_KEY);
+	const struct protobuf_field value = field_of(put, PUT_VALUE);
+
+	(void)depth;
+	if (put->number != OP_PUT)
+		return 0;
+	/* A put that keeps the value repeats an earlier row.  It is indexed by
+	 * its key alone, which disqualifies that key. */
+	if (field_of(put, PUT_KEEP_VALUE).varint != 0)
+		return add_mention(
+			&x->r->puts,
+			fingerprint_of(x->r->seed, key.data, key.len), x->index,
+			e);
+	return add_mention(&x->r->puts, put_id(x->r, key.data, key.len,
+	                                       value.data, value.len),
+	                   x->index, e);
+}
+
+static int by_id(const void *a, const void *b)
+{
+	const struct rescue_mention *x = a, *y = b;
+
+	if (x->id != y->id)
+		return x->id > y->id ? 1 : -1;
+	return (x->index > y->index) - (x->index < y->index);
+}
+
+static void sort_mentions(struct rescue_mentions *m)
+{
+	if (m->list != NULL)
+		qsort(m->list, m->count, sizeof(*m->list), by_id);
+}
+
+int rescue_align_index(struct rescue *r, struct err *e)
+{
+	if (fingerprint_seed(&r->seed, e) < 0)
+		return -1;
+	for (size_t i = 0; i < r->log->count; i++) {
+		const struct raft_log_entry *entry = &r->log->entries[i];
+		const struct protobuf_field body =
+			request_body(entry->request, entry->len);
+		struct indexer x = { r, entry->index };
+		uint64_t lease = 0;
+
+		if (body.number == REQUEST_LEASE_GRANT)
+			lease = field_of(&body, GRANT_ID).varint;
+		if (body.number == REQUEST_LEASE_REVOKE)
+			lease = field_of(&body, REVOKE_ID).varint;
+		if (request_each_write(&body, add_put, &x, e) < 0 ||
+		    (lease != 0 &&
+		     add_mention(&r->leases, lease, entry->index, e) < 0))
+			return -1;
+	}
+	sort_mentions(&r->puts);
+	sort_mentions(&r->leases);
+	return 0;
+}
+
+/* ---- anchors ---- */
+
+/* Return the number of entries that mention `id`, up to 2, and the first. */
+static unsigned find_mention(const struct rescue_mentions *m, uint64_t id,
+                             uint64_t *out_index)
+{
+	size_t low = 0, high = m->count;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (m->list[middle].id < id)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	if (low == m->count || m->list[low].id != id)
+		return 0;
+	*out_index = m->list[low].index;
+	for (; low < m->count && m->list[low].id == id; low++)
+		if (m->list[low].index != *out_index)
+			return 2;
+	return 1;
+}
+
+_Bool rescue_align_anchor(const struct rescue *r, const struct rescue_data *d,
+                          uint64_t before, uint64_t last,
+                          uint64_t *out_revision, uint64_t *out_index)
+{
+	size_t at = row_store_position(&d->known, revision_set_at(before));
+	_Bool found = 0;
+
+	for (unsigned tried = 0; at > 0 && tried < ANCHOR_ROWS_MAX; tried++) {
+		const struct row_store_row *row = &d->known.rows[--at];
+		const struct record p = row_store_record(row);
+		uint64_t index = 0;
+
+		/* The state before a compaction is incomplete. */
+		if (row->main < d->compacted)
+			break;
+		if (row->tombstone || p.value_len == 0 ||
+		    find_mention(&r->puts, fingerprint_of(r->seed, p.key,
+		                                          p.key_len),
+		                 &index) != 0 ||
+		    find_mention(&r->puts, put_id(r, p.key, p.key_len, p.value,
+		                                  p.value_len), &index) != 1 ||
+		    index > last)
+			continue;
+		*out_revision = row->main;
+		*out_index = index;
+		found = 1;
+		if (row->main + ANCHOR_DISTANCE <= before)
+			break;
+	}
+	return found;
+}
+
+/* ---- leases ---- */
+
+static struct protobuf_field body_at(const struct rescue *r, uint64_t index)
+{
+	const struct raft_log_entry *entry = raft_log_find(r->log, index);
+
+	return request_body(entry->request, entry->len);
+}
+
+/* Set the lease of the `count` requests in `list` to its state after `index`.
+ * A lease that is revoked later presumably exists. */
+static int set_lease(const struct rescue *r, const struct rescue_mention *list,
+                     size_t count, uint64_t index, struct mem_bucket *out,
+                     struct err *e)
+{
+	struct protobuf_field body;
+	unsigned char key[8];
+	size_t n = 0;
+
+	while (n + 1 < count && list[n + 1].index <= index)
+		n++;
+	body = body_at(r, list[n].index);
+	bytes_put_be64(key, list[n].id);
+	if ((body.number == REQUEST_LEASE_GRANT) == (list[n].index > index)) {
+		mem_bucket_delete(out, key, sizeof(key));
+		return 0;
+	}
+	if (list[n].index > index ||
+	    !raft_log_is_whole(r->log, list[n].index, index))
+		return mem_bucket_put(out, key, sizeof(key), "", 0, e);
+	return state_machine_put_lease(
+		out, (int64_t)list[n].id,
+		(int64_t)field_of(&body, GRANT_TTL).varint, e);
+}
+
+int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
+                        uint64_t index, struct mem_bucket *out, struct err *e)
+{
+	const struct mem_bucket *known = &base->buckets[RESCUE_LEASE];
+	const struct rescue_mention *list = r->leases.list;
+	const uint64_t high = index > base->index ? index : base->index;
+	uint64_t low = index > base->index ? base->index : index;
+	size_t end;
+
+	if ((base->damaged & 1u << RESCUE_LEASE) != 0)
+		low = 0;
+	for (size_t i = 0; i < known->n; i++) {
+		const struct mem_bucket_item *it = &known->items[i];
+
+		if (mem_bucket_put(out, it->key, it->key_len, it->value,
+		                   index > base->index ? 0 : it->value_len,
+		                   e) < 0)
+			return -1;
+	}
+	for (size_t i = 0; i < r->leases.count; i = end) {
+		_Bool changed = 0;
+
+		for (end = i; end < r->leases.count &&
+		     list[end].id == list[i].id; end++)
+			changed = changed || (list[end].index > low &&
+			                      list[end].index <= high);
+		if (changed &&
+		    set_lease(r, list + i, end - i, index, out, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+static int find_ttl(const struct rescue *r, struct rescue_data *d,
+                    const unsigned char key[8], struct err *e)
+{
+	struct mem_bucket *leases = &d->state.buckets[RESCUE_LEASE];
+	const struct mem_bucket_item *it = mem_bucket_find(leases, key, 8);
+
+	if (it != NULL && it->value_len > 0)
+		return 0;
+	for (size_t i = 0; i < r->source_count; i++) {
+		it = mem_bucket_find(
+			&r->sources[i]->state.buckets[RESCUE_LEASE], key, 8);
+		if (it != NULL)
+			return mem_bucket_put(leases, key, 8, it->value,
+			                      it->value_len, e);
+	}
+	d->guessed_leases++;
+	return state_machine_put_lease(leases, (int64_t)bytes_be64(key),
+	                               GUESSED_TTL_S, e);
+}
+
+int rescue_align_ttls(const struct rescue *r, struct rescue_data *d,
+                      struct err *e)
+{
+	const struct mem_bucket *leases = &d->state.buckets[RESCUE_LEASE];
+	unsigned char key[8];
+
+	for (size_t i = 0; i < leases->n; i++) {
+		(void)memcpy(key, leases->items[i].key, sizeof(key));
+		if (find_ttl(r, d, key, e) < 0)
+			return -1;
+	}
+	for (size_t i = 0; i < d->store.list.count; i++) {
+		int64_t lease;
+
+		if (!row_store_is_live(&d->store, i))
+			continue;
+		lease = row_store_record(&d->store.list.rows[i]).lease;
+		bytes_put_be64(key, (uint64_t)lease);
+		if (lease != 0 && find_ttl(r, d, key, e) < 0)
+			return -1;
+	}
+	return 0;
+}

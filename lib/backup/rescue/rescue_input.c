@@ -1,0 +1,260 @@
+/* rescue_input.c - finds the databases and WALs in the given paths, and chooses
+ * the WAL to replay. */
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "backup/changelog/changelog_format.h"
+#include "backup/rescue/rescue_run.h"
+#include "db/raft/raft_files.h"
+#include "util/base/array.h"
+#include "util/base/escape.h"
+#include "util/base/str.h"
+#include "util/files/dir_iter.h"
+#include "util/files/file.h"
+
+static int join(char out[PATH_MAX], const char *dir, const char *name,
+                struct err *e)
+{
+	const char *slash = str_has_suffix(dir, "/") ? "" : "/";
+
+	if (snprintf(out, PATH_MAX, "%s%s%s", dir, slash, name) >= PATH_MAX)
+		return err_set(e, ERR_LIMIT, "the path '%.200s' is too long",
+		               dir);
+	return 0;
+}
+
+/* A path that cannot be examined counts as existing, so that opening it reports
+ * the cause. */
+static _Bool exists(const char *path)
+{
+	return access(path, F_OK) == 0 || errno != ENOENT;
+}
+
+/* ---- WALs ---- */
+
+static void describe_log(struct rescue *r, const char *name,
+                         const struct rescue_log *l)
+{
+	const struct raft_log *log = &l->log;
+	char range[80] = "no entries", damage[80] = "";
+
+	if (log->count > 0)
+		(void)snprintf(range, sizeof(range), "entries %" PRIu64 " to %"
+		               PRIu64, log->entries[0].index,
+		               log->entries[log->count - 1].index);
+	if (log->faults > 0)
+		(void)snprintf(damage, sizeof(damage),
+		               ", %u damaged area%s", log->faults,
+		               log->faults == 1 ? "" : "s");
+	rescue_describe(r, name, "%s with %s%s",
+	                l->is_copy ? "WAL copy (.broken)" : "WAL", range,
+	                damage);
+}
+
+static int read_log(struct rescue *r, const char *dir, _Bool is_copy,
+                    struct err *e)
+{
+	struct rescue_log *l = array_grow(r->logs, r->log_count,
+	                                  &r->log_capacity, sizeof(*l));
+	char name[ESCAPE_MAX];
+
+	if (l == NULL)
+		return err_nomem(e);
+	r->logs = l;
+	l += r->log_count++;
+	*l = (struct rescue_log){ .log = RAFT_LOG_INIT, .is_copy = is_copy };
+	if (raft_log_read(&l->log, dir, is_copy ? ".wal.broken" : ".wal",
+	                  e) < 0)
+		return -1;
+	if (l->log.segment_count == 0 && l->log.faults == 0) {
+		r->log_count--;
+		return 0;
+	}
+	describe_log(r, escape_name(dir, name), l);
+	return rescue_set_cluster(r, l->log.cluster_id, name, e);
+}
+
+static int read_logs(struct rescue *r, const char *dir, struct err *e)
+{
+	if (read_log(r, dir, 0, e) < 0)
+		return -1;
+	return read_log(r, dir, 1, e);
+}
+
+/* Raft elects the member with the newest log.  A log that lacks entries that
+ * are known to be committed was truncated, so any other is preferred. */
+static _Bool is_better(const struct rescue *r, const struct raft_log *a,
+                       const struct raft_log *b)
+{
+	const _Bool a_whole = a->last_index >= r->committed;
+
+	if (a_whole != (b->last_index >= r->committed))
+		return a_whole;
+	return raft_log_is_newer(a, b);
+}
+
+static int check_history(const struct raft_log *a, const struct raft_log *b,
+                         struct err *e)
+{
+	const uint64_t index = raft_log_conflict(a, b);
+
+	if (index == 0)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "the WALs of members %" PRIx64 " and %"
+	              PRIx64 " have different committed entries at index %"
+	              PRIu64 ", so they belong to different clusters",
+	              a->member_id, b->member_id, index);
+	return err_hint(e, "rescue each side of a split brain separately");
+}
+
+static int choose_log(struct rescue *r, struct err *e)
+{
+	struct rescue_log *best = r->logs;
+
+	r->log = &r->no_log;
+	for (size_t i = 0; i < r->log_count; i++) {
+		const struct raft_log *log = &r->logs[i].log;
+
+		if (log->known_index > r->committed)
+			r->committed = log->known_index;
+		if (!log->may_be_restored && raft_log_find(log, 1) != NULL)
+			r->from_start = 1;
+	}
+	for (size_t i = 1; i < r->log_count; i++)
+		if (is_better(r, &r->logs[i].log, &best->log))
+			best = &r->logs[i];
+	for (size_t i = 0; i < r->log_count; i++) {
+		const struct rescue_log *l = &r->logs[i];
+
+		r->log = &best->log;
+		if (l == best)
+			continue;
+		if ((!l->is_copy && !best->is_copy &&
+		     check_history(&best->log, &l->log, e) < 0) ||
+		    raft_log_fill(&best->log, &l->log, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+/* ---- data directories ---- */
+
+/* A database that the leader sent, and that etcd has not yet renamed. */
+static int read_received(struct rescue *r, const char *snap, struct err *e)
+{
+	int fd = open(snap, O_RDONLY | O_DIRECTORY | O_CLOEXEC), rc;
+	char path[PATH_MAX];
+	const char *name;
+	struct dir_iter l;
+
+	if (fd < 0)
+		return errno == ENOENT ? 0
+		                       : err_sys(e, "cannot open '%s'", snap);
+	rc = dir_iter_open(&l, fd, e);
+	if (rc == 0) {
+		while (rc == 0 && (name = dir_iter_next(&l)) != NULL)
+			if (str_has_suffix(name, ".snap.db") &&
+			    (join(path, snap, name, e) < 0 ||
+			     rescue_database(r, path, e) < 0))
+				rc = -1;
+		rc = dir_iter_close(&l, rc, e);
+	}
+	(void)close(fd);
+	return rc;
+}
+
+/* A Raft snapshot shows that entries were committed, even if no WAL is left. */
+static int note_raft_snapshots(struct rescue *r, const char *snap,
+                               struct err *e)
+{
+	struct raft_file *list;
+	size_t count;
+
+	if (raft_files_list(snap, ".snap", &list, &count, e) < 0)
+		return -1;
+	if (count > 0 && list[count - 1].index > r->committed)
+		r->committed = list[count - 1].index;
+	free(list);
+	return 0;
+}
+
+static int read_member(struct rescue *r, const char *member, struct err *e)
+{
+	char wal[PATH_MAX], snap[PATH_MAX], db[PATH_MAX], name[ESCAPE_MAX];
+	const size_t logs = r->log_count, sources = r->source_count;
+
+	if (join(wal, member, "wal", e) < 0 ||
+	    join(snap, member, "snap", e) < 0 || join(db, snap, "db", e) < 0)
+		return -1;
+	/* The database comes first, because it shows whether etcd is running.
+	 */
+	if (!exists(db))
+		rescue_describe(r, escape_name(db, name), "missing");
+	else if (rescue_database(r, db, e) < 0)
+		return -1;
+	if (read_logs(r, wal, e) < 0 || note_raft_snapshots(r, snap, e) < 0)
+		return -1;
+	if (r->log_count == logs)
+		rescue_describe(r, escape_name(wal, name), "missing or empty");
+	else if (r->source_count > sources)
+		r->sources[sources]->origin = r->logs[logs].log.member_id;
+	return read_received(r, snap, e);
+}
+
+static int read_directory(struct rescue *r, const char *dir, struct err *e)
+{
+	char member[PATH_MAX], wal[PATH_MAX], snap[PATH_MAX];
+	const size_t logs = r->log_count;
+
+	if (join(member, dir, "member", e) < 0 ||
+	    join(wal, dir, "wal", e) < 0 || join(snap, dir, "snap", e) < 0)
+		return -1;
+	if (exists(member))
+		return read_member(r, member, e);
+	if (exists(wal) || exists(snap))
+		return read_member(r, dir, e);
+	if (read_logs(r, dir, e) < 0)
+		return -1;
+	if (r->log_count > logs)
+		return 0;
+	(void)err_set(e, ERR_MISSING, "'%.200s' is neither an etcd data "
+	              "directory nor a WAL directory", dir);
+	return err_hint(e, "give the directory that contains 'member'; give "
+	                "snapshots and change logs as files");
+}
+
+static int read_path(struct rescue *r, const char *path, struct err *e)
+{
+	struct stat st;
+	int fd, rc;
+
+	if (file_open(path, &fd, e) < 0)
+		return -1;
+	if (fstat(fd, &st) < 0)
+		rc = err_sys(e, "cannot stat '%s'", path);
+	else if (S_ISDIR(st.st_mode))
+		rc = read_directory(r, path, e);
+	else if (!S_ISREG(st.st_mode))
+		rc = err_set(e, ERR_USAGE, "'%.200s' is not a regular file or "
+		             "a directory", path);
+	else if (str_has_suffix(path, CHANGELOG_FORMAT_SUFFIX))
+		rc = rescue_changes(r, path, fd, e);
+	else
+		rc = rescue_database(r, path, e);
+	(void)close(fd);
+	return rc;
+}
+
+int rescue_input(struct rescue *r, struct err *e)
+{
+	for (size_t i = 0; i < r->options->path_count; i++)
+		if (read_path(r, r->options->paths[i], e) < 0)
+			return -1;
+	return choose_log(r, e);
+}

@@ -1,0 +1,333 @@
+/* rescue_merge.c - combines the rows of all sources.
+ *
+ * A row never changes, so any copy of it serves.  The danger is compaction: it
+ * deletes a key's rows together with their tombstone, so an old row from a
+ * source that was compacted earlier could bring a deleted key back.
+ *
+ * The merge therefore finds the lowest revision, the floor, from which every
+ * row up to the newest compaction is available.  Above the floor, it uses the
+ * rows of all sources.  Up to the floor, it uses only sources that were
+ * compacted at the floor or later, because each of their rows is either current
+ * or superseded by an available one. */
+#include <stdlib.h>
+
+#include "backup/rescue/rescue_run.h"
+#include "util/base/interrupt.h"
+
+enum { DISK_BLOCK = 4096 };
+
+struct cursor {
+	struct rescue_source *source;
+	size_t at;
+	const struct row_store_row *row;        /* at the current revision */
+	_Bool below_floor;              /* it is used up to the floor too */
+};
+
+struct merge {
+	struct cursor *cursors;
+	size_t count;
+	uint64_t floor;
+	_Bool unfinished;               /* see is_compacted_cleanly() */
+	struct rescue_data *data;
+};
+
+/* ---- coverage ---- */
+
+/* Remove the revisions from `from` up to `to` that `s` covers from `lost`. */
+static int remove_covered(struct revision_set *lost,
+                          const struct rescue_source *s, struct revision from,
+                          struct revision to, struct err *e)
+{
+	for (size_t i = 0; i < s->covered.count; i++) {
+		struct revision_set_range r = s->covered.ranges[i];
+
+		if (revision_set_order(r.from, from) < 0)
+			r.from = from;
+		if (revision_set_order(r.to, to) > 0)
+			r.to = to;
+		if (revision_set_remove(lost, r.from, r.to, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+static uint64_t find_floor(const struct rescue_data *d)
+{
+	uint64_t floor = 0;
+
+	for (size_t i = 0; i < d->lost.count; i++) {
+		const struct revision_set_range *r = &d->lost.ranges[i];
+
+		if (r->from.main <= d->compacted)
+			floor = r->to.main - (r->to.sub == 0);
+	}
+	return floor < d->compacted ? floor : d->compacted;
+}
+
+/* An unfinished compaction has left superseded rows, and a lost page may hold
+ * the rows that supersede them. */
+static _Bool is_compacted_cleanly(const struct rescue_source *s)
+{
+	for (size_t i = 0; i < s->covered.count; i++)
+		if (revision_set_order(s->covered.ranges[i].from,
+		                       revision_set_at(s->finished + 1)) <= 0 &&
+		    s->covered.ranges[i].to.main > s->compacted)
+			return 1;
+	return s->finished == s->compacted;
+}
+
+/* Choose the sources for the rows up to the floor.  If none is safe, use those
+ * with an unfinished compaction, which makes more of their losses harmful. */
+static void choose_below_floor(struct merge *m)
+{
+	_Bool any = 0;
+
+	for (size_t i = 0; i < m->count; i++) {
+		const struct rescue_source *s = m->cursors[i].source;
+
+		m->cursors[i].below_floor = s->has_state &&
+		                            s->compacted >= m->floor &&
+		                            is_compacted_cleanly(s);
+		any = any || m->cursors[i].below_floor;
+	}
+	for (size_t i = 0; !any && i < m->count; i++) {
+		const struct rescue_source *s = m->cursors[i].source;
+
+		any = s->has_state && s->compacted == m->data->compacted;
+		m->cursors[i].below_floor = any;
+		m->unfinished = any;
+	}
+}
+
+static int find_lost(struct merge *m, struct err *e)
+{
+	const struct revision start = revision_set_at(0);
+	const struct revision end = revision_set_at(REVISION_SET_END);
+	struct rescue_data *d = m->data;
+
+	if (revision_set_add(&d->lost, revision_set_at(2), end, e) < 0)
+		return -1;
+	for (size_t i = 0; i < m->count; i++) {
+		const struct rescue_source *s = m->cursors[i].source;
+
+		if (s->compacted > d->compacted)
+			d->compacted = s->compacted;
+		if (remove_covered(&d->lost, s,
+		                   revision_set_at(s->compacted + 1), end,
+		                   e) < 0)
+			return -1;
+	}
+	m->floor = find_floor(d);
+	choose_below_floor(m);
+	for (size_t i = 0; i < m->count; i++)
+		if (m->cursors[i].below_floor &&
+		    remove_covered(&d->lost, m->cursors[i].source, start,
+		                   revision_set_at(m->floor + 1), e) < 0)
+			return -1;
+	return 0;
+}
+
+/* ---- voting ---- */
+
+/* Return whether the source of `c` shows that the row that `holder` has at `at`
+ * does not exist. */
+static _Bool denies(const struct cursor *c, const struct rescue_source *holder,
+                    struct revision at)
+{
+	const struct rescue_source *s = c->source;
+
+	if (c->row != NULL)
+		return 0;
+	if (!revision_set_has(&s->covered, at))
+		return s->has_end && !s->end_unsure && holder->has_state &&
+		       !holder->end_unsure && at.main > s->state.revision &&
+		       s->state.index >= holder->state.index;
+	/* Releases differ in keeping a tombstone at the compaction revision. */
+	return at.main > s->compacted ||
+	       (!at.tombstone && s->compacted == holder->finished &&
+	        holder->compacted == holder->finished);
+}
+
+static unsigned weight_of(const struct cursor *c)
+{
+	return c->row->suspect ? RESCUE_SUSPECT : c->source->weight;
+}
+
+/* Members often have the same page layout, and can lose the same block.  Equal
+ * zeros are a client's own only if they are aligned differently. */
+static _Bool may_share_damage(const struct row_store_row *a,
+                              const struct row_store_row *b)
+{
+	return a->suspect && b->suspect &&
+	       (uintptr_t)a->value % DISK_BLOCK ==
+	       (uintptr_t)b->value % DISK_BLOCK;
+}
+
+/* Return the weight of the sources that have the same row as `c`. */
+static unsigned support(const struct merge *m, const struct cursor *c,
+                        _Bool *out_confirmed)
+{
+	struct rescue_source *own = c->source;
+	unsigned sum = weight_of(c);
+
+	*out_confirmed = own->verified;
+	for (size_t i = 0; i < m->count; i++) {
+		const struct cursor *other = &m->cursors[i];
+		const struct rescue_source *s = other->source;
+
+		if (other == c || other->row == NULL)
+			continue;
+		if (!row_store_equal(c->row, other->row)) {
+			own->differed +=
+				!c->row->suspect && !other->row->suspect;
+			continue;
+		}
+		own->agreed++;
+		if (may_share_damage(c->row, other->row))
+			continue;
+		/* A member's free pages are not a second opinion. */
+		if (s->origin != own->origin || s->origin == 0)
+			sum += weight_of(other);
+		if (s->verified || (s->origin != own->origin &&
+		                    s->origin != 0 && own->origin != 0))
+			*out_confirmed = 1;
+	}
+	return sum;
+}
+
+/* Return the cursor whose row has the most support.  *out_margin is its lead
+ * over any other row, and over the absence of a row. */
+static const struct cursor *count_votes(const struct merge *m,
+                                        struct row_store_row *out_row,
+                                        int *out_margin, unsigned *out_against)
+{
+	const struct cursor *best = NULL;
+	unsigned most = 0, second = RESCUE_SUSPECT;
+
+	for (size_t i = 0; i < m->count; i++) {
+		const struct cursor *c = &m->cursors[i];
+		_Bool confirmed;
+		unsigned votes;
+
+		if (c->row == NULL)
+			continue;
+		votes = support(m, c, &confirmed);
+		if (best != NULL && !row_store_equal(c->row, best->row)) {
+			const unsigned loser = votes < most ? votes : most;
+
+			second = loser > second ? loser : second;
+		}
+		if (votes <= most)
+			continue;
+		best = c;
+		most = votes;
+		*out_row = *c->row;
+		out_row->confirmed = confirmed;
+	}
+	*out_against = 0;
+	for (size_t i = 0; best != NULL && i < m->count; i++)
+		if (denies(&m->cursors[i], best->source,
+		           row_store_revision(best->row)))
+			*out_against += m->cursors[i].source->weight;
+	second = *out_against > second ? *out_against : second;
+	*out_margin = (int)most - (int)second;
+	return best;
+}
+
+static int vote(struct merge *m, struct revision at, struct err *e)
+{
+	struct rescue_data *d = m->data;
+	struct row_store_row row = { .main = 0 };
+	unsigned against;
+	int margin;
+	const struct cursor *best = count_votes(m, &row, &margin, &against);
+
+	for (size_t i = 0; best != NULL && margin != 0 && i < m->count; i++) {
+		const struct cursor *c = &m->cursors[i];
+
+		if (c->row != NULL)
+			c->source->outvoted += !c->row->suspect &&
+				(margin < 0 || !row_store_equal(c->row, &row));
+		else if (margin > 0)
+			c->source->outvoted += denies(c, best->source, at);
+	}
+	row.suspect = 0;
+	if (margin > 0)
+		return row_store_append(&d->known, &row, e);
+	if (margin < 0)
+		return 0;
+	if (best != NULL && at.main <= m->floor &&
+	    at.main > best->source->finished)
+		m->unfinished = 1;
+	if (row_store_append(&d->rejected, &row, e) < 0)
+		return -1;
+	return revision_set_add(&d->lost, at, (struct revision){
+		.main = at.main, .sub = at.sub + 1 }, e);
+}
+
+/* Point the cursors at the rows of the next revision, if there is one. */
+static _Bool advance(struct merge *m, struct revision *out)
+{
+	const struct row_store_row *first = NULL;
+
+	for (size_t i = 0; i < m->count; i++) {
+		struct cursor *c = &m->cursors[i];
+
+		c->at += c->row != NULL;
+		c->row = NULL;
+		if (c->at < c->source->rows.count)
+			c->row = &c->source->rows.rows[c->at];
+		if (c->row != NULL &&
+		    (first == NULL ||
+		     revision_set_order(row_store_revision(c->row), *out) <
+		             0)) {
+			first = c->row;
+			*out = row_store_revision(first);
+		}
+	}
+	for (size_t i = 0; i < m->count; i++) {
+		struct cursor *c = &m->cursors[i];
+
+		if (c->row != NULL &&
+		    revision_set_order(row_store_revision(c->row), *out) != 0)
+			c->row = NULL;
+	}
+	return first != NULL;
+}
+
+static int merge_rows(struct merge *m, struct err *e)
+{
+	struct revision at;
+
+	for (size_t i = 0; i < m->count; i++)
+		if (!m->cursors[i].below_floor)
+			m->cursors[i].at = row_store_position(
+				&m->cursors[i].source->rows,
+				revision_set_at(m->floor + 1));
+	while (advance(m, &at))
+		if (interrupt_check(e) < 0 || vote(m, at, e) < 0)
+			return -1;
+	return 0;
+}
+
+int rescue_merge(struct rescue_source *const *sources, size_t count,
+                 struct rescue_data *d, struct err *e)
+{
+	struct merge m = { .count = count, .data = d };
+	int rc;
+
+	m.cursors = calloc(count + 1, sizeof(*m.cursors));
+	if (m.cursors == NULL)
+		return err_nomem(e);
+	for (size_t i = 0; i < count; i++) {
+		m.cursors[i].source = sources[i];
+		sources[i]->agreed = sources[i]->differed = 0;
+		sources[i]->outvoted = 0;
+	}
+	rc = find_lost(&m, e);
+	if (rc == 0)
+		rc = merge_rows(&m, e);
+	d->floor = m.unfinished ? 0 : m.floor;
+	free(m.cursors);
+	return rc;
+}

@@ -1,0 +1,408 @@
+/* rescue_replay.c - applies the WAL to the known rows.
+ *
+ * Each pass starts from the known rows up to one revision, and applies the
+ * entries after the one that wrote it.  Its rows are accepted only if it also
+ * reproduces every known row in its way.  The passes are:
+ *
+ * 1. One for each lost range, from an anchor before it.
+ * 2. One up to the index of the base, which finds or checks its revision.  A
+ *    stale last page or root would otherwise go unnoticed.
+ * 3. One from the base to the end of the WAL.
+ * 4. One from the last known row, if the third pass did not reach it. */
+#include <string.h>
+
+#include "backup/rescue/rescue_run.h"
+#include "util/base/interrupt.h"
+
+/* An anchor may be a coincidence, so rows that no known row follows are
+ * accepted only if the pass has reproduced this many before them. */
+enum { EVIDENCE_MIN = 2 };
+
+struct replay {
+	struct rescue *r;
+	const struct rescue_source *base;
+	struct rescue_data *d;
+	size_t fed;                     /* known rows that start the store */
+};
+
+struct pass {
+	uint64_t from_revision, index, term;
+	struct state_machine m;
+	struct mem_bucket leases, alarms;
+	struct revision_set lost;       /* up to `from_revision` */
+	const char *undecided;
+	_Bool guessed;                  /* at any revision */
+	/* The comparison with the known rows. */
+	_Bool matches;
+	size_t reproduced;
+	struct revision checked_to;     /* after the last reproduced row */
+};
+
+static uint64_t last_known(const struct rescue_data *d)
+{
+	const struct row_store_list *known = &d->known;
+	const uint64_t last =
+		known->count > 0 ? known->rows[known->count - 1].main : 1;
+
+	return last > d->compacted ? last : d->compacted;
+}
+
+static void doubt(struct rescue_data *d, uint64_t from, const char *why)
+{
+	if (d->doubt != NULL && d->doubt_from <= from)
+		return;
+	d->doubt = why;
+	d->doubt_from = from;
+}
+
+/* Make the store hold exactly the known rows up to `revision`. */
+static int rewind_to(struct replay *x, uint64_t revision, struct err *e)
+{
+	struct rescue_data *d = x->d;
+	const size_t count =
+		row_store_position(&d->known, revision_set_at(revision + 1));
+
+	x->fed = x->fed < count ? x->fed : count;
+	row_store_truncate(&d->store, x->fed);
+	for (; x->fed < count; x->fed++)
+		if (row_store_add(&d->store, &d->known.rows[x->fed], e) < 0)
+			return -1;
+	return 0;
+}
+
+/* ---- a pass ---- */
+
+static int copy_earlier_losses(const struct rescue_data *d, struct pass *p,
+                               struct err *e)
+{
+	const struct revision end = revision_set_at(p->from_revision + 1);
+
+	for (size_t i = 0; i < d->lost.count; i++) {
+		struct revision_set_range r = d->lost.ranges[i];
+
+		if (r.from.main > p->from_revision)
+			break;
+		if (revision_set_order(r.to, end) > 0)
+			r.to = end;
+		if (revision_set_order(r.to, revision_set_at(d->floor + 1)) > 0)
+			p->m.stale_before = r.to.main + (r.to.sub > 0);
+		if (revision_set_add(&p->lost, r.from, r.to, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+/* Start after the entry p->index.  An anchor is a successful put, so no alarm
+ * is active there. */
+static int open_pass(struct replay *x, struct pass *p, struct err *e)
+{
+	const struct rescue_state *s = &x->d->state;
+
+	p->m = (struct state_machine){
+		.store = &x->d->store, .values = &x->r->values,
+		.leases = &p->leases, .alarms = &p->alarms,
+		.auth = &s->buckets[RESCUE_AUTH],
+		.users = &s->buckets[RESCUE_USERS],
+		.revision = p->from_revision, .lost = &p->lost,
+		.compact_revision = s->compact_revision,
+		.leases_unsure = p->index != s->index ||
+		                 (s->damaged & 1u << RESCUE_LEASE) != 0,
+	};
+	if (p->index == s->index) {
+		p->term = s->term;
+		if (rescue_copy_bucket(&p->alarms, &s->buckets[RESCUE_ALARM],
+		                       e) < 0)
+			return -1;
+	}
+	if (rewind_to(x, p->from_revision, e) < 0 ||
+	    copy_earlier_losses(x->d, p, e) < 0)
+		return -1;
+	return rescue_align_leases(x->r, s, p->index, &p->leases, e);
+}
+
+static void close_pass(struct pass *p)
+{
+	state_machine_close(&p->m);
+	mem_bucket_close(&p->leases);
+	mem_bucket_close(&p->alarms);
+	revision_set_close(&p->lost);
+}
+
+static _Bool reproduces(const struct row_store_row *made,
+                        const struct row_store_row *known)
+{
+	struct record a, b;
+
+	if (!made->approximate || made->tombstone != known->tombstone)
+		return row_store_equal(made, known);
+	a = row_store_record(made);
+	b = row_store_record(known);
+	return page_key_cmp(a.key, a.key_len, b.key, b.key_len) == 0 &&
+	       page_key_cmp(a.value, a.value_len, b.value, b.value_len) == 0;
+}
+
+static void compare_pass(const struct replay *x, struct pass *p)
+{
+	const struct rescue_data *d = x->d;
+	const size_t end = row_store_position(
+		&d->known, revision_set_at(p->m.revision + 1));
+	size_t at = x->fed;
+
+	for (size_t i = x->fed; i < d->store.list.count; i++) {
+		const struct row_store_row *made = &d->store.list.rows[i];
+		const struct revision rev = row_store_revision(made);
+
+		if (revision_set_has(&d->lost, rev))
+			continue;
+		if (at == end || d->known.rows[at].main != rev.main ||
+		    d->known.rows[at].sub != rev.sub ||
+		    !reproduces(made, &d->known.rows[at++]))
+			return;
+		p->reproduced++;
+		p->checked_to = (struct revision){
+			.main = rev.main, .sub = rev.sub + 1 };
+	}
+	p->matches = at == end;
+}
+
+/* Apply entries up to the index `last`, or until the revision `until`.  A guess
+ * is forgotten once a known revision follows it, because the comparison then
+ * checks it. */
+static int run_pass(struct replay *x, struct pass *p, uint64_t last,
+                    uint64_t until, struct err *e)
+{
+	const struct raft_log *log = x->r->log;
+	const uint64_t checked = last_known(x->d);
+
+	if (open_pass(x, p, e) < 0)
+		return -1;
+	for (size_t at = raft_log_position(log, p->index + 1);
+	     at < log->count && p->index < last && p->m.revision < until;
+	     at++) {
+		const struct raft_log_entry *entry = &log->entries[at];
+
+		/* An entry of an earlier term is from a deposed leader. */
+		if (entry->index != p->index + 1 || entry->term < p->term)
+			break;
+		if (interrupt_check(e) < 0 ||
+		    state_machine_apply(&p->m, entry->request, entry->len,
+		                        &p->undecided, e) < 0)
+			return -1;
+		if (p->undecided != NULL)
+			break;
+		p->index = entry->index;
+		p->term = entry->term;
+		p->guessed = p->guessed || p->m.guessed_from != 0;
+		if (p->m.guessed_from <= checked)
+			p->m.guessed_from = 0;
+	}
+	compare_pass(x, p);
+	return 0;
+}
+
+/* Add the rows that the last pass wrote before `end` to the known rows. */
+static int adopt(struct replay *x, const struct pass *p, struct revision end,
+                 struct err *e)
+{
+	struct rescue_data *d = x->d;
+	const struct row_store_list *made = &d->store.list;
+	const size_t made_end = row_store_position(made, end);
+	const size_t old_count = d->known.count;
+	size_t at = row_store_position(&d->known, end);
+
+	while (d->known.count < old_count + made_end - at)
+		if (row_store_append(&d->known, &made->rows[made_end - 1], e) <
+		    0)
+			return -1;
+	if (made_end > at)
+		(void)memmove(d->known.rows + made_end, d->known.rows + at,
+		              (old_count - at) * sizeof(*made->rows));
+	for (size_t i = made_end; i-- > x->fed;) {
+		struct row_store_row row = made->rows[i];
+
+		if (!revision_set_has(&d->lost, row_store_revision(&row))) {
+			row = d->known.rows[--at];
+			row.confirmed = 1;
+		}
+		d->known.rows[i] = row;
+	}
+	return revision_set_remove(
+		&d->lost, revision_set_at(p->from_revision + 1), end, e);
+}
+
+static int adopt_all(struct replay *x, const struct pass *p, struct err *e)
+{
+	if (p->m.guessed_from != 0)
+		doubt(x->d, p->m.guessed_from, "a replayed request depends on "
+		      "a lost key or lease");
+	x->d->state.revision = p->m.revision;
+	return adopt(x, p, revision_set_at(p->m.revision + 1), e);
+}
+
+/* ---- the four kinds of passes ---- */
+
+static int refill(struct replay *x, struct revision_set_range lost,
+                  struct err *e)
+{
+	const uint64_t first = x->d->compacted + 1;
+	struct pass p = { .index = 0 };
+	int rc;
+
+	if (lost.to.main < first ||
+	    !rescue_align_anchor(
+		    x->r, x->d, lost.from.main > first ? lost.from.main : first,
+		    UINT64_MAX, &p.from_revision, &p.index))
+		return 0;
+	rc = run_pass(x, &p, UINT64_MAX, lost.to.main + EVIDENCE_MIN, e);
+	if (rc == 0 && p.matches &&
+	    revision_set_order(p.checked_to, lost.to) > 0)
+		rc = adopt(x, &p, p.checked_to, e);
+	close_pass(&p);
+	return rc;
+}
+
+static int refill_all(struct replay *x, struct err *e)
+{
+	const struct revision_set *lost = &x->d->lost;
+	struct revision done = revision_set_at(0);
+
+	for (size_t i = 0; i < lost->count;) {
+		const struct revision_set_range range = lost->ranges[i];
+
+		if (range.to.main == REVISION_SET_END ||
+		    revision_set_order(range.to, done) <= 0) {
+			i++;
+			continue;
+		}
+		if (refill(x, range, e) < 0)
+			return -1;
+		done = range.to;
+		/* A pass may also fill the ranges around its own. */
+		while (i > 0 && (i > lost->count ||
+		       revision_set_order(lost->ranges[i - 1].to, done) > 0))
+			i--;
+	}
+	return 0;
+}
+
+static int align_base(struct replay *x, struct err *e)
+{
+	const struct rescue_source *base = x->base;
+	struct rescue_data *d = x->d;
+	struct pass p = { .index = 0 };
+	int rc;
+
+	if (!base->has_end)
+		d->state.revision = last_known(d);
+	if (!rescue_align_anchor(x->r, d, d->state.revision + 1, d->state.index,
+	                         &p.from_revision, &p.index))
+		return 0;
+	rc = run_pass(x, &p, d->state.index, UINT64_MAX, e);
+	if (rc < 0 || p.index != d->state.index)
+		goto out;
+	if (p.matches && base->has_end && p.m.revision == d->state.revision) {
+		d->aligned = 1;
+		p.m.guessed_from = 0;
+		rc = adopt_all(x, &p, e);
+	} else if (p.guessed && p.lost.count == 0 && base->has_end &&
+	           !base->end_unsure) {
+		/* The pass misjudged a lease, and the database is right. */
+	} else if (p.matches && p.reproduced >= EVIDENCE_MIN) {
+		d->aligned = 1;
+		rc = adopt_all(x, &p, e);
+	} else {
+		doubt(d, p.from_revision + 1, "the last rows of the database "
+		      "do not match its WAL");
+	}
+out:
+	close_pass(&p);
+	return rc;
+}
+
+static void swap_buckets(struct mem_bucket *a, struct mem_bucket *b)
+{
+	const struct mem_bucket kept = *a;
+
+	*a = *b;
+	*b = kept;
+}
+
+static int finish_with(struct replay *x, struct pass *p, struct err *e)
+{
+	struct rescue_state *s = &x->d->state;
+
+	s->index = p->index;
+	s->term = p->term;
+	s->compact_revision = p->m.compact_revision;
+	swap_buckets(&s->buckets[RESCUE_LEASE], &p->leases);
+	swap_buckets(&s->buckets[RESCUE_ALARM], &p->alarms);
+	x->d->undecided = p->undecided;
+	if (p->m.stale_before > 0 && p->m.revision > last_known(x->d))
+		doubt(x->d, last_known(x->d) + 1, "the WAL was replayed onto "
+		      "keys that may be stale");
+	return adopt_all(x, p, e);
+}
+
+static int replay_tail(struct replay *x, struct err *e)
+{
+	struct rescue_data *d = x->d;
+	struct pass p = {
+		.from_revision = d->state.revision, .index = d->state.index,
+	};
+	int rc;
+
+	if (!d->aligned && !x->base->has_end) {
+		doubt(d, d->state.revision + 1, "the last pages of the "
+		      "database are lost, and no WAL reaches back to them");
+		return 0;
+	}
+	if (!d->aligned && x->base->end_unsure)
+		doubt(d, d->state.revision + 1, "no WAL confirms that the "
+		      "newest database ends where it claims to");
+	rc = run_pass(x, &p, UINT64_MAX, UINT64_MAX, e);
+	if (rc == 0 && p.matches)
+		rc = finish_with(x, &p, e);
+	else if (rc == 0)
+		doubt(d, p.from_revision + 1, "the WAL contradicts the rows of "
+		      "another source");
+	close_pass(&p);
+	return rc;
+}
+
+static int bridge(struct replay *x, struct err *e)
+{
+	struct rescue_data *d = x->d;
+	const uint64_t last = last_known(d);
+	struct pass p = { .index = 0 };
+	int rc;
+
+	if (last <= d->state.revision)
+		return 0;
+	d->state.revision = last;
+	d->skipped = 1;
+	if (!rescue_align_anchor(x->r, d, last + 1, UINT64_MAX,
+	                         &p.from_revision, &p.index))
+		return 0;
+	rc = run_pass(x, &p, UINT64_MAX, UINT64_MAX, e);
+	if (rc == 0 && p.matches && p.reproduced >= EVIDENCE_MIN &&
+	    p.m.revision >= last && p.index > d->state.index)
+		rc = finish_with(x, &p, e);
+	close_pass(&p);
+	return rc;
+}
+
+int rescue_replay(struct rescue *r, const struct rescue_source *base,
+                  struct rescue_data *d, struct err *e)
+{
+	struct replay x = { .r = r, .base = base, .d = d };
+
+	if (row_store_open(&d->store, e) < 0 ||
+	    rescue_copy_state(&d->state, &base->state, e) < 0 ||
+	    refill_all(&x, e) < 0 || align_base(&x, e) < 0 ||
+	    replay_tail(&x, e) < 0 || bridge(&x, e) < 0 ||
+	    rewind_to(&x, d->state.revision, e) < 0)
+		return -1;
+	return revision_set_remove(&d->lost,
+	                           revision_set_at(d->state.revision + 1),
+	                           revision_set_at(REVISION_SET_END), e);
+}

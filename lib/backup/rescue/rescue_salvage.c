@@ -1,0 +1,407 @@
+/* rescue_salvage.c - reads the intact rows and buckets of a database, and
+ * records which revisions they cover. */
+#include <stdlib.h>
+
+#include "backup/rescue/rescue_run.h"
+#include "db/mvcc/buckets.h"
+#include "db/mvcc/db_check_zeros.h"
+#include "util/base/bytes.h"
+#include "util/base/interrupt.h"
+
+#define KEY_BUCKET "key"
+
+static _Bool has_key(const struct page_item *it, const char *key)
+{
+	return page_key_cmp(it->key, it->key_len, key, strlen(key)) == 0;
+}
+
+/* ---- rows ---- */
+
+/* Return false if the entry contradicts itself or its revision. */
+static _Bool parse_row(const struct page *p, const struct page_item *it,
+                       struct row_store_row *out)
+{
+	struct revision rev;
+	struct record r;
+
+	if (it == NULL || it->is_bucket ||
+	    it->value_len > ROW_STORE_VALUE_MAX ||
+	    !revision_parse(&rev, it->key, it->key_len) ||
+	    rev.sub >= UINT32_MAX || rev.main >= INT64_MAX ||
+	    !record_parse(&r, it->value, it->value_len))
+		return 0;
+	*out = (struct row_store_row){
+		.value = it->value, .len = it->value_len & ROW_STORE_VALUE_MAX,
+		.main = rev.main, .sub = (uint32_t)rev.sub,
+		.tombstone = rev.tombstone,
+		.suspect = db_check_zeros_in(p, p->size, it),
+	};
+	/* A revision bump leaves a row without a value. */
+	if (it->value_len == 0 || (rev.tombstone && r.key_len > 0))
+		return 1;
+	return r.key_len > 0 && r.mod_revision == (int64_t)rev.main &&
+	       r.create_revision > 0 && r.create_revision <= r.mod_revision &&
+	       r.version > 0 &&
+	       r.version - 1 <= r.mod_revision - r.create_revision;
+}
+
+static struct revision after(const struct row_store_row *row)
+{
+	return (struct revision){ .main = row->main, .sub = row->sub + 1u };
+}
+
+static _Bool is_next(const struct row_store_row *row, struct revision next)
+{
+	return (row->main == next.main && row->sub == next.sub) ||
+	       (row->main == next.main + 1 && row->sub == 0 && next.sub > 0);
+}
+
+struct row_reader {
+	struct rescue_source *source;
+	struct revision next;           /* all earlier revisions were visited */
+	struct revision covered_from;   /* start of the current range */
+	_Bool in_gap;                   /* revisions from `next` on are lost */
+};
+
+static int end_range(struct row_reader *x, struct revision at, struct err *e)
+{
+	if (x->in_gap)
+		return 0;
+	x->in_gap = 1;
+	return revision_set_add(&x->source->covered, x->covered_from, at, e);
+}
+
+/* Every revision after the compaction has rows.  If one has none, then a page
+ * is stale although its first key is right. */
+static int check_sequence(struct row_reader *x, const struct row_store_row *row,
+                          struct err *e)
+{
+	const uint64_t compacted = x->source->compacted;
+	const struct revision first =
+		revision_set_at(compacted > 0 ? compacted + 1 : 2);
+	const struct revision next =
+		revision_set_order(x->next, first) < 0 ? first : x->next;
+
+	if (row->main < first.main || is_next(row, next))
+		return 0;
+	return end_range(x, next, e);
+}
+
+static int on_row(void *arg, const struct page *p, const struct page_item *it,
+                  struct err *e)
+{
+	struct row_reader *x = arg;
+	struct row_store_row row;
+
+	if (interrupt_check(e) < 0)
+		return -1;
+	if (!parse_row(p, it, &row) ||
+	    revision_set_order(row_store_revision(&row), x->next) < 0)
+		return end_range(x, x->next, e);
+	if (x->source->kind == RESCUE_SNAPSHOT)
+		row.suspect = 0;
+	if (check_sequence(x, &row, e) < 0)
+		return -1;
+	if (x->in_gap)
+		x->covered_from = row_store_revision(&row);
+	x->in_gap = 0;
+	x->next = after(&row);
+	return row_store_append(&x->source->rows, &row, e);
+}
+
+static int on_lost_rows(void *arg, struct salvage_key from,
+                        struct salvage_key to, struct err *e)
+{
+	struct row_reader *x = arg;
+	struct row_store_row first = { .main = 0 };
+	struct revision rev;
+
+	(void)to;                       /* the next intact row shows it */
+	if (from.data == NULL || !revision_parse(&rev, from.data, from.len) ||
+	    revision_set_order(rev, x->next) < 0)
+		return end_range(x, x->next, e);
+	first.main = rev.main;
+	first.sub = (uint32_t)rev.sub;
+	if (check_sequence(x, &first, e) < 0)
+		return -1;
+	return end_range(x, rev, e);
+}
+
+static int read_rows(struct rescue_source *s, const struct page_item *bucket,
+                     struct err *e)
+{
+	struct row_reader x = { .source = s };
+	const struct salvage_visitor v = { on_row, on_lost_rows, &x };
+	uint64_t last = s->compacted > 0 ? s->compacted : 1;
+
+	if (salvage_bucket(&s->file, bucket, &v, e) < 0)
+		return -1;
+	if (x.next.main > last)
+		last = x.next.main;
+	s->has_end = !x.in_gap;
+	s->state.revision = last;
+	return end_range(&x, revision_set_at(last + 1), e);
+}
+
+/* ---- the other buckets ---- */
+
+struct bucket_reader {
+	struct mem_bucket *entries;
+	_Bool is_leases, damaged;
+};
+
+static _Bool is_lease(const struct page_item *it)
+{
+	struct record_lease l;
+
+	return it->key_len == 8 &&
+	       record_parse_lease(&l, it->value, it->value_len) &&
+	       (uint64_t)l.id == bytes_be64(it->key);
+}
+
+static int on_entry(void *arg, const struct page *p, const struct page_item *it,
+                    struct err *e)
+{
+	struct bucket_reader *x = arg;
+
+	if (it == NULL || it->is_bucket || it->key_len > PAGE_KEY_MAX ||
+	    db_check_zeros_in(p, p->size, it) ||
+	    (x->is_leases && !is_lease(it))) {
+		x->damaged = 1;
+		return 0;
+	}
+	return mem_bucket_put(x->entries, it->key, it->key_len, it->value,
+	                      it->value_len, e);
+}
+
+static int on_lost_entries(void *arg, struct salvage_key from,
+                           struct salvage_key to, struct err *e)
+{
+	(void)from;
+	(void)to;
+	(void)e;
+	((struct bucket_reader *)arg)->damaged = 1;
+	return 0;
+}
+
+static int read_bucket(struct salvage *file, const struct page_item *bucket,
+                       enum rescue_bucket b, struct rescue_state *state,
+                       struct err *e)
+{
+	struct bucket_reader x = {
+		.entries = &state->buckets[b], .is_leases = b == RESCUE_LEASE,
+	};
+	const struct salvage_visitor v = { on_entry, on_lost_entries, &x };
+
+	if (bucket->key != NULL && salvage_bucket(file, bucket, &v, e) < 0)
+		return -1;
+	state->damaged |= (unsigned)x.damaged << b;
+	return 0;
+}
+
+/* ---- the root ---- */
+
+struct root {
+	struct page_item rows, buckets[RESCUE_BUCKET_COUNT];
+	_Bool damaged;
+	uint64_t index, compacted, finished;
+};
+
+static int on_bucket(void *arg, const struct page *p,
+                     const struct page_item *it, struct err *e)
+{
+	struct root *root = arg;
+
+	(void)e;
+	if (it == NULL || !it->is_bucket || db_check_zeros_in(p, p->size, it)) {
+		root->damaged = 1;
+		return 0;
+	}
+	if (has_key(it, KEY_BUCKET))
+		root->rows = *it;
+	for (enum rescue_bucket b = 0; b < RESCUE_BUCKET_COUNT; b++)
+		if (has_key(it, rescue_bucket_name(b)))
+			root->buckets[b] = *it;
+	return 0;
+}
+
+static int on_lost_buckets(void *arg, struct salvage_key from,
+                           struct salvage_key to, struct err *e)
+{
+	(void)from;
+	(void)to;
+	(void)e;
+	((struct root *)arg)->damaged = 1;
+	return 0;
+}
+
+/* The values of interest all start with a big-endian number. */
+static uint64_t number_of(const struct mem_bucket *meta, const char *key)
+{
+	const struct mem_bucket_item *it =
+		mem_bucket_find(meta, key, strlen(key));
+
+	if (it == NULL || it->value_len < 8)
+		return 0;
+	return bytes_be64(it->value) % (UINT64_C(1) << 62);
+}
+
+/* Read the `meta` bucket, and mark the root as damaged unless it is usable. */
+static int check_root(struct salvage *file, struct root *root, struct err *e)
+{
+	struct rescue_state state = { .index = 0 };
+	const struct mem_bucket *meta = &state.buckets[RESCUE_META];
+	int rc;
+
+	if (root->rows.key == NULL || root->buckets[RESCUE_META].key == NULL)
+		root->damaged = 1;
+	if (root->damaged)
+		return 0;
+	rc = read_bucket(file, &root->buckets[RESCUE_META], RESCUE_META, &state,
+	                 e);
+	root->damaged = state.damaged != 0;
+	root->index = number_of(meta, BUCKETS_INDEX);
+	root->finished = number_of(meta, BUCKETS_COMPACTED);
+	root->compacted = number_of(meta, BUCKETS_COMPACTING);
+	if (root->compacted < root->finished)
+		root->compacted = root->finished;
+	rescue_close_state(&state);
+	return rc;
+}
+
+static _Bool is_newer(const struct root *a, const struct root *b)
+{
+	if (a->index != b->index)
+		return a->index > b->index;
+	return a->finished > b->finished;
+}
+
+/* Each transaction writes a new root page, so older ones survive as free
+ * pages.  Their trees may refer to pages that have been reused. */
+static int search_root(struct salvage *file, struct root *best, struct err *e)
+{
+	for (uint64_t id = 0; id < file->pages; id++) {
+		struct root root = { .damaged = 0 };
+		const struct salvage_visitor v = { on_bucket, NULL, &root };
+
+		if (salvage_unreached(file, id, &v, e) < 0 ||
+		    check_root(file, &root, e) < 0)
+			return -1;
+		if (!root.damaged && (best->damaged || is_newer(&root, best)))
+			*best = root;
+	}
+	return 0;
+}
+
+static int find_root(struct rescue_source *s, struct root *root, struct err *e)
+{
+	const struct salvage_visitor v = { on_bucket, on_lost_buckets, root };
+	struct salvage *file = &s->file;
+
+	for (unsigned i = 0; i < file->meta_count; i++) {
+		*root = (struct root){ .damaged = 0 };
+		if (salvage_walk(file, file->metas[i].root, &v, e) < 0 ||
+		    check_root(file, root, e) < 0)
+			return -1;
+		s->end_unsure = i > 0 || file->meta_count < 2;
+		if (!root->damaged)
+			return 0;
+	}
+	s->end_unsure = root->damaged = 1;
+	return search_root(file, root, e);
+}
+
+int rescue_salvage(struct rescue_source *s, struct err *e)
+{
+	struct root root = { .damaged = 0 };
+
+	if (salvage_open(&s->file, s->map, s->map_size, e) < 0 ||
+	    find_root(s, &root, e) < 0)
+		return -1;
+	if (root.damaged)
+		return 0;
+	salvage_restart(&s->file);
+	s->has_state = 1;
+	s->state.index = s->own_index = root.index;
+	s->state.compact_revision = s->compacted = root.compacted;
+	s->finished = root.finished;
+	for (enum rescue_bucket b = 0; b < RESCUE_BUCKET_COUNT; b++)
+		if (read_bucket(&s->file, &root.buckets[b], b, &s->state, e) <
+		    0)
+			return -1;
+	s->state.term = number_of(&s->state.buckets[RESCUE_META], "term");
+	return read_rows(s, &root.rows, e);
+}
+
+/* ---- unreachable pages ---- */
+
+struct stray_reader {
+	const struct revision_set *wanted;
+	struct rescue_source *to;
+	struct revision next;           /* after the previous row of the page */
+};
+
+static int on_stray(void *arg, const struct page *p, const struct page_item *it,
+                    struct err *e)
+{
+	struct stray_reader *x = arg;
+	struct row_store_row row;
+	struct revision from;
+
+	if (!parse_row(p, it, &row) || row.suspect) {
+		x->next = revision_set_at(0);
+		return 0;
+	}
+	from = is_next(&row, x->next) ? x->next : row_store_revision(&row);
+	x->next = after(&row);
+	if (!revision_set_overlaps(x->wanted, from, x->next))
+		return 0;
+	if (revision_set_add(&x->to->covered, from, x->next, e) < 0)
+		return -1;
+	return row_store_append(&x->to->rows, &row, e);
+}
+
+static int by_revision(const void *a, const void *b)
+{
+	return revision_set_order(row_store_revision(a), row_store_revision(b));
+}
+
+/* Keep one copy of each row, or none if the copies differ. */
+static int drop_duplicates(struct rescue_source *s, struct err *e)
+{
+	struct row_store_row *rows = s->rows.rows;
+	size_t kept = 0, end;
+
+	if (rows != NULL)
+		qsort(rows, s->rows.count, sizeof(*rows), by_revision);
+	for (size_t i = 0; i < s->rows.count; i = end) {
+		_Bool same = 1;
+
+		for (end = i + 1; end < s->rows.count &&
+		     by_revision(&rows[i], &rows[end]) == 0; end++)
+			same = same && row_store_equal(&rows[i], &rows[end]);
+		if (same)
+			rows[kept++] = rows[i];
+		else if (revision_set_remove(&s->covered,
+		                             row_store_revision(&rows[i]),
+		                             after(&rows[i]), e) < 0)
+			return -1;
+	}
+	s->rows.count = kept;
+	return 0;
+}
+
+int rescue_salvage_unreached(const struct rescue_source *from,
+                             const struct revision_set *wanted,
+                             struct rescue_source *to, struct err *e)
+{
+	for (uint64_t id = 0; id < from->file.pages; id++) {
+		struct stray_reader x = { .wanted = wanted, .to = to };
+		const struct salvage_visitor v = { on_stray, NULL, &x };
+
+		if (interrupt_check(e) < 0 ||
+		    salvage_unreached(&from->file, id, &v, e) < 0)
+			return -1;
+	}
+	return drop_duplicates(to, e);
+}

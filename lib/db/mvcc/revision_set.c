@@ -1,0 +1,124 @@
+/* revision_set.c - adds, removes and finds ranges of revisions. */
+#include "db/mvcc/revision_set.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/base/array.h"
+
+static _Bool is_before(struct revision a, struct revision b)
+{
+	return revision_set_order(a, b) < 0;
+}
+
+/* Return the position of the first range that ends after `r`. */
+static size_t first_after(const struct revision_set *s, struct revision r)
+{
+	size_t low = 0, high = s->count;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (is_before(r, s->ranges[middle].to))
+			high = middle;
+		else
+			low = middle + 1;
+	}
+	return low;
+}
+
+/* Replace the ranges from position `first` up to `end` with `n` others, of
+ * which at most one is additional. */
+static int replace(struct revision_set *s, size_t first, size_t end,
+                   const struct revision_set_range *with, size_t n,
+                   struct err *e)
+{
+	struct revision_set_range *list =
+		array_grow(s->ranges, s->count, &s->capacity, sizeof(*list));
+
+	if (list == NULL)
+		return err_nomem(e);
+	s->ranges = list;
+	(void)memmove(list + first + n, list + end,
+	              (s->count - end) * sizeof(*list));
+	(void)memcpy(list + first, with, n * sizeof(*list));
+	s->count = s->count - (end - first) + n;
+	return 0;
+}
+
+int revision_set_add(struct revision_set *s, struct revision from,
+                     struct revision to, struct err *e)
+{
+	struct revision_set_range joined = { from, to };
+	size_t first = first_after(s, from), end;
+
+	if (!is_before(from, to))
+		return 0;
+	if (first > 0 && !is_before(s->ranges[first - 1].to, from))
+		first--;
+	for (end = first; end < s->count; end++) {
+		const struct revision_set_range *r = &s->ranges[end];
+
+		if (is_before(to, r->from))
+			break;
+		if (is_before(r->from, joined.from))
+			joined.from = r->from;
+		if (is_before(joined.to, r->to))
+			joined.to = r->to;
+	}
+	return replace(s, first, end, &joined, 1, e);
+}
+
+int revision_set_remove(struct revision_set *s, struct revision from,
+                        struct revision to, struct err *e)
+{
+	struct revision_set_range rest[2];
+	size_t first = first_after(s, from), end = first, n = 0;
+
+	if (!revision_set_overlaps(s, from, to))
+		return 0;
+	while (end < s->count && is_before(s->ranges[end].from, to))
+		end++;
+	if (is_before(s->ranges[first].from, from))
+		rest[n++] = (struct revision_set_range){
+			s->ranges[first].from, from };
+	if (is_before(to, s->ranges[end - 1].to))
+		rest[n++] = (struct revision_set_range){
+			to, s->ranges[end - 1].to };
+	return replace(s, first, end, rest, n, e);
+}
+
+int revision_set_remove_except(struct revision_set *s, struct revision from,
+                               struct revision to,
+                               const struct revision_set *except, struct err *e)
+{
+	for (size_t i = first_after(except, from);
+	     i < except->count && is_before(except->ranges[i].from, to); i++) {
+		if (revision_set_remove(s, from, except->ranges[i].from, e) < 0)
+			return -1;
+		from = except->ranges[i].to;
+	}
+	return revision_set_remove(s, from, to, e);
+}
+
+_Bool revision_set_has(const struct revision_set *s, struct revision r)
+{
+	const size_t at = first_after(s, r);
+
+	return at < s->count && !is_before(r, s->ranges[at].from);
+}
+
+_Bool revision_set_overlaps(const struct revision_set *s, struct revision from,
+                            struct revision to)
+{
+	const size_t at = first_after(s, from);
+
+	return is_before(from, to) && at < s->count &&
+	       is_before(s->ranges[at].from, to);
+}
+
+void revision_set_close(struct revision_set *s)
+{
+	free(s->ranges);
+	*s = (struct revision_set)REVISION_SET_INIT;
+}

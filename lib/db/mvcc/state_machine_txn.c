@@ -1,0 +1,414 @@
+/* state_machine_txn.c - evaluates and executes transactions.
+ *
+ * As in etcd, all comparisons see the state before the transaction, and select
+ * a flat list of steps.  The steps are checked together, and then executed. */
+#include "db/mvcc/state_machine_txn.h"
+
+#include "db/mvcc/request.h"
+#include "db/mvcc/request_fields.h"
+#include "util/base/array.h"
+#include "util/base/bytes.h"
+
+struct txn {
+	struct state_machine *m;
+	const char *undecided;
+	uint32_t rows;                  /* written so far */
+	_Bool may_delete_lost;          /* it may delete a key that is lost */
+	/* A lost key that a comparison shows to exist, and its revision. */
+	struct protobuf_field assumed;
+	int64_t assumed_revision;
+};
+
+static _Bool has_unknown_field(const struct protobuf_field *message,
+                               uint32_t last_known)
+{
+	const unsigned char *at = message->data, *end = at + message->len;
+	struct protobuf_field f;
+
+	while (at < end)
+		if (!protobuf_next(&f, &at, end) || f.number > last_known)
+			return 1;
+	return 0;
+}
+
+/* ---- gaps in the state ---- */
+
+static _Bool has_losses(const struct txn *t)
+{
+	return t->m->lost != NULL && t->m->lost->count > 0;
+}
+
+/* Return whether a key whose newest known row is `row` may have a lost one. */
+static _Bool is_unsure(const struct txn *t, const struct row_store_row *row)
+{
+	return has_losses(t) && (row == NULL || row->main < t->m->stale_before);
+}
+
+static void note_guess(struct txn *t)
+{
+	if (t->m->guessed_from == 0)
+		t->m->guessed_from = t->m->revision + 1;
+}
+
+static _Bool is_assumed(const struct txn *t, const struct protobuf_field *key)
+{
+	return t->assumed_revision != 0 &&
+	       page_key_cmp(t->assumed.data, t->assumed.len, key->data,
+	                    key->len) == 0;
+}
+
+/* A client that expects a key at a lost revision has read it there.  No later
+ * row of the key is known, so the comparison is taken to be true. */
+static _Bool assume(struct txn *t, const struct protobuf_field *compare)
+{
+	const struct protobuf_field key = field_of(compare, COMPARE_KEY);
+	const struct row_store_row *row =
+		row_store_find(t->m->store, key.data, key.len);
+	const uint64_t target = field_of(compare, COMPARE_TARGET).varint;
+	const uint64_t expected =
+		field_of(compare, COMPARE_OPERAND + TARGET_MOD).varint;
+
+	if (field_of(compare, COMPARE_END).len > 0) {
+		note_guess(t);
+		return 0;
+	}
+	if (!is_unsure(t, row)) {
+		if (row != NULL && row->approximate && target <= TARGET_CREATE)
+			note_guess(t);
+		return 0;
+	}
+	if (target != TARGET_MOD || expected == 0 || expected > INT64_MAX ||
+	    field_of(compare, COMPARE_RESULT).varint != EQUAL ||
+	    (row != NULL && row->main >= expected)) {
+		note_guess(t);
+		return 0;
+	}
+	if (!revision_set_overlaps(t->m->lost, revision_set_at(expected),
+	                           revision_set_at(expected + 1)))
+		return 0;
+	t->assumed = key;
+	t->assumed_revision = (int64_t)expected;
+	return 1;
+}
+
+/* ---- selecting the steps ---- */
+
+static int find_keys(struct txn *t, const struct protobuf_field *key,
+                     const struct protobuf_field *end, struct err *e)
+{
+	t->m->found.count = 0;
+	return row_store_range(t->m->store, key->data, key->len, end->data,
+	                       end->len, &t->m->found, e);
+}
+
+/* Clear *holds unless the comparison is true for every key in its range. */
+static int evaluate(struct txn *t, const struct protobuf_field *compare,
+                    _Bool *holds, struct err *e)
+{
+	const struct protobuf_field key = field_of(compare, COMPARE_KEY);
+	const struct protobuf_field end = field_of(compare, COMPARE_END);
+	const struct row_store_list *found = &t->m->found;
+
+	if (field_of(compare, COMPARE_RESULT).varint > NOT_EQUAL ||
+	    field_of(compare, COMPARE_TARGET).varint > TARGET_LEASE)
+		t->undecided = STATE_MACHINE_TXN_UNKNOWN;
+	if (has_losses(t) && assume(t, compare))
+		return 0;
+	if (find_keys(t, &key, &end, e) < 0)
+		return -1;
+	if (found->count == 0)
+		*holds = request_compare(compare, NULL);
+	for (size_t i = 0; *holds && i < found->count; i++) {
+		const struct record r = row_store_record(&found->rows[i]);
+
+		*holds = request_compare(compare, &r);
+	}
+	return 0;
+}
+
+static int select_txn(struct txn *t, const struct protobuf_field *txn,
+                      unsigned depth, struct err *e);
+
+static int select_op(struct txn *t, const struct protobuf_field *op,
+                     unsigned depth, struct err *e)
+{
+	struct state_machine *m = t->m;
+	struct protobuf_field *steps;
+
+	if (op->number == OP_TXN)
+		return select_txn(t, op, depth + 1, e);
+	if (op->number > OP_TXN ||
+	    (op->number == OP_PUT && has_unknown_field(op, PUT_KEEP_LEASE)) ||
+	    (op->number == OP_DELETE && has_unknown_field(op, DELETE_PREVIOUS)))
+		t->undecided = STATE_MACHINE_TXN_UNKNOWN;
+	steps = array_grow(m->steps, m->step_count, &m->step_capacity,
+	                   sizeof(*steps));
+	if (steps == NULL)
+		return err_nomem(e);
+	m->steps = steps;
+	steps[m->step_count++] = *op;
+	return 0;
+}
+
+static int select_txn(struct txn *t, const struct protobuf_field *txn,
+                      unsigned depth, struct err *e)
+{
+	const unsigned char *at = txn->data, *end = at + txn->len;
+	struct protobuf_field f, op;
+	_Bool holds = 1;
+
+	if (depth > TXN_DEPTH_MAX || has_unknown_field(txn, TXN_FAILURE)) {
+		t->undecided = STATE_MACHINE_TXN_UNKNOWN;
+		return 0;
+	}
+	while (holds && protobuf_next(&f, &at, end))
+		if (f.number == TXN_COMPARE && evaluate(t, &f, &holds, e) < 0)
+			return -1;
+	for (at = txn->data; protobuf_next(&f, &at, end);) {
+		const unsigned char *inner = f.data;
+
+		if (f.number == (holds ? TXN_SUCCESS : TXN_FAILURE) &&
+		    protobuf_next(&op, &inner, f.data + f.len) &&
+		    select_op(t, &op, depth, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+/* ---- checking the steps ---- */
+
+static _Bool has_lease(struct txn *t, uint64_t id)
+{
+	const struct mem_bucket_item *lease;
+	unsigned char key[8];
+
+	bytes_put_be64(key, id);
+	lease = mem_bucket_find(t->m->leases, key, sizeof(key));
+	if (t->m->leases_unsure && (lease == NULL || lease->value_len == 0)) {
+		if (row_store_has_lease(t->m->store, (int64_t)id))
+			return 1;
+		note_guess(t);
+	}
+	return lease != NULL;
+}
+
+static _Bool is_valid_put(struct txn *t, const struct protobuf_field *put)
+{
+	const struct protobuf_field key = field_of(put, PUT_KEY);
+	const uint64_t lease = field_of(put, PUT_LEASE).varint;
+	const struct row_store_row *row;
+
+	if (key.len == 0 || (lease != 0 && !has_lease(t, lease)))
+		return 0;
+	if (field_of(put, PUT_KEEP_VALUE).varint == 0 &&
+	    field_of(put, PUT_KEEP_LEASE).varint == 0)
+		return 1;
+	row = row_store_find(t->m->store, key.data, key.len);
+	if (is_unsure(t, row))
+		note_guess(t);
+	return row != NULL && !row->tombstone;
+}
+
+/* Return whether etcd executes the steps. */
+static _Bool check_steps(struct txn *t)
+{
+	const struct state_machine *m = t->m;
+	_Bool writes = 0, bad_range = 0;
+
+	for (size_t i = 0; i < m->step_count; i++) {
+		const struct protobuf_field *step = &m->steps[i];
+		const uint64_t at = field_of(step, RANGE_REVISION).varint;
+
+		if (step->number == OP_PUT && !is_valid_put(t, step))
+			return 0;
+		if (step->number != OP_RANGE)
+			writes = 1;
+		else if (at != 0 &&
+		         (at < m->compact_revision || at > m->revision))
+			bad_range = 1;
+	}
+	/* etcd rejects this, but applies it when it replays its own WAL. */
+	if (writes && bad_range)
+		t->undecided = "a transaction that writes, and reads at an "
+		               "invalid revision";
+	return t->undecided == NULL;
+}
+
+static int count_put(void *arg, const struct protobuf_field *op,
+                     unsigned depth, struct err *e)
+{
+	unsigned *least_depth = arg;
+
+	(void)e;
+	if (op->number == OP_PUT && depth < *least_depth)
+		*least_depth = depth;
+	return 0;
+}
+
+/* NOSPACE rejects a request with a put in either branch.  Only some releases
+ * look into nested transactions. */
+static int check_space(struct txn *t, const struct protobuf_field *request,
+                       _Bool *out_fits, struct err *e)
+{
+	unsigned least_depth = UINT32_MAX;
+
+	if (request_each_write(request, count_put, &least_depth, e) < 0)
+		return -1;
+	*out_fits = least_depth == UINT32_MAX;
+	if (!*out_fits && least_depth > 1)
+		t->undecided = "a put in a nested transaction during a NOSPACE "
+		               "alarm";
+	return 0;
+}
+
+/* ---- writing rows ---- */
+
+/* Add a row, which is a tombstone if `r` has only a key. */
+static int add_row(struct txn *t, const struct record *r, _Bool approximate,
+                   struct err *e)
+{
+	struct buf *b = &t->m->encoded;
+	struct row_store_row row = {
+		.main = t->m->revision + 1, .sub = t->rows++,
+		.tombstone = r->version == 0, .approximate = approximate,
+		.confirmed = 1,
+	};
+
+	b->max = ROW_STORE_VALUE_MAX;
+	buf_clear(b);
+	record_format(r, b);
+	if (buf_check(b, e) < 0 ||
+	    spill_arena_copy(t->m->values, b->data, b->len, &row.value, e) < 0)
+		return -1;
+	row.len = b->len & ROW_STORE_VALUE_MAX;
+	return row_store_add(t->m->store, &row, e);
+}
+
+static int execute_put(struct txn *t, const struct protobuf_field *put,
+                       struct err *e)
+{
+	const struct protobuf_field key = field_of(put, PUT_KEY);
+	const struct protobuf_field value = field_of(put, PUT_VALUE);
+	const struct row_store_row *row =
+		row_store_find(t->m->store, key.data, key.len);
+	struct record r = {
+		.key = key.data, .key_len = key.len, .value = key.data,
+		.create_revision = (int64_t)t->m->revision + 1,
+	};
+	_Bool approximate = is_unsure(t, row);
+
+	if (row != NULL && !row->tombstone) {
+		r = row_store_record(row);
+		approximate = approximate || row->approximate;
+	} else if (is_assumed(t, &key)) {
+		r.create_revision = t->assumed_revision;
+		r.version = 1;
+	}
+	r.mod_revision = (int64_t)t->m->revision + 1;
+	r.version++;
+	if (field_of(put, PUT_KEEP_VALUE).varint == 0) {
+		r.value = value.data;
+		r.value_len = value.len;
+	}
+	if (field_of(put, PUT_KEEP_LEASE).varint == 0)
+		r.lease = (int64_t)field_of(put, PUT_LEASE).varint;
+	return add_row(t, &r, approximate, e);
+}
+
+static int add_tombstone(struct txn *t, const unsigned char *key, size_t len,
+                         struct err *e)
+{
+	const struct record r = { .key = key, .key_len = len };
+
+	return add_row(t, &r, 0, e);
+}
+
+static int delete_found(struct txn *t, struct err *e)
+{
+	for (size_t i = 0; i < t->m->found.count; i++) {
+		const struct record r = row_store_record(&t->m->found.rows[i]);
+
+		if (add_tombstone(t, r.key, r.key_len, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+static int execute_delete(struct txn *t, const struct protobuf_field *request,
+                          struct err *e)
+{
+	const struct protobuf_field key = field_of(request, DELETE_KEY);
+	const struct protobuf_field end = field_of(request, DELETE_END);
+
+	if (find_keys(t, &key, &end, e) < 0)
+		return -1;
+	if (end.len > 0)
+		t->may_delete_lost = has_losses(t);
+	if (end.len > 0 || t->m->found.count > 0)
+		return delete_found(t, e);
+	if (!is_unsure(t, row_store_find(t->m->store, key.data, key.len)))
+		return 0;
+	t->may_delete_lost = 1;
+	return is_assumed(t, &key) ? add_tombstone(t, key.data, key.len, e) : 0;
+}
+
+static int revoke_lease(struct txn *t, const struct protobuf_field *request,
+                        struct err *e)
+{
+	const uint64_t id = field_of(request, REVOKE_ID).varint;
+	struct state_machine *m = t->m;
+	unsigned char key[8];
+
+	bytes_put_be64(key, id);
+	t->may_delete_lost = has_losses(t) &&
+	                     mem_bucket_find(m->leases, key, 8) != NULL;
+	mem_bucket_delete(m->leases, key, sizeof(key));
+	m->found.count = 0;
+	if (row_store_leased(m->store, (int64_t)id, &m->found, e) < 0)
+		return -1;
+	return delete_found(t, e);
+}
+
+static int run(struct txn *t, const struct protobuf_field *request,
+               struct err *e)
+{
+	struct state_machine *m = t->m;
+	struct protobuf_field op = *request;
+
+	if (request->number == REQUEST_LEASE_REVOKE)
+		return revoke_lease(t, request, e);
+	op.number = request->number - REQUEST_PUT + OP_PUT;
+	m->step_count = 0;
+	if (select_op(t, &op, 0, e) < 0)
+		return -1;
+	if (!check_steps(t))
+		return 0;
+	for (size_t i = 0; i < m->step_count; i++) {
+		const struct protobuf_field *step = &m->steps[i];
+
+		if ((step->number == OP_PUT && execute_put(t, step, e) < 0) ||
+		    (step->number == OP_DELETE &&
+		     execute_delete(t, step, e) < 0))
+			return -1;
+	}
+	return 0;
+}
+
+int state_machine_txn_apply(struct state_machine *m,
+                            const struct protobuf_field *request,
+                            _Bool no_space, const char **out_undecided,
+                            struct err *e)
+{
+	struct txn t = { .m = m };
+	_Bool fits = 1;
+
+	if ((no_space && check_space(&t, request, &fits, e) < 0) ||
+	    (fits && run(&t, request, e) < 0))
+		return -1;
+	*out_undecided = t.undecided;
+	/* Deleting only lost keys would have taken a revision. */
+	if (t.rows == 0 && t.may_delete_lost)
+		note_guess(&t);
+	m->revision += t.rows > 0;
+	return 0;
+}

@@ -1,0 +1,319 @@
+/* raft_log.c - indexes the entries of a WAL, and fills gaps from other logs. */
+#include "db/raft/raft_log.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "db/raft/raft_files.h"
+#include "db/raft/wal.h"
+#include "util/base/array.h"
+#include "util/base/interrupt.h"
+#include "util/files/file.h"
+#include "util/formats/protobuf.h"
+
+/* The first leader of a cluster is elected in the term after this one. */
+enum { INITIAL_TERM = 1 };
+
+/* ---- lookups ---- */
+
+size_t raft_log_position(const struct raft_log *log, uint64_t index)
+{
+	size_t low = 0, high = log->count;
+
+	while (low < high) {
+		size_t middle = low + (high - low) / 2;
+
+		if (log->entries[middle].index < index)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+const struct raft_log_entry *raft_log_find(const struct raft_log *log,
+                                           uint64_t index)
+{
+	size_t at = raft_log_position(log, index);
+
+	if (at == log->count || log->entries[at].index != index)
+		return NULL;
+	return &log->entries[at];
+}
+
+_Bool raft_log_is_whole(const struct raft_log *log, uint64_t first,
+                        uint64_t last)
+{
+	return raft_log_position(log, last + 1) -
+	       raft_log_position(log, first) == last + 1 - first;
+}
+
+/* ---- reading ---- */
+
+static uint64_t number_in(const struct wal_record *r, uint32_t field)
+{
+	return protobuf_find(r->data, r->len, field).varint;
+}
+
+static void drop_uncommitted(struct raft_log *log)
+{
+	log->count = raft_log_position(log, log->commit_index + 1);
+}
+
+static void note_fault(struct raft_log *log)
+{
+	log->faults++;
+	log->damaged_end = 1;
+	/* The record that marks a restore may be among the lost ones. */
+	if (log->last_term <= INITIAL_TERM)
+		log->may_be_restored = 1;
+}
+
+static int add_entry(struct raft_log *log, const struct wal_record *r,
+                     struct err *e)
+{
+	const struct protobuf_field data =
+		protobuf_find(r->data, r->len, WAL_ENTRY_DATA);
+	struct raft_log_entry *list, entry = {
+		.index = number_in(r, WAL_ENTRY_INDEX),
+		.term = number_in(r, WAL_ENTRY_TERM),
+		.request = r->data,
+		.changes_members = number_in(r, WAL_ENTRY_TYPE) != 0,
+	};
+
+	if (entry.index == 0 || entry.index > INT64_MAX) {
+		note_fault(log);
+		return 0;
+	}
+	if (!entry.changes_members && data.len > 0) {
+		entry.request = data.data;
+		entry.len = (uint32_t)data.len;
+	}
+	/* If the leader changed within the lost records, they may have
+	 * overwritten any uncommitted entry. */
+	if (entry.term != log->last_term &&
+	    (log->damaged_end || entry.index > log->last_index + 1))
+		drop_uncommitted(log);
+	if (entry.index <= log->last_index)
+		log->count = raft_log_position(log, entry.index);
+	list = array_grow(log->entries, log->count, &log->capacity,
+	                  sizeof(*list));
+	if (list == NULL)
+		return err_nomem(e);
+	log->entries = list;
+	log->entries[log->count++] = entry;
+	log->last_index = entry.index;
+	log->last_term = entry.term;
+	log->damaged_end = 0;
+	return 0;
+}
+
+static void note_commit(struct raft_log *log, uint64_t index)
+{
+	if (index > INT64_MAX)
+		return;
+	if (index > log->known_index)
+		log->known_index = index;
+	/* After a fault, the index may refer to entries that were lost. */
+	if (!log->damaged_end && index > log->commit_index)
+		log->commit_index = index;
+}
+
+/* A snapshot from the leader replaces a log that does not lead up to it. */
+static void note_snapshot(struct raft_log *log, uint64_t index, uint64_t term)
+{
+	const struct raft_log_entry *entry = raft_log_find(log, index);
+
+	if (index > 0 && term <= INITIAL_TERM)
+		log->may_be_restored = 1;
+	if (index <= log->commit_index || index > INT64_MAX)
+		return;
+	if (entry != NULL ? entry->term != term : index > log->last_index) {
+		drop_uncommitted(log);
+		log->last_index = index;
+		log->last_term = term;
+	}
+	note_commit(log, index);
+}
+
+static int add_record(struct raft_log *log, const struct wal_record *r,
+                      struct err *e)
+{
+	if (r->type == WAL_ENTRY)
+		return add_entry(log, r, e);
+	if (r->type == WAL_STATE)
+		note_commit(log, number_in(r, WAL_STATE_COMMIT));
+	if (r->type == WAL_SNAPSHOT)
+		note_snapshot(log, number_in(r, WAL_SNAPSHOT_INDEX),
+		              number_in(r, WAL_SNAPSHOT_TERM));
+	if (r->type == WAL_METADATA && log->cluster_id == 0) {
+		log->member_id = number_in(r, WAL_METADATA_MEMBER);
+		log->cluster_id = number_in(r, WAL_METADATA_CLUSTER);
+	}
+	return 0;
+}
+
+static int read_records(struct raft_log *log, struct wal_in *w,
+                        const struct raft_log_segment *segment, struct err *e)
+{
+	for (;;) {
+		struct wal_record r;
+		_Bool found, damaged;
+
+		if (interrupt_check(e) < 0 ||
+		    wal_in_next_intact(w, &r, &found, &damaged, e) < 0)
+			return -1;
+		if (damaged)
+			note_fault(log);
+		if (!found)
+			return 0;
+		if (w->at > segment->size)
+			return err_set(e, ERR_REFUSED, "the file grew while it "
+			               "was being read");
+		r.data = (const unsigned char *)segment->map + r.data_offset;
+		if (add_record(log, &r, e) < 0)
+			return -1;
+	}
+}
+
+int raft_log_read_segment(struct raft_log *log, int fd, struct err *e)
+{
+	struct raft_log_segment *list, segment;
+	struct wal_in w = WAL_IN_INIT;
+	struct stat st;
+	int rc;
+
+	if (fstat(fd, &st) < 0)
+		return err_sys(e, "cannot stat the WAL segment");
+	if (st.st_size == 0) {
+		note_fault(log);
+		return 0;
+	}
+	list = array_grow(log->segments, log->segment_count,
+	                  &log->segment_capacity, sizeof(*list));
+	if (list == NULL)
+		return err_nomem(e);
+	log->segments = list;
+	segment.size = (size_t)st.st_size;
+	segment.map = mmap(NULL, segment.size, PROT_READ, MAP_SHARED, fd, 0);
+	if (segment.map == MAP_FAILED)
+		return err_sys(e, "cannot map the WAL segment");
+	list[log->segment_count++] = segment;
+	wal_in_open(&w, fd, 0);
+	rc = read_records(log, &w, &segment, e);
+	wal_in_close(&w);
+	return rc;
+}
+
+static int read_named(struct raft_log *log, const char *wal_dir,
+                      const struct raft_file *file, const char *suffix,
+                      struct err *e)
+{
+	char path[PATH_MAX];
+	int fd, rc;
+
+	if (raft_files_path(wal_dir, file, suffix, path, e) < 0 ||
+	    file_open(path, &fd, e) < 0)
+		return -1;
+	rc = raft_log_read_segment(log, fd, e);
+	(void)close(fd);
+	return rc == 0 ? 0 : err_wrap(e, "'%s'", path);
+}
+
+int raft_log_read(struct raft_log *log, const char *wal_dir, const char *suffix,
+                  struct err *e)
+{
+	struct raft_file *list;
+	size_t count;
+	int rc = 0;
+
+	if (raft_files_list(wal_dir, suffix, &list, &count, e) < 0)
+		return -1;
+	for (size_t i = 0; rc == 0 && i < count; i++) {
+		if (i > 0 && (list[i].sequence != list[i - 1].sequence + 1 ||
+		              (list[i].index > log->last_index + 1 &&
+		               !log->damaged_end)))
+			note_fault(log);
+		rc = read_named(log, wal_dir, &list[i], suffix, e);
+	}
+	free(list);
+	return rc;
+}
+
+/* ---- comparing and combining logs ---- */
+
+_Bool raft_log_is_newer(const struct raft_log *a, const struct raft_log *b)
+{
+	if (a->last_term != b->last_term)
+		return a->last_term > b->last_term;
+	return a->last_index > b->last_index;
+}
+
+uint64_t raft_log_conflict(const struct raft_log *a, const struct raft_log *b)
+{
+	for (size_t i = 0; i < a->count; i++) {
+		const struct raft_log_entry *x = &a->entries[i], *y;
+
+		if (x->index > a->commit_index || x->index > b->commit_index)
+			break;
+		y = raft_log_find(b, x->index);
+		if (y != NULL && (x->term != y->term || x->len != y->len ||
+		                  memcmp(x->request, y->request, x->len) != 0))
+			return x->index;
+	}
+	return 0;
+}
+
+/* Two logs that share an entry are equal up to it, and so are two logs of one
+ * leader.  The logs are therefore merged from the end. */
+int raft_log_fill(struct raft_log *log, const struct raft_log *other,
+                  struct err *e)
+{
+	const size_t capacity = log->count + other->count + 1;
+	struct raft_log_entry *list = malloc(capacity * sizeof(*list));
+	size_t own = log->count, at = capacity;
+	size_t theirs = raft_log_position(other, log->last_index + 1);
+	uint64_t next_term = log->last_term;
+	_Bool matched = 0;
+
+	if (list == NULL)
+		return err_nomem(e);
+	while (own > 0 || theirs > 0) {
+		const uint64_t a = own > 0 ? log->entries[own - 1].index : 0;
+		const uint64_t b = theirs > 0 ? other->entries[theirs - 1].index
+		                              : 0;
+		const uint64_t term =
+			b >= a ? other->entries[--theirs].term : 0;
+
+		if (a >= b) {
+			list[--at] = log->entries[--own];
+			matched = matched || (a == b && list[at].term == term);
+		} else if (term == next_term ||
+		           (term < next_term &&
+		            (matched || b <= other->commit_index))) {
+			list[--at] = other->entries[theirs];
+		} else {
+			continue;
+		}
+		next_term = list[at].term;
+	}
+	free(log->entries);
+	log->count = capacity - at;
+	log->capacity = capacity;
+	log->entries = memmove(list, list + at, log->count * sizeof(*list));
+	return 0;
+}
+
+void raft_log_close(struct raft_log *log)
+{
+	for (size_t i = 0; i < log->segment_count; i++)
+		(void)munmap(log->segments[i].map, log->segments[i].size);
+	free(log->segments);
+	free(log->entries);
+	*log = (struct raft_log)RAFT_LOG_INIT;
+}

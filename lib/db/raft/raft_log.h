@@ -1,0 +1,69 @@
+/* raft_log.h - the entries of a member's whole WAL, by Raft index.
+ *
+ * Reading resumes after damage, so a log may have gaps.  Every entry that is
+ * present has a correct checksum and was not overwritten by a later leader.
+ * The segments are mapped, and each entry takes 32 bytes of memory. */
+#ifndef RAFT_RAFT_LOG_H
+#define RAFT_RAFT_LOG_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "util/base/err.h"
+
+struct raft_log_entry {
+	uint64_t index, term;
+	const unsigned char *request;   /* in the mapping */
+	uint32_t len;                   /* 0 if the entry has no request */
+	_Bool changes_members;          /* it is a configuration change */
+};
+
+struct raft_log_segment {
+	void *map;
+	size_t size;
+};
+
+struct raft_log {
+	struct raft_log_entry *entries; /* in ascending order */
+	size_t count, capacity;
+	struct raft_log_segment *segments;
+	size_t segment_count, segment_capacity;
+	uint64_t cluster_id, member_id; /* 0: unknown */
+	uint64_t last_index, last_term; /* of an entry or a Raft snapshot */
+	uint64_t commit_index;          /* entries up to here are committed */
+	uint64_t known_index;           /* highest index known to be committed,
+	                                 * which may be after the last entry */
+	unsigned faults;                /* damaged areas and missing segments */
+	_Bool damaged_end;              /* no entry follows the last fault */
+	/* The cluster may have started with data that is not in the log, as it
+	 * does after a restore. */
+	_Bool may_be_restored;
+};
+#define RAFT_LOG_INIT { .entries = NULL }
+
+/* Read the files in `wal_dir` that end in `suffix`.  A missing directory has
+ * none.  Call raft_log_close() afterwards, even on failure. */
+int raft_log_read(struct raft_log *log, const char *wal_dir, const char *suffix,
+                  struct err *e) MUST_USE;
+/* Add the next segment.  The caller still owns `fd`. */
+int raft_log_read_segment(struct raft_log *log, int fd, struct err *e) MUST_USE;
+
+/* Return the position of the first entry whose index is at least `index`. */
+size_t raft_log_position(const struct raft_log *log, uint64_t index);
+/* Returns NULL if the log lacks that entry. */
+const struct raft_log_entry *raft_log_find(const struct raft_log *log,
+                                           uint64_t index);
+/* Return whether the log has all entries from `first` to `last`. */
+_Bool raft_log_is_whole(const struct raft_log *log, uint64_t first,
+                        uint64_t last);
+/* Return whether `a` would win an election against `b`. */
+_Bool raft_log_is_newer(const struct raft_log *a, const struct raft_log *b);
+/* Return an index at which the logs have different committed entries, or 0. */
+uint64_t raft_log_conflict(const struct raft_log *a, const struct raft_log *b);
+/* Add the missing entries that Raft guarantees to be the same in `other`, which
+ * must stay open. */
+int raft_log_fill(struct raft_log *log, const struct raft_log *other,
+                  struct err *e) MUST_USE;
+void raft_log_close(struct raft_log *log);
+
+#endif

@@ -1,0 +1,392 @@
+"""Rescue data directories of real etcd members, and check each claim.
+
+    rescue.py replay|damage TRIALS SEED LIFEBOAT ETCD_BIN DIR PORT...
+"""
+import collections
+import json
+import pathlib
+import random
+import shutil
+import struct
+import sys
+
+from servers import (Cluster, Daemon, Failure, Unavailable, encode, must_run, run_tool,
+                     wait_for)
+
+PAGE = 4096
+EXACT = ('confirmed', 'complete')
+KEYS = [f'/k/{n:02}' for n in range(30)]
+MODE, TRIALS, SEED, LIFEBOAT, ETCD_BIN, WORK, *PORTS = sys.argv[1:]
+WORK, rng = pathlib.Path(WORK), random.Random(int(SEED))
+
+
+def rescue(*sources, name='out.db'):
+    """Return the report, or None if nothing can be recovered."""
+    (WORK / name).unlink(missing_ok=True)
+    result = run_tool(LIFEBOAT, 'rescue', *sources, '--json', '--accept-loss',
+                      '--output', WORK / name)
+    if 'nothing can be recovered' in result.stderr:
+        return None
+    if not result.stdout:
+        raise Failure(f'exit code {result.returncode}: {result.stderr}')
+    report = json.loads(result.stdout)
+    if result.returncode != (0 if report['verdict'] in EXACT else 3):
+        raise Failure(f'exit code {result.returncode}: {report}')
+    return report
+
+
+def start(count):
+    cluster = Cluster(pathlib.Path(ETCD_BIN), WORK, 'm', [int(p) for p in PORTS[:2 * count]])
+    cluster.start()
+    return cluster
+
+
+def live_hash(cluster):
+    cluster.call('kv/range', {'key': encode('none')})
+    reply = json.loads(must_run(f'{ETCD_BIN}/etcdctl', '--endpoints', cluster.leader.url,
+                                'endpoint', 'hashkv', '-w', 'json').stdout)[0]['HashKV']
+    return int(reply['header']['revision']), int(reply['hash'])
+
+
+def require_hash(what, report, truth):
+    if not report or report['verdict'] not in EXACT or \
+       (report['revision'], report['hashKv']) != truth:
+        raise Failure(f'{what}: expected revision and hash {truth}: {report}')
+
+
+# ---- random requests, many of which etcd rejects
+
+def random_op(key, depth):
+    kind = rng.random()
+    if kind < 0.6:
+        put = {'key': encode(key)}
+        put.update({'ignore_value': True} if rng.random() < 0.1 else
+                   {'value': encode(rng.randbytes(rng.choice([0, 1, 20, 5000])))})
+        put.update(rng.choice([{}, {}, {'ignore_lease': True}, {'lease': rng.randint(1, 6)}]))
+        return {'request_put': put}
+    if kind < 0.8 or depth > 1:
+        end = rng.choice(['', '', key[:-1] + '9', '\0' if key > KEYS[24] else ''])
+        return {'request_delete_range': {'key': encode(key), 'range_end': encode(end)}}
+    if kind < 0.9 or depth < 0:
+        return {'request_range': {'key': encode(key)}}
+    return {'request_txn': random_txn([key], depth + 1)}
+
+
+def random_txn(keys, depth):
+    def compare():
+        target, operand = rng.choice([
+            ('VERSION', {'version': rng.randint(0, 3)}), ('VALUE', {'value': encode('\x40')}),
+            ('CREATE', {'create_revision': rng.randint(0, 99)}),
+            ('MOD', {'mod_revision': rng.randint(0, 200)}), ('LEASE', {'lease': rng.randint(0, 3)})])
+        return {'key': encode(rng.choice(KEYS)), 'target': target, **operand,
+                'range_end': encode(rng.choice(['', '', '', '/k/2'])),
+                'result': rng.choice(['EQUAL', 'GREATER', 'LESS', 'NOT_EQUAL'])}
+    return {'compare': [compare() for _ in range(rng.randint(0, 2))],
+            'success': [random_op(key, depth) for key in keys],
+            'failure': [random_op(key, depth) for key in keys[:rng.randint(0, 2)]]}
+
+
+def write_randomly(member, count, alarm=None):
+    def send(path, request):
+        try:
+            member.call(path, request, accept='etcdserver:')
+        except Unavailable as e:
+            raise Failure(str(e)) from e
+    if alarm:
+        send('maintenance/alarm', {'action': 'ACTIVATE', 'memberID': 7, 'alarm': alarm})
+    for _ in range(count):
+        kind = rng.random()
+        if kind < 0.8:
+            # Releases disagree about nested puts during an alarm.
+            send('kv/txn', random_txn(rng.sample(KEYS, rng.randint(1, 3)), -1 if alarm else 0))
+        elif kind < 0.85:
+            send('kv/put', {'key': encode(rng.choice(KEYS)), 'value': encode(rng.randbytes(9))})
+        elif kind < 0.94:
+            send('lease/grant', {'ID': rng.randint(1, 6), 'TTL': 90000})
+        elif kind < 0.98:
+            send('lease/revoke', {'ID': rng.randint(1, 6)})
+        else:
+            send('kv/compaction', {'revision': rng.randint(1, 150), 'physical': True})
+    if alarm:
+        send('maintenance/alarm', {'action': 'DEACTIVATE', 'memberID': 7, 'alarm': alarm})
+
+
+def test_replay():
+    cluster = start(1)
+    member, old = cluster.members[0], WORK / 'old.db'
+    try:
+        cluster.call('kv/put', {'key': encode('first')})
+        write_randomly(member, 100)
+        # These writes show that the WAL continues the snapshot.
+        for key in KEYS[:5]:
+            cluster.call('kv/put', {'key': encode(key + '/a'), 'value': encode(key)})
+        must_run(f'{ETCD_BIN}/etcdctl', '--endpoints', member.url, 'snapshot', 'save', old)
+        for alarm in None, 'NOSPACE', None, 'CORRUPT', None:
+            write_randomly(member, 25 if alarm else 80, alarm)
+        truth = live_hash(cluster)
+        cluster.call('lease/grant', {'ID': 99, 'TTL': 90000})
+        member.kill()
+        files = member.data_dir / 'member'
+        require_hash('the data directory', rescue(member.data_dir, name='out.tar.zst'), truth)
+        must_run(LIFEBOAT, 'snapshot', 'verify', WORK / 'out.tar.zst')
+        require_hash('the WAL alone', rescue(files / 'wal'), truth)
+        cut_wal(files / 'wal', 0.9)
+        require_hash('an older snapshot', rescue(old, files / 'wal'), truth)
+        require_hash('the database', rescue(member.data_dir), truth)
+        shutil.rmtree(member.data_dir)
+        must_run(LIFEBOAT, 'restore', 'data-dir', WORK / 'out.tar.zst', *member.identity)
+        cluster.start()
+        if live_hash(cluster) != truth:
+            raise Failure('etcd has another hash after the restore')
+    finally:
+        cluster.destroy()
+
+
+def test_change_log():
+    """A change log connects a snapshot to a WAL that does not reach back to it."""
+    cluster = start(1)
+    daemon = Daemon(pathlib.Path(LIFEBOAT).with_name('lifeboat-snapshotd'), WORK, cluster,
+                    int(PORTS[2]))
+    def put(count):
+        for _ in range(count):
+            reply = cluster.call('kv/put', {'key': encode(rng.choice(KEYS)),
+                                            'value': encode(rng.randbytes(9))})
+        return int(reply['header']['revision'])
+    try:
+        put(5)
+        daemon.start()
+        wait_for('a snapshot', lambda: daemon.verified_snapshots() and daemon.revision())
+        revision = put(60)
+        wait_for('the change log', lambda: daemon.revision() >= revision)
+        daemon.child.terminate()
+        daemon.child.wait()
+        daemon.child = None
+        put(10)
+        truth, wal = live_hash(cluster), cluster.members[0].data_dir / 'member/wal'
+        cluster.members[0].kill()
+        cut_wal(wal, 0.4)
+        snapshots = list(daemon.snapshots.glob('*.tar.zst'))
+        if rescue(wal, *snapshots)['verdict'] != 'uncertain':
+            raise Failure('the gap before the WAL is not reported')
+        require_hash('a change log', rescue(wal, *snapshots, *daemon.snapshots.glob('*.changes')),
+                     truth)
+    finally:
+        daemon.kill()
+        cluster.destroy()
+
+
+# ---- damage
+
+def cut_wal(directory, keep):
+    """Keep the newest part of the only segment, as if the rest had been purged."""
+    path, = directory.glob('*.wal')
+    data, frames, at = path.read_bytes(), [], 0
+    while length := int.from_bytes(data[at:at + 7], 'little'):
+        frames.append(data[at:(at := at + 8 + length + -length % 8)])
+    first = int(len(frames) * (1 - keep))
+    crc = frames[first - 1][11:]
+    crc = crc[:next(i for i, byte in enumerate(crc) if byte < 128) + 1]
+    seed = b'\x08\x04\x10' + crc
+    pad = -len(seed) % 8
+    head = struct.pack('<Q', len(seed) | ((128 | pad) << 56 if pad else 0))
+    path.write_bytes(b''.join(frames[:2]))          # the member's identity
+    (directory / f'{1:016x}-{0:016x}.wal').write_bytes(
+        head + seed + bytes(pad) + b''.join(frames[first:]))
+    for leftover in directory.glob('*.tmp'):
+        leftover.unlink()
+
+
+def root_page(db):
+    return max((struct.unpack_from('<Q', db, at + 64), struct.unpack_from('<Q', db, at + 32))
+               for at in (0, PAGE))[1][0]
+
+
+def walk(db, page):
+    """Yield (page, None) for each page of a tree, and (key, value) for each entry."""
+    at = page * PAGE
+    _, flags, count, overflow = struct.unpack_from('<QHHI', db, at)
+    yield from ((p, None) for p in range(page, page + overflow + 1))
+    for element in range(at + 16, at + 16 + 16 * count, 16):
+        if flags == 1:
+            yield from walk(db, struct.unpack_from('<Q', db, element + 8)[0])
+        else:
+            _, offset, key, value = struct.unpack_from('<IIII', db, element)
+            offset += element
+            yield bytes(db[offset:offset + key]), bytes(db[offset + key:offset + key + value])
+
+
+def walk_rows(db):
+    root, = struct.unpack_from('<Q', dict(walk(db, root_page(db)))[b'key'])
+    return list(walk(db, root)) if root else []
+
+
+def with_large_pages(db, size=1 << 16):
+    """Rewrite a database with 64 KiB pages, one leaf per bucket, and no meta pages."""
+    out = bytearray(2 * size)
+    def leaf(items, flags):
+        page, head, body = len(out) // size, b'', b''
+        for i, (key, value) in enumerate(items):
+            head += struct.pack('<IIII', flags, 16 * (len(items) - i) + len(body),
+                                len(key), len(value))
+            body += key + value
+        out.extend(struct.pack('<QHHI', page, 2, len(items), (15 + len(head + body)) // size))
+        out.extend(head + body)
+        out.extend(bytes(-len(out) % size))
+        return struct.pack('<QQ', page, 0)
+    def entries(page):
+        return [item for item in walk(db, page) if item[1] is not None]
+    leaf([(name, value if len(value) > 16 else leaf(entries(struct.unpack('<QQ', value)[0]), 0))
+          for name, value in entries(root_page(db))], 1)
+    return out
+
+
+def check_lossy(report, state):
+    """With "keys missing", every key that is present must be current."""
+    if report['verdict'] == 'uncertain':
+        if not report['lostRevisions']:
+            raise Failure(f'no lost revisions are declared: {report}')
+        return
+    for revision, row in walk_rows((WORK / 'out.db').read_bytes()):
+        if row is not None:
+            want = state.get(row[2:2 + row[1]].decode())
+            if not want or want.value not in row or \
+               want.mod != int.from_bytes(revision[:8], 'big'):
+                raise Failure(f'{row[:20]} is stale or deleted: {report}')
+
+
+def zero(db, pages):
+    for page in pages:
+        db[page * PAGE:(page + 1) * PAGE] = bytes(PAGE)
+
+
+def make_stale(db, used):
+    page, other = rng.sample([p for p in used if db[p * PAGE:p * PAGE + 9] ==
+                              struct.pack('<QB', p, 2)], 2)
+    db[page * PAGE + 8:(page + 1) * PAGE] = db[other * PAGE + 8:(other + 1) * PAGE]
+
+
+def flip_bit(db, used):
+    db[rng.choice(used) * PAGE + rng.randrange(PAGE // 2)] ^= 1 << rng.randrange(8)
+
+
+def one_percent(db, used):
+    zero(db, rng.sample(range(max(used) + 1), max(used) // 100))
+
+
+# Columns: members, the damage to each, and whether the result must be exact.
+DAMAGE = {
+    'one page': (1, lambda db, used: zero(db, [rng.choice(used)]), False),
+    '1% of pages': (1, one_percent, False),
+    'a branch page': (1, lambda db, used: zero(db, [rng.choice(
+        [p for p in used if db[p * PAGE:p * PAGE + 9] == struct.pack('<QB', p, 1)])]), False),
+    'a stale page': (1, make_stale, False),
+    'truncation': (1, lambda db, used: db.__delitem__(
+        slice(int(max(used) * PAGE * rng.uniform(0.5, 0.99)), None)), False),
+    'both meta pages': (1, lambda db, used: zero(db, [0, 1]), True),
+    '2 members, 1% each': (2, one_percent, False),
+    '2 members, the same pages': (2, lambda db, used: zero(db, used[5:200:7]), False),
+    '3 members, 1% each': (3, one_percent, False),
+    '3 members, one bit each': (3, flip_bit, False),
+}
+
+
+def test_bad_input(dirs):
+    """Each fails with its own message, and leaves no file."""
+    def refused(code, message, *sources, limit='unlimited'):
+        result = run_tool('sh', '-c', f'trap "" XFSZ; ulimit -f {limit}; exec "$@"', 'sh',
+                          LIFEBOAT, 'rescue', *sources, '--output', WORK / 'bad.db')
+        if result.returncode != code or list(WORK.glob('*bad.db*')) or \
+           message not in result.stderr + result.stdout.decode():
+            raise Failure(f'expected "{message}": {result}')
+    path, wal = dirs[0] / 'member/snap/db', max((dirs[0] / 'member/wal').iterdir())
+    db, log, copy = path.read_bytes(), wal.read_bytes(), WORK / 'copy'
+    refused(1, 'bad.db', dirs[0], limit=1000)
+    refused(6, 'neither an etcd data directory', WORK)
+    copy.write_bytes(bytes(1 << 16))
+    refused(3, 'only zeros', copy)
+    copy.write_bytes(db.replace(b'clusterVersion3.', b'clusterVersion4.'))
+    refused(4, 'written by a newer etcd', copy)
+    copy.write_bytes(db[:len(db) // 8])
+    refused(3, '--accept-loss' if rescue(copy) else 'nothing can be', copy)
+    wal.write_bytes(log[:-600] + bytes([log[-600] ^ 1]) + log[-599:-200] + b'x' * 200)
+    refused(3, 'the end of a WAL is damaged', dirs[0])
+    wal.write_bytes(log)
+    other = Cluster(pathlib.Path(ETCD_BIN), WORK, 'other', [int(p) for p in PORTS[:2]])
+    try:
+        other.start()
+        member = other.members[0]
+        other.call('kv/put', {'key': encode('a')})
+        refused(5, 'running etcd', member.data_dir)
+        other.call('auth/role/add', {'name': 'late'}, accept='already exists')
+        member.kill()
+        refused(4, 'belongs to cluster', dirs[0], member.data_dir)
+        refused(3, 'a change to users or roles', member.data_dir / 'member/wal')
+    finally:
+        other.destroy()
+
+
+def write_like_kubernetes(cluster):
+    revisions = {}
+    for n in range(900):
+        key = encode(f'/registry/{rng.randrange(400 if n < 500 else 60)}')
+        value = encode(rng.randbytes(rng.choice([300, 900, 900, 6000])))
+        delete = key in revisions and rng.random() < 0.15
+        reply = cluster.call('kv/txn', {
+            'compare': [{'key': key, 'target': 'MOD', 'mod_revision': revisions.get(key, 0)}],
+            'success': [{'request_delete_range': {'key': key}} if delete else
+                        {'request_put': {'key': key, 'value': value}}]})
+        revisions[key] = int(reply['header']['revision'])
+        if delete:
+            del revisions[key]
+        if n == 700:
+            cluster.call('kv/compaction', {'revision': 650, 'physical': True},
+                         accept='has been compacted')
+
+
+def test_damage():
+    cluster = start(3)
+    try:
+        write_like_kubernetes(cluster)
+        truth, (_, state) = live_hash(cluster), cluster.read_all()
+        for member in cluster.members:
+            cluster.catch_up(member)
+            # Taking a snapshot makes the member commit its database.
+            must_run(f'{ETCD_BIN}/etcdctl', '--endpoints', member.url,
+                     'snapshot', 'save', WORK / 'unused.db')
+    finally:
+        for member in cluster.members:
+            member.kill()
+    dirs, intact = [member.data_dir for member in cluster.members], {}
+    for directory in dirs:
+        cut_wal(directory / 'member/wal', 0.4)
+        db = (directory / 'member/snap/db').read_bytes()
+        intact[directory] = db, [page for page, value in walk_rows(db) if value is None]
+    test_bad_input(dirs)
+    (WORK / 'large').write_bytes(with_large_pages(intact[dirs[0]][0]))
+    require_hash('64 KiB pages', rescue(WORK / 'large', dirs[0] / 'member/wal'), truth)
+    for name, (count, damage, exact) in DAMAGE.items():
+        verdicts = collections.Counter()
+        for trial in range(int(TRIALS)):
+            for directory in dirs[:count]:
+                db = bytearray(intact[directory][0])
+                damage(db, intact[directory][1])
+                (directory / 'member/snap/db').write_bytes(db)
+            report = rescue(*dirs[:count])
+            verdict = report['verdict'] if report else 'nothing'
+            verdicts[verdict] += 1
+            if verdict in EXACT or exact:
+                require_hash(f'{name}, trial {trial}', report, truth)
+            elif report:
+                check_lossy(report, state)
+        print(f'{name}: {dict(verdicts)}', flush=True)
+
+
+try:
+    if MODE == 'damage':
+        test_damage()
+    else:
+        for _ in range(int(TRIALS)):
+            test_replay()
+        test_change_log()
+except Failure as failure:
+    sys.exit(f'seed {SEED}: {failure}')

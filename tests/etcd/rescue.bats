@@ -1,0 +1,34 @@
+#!/usr/bin/env bats
+# `lifeboat rescue` on the files of real etcd members; see oracle/rescue.py.
+#
+# The seed is fixed, or random with LIFEBOAT_LONG.  RESCUE_SEED repeats a run.
+# shellcheck disable=SC2154,SC1091
+
+setup() {
+	source "$BATS_TEST_DIRNAME/lib.sh"
+}
+
+trials() { # MODE COUNT LONG-COUNT
+	local version seed=1 count=$2 ports
+
+	etcd_installed >/dev/null
+	for version in $(etcd_versions); do
+		[ -z "${LIFEBOAT_LONG-}" ] || seed=$RANDOM count=$3
+		seed=${RESCUE_SEED:-$seed}
+		echo "etcd $version, RESCUE_SEED=$seed"
+		mkdir "$BATS_TEST_TMPDIR/$version"
+		mapfile -t ports < <(etcd_ports 6)
+		python3 -B "$BATS_TEST_DIRNAME/oracle/rescue.py" "$1" "$count" \
+			"$seed" "$etcd_root/${BUILD:-build}/lifeboat" \
+			"$(etcd_bin "$version")" "$BATS_TEST_TMPDIR/$version" \
+			"${ports[@]}" 3>&-
+	done
+}
+
+@test "replaying a random history reproduces the hash of the live server" {
+	trials replay 1 10
+}
+
+@test "bad input is refused, and no verdict about damaged files is false" {
+	trials damage 3 100
+}
