@@ -334,7 +334,9 @@ int translate_undelete(struct invocation *inv)
 	if (source_default_apply(inv, 1) == 1) {
 		if (!has_point_in_time(inv))
 			return search_deletion(inv);
-		source_default_insert(inv, 1);
+		/* --apply compares with the live cluster instead. */
+		if (!invocation_flag(inv, "apply"))
+			source_default_insert(inv, 1);
 	}
 	restore_cmd_undelete_resolve_with(open_second, &b);
 	code = translate_read(inv);

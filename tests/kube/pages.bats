@@ -55,6 +55,13 @@ run_script() { bash -euxo pipefail -c "$1"; }
 	grep -F '+ metadata.labels.tier: "db"' history
 	grep -F '+ data.password: (hidden)' history
 
+	kubectl delete secret database -n shop
+	timeout 30 sh -c 'until lifeboat log secret/database -n shop |
+		grep -c " delete " | grep -x 2; do sleep 0.2; done'
+	lifeboat undelete secret/database -n shop --apply --yes
+	kubectl get secret database -n shop
+	lifeboat undelete -n shop --at now --apply --yes
+
 	kubectl delete configmap greeting -n lifeboat-test
 	script=$(page docs/undelete.md 'Compare with the live cluster' | tr -d '\0')
 	run_script "${script/-n shop/-n lifeboat-test}"
