@@ -36,6 +36,8 @@ field() { k -n shop get "$1" -o "jsonpath={$2}"; }
 
 has_pods() { [ "$(k -n shop get pods -o name | wc -l)" -eq "$1" ]; }
 
+is_logged() { lifeboat log latest -n shop --expand | grep " delete .*services/door"; }
+
 start_shop() { # VERSION
 	local ingress=networking.k8s.io/v1
 
@@ -90,14 +92,14 @@ webhook() { # NAME RESOURCE CLIENT
 		eventually grep -q following "$version.log"
 		eventually grep -q verdict=verified "$version.log"
 		k -n shop create secret generic late --from-literal=password=a
-		lifeboat snapshot save before
 
 		k delete namespace shop --wait=false
 		k create configmap unrelated
 		k delete validatingwebhookconfiguration/guard crd/databases.example.org
 		eventually prints '' field service/door .metadata.name
 		eventually k create service nodeport other --tcp 80 --node-port 31080
-		lifeboat undelete before -n shop --apply --yes --encryption-config keys.yml \
+		eventually is_logged
+		lifeboat undelete -n shop --apply --yes --encryption-config keys.yml \
 			>out 2>&1 || { cat out; false; }
 		cat out
 		[ "$(grep -c '^rebound persistentvolumes/disk-' out)" -eq 2 ]
@@ -110,7 +112,7 @@ webhook() { # NAME RESOURCE CLIENT
 		prints 7 field database/orders .status.rows
 		prints true field deployment/web .spec.paused
 		k -n shop get role/reader ingress/web endpoints/erp secret/ci-token
-		run -0 lifeboat undelete before -n shop --apply --encryption-config keys.yml \
+		run -0 lifeboat undelete -n shop --apply --encryption-config keys.yml \
 			</dev/null
 		[[ $output == *"nothing to restore"* ]]
 		stop "$daemon"
