@@ -14,6 +14,7 @@ STRING = r'"(?:\\.|[^"\\\n])*"'
 # The section of json.md that describes the output of each source file.
 JSON_SECTIONS = {
     "lib/backup/query/selector.c": "ls, diff and log",
+    "lib/backup/rescue/*.c": "rescue",
     "lib/backup/snapshot/verify_print.c": "snapshot verify",
     "lib/cluster/config/diag.c": "cluster check",
     "lib/cluster/hosts/reporter.c": "Progress events",
@@ -27,6 +28,7 @@ JSON_SECTIONS = {
     "restore/cmd/diff.c": "ls, diff and log",
     "restore/cmd/export*.c": "snapshot export",
     "restore/cmd/ls.c": "ls, diff and log",
+    "restore/cmd/rescue.c": "rescue",
     "restore/cmd/status.c": "snapshot info",
     "restore/history/*.c": "ls, diff and log",
     "restore/member/member_start_hint.c": "Progress events",
