@@ -42,17 +42,28 @@ revision() {
 		grep -o '"revision":[0-9]*' | head -n 1 | cut -d : -f 2
 }
 
-# Compact at the newest revision, then write something.
-compact() {
-	"$probe" "${to[@]}" compact "$(revision)" >/dev/null
-	etcd_ctl_at m1 put more "$RANDOM" >/dev/null
+# Write KEY, then compact at the revision before that write.
+compact() { # KEY
+	local at
+
+	at=$(revision)
+	etcd_ctl_at m1 put "$1" "$at" >/dev/null
+	"$probe" "${to[@]}" compact "$at" >/dev/null
 }
 
-# Compact repeatedly until the file "enough" exists.
+# Kubernetes records the revision of each compaction in this key.
+compact_like_kubernetes() { compact compact_rev_key; }
+
+# Compact repeatedly until the file "enough" exists. Do so only while a snapshot
+# is pending, because etcd keeps the hashes of only ten compactions.
 compact_on() {
 	while [ ! -e "$BATS_TEST_TMPDIR/enough" ]; do
-		compact
-		sleep 2
+		if compgen -G "$folder/.*.rows" >/dev/null; then
+			compact more
+			sleep 2
+		else
+			sleep 0.1
+		fi
 	done
 }
 
@@ -105,15 +116,6 @@ verified: equal on all members up to revision "* ]]
 	done
 }
 
-# Compact as Kubernetes does, recording the revision first.
-compact_like_kubernetes() {
-	local at
-
-	at=$(revision)
-	etcd_ctl_at m1 put compact_rev_key "$at"
-	"$probe" "${to[@]}" compact "$at"
-}
-
 @test "Kubernetes' compact_rev_key avoids waiting for another compaction" {
 	start_three "$(versions_with_hashes | tail -n 1)"
 	save --name noted
@@ -122,6 +124,18 @@ compact_like_kubernetes() {
 	run prove
 	[[ "$output" == *"
 verified: equal on all members up to revision "* ]]
+}
+
+@test "a snapshot of a fully compacted etcd is reported as not compared" {
+	start_three "$(versions_with_hashes | tail -n 1)"
+	"$probe" "${to[@]}" compact "$(revision)"
+	save --name compacted
+	etcd_ctl_at m1 put more 1
+	compact_like_kubernetes
+	compact_like_kubernetes
+	run prove
+	[[ "$output" == *"not compared: no member still has a compaction hash that covers the snapshot"* ]]
+	[ "$(verdict compacted.tar.zst)" = unproven ]
 }
 
 @test "a restarted member has no hash, and is not asked to compute one" {
@@ -175,28 +189,26 @@ lifeboat-snapshotd: members hold different data" ]]
 	[ "$(hashes)" = "0 0 0" ]
 }
 
+has_metric() { curl -s "$(metrics_url)/metrics" | grep -xF "$1" >/dev/null; }
+
 is_verified() { [ "$(verdict "$1")" = verified ]; }
 
 @test "the daemon compares pending snapshots, including those from before its start" {
 	start_three "$(versions_with_hashes | tail -n 1)"
 	save --name before
-	compact_on 3>&- &
 	snap_run daemon --creation 12h --listen 127.0.0.1:0 --log-level info
-	until_true is_verified before.tar.zst
-	until_true logged 'compared name=before.tar.zst verdict=verified'
 	# The daemon takes a snapshot of its own as the base of its change log.
 	until_true logged 'snapshot name=.* verdict=unproven'
 	own=$(basename "$(ls "$folder"/2*.tar.zst)")
-	until_true is_verified "$own"
-	touch "$BATS_TEST_TMPDIR/enough"
-	until_true logged "compared name=$own verdict=verified"
-	metrics=$(curl -s "$(metrics_url)/metrics")
-	[[ "$metrics" == *'
-lifeboat_archives{verdict="verified"} 2
-'* ]]
-	[[ "$metrics" == *'
-lifeboat_archives_waiting 0
-'* ]]
+	compact_like_kubernetes
+	compact_like_kubernetes
+	for name in before.tar.zst "$own"; do
+		until_true logged "compared name=$name"
+		logged "compared name=$name verdict=verified"
+		is_verified "$name"
+	done
+	until_true has_metric 'lifeboat_archives_waiting 0'
+	has_metric 'lifeboat_archives{verdict="verified"} 2'
 	curl -sf "$(metrics_url)/healthz"
 	[ "$(hashes)" = "0 0 0" ]
 	kill "$daemon"
