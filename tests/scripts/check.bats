@@ -167,6 +167,22 @@ Invalid read of size 1: read_it (x.c:7)" ]
 	done
 }
 
+# shellcheck disable=SC2016  # for the linter script
+@test "lint-once repeats a linter unless it passed with the same input" {
+	lint() { "$root/scripts/lint-once" ./linter "${@:2}" <<<"$1"; }
+	program linter <<<'echo "$1" >>runs; echo finding; [ "$1" != bad ]'
+	export XDG_CACHE_HOME=$PWD/cache LIFEBOAT_LONG=
+	for _ in 1 2; do
+		run -0 lint text good
+		[ -z "$output" ]
+		run -1 lint text bad
+		[ "$output" = finding ]
+	done
+	lint changed good
+	LIFEBOAT_LONG=1 lint text good
+	[ "$(paste -sd ' ' runs)" = "good bad bad good good" ]
+}
+
 @test "why-failed shows the output of the failed command" {
 	why <<-'END'
 	not ok 1 a
