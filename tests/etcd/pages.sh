@@ -66,7 +66,7 @@ host_create_pki() { # DIR: all nodes share one certificate
 		'extendedKeyUsage = serverAuth, clientAuth' >"$d/ext"
 	openssl x509 -req -in "$d/server.csr" -CA "$d/ca.crt" -CAkey "$d/ca.key" \
 		-CAcreateserial -days 30 -extfile "$d/ext" -out "$d/server.crt"
-} 2>/dev/null
+}
 
 host_manifest() { # NAME: print a static pod manifest in kubeadm's format
 	local k=/etc/kubernetes/pki/etcd url=https://10.0.0.1${1#m} loopback=
@@ -153,6 +153,9 @@ hosts_empty() { # WORK BIN
 	cd "$1" || return 1
 	PATH=$2:$hosts_root/${BUILD:-build}:$PATH
 	host_addresses
+	# `openssl req` needs its configuration, which /etc is about to lose.
+	cp /etc/ssl/openssl.cnf .
+	export OPENSSL_CONF=$PWD/openssl.cnf
 	for d in /etc /run /var/lib /opt /usr/lib/systemd; do
 		mount -t tmpfs tmpfs $d
 	done
