@@ -1,7 +1,8 @@
 #!/usr/bin/env bats
 # `lifeboat daemon install` needs no options on a kubeadm node (m1) and on an RKE
-# etcd node (w1), and the kubeadm node is rebuilt from its snapshot.
-# shellcheck disable=SC2154,SC1091,SC2034
+# etcd node (w1), and the kubeadm node is rebuilt from its snapshot. The manual's
+# quick starts and its recovery from quorum loss are then followed on that node.
+# shellcheck disable=SC2154,SC1091,SC2034,SC2016
 
 setup_file() {
 	bats_require_minimum_version 1.5.0
@@ -15,6 +16,7 @@ setup() {
 	load cluster
 	load kubeadm
 	load rke
+	source "$root/tests/etcd/pages.sh"
 	long "one more cluster"
 	cd "$BATS_FILE_TMPDIR" || return 1
 }
@@ -25,6 +27,22 @@ download() { # HOST
 		sed 's|^usr/usr|usr|' | tar -ch -C / -T - |
 		"$lab" ssh "root@$1" tar -x -C / --skip-old-files
 	"$lab" ssh "root@$1" 'cat >lifeboat; chmod +x lifeboat' <"$root/build/lifeboat"
+}
+
+admin_kubectl() { "$lab" run kubectl --kubeconfig admin.conf "$@"; }
+
+# Run the commands on standard input as root on m1, with access to the API.
+on_node() {
+	{ echo '{'; cat; echo '} </dev/null'; } |
+		"$lab" ssh root@m1 KUBECONFIG=/etc/kubernetes/admin.conf bash -ex
+}
+
+await_configmap() { # NAME
+	for _ in {1..180}; do
+		! admin_kubectl get configmap "$1" 2>/dev/null || break
+		sleep 1
+	done
+	admin_kubectl get configmap "$1"
 }
 
 @test "an RKE node needs no options, and keeps RKE's snapshots" {
@@ -50,7 +68,6 @@ download() { # HOST
 @test "a kubeadm node needs no options, and is rebuilt from its snapshot" {
 	local steps
 
-	admin_kubectl() { "$lab" run kubectl --kubeconfig admin.conf "$@"; }
 	"$lab" install 1.34.3 m1
 	add_pod_network m1 0
 	kubeadm_init '{}'
@@ -69,16 +86,66 @@ download() { # HOST
 	download m1
 	"$lab" ssh root@m1 'mv lifeboat /usr/local/bin; mkdir backup; tar -x -C backup' \
 		<backup.tar
-	steps=$(source "$root/tests/etcd/pages.sh"
-		page docs/rebuild-node.md 'Rebuild the node' | tr -d '\0')
+	steps=$(page docs/rebuild-node.md 'Rebuild the node' | tr -d '\0')
 	"$lab" ssh root@m1 sh -ex <<<"${steps/10.0.0.11/192.168.0.11}"
-	for _ in {1..180}; do
-		! admin_kubectl get configmap after-the-snapshot 2>/dev/null || break
-		sleep 1
-	done
-	admin_kubectl get configmap after-the-snapshot
+	await_configmap after-the-snapshot
 	admin_kubectl run new --image lifeboat-lab/pause:3.2 \
 		--overrides '{"spec": {"nodeName": "m1"}}'
 	admin_kubectl wait --for condition=Ready --timeout 180s pod/new
 	"$lab" ssh root@m1 'kubeadm init phase kubelet-finalize all && lifeboat daemon install'
+}
+
+@test "the quick starts work with the Debian package" {
+	make -C "$root" deb >&2
+	"$lab" run sh -c 'cat "$(command -v kubectl)"' |
+		"$lab" ssh root@m1 'cat >/usr/bin/kubectl; chmod +x /usr/bin/kubectl'
+	# The host has the libraries, but its dpkg does not know them.
+	"$lab" ssh root@m1 'cat >lifeboat.deb; lifeboat daemon uninstall
+		rm /usr/local/bin/lifeboat*; dpkg -i --force-depends lifeboat.deb' \
+		<"$(find "$root/build" -maxdepth 1 -name 'lifeboat_*.deb' | sort -V | tail -n 1)"
+	admin_kubectl create namespace shop
+	admin_kubectl -n shop create configmap prices --from-literal=tea=3
+	step 2 README.md 'Quick start' | on_node
+	admin_kubectl delete namespace shop
+	step 3 README.md 'Quick start' | on_node
+	[ "$(admin_kubectl -n shop get configmap prices -o 'jsonpath={.data.tea}')" = 3 ]
+
+	for heading in '1. Check that etcd is found' '2. Start the daemon' \
+		'3. Check the backup' '4. Recover a test namespace'; do
+		page docs/quick-start.md "$heading" | tr -d '\0' | on_node
+	done
+	admin_kubectl -n lifeboat-test get configmap greeting
+}
+
+@test "the manual recovers from quorum loss without a cluster.yml" {
+	local page=docs/restore-etcd.md
+
+	# The page's addresses, with m1 as the only survivor.
+	follow() { sed 's/10\.0\.0\.11/192.168.0.11/g; s/ 10\.0\.0\.12 10\.0\.0\.13//
+		s/,m2=\S*//; s/scp \(.*\)root@$node:/cp \1/' | on_node; }
+
+	admin_kubectl create configmap last-write
+	# A second voting member that never starts takes the quorum away.
+	on_node <<-'END'
+	P=/etc/kubernetes/pki/etcd
+	kubectl -n kube-system exec etcd-m1 -- etcdctl --cacert $P/ca.crt \
+		--cert $P/server.crt --key $P/server.key \
+		member add m2 --peer-urls https://192.168.0.12:2380
+	END
+	run ! admin_kubectl --request-timeout 10s create configmap refused
+
+	step 1 $page '1. Stop etcd and the API server' | follow
+	on_node <<<'timeout 120 sh -c "while pgrep -x etcd; do sleep 1; done"'
+	# The refused write is in the WAL, but was not committed.
+	run -3 follow <<<"$(step 1 $page "From a member's database")"
+	[[ $output == *"not recorded as committed"* ]]
+	{
+		step 2 $page "From a member's database"
+		step 3 $page "From a member's database"
+		page $page '3. Create the data directories'
+		page $page '4. Start etcd and the API server'
+	} | tr -d '\0' | follow
+	await_configmap last-write
+	admin_kubectl create configmap accepted
+	on_node <<<'lifeboat snapshot save --new-cluster; lifeboat member list'
 }
