@@ -64,6 +64,7 @@ static void print_timeline_json(const struct timelines_item *it,
 	            one != NULL ? timeline_origin_word(one->origin) : NULL);
 	jsonout_str(o, "nodeTimeline", timeline_is_set(it->id)
 	            ? timeline_format(it->id, id) : NULL);
+	jsonout_u64(o, "nodeTimelineDiffers", it->differs);
 	jsonout_u64(o, "raftIndex", it->raft_index);
 	jsonout_u64(o, "keys", it->keys);
 }

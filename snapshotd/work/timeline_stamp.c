@@ -87,6 +87,25 @@ static _Bool has_earlier_data(const struct timeline_stamp *s,
 	return 0;
 }
 
+/* Return the set of earlier timelines whose rows the snapshot contradicts. */
+static uint32_t find_differing(const struct timeline_stamp *s,
+                               struct timeline_id id,
+                               const struct take_facts *f,
+                               const struct manifest *m)
+{
+	uint32_t set = 0;
+
+	for (size_t i = 0; i < s->snapshots->count; i++) {
+		const struct catalog_entry *en = &s->snapshots->entries[i];
+		const uint32_t bit = timeline_differs_bit(en->timeline, id);
+
+		if ((bit & ~set) != 0 && catalog_is_usable(en) &&
+		    rows_differ(f, m, en->revision, en->revision_crc))
+			set |= bit;
+	}
+	return set;
+}
+
 static enum timeline_origin find_origin(const struct timeline_stamp *s,
                                         const struct timeline_state *state,
                                         const struct take_facts *f,
@@ -106,8 +125,10 @@ static void advance(const struct timeline_stamp *s,
                     struct timeline_state *state, const struct take_facts *f,
                     const struct manifest *m)
 {
-	if (!state->has_snapshot)
+	if (!state->has_snapshot) {
 		state->origin = find_origin(s, state, f, m);
+		state->differs = find_differing(s, state->id, f, m);
+	}
 	if (s->accept_reset && state->origin != TIMELINE_RESTORE)
 		state->origin = TIMELINE_ACCEPTED;
 	if (m->revision < state->position.revision)
@@ -180,6 +201,7 @@ int timeline_stamp_apply(struct timeline_stamp *s, const struct take_facts *f,
 		return fail(s, m, e);
 	m->timeline = state.id;
 	m->origin = state.origin;
+	m->timeline_differs = state.differs;
 	if (state.origin == TIMELINE_RESET)
 		manifest_warn(m, "etcd lost its data: it restarted empty after "
 		              "revision %" PRIu64 "; restore it, or confirm "

@@ -23,13 +23,14 @@ static const char *path_in(const char *dir, char out[PATH_MAX])
 static int parse(const struct json *j, struct timeline_state *s, struct err *e)
 {
 	const char *id;
-	uint64_t crc, resumed, earlier_number;
+	uint64_t crc, resumed, earlier_number, differs = 0;
 
 	if (json_get_str(j, "id", &id, e) < 0 ||
 	    json_get_hex(j, "clusterId", &s->cluster_id, e) < 0 ||
 	    json_get_u64(j, "startRevision", &s->start.revision, e) < 0 ||
 	    json_get_u64(j, "startRaftIndex", &s->start.index, e) < 0 ||
 	    json_get_u64(j, "resumed", &resumed, e) < 0 ||
+	    json_opt_u64(j, "differs", &differs, e) < 0 ||
 	    json_get_u64(j, "revision", &s->position.revision, e) < 0 ||
 	    json_get_u64(j, "raftIndex", &s->position.index, e) < 0 ||
 	    json_get_u64(j, "revisionCrc", &crc, e) < 0 ||
@@ -44,6 +45,7 @@ static int parse(const struct json *j, struct timeline_state *s, struct err *e)
 	if (!timeline_parse(id, &s->id))
 		return err_set(e, ERR_CORRUPT, "invalid timeline ID");
 	s->revision_crc = (uint32_t)crc;
+	s->differs = (uint32_t)differs;
 	s->resumed = (uint32_t)resumed;
 	s->earlier_number = (uint32_t)earlier_number;
 	s->origin = timeline_origin_parse(json_text(json_member(j, "origin")));
@@ -140,6 +142,7 @@ static int store(const char *dir, const struct timeline_state *s, struct err *e)
 	jsonout_str(&o, "origin", timeline_origin_word(s->origin));
 	jsonout_u64(&o, "startRevision", s->start.revision);
 	jsonout_u64(&o, "startRaftIndex", s->start.index);
+	jsonout_u64(&o, "differs", s->differs);
 	jsonout_u64(&o, "resumed", s->resumed);
 	jsonout_u64(&o, "revision", s->position.revision);
 	jsonout_u64(&o, "raftIndex", s->position.index);

@@ -15,6 +15,7 @@ struct timeline_state {
 	uint64_t cluster_id;
 	enum timeline_origin origin;
 	struct timeline_position start; /* where it was first seen */
+	uint32_t differs;               /* see timeline_differs_bit() */
 	uint32_t resumed;               /* see timelines_item */
 	/* The newest snapshot of this timeline, or else its first revision. */
 	struct timeline_position position;

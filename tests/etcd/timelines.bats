@@ -136,6 +136,27 @@ wipe() {
 	is "a new1 new2 new3 new4" "$folder/latest" --timeline 2
 }
 
+@test "a restored etcd with a high Raft index does not rejoin an earlier timeline" {
+	put a
+	etcd_ctl_at m snapshot save "$D/base.db"
+	put old1 old2
+	save --name first
+	restore_with_same_id m "$D/base.db"
+	put between
+	save --name second --allow-lower-revision
+	restore_with_same_id m "$D/base.db"
+	# Leases advance the Raft index, but not the revision.
+	for _ in {1..10}; do etcd_ctl_at m lease grant 600; done
+	put new1 new2 new3
+	save --name third
+	[ "$(listed '[.[].timeline] | unique | length')" -eq 3 ]
+	is "a new1" "$folder/latest" --revision 3 --timeline 3
+	# The evidence outlives the snapshot that found it.
+	save --name fourth
+	rm "$folder"/third.*
+	[ "$(listed '[.[].timeline] | unique | length')" -eq 3 ]
+}
+
 @test "nodes that share a destination show one timeline for each history" {
 	mkdir "$D/nas" "$D/second" "$D/third"
 	put a b c d e a b c d e a b c d e

@@ -97,6 +97,7 @@ static void from_manifest(struct catalog_entry *en, enum catalog_kind kind,
 	en->ours = 1;
 	en->timeline = m->timeline;
 	en->origin = m->origin;
+	en->timeline_differs = m->timeline_differs;
 	en->revision = m->revision;
 	en->revision_crc = m->revision_crc;
 	en->raft_index = m->raft_index;
@@ -579,7 +580,8 @@ int catalog_add_timelines(const struct catalog *c, struct timelines *t,
 			.first = en->revision, .last = en->revision,
 			.from_ms = en->taken * 1000,
 			.until_ms = en->taken * 1000,
-			.origin = en->origin, .usable = catalog_is_usable(en),
+			.origin = en->origin, .differs = en->timeline_differs,
+			.usable = catalog_is_usable(en),
 			.restored = en->restored, .raft_index = en->raft_index,
 			.keys = en->keys, .hash = en->hash,
 			.hash_compact_revision = en->hash_compact_revision,

@@ -54,6 +54,7 @@ struct catalog_entry {
 	uint64_t history;               /* recency_history(); 0 when unknown */
 	struct timeline_id timeline;    /* as recorded in the file */
 	enum timeline_origin origin;
+	uint32_t timeline_differs;
 	uint64_t revision;              /* 0 when unknown */
 	uint32_t revision_crc;          /* as in the manifest */
 	uint64_t raft_index, keys;

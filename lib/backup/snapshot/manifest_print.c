@@ -48,6 +48,8 @@ static void print_timeline(struct jsonout *o, const struct manifest *m)
 	jsonout_object(o, "timeline");
 	jsonout_str(o, "id", timeline_format(m->timeline, id));
 	jsonout_str(o, "origin", timeline_origin_word(m->origin));
+	if (m->timeline_differs != 0)
+		jsonout_u64(o, "differs", m->timeline_differs);
 	jsonout_u64(o, "revisionCrc", m->revision_crc);
 	jsonout_end(o);
 }

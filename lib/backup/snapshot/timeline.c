@@ -37,6 +37,16 @@ _Bool timeline_precedes(struct timeline_id a, struct timeline_id b)
 	       a.number < b.number;
 }
 
+uint32_t timeline_differs_bit(struct timeline_id earlier,
+                              struct timeline_id later)
+{
+	const uint32_t between = later.number - earlier.number - 1;
+
+	if (!timeline_precedes(earlier, later) || between >= 32)
+		return 0;
+	return UINT32_C(1) << between;
+}
+
 const char *timeline_format(struct timeline_id id, char out[TIMELINE_TEXT])
 {
 	(void)snprintf(out, TIMELINE_TEXT, "%" PRIu32 "-%08" PRIx32, id.number,

@@ -43,6 +43,11 @@ _Bool timeline_is_set(struct timeline_id id);
 _Bool timeline_is_same(struct timeline_id a, struct timeline_id b);
 /* Is `a` an earlier timeline of the same directory as `b`? */
 _Bool timeline_precedes(struct timeline_id a, struct timeline_id b);
+/* A timeline records which of its 32 predecessors had other rows at the same
+ * revisions, as a set of bits. Return the bit for `earlier` in the set of
+ * `later`, or 0 if it has none. */
+uint32_t timeline_differs_bit(struct timeline_id earlier,
+                              struct timeline_id later);
 /* Write the ID in the form "2-9c1d2a3f" and return `out`. */
 const char *timeline_format(struct timeline_id id, char out[TIMELINE_TEXT]);
 /* Return false, with `out` unchanged, unless `text` has that form. */

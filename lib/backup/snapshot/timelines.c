@@ -71,12 +71,14 @@ static _Bool snapshots_conflict(const struct timelines_item *a,
 }
 
 /* A node can leave a timeline and come back to it: a restore is rolled back, or
- * a wiped member rejoins.  Its Raft log then continues where it had been. */
+ * a wiped member rejoins.  Its Raft log then continues where it had been.  The
+ * log of a restored etcd can reach that index too, but its rows differ. */
 static _Bool resumes(const struct timelines_item *earlier,
                      const struct timelines_item *later)
 {
 	if (later->id.number - earlier->id.number < 2 ||
-	    later->first < earlier->last)
+	    later->first < earlier->last ||
+	    (later->differs & timeline_differs_bit(earlier->id, later->id)))
 		return 0;
 	if (!earlier->usable || !later->usable)
 		return 1;

@@ -35,6 +35,7 @@ struct timelines_item {
 
 	/* Snapshots only. */
 	enum timeline_origin origin;
+	uint32_t differs;               /* see timeline_differs_bit() */
 	_Bool usable;                   /* neither damaged nor diverged */
 	_Bool restored;                 /* etcd was restored after it */
 	uint64_t raft_index, keys;

@@ -55,6 +55,8 @@ static int read_one(struct snapshots_one *out, const struct json *j,
 	    json_opt_hex(j, "clusterId", &out->cluster_id, e) < 0 ||
 	    json_opt_bool(j, "restoredSince", &out->restored, e) < 0 ||
 	    json_opt_u64(j, "raftIndex", &out->raft_index, e) < 0 ||
+	    json_opt_u64(j, "nodeTimelineDiffers", &out->timeline_differs,
+	                 e) < 0 ||
 	    json_opt_u64(j, "keys", &out->keys, e) < 0 ||
 	    json_opt_u64(j, "hashKv", &hash, e) < 0 ||
 	    json_opt_i64(j, "compactRevision", &out->compact_revision, e) < 0 ||
@@ -138,6 +140,7 @@ static void read_copy(struct snapshots *s, const struct catalog_entry *en)
 		.history = en->history, .node = en->node,
 		.timeline = en->timeline, .origin = en->origin,
 		.restored = en->restored, .raft_index = en->raft_index,
+		.timeline_differs = en->timeline_differs,
 		.keys = en->keys,
 		.hash = en->hash, .compact_revision = en->hash_compact_revision,
 		.early = en->early, .quorum = en->quorum, .pinned = en->pinned,
@@ -437,6 +440,7 @@ int snapshots_timelines(const struct snapshots *s, struct timelines *out,
 			.usable = is_verified(n) ||
 			          strcmp(n->state, "unproven") == 0,
 			.raft_index = n->raft_index, .keys = n->keys,
+			.differs = (uint32_t)n->timeline_differs,
 			.hash = n->hash,
 			.hash_compact_revision = n->compact_revision,
 		};

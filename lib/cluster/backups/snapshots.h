@@ -30,7 +30,7 @@ struct snapshots_one {
 	struct timeline_id timeline;    /* as recorded in the file */
 	enum timeline_origin origin;
 	_Bool restored;                 /* etcd was restored afterwards */
-	uint64_t raft_index, keys;
+	uint64_t raft_index, keys, timeline_differs;
 	uint32_t hash;                  /* of its data; 0: unknown */
 	int64_t compact_revision;       /* at the time of `hash` */
 	_Bool early;                    /* its consistency check is pending */
