@@ -7,7 +7,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -18,6 +17,7 @@
 #include "snapshotd/work/systemctl.h"
 #include "util/base/clock.h"
 #include "util/base/wait.h"
+#include "util/files/lock.h"
 
 enum { POLL_MS = 500 };
 
@@ -64,17 +64,10 @@ static int check_service(struct install *in, struct err *e)
 static _Bool has_daemon(const char *dir)
 {
 	char path[PATH_MAX];
-	_Bool locked;
-	int fd;
 
 	(void)snprintf(path, sizeof(path), "%s/." REPOSITORY_DAEMON ".lock",
 	               dir);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
-	if (fd < 0)
-		return 0;
-	locked = flock(fd, LOCK_SH | LOCK_NB) < 0;
-	(void)close(fd);
-	return locked;
+	return lock_is_held(path);
 }
 
 /* Return 1 if the daemon of `lifeboat cluster up` already backs up the node. */

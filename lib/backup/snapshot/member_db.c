@@ -8,13 +8,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include "db/mvcc/request.h"
 #include "db/raft/raft_files.h"
 #include "db/raft/wal_tail.h"
 #include "util/base/array.h"
+#include "util/files/lock.h"
 
 #define SNAP_DIR "/snap"
 
@@ -58,19 +58,6 @@ static _Bool find_in_data_dir(int fd, char path[PATH_MAX], int *out_dir_len)
 		return 0;
 	*out_dir_len = (int)(slash - snap_len - path);
 	return 1;
-}
-
-/* A running etcd holds an exclusive lock, and is always ahead in its WAL. */
-static _Bool is_in_use(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-	_Bool locked;
-
-	if (fd < 0)
-		return 0;               /* assume that etcd is stopped */
-	locked = flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
-	(void)close(fd);
-	return locked;
 }
 
 static int newest_raft_snapshot(const char *snap_dir, uint64_t *out_index,
@@ -190,7 +177,8 @@ static int compare_with_wal(struct member_db *db, int fd, uint64_t applied,
 
 	if (!find_in_data_dir(fd, path, &len))
 		return 0;
-	if (is_in_use(path)) {
+	/* A running etcd locks the file, and is always ahead in its WAL. */
+	if (lock_is_held(path)) {
 		db->wal_note = "it was not compared with its WAL, because etcd "
 		               "is running";
 		return 0;

@@ -146,6 +146,18 @@ int lock_wait(struct lock *l, const char *dir, const char *name,
 	return 0;
 }
 
+_Bool lock_is_held(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	_Bool held;
+
+	if (fd < 0)
+		return 0;
+	held = flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK;
+	(void)close(fd);
+	return held;
+}
+
 void lock_drop(struct lock *l)
 {
 	/* close() alone would not unlock while a child has inherited the

@@ -32,6 +32,9 @@ int lock_take(struct lock *l, const char *dir, const char *name,
 int lock_wait(struct lock *l, const char *dir, const char *name,
               enum wait_limit limit, const volatile sig_atomic_t *stop,
               struct err *e) MUST_USE;
+/* Is a process known to hold an exclusive flock(2) on `path`? This neither
+ * creates nor changes the file. */
+_Bool lock_is_held(const char *path);
 /* Release the lock. Safe on a LOCK_INIT value. */
 void lock_drop(struct lock *l);
 /* In a forked child: close the inherited descriptors, and leave the lock with
