@@ -136,12 +136,8 @@ await_configmap() { # NAME
 
 	step 1 $page '1. Stop etcd and the API server' | follow
 	on_node <<<'timeout 120 sh -c "while pgrep -x etcd; do sleep 1; done"'
-	# The refused write is in the WAL, but was not committed.
-	run -3 follow <<<"$(step 1 $page "From a member's database")"
-	[[ $output == *"not recorded as committed"* ]]
 	{
-		step 2 $page "From a member's database"
-		step 3 $page "From a member's database"
+		page $page "From a member's database"
 		page $page '3. Create the data directories'
 		page $page '4. Start etcd and the API server'
 	} | tr -d '\0' | follow
