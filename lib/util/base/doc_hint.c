@@ -29,7 +29,7 @@ const char *doc_hint_path(char out[PATH_MAX])
 		if (realpath(path, out) != NULL)
 			return out;
 	}
-	return "'man lifeboat'";
+	return PAGE " in the Lifeboat manual";
 }
 
 int doc_hint_add(struct err *e)

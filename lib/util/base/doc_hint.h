@@ -7,7 +7,7 @@
 #include "util/base/err.h"
 
 /* Return the path of the runbook if it is installed with this program,
- * otherwise the quoted command that shows the manual page. */
+ * otherwise its name. */
 const char *doc_hint_path(char out[PATH_MAX]);
 /* Append a hint to `e`, an error about an unreachable etcd. The hint refers to
  * the runbook or, after a TLS failure, to the TLS settings. Returns -1. */

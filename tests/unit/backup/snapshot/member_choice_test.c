@@ -97,7 +97,8 @@ static void refuses_what_cannot_be_trusted(void **state)
 	}
 	refuses(&p, ERR_REMOTE, "no member to take a snapshot from: x: "
 	        "connection refused; x: connection refused; x: connection "
-	        "refused\nhint: if etcd is down, see 'man lifeboat'");
+	        "refused\nhint: if etcd is down, see runbook.md in the "
+	        "Lifeboat manual");
 	three[1].why = "y: no TLS\nhint: write http://y";
 	three[2].why = "z: no TLS\nhint: write http://z";
 	refuses(&p, ERR_REMOTE, "no member to take a snapshot from: "
