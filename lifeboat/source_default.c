@@ -143,11 +143,15 @@ int source_default_apply(struct invocation *inv, int count)
 	                     invocation_flag(inv, "all-namespaces"));
 	int given = 0;
 
+	/* The cluster's hosts may have a snapshot of that name. */
+	if (inv->argc > 0)
+		use_cluster(inv, inv->argv[0]);
 	while (given < count && given < inv->argc &&
 	       !is_selector(inv, inv->argv[given], guess))
 		given++;
 	for (int i = given; i < count; i++)
 		source_default_insert(inv, i);
-	use_cluster(inv, inv->argv[0]);
+	if (given == 0)
+		use_cluster(inv, inv->argv[0]);
 	return count - given;
 }

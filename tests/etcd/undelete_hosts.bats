@@ -22,6 +22,7 @@ back_up() (
 			openssl enc -aes-256-cbc -K "$key" -iv "${key:32}"
 	} | "$(etcd_bin "$(etcd_versions | tail -n 1)")/etcdctl" \
 		--endpoints "$(etcd_url s)" put /registry/secrets/shop/login
+	"$bin/lifeboat" snapshot save monday -d "$1" --endpoints "$(etcd_url s)"
 	etcd_ctl_at s del --prefix /registry/
 	"$etcd_root/${BUILD:-build}/tests/etcd/follow" "$(etcd_url s)" "$1" 3 4
 )
@@ -38,4 +39,8 @@ back_up() (
 	echo "$stderr"
 	[[ $status -eq 0 && $output == *"kind: Namespace"*YQ==* ]]
 	[[ $stderr == *"using the state just before, at revision 3"* ]]
+
+	# A snapshot on the hosts is not mistaken for a resource type.
+	LIFEBOAT_CONFIG=c.yml run -0 "$bin/lifeboat" undelete monday -n shop
+	[[ $output == *YQ==* && $output != *"resource type"* ]]
 }
