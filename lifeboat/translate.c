@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/query/selector.h"
 #include "backup/snapshot/catalog.h"
 #include "backup/snapshot/locator.h"
 #include "lifeboat/fetch.h"
@@ -326,12 +327,34 @@ static int search_deletion(struct invocation *inv)
 	return code < 0 ? cli_fail(&e) : code;
 }
 
+/* Check the arguments after the snapshot, and rewrite ns/NAME to -n NAME,
+ * because a Namespace is of no use without its contents. */
+static int prepare_selector(struct invocation *inv, struct err *e)
+{
+	struct selector p;
+
+	if (selector_parse(&p, inv->argc - 1, inv->argv + 1, NULL, e) < 0)
+		return -1;
+	if (p.name == NULL || p.name[0] == '\0' || p.n_kinds != 1 ||
+	    p.kinds[0].custom || !resource_key_matches(p.word, "namespaces"))
+		return 0;
+	(void)invocation_take(inv, "namespace");
+	(void)invocation_take(inv, "all-namespaces");
+	invocation_set(inv, "namespace", p.name);
+	invocation_set(inv, "all-namespaces", "false");
+	inv->argc = 1;
+	return 0;
+}
+
 int translate_undelete(struct invocation *inv)
 {
 	struct second_snapshot b = { .inv = inv, .source = SOURCE_INIT };
+	struct err e = ERR_INIT;
 	int code;
 
 	if (source_default_apply(inv, 1) == 1) {
+		if (prepare_selector(inv, &e) < 0)
+			return cli_fail(&e);
 		if (!has_point_in_time(inv))
 			return search_deletion(inv);
 		/* --apply compares with the live cluster instead. */

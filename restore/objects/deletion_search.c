@@ -78,12 +78,15 @@ struct row_scan {
 	struct deletion_search *s;
 	uint64_t until;
 	struct deletion_search_point first;
+	_Bool saw_live;                 /* so `first` began the deletion */
+	struct err unreadable;          /* of a row after the last live one */
 };
 
 /* Rows must be passed in the order of their revisions. */
 static int add_row(struct row_scan *c, const struct changelog_reader_item *it,
                    struct err *e)
 {
+	struct err why = ERR_INIT;
 	enum state state = GONE;
 	struct record r;
 	int rc;
@@ -94,16 +97,31 @@ static int add_row(struct row_scan *c, const struct changelog_reader_item *it,
 	rc = match(c->s, &r, e);
 	if (rc <= 0)
 		return rc;
-	if (!it->revision.tombstone && read_state(c->s, &r, &state, e) < 0)
-		return -1;
-	if (state == LIVE)
+	/* After a key rotation, a later live row makes this one irrelevant. */
+	if (!it->revision.tombstone && read_state(c->s, &r, &state, &why) < 0) {
+		c->unreadable = why;
+		return 0;
+	}
+	if (state == LIVE) {
 		c->first.changed = 0;
-	else if (!c->first.changed)
+		c->saw_live = 1;
+		c->unreadable.kind = ERR_NONE;
+	} else if (!c->first.changed) {
 		c->first = (struct deletion_search_point){
 			.revision = it->revision.main, .time_ms = it->time_ms,
 			.changed = 1, .timed = it->earliest_ms == 0,
 		};
+	}
 	return 0;
+}
+
+/* Call this after the last row. */
+static int check_readable(const struct row_scan *c, struct err *e)
+{
+	if (c->unreadable.kind == ERR_NONE)
+		return 0;
+	*e = c->unreadable;
+	return -1;
 }
 
 /* ---- the change log ---- */
@@ -145,22 +163,21 @@ static int find_file(struct backups *b, uint64_t revision, int *out_fd,
 	return 0;
 }
 
-/* Move `p` back to the deletion if the file has it, or else to its start. */
-static int scan_file(struct deletion_search *s, int fd,
+/* Add the rows of the file to `c`, and move `p` back to the file's start. */
+static int scan_file(struct row_scan *c, int fd,
                      struct deletion_search_point *p, struct err *e)
 {
-	struct row_scan c = { .s = s, .until = p->revision };
 	struct changelog_reader_item it;
 	struct changelog_reader *in = NULL;
-	int rc = changelog_reader_new(&in, fd, &s->backups->keys, e);
+	int rc = changelog_reader_new(&in, fd, &c->s->backups->keys, e);
 
 	while (rc == 0 && (rc = changelog_reader_next(in, &it, e)) == 0 &&
 	       it.type != 0)
 		if (it.type == CHANGELOG_FORMAT_ROW)
-			rc = add_row(&c, &it, e);
-	if (rc == 0 && c.first.changed)
-		*p = c.first;
-	else if (rc == 0)
+			rc = add_row(c, &it, e);
+	if (rc == 0)
+		rc = check_readable(c, e);
+	if (rc == 0)
 		*p = (struct deletion_search_point){
 			.revision = changelog_reader_head(in)->after,
 			.time_ms = changelog_reader_head(in)->time_ms,
@@ -176,10 +193,35 @@ static int search_log(struct deletion_search *s,
 	int fd, rc;
 
 	while ((rc = find_file(s->backups, p->revision, &fd, e)) > 0) {
-		if (interrupt_check(e) < 0 || scan_file(s, fd, p, e) < 0)
+		struct row_scan c = { .s = s, .until = p->revision };
+
+		if (interrupt_check(e) < 0 || scan_file(&c, fd, p, e) < 0)
 			return -1;
-		if (p->changed)
+		if (c.first.changed) {
+			*p = c.first;
 			return 1;
+		}
+	}
+	return rc;
+}
+
+/* Find the last deletion up to `revision`.  Its rows can span several files, so
+ * go back until the object is live, or to a gap. */
+static int search_earlier(struct deletion_search *s, uint64_t revision,
+                          struct err *e)
+{
+	struct deletion_search_point p = { .revision = revision };
+	int fd, rc;
+
+	while ((rc = find_file(s->backups, p.revision, &fd, e)) > 0) {
+		struct row_scan c = { .s = s, .until = p.revision };
+
+		if (interrupt_check(e) < 0 || scan_file(&c, fd, &p, e) < 0)
+			return -1;
+		if (c.first.changed)
+			s->earlier = c.first;
+		if (c.saw_live)
+			return 0;
 	}
 	return rc;
 }
@@ -231,7 +273,8 @@ static int search_history(struct deletion_search *s, struct database *open,
 	}
 	if (first != NULL && first->revision == open->view.revision)
 		s->snapshot = first->name;
-	if (database_each_row(open, take_row, &c, e) < 0)
+	if (database_each_row(open, take_row, &c, e) < 0 ||
+	    check_readable(&c, e) < 0)
 		return -1;
 	if (c.first.changed)
 		s->gone = (struct deletion_search_point){
@@ -372,6 +415,13 @@ int deletion_search_run(struct deletion_search *s, struct database *newest,
 			return -1;
 		s->found = state == LIVE;
 	}
-	start_at(&s->earlier, LIVE, &r, 0, 0);
-	return search_log(s, &s->earlier, e) < 0 ? -1 : 0;
+	if (search_earlier(s, (uint64_t)r.create_revision - 1, e) == 0)
+		return 0;
+	if (e->kind == ERR_STOPPED)
+		return -1;
+	/* The state that was found does not depend on an earlier deletion. */
+	(void)fprintf(stderr, "warning: cannot search for an earlier deletion: "
+	              "%s\n", e->text);
+	s->earlier.changed = 0;
+	return 0;
 }

@@ -4,6 +4,8 @@
 # run, lib.sh and snap.bash set variables, and each test runs in a subshell.
 # shellcheck disable=SC2154,SC1091,SC2030,SC2031
 
+terminating='"deletionTimestamp":"2026-01-01T10:00:00Z"'
+
 setup() {
 	bats_require_minimum_version 1.5.0
 	source "$BATS_TEST_DIRNAME/lib.sh"
@@ -37,8 +39,6 @@ record() { # FIRST LAST [NODE]
 
 # Four revisions: as in Kubernetes, the Namespace outlives its contents.
 delete_namespace() {
-	local terminating='"deletionTimestamp":"2026-01-01T10:00:00Z"'
-
 	put namespaces/shop Namespace "$terminating"
 	del configmaps/shop/
 	put namespaces/shop Namespace "$terminating"
@@ -57,6 +57,8 @@ expect() { # NAMES ARG...
 	expect "shop a b" -n shop
 	[[ $stderr == "namespace 'shop' was deleted at 2"*"at revision 4" ]]
 	expect "shop a b" ns/shop --destination "$folder"
+	expect "shop a b" ns/shop --revision 4
+	expect "shop a b" namespace shop -A --revision 4
 	expect "shop a b" cm -n shop --revision 4
 	expect "shop b" cm/b
 	[[ $stderr == "configmaps/b in namespace 'shop' was deleted at "* ]]
@@ -74,6 +76,31 @@ expect() { # NAMES ARG...
 	expect "shop a" -n shop
 	[[ $stderr == *"at revision 10"*"also deleted at "*"--revision 4" ]]
 	expect "shop a b" -n shop --revision 4
+}
+
+@test "an earlier deletion that spans two change logs is traced to its start" {
+	put namespaces/shop Namespace "$terminating"    # 5
+	del configmaps/shop/                    # 6
+	record 4 6 a
+	lifeboat snapshot save second
+	put namespaces/shop Namespace "$terminating"    # 7
+	del namespaces/shop                     # 8
+	put namespaces/shop Namespace           # 9
+	put configmaps/shop/a ConfigMap         # 10
+	delete_namespace                        # 11 to 14
+	record 7 14 b
+	expect "shop a" -n shop
+	[[ $stderr == *"at revision 10"*"also deleted at "*"--revision 4" ]]
+}
+
+@test "an earlier version that cannot be decrypted causes only a warning" {
+	etcd_ctl_at live put /registry/namespaces/shop k8s:enc:aescbc:v1:k:0123
+	del namespaces/shop                     # 6
+	put namespaces/shop Namespace           # 7
+	delete_namespace                        # 8 to 11
+	record 4 11 a
+	expect "shop a b" -n shop
+	[[ $stderr == *"warning: cannot search for an earlier"*"at revision 7" ]]
 }
 
 @test "a deletion inside a gap gives the last state before the gap" {
@@ -107,6 +134,8 @@ expect() { # NAMES ARG...
 	[[ $output == *--encryption-config* ]]
 	run -2 lifeboat undelete
 	run -2 lifeboat undelete cm
+	run -2 lifeboat undelete cm a b -n shop
+	[[ $output == *"unexpected argument 'b'"* ]]
 }
 
 @test "ls, get, diff and log default to latest, but a snapshot's name comes first" {

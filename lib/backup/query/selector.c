@@ -204,6 +204,9 @@ int selector_parse(struct selector *p, int argc, char **argv, const char *space,
 	if (slash != NULL && argc > 1)
 		return err_set(e, ERR_USAGE, "'%s' already includes a name; "
 		               "unexpected argument '%s'", argv[0], argv[1]);
+	if (argc > 2)
+		return err_set(e, ERR_USAGE, "unexpected argument '%s'; give "
+		               "only one kind and one name", argv[2]);
 	if (slash != NULL && slash[1] != '\0')
 		p->name = slash + 1;
 	else if (argc > 1)
