@@ -256,6 +256,11 @@ int live_cluster_open(struct live_cluster *c, const char *kubeconfig,
 
 	if (kube_client_open(&c->client, kubeconfig, context, e) < 0)
 		return -1;
+	if (c->client.insecure)
+		(void)fprintf(stderr, "warning: the kubeconfig sets "
+		              "insecure-skip-tls-verify, so credentials and "
+		              "Secrets are sent to %s without verifying its "
+		              "certificate\n", c->client.server);
 	if (live_cluster_get(c, "/version", &version, e) < 0)
 		return err_wrap(e, "cannot use the cluster of the kubeconfig");
 	c->minor = kube_minor_read(json_text_at(version, "gitVersion"));

@@ -31,6 +31,8 @@ config() { # USER [SERVER]
 	config 'exec: {command: login}'
 	refused 'exec credential plugin'
 	refused "has no context 'other'" --context other
+	sed -i 's/server:/insecure-skip-tls-verify: true, certificate-authority: ca, &/' config
+	refused 'both a CA and insecure-skip-tls-verify'
 	config 'token: treasure, as: someone'
 	refused impersonation
 	config 'token: "treasure\r\nmore"'

@@ -26,6 +26,7 @@ static int use_config(struct kube_client *c, const struct kubeconfig_in *k,
 
 	(void)snprintf(c->context, sizeof(c->context), "%s", k->context);
 	(void)snprintf(c->server, sizeof(c->server), "%s", k->server);
+	c->insecure = k->insecure;
 	if (k->token.len > 0)
 		buf_printf(&c->authorization, "Authorization: Bearer %s",
 		           k->token.data);

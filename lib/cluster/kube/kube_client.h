@@ -9,6 +9,7 @@
 struct kube_client {
 	char context[256], server[1024];
 	struct buf authorization;       /* the header line; may be empty */
+	_Bool insecure;                 /* the server is not verified */
 	struct http *http;
 };
 

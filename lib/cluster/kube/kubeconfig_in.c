@@ -180,9 +180,15 @@ static int read_cluster(struct kubeconfig_in *k, const struct entry *cluster,
 	str_copy_upto(k->server, sizeof(k->server), server, len);
 	k->insecure = strcmp(text_of(cluster, "insecure-skip-tls-verify"),
 	                     "true") == 0;
-	if (refuse_unsupported(cluster, e) < 0)
+	if (refuse_unsupported(cluster, e) < 0 ||
+	    read_pem(cluster, "certificate-authority", &k->ca, e) < 0)
 		return -1;
-	return read_pem(cluster, "certificate-authority", &k->ca, e);
+	if (!k->insecure || k->ca.path[0] == '\0')
+		return 0;
+	(void)err_set(e, ERR_USAGE, "kubeconfig '%.200s' has both a CA and "
+	              "insecure-skip-tls-verify", cluster->file);
+	return err_hint(e, "remove insecure-skip-tls-verify, so that the "
+	                "server is verified with the CA");
 }
 
 static int read_user(struct kubeconfig_in *k, const struct entry *user,
