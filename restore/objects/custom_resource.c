@@ -26,6 +26,16 @@ _Bool custom_resource_is(const struct resource_key *n)
 	       !str_has_suffix(n->resource, ".apiregistration.k8s.io");
 }
 
+static _Bool keeps_unknown(const struct json *definition)
+{
+	static const char field[] = "spec.preserveUnknownFields";
+
+	if (json_find(definition, field) != NULL)
+		return is_true(definition, field);
+	return json_is_text(definition, "apiVersion",
+	                    "apiextensions.k8s.io/v1beta1");
+}
+
 static int read_definition(struct custom_resource *c, struct deleted_objects *m,
                            size_t at, struct err *e)
 {
@@ -36,13 +46,16 @@ static int read_definition(struct custom_resource *c, struct deleted_objects *m,
 	keyspace_get(&m->d.view, at, &r);
 	if (live_objects_read(&m->now, &r, &c->definition, e) < 0)
 		return -1;
-	/* A restored definition is created as v1, which always prunes. */
-	c->keeps_unknown = is_true(c->definition, "spec.preserveUnknownFields");
+	c->keeps_unknown = keeps_unknown(c->definition);
 	if (c->definition != NULL)
 		return 0;
 	rc = object_export_read(m->reader, &r, &old, e);
 	if (rc == 0)
 		rc = json_edit_copy(old.json, &c->definition, e);
+	/* A restored definition is created as v1, which always prunes. Unless
+	 * it is known to be missing, the stored one may still be in effect. */
+	if (!m->compared || m->ranks[at] == DELETED_OBJECTS_NOT)
+		c->keeps_unknown = keeps_unknown(c->definition);
 	object_export_free(&old);
 	return rc;
 }
