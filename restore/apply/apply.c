@@ -87,8 +87,7 @@ static void print_failure(const struct apply_step *s)
 		print_account_patch(s);
 }
 
-static int summarize(const struct apply_plan *p,
-                     const struct object_export *reader, struct err *e)
+static int summarize(const struct apply_plan *p, struct err *e)
 {
 	enum err_kind kind = ERR_REFUSED;
 	size_t created = 0;
@@ -96,9 +95,10 @@ static int summarize(const struct apply_plan *p,
 	for (size_t i = 0; i < p->count; i++)
 		created += p->steps[i].state == APPLY_CREATED;
 	(void)printf("restored %zu of %zu missing objects\n", created,
-	             p->count + reader->failed);
-	if (created < p->count || reader->failed > 0)
-		(void)printf("not restored:\n");
+	             p->count);
+	if (created == p->count)
+		return 0;
+	(void)printf("not restored:\n");
 	for (size_t i = 0; i < p->count; i++) {
 		if (p->steps[i].state == APPLY_CREATED)
 			continue;
@@ -106,15 +106,10 @@ static int summarize(const struct apply_plan *p,
 		if (p->steps[i].why.kind == ERR_REMOTE)
 			kind = ERR_REMOTE;
 	}
-	if (reader->failed > 0)
-		(void)printf("  %zu objects that could not be exported; see "
-		             "the warnings above\n", reader->failed);
-	if (created == p->count)
-		return object_export_check(reader, e);
 	if (interrupt_check(e) < 0)
 		return err_hint(e, "run the same command again to continue");
 	(void)err_set(e, kind, "%zu of the objects were not restored",
-	              p->count - created + reader->failed);
+	              p->count - created);
 	return err_hint(e, "resolve the causes above, and run the same command "
 	                "again; it creates only what is still missing");
 }
@@ -124,24 +119,23 @@ static int summarize(const struct apply_plan *p,
 static int run_plan(struct apply_plan *p, struct live_cluster *c,
                     const struct settings *s, struct err *e)
 {
-	if (p->count == 0 && c->m->reader->failed == 0) {
+	if (p->count == 0) {
 		(void)printf("nothing to restore\n");
 		return 0;
 	}
-	if (p->count > 0) {
-		apply_plan_print(p, c);
-		if (fflush(stdout) != 0)
-			return err_sys(e, "cannot print the plan");
-		if (!s->yes && confirm(e) < 0)
-			return -1;
-		(void)interrupt_by_signal();
-		apply_create_all(p, c);
-	}
-	return summarize(p, c->m->reader, e);
+	apply_plan_print(p, c);
+	if (fflush(stdout) != 0)
+		return err_sys(e, "cannot print the plan");
+	if (!s->yes && confirm(e) < 0)
+		return -1;
+	(void)interrupt_by_signal();
+	apply_create_all(p, c);
+	return summarize(p, e);
 }
 
 int apply_run(struct live_cluster *c, struct deleted_objects *m,
-              const struct settings *s, struct err *e)
+              const struct deleted_state *found, const struct settings *s,
+              struct err *e)
 {
 	struct apply_plan plan = { .steps = NULL };
 	int rc;
@@ -149,7 +143,8 @@ int apply_run(struct live_cluster *c, struct deleted_objects *m,
 	live_cluster_attach(c, m);
 	if (!s->other_cluster && live_cluster_check_identity(c, e) < 0)
 		return -1;
-	if (terminating_wait(c, e) < 0)
+	if (deleted_state_check_live(found, m, e) < 0 ||
+	    terminating_wait(c, e) < 0)
 		return -1;
 	rc = apply_plan_make(&plan, c, e);
 	if (rc == 0)

@@ -5,6 +5,7 @@
 
 #include "restore/apply/live_cluster.h"
 #include "restore/conf/settings.h"
+#include "restore/objects/deleted_state.h"
 
 /* Check the options and, with --apply, connect to the cluster. Call it before
  * the snapshot is read, so that a wrong kubeconfig fails at once. `c` must be
@@ -13,8 +14,10 @@ int apply_connect(struct live_cluster *c, const struct settings *s,
                   struct err *e) MUST_USE;
 /* Compare the open snapshot of `m` with the cluster, show the plan, ask for
  * confirmation, create the objects and print a summary. Blocks. Fails unless
- * every missing object was restored. */
+ * every missing object was restored. `found` is zeroed unless the snapshot is
+ * the result of a search. */
 int apply_run(struct live_cluster *c, struct deleted_objects *m,
-              const struct settings *s, struct err *e) MUST_USE;
+              const struct deleted_state *found, const struct settings *s,
+              struct err *e) MUST_USE;
 
 #endif

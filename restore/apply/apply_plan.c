@@ -58,6 +58,19 @@ static int add_steps(struct apply_plan *p, struct live_cluster *c,
 	return rc;
 }
 
+/* An object without a step could not block the objects that need it. An
+ * operator might then replace a missing Secret with a new password. */
+static int check_exported(const struct object_export *reader, struct err *e)
+{
+	if (reader->failed == 0)
+		return 0;
+	(void)err_set(e, reader->why, "%zu of the objects could not be "
+	              "exported; nothing was changed", reader->failed);
+	secret_keys_hint(&reader->keys, e);
+	return err_hint(e, "resolve the warnings above; to restore only the "
+	                "other objects, select their kinds or omit --apply");
+}
+
 /* ---- volumes ---- */
 
 void apply_plan_volume_path(const struct apply_step *claim,
@@ -216,7 +229,7 @@ static int check_permissions(const struct apply_plan *p, struct live_cluster *c,
 
 int apply_plan_make(struct apply_plan *p, struct live_cluster *c, struct err *e)
 {
-	if (add_steps(p, c, e) < 0)
+	if (add_steps(p, c, e) < 0 || check_exported(c->m->reader, e) < 0)
 		return -1;
 	for (size_t i = 0; i < p->count; i++)
 		if (plan_rebind(&p->steps[i], c, e) < 0)

@@ -30,8 +30,9 @@ struct apply_plan {
 };
 
 /* Fill the zeroed plan with the chosen objects of `c`, and print the warnings
- * about them. Fails with ERR_REFUSED if the user lacks an RBAC permission that
- * the plan needs. Call apply_plan_clear() even on failure. */
+ * about them. Fails if one cannot be exported, and with ERR_REFUSED if the user
+ * lacks an RBAC permission that the plan needs. Call apply_plan_clear() even on
+ * failure. */
 int apply_plan_make(struct apply_plan *p, struct live_cluster *c,
                     struct err *e) MUST_USE;
 /* Print the steps to standard output. */

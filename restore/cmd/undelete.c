@@ -268,6 +268,7 @@ static int open_inputs(struct undelete *j, int argc, char **argv, struct err *e)
 			.latest = argv[0], .hosts = search.hosts,
 			.identity = j->s->identity, .filter = o.filter,
 		};
+		j->state.live = j->s->apply;
 		search.enabled = 0;
 		return deleted_state_open(&j->state, m, e);
 	}
@@ -305,7 +306,7 @@ static int print_objects(struct undelete *j, struct err *e)
 static int apply_objects(struct undelete *j, struct err *e)
 {
 	check_namespaces(j);
-	return apply_run(&j->cluster, &j->m, j->s, e);
+	return apply_run(&j->cluster, &j->m, &j->state, j->s, e);
 }
 
 int restore_cmd_undelete(void *config, int argc, char **argv)

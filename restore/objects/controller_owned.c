@@ -164,20 +164,52 @@ static _Bool is_created_once(const struct resource_key *n,
 	       !json_is_text(owner, "kind", "Pod");
 }
 
-_Bool controller_owned_by_paused(struct deleted_objects *m,
-                                 const struct record *r,
-                                 const struct resource_key *n,
-                                 const struct json *j)
+static _Bool is_paused(const struct json *deployment)
+{
+	struct err ignored = ERR_INIT;
+	_Bool paused = 0;
+
+	/* A value of another type counts as false. */
+	return json_opt_bool(deployment, "spec.paused", &paused,
+	                     &ignored) == 0 && paused;
+}
+
+/* An interrupted restore may have created the Deployment `owner` without its
+ * ReplicaSet `r`. The Deployment then no longer has the UID `uid`. */
+static int is_left_paused(struct deleted_objects *m, const struct record *r,
+                          const struct record *owner, const char *uid,
+                          _Bool *out, struct err *e)
+{
+	struct resource_key n;
+	struct json *now;
+
+	if (!selector_has(&m->pick, owner, &n) &&
+	    !selector_has(&m->pick, r, &n))
+		return 0;
+	(void)resource_key_parse(&n, r->key, r->key_len);
+	if (!live_objects_is_lost(live_objects_look(&m->now, r, &n)))
+		return 0;
+	if (live_objects_read(&m->now, owner, &now, e) < 0)
+		return err_wrap(e, "cannot read its Deployment");
+	*out = is_paused(now) && !json_is_text(now, "metadata.uid", uid);
+	json_free(now);
+	return 0;
+}
+
+int controller_owned_by_paused(struct deleted_objects *m,
+                               const struct record *r,
+                               const struct resource_key *n,
+                               const struct json *j, _Bool *out, struct err *e)
 {
 	const struct json *owner = controller_of(j);
 	struct document deployment = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;
 	struct record found;
 	uint64_t replicas = 0;
-	_Bool paused = 0;
 	char rest[700];
 	size_t at;
 
+	*out = 0;
 	if (strcmp(n->resource, "replicasets") != 0 ||
 	    !json_is_text(owner, "kind", "Deployment") ||
 	    json_opt_u64(j, "spec.replicas", &replicas, &unused) < 0 ||
@@ -186,15 +218,17 @@ _Bool controller_owned_by_paused(struct deleted_objects *m,
 	(void)snprintf(rest, sizeof(rest), "deployments/%s/%.300s", n->space,
 	               json_text_at(owner, "name"));
 	at = deleted_objects_find(m, r, rest);
-	if (m->ranks[at] >= DELETED_OBJECTS_RANKS)
+	if (at == m->d.view.count)
 		return 0;
 	keyspace_get(&m->d.view, at, &found);
+	if (m->ranks[at] >= DELETED_OBJECTS_RANKS)
+		return is_left_paused(m, r, &found, json_text_at(owner, "uid"),
+		                      out, e);
 	/* An unreadable Deployment is reported when it is printed. */
-	if (object_export_read(m->reader, &found, &deployment, &unused) < 0 ||
-	    json_opt_bool(deployment.json, "spec.paused", &paused, &unused) < 0)
-		paused = 0;
+	if (object_export_read(m->reader, &found, &deployment, &unused) == 0)
+		*out = is_paused(deployment.json);
 	object_export_free(&deployment);
-	return paused;
+	return 0;
 }
 
 /* ---- finished objects ---- */
@@ -224,13 +258,14 @@ int controller_owned_look(struct deleted_objects *m, const struct record *r,
                           enum controller_owned *out, struct err *e)
 {
 	const struct json *owner = controller_of(j);
-	_Bool returns = 0;
+	_Bool paused, returns = 0;
 
 	*out = CONTROLLER_OWNED_NOT;
 	if (m->pick.name != NULL)       /* requested by name */
 		return 0;
-	if (owner != NULL && !is_created_once(n, owner) &&
-	    !controller_owned_by_paused(m, r, n, j) &&
+	if (controller_owned_by_paused(m, r, n, j, &paused, e) < 0)
+		return -1;
+	if (owner != NULL && !is_created_once(n, owner) && !paused &&
 	    deleted_objects_returns(m, json_text_at(owner, "uid"), &returns,
 	                            e) < 0)
 		return -1;

@@ -17,12 +17,14 @@ enum controller_owned {
 int controller_owned_look(struct deleted_objects *m, const struct record *r,
                           const struct resource_key *n, const struct json *j,
                           enum controller_owned *out, struct err *e) MUST_USE;
-/* Is it a ReplicaSet with Pods whose Deployment is paused and is restored? A
- * paused Deployment creates no ReplicaSets, but adopts existing ones. */
-_Bool controller_owned_by_paused(struct deleted_objects *m,
-                                 const struct record *r,
-                                 const struct resource_key *n,
-                                 const struct json *j);
+/* Is it a ReplicaSet with Pods whose Deployment is paused, and is restored now
+ * or was recreated without it? A paused Deployment creates no ReplicaSets, but
+ * adopts existing ones. */
+int controller_owned_by_paused(struct deleted_objects *m,
+                               const struct record *r,
+                               const struct resource_key *n,
+                               const struct json *j, _Bool *out, struct err *e)
+	MUST_USE;
 /* Up to Kubernetes 1.23, a controller creates a token Secret such as
  * "web-token-x7k2p" for each ServiceAccount. These test a name and a Secret. */
 _Bool controller_owned_is_token_name(const char *name);

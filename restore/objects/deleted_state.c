@@ -7,6 +7,8 @@
 
 #include "util/base/escape.h"
 
+#define LATEST_HINT "give 'latest' as the first argument"
+
 enum { TITLE = 200 };
 
 /* ---- messages ---- */
@@ -36,8 +38,9 @@ static const char *format_time(int64_t ms, char out[TIME_PARSE_TEXT])
 	return out;
 }
 
-static void report(const struct deletion_search *s, uint64_t revision)
+static void report(const struct deleted_state *t, uint64_t revision)
 {
+	const struct deletion_search *s = &t->search;
 	char title[TITLE], from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT];
 
 	format_title(s, title);
@@ -57,6 +60,9 @@ static void report(const struct deletion_search *s, uint64_t revision)
 		(void)fprintf(stderr, "note: it has been recreated since; "
 		              "objects that exist again are left as they "
 		              "are\n");
+	if (s->exists && !t->live)
+		(void)fprintf(stderr, "hint: if it was deleted again after the "
+		              "newest backup, " LATEST_HINT "\n");
 	if (s->earlier.changed)
 		(void)fprintf(stderr, "note: it was also deleted at %s; for "
 		              "the state before that, add --revision %" PRIu64
@@ -80,8 +86,7 @@ static int fail_not_found(const struct deletion_search *s, struct err *e)
 		(void)err_set(e, ERR_MISSING, "no deletion of %s is recorded: "
 		              "it exists in the newest backup, of %s", title,
 		              end);
-		(void)err_hint(e, "if it was deleted after that, give 'latest' "
-		               "as the first argument");
+		(void)err_hint(e, "if it was deleted after that, " LATEST_HINT);
 		if (strcmp(s->names.resource, "namespaces") == 0)
 			(void)err_hint(e, "for objects that were deleted from "
 			               "it, give KIND/NAME or --at TIME");
@@ -148,7 +153,7 @@ static int search(struct deleted_state *t, struct deleted_objects *m,
 		return -1;
 	if (!s->found)
 		return fail_not_found(s, e);
-	report(s, m->d.view.revision);
+	report(t, m->d.view.revision);
 	if (m->pick.space == NULL && s->names.space[0] != '\0')
 		m->pick.space = s->names.space;
 	m->compared = 1;
@@ -162,4 +167,35 @@ int deleted_state_open(struct deleted_state *t, struct deleted_objects *m,
 
 	backups_close(&t->backups);
 	return rc;
+}
+
+int deleted_state_check_live(const struct deleted_state *t,
+                             struct deleted_objects *m, struct err *e)
+{
+	const struct deletion_search *s = &t->search;
+	const struct keyspace *newest = &m->now.d.view;
+	struct live_objects_details now;
+	struct object_meta then;
+	char title[TITLE];
+	struct record r;
+	struct object o;
+
+	if (!s->exists)
+		return 0;
+	keyspace_get(newest, keyspace_find(newest, s->key, strlen(s->key)), &r);
+	if (live_objects_describe(&m->now, &r, &now, e) < 0 ||
+	    object_export_decrypt(m->reader, &r, &o, e) < 0)
+		return -1;
+	object_meta(&o, &then);
+	/* A failed lookup is reported when the objects are chosen. */
+	if (live_objects_is_unknown(now.state) ||
+	    (now.state == LIVE_OBJECTS_YES && strcmp(now.uid, then.uid) == 0))
+		return 0;
+	format_title(s, title);
+	(void)err_set(e, ERR_REFUSED, "%s is in the newest backup, but is "
+	              "missing, Terminating or replaced in the cluster; "
+	              "nothing was changed", title);
+	(void)err_hint(e, "to restore its newest state, " LATEST_HINT);
+	return err_hint(e, "for the state before the earlier deletion, add "
+	                "--revision %" PRIu64, m->d.view.revision);
 }

@@ -8,6 +8,7 @@
 
 struct deleted_state {
 	struct backups backups;         /* see backups.h for what to set */
+	_Bool live;                     /* set it if the cluster is asked */
 	struct deletion_search search;
 	struct selector namespace;
 };
@@ -18,5 +19,10 @@ struct deleted_state {
  * outlive `m`, and needs no cleanup. */
 int deleted_state_open(struct deleted_state *t, struct deleted_objects *m,
                        struct err *e) MUST_USE;
+/* Call this once `m->now` queries the cluster.  Fails with ERR_REFUSED if the
+ * object was recreated after the deletion that was found, and the cluster no
+ * longer has that object.  Accepts a zeroed `t`. */
+int deleted_state_check_live(const struct deleted_state *t,
+                             struct deleted_objects *m, struct err *e) MUST_USE;
 
 #endif

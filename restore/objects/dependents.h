@@ -7,7 +7,8 @@
 
 /* After deleted_objects_choose(), add the ReplicaSets of paused Deployments. If
  * a whole namespace is compared with the current state, also add the admission
- * webhooks that it serves. */
+ * webhooks that it serves. Those that may still exist are counted in
+ * `m->unknown`. Errors are passed to object_export_fail(). */
 void dependents_add(struct deleted_objects *m);
 
 #endif

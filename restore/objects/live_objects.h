@@ -91,8 +91,9 @@ enum live_objects_state live_objects_look(struct live_objects *p,
 int live_objects_describe(struct live_objects *p, const struct record *r,
                           struct live_objects_details *out, struct err *e)
 	MUST_USE;
-/* Read the current version of a CRD. Free *out with json_free(); it is NULL
- * unless the state is LIVE_OBJECTS_YES, and also if the list was YAML. */
+/* Read the current version of an object. Free *out with json_free(); it is NULL
+ * unless the state is LIVE_OBJECTS_YES. Of kubectl's output, only the CRDs and
+ * Services of a JSON list can be read. */
 int live_objects_read(struct live_objects *p, const struct record *r,
                       struct json **out, struct err *e) MUST_USE;
 /* Call `visit` for each readable Service of a snapshot or a JSON list. */

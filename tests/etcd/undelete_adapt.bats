@@ -107,6 +107,30 @@ has() { # TEXT
 	grep 'sail .*is omitted: .*only a webhook can convert it' stderr
 }
 
+@test "a v1beta1 definition that may still exist keeps unknown fields" {
+	local kind keep='"preserveUnknownFields":true,'
+
+	for kind in boats oars; do
+		put apiextensions.k8s.io/customresourcedefinitions/$kind.example.org \
+			apiextensions.k8s.io/v1beta1 CustomResourceDefinition \
+			'"spec":{'"$keep"'"version":"v1","validation":{"openAPIV3Schema":
+			{"properties":{"spec":{"properties":{"size":{"type":"integer"}}}}}}}'
+		put example.org/$kind/shop/one example.org/v1 Thing \
+			'"spec":{"extra":"'$kind'","size":1}'
+		keep=''                         # true is the default
+	done
+	save a.db
+	undelete a.db -n shop
+	has 'extra: boats'
+	has 'extra: oars'
+	run ! grep 'is omitted' stderr
+	# A missing definition is restored as v1, which prunes.
+	del ''
+	save b.db
+	undelete a.db b.db -n shop
+	grep 'field spec.extra is omitted' stderr
+}
+
 @test "a Service gives up only the addresses that another Service has" {
 	local now
 
@@ -155,4 +179,24 @@ has() { # TEXT
 	grep 'without their owner references: 1 replicasets' stderr
 	undelete a.db b.db deploy/web -n shop
 	[ "$(names)" = "web web-new" ]
+
+	# The list does not show whether the webhook exists.
+	echo '{"items":[{"kind":"StatefulSet",
+		"metadata":{"name":"x","namespace":"shop"}}]}' >now.json
+	undelete a.db now.json -n shop
+	grep 'whether they still exist:.* 1 mutatingwebhookconfigurations' stderr
+
+	# An interrupted restore has created only the Deployment.
+	put deployments/shop/web apps/v1 Deployment '"spec":{"paused":true}' '"uid":"2"'
+	save c.db
+	undelete a.db c.db -n shop
+	[ "$(names)" = "web-new server own" ]
+	undelete a.db c.db deploy/web -n shop
+	[ "$(names)" = web-new ]
+	undelete a.db c.db statefulsets -n shop
+	[ "$(names)" = server ]
+	put deployments/shop/web apps/v1 Deployment '"spec":{}' '"uid":"2"'
+	save d.db
+	undelete a.db d.db -n shop
+	[ "$(names)" = "server own" ]
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 # `undelete --apply` against real API servers and controllers.
-# shellcheck disable=SC2154,SC1091  # variables are set by `run` and lib.sh
+# `run` and lib.sh set variables, and each test runs in a subshell.
+# shellcheck disable=SC2154,SC1091,SC2030,SC2031
 
 setup() {
 	bats_require_minimum_version 1.5.0
@@ -142,6 +143,60 @@ is_refused() {
 
 revision() { etcd_ctl_at a get --prefix /registry/configmaps/shop/ -w json | jq -c .kvs; }
 
+# The backups have a deletion of configmap/twice, but not the one after it.
+check_unrecorded_deletion() {
+	local undelete=(lifeboat undelete configmap/twice -n shop --apply --yes)
+
+	mkdir backups
+	export LIFEBOAT_CONFIG=$PWD/snapshotd.yml
+	printf '%s\n' "endpoints: $(etcd_url a)" "dir: $PWD/backups" >snapshotd.yml
+	k -n shop create configmap twice --from-literal=day=monday
+	lifeboat snapshot save monday
+	k -n shop delete configmap twice
+	k -n shop create configmap twice --from-literal=day=friday
+	lifeboat snapshot save friday
+	run -0 "${undelete[@]}"
+	[[ $output == *"nothing to restore"* ]]
+
+	k -n shop patch configmap twice -p '{"metadata":{"finalizers":["example.org/a"]}}'
+	k -n shop delete configmap twice --wait=false
+	run -4 "${undelete[@]}"
+	k -n shop patch configmap twice -p '{"metadata":{"finalizers":null}}'
+	run -4 "${undelete[@]}"
+	[[ $output == *"nothing was changed"*"give 'latest'"* ]]
+	k -n shop create configmap twice
+	run -4 "${undelete[@]}"
+	k -n shop delete configmap twice
+	lifeboat undelete latest "${undelete[@]:2}"
+	prints friday field configmap/twice .data.day
+}
+
+# An earlier run has created a paused Deployment, but not its ReplicaSet.
+check_paused_deployment() {
+	k -n shop create deployment web --image=web --dry-run=client -o json |
+		jq '.spec.paused = true' >web.json
+	k -n shop create -f web.json -o json | jq '{apiVersion, kind: "ReplicaSet",
+		spec: (.spec | {replicas, selector, template}),
+		metadata: {name: "web-1", ownerReferences: [{apiVersion, kind,
+		name: "web", uid: .metadata.uid, controller: true}]}}' >web-1.json
+	k -n shop create -f web-1.json
+	kube_save a "$PWD/paused.db"
+	k -n shop delete deployment/web replicaset/web-1
+	k -n shop create -f web.json
+	lifeboat undelete ./paused.db -n shop --apply --yes
+	k -n shop get replicaset/web-1
+}
+
+check_missing_key() {
+	etcd_ctl_at a put /registry/secrets/shop/locked k8s:enc:aescbc:v1:k:0123
+	kube_save a "$PWD/locked.db"
+	etcd_ctl_at a del /registry/secrets/shop/locked
+	k -n shop delete configmap/good
+	run -4 lifeboat undelete ./locked.db -n shop --apply --yes
+	[[ $output == *"secrets/locked"*"could not be exported; nothing was changed"* ]]
+	run ! k -n shop get configmap/good
+}
+
 @test "bad input changes nothing, and an interrupted run can be repeated" {
 	local version before apply=(lifeboat undelete ./a.db -n shop --apply)
 
@@ -155,6 +210,7 @@ revision() { etcd_ctl_at a get --prefix /registry/configmaps/shop/ -w json | jq 
 	k -n shop create secret generic password
 	k create clusterrole viewer --verb=get --resource=namespaces,configmaps
 	k create clusterrolebinding viewer --clusterrole=viewer --user=viewer
+	webhook guard roles '"service": {"namespace": "shop", "name": "web"}'
 	kube_save a "$PWD/a.db"
 	k -n shop delete configmap/bad configmap/good secret/password
 	k -n shop label configmap kept changed=yes
@@ -172,6 +228,11 @@ revision() { etcd_ctl_at a get --prefix /registry/configmaps/shop/ -w json | jq 
 	sed 's/test-token/viewer-token/' "$KUBECONFIG" >viewer
 	KUBECONFIG=absent:viewer:$KUBECONFIG run -4 "${apply[@]}" --yes
 	[[ $output == *"get secrets"*"create configmaps in namespace shop"* ]]
+	[[ $output == *"missing permission: get validatingwebhookconfigurations"* ]]
+	sed 's/certificate-authority: "[^"]*"/insecure-skip-tls-verify: true/' \
+		"$KUBECONFIG" >unverified
+	run -4 "${apply[@]}" --kubeconfig unverified </dev/null
+	[[ $output == "warning: "*insecure-skip-tls-verify*"create configmaps/good"* ]]
 	HOME=$PWD KUBECONFIG="" run -2 "${apply[@]}" --yes
 	[[ $output == *".kube/config' does not exist"* ]]
 	run -4 lifeboat undelete ./a.db ./a.db -n shop --apply --yes
@@ -201,4 +262,8 @@ revision() { etcd_ctl_at a get --prefix /registry/configmaps/shop/ -w json | jq 
 	run ! k -n shop get secret/password
 	run -0 lifeboat undelete ./a.db secrets -n shop --apply --yes --other-cluster
 	k -n shop get secret/password
+
+	check_unrecorded_deletion
+	check_paused_deployment
+	check_missing_key
 }
