@@ -69,7 +69,7 @@ expect() { # NAMES ARG...
 	put configmaps/shop/a ConfigMap         # 10
 	record 4 10 b
 	expect b -n shop
-	[[ $stderr == *"at revision 4"*"has been recreated since"* ]]
+	[[ $stderr == *"at revision 4"*"has been recreated since"*"give 'latest'"* ]]
 
 	delete_namespace                        # 11 to 14
 	record 4 14 c
