@@ -9,10 +9,13 @@
 #include "backup/query/db_usage.h"
 #include "db/etcd/etcd_kv.h"
 #include "db/etcd/etcd_quota.h"
+#include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/base/units.h"
 #include "util/base/wait.h"
 #include "util/files/tempfile.h"
+
+enum { TRIES = 5, SNAPSHOT_TRIES = 3, PAUSE_MS = 100 };
 
 __attribute__((format(printf, 4, 5)))
 static void report(const struct defrag *d, const struct defrag_member *m,
@@ -39,11 +42,33 @@ static int refuse_unhealthy(struct err *e)
 	return err_hint(e, "start or replace that member first");
 }
 
+/* Count attempts instead of time: a slow member gets several timeouts to
+ * respond, and one that refuses connections is reported promptly. */
+static _Bool try_again(unsigned *tries, const struct err *e)
+{
+	if (e->kind != ERR_REMOTE || ++*tries == TRIES)
+		return 0;
+	clock_pause(PAUSE_MS);
+	return 1;
+}
+
+static int list_members(struct etcd_client *c, size_t endpoint,
+                        struct etcd_cluster *out, struct err *e)
+{
+	unsigned tries = 0;
+
+	while (etcd_cluster_list(c, endpoint, 0, out, e) < 0)
+		if (!try_again(&tries, e))
+			return -1;
+	return 0;
+}
+
 int defrag_add(struct defrag *d, const char *name, struct etcd_client *client,
                struct err *e)
 {
 	struct defrag_member *m;
 	char shown[ESCAPE_MAX];
+	unsigned tries = 0;
 
 	if (client == NULL)
 		return -1;
@@ -55,8 +80,9 @@ int defrag_add(struct defrag *d, const char *name, struct etcd_client *client,
 	*m = (struct defrag_member){ .client = client };
 	(void)snprintf(m->name, sizeof(m->name), "%.255s",
 	               escape_name(name, shown));
-	if (etcd_maintenance_status(client, 0, &m->is, e) < 0)
-		return refuse_unhealthy(e);
+	while (etcd_maintenance_status(client, 0, &m->is, e) < 0)
+		if (!try_again(&tries, e))
+			return refuse_unhealthy(e);
 	/* A learner refuses maintenance requests. */
 	if (m->is.learner)
 		etcd_client_free(d->members[--d->count].client);
@@ -82,14 +108,13 @@ static int add_found(void *arg, struct etcd_discovery_member *m,
 	                                         etcd_client_url(c, k), e), e);
 }
 
-static int search_members(struct search *s, struct etcd_cluster *all,
-                          struct err *e)
+/* Add the members that are still missing; ERR_REMOTE if one remains. */
+static int search_once(struct search *s, const struct etcd_cluster *all,
+                       struct err *e)
 {
 	struct etcd_discovery *r = &s->reach;
 	char label[ETCD_CLUSTER_LABEL], shown[ESCAPE_MAX];
 
-	if (etcd_cluster_list(r->client, ETCD_CLIENT_ANY, 0, all, e) < 0)
-		return -1;
 	for (size_t k = 0; k < etcd_client_count(r->client); k++) {
 		struct etcd_maintenance_status is;
 		struct err ignored = ERR_INIT;  /* its member is reported */
@@ -103,7 +128,6 @@ static int search_members(struct search *s, struct etcd_cluster *all,
 		r->member_at[k] = is.member_id;
 		r->endpoint = k;
 	}
-	etcd_discovery_enter(r, all, 0);
 	if (etcd_discovery_all(r, add_found, s, e) < 0)
 		return -1;
 	for (size_t i = 0; i < r->count; i++) {
@@ -113,9 +137,22 @@ static int search_members(struct search *s, struct etcd_cluster *all,
 			continue;
 		(void)escape_name(etcd_cluster_label(m->is->name, m->is->id,
 		                                     label), shown);
-		(void)err_set(e, ERR_REMOTE, "%.64s: %s", shown, m->why);
-		return refuse_unhealthy(e);
+		return err_set(e, ERR_REMOTE, "%.64s: %s", shown, m->why);
 	}
+	return 0;
+}
+
+static int search_members(struct search *s, struct etcd_cluster *all,
+                          struct err *e)
+{
+	unsigned tries = 0;
+
+	if (list_members(s->reach.client, ETCD_CLIENT_ANY, all, e) < 0)
+		return -1;
+	etcd_discovery_enter(&s->reach, all, 0);
+	while (search_once(s, all, e) < 0)
+		if (!try_again(&tries, e))
+			return refuse_unhealthy(e);
 	return 0;
 }
 
@@ -194,7 +231,7 @@ static int check_membership(const struct defrag *d, struct err *e)
 
 	if (d->count == 0)
 		return err_set(e, ERR_REFUSED, "no etcd member was found");
-	if (etcd_cluster_list(d->members[0].client, 0, 0, &all, e) < 0)
+	if (list_members(d->members[0].client, 0, &all, e) < 0)
 		return -1;
 	for (size_t i = 0; i < all.count; i++) {
 		voters += !all.members[i].learner;
@@ -375,13 +412,27 @@ static int finish(struct defrag *d, struct err *e)
 	return 0;
 }
 
+/* A snapshot fails if its member is slow, and is refused during an election.
+ * Other refusals come before the download, so repeating them costs little. */
+static int save_snapshot(struct defrag *d, struct err *e)
+{
+	for (unsigned tries = 1; d->snapshot(d->arg, e) < 0; tries++) {
+		if ((e->kind != ERR_REMOTE && e->kind != ERR_REFUSED) ||
+		    tries == SNAPSHOT_TRIES)
+			return -1;
+		if (check_health(d, WAIT_LEADER, e) < 0)
+			return refuse_unhealthy(e);
+	}
+	return 0;
+}
+
 int defrag_run(struct defrag *d, struct err *e)
 {
 	struct defrag_member *m;
 	int64_t revision;
 
 	reporter_step(d->events, "members");
-	if (check_membership(d, e) < 0 || check_health(d, WAIT_LAG, e) < 0)
+	if (check_membership(d, e) < 0 || check_health(d, WAIT_LEADER, e) < 0)
 		return refuse_unhealthy(e);
 	if (read_quotas(d, e) < 0)
 		return -1;
@@ -395,7 +446,7 @@ int defrag_run(struct defrag *d, struct err *e)
 		return show_plan(d, revision, e);
 	if (d->snapshot != NULL) {
 		reporter_step(d->events, "snapshot");
-		if (d->snapshot(d->arg, e) < 0)
+		if (save_snapshot(d, e) < 0)
 			return err_wrap(e, "etcd was not changed");
 	}
 	reporter_step(d->events, "defragment");

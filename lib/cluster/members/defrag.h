@@ -23,7 +23,7 @@ struct defrag {
 	const struct reporter *events;
 	_Bool dry_run;
 	/* Takes the snapshot, and fails if the members differ; NULL skips the
-	 * step. */
+	 * step.  It is called again after ERR_REMOTE or ERR_REFUSED. */
 	int (*snapshot)(void *arg, struct err *e);
 	void *arg;
 	/* Private; must be zero at first. */
