@@ -360,7 +360,7 @@ roll_back() { # NAME
 		save --name older
 		[ "$status" -eq 4 ]
 		[ "$stderr" = "lifeboat-snapshotd: $(etcd_url s) is at revision 2, below revision 5 of the newest snapshot
-hint: a quorum confirms that etcd was restored or lost data; pass --allow-lower-revision once; the earlier snapshots are kept" ]
+hint: a quorum confirms that etcd was restored or lost data; run 'lifeboat snapshot save --allow-lower-revision' once; the earlier snapshots are kept" ]
 		[ "$before" = "$(sums "$folder")" ]
 		no_parts "$folder"
 		save --name older --allow-lower-revision
@@ -377,7 +377,7 @@ hint: a quorum confirms that etcd was restored or lost data; pass --allow-lower-
 		save --name stranger
 		[ "$status" -eq 4 ]
 		[[ "$stderr" == "lifeboat-snapshotd: $(etcd_url other) belongs to cluster "*", but the existing snapshots are from cluster "*"
-hint: a restore changes the cluster ID; pass --new-cluster once, or use another directory" ]]
+hint: a restore changes the cluster ID; run 'lifeboat snapshot save --new-cluster' once, or use another directory" ]]
 		[ "$before" = "$(sums "$folder")" ]
 		snap_to s other
 		save --name both

@@ -70,8 +70,9 @@ static int same_cluster(const struct member_choice *all, size_t n,
 	(void)err_set(e, ERR_REFUSED, "%s belongs to cluster %" PRIx64 ", but "
 	              "the existing snapshots are from cluster %" PRIx64,
 	              first->endpoint, first->cluster_id, policy->cluster_id);
-	return err_hint(e, "a restore changes the cluster ID; pass "
-	                "--new-cluster once, or use another directory");
+	return err_hint(e, "a restore changes the cluster ID; run 'lifeboat "
+	                "snapshot save --new-cluster' once, or use another "
+	                "directory");
 }
 
 static int alarms(const struct member_choice *all, size_t n,

@@ -109,8 +109,9 @@ static int refuse_lower(const struct take_run *t, const char *why,
 	              "revision %" PRIu64 " of the newest snapshot",
 	              etcd_client_url(t->client, t->endpoint),
 	              t->status.revision, t->o->previous.revision);
-	return err_hint(e, "%s; pass --allow-lower-revision once; the earlier "
-	                "snapshots are kept", why);
+	return err_hint(e, "%s; run 'lifeboat snapshot save "
+	                "--allow-lower-revision' once; the earlier snapshots "
+	                "are kept", why);
 }
 
 static void warn_restored(struct take_run *t)

@@ -88,8 +88,9 @@ static void refuses_what_cannot_be_trusted(void **state)
 	p.cluster_id = 9;
 	refuses(&p, ERR_REFUSED,
 	        "a belongs to cluster 7, but the existing snapshots are from "
-	        "cluster 9\nhint: a restore changes the cluster ID; pass "
-	        "--new-cluster once, or use another directory");
+	        "cluster 9\nhint: a restore changes the cluster ID; run "
+	        "'lifeboat snapshot save --new-cluster' once, or use another "
+	        "directory");
 	p.cluster_id = 7;
 	for (int i = 0; i < 3; i++) {
 		three[i].responded = 0;
