@@ -165,15 +165,23 @@ static void check_member(const struct status_collect *l, size_t i,
 static void advise_on_space(const struct status_collect *l, const char *host,
                             const char *problem, struct strvec *out)
 {
-	const char *largest = NULL;
+	for (size_t i = 0; i < l->session.fleet.count; i++) {
+		const char *largest, *snapshot;
 
-	for (size_t i = 0; largest == NULL && i < l->session.fleet.count; i++)
-		if (l->hosts[i].daemon != NULL)
-			largest = json_text(json_find(l->hosts[i].daemon,
-			                              "database.largest"));
-	strvec_add(out, "%s%s%s%s: run 'lifeboat defrag'", host, problem,
-	           largest != NULL ? "; largest parts: " : "",
-	           largest != NULL ? largest : "");
+		if (l->hosts[i].daemon == NULL)
+			continue;
+		largest = json_text(json_find(l->hosts[i].daemon,
+		                              "database.largest"));
+		snapshot = json_text(json_find(l->hosts[i].daemon,
+		                               "database.snapshot"));
+		if (largest == NULL || snapshot == NULL)
+			continue;
+		strvec_add(out, "%s%s; largest parts in snapshot %s: %s: run "
+		           "'lifeboat defrag'", host, problem, snapshot,
+		           largest);
+		return;
+	}
+	strvec_add(out, "%s%s: run 'lifeboat defrag'", host, problem);
 }
 
 /* Members grow together, so only the first one is reported. */

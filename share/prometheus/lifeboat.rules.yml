@@ -126,7 +126,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The etcd database on {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its quota{{ with $labels.part }}; largest part: {{ . }}{{ end }}"
+          summary: "The etcd database on {{ $labels.instance }} is at {{ $value | humanizePercentage }} of its quota{{ with $labels.part }}; largest part in a local snapshot: {{ . }}{{ end }}"
           description: "etcd rejects writes at its quota. Run `lifeboat defrag --dry-run` on the host to see what fills the database, and `lifeboat defrag` to free space."
 
       - alert: LifeboatDatabaseFull

@@ -35,7 +35,15 @@ struct daemon {
 		/* Of the newest verified snapshot, or zeros. */
 		uint64_t cluster_id, revision;
 		uint32_t timeline;
+		/* The newest intact snapshot, or "". */
+		char newest[STORE_NAME_MAX + 1];
 	} dir;
+	struct task_quotas quotas;
+	struct {
+		/* dir.newest when the task was last started. */
+		char tried[STORE_NAME_MAX + 1];
+		_Bool unfinished;
+	} usage;
 	struct {
 		struct schedule schedule;
 		struct schedule_state state;

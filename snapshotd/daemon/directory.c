@@ -1,6 +1,8 @@
 /* directory.c - read and prune the snapshot directory for the daemon. */
 #include "snapshotd/daemon/directory.h"
 
+#include <stdio.h>
+
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/work/changelog_retention.h"
 #include "snapshotd/work/repository.h"
@@ -30,6 +32,9 @@ int directory_read(struct daemon *d, struct err *e)
 	d->dir.cluster_id = newest != NULL ? newest->cluster_id : 0;
 	d->dir.revision = newest != NULL ? newest->revision : 0;
 	d->dir.timeline = newest != NULL ? newest->timeline.number : 0;
+	newest = catalog_newest(&list, DIRECTORY_INTACT, NULL);
+	(void)snprintf(d->dir.newest, sizeof(d->dir.newest), "%s",
+	               newest != NULL ? newest->name : "");
 	if (d->snapshot.state.good.wall == 0)
 		d->snapshot.state.good.wall = metrics_update_newest(&list);
 	catalog_clear(&list);

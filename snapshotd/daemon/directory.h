@@ -4,6 +4,10 @@
 
 #include "snapshotd/daemon/daemon.h"
 
+/* The verdicts of intact snapshots, for catalog_newest(). */
+#define DIRECTORY_INTACT \
+	(CATALOG_VERIFIED | 1U << VERDICT_UNPROVEN | 1U << VERDICT_DIVERGED)
+
 /* List the directory, and update the metrics and the schedule from it. */
 int directory_read(struct daemon *d, struct err *e) MUST_USE;
 /* Like directory_read(), but log the error. */

@@ -20,6 +20,7 @@ static const struct task_type *const types[TASK_TYPES] = {
 	[TASK_DRILL] = &task_drill,
 	[TASK_CONSISTENCY] = &task_consistency,
 	[TASK_QUOTA] = &task_quota,
+	[TASK_USAGE] = &task_usage,
 	[TASK_PING] = &task_ping,
 };
 

@@ -22,7 +22,8 @@
  * upload its last section during shutdown. */
 enum task_id {
 	TASK_CAPTURE, TASK_SNAPSHOT, TASK_SHIP, TASK_UPLOAD, TASK_VERIFY_LOG,
-	TASK_DRILL, TASK_CONSISTENCY, TASK_QUOTA, TASK_PING, TASK_TYPES,
+	TASK_DRILL, TASK_CONSISTENCY, TASK_QUOTA, TASK_USAGE, TASK_PING,
+	TASK_TYPES,
 };
 
 struct task_snapshot_result {
@@ -33,6 +34,13 @@ struct task_snapshot_result {
 	unsigned different;             /* members with different data */
 	char file[256];
 	char warnings[1024];            /* one per line */
+};
+
+/* The last known quota of each etcd member.  Unused entries are zero. */
+struct task_quotas {
+	struct {
+		uint64_t member_id, bytes;
+	} of[ETCD_CLIENT_ENDPOINTS_MAX];
 };
 
 /* Every member begins with the fields of struct child_result.  If the process
@@ -52,7 +60,13 @@ union task_result {
 		_Bool ok;
 		struct err err;
 		struct database_status database;
+		struct task_quotas known;
 	} quota;
+	struct {
+		_Bool ok;
+		struct err err;
+		struct database_status_parts parts;
+	} usage;
 };
 
 struct task {
@@ -87,7 +101,7 @@ struct task_type {
 
 extern const struct task_type task_capture, task_snapshot, task_ship,
 	task_upload, task_verify_log, task_drill, task_consistency, task_quota,
-	task_ping;
+	task_usage, task_ping;
 
 /* ---- for the event loop ---- */
 

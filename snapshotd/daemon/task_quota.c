@@ -1,22 +1,15 @@
 /* task_quota.c - compare the size of etcd's database with its quota every
- * minute, and find what fills it when it is nearly full. */
+ * minute. */
 #include "snapshotd/daemon/daemon.h"
-
-#include <string.h>
 
 #include "db/etcd/etcd_quota.h"
 #include "snapshotd/monitor/database_status.h"
 #include "util/base/clock.h"
 #include "util/files/file.h"
 
-enum {
-	EVERY_MS = 60000,
-	/* Finding what fills the database reads all of it. */
-	USAGE_EVERY_MS = 3600000,
-};
+enum { EVERY_MS = 60000 };
 
-/* Wait for a running snapshot, so that the database is not read twice at
- * once. */
+/* A running snapshot has priority. */
 static int64_t until_due(struct task *t)
 {
 	const struct daemon *d = t->daemon;
@@ -26,46 +19,49 @@ static int64_t until_due(struct task *t)
 	return task_until_due(t);
 }
 
-/* Measure the fullest member among the endpoints, and return its index. */
-static int measure(struct etcd_client *c, struct database_status *out,
-                   size_t *out_endpoint, struct err *e)
+/* Return the member's quota, or 0 if it is unknown.  If the request fails, the
+ * last known quota still applies. */
+static uint64_t read_quota(struct etcd_client *c, size_t endpoint,
+                           const struct etcd_maintenance_status *is,
+                           struct task_quotas *known)
+{
+	struct err e = ERR_INIT;
+	size_t i = 0;
+
+	while (i < ETCD_CLIENT_ENDPOINTS_MAX && known->of[i].member_id != 0 &&
+	       known->of[i].member_id != is->member_id)
+		i++;
+	if (i == ETCD_CLIENT_ENDPOINTS_MAX) {
+		i = endpoint;
+		known->of[i].bytes = 0;
+	}
+	known->of[i].member_id = is->member_id;
+	if (etcd_quota_read(c, endpoint, is, &known->of[i].bytes, &e) < 0 &&
+	    e.kind == ERR_MISSING)
+		known->of[i].bytes = 0;
+	return known->of[i].bytes;
+}
+
+/* Measure the fullest member among the endpoints. */
+static int measure(struct etcd_client *c, struct task_quotas *known,
+                   struct database_status *out, struct err *e)
 {
 	for (size_t i = 0; i < etcd_client_count(c); i++) {
 		struct etcd_maintenance_status is;
-		struct err unknown = ERR_INIT;  /* shown as "quota unknown" */
-		uint64_t quota = 0;
+		uint64_t quota;
 
 		if (etcd_maintenance_status(c, i, &is, e) < 0 || is.learner)
 			continue;
-		(void)!etcd_quota_read(c, i, &is, &quota, &unknown);
+		quota = read_quota(c, i, &is, known);
 		if (out->known && !etcd_quota_is_fuller(is.db_size, quota,
 		                                        out->size, out->quota))
 			continue;
 		*out = (struct database_status){
-			.known = 1, .size = is.db_size, .quota = quota,
-			.no_space = is.no_space,
+			.known = 1, .size = is.db_size, .in_use = is.db_in_use,
+			.quota = quota, .no_space = is.no_space,
 		};
-		*out_endpoint = i;
 	}
 	return out->known ? 0 : -1;
-}
-
-static void find_usage(const struct daemon *d, struct etcd_client *c,
-                       size_t endpoint, struct database_status *out)
-{
-	const struct database_status *last = &d->metrics.database;
-	struct err e = ERR_INIT;
-
-	if (last->usage_ms != 0 &&
-	    clock_monotonic_ms() - last->usage_ms < USAGE_EVERY_MS) {
-		out->usage = last->usage;
-		out->usage_ms = last->usage_ms;
-		(void)memcpy(out->why, last->why, sizeof(out->why));
-		return;
-	}
-	out->usage_ms = clock_monotonic_ms();
-	if (db_usage_read(&out->usage, c, endpoint, d->settings->dir, &e) < 0)
-		database_status_set_error(out, &e);
 }
 
 static void run(const struct task *t, union task_result *result)
@@ -76,15 +72,14 @@ static void run(const struct task *t, union task_result *result)
 	struct err *e = &result->quota.err;
 	struct etcd_client *c = NULL;
 	struct take_options o;
-	size_t endpoint = 0;
 
 	if (etcd_flags_password(&s->etcd, &password, e) == 0) {
 		settings_take(s, "", password.data, &o);
 		c = etcd_client_new(&o.etcd, e);
 	}
-	result->quota.ok = c != NULL && measure(c, out, &endpoint, e) == 0;
-	if (result->quota.ok && database_status_warns(out))
-		find_usage(t->daemon, c, endpoint, out);
+	result->quota.known = t->daemon->quotas;
+	result->quota.ok = c != NULL &&
+	                   measure(c, &result->quota.known, out, e) == 0;
 	etcd_client_free(c);
 	file_wipe(&password);
 }
@@ -93,16 +88,19 @@ static void run(const struct task *t, union task_result *result)
 static void finish(struct task *t, union task_result *r)
 {
 	struct database_status *status = &t->daemon->metrics.database;
+	const struct database_status_parts parts = status->parts;
 	const _Bool warned = database_status_warns(status);
 	char text[DATABASE_STATUS_TEXT];
 
 	t->due_ms = clock_monotonic_ms() + EVERY_MS;
 	if (!r->quota.ok) {
-		*status = (struct database_status){ .known = 0 };
-		database_status_set_error(status, &r->quota.err);
+		*status = (struct database_status){ .parts = parts };
+		database_status_set_error(status->why, &r->quota.err);
 		return;
 	}
+	t->daemon->quotas = r->quota.known;
 	*status = r->quota.database;
+	status->parts = parts;
 	if (!warned && database_status_warns(status))
 		log_say(LOG_WARN_LINE, "warning",
 		        LOG_TEXT("text", database_status_format(status, text)));

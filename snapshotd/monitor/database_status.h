@@ -3,23 +3,31 @@
 #define SNAPSHOTD_DATABASE_STATUS_H
 
 #include "backup/query/db_usage.h"
+#include "backup/store/store.h"
 
-enum { DATABASE_STATUS_TEXT = 800 };
+enum { DATABASE_STATUS_TEXT = 1000, DATABASE_STATUS_WHY = 160 };
+
+/* What fills the database, according to a local snapshot. */
+struct database_status_parts {
+	char snapshot[STORE_NAME_MAX + 1];      /* "": none has been read */
+	struct db_usage usage;
+	char why[DATABASE_STATUS_WHY];  /* why none could be read, or "" */
+};
 
 struct database_status {
-	_Bool known;                    /* the next three fields are valid */
+	_Bool known;                    /* the next four fields are valid */
 	_Bool no_space;                 /* the NOSPACE alarm is raised */
-	uint64_t size, quota;           /* bytes; quota 0: unknown */
-	/* What fills the database, and the monotonic time at which that was
-	 * read.  Both are set only while database_status_warns(). */
-	struct db_usage usage;
-	int64_t usage_ms;
-	char why[160];                  /* why the size or usage is unknown */
+	uint64_t size, in_use, quota;   /* bytes; in_use, quota 0: unknown */
+	char why[DATABASE_STATUS_WHY];  /* why the size is unknown */
+	struct database_status_parts parts;
 };
 
 /* Is the database full, or nearly so? */
 _Bool database_status_warns(const struct database_status *s);
-void database_status_set_error(struct database_status *s, const struct err *e);
+/* Are `s->parts` to be shown?  They are kept after a warning has ended. */
+_Bool database_status_has_parts(const struct database_status *s);
+void database_status_set_error(char why[DATABASE_STATUS_WHY],
+                               const struct err *e);
 /* Describe the status in one line, with the remedy, and return `out`. */
 const char *database_status_format(const struct database_status *s,
                                    char out[DATABASE_STATUS_TEXT]);

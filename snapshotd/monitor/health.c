@@ -244,8 +244,11 @@ static void print_database(const struct database_status *s, struct jsonout *o)
 		jsonout_u64(o, "quota_bytes", s->quota);
 	jsonout_bool(o, "nospace", s->no_space);
 	jsonout_bool(o, "warning", database_status_warns(s));
-	if (s->usage.count > 0)
-		jsonout_str(o, "largest", db_usage_format(&s->usage, usage));
+	if (database_status_has_parts(s)) {
+		jsonout_str(o, "largest",
+		            db_usage_format(&s->parts.usage, usage));
+		jsonout_str(o, "snapshot", s->parts.snapshot);
+	}
 	jsonout_end(o);
 }
 

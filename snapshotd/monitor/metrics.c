@@ -234,7 +234,7 @@ static void print_attempts(const struct metrics *m, struct buf *b)
 
 static void print_database(const struct database_status *s, struct buf *b)
 {
-	const struct db_usage_part *part = &s->usage.largest[0];
+	const struct db_usage_part *part = &s->parts.usage.largest[0];
 	const struct sample largest = integer(part->name, part->bytes);
 
 	if (!s->known)
@@ -243,7 +243,7 @@ static void print_database(const struct database_status *s, struct buf *b)
 	if (s->quota > 0)
 		put(b, DATABASE_QUOTA, s->quota);
 	put(b, DATABASE_NOSPACE, s->no_space);
-	if (s->usage.count > 0)
+	if (database_status_has_parts(s))
 		put_all(b, DATABASE_LARGEST, &largest, 1);
 }
 

@@ -75,8 +75,8 @@ METRIC(DATABASE_NOSPACE, gauge, "lifeboat_database_nospace", "", "",
        "1 if etcd has a NOSPACE alarm and rejects writes, otherwise 0.")
 METRIC(DATABASE_LARGEST, gauge, "lifeboat_database_largest_part_bytes", "part",
        "",
-       "Size of the largest resource with its history, or of the unused pages; "
-       "absent below 80% of the quota.")
+       "Size of the largest resource with its history, or of the unused pages, "
+       "in a local snapshot; absent below 80% of the quota.")
 
 /* ---- Snapshot directory ---- */
 

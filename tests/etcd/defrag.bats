@@ -107,23 +107,99 @@ defrag() { "$lifeboat" defrag --dir "$folder" "${to[@]}" "$@"; }
 	[[ $(etcd_ctl_at m1 get --rev 2 key) == *old ]]
 }
 
+@test "the hint for a directory of another cluster works" {
+	start "$(etcd_versions | tail -n 1)" 1
+	save
+	etcd_start other "$(etcd_versions | tail -n 1)" "$etcd_dir/other"
+	snap_to other
+	run -4 defrag
+	[[ $output == *"run 'lifeboat snapshot save --new-cluster' once"* ]]
+	"$lifeboat" snapshot save --new-cluster --dir "$folder" "${to[@]}"
+	run -0 defrag
+}
+
+@test "a member that stalls for longer than one request causes no refusal" {
+	[ -n "${LIFEBOAT_LONG-}" ] || skip "set LIFEBOAT_LONG"
+	start "$(etcd_versions | tail -n 1)" 3
+	etcd_pause m3
+	"$lifeboat" defrag --dir "$folder" "${to[@]}" 3>&- &
+	snap_register defrag $!
+	# This is the length of the stall; a request times out after 5 seconds.
+	sleep 8
+	etcd_resume m3
+	wait $!
+}
+
 serves() { curl -sS "$(metrics_url)$1" | tee page | grep -qe "$2"; } # PATH PATTERN
 
-@test "the daemon warns before the quota, and names what fills the database" {
-	start "$(etcd_versions | tail -n 1)" 1
-	snap_run daemon --listen 127.0.0.1:0 --pitr-window 0
-	until_true logged listen
+# Start a daemon, and after its first snapshot fill etcd to 80% of the quota.
+watch_filling() { # VERSION [OPTION...]
+	start "$1" 1
+	etcd_ctl_at m1 put /registry/pods/shop/web small
+	snap_run daemon --listen 127.0.0.1:0 --pitr-window 0 "${@:2}"
+	until_true logged verdict=verified
 	until_true serves /status '^database .* of the 3.8 MiB quota$'
 	until [ "$(field m1 dbSize)" -gt 3200000 ]; do
 		etcd_put_noise m1 "/registry/events/shop/$((++n))" 200000
 	done
 	kill -HUP "$daemon"
+}
+
+streams() { # the number of snapshots that m1 has sent
+	curl -fsS "$(etcd_url m1)/metrics" |
+		sed -n 's/^grpc_server_started_total{grpc_method="Snapshot".* //p'
+}
+
+@test "the daemon warns before the quota, with figures from its newest snapshot" {
+	watch_filling "$(etcd_versions | tail -n 1)"
+	until_true serves /status "nearly full: .*largest parts in snapshot "
+	run ! grep 'events ' page
+	[ "$(streams)" -eq 1 ]
+
+	kill -USR1 "$daemon"
 	until_true serves /status "nearly full: .*events .*'lifeboat defrag'"
-	logged 'nearly full'
+	[ "$(streams)" -eq 2 ]
 	serves /healthz.json '"largest": ".*events '
+	test -f "$folder/$(jq -r .database.snapshot page)"
 	serves /metrics '^lifeboat_database_quota_bytes 4000000$'
 	grep '^lifeboat_database_largest_part_bytes{part="' page
 	grep -x 'lifeboat_database_nospace 0' page
+
+	# A failed measurement does not lose the figures.
+	etcd_stop m1
+	kill -HUP "$daemon"
+	until_true serves /status '^database .*unknown'
+	etcd_relaunch m1
+	etcd_wait m1
+	kill -HUP "$daemon"
+	until_true serves /status "nearly full: .*events "
+	[ "$(streams)" -eq 0 ]
+	# One line is from the read, and one from the return of the warning.
+	[ "$(grep -c 'largest parts.*events ' "$log")" -eq 2 ]
+}
+
+@test "with encrypted snapshots, the warning points to the dry run" {
+	age-keygen -o key
+	watch_filling "$(etcd_versions | tail -n 1)" --recipients "$(age-keygen -y key)"
+	until_true serves /status \
+		"nearly full: .*unused pages.*is encrypted.*'lifeboat defrag --dry-run'"
+	[ "$(streams)" -eq 1 ]
+}
+
+@test "the warning stays when etcd stops serving /metrics" {
+	version=$(etcd_versions | grep '3\.5\.' | tail -n 1)
+	[ -n "$version" ] || skip "etcd 3.5 is not installed"
+	watch_filling "$version"
+	until_true serves /status 'nearly full'
+	etcd_stop m1
+	kill -HUP "$daemon"
+	until_true serves /status '^database .*unknown'
+	printf '%s\0' --listen-client-http-urls http://127.0.0.1:0 >>"$(etcd_home m1)/args"
+	etcd_relaunch m1
+	etcd_wait m1
+	run ! curl -fsS "$(etcd_url m1)/metrics"
+	kill -HUP "$daemon"
+	until_true serves /status 'nearly full: .* of the 3.8 MiB quota'
 }
 
 @test "the alert names the largest part, and also fires without it" {

@@ -1,16 +1,20 @@
 /* db_usage.c - sums the rows of a streamed database by resource. */
 #include "backup/query/db_usage.h"
 
+#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "backup/snapshot/archive_in.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "db/mvcc/db_check_leaf.h"
 #include "db/mvcc/record.h"
 #include "db/objects/resource_key.h"
 #include "util/base/array.h"
 #include "util/base/crc32c.h"
+#include "util/base/digest.h"
 #include "util/base/escape.h"
 #include "util/base/str.h"
 #include "util/base/units.h"
@@ -191,29 +195,105 @@ static void summarize(struct counter *n, struct db_usage *out)
 	}
 }
 
+static struct counter *counter_new(const char *spill_dir, struct err *e)
+{
+	struct counter *n = calloc(1, sizeof(*n));
+
+	if (n == NULL) {
+		(void)err_nomem(e);
+		return NULL;
+	}
+	n->check = (struct db_check)DB_CHECK_INIT;
+	n->spill_dir = spill_dir;
+	return n;
+}
+
+static int counter_finish(struct counter *n, struct db_usage *out,
+                          struct err *e)
+{
+	if (db_check_finish(&n->check, e) < 0 ||
+	    check_errors_check(&n->check.findings, e) < 0)
+		return -1;
+	summarize(n, out);
+	return 0;
+}
+
+static void counter_free(struct counter *n)
+{
+	if (n == NULL)
+		return;
+	db_check_close(&n->check);
+	free(n->slot_of);
+	free(n);
+}
+
 int db_usage_read(struct db_usage *out, struct etcd_client *c, size_t endpoint,
                   const char *spill_dir, struct err *e)
 {
-	struct counter *n = calloc(1, sizeof(*n));
+	struct counter *n = counter_new(spill_dir, e);
 	const struct snapshot_stream_sink sink = {
 		.size = on_size, .data = on_data, .arg = n,
 	};
 	struct etcd_maintenance_snapshot got;
 	int rc = -1;
 
-	if (n == NULL)
-		return err_nomem(e);
-	n->check = (struct db_check)DB_CHECK_INIT;
-	n->spill_dir = spill_dir;
-	if (etcd_maintenance_snapshot(c, endpoint, &sink, &got, e) == 0 &&
-	    db_check_finish(&n->check, e) == 0 &&
-	    check_errors_check(&n->check.findings, e) == 0) {
-		summarize(n, out);
-		rc = 0;
-	}
-	db_check_close(&n->check);
-	free(n->slot_of);
-	free(n);
+	if (n != NULL &&
+	    etcd_maintenance_snapshot(c, endpoint, &sink, &got, e) == 0)
+		rc = counter_finish(n, out, e);
+	counter_free(n);
+	return rc;
+}
+
+/* Feed the archive's database, without its digest, to the counter. */
+static int feed_archive(struct counter *n, struct archive_in *a,
+                        const volatile sig_atomic_t *stop, struct err *e)
+{
+	const struct tar_entry *p;
+	const void *data;
+	uint64_t left;
+	size_t len;
+
+	do
+		if (archive_in_next(a, &p, e) < 0)
+			return -1;
+	while (p != NULL && p->role != TAR_ENTRY_DATABASE);
+	if (p == NULL || !file_type_has_digest(p->size))
+		return err_set(e, ERR_FORM, "the file has no etcd snapshot");
+	left = p->size - DIGEST_LEN;
+	if (on_size(n, left, e) < 0)
+		return -1;
+	do {
+		if (*stop != 0)
+			return err_set(e, ERR_STOPPED, "stopped by a signal");
+		if (archive_in_read(a, &data, &len, e) < 0)
+			return -1;
+		if (len > left)
+			len = (size_t)left;
+		if (on_data(n, data, len, e) < 0)
+			return -1;
+		left -= len;
+	} while (len > 0 && left > 0);
+	return 0;
+}
+
+int db_usage_read_file(struct db_usage *out, const char *path,
+                       const char *spill_dir, const volatile sig_atomic_t *stop,
+                       struct err *e)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	struct archive_in *a = NULL;
+	struct counter *n;
+	int rc = -1;
+
+	if (fd < 0)
+		return err_sys(e, "cannot open '%s'", path);
+	n = counter_new(spill_dir, e);
+	if (n != NULL && archive_in_open(&a, fd, e) == 0 &&
+	    feed_archive(n, a, stop, e) == 0)
+		rc = counter_finish(n, out, e);
+	archive_in_close(a);
+	counter_free(n);
+	(void)close(fd);
 	return rc;
 }
 

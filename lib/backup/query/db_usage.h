@@ -1,10 +1,11 @@
-/* db_usage.h - what uses the space in a running member's database.
+/* db_usage.h - what uses the space in the database of a member or a snapshot.
  *
- * The database is streamed as for a snapshot, which does not block etcd
- * clients.  Unlike a range request, that also shows the history. */
+ * The whole database is read.  Unlike a range request, that also shows the
+ * history. */
 #ifndef QUERY_DB_USAGE_H
 #define QUERY_DB_USAGE_H
 
+#include <signal.h>
 #include <stdint.h>
 
 #include "db/etcd/etcd_client.h"
@@ -28,9 +29,15 @@ struct db_usage {
 };
 
 /* Read the database of the member at `endpoint`.  `spill_dir` receives the
- * temporary files of db_check.h, which are about 3% of the database's size. */
+ * temporary files of db_check.h, which are about 3% of the database's size.
+ * The member cannot reuse freed pages meanwhile, so its database may grow. */
 int db_usage_read(struct db_usage *out, struct etcd_client *c, size_t endpoint,
                   const char *spill_dir, struct err *e) MUST_USE;
+/* Like db_usage_read(), for the local snapshot file `path`, which must not be
+ * encrypted.  Its digest is not verified. */
+int db_usage_read_file(struct db_usage *out, const char *path,
+                       const char *spill_dir, const volatile sig_atomic_t *stop,
+                       struct err *e) MUST_USE;
 /* Format "secrets 1.2 GiB (75% history), unused pages 300.0 MiB", and return
  * `out`. */
 const char *db_usage_format(const struct db_usage *u, char out[DB_USAGE_TEXT]);

@@ -540,7 +540,7 @@ static struct metrics full_sample(void)
 	m.drill = (struct metrics_drill){ .at = NOW - H, .ok = 1 };
 	m.database = (struct database_status){
 		.known = 1, .size = 90, .quota = 100,
-		.usage = { .largest = { { "pods", 50, 0 } }, .count = 1 },
+		.parts.usage = { .largest = { { "pods", 50, 0 } }, .count = 1 },
 	};
 	m.ping.on = 1;
 	return m;
