@@ -59,7 +59,7 @@ static void format_logs(const struct rescue_report *r, struct buf *b)
 
 static void format_next_steps(const char *file, struct buf *b)
 {
-	buf_puts(b, "\nTo restore the cluster of a cluster.yml:\n"
+	buf_puts(b, "\nTo restore a cluster that has a cluster.yml:\n"
 	         "  lifeboat restore cluster ");
 	if (strchr(file, '/') == NULL)
 		buf_puts(b, "./");

@@ -29,6 +29,10 @@ trials() { # MODE COUNT LONG-COUNT
 	trials replay 1 10
 }
 
+@test "sources that contradict each other give the right data, or a doubt" {
+	trials conflicts 1 1
+}
+
 @test "bad input is refused, and no verdict about damaged files is false" {
 	trials damage 3 100
 }

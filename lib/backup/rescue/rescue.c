@@ -119,6 +119,7 @@ static void close_data(struct rescue_data *d)
 {
 	free(d->known.rows);
 	free(d->rejected.rows);
+	free(d->tainted.rows);
 	revision_set_close(&d->lost);
 	row_store_close(&d->store);
 	rescue_close_state(&d->state);
@@ -202,7 +203,7 @@ static int add_empty(struct rescue *r, const struct rescue_source *newest,
 	if (rescue_add_source(r, RESCUE_EMPTY, "the WAL", &s, e) < 0)
 		return -1;
 	s->weight = RESCUE_CHECKED;
-	s->verified = s->has_state = s->has_end = 1;
+	s->verified = s->identified = s->has_state = s->has_end = 1;
 	s->state.revision = 1;
 	for (size_t i = 0; newest != NULL && i < sizeof(copied) /
 	     sizeof(copied[0]); i++)
@@ -246,6 +247,7 @@ static int derive_all(struct rescue *r, struct err *e)
 		    derive(r, s, e) < 0)
 			return -1;
 	}
+	rescue_doubt_compactions(r);
 	if (merge_all(r, e) < 0)
 		return -1;
 	if (!r->from_start || !is_unrelated(r->sources[r->source_count - 1]))
@@ -273,7 +275,8 @@ static _Bool is_better_base(const struct rescue *r,
 			               (!s->derived && raft_log_is_whole(
 			                r->log, index + 1, r->database_index))),
 			index, UINT64_MAX - s->outvoted, !s->end_unsure,
-			s->state.damaged == 0, s->kind != RESCUE_EMPTY,
+			s->state.damaged == 0 && !s->corrupt,
+			s->kind != RESCUE_EMPTY,
 		};
 
 		(void)memcpy(ranks[i], rank, sizeof(rank));
@@ -358,6 +361,8 @@ static int add_unreached(struct rescue *r, const struct rescue_source *base,
 		if (rc < 0)
 			break;
 		pages->origin = s->origin;
+		pages->parent = s;
+		pages->corrupt = s->corrupt;
 		pages->compacted = pages->finished = compacted;
 		rc = rescue_salvage_unreached(s, &wanted, pages, e);
 	}
@@ -378,6 +383,7 @@ static int fail_empty(const struct rescue *r, struct err *e)
 static int run(struct rescue *r, struct err *e)
 {
 	struct rescue_source *base;
+	unsigned disputed = 0;
 
 	if (rescue_input(r, e) < 0 || rescue_align_index(r, e) < 0 ||
 	    check_related(r, e) < 0 || survey(r, e) < 0 || derive_all(r, e) < 0)
@@ -385,7 +391,8 @@ static int run(struct rescue *r, struct err *e)
 	base = choose_base(r);
 	if (base == NULL)
 		return fail_empty(r, e);
-	if (add_unreached(r, base, e) < 0)
+	if (add_unreached(r, base, e) < 0 ||
+	    rescue_auth_vote(r, base, &disputed, e) < 0)
 		return -1;
 	for (size_t i = 0; i < r->source_count; i++) {
 		struct rescue_source *s = r->sources[i];
@@ -396,9 +403,11 @@ static int run(struct rescue *r, struct err *e)
 		free(s->rows.rows);
 		s->rows = (struct row_store_list){ .rows = NULL };
 	}
+	base->state.damaged |= disputed;
 	if (rescue_replay(r, base, &r->data, e) < 0 ||
 	    rescue_align_ttls(r, &r->data, e) < 0)
 		return -1;
+	rescue_doubt_result(r, base);
 	return rescue_report(r, e);
 }
 

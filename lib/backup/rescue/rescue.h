@@ -8,6 +8,8 @@
  *	rescue_merge.c     combine the rows, vote, and find the lost revisions
  *	rescue_align.c     find the WAL entry that wrote a row
  *	rescue_replay.c    rebuild lost and newer revisions from the WAL
+ *	rescue_auth.c      compare the users and roles of the sources
+ *	rescue_doubt.c     find sources that cannot be trusted
  *	rescue_report.c    reach a verdict, and name lost keys
  *	rescue_write.c     write the snapshot
  *

@@ -45,24 +45,42 @@ static int read_items(struct rescue *r, struct rescue_source *s,
 	return 0;
 }
 
+/* The reader stops at a damaged section as it does at the end of the file. */
+static int find_damage(struct rescue_source *s, int fd, struct err *e)
+{
+	struct changelog_reader_extent x;
+
+	if (changelog_reader_check(fd, &x, e) < 0)
+		return -1;
+	if (!x.damaged)
+		return 0;
+	if (changelog_reader_measure(fd, &x, e) < 0)
+		return -1;
+	s->damaged_until = x.damaged ? REVISION_SET_END : x.last;
+	return 0;
+}
+
 static int read_source(struct rescue *r, struct rescue_source *s,
                        struct changelog_reader *c, struct err *e)
 {
 	const struct changelog_format_head *head = changelog_reader_head(c);
+	const char *damage = s->damaged_until > 0 ? ", then damaged" : "";
 
 	s->weight = RESCUE_CHECKED;
-	s->verified = 1;
+	s->verified = s->identified = 1;
 	s->state.revision = head->after;
 	if (rescue_set_cluster(r, head->cluster_id, s->name, e) < 0)
 		return -1;
 	if (read_items(r, s, c, e) < 0)
 		return err_wrap(e, "'%s'", s->name);
 	if (s->rows.count == 0) {
-		rescue_describe(r, s->name, "change log without changes");
+		rescue_describe(r, s->name, "change log without changes%s",
+		                damage);
 		return 0;
 	}
 	rescue_describe(r, s->name, "change log with revisions %" PRIu64 " to %"
-	                PRIu64, head->after + 1, s->state.revision);
+	                PRIu64 "%s", head->after + 1, s->state.revision,
+	                damage);
 	return revision_set_add(&s->covered, revision_set_at(head->after + 1),
 	                        revision_set_at(s->state.revision + 1), e);
 }
@@ -78,7 +96,8 @@ int rescue_changes(struct rescue *r, const char *path, int fd, struct err *e)
 	if (rescue_add_source(r, RESCUE_CHANGES, path, &s, e) < 0 ||
 	    (identity != NULL && age_key_read(&own, identity, e) < 0))
 		goto out;
-	if (changelog_reader_new(&c, fd, identity != NULL ? &own : NULL,
+	if (find_damage(s, fd, e) < 0 ||
+	    changelog_reader_new(&c, fd, identity != NULL ? &own : NULL,
 	                         e) < 0) {
 		(void)err_wrap(e, "'%s'", s->name);
 		goto out;

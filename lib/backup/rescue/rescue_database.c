@@ -14,8 +14,6 @@
 #include "util/files/file.h"
 
 enum { USUAL_PAGE_SIZE = 4096 };
-/* Snapshots may all come from one member, so they count as one origin. */
-enum { SNAPSHOT_ORIGIN = 1 };
 
 static int map_file(struct rescue_source *s, int fd, struct err *e)
 {
@@ -52,7 +50,7 @@ static int read_manifest(struct rescue *r, struct rescue_source *s, int fd,
 	/* Without a manifest, the snapshot counts as not verified. */
 	if (manifest_parse_fast(&m, fd, &why) == 0) {
 		s->identified = m.cluster_id != 0;
-		s->verified = m.verdict == VERDICT_VERIFIED;
+		s->verified = !s->corrupt && m.verdict == VERDICT_VERIFIED;
 		rc = rescue_set_cluster(r, m.cluster_id, s->name, e);
 		if (rc == 0 && m.rescue_lost_data) {
 			(void)err_set(e, ERR_REFUSED, "'%.200s' is the result "
@@ -72,6 +70,7 @@ static int open_snapshot(struct rescue *r, struct rescue_source *s,
 	struct database d = DATABASE_INIT;
 	int rc;
 
+	s->origin = RESCUE_COPY;
 	d.in.identity = r->options->identity;
 	d.in.reports_losses = 1;
 	rc = database_load(&d, path, ignore_notice, e);
@@ -79,13 +78,14 @@ static int open_snapshot(struct rescue *r, struct rescue_source *s,
 		rc = database_check(&d, e);
 	if (rc == 0 && d.in.has_digest) {
 		s->kind = RESCUE_SNAPSHOT;
-		s->origin = SNAPSHOT_ORIGIN;
 		rc = read_manifest(r, s, d.in.fd, e);
 	} else if (rc < 0 && e->kind == ERR_CORRUPT && d.in.fd >= 0) {
 		/* Whatever was extracted is salvaged like any damaged file. */
 		err_join_hints(e);
 		buf_printf(&r->report.warnings, "%s\n", e->text);
-		rc = 0;
+		*e = (struct err)ERR_INIT;
+		s->corrupt = 1;
+		rc = read_manifest(r, s, d.in.fd, e);
 	}
 	if (rc == 0)
 		rc = map_file(s, d.copy.fd >= 0 ? d.copy.fd : d.in.fd, e);
@@ -164,6 +164,8 @@ static void describe(struct rescue *r, const struct rescue_source *s)
 	           s->state.index);
 	if (s->file.page_size != USUAL_PAGE_SIZE)
 		buf_printf(&text, ", %zu KiB pages", s->file.page_size / 1024);
+	if (s->corrupt)
+		buf_puts(&text, ", integrity check failed");
 	if (s->end_unsure)
 		buf_puts(&text, ", meta or root page damaged");
 	if (lost > 0)

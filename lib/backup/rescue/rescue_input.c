@@ -113,6 +113,28 @@ static int check_history(const struct raft_log *a, const struct raft_log *b,
 	return err_hint(e, "rescue each side of a split brain separately");
 }
 
+/* A source that has applied an entry of a later term shows that a new leader
+ * may have replaced the uncommitted entries.  Those that it kept are in that
+ * source. */
+static void drop_replaced(struct rescue *r, struct raft_log *log)
+{
+	r->log_committed = log->commit_index;
+	for (size_t i = 0; i < r->source_count; i++) {
+		const struct rescue_source *s = r->sources[i];
+
+		if (rescue_is_member(s) && s->origin == log->member_id &&
+		    s->origin != 0 && s->state.term <= log->last_term &&
+		    s->own_index > r->log_committed &&
+		    s->own_index <= log->last_index)
+			r->log_committed = s->own_index;
+	}
+	for (size_t i = 0; i < r->source_count; i++)
+		if (r->sources[i]->state.term > log->last_term &&
+		    r->sources[i]->own_index > r->log_committed)
+			log->count =
+				raft_log_position(log, r->log_committed + 1);
+}
+
 static int choose_log(struct rescue *r, struct err *e)
 {
 	struct rescue_log *best = r->logs;
@@ -140,6 +162,8 @@ static int choose_log(struct rescue *r, struct err *e)
 		    raft_log_fill(&best->log, &l->log, e) < 0)
 			return -1;
 	}
+	if (r->log_count > 0)
+		drop_replaced(r, &best->log);
 	return 0;
 }
 
@@ -188,6 +212,7 @@ static int read_member(struct rescue *r, const char *member, struct err *e)
 {
 	char wal[PATH_MAX], snap[PATH_MAX], db[PATH_MAX], name[ESCAPE_MAX];
 	const size_t logs = r->log_count, sources = r->source_count;
+	size_t received;
 
 	if (join(wal, member, "wal", e) < 0 ||
 	    join(snap, member, "snap", e) < 0 || join(db, snap, "db", e) < 0)
@@ -204,7 +229,16 @@ static int read_member(struct rescue *r, const char *member, struct err *e)
 		rescue_describe(r, escape_name(wal, name), "missing or empty");
 	else if (r->source_count > sources)
 		r->sources[sources]->origin = r->logs[logs].log.member_id;
-	return read_received(r, snap, e);
+	received = r->source_count;
+	if (read_received(r, snap, e) < 0)
+		return -1;
+	for (size_t i = sources; i < r->source_count; i++) {
+		r->sources[i]->identified = r->log_count > logs &&
+		                            r->logs[logs].log.cluster_id != 0;
+		if (i >= received)
+			r->sources[i]->origin = RESCUE_COPY;
+	}
+	return 0;
 }
 
 static int read_directory(struct rescue *r, const char *dir, struct err *e)

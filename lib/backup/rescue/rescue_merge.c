@@ -21,6 +21,8 @@ struct cursor {
 	size_t at;
 	const struct row_store_row *row;        /* at the current revision */
 	_Bool below_floor;              /* it is used up to the floor too */
+	struct cursor *voter;           /* the first one of the same origin */
+	unsigned ballot;                /* of that origin; see cast() */
 };
 
 struct merge {
@@ -148,9 +150,57 @@ static _Bool denies(const struct cursor *c, const struct rescue_source *holder,
 	        holder->compacted == holder->finished);
 }
 
+/* The WAL vouches only for the rows that it added to an unverified snapshot. */
+static unsigned weight_at(const struct rescue_source *s, uint64_t revision)
+{
+	return !s->verified && revision <= s->own_revision ? RESCUE_UNCHECKED
+	                                                   : s->weight;
+}
+
 static unsigned weight_of(const struct cursor *c)
 {
-	return c->row->suspect ? RESCUE_SUSPECT : c->source->weight;
+	return c->row->suspect ? RESCUE_SUSPECT
+	                       : weight_at(c->source, c->row->main);
+}
+
+static _Bool has_same_origin(const struct rescue_source *a,
+                             const struct rescue_source *b)
+{
+	return a == b || a->parent == b ||
+	       (a->origin != 0 && a->origin == b->origin &&
+	        rescue_is_mere_copy(a) == rescue_is_mere_copy(b));
+}
+
+/* Each origin has one vote, with the weight of its best source. */
+static void cast(const struct cursor *c, unsigned weight)
+{
+	if (weight > c->voter->ballot)
+		c->voter->ballot = weight;
+}
+
+/* Return the weight of the votes that were cast, and clear them. */
+static unsigned tally(const struct merge *m)
+{
+	unsigned sum = 0, copies = 0;
+
+	for (size_t i = 0; i < m->count; i++) {
+		struct cursor *c = &m->cursors[i];
+
+		if (rescue_is_mere_copy(c->source))
+			copies += c->ballot;
+		else
+			sum += c->ballot;
+		c->ballot = 0;
+	}
+	return sum > copies ? sum : copies;
+}
+
+static _Bool confirms(const struct rescue_source *s,
+                      const struct rescue_source *own)
+{
+	return s->verified ||
+	       (s->origin != own->origin && s->origin > RESCUE_COPY &&
+	        own->origin > RESCUE_COPY);
 }
 
 /* Members often have the same page layout, and can lose the same block.  Equal
@@ -168,8 +218,8 @@ static unsigned support(const struct merge *m, const struct cursor *c,
                         _Bool *out_confirmed)
 {
 	struct rescue_source *own = c->source;
-	unsigned sum = weight_of(c);
 
+	cast(c, weight_of(c));
 	*out_confirmed = own->verified;
 	for (size_t i = 0; i < m->count; i++) {
 		const struct cursor *other = &m->cursors[i];
@@ -183,16 +233,13 @@ static unsigned support(const struct merge *m, const struct cursor *c,
 			continue;
 		}
 		own->agreed++;
+		own->related |= s->identified || rescue_is_member(s);
 		if (may_share_damage(c->row, other->row))
 			continue;
-		/* A member's free pages are not a second opinion. */
-		if (s->origin != own->origin || s->origin == 0)
-			sum += weight_of(other);
-		if (s->verified || (s->origin != own->origin &&
-		                    s->origin != 0 && own->origin != 0))
-			*out_confirmed = 1;
+		cast(other, weight_of(other));
+		*out_confirmed |= confirms(s, own);
 	}
-	return sum;
+	return tally(m);
 }
 
 /* Return the cursor whose row has the most support.  *out_margin is its lead
@@ -216,6 +263,8 @@ static const struct cursor *count_votes(const struct merge *m,
 			const unsigned loser = votes < most ? votes : most;
 
 			second = loser > second ? loser : second;
+		} else if (best != NULL && confirmed) {
+			out_row->confirmed = 1;
 		}
 		if (votes <= most)
 			continue;
@@ -224,14 +273,29 @@ static const struct cursor *count_votes(const struct merge *m,
 		*out_row = *c->row;
 		out_row->confirmed = confirmed;
 	}
-	*out_against = 0;
 	for (size_t i = 0; best != NULL && i < m->count; i++)
 		if (denies(&m->cursors[i], best->source,
 		           row_store_revision(best->row)))
-			*out_against += m->cursors[i].source->weight;
+			cast(&m->cursors[i], weight_at(m->cursors[i].source,
+			                               best->row->main));
+	*out_against = tally(m);
 	second = *out_against > second ? *out_against : second;
 	*out_margin = (int)most - (int)second;
 	return best;
+}
+
+/* Return whether only corrupt snapshots have `row`. */
+static _Bool is_tainted(const struct merge *m, const struct row_store_row *row)
+{
+	for (size_t i = 0; i < m->count; i++) {
+		const struct cursor *c = &m->cursors[i];
+
+		if (c->row != NULL &&
+		    (!c->source->corrupt || c->row->confirmed) &&
+		    row_store_equal(c->row, row))
+			return 0;
+	}
+	return 1;
 }
 
 static int vote(struct merge *m, struct revision at, struct err *e)
@@ -252,6 +316,9 @@ static int vote(struct merge *m, struct revision at, struct err *e)
 			c->source->outvoted += denies(c, best->source, at);
 	}
 	row.suspect = 0;
+	if (margin > 0 && is_tainted(m, &row) &&
+	    row_store_append(&d->tainted, &row, e) < 0)
+		return -1;
 	if (margin > 0)
 		return row_store_append(&d->known, &row, e);
 	if (margin < 0)
@@ -320,7 +387,13 @@ int rescue_merge(struct rescue_source *const *sources, size_t count,
 	if (m.cursors == NULL)
 		return err_nomem(e);
 	for (size_t i = 0; i < count; i++) {
+		size_t first = 0;
+
+		while (!has_same_origin(sources[i], sources[first]))
+			first++;
 		m.cursors[i].source = sources[i];
+		m.cursors[i].voter = &m.cursors[first];
+		sources[i]->related = 0;
 		sources[i]->agreed = sources[i]->differed = 0;
 		sources[i]->outvoted = 0;
 	}

@@ -357,8 +357,8 @@ static int replay_tail(struct replay *x, struct err *e)
 		return 0;
 	}
 	if (!d->aligned && x->base->end_unsure)
-		doubt(d, d->state.revision + 1, "no WAL confirms that the "
-		      "newest database ends where it claims to");
+		doubt(d, d->state.revision + 1, "no WAL confirms the last "
+		      "revision of the newest database");
 	rc = run_pass(x, &p, UINT64_MAX, UINT64_MAX, e);
 	if (rc == 0 && p.matches)
 		rc = finish_with(x, &p, e);
@@ -402,6 +402,10 @@ int rescue_replay(struct rescue *r, const struct rescue_source *base,
 	    replay_tail(&x, e) < 0 || bridge(&x, e) < 0 ||
 	    rewind_to(&x, d->state.revision, e) < 0)
 		return -1;
+	if (d->rejected.count > 0 &&
+	    d->rejected.rows[d->rejected.count - 1].main > d->state.revision)
+		doubt(d, d->state.revision + 1, "the sources disagree on "
+		      "whether later revisions exist");
 	return revision_set_remove(&d->lost,
 	                           revision_set_at(d->state.revision + 1),
 	                           revision_set_at(REVISION_SET_END), e);

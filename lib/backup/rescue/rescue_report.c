@@ -107,6 +107,8 @@ static int report_ranges(struct rescue *r, struct err *e)
 		buf_puts(&out->losses, "some changes have no intact copy, and "
 		         "the WAL cannot rebuild them\n");
 	}
+	if (r->doubt_from != 0 && lose_from(r, r->doubt_from, e) < 0)
+		return -1;
 	if (r->data.doubt == NULL)
 		return 0;
 	buf_printf(&out->losses, "%s\n", r->data.doubt);
@@ -144,15 +146,38 @@ static int report_end(struct rescue *r, struct err *e)
 	return lose_from(r, d->state.revision + 1, e);
 }
 
+/* Damage in the middle of the result shows as lost rows. */
+static int report_change_logs(struct rescue *r, struct err *e)
+{
+	const uint64_t revision = r->data.state.revision;
+
+	for (size_t i = 0; i < r->source_count; i++) {
+		const struct rescue_source *s = r->sources[i];
+
+		if (s->damaged_until <= revision ||
+		    (s->damaged_until == REVISION_SET_END &&
+		     rescue_has_quorum(&r->report)))
+			continue;
+		buf_printf(&r->report.losses, "%s is damaged after revision %"
+		           PRIu64 ", and may have had later writes\n", s->name,
+		           s->state.revision);
+		if (lose_from(r, revision + 1, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
 static void report_buckets(struct rescue *r)
 {
+	if (r->auth_unconfirmed && r->report.verdict == RESCUE_CONFIRMED)
+		r->report.verdict = RESCUE_COMPLETE;
 	for (enum rescue_bucket b = 0; b <= RESCUE_USERS; b++) {
 		if ((r->data.state.damaged & 1u << b) == 0)
 			continue;
 		r->report.verdict = RESCUE_UNCERTAIN;
 		buf_printf(&r->report.losses, "entries of the bucket '%s' are "
-		           "lost; check etcd's users, roles and alarms\n",
-		           rescue_bucket_name(b));
+		           "lost or disputed; check etcd's users, roles and "
+		           "alarms\n", rescue_bucket_name(b));
 	}
 }
 
@@ -342,7 +367,8 @@ int rescue_report(struct rescue *r, struct err *e)
 	out->replayed = index > applied ? index - applied : 0;
 	out->uncommitted = index > committed ? index - committed : 0;
 	count_logs(r);
-	if (report_ranges(r, e) < 0 || report_end(r, e) < 0)
+	if (report_ranges(r, e) < 0 || report_end(r, e) < 0 ||
+	    report_change_logs(r, e) < 0)
 		return -1;
 	report_buckets(r);
 	if (inspect_rows(r, e) < 0 ||

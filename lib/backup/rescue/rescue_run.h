@@ -28,6 +28,9 @@ enum rescue_bucket {
  * but not two. */
 enum { RESCUE_SUSPECT = 1, RESCUE_UNCHECKED = 2, RESCUE_CHECKED = 3 };
 
+/* The origin of a snapshot, which may be a copy of any member. */
+enum { RESCUE_COPY = 1 };
+
 /* Everything but the rows, after one Raft entry. */
 struct rescue_state {
 	uint64_t index, term;           /* `term` is 0 if unknown */
@@ -47,10 +50,16 @@ enum rescue_source_kind {
 struct rescue_source {
 	enum rescue_source_kind kind;
 	char *name;                     /* escaped, for messages */
-	uint64_t origin;                /* member ID; 0: unknown */
+	uint64_t origin;                /* member ID or RESCUE_COPY; 0: unknown
+	                                 */
+	const struct rescue_source *parent;     /* of unreachable pages */
 	unsigned weight;
 	_Bool verified;                 /* its rows need no confirmation */
-	_Bool identified;               /* a manifest names its cluster */
+	_Bool identified;               /* its cluster ID is known */
+	_Bool corrupt;                  /* a snapshot that failed its check */
+	/* The last revision that a damaged change log had, or REVISION_SET_END
+	 * if that is unknown; 0: it is not damaged. */
+	uint64_t damaged_until;
 	void *map;
 	size_t map_size;
 	struct salvage file;
@@ -62,13 +71,29 @@ struct rescue_source {
 	_Bool has_state;
 	struct rescue_state state;
 	uint64_t own_index;             /* state.index before any replay */
+	uint64_t own_revision;          /* of its last row before any replay */
 	_Bool has_end;                  /* state.revision is known */
 	_Bool end_unsure;               /* it may not belong to state.index */
 	_Bool derived;                  /* the WAL has been applied to it */
 	/* Set by rescue_merge(): the rows that it shares with other sources,
 	 * those that differ from another's, and those that lost the vote. */
 	uint64_t agreed, differed, outvoted;
+	_Bool related;                  /* it shares a row with a member, or
+	                                 * with an identified source */
 };
+
+/* Return whether `s` is a member's own database. */
+static inline _Bool rescue_is_member(const struct rescue_source *s)
+{
+	return s->kind == RESCUE_DATABASE && s->origin != RESCUE_COPY;
+}
+
+/* An unverified snapshot repeats the damage of the member that it came from, so
+ * it is not a second opinion. */
+static inline _Bool rescue_is_mere_copy(const struct rescue_source *s)
+{
+	return s->origin == RESCUE_COPY && !s->verified;
+}
 
 struct rescue_log {
 	struct raft_log log;
@@ -91,6 +116,7 @@ struct rescue_mentions {
 struct rescue_data {
 	struct row_store_list known;    /* the rows to build from */
 	struct row_store_list rejected; /* disputed, or with a zeroed block */
+	struct row_store_list tainted;  /* known only from corrupt snapshots */
 	struct revision_set lost;
 	uint64_t compacted;             /* the newest compaction of a source */
 	uint64_t floor;                 /* lost rows up to here cannot have
@@ -116,12 +142,16 @@ struct rescue {
 	struct raft_log no_log;
 	const struct raft_log *log;     /* the chosen one, or `no_log` */
 	uint64_t committed;             /* highest index known to be */
+	uint64_t log_committed;         /* likewise, among the log's entries */
 	_Bool from_start;               /* a log begins with an empty cluster */
 	uint64_t seed;
 	struct rescue_mentions puts, leases;
 	struct spill_arena values;
 	uint64_t database_index;        /* of the newest database */
 	struct mem_bucket members;      /* of that database, if intact */
+	uint64_t doubt_from;            /* set by rescue_doubt.c; 0: no doubt */
+	_Bool auth_unconfirmed;         /* users or roles have only one source
+	                                 */
 	struct rescue_data data;
 	struct rescue_report report;
 };
@@ -184,6 +214,15 @@ int rescue_align_ttls(const struct rescue *r, struct rescue_data *d,
  * reduce d->lost. */
 int rescue_replay(struct rescue *r, const struct rescue_source *base,
                   struct rescue_data *d, struct err *e) MUST_USE;
+/* Give `base` the auth buckets of the majority.  Those without a majority are
+ * added to the bit set `*disputed`. */
+int rescue_auth_vote(struct rescue *r, struct rescue_source *base,
+                     unsigned *disputed, struct err *e) MUST_USE;
+/* Before the merge, discard or doubt the sources whose compaction revision is
+ * impossible. */
+void rescue_doubt_compactions(struct rescue *r);
+/* After the replay, doubt a result that relies on an untrustworthy source. */
+void rescue_doubt_result(struct rescue *r, const struct rescue_source *base);
 int rescue_report(struct rescue *r, struct err *e) MUST_USE;
 
 #endif

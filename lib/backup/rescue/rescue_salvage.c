@@ -98,7 +98,7 @@ static int on_row(void *arg, const struct page *p, const struct page_item *it,
 	if (!parse_row(p, it, &row) ||
 	    revision_set_order(row_store_revision(&row), x->next) < 0)
 		return end_range(x, x->next, e);
-	if (x->source->kind == RESCUE_SNAPSHOT)
+	if (x->source->verified)
 		row.suspect = 0;
 	if (check_sequence(x, &row, e) < 0)
 		return -1;
@@ -138,6 +138,7 @@ static int read_rows(struct rescue_source *s, const struct page_item *bucket,
 		return -1;
 	if (x.next.main > last)
 		last = x.next.main;
+	s->own_revision = x.next.main;
 	s->has_end = !x.in_gap;
 	s->state.revision = last;
 	return end_range(&x, revision_set_at(last + 1), e);

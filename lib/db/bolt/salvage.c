@@ -189,6 +189,17 @@ static _Bool fits(const struct page *p, unsigned count, struct salvage_key from,
 	       (to.data == NULL || compare(key_at(p, count - 1), to) < 0);
 }
 
+/* The keys of a branch directly follow its elements, so a damaged count shows.
+ */
+static _Bool is_intact_branch(const struct page *p)
+{
+	unsigned at;
+
+	return page_check(p, UINT64_MAX, &at) == PAGE_OK && p->count > 0 &&
+	       page_child(p, 0).key ==
+	               p->data + PAGE_HEADER + (size_t)p->count * PAGE_ELEMENT;
+}
+
 static int walk_page(const struct walk *w, uint64_t id, struct salvage_key from,
                      struct salvage_key to, unsigned depth, struct err *e)
 {
@@ -198,8 +209,7 @@ static int walk_page(const struct walk *w, uint64_t id, struct salvage_key from,
 	unsigned count;
 
 	if (depth == DEPTH_MAX || !read_page(s, id, &p) ||
-	    (p.flags != PAGE_LEAF &&
-	     page_check(&p, UINT64_MAX, &count) != PAGE_OK))
+	    (p.flags != PAGE_LEAF && !is_intact_branch(&p)))
 		return v->lost(v->arg, from, to, e);
 	count = p.flags == PAGE_LEAF ? trim_leaf(&p) : p.count;
 	if (!fits(&p, count, from, to))

@@ -1,8 +1,9 @@
 """Rescue data directories of real etcd members, and check each claim.
 
-    rescue.py replay|damage TRIALS SEED LIFEBOAT ETCD_BIN DIR PORT...
+    rescue.py replay|damage|conflicts TRIALS SEED LIFEBOAT ETCD_BIN DIR PORT...
 """
 import collections
+import hashlib
 import json
 import pathlib
 import random
@@ -10,8 +11,8 @@ import shutil
 import struct
 import sys
 
-from servers import (Cluster, Daemon, Failure, Unavailable, encode, must_run, run_tool,
-                     wait_for)
+from servers import (Cluster, Daemon, Failure, Unavailable, encode, fetch, must_run,
+                     run_tool, wait_for)
 
 PAGE = 4096
 EXACT = ('confirmed', 'complete')
@@ -52,6 +53,17 @@ def require_hash(what, report, truth):
     if not report or report['verdict'] not in EXACT or \
        (report['revision'], report['hashKv']) != truth:
         raise Failure(f'{what}: expected revision and hash {truth}: {report}')
+
+
+def require_doubt(what, report, reason):
+    if not report or report['verdict'] != 'uncertain' or reason not in str(report['losses']):
+        raise Failure(f'{what}: expected the loss "{reason}": {report}')
+
+
+def save(member, path):
+    """Taking a snapshot also makes the member commit its database."""
+    must_run(f'{ETCD_BIN}/etcdctl', '--endpoints', member.url, 'snapshot', 'save', path)
+    return path
 
 
 # ---- random requests, many of which etcd rejects
@@ -120,7 +132,7 @@ def test_replay():
         # These writes show that the WAL continues the snapshot.
         for key in KEYS[:5]:
             cluster.call('kv/put', {'key': encode(key + '/a'), 'value': encode(key)})
-        must_run(f'{ETCD_BIN}/etcdctl', '--endpoints', member.url, 'snapshot', 'save', old)
+        save(member, old)
         for alarm in None, 'NOSPACE', None, 'CORRUPT', None:
             write_randomly(member, 25 if alarm else 80, alarm)
         truth = live_hash(cluster)
@@ -170,6 +182,13 @@ def test_change_log():
             raise Failure('the gap before the WAL is not reported')
         require_hash('a change log', rescue(wal, *snapshots, *daemon.snapshots.glob('*.changes')),
                      truth)
+        log = max(daemon.snapshots.glob('*.changes'), key=lambda path: path.stat().st_size)
+        data, at = bytearray(log.read_bytes()), 64
+        while not struct.unpack_from('<I', data, at + 4)[0]:        # a heartbeat
+            at += 48
+        data[at + 48] ^= 1
+        log.write_bytes(data)
+        require_doubt('a damaged change log', rescue(*snapshots, log), 'is damaged after')
     finally:
         daemon.kill()
         cluster.destroy()
@@ -350,9 +369,7 @@ def test_damage():
         truth, (_, state) = live_hash(cluster), cluster.read_all()
         for member in cluster.members:
             cluster.catch_up(member)
-            # Taking a snapshot makes the member commit its database.
-            must_run(f'{ETCD_BIN}/etcdctl', '--endpoints', member.url,
-                     'snapshot', 'save', WORK / 'unused.db')
+            save(member, WORK / 'unused.db')
     finally:
         for member in cluster.members:
             member.kill()
@@ -381,9 +398,149 @@ def test_damage():
         print(f'{name}: {dict(verdicts)}', flush=True)
 
 
+# ---- sources that contradict each other
+
+def edited(path, old, new):
+    data = path.read_bytes()
+    if old not in data:
+        raise Failure(f'{path} does not contain {old}')
+    return data.replace(old, new)
+
+
+def with_digest(db):
+    (WORK / 'edited.db').write_bytes(db + hashlib.sha256(db).digest())
+    return WORK / 'edited.db'
+
+
+def test_damaged_sources(dirs, snapshot, truth):
+    path, out = dirs[0] / 'member/snap/db', WORK / 'out.db'
+    intact, copy = path.read_bytes(), WORK / 'copy.db'
+
+    path.write_bytes(edited(path, b'precious', b'prebious'))
+    flipped = with_digest(edited(snapshot, b'precious', b'prebious')[:-32])
+    require_hash('a member and its snapshot against two', rescue(*dirs, flipped), truth)
+    if rescue(dirs[0], flipped)['verdict'] != 'complete':
+        raise Failure('a snapshot confirms its own member')
+    require_doubt('a member and its snapshot against one', rescue(*dirs[:2], flipped),
+                  'no intact copy')
+    path.write_bytes(intact)
+
+    db = bytearray(snapshot.read_bytes()[:-32])
+    zero(db, [p for p in range(len(db) // PAGE) if db[p * PAGE:(p + 1) * PAGE] == b'L' * PAGE])
+    require_doubt('a zeroed block with a valid digest', rescue(with_digest(db)), 'no intact copy')
+
+    copy.write_bytes(edited(snapshot, b'precious', b'prebious'))
+    require_doubt('a wrong digest', rescue(copy), 'failed its integrity check')
+    copy.write_bytes(snapshot.read_bytes()[:-32] + bytes(range(32)))
+    require_hash('a wrong digest and a member', rescue(copy, dirs[0]), truth)
+
+    path.write_bytes(edited(path, b'scheduledCompactRev' + bytes(6),
+                            b'scheduledCompactRev' + bytes(5) + b'\1'))
+    require_hash('a flipped compaction revision', rescue(*dirs), truth)
+
+    db = bytearray(intact)
+    db[walk_rows(db)[0][0] * PAGE + 10] -= 1
+    copy.write_bytes(db)
+    require_doubt('a branch with a lower count', rescue(copy), 'last pages')
+
+    for old, new in (b'auditor', b'auditos'), (b'authEnabled\0', b'authEnabled\1'):
+        path.write_bytes(intact)
+        path.write_bytes(edited(path, old, new))
+        require_hash(f'{new} against two', rescue(*dirs), truth)
+        if new in out.read_bytes():
+            raise Failure(f'{new} was not outvoted')
+        require_doubt(f'{new} against one', rescue(*dirs[:2]), 'lost or disputed')
+    path.write_bytes(intact)
+
+
+def test_other_histories(snapshot):
+    """Both a new and a restored cluster have a lower Raft index than the snapshot."""
+    cluster = Cluster(pathlib.Path(ETCD_BIN), WORK, 'other', [int(p) for p in PORTS[:2]])
+    member, tool = cluster.members[0], pathlib.Path(ETCD_BIN) / 'etcdutl'
+    for restored, reason in (False, 'another cluster'), (True, 'restored since'):
+        try:
+            if restored:
+                must_run(tool if tool.exists() else tool.with_name('etcdctl'),
+                         'snapshot', 'restore', snapshot, *member.identity)
+            cluster.start()
+            cluster.call('kv/put', {'key': encode('new'), 'value': encode('new')})
+            member.kill()
+            require_doubt(reason, rescue(member.data_dir, snapshot), reason)
+        finally:
+            cluster.destroy()
+
+
+def test_deposed_leader(cluster):
+    """Its uncommitted entries must not replace those of the next leader."""
+    cluster.call('kv/range', {'key': encode('none')})
+    old = cluster.leader
+    others = [member for member in cluster.members if member is not old]
+    for member in others:
+        member.kill()
+    for n in range(2):
+        try:
+            fetch(old.port, '/v3/kv/put', json.dumps(
+                {'key': encode(f'never{n}'), 'value': encode('x')}), timeout_s=0.1)
+        except Unavailable:
+            pass                                    # there is no quorum
+    old.kill()
+    for member in others:
+        member.start()
+    cluster.call('kv/put', {'key': encode('later'), 'value': encode('y')})
+    truth, new = live_hash(cluster), cluster.leader
+    save(new, WORK / 'unused.db')
+    for member in others:
+        member.kill()
+    db = new.data_dir / 'member/snap/db'
+    report = rescue(old.data_dir, db)
+    if 'no Raft term' not in str(report['losses']):
+        require_hash('a deposed leader', report, truth)
+
+
+def test_conflicts():
+    cluster = start(3)
+    def put(key, value):
+        cluster.call('kv/put', {'key': encode(key), 'value': encode(value)})
+    try:
+        cluster.call('auth/role/add', {'name': 'root'}, accept='already exists')
+        cluster.call('auth/role/add', {'name': 'auditor'}, accept='already exists')
+        cluster.call('auth/user/add', {'name': 'root', 'password': 'x'}, accept='already exists')
+        cluster.call('auth/user/grant', {'user': 'root', 'role': 'root'})
+        cluster.call('auth/enable', {}, accept='user name is empty')
+        must_run(f'{ETCD_BIN}/etcdctl', '--endpoints', cluster.leader.url, '--user', 'root:x',
+                 '--dial-timeout', '40s', '--command-timeout', '40s', 'auth', 'disable')
+        for n in range(80):
+            put(f'/k/{n}', {12: b'precious', 13: b'L' * 3 * PAGE}.get(n, rng.randbytes(300)))
+        cluster.call('kv/compaction', {'revision': 10, 'physical': True},
+                     accept='has been compacted')
+        for member in cluster.members:
+            cluster.catch_up(member)
+        snapshot = save(cluster.members[0], WORK / 'snapshot.db')
+        for n in range(3):
+            put(f'/late/{n}', 'x')
+        truth, dirs = live_hash(cluster), [WORK / f'copy{n}' for n in range(3)]
+        for member in cluster.members:
+            cluster.catch_up(member)
+            save(member, WORK / 'unused.db')
+        for member in cluster.members:
+            member.pause()
+        for member, directory in zip(cluster.members, dirs):
+            must_run('cp', '-r', '--sparse=always', member.data_dir, directory)
+            cut_wal(directory / 'member/wal', 0.3)
+        for member in cluster.members:
+            member.resume()
+        test_deposed_leader(cluster)
+    finally:
+        cluster.destroy()
+    test_damaged_sources(dirs, snapshot, truth)
+    test_other_histories(snapshot)
+
+
 try:
     if MODE == 'damage':
         test_damage()
+    elif MODE == 'conflicts':
+        test_conflicts()
     else:
         for _ in range(int(TRIALS)):
             test_replay()

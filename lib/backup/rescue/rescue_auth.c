@@ -1,0 +1,130 @@
+/* rescue_auth.c - compares the users, roles and auth settings of the sources.
+ */
+#include "backup/rescue/rescue_run.h"
+
+enum {
+	USER_PASSWORD = 2,              /* field number */
+	SALTED_BYTES_MIN = 16,          /* that differ between two hashes */
+};
+
+/* Each etcd 3.4 member hashes a password with its own salt.  Such hashes differ
+ * in most bytes, whereas damage changes few. */
+static _Bool is_same_user(const struct mem_bucket_item *a,
+                          const struct mem_bucket_item *b)
+{
+	const struct protobuf_field hash =
+		protobuf_find(a->value, a->value_len, USER_PASSWORD);
+	const unsigned char *x = a->value, *y = b->value;
+	size_t start, differing = 0;
+
+	if (a->value_len != b->value_len || hash.len == 0)
+		return 0;
+	start = (size_t)(hash.data - x);
+	for (size_t i = 0; i < a->value_len; i++) {
+		if ((i < start || i >= start + hash.len) && x[i] != y[i])
+			return 0;
+		differing += x[i] != y[i];
+	}
+	return differing >= SALTED_BYTES_MIN;
+}
+
+static _Bool is_same(const struct rescue_source *s,
+                     const struct rescue_source *t, enum rescue_bucket b)
+{
+	const struct mem_bucket *x = &s->state.buckets[b];
+	const struct mem_bucket *y = &t->state.buckets[b];
+
+	for (size_t i = 0; x->n == y->n && i < x->n; i++) {
+		const struct mem_bucket_item *p = &x->items[i];
+		const struct mem_bucket_item *q = &y->items[i];
+
+		if (page_key_cmp(p->key, p->key_len, q->key, q->key_len) != 0 ||
+		    (page_key_cmp(p->value, p->value_len, q->value,
+		                  q->value_len) != 0 &&
+		     !(b == RESCUE_USERS && is_same_user(p, q))))
+			return 0;
+	}
+	return x->n == y->n;
+}
+
+/* A replay never changes these buckets, so two sources must have the same ones
+ * if they were at the same index at any time. */
+static _Bool can_vote(const struct rescue_source *s,
+                      const struct rescue_source *base, enum rescue_bucket b)
+{
+	return s->has_state && s->kind != RESCUE_EMPTY &&
+	       (s->state.damaged & 1u << b) == 0 &&
+	       s->own_index <= base->state.index &&
+	       base->own_index <= s->state.index;
+}
+
+/* Count the members that agree with `s`.  Snapshots add nothing, because only
+ * their rows are ever verified. */
+static unsigned support(const struct rescue *r,
+                        const struct rescue_source *base,
+                        const struct rescue_source *s, enum rescue_bucket b)
+{
+	unsigned votes = 0;
+
+	for (size_t i = 0; i < r->source_count; i++) {
+		const struct rescue_source *t = r->sources[i];
+		size_t first = 0;
+
+		while (r->sources[first]->origin != t->origin)
+			first++;
+		votes += rescue_is_member(t) &&
+		         (first == i || t->origin == 0) &&
+		         can_vote(t, base, b) && is_same(s, t, b);
+	}
+	return votes > 0 ? votes : 1;
+}
+
+static int vote(struct rescue *r, struct rescue_source *base,
+                enum rescue_bucket b, unsigned *disputed, struct err *e)
+{
+	const struct rescue_source *best = NULL;
+	unsigned most = 0;
+	_Bool tied = 0;
+
+	for (size_t i = 0; i < r->source_count; i++) {
+		const struct rescue_source *s = r->sources[i];
+		const unsigned votes =
+			can_vote(s, base, b) ? support(r, base, s, b) : 0;
+
+		if (votes > most) {
+			best = s;
+			most = votes;
+			tied = 0;
+		} else if (votes > 0 && votes == most && !is_same(s, best, b)) {
+			tied = 1;
+		}
+	}
+	if (b == RESCUE_USERS && most < 2 && base->state.buckets[b].n > 0)
+		r->auth_unconfirmed = 1;
+	if (best == NULL || (!tied && is_same(best, base, b)))
+		return 0;
+	/* The wrong settings may be what let the replay go further. */
+	if (tied || best->state.index < base->state.index) {
+		*disputed |= 1u << b;
+		return 0;
+	}
+	buf_printf(&r->report.warnings, "the bucket '%s' of %s was replaced "
+	           "with that of %s\n", rescue_bucket_name(b), base->name,
+	           best->name);
+	base->state.damaged &= ~(1u << b);
+	mem_bucket_close(&base->state.buckets[b]);
+	return rescue_copy_bucket(&base->state.buckets[b],
+	                          &best->state.buckets[b], e);
+}
+
+int rescue_auth_vote(struct rescue *r, struct rescue_source *base,
+                     unsigned *disputed, struct err *e)
+{
+	/* The state of the WAL alone precedes any change to these buckets. */
+	if (base->kind == RESCUE_EMPTY)
+		return 0;
+	for (enum rescue_bucket b = RESCUE_AUTH; b <= RESCUE_USERS; b++)
+		if (vote(r, base, b, disputed, e) < 0)
+			return -1;
+	return 0;
+}

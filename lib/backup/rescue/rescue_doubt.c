@@ -1,0 +1,177 @@
+/* rescue_doubt.c - finds the sources that cannot be trusted.
+ *
+ * The vote compares rows only.  It cannot see that a source has another Raft
+ * history, or that a source which no other one overlaps is wrong. */
+#include "backup/rescue/rescue_run.h"
+
+enum { FIRST_REVISION = 2 };
+
+static void doubt(struct rescue *r, const struct rescue_source *s,
+                  uint64_t from, const char *why)
+{
+	buf_printf(&r->report.losses, "%s %s\n", s->name, why);
+	if (r->doubt_from == 0 || from < r->doubt_from)
+		r->doubt_from = from;
+}
+
+/* ---- compactions ---- */
+
+/* Find a source that had not reached the compaction revision of `s` at the same
+ * or a later index.  A member is preferred. */
+static const struct rescue_source *find_witness(const struct rescue *r,
+                                                const struct rescue_source *s)
+{
+	const struct rescue_source *found = NULL;
+
+	for (size_t i = 0; i < r->source_count; i++) {
+		const struct rescue_source *w = r->sources[i];
+
+		if (w->has_state && w->has_end && !w->end_unsure &&
+		    !w->corrupt && w->kind != RESCUE_EMPTY &&
+		    w->state.index >= s->own_index &&
+		    w->state.revision < s->compacted &&
+		    (found == NULL || rescue_is_member(w)))
+			found = w;
+	}
+	return found;
+}
+
+static void discard(struct rescue *r, struct rescue_source *s)
+{
+	buf_printf(&r->report.warnings, "%s was not used, because its "
+	           "compaction revision %" PRIu64 " is damaged\n", s->name,
+	           s->compacted);
+	s->has_state = s->has_end = 0;
+	s->compacted = s->finished = 0;
+	s->rows.count = s->covered.count = 0;
+}
+
+void rescue_doubt_compactions(struct rescue *r)
+{
+	for (size_t i = 0; i < r->source_count; i++) {
+		struct rescue_source *s = r->sources[i];
+		const struct rescue_source *w =
+			s->has_state ? find_witness(r, s) : NULL;
+
+		if (w == NULL)
+			continue;
+		/* With later rows, it may be the witness that is wrong. */
+		if (rescue_is_member(w) && s->own_revision <= w->state.revision)
+			discard(r, s);
+		else
+			doubt(r, s, w->state.revision + 1, "is compacted at a "
+			      "revision that another source had not reached; "
+			      "rescue them separately");
+	}
+}
+
+/* ---- the result ---- */
+
+static _Bool has_other_member(const struct rescue *r,
+                              const struct rescue_source *s)
+{
+	for (size_t i = 0; i < r->source_count; i++)
+		if (r->sources[i] != s && r->sources[i]->has_state &&
+		    rescue_is_member(r->sources[i]))
+			return 1;
+	return 0;
+}
+
+/* A compaction can leave a source of another cluster no row to differ in. */
+static _Bool may_be_foreign(const struct rescue *r,
+                            const struct rescue_source *base)
+{
+	if ((base->identified && r->log_count > 0) || base->related ||
+	    r->data.aligned)
+		return 0;
+	return has_other_member(r, base) ||
+	       (r->log_count > 0 && base->own_index > r->log->last_index);
+}
+
+/* A restore resets the Raft index, but not the revision.  If no member could be
+ * replayed, then the later revisions may be in the WAL alone. */
+static _Bool precedes_restore(const struct rescue *r,
+                              const struct rescue_source *base)
+{
+	_Bool replayed = 0;
+
+	if (base->origin != RESCUE_COPY)
+		return 0;
+	for (size_t i = 0; i < r->source_count; i++) {
+		const struct rescue_source *s = r->sources[i];
+
+		if (!rescue_is_member(s) || !s->has_state)
+			continue;
+		if (s->state.index < base->own_index &&
+		    s->state.revision > base->state.revision)
+			return 1;
+		replayed = replayed || s->derived;
+	}
+	return !replayed && r->log->may_be_restored &&
+	       r->log->last_index < base->own_index;
+}
+
+static _Bool has_own_log(const struct rescue *r, const struct rescue_source *s)
+{
+	for (size_t i = 0; s->origin != 0 && i < r->log_count; i++)
+		if (r->logs[i].log.member_id == s->origin &&
+		    r->logs[i].log.last_index >= s->own_index)
+			return 1;
+	return 0;
+}
+
+/* etcd 3.4 stores no term, so its database does not show whether it has applied
+ * the uncommitted entries of the WAL, or those of a later leader.  A single
+ * database that matches the WAL is taken to be the WAL's own. */
+static _Bool may_have_other_entries(const struct rescue *r,
+                                    const struct rescue_source *s)
+{
+	return s->has_state && s->own_index > r->log_committed &&
+	       mem_bucket_find(&s->state.buckets[RESCUE_META], "term", 4) ==
+	               NULL &&
+	       raft_log_position(r->log, r->log_committed + 1) <
+	               r->log->count &&
+	       !has_own_log(r, s) &&
+	       (s->differed > 0 || s->outvoted > 0 || has_other_member(r, s));
+}
+
+/* Return the first revision that comes from a corrupt snapshot alone, and that
+ * the WAL did not reproduce, or 0. */
+static uint64_t first_tainted(const struct rescue_data *d)
+{
+	for (size_t i = 0; i < d->tainted.count; i++) {
+		const struct row_store_row *row = &d->tainted.rows[i];
+		const size_t at =
+			row_store_position(&d->known, row_store_revision(row));
+
+		if (at == d->known.count || !d->known.rows[at].confirmed)
+			return row->main;
+	}
+	return 0;
+}
+
+void rescue_doubt_result(struct rescue *r, const struct rescue_source *base)
+{
+	const uint64_t tainted = first_tainted(&r->data);
+
+	if (may_be_foreign(r, base))
+		doubt(r, base, FIRST_REVISION, "has no row in common with the "
+		      "members, and may belong to another cluster; rescue it "
+		      "separately");
+	if (precedes_restore(r, base))
+		doubt(r, base, base->state.revision + 1, "has a higher Raft "
+		      "index than a member that may have later revisions; "
+		      "leave it out if the cluster was restored since");
+	for (size_t i = 0; i < r->source_count; i++) {
+		const struct rescue_source *s = r->sources[i];
+
+		if (may_have_other_entries(r, s))
+			doubt(r, s, FIRST_REVISION, "records no Raft term, so "
+			      "it may contradict the uncommitted WAL entries; "
+			      "add its WAL, or rescue it separately");
+		if (s->corrupt && s->has_state && (tainted != 0 || s == base))
+			doubt(r, s, tainted != 0 ? tainted : FIRST_REVISION,
+			      "failed its integrity check, and no other source "
+			      "confirms all of its data");
+	}
+}
