@@ -17,6 +17,7 @@ enum { STALE_MS = 120000 };
 static const char ends_earlier[] = "the change log ends earlier";
 static const char starts_later[] = "the change log starts later";
 static const char has_gap[] = "the change log has a gap";
+static const char has_damage[] = "the change log is damaged";
 
 __attribute__((format(printf, 2, 3)))
 static void notify(const struct log_walk *w, const char *fmt, ...)
@@ -81,6 +82,15 @@ void log_walk_period(const struct log_walk *w, char from[TIME_PARSE_TEXT],
 	format_period(w, w->at.first_ms, w->at.handled_ms, from, until);
 }
 
+static void warn_revisions(const struct log_walk *w, uint64_t after,
+                           uint64_t last, const char *reason)
+{
+	if (after < last && in_revisions(w, after, last))
+		notify(w, "warning: revisions %" PRIu64 " to %" PRIu64 " are "
+		       "unknown: %s", after < w->from ? w->from : after + 1,
+		       w->to != 0 && w->to < last ? w->to : last, reason);
+}
+
 /* ---- rows ---- */
 
 /* `previous_ms` is the time of the row before, or of the file's start. */
@@ -104,14 +114,21 @@ static int visit(struct log_walk *w, const struct changelog_reader_item *it,
 	return w->visitor->row(w->visitor->arg, row, e);
 }
 
-/* A file may have grown since it was indexed, so stop at revision `last`. */
-static int read_file(struct log_walk *w, int fd, uint64_t last, struct err *e)
+/* A file may have grown since it was indexed, so stop at revision `last`.
+ * `*reached` is the last revision that was read, reported or not requested. */
+static int read_file(struct log_walk *w, int fd, uint64_t last,
+                     uint64_t *reached, struct err *e)
 {
 	struct changelog_reader_item it = { .type = CHANGELOG_FORMAT_ROW };
 	struct changelog_reader *in = NULL;
 	int rc = changelog_reader_new(&in, fd, w->keys, e);
 	int64_t previous_ms = rc == 0 ? changelog_reader_head(in)->time_ms : 0;
 
+	if (rc == 0 && changelog_reader_head(in)->after > *reached) {
+		warn_revisions(w, *reached, changelog_reader_head(in)->after,
+		               has_damage);
+		*reached = changelog_reader_head(in)->after;
+	}
 	while (rc == 0 && (rc = changelog_reader_next(in, &it, e)) == 0 &&
 	       it.type != 0 && !is_after_range(w, &it)) {
 		if (it.type != CHANGELOG_FORMAT_ROW)
@@ -120,12 +137,18 @@ static int read_file(struct log_walk *w, int fd, uint64_t last, struct err *e)
 			break;
 		if (it.revision.main > w->at.handled)
 			rc = visit(w, &it, previous_ms, e);
+		if (it.revision.main > *reached)
+			*reached = it.revision.main;
 		previous_ms = it.time_ms;
 	}
+	if (it.type != 0)
+		*reached = UINT64_MAX;  /* the requested range has ended */
 	changelog_reader_free(in);
 	return rc;
 }
 
+/* The reader treats a damaged section as the end of its file, and --follow
+ * reads sections that report_damage() has not checked. Report missing rows. */
 static int read_chain(struct log_walk *w, const struct changelog_index_chain *c,
                       struct err *e)
 {
@@ -133,6 +156,7 @@ static int read_chain(struct log_walk *w, const struct changelog_index_chain *c,
 	struct changelog_index *l = &w->points.changes;
 	const uint64_t last = w->to != 0 && w->to < c->last ? w->to : c->last;
 	int *fds = NULL, rc = 0;
+	uint64_t reached;
 	size_t n = 0;
 
 	/* Stop just before the range, which includes its first millisecond. */
@@ -147,8 +171,11 @@ static int read_chain(struct log_walk *w, const struct changelog_index_chain *c,
 	if (rc == 0)
 		rc = changelog_index_open(l, c, p.revision, last, &fds, &n, e);
 	w->at.row.chain = c;
+	reached = p.revision > c->after ? p.revision : c->after;
 	for (size_t i = 0; rc == 0 && i < n; i++)
-		rc = read_file(w, fds[i], last, e);
+		rc = read_file(w, fds[i], last, &reached, e);
+	if (rc == 0)
+		warn_revisions(w, reached, last, has_damage);
 	free(fds);
 	buf_close(&p.record);
 	return rc;
@@ -167,15 +194,6 @@ static void warn_period(const struct log_walk *w, int64_t from_ms,
 	format_period(w, from_ms, until_ms, from, until);
 	notify(w, "warning: changes from %s to %s are unknown: %s", from, until,
 	       reason);
-}
-
-static void warn_revisions(const struct log_walk *w, uint64_t after,
-                           uint64_t last, const char *reason)
-{
-	if (after < last && in_revisions(w, after, last))
-		notify(w, "warning: revisions %" PRIu64 " to %" PRIu64 " are "
-		       "unknown: %s", after < w->from ? w->from : after + 1,
-		       w->to != 0 && w->to < last ? w->to : last, reason);
 }
 
 static void check_start(struct log_walk *w,
