@@ -2,7 +2,9 @@
 #include "restore/history/log_print.h"
 
 #include <inttypes.h>
+#include <search.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "backup/datadir/time_parse.h"
@@ -144,6 +146,67 @@ static void format_entry(struct buf *out, const struct log_print_entry *en,
 
 /* ---- mass deletions ---- */
 
+static int by_name(const void *a, const void *b)
+{
+	return strcmp(a, b);
+}
+
+/* Track the objects that the run marks for deletion, until it deletes them. */
+static int track_mark(struct log_print_run *run, const struct resource_key *n,
+                      const char *kind, _Bool is_deleted, struct err *e)
+{
+	char name[sizeof(*n)], *copy;
+	char *const *node;
+
+	(void)snprintf(name, sizeof(name), "%s/%s/%s", n->resource, n->space,
+	               n->name);
+	node = tfind(name, &run->marked, by_name);
+	if (node != NULL && is_deleted) {
+		copy = *node;
+		(void)tdelete(name, &run->marked, by_name);
+		free(copy);
+		return tally_add(&run->completed, kind, 0, e);
+	}
+	if (node != NULL || is_deleted)
+		return 0;
+	copy = strdup(name);
+	if (copy == NULL || tsearch(copy, &run->marked, by_name) == NULL) {
+		free(copy);
+		return err_nomem(e);
+	}
+	return tally_add(&run->marks, kind, 0, e);
+}
+
+/* List every kind: a single PVC that waits for its finalizer matters. */
+static void format_marks(struct buf *out, const struct log_print_run *run)
+{
+	const char *separator = "; marked for deletion: ";
+	char shown[ESCAPE_MAX];
+
+	for (size_t i = 0; i < run->marks.count; i++) {
+		const struct tally_one *kind = &run->marks.list[i];
+		const struct tally_one *gone =
+			tally_find(&run->completed, kind->name);
+		const uint64_t left =
+			kind->count - (gone != NULL ? gone->count : 0);
+
+		if (left == 0)
+			continue;
+		buf_printf(out, "%s%" PRIu64 " %s", separator, left,
+		           escape_name(kind->name, shown));
+		separator = ", ";
+	}
+}
+
+static void clear_run(struct log_print_run *run)
+{
+	tally_clear(&run->kinds);
+	tally_clear(&run->marks);
+	tally_clear(&run->completed);
+	tdestroy(run->marked, free);
+	*run = (struct log_print_run){ .entries = 0 };
+}
+
 static void format_run(struct buf *out, struct log_print_run *run)
 {
 	struct tally *kinds = &run->kinds;
@@ -165,6 +228,7 @@ static void format_run(struct buf *out, struct log_print_run *run)
 	if (run->last.revision.main != run->first.revision.main)
 		buf_printf(out, ", up to revision %" PRIu64,
 		           run->last.revision.main);
+	format_marks(out, run);
 	end_line(out, &run->first, COLOUR_BAD);
 }
 
@@ -179,8 +243,7 @@ static void end_run(struct log_print *p)
 	}
 	print_held(p);
 	buf_clear(&p->others);
-	tally_clear(&p->run.kinds);
-	p->run = (struct log_print_run){ .entries = 0 };
+	clear_run(&p->run);
 }
 
 /* Kubernetes marks most Pods as being deleted just before it deletes them, so
@@ -195,6 +258,7 @@ static _Bool may_merge(const struct log_print *p,
 static int extend_run(struct log_print *p, const struct log_print_entry *en,
                       const struct resource_key *n, struct err *e)
 {
+	const char *kind = n->resource[0] != '\0' ? n->resource : "keys";
 	struct log_print_run *run = &p->run;
 
 	if (run->entries++ == 0) {
@@ -203,12 +267,13 @@ static int extend_run(struct log_print *p, const struct log_print_entry *en,
 	}
 	run->last = *en->item;
 	run->mixed_spaces |= strcmp(run->space, n->space) != 0;
+	if (track_mark(run, n, kind, is_deletion(en), e) < 0)
+		return -1;
 	if (!is_deletion(en))
 		return 0;
 	run->deletions++;
 	/* tally_sort() orders by size, so count that as well. */
-	return tally_add(&run->kinds,
-	                 n->resource[0] != '\0' ? n->resource : "keys", 1, e);
+	return tally_add(&run->kinds, kind, 1, e);
 }
 
 /* Controllers keep writing during a mass deletion, so other changes do not end
@@ -253,7 +318,7 @@ void log_print_flush(struct log_print *p)
 
 void log_print_close(struct log_print *p)
 {
-	tally_clear(&p->run.kinds);
+	clear_run(&p->run);
 	file_wipe(&p->text);
 	buf_close(&p->others);
 }

@@ -24,6 +24,9 @@ struct log_print_run {
 	char space[sizeof(((struct resource_key *)0)->space)];
 	_Bool mixed_spaces;
 	struct tally kinds;
+	/* The objects that were marked for deletion and still exist. */
+	void *marked;                   /* a tsearch() tree of their names */
+	struct tally marks, completed;  /* additions and removals, by kind */
 };
 
 struct log_print {
