@@ -56,6 +56,7 @@ static struct previous_version read_version(struct query *j, struct record r,
 	struct object_meta meta;
 	struct object o;
 
+	v.is_plain_key = selector_is_plain_key(&r);
 	v.is_readable = object_diff_decrypt(&j->keys, &r, &j->plain,
 	                                    &unused) == 0;
 	object_read(&o, r.value, r.value_len);
@@ -99,6 +100,8 @@ static int show_entry(struct query *j, const struct log_walk_row *row,
 		stored = read_version(j, old, &managers);
 		before = &stored;
 	}
+	if (row->item->revision.tombstone && before != NULL)
+		en->change.is_plain_key = before->is_plain_key;
 	en->timeline = j->walk.at.timeline->id;
 	en->manager = find_manager(j, row, r, before);
 	en->before = before != NULL ? &before->record : NULL;

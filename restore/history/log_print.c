@@ -284,7 +284,7 @@ static int print_text(struct log_print *p, const struct log_print_entry *en,
 	struct resource_key n = en->change.names;
 	_Bool merges;
 
-	if (selector_is_plain_key(&en->change.record))
+	if (en->change.is_plain_key)
 		resource_key_clear(&n);
 	merges = may_merge(p, en) && !deletes_namespace(en, &n);
 	if (deletes_namespace(en, &n) ||

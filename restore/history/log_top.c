@@ -67,7 +67,7 @@ int log_top_add(struct log_top *t, const struct log_print_entry *en,
 	struct writer one = { .space = "", .bytes = r->value_len };
 	char title[1024];
 
-	if (selector_is_plain_key(r))
+	if (en->change.is_plain_key)
 		resource_key_clear(&n);
 	selector_title(r, &n, title, sizeof(title));
 	if (t->writes++ == 0)

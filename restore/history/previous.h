@@ -13,6 +13,7 @@ struct previous_version {
 	struct record record;           /* without a value, unless kept */
 	_Bool ending;                   /* the object is being deleted */
 	_Bool is_readable;              /* it was decrypted, if necessary */
+	_Bool is_plain_key;             /* see selector_is_plain_key() */
 	const struct field_manager_mark *marks;
 	size_t n_marks;
 };

@@ -23,8 +23,13 @@ void change_summary_read(struct change_summary *out, const struct revision *r,
 		out->record = (struct record){ .key = value, .value = value };
 	(void)resource_key_parse(&out->names, out->record.key,
 	                         out->record.key_len);
-	if (r->tombstone)
+	out->is_plain_key = selector_is_plain_key(&out->record);
+	if (r->tombstone) {
+		/* A deletion has no value, so the key has to decide. */
+		out->is_plain_key &= !resource_key_has_known_layout(
+			out->record.key, out->record.key_len);
 		return;
+	}
 	out->verb = out->record.version <= 1 ? "create" : "update";
 	object_read(&o, out->record.value, out->record.value_len);
 	object_meta(&o, &meta);
@@ -36,7 +41,7 @@ void change_summary_text(const struct change_summary *c, char *out, size_t size)
 	char title[1024], shown[ESCAPE_MAX];
 	struct resource_key n = c->names;
 
-	if (selector_is_plain_key(&c->record))
+	if (c->is_plain_key)
 		resource_key_clear(&n);
 	selector_title(&c->record, &n, title, sizeof(title));
 	(void)snprintf(out, size, "%s %s%s%s%s", c->verb,

@@ -11,6 +11,7 @@ struct change_summary {
 	struct record record;
 	const char *verb;               /* "create", "update", "delete" */
 	_Bool ending;                   /* the object has a deletionTimestamp */
+	_Bool is_plain_key;             /* see selector_is_plain_key() */
 	struct resource_key names;      /* empty if the key is not an object */
 };
 

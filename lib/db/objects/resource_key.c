@@ -53,7 +53,8 @@ static _Bool is_directory(const char *word, size_t len, size_t rest)
 	return rest == 1 && is_listed(cluster_scoped, word, len);
 }
 
-size_t resource_key_prefix_len(const void *key, size_t len)
+/* `*is_known` is set if an API group or a built-in resource ends the prefix. */
+static size_t find_prefix(const void *key, size_t len, _Bool *is_known)
 {
 	const char *start = key, *end = start + len;
 	const char *first = len < 3 || start[0] != '/' ? NULL
@@ -61,16 +62,32 @@ size_t resource_key_prefix_len(const void *key, size_t len)
 	const char *next;
 	size_t rest = 0;
 
+	*is_known = 0;
 	if (first == NULL)
 		return 0;
 	for (const char *at = first + 1; at < end; at++)
 		rest += *at == '/';
 	for (const char *at = first; rest > 0; at = next, rest--) {
 		next = memchr(at + 1, '/', (size_t)(end - at - 1));
-		if (is_directory(at + 1, (size_t)(next - at - 1), rest))
+		*is_known = is_directory(at + 1, (size_t)(next - at - 1), rest);
+		if (*is_known)
 			return (size_t)(at - start);
 	}
 	return (size_t)(first - start);
+}
+
+size_t resource_key_prefix_len(const void *key, size_t len)
+{
+	_Bool is_known;
+
+	return find_prefix(key, len, &is_known);
+}
+
+_Bool resource_key_has_known_layout(const void *key, size_t len)
+{
+	_Bool is_known;
+
+	return find_prefix(key, len, &is_known) > 0 && is_known;
 }
 
 /* ---- keys ---- */

@@ -18,6 +18,8 @@ _Bool resource_key_parse(struct resource_key *out, const void *key, size_t len);
  * it has none.  The prefix ends before the first API group or built-in resource
  * that fits the rest of the key, or else after its first part. */
 size_t resource_key_prefix_len(const void *key, size_t len);
+/* Return whether an API group or a built-in resource fits the key. */
+_Bool resource_key_has_known_layout(const void *key, size_t len);
 void resource_key_clear(struct resource_key *n);
 /* Return whether the key is under the default --etcd-prefix of Kubernetes or
  * OpenShift. */
