@@ -23,6 +23,7 @@ struct diff {
 	const struct settings *s;
 	struct selector pick;
 	struct database d[2];
+	char at[2][TIME_PARSE_TEXT];    /* the absolute times of A and B */
 	size_t count[CHANGES];
 	struct secret_keys keys;
 	struct object_diff fields;
@@ -168,17 +169,29 @@ static struct pitr second_target(const struct settings *s)
 
 static int check_options(const struct settings *s, struct err *e)
 {
-	const struct pitr target = second_target(s);
-	struct recovery_points_request request;
-
 	if (s->patch && s->name_only)
 		return err_set(e, ERR_USAGE,
 		               "--patch and --name-only cannot be combined");
 	if (s->to != NULL && s->to_revision != 0)
 		return err_set(e, ERR_USAGE,
 		               "--to and --to-revision cannot be combined");
-	/* Report a mistyped time before A is read. */
-	return pitr_request(&target, &request, e);
+	return 0;
+}
+
+/* Resolve both times before A is read, so that relative times do not drift. */
+static int set_targets(struct diff *j, struct err *e)
+{
+	struct pitr *a = &j->d[0].in.target, *b = &j->d[1].in.target;
+	_Bool is_same;
+
+	*a = settings_pitr(j->s);
+	*b = second_target(j->s);
+	is_same = a->at != NULL && b->at != NULL && strcmp(a->at, b->at) == 0;
+	if (pitr_fix_time(a, j->at[0], e) < 0)
+		return -1;
+	if (is_same)
+		b->at = a->at;
+	return pitr_fix_time(b, j->at[1], e);
 }
 
 static int open_both(struct diff *j, char **files, struct err *e)
@@ -192,8 +205,6 @@ static int open_both(struct diff *j, char **files, struct err *e)
 	/* Check the files one at a time to limit memory use. */
 	for (int i = 0; i < 2; i++) {
 		j->d[i].in.identity = j->s->identity;
-		j->d[i].in.target = i == 0 ? settings_pitr(j->s)
-		                           : second_target(j->s);
 		if (database_open(&j->d[i], files[i], &o, print_notice,
 		                  e) < 0 ||
 		    database_check(&j->d[i], e) < 0)
@@ -228,6 +239,8 @@ int restore_cmd_diff(void *config, int argc, char **argv)
 	j.fields.show_secrets = j.s->show_secrets;
 	if (rc == 0)
 		rc = check_options(j.s, &e);
+	if (rc == 0)
+		rc = set_targets(&j, &e);
 	if (rc == 0)
 		rc = secret_keys_open(&j.keys, j.s->encryption_config,
 		                      j.s->token_file, &e);
