@@ -49,13 +49,13 @@ static void print_title(enum change c, const struct record *r,
 	static const enum colour colours[CHANGES] = {
 		COLOUR_GOOD, COLOUR_BAD, COLOUR_WARNING,
 	};
-	char title[1024], shown[ESCAPE_MAX];
+	char title[1024], shown[ESCAPE_MAX], space[ESCAPE_MAX];
 
 	if (selector_is_plain_key(r))
 		resource_key_clear(n);
 	selector_title(r, n, title, sizeof(title));
 	(void)printf("%s%c%s %-16s  %s\n", colour_begin(colours[c]), signs[c],
-	             colour_end(colours[c]), n->space,
+	             colour_end(colours[c]), escape_name(n->space, space),
 	             escape_name(title, shown));
 }
 

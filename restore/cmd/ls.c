@@ -53,7 +53,7 @@ static int note(struct listing *j, const struct record *r,
 	selector_title(r, n, title, sizeof(title));
 	width = (int)escape_width(escape_name(title, shown));
 	j->name = width > j->name ? width : j->name;
-	width = (int)strlen(n->space);
+	width = (int)escape_width(escape_name(n->space, shown));
 	j->space = width > j->space ? width : j->space;
 	return ls_table_add(&j->table, &j->d.view, r, &note, e);
 }
@@ -61,7 +61,7 @@ static int note(struct listing *j, const struct record *r,
 static void print_row(const struct listing *j, size_t i)
 {
 	char title[1024], shown[ESCAPE_MAX], age[UNITS_TEXT] = "-";
-	char size[UNITS_TEXT];
+	char size[UNITS_TEXT], space[ESCAPE_MAX];
 	struct record r;
 	struct resource_key n;
 	const struct ls_table_note *note = ls_table_get(&j->table, i, &r);
@@ -70,11 +70,13 @@ static void print_row(const struct listing *j, size_t i)
 		resource_key_clear(&n);
 	selector_title(&r, &n, title, sizeof(title));
 	(void)escape_name(title, shown);
+	(void)escape_name(n.space, space);
 	if (note->created > 0 && note->created <= j->now)
 		units_format_ms((j->now - note->created) * 1000, age);
 	units_format_bytes(note->bytes, size);
-	(void)printf("%-*s  %s%*s  %9s  %10s  %12" PRId64 "%s\n", j->space,
-	             n.space, shown, j->name - (int)escape_width(shown), "",
+	(void)printf("%s%*s  %s%*s  %9s  %10s  %12" PRId64 "%s\n",
+	             space, j->space - (int)escape_width(space), "",
+	             shown, j->name - (int)escape_width(shown), "",
 	             age, size, note->revision,
 	             note->encrypted ? "  encrypted" : "");
 }

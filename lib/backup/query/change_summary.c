@@ -38,7 +38,7 @@ void change_summary_read(struct change_summary *out, const struct revision *r,
 
 void change_summary_text(const struct change_summary *c, char *out, size_t size)
 {
-	char title[1024], shown[ESCAPE_MAX];
+	char title[1024], shown[ESCAPE_MAX], space[ESCAPE_MAX];
 	struct resource_key n = c->names;
 
 	if (c->is_plain_key)
@@ -46,7 +46,8 @@ void change_summary_text(const struct change_summary *c, char *out, size_t size)
 	selector_title(&c->record, &n, title, sizeof(title));
 	(void)snprintf(out, size, "%s %s%s%s%s", c->verb,
 	               escape_name(title, shown),
-	               n.space[0] != '\0' ? " in " : "", n.space,
+	               n.space[0] != '\0' ? " in " : "",
+	               escape_name(n.space, space),
 	               c->ending ? " (being deleted)" : "");
 }
 
