@@ -34,7 +34,7 @@ struct query {
 	struct log_print out;
 	struct log_top top;
 	uint64_t found, hidden;         /* numbers of entries */
-	uint64_t skipped;               /* the first so many are not shown */
+	uint64_t skipped;               /* entries to omit for --last */
 };
 
 /* ---- one row ---- */

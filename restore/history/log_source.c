@@ -25,8 +25,8 @@ static void set_location(struct log_source *s, const char *snapshot)
 		              (size_t)(end + 1 - snapshot));
 }
 
-/* A URL without files below it may end in the abbreviated name of a snapshot.
- * If it does not, the result of opening it as a directory, `rc`, stands. */
+/* If the URL has no files below it, retry it as an abbreviated snapshot name.
+ * If that fails, return `rc`, the result of opening it as a directory. */
 static int retry_as_snapshot(struct log_source *s, const char *url, int rc)
 {
 	struct store_list files = STORE_LIST_INIT;

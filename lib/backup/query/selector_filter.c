@@ -28,7 +28,7 @@ static _Bool may_learn(const struct selector *p)
 	return strcmp(p->word, "all") == 0;
 }
 
-/* What is needed of an object if its kind may be the requested one. */
+/* Decide how much to keep of an object whose kind may match the request. */
 static enum keyspace_keep keep_of_kind(const struct selector *p,
                                        const struct resource_key *n,
                                        _Bool certain)

@@ -7,8 +7,8 @@
 #include "util/formats/protobuf.h"
 
 enum {
-	/* The check needs about a hundredth of the database's size in memory.
-	 * What remains of this amount is used to avoid temporary files. */
+	/* The memory budget. The check uses about 1% of the database size; the
+	 * remainder holds data that would otherwise go to temporary files. */
 	MEMORY_BYTES = 80 << 20,
 	/* Free pages can overlap, so their rows can exceed the file's size. */
 	OVERLAP = 4,
