@@ -23,7 +23,7 @@ static int compare(struct walk *w, const struct json *a, const struct json *b);
 
 static enum shape shape_of(const struct json *j)
 {
-	if (json_find(j, "") == NULL)
+	if (j == NULL)
 		return ABSENT;
 	if (json_count(j) == 0)
 		return FIELD;

@@ -1,7 +1,7 @@
 /* field_diff.h - list the fields in which two JSON documents differ.
  *
- * A field is a scalar, an empty map or list, or a list of scalars; null counts
- * as absent. Its path looks like spec.containers[name=web].ports[0].hostPort or
+ * A field is a scalar (including null), an empty map or list, or a list of
+ * scalars. Its path looks like spec.containers[name=web].ports[0].hostPort or
  * data["app.conf"]. List items are paired by their "name" if the names are
  * unique and in the same order, conditions by their "type", and all others by
  * position. */

@@ -35,7 +35,8 @@ static struct json *parse(const char *text)
 static void differences_are_listed_by_path(void **state)
 {
 	static const char *const cases[][3] = {
-		{ "{'a':1,'b':[1]}", "{'b':[1],'a':1,'c':null}", "" },
+		{ "{'a':1,'b':[1]}", "{'b':[1],'a':1,'c':null}", "+c " },
+		{ "{'a':null,'b':null}", "{'a':null,'b':1}", "-+b " },
 		{ "{'a':1,'b':2}", "{'a':'1','c':{'d':{}}}", "-+a -b +c.d " },
 		{ "{'a':{'x.y':1}}", "{'a':2}", "-a[\"x.y\"] +a " },
 		{ "{'a':[1,2]}", "{'a':[2,1]}", "-+a " },
