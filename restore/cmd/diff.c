@@ -210,9 +210,12 @@ static int open_both(struct diff *j, char **files, struct err *e)
 		    database_check(&j->d[i], e) < 0)
 			return -1;
 	}
+	if (secret_keys_load(&j->keys, &j->d[0], &j->d[1], e) < 0)
+		return -1;
 	for (int i = 0; i < 2; i++)
-		if (selector_learn(&j->pick, &j->d[i].view, e) < 0)
+		if (secret_keys_learn(&j->keys, &j->pick, &j->d[i].view, e) < 0)
 			return -1;
+	selector_warn_encrypted(&j->pick, print_notice);
 	/* A misspelt kind must not read as "no differences". */
 	if (j->pick.n_kinds > 0 &&
 	    !selector_is_recognized(&j->pick, &j->d[0].view) &&
@@ -246,8 +249,6 @@ int restore_cmd_diff(void *config, int argc, char **argv)
 		                      j.s->token_file, &e);
 	if (rc == 0)
 		rc = open_both(&j, argv, &e);
-	if (rc == 0)
-		rc = secret_keys_load(&j.keys, &j.d[0], &j.d[1], &e);
 	if (rc == 0)
 		rc = compare(&j, &e);
 	warn_undecrypted(&j);

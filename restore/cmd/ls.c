@@ -186,6 +186,7 @@ int restore_cmd_ls(void *config, int argc, char **argv)
 		rc = ls_table_open(&j.table, database_size(&j.d), &e);
 	if (rc == 0)
 		rc = selector_learn(&j.pick, &j.d.view, &e);
+	selector_warn_encrypted(&j.pick, print_notice);
 	if (rc == 0)
 		rc = each(&j, s->json ? print_json : note, &e);
 	if (rc == 0)

@@ -170,6 +170,7 @@ int selector_learn_with(struct selector *p, const struct keyspace *v,
 	const size_t n_kinds = p->n_kinds;
 	struct record r;
 	struct resource_key n;
+	struct object o;
 
 	for (size_t i = 0; n_kinds > 0 && i < v->count; i++) {
 		keyspace_get(v, i, &r);
@@ -178,9 +179,24 @@ int selector_learn_with(struct selector *p, const struct keyspace *v,
 			continue;
 		if (decrypt != NULL)
 			decrypt(arg, &r);
+		object_read(&o, r.value, r.value_len);
+		p->has_encrypted_crds |= o.form == OBJECT_ENCRYPTED;
 		learn_one(p, &r, &n, n_kinds);
 	}
 	return check_overflow(p, e);
+}
+
+void selector_warn_encrypted(const struct selector *p, notice_fn notice)
+{
+	_Bool needs_crds = strcmp(p->word, "all") == 0;
+
+	for (size_t i = 0; i < p->n_kinds; i++)
+		needs_crds |= !p->kinds[i].own && !p->kinds[i].custom &&
+		              !resource_key_is_builtin(p->kinds[i].word);
+	if (needs_crds && p->has_encrypted_crds)
+		notice_send(notice, "warning: '%.200s' may omit custom "
+		            "resources, because their definitions are "
+		            "encrypted; specify them as PLURAL.GROUP", p->word);
 }
 
 /* ---- matching ---- */

@@ -23,6 +23,7 @@ struct selector {
 	struct selector_kind kinds[SELECTOR_KINDS];
 	size_t n_kinds;
 	_Bool overflow;                 /* a kind did not fit */
+	_Bool has_encrypted_crds;       /* selector_learn() skipped a CRD */
 	const char *name;               /* "web", or NULL */
 	const char *space;              /* namespace, or NULL: all */
 };
@@ -40,6 +41,9 @@ int selector_learn(struct selector *p, const struct keyspace *v,
 int selector_learn_with(struct selector *p, const struct keyspace *v,
                         void (*decrypt)(void *arg, struct record *r), void *arg,
                         struct err *e) MUST_USE;
+/* After selector_learn(), warn if an encrypted CRD may define a requested
+ * kind. */
+void selector_warn_encrypted(const struct selector *p, notice_fn notice);
 /* Is one of the kinds a well-known one, or does `v` have a key of such a kind
  * or with the requested prefix? */
 _Bool selector_is_recognized(const struct selector *p,
