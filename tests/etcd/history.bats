@@ -3,7 +3,7 @@
 # run, lib.sh and snap.bash set variables, and each test runs in a subshell.
 # shellcheck disable=SC2154,SC1091,SC2030,SC2031
 
-# One history serves all tests but the last.
+# One history serves all tests but the last two.
 setup_file() {
 	local i
 
@@ -58,7 +58,12 @@ setup() {
 }
 
 # Unlike etcd_ctl_at, this passes standard input on.
-ctl() { "$(etcd_bin "$(etcd_noted live 4)")/etcdctl" --endpoints "$(etcd_url live)" "$@"; }
+ctl() {
+	local name=${ctl_member:-live}
+
+	"$(etcd_bin "$(etcd_noted "$name" 4)")/etcdctl" --endpoints "$(etcd_url "$name")" "$@"
+}
+
 put() { etcd_ctl_at live put "$1" "$2" >/dev/null; }
 
 entry() { # MANAGER SECOND
@@ -88,16 +93,19 @@ secret_json() { # VALUE MANAGED_FIELDS
 secret() { put /registry/secrets/shop/db "$(secret_json "$1" '')"; }
 
 secret_encrypted() { # VALUE
+	secret_json "$1" "$(entry vault 04)" | encrypt |
+		ctl put /registry/secrets/shop/db >/dev/null
+}
+
+# Encrypt standard input as the API server does, and write keys.json.
+encrypt() {
 	local key=0123456789abcdef0123456789abcdef iv=0123456789abcdef
 
 	jq -n --arg key $key '{kind: "EncryptionConfiguration", resources: [{
 		resources: ["secrets"], providers: [{aescbc: {keys: [
 		{name: "k1", secret: ($key | @base64)}]}}]}]}' >"$BATS_FILE_TMPDIR/keys.json"
-	{
-		printf %s "k8s:enc:aescbc:v1:k1:$iv"
-		secret_json "$1" "$(entry vault 04)" |
-			openssl enc -aes-256-cbc -K "$(hex $key)" -iv "$(hex $iv)"
-	} | ctl put /registry/secrets/shop/db >/dev/null
+	printf %s "k8s:enc:aescbc:v1:k1:$iv"
+	openssl enc -aes-256-cbc -K "$(hex $key)" -iv "$(hex $iv)"
 }
 
 hex() { printf %s "$1" | od -v -An -tx1 | tr -d ' \n'; }
@@ -241,7 +249,46 @@ logged_as() { # JQ ARG...
 	run -0 bash -e -c "$script"
 }
 
-@test "log --follow shows each change once, across a restart and a restore" {
+@test "encrypted CRDs, finalizers, a custom prefix and control characters" {
+	local marked='{"apiVersion": "v1", "kind": "X",
+		"metadata": {"deletionTimestamp": "2026-01-01T00:00:00Z"}}'
+	local crds=/registry/apiextensions.k8s.io/customresourcedefinitions i
+
+	ctl_member=k
+	etcd_start k "$(etcd_versions | tail -n 1)" "$etcd_dir/k" --unsafe-no-fsync
+	cd "$BATS_TEST_TMPDIR"
+	ctl snapshot save a.db
+	printf %s '{"spec": {"names": {"plural": "boats", "categories": ["all"]}}}' |
+		encrypt | ctl put $crds/boats.example.org                  # 2
+	ctl put /registry/example.org/boats/$'\e[2J'/b '{}'                # 3
+	{
+		echo
+		for i in {1..20}; do echo "put /k8s/a/pods/shop/p$i {}"; done
+		printf '%s\n' 'put /app/jobs/1 x' '' ''
+	} | ctl txn                                                        # 4
+	ctl put /k8s/a/pods/shop/p1 "$marked"                              # 5
+	ctl put /k8s/a/persistentvolumeclaims/shop/data "$marked"          # 6
+	ctl del --prefix /k8s/a/pods/                                      # 7
+	ctl del /app/jobs/1                                                # 8
+	ctl snapshot save b.db
+	"$etcd_root/${BUILD:-build}/tests/etcd/follow" "$(etcd_url k)" "$folder" 5 8
+
+	run -0 lifeboat diff a.db b.db all --encryption-config "$keys"
+	[[ $output == *'+ \x1b[2J  '*boats.example.org/b* && $output != *warning* ]]
+	run -0 lifeboat diff a.db b.db all
+	[[ $output == *"warning: 'all' may omit custom resources"* ]]
+	run -6 lifeboat ls b.db all
+	[[ $output == *"warning: 'all' may omit custom resources"* ]]
+	run -0 lifeboat ls b.db boats.example.org
+	[[ $output == *$'\n''\x1b[2J    boats'* && $output != *warning* ]]
+
+	run -0 lifeboat log "$folder"
+	[[ $output == *" 20 pods, 1 keys "*"; marked for deletion: 1 persistentvolumeclaims"$'\n'* ]]
+	run -0 --separate-stderr lifeboat log "$folder" --top --json
+	[ "$(jq -c '.kinds[0] | [.name, .writes]' <<<"$output")" = '["pods",21]' ]
+}
+
+@test "log --follow shows each change once, and warns of damage" {
 	local out=$BATS_TEST_TMPDIR/out follower
 
 	start() {
@@ -261,7 +308,7 @@ logged_as() { # JQ ARG...
 	etcd_ctl_at m snapshot save "$BATS_TEST_TMPDIR/early.db"
 	start
 	until_true lifeboat log "$folder"
-	lifeboat log "$folder" --follow --json >"$out" 3>&- &
+	lifeboat log "$folder" --follow --json >"$out" 2>"$out.err" 3>&- &
 	follower=$!
 	snap_register follower $follower
 	write first
@@ -274,6 +321,17 @@ logged_as() { # JQ ARG...
 	restore_with_same_id m "$BATS_TEST_TMPDIR/early.db"
 	start
 	write restored
+	run -1 grep damaged "$out.err"
+	# Damage the first payload of the newest file, which then keeps growing.
+	python3 - "$folder"/*.changes <<-'END'
+		import os, sys
+		f = open(max(sys.argv[1:], key=os.path.getmtime), "r+b")
+		f.seek(64)
+		while f.read(48)[4:8] == bytes(4): pass
+		os.pwrite(f.fileno(), b"damage", f.tell())
+	END
+	etcd_ctl_at m put lost 1
+	until_true grep -q 'revisions 4 to 4 are unknown: .* damaged' "$out.err"
 	stop
 	kill $follower
 	[ "$(jq -r '"\(.revision) \(.key)"' "$out" | paste -sd,)" = \
