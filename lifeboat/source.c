@@ -112,7 +112,7 @@ static int take_time(struct invocation *inv, enum source_need need,
 	const char *option = is_first ? "revision" : "to-revision";
 	const char *revision = invocation_take(inv, option);
 
-	out->at = invocation_take(inv, is_first ? "at" : "to");
+	out->at = invocation_take(inv, is_first ? "at" : "until");
 	if (revision != NULL &&
 	    cli_value_set(&number, &out->revision, revision, e) < 0)
 		return err_wrap(e, "--%s", option);

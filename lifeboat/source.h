@@ -24,7 +24,7 @@ enum source_need {
 	SOURCE_NEWEST,          /* "latest" includes the change log */
 	/* As SOURCE_NEWEST, and --at, --revision and --timeline apply. */
 	SOURCE_AT_TIME,
-	/* As SOURCE_NEWEST, and --to and --to-revision apply. */
+	/* As SOURCE_NEWEST, and --until and --to-revision apply. */
 	SOURCE_TO_TIME,
 };
 

@@ -231,7 +231,7 @@ static int read_snapshots(struct invocation *inv, const struct backend_route *r,
 	struct err e = ERR_INIT;
 	int rc = 0, code;
 
-	/* --at applies to the first snapshot, and --to to the second. */
+	/* --at applies to the first snapshot, and --until to the second. */
 	for (int i = 0; rc == 0 && i < count; i++) {
 		rc = source_open(&sources[i], inv, inv->argv[i], need, &e);
 		inv->argv[i] = sources[i].text;
@@ -273,7 +273,7 @@ static _Bool has_point_in_time(const struct invocation *inv)
 int translate_diff(struct invocation *inv)
 {
 	if (source_default_apply(inv, 2) == 2 && !has_point_in_time(inv) &&
-	    !has(inv, "to") && !has(inv, "to-revision"))
+	    !has(inv, "until") && !has(inv, "to-revision"))
 		return invocation_refuse("'diff' needs a snapshot, --at TIME "
 		                         "or --revision N");
 	return read_snapshots(inv, &inv->command->route, 2, SOURCE_AT_TIME);

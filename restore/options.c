@@ -146,7 +146,7 @@ static const struct cli_opt opts[] = {
 	  .help = "show changes from this time on: 14:32, \"2026-12-24 "
 	  "14:32:10\", RFC 3339, or an age such as 10m" },
 	{ .name = "until", .type = CLI_TEXT, .offset = AT(until), .arg = "TIME",
-	  .cmds = LOG,
+	  .cmds = LOG | DIFF,
 	  .help = "show changes up to this time" },
 	{ .name = "from-revision", .type = CLI_COUNT,
 	  .offset = AT(from_revision), .arg = "N", .cmds = LOG, .min = 1,
@@ -154,9 +154,6 @@ static const struct cli_opt opts[] = {
 	{ .name = "to-revision", .type = CLI_COUNT, .offset = AT(to_revision),
 	  .arg = "N", .cmds = LOG | DIFF, .min = 1, .max = INT64_MAX,
 	  .help = "show changes up to and including this revision" },
-	{ .name = "to", .type = CLI_TEXT, .offset = AT(to), .arg = "TIME",
-	  .cmds = DIFF,
-	  .help = "read B as of this time, as --at does for A" },
 	{ .name = "last", .similar = "tail max-count", .type = CLI_COUNT,
 	  .offset = AT(last), .arg = "N", .cmds = LOG, .min = 1,
 	  .max = INT64_MAX, .help = "show only the last N matching changes" },
@@ -382,8 +379,8 @@ static const struct cli_cmd cmds[] = {
 	  .example = "lifeboat-restore diff before-upgrade latest -n shop",
 	  .text = "Objects that are only in B are marked with +, those only "
 	  "in A with -, and changed ones with ~, followed by the fields that "
-	  "differ. --at and --revision select a point in time for A; --to and "
-	  "--to-revision select one for B." },
+	  "differ. --at and --revision select a point in time for A; "
+	  "--until and --to-revision select one for B." },
 	{ .name = "undelete", .args = "A [B] [KIND[/NAME]]", .min_args = 1,
 	  .max_args = 4, .bit = UNDELETE, .run = restore_cmd_undelete,
 	  .help = "print a manifest that recreates deleted objects",

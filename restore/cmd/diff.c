@@ -160,7 +160,7 @@ static int compare(struct diff *j, struct err *e)
 /* --timeline applies to B only if a point in time is given for it. */
 static struct pitr second_target(const struct settings *s)
 {
-	struct pitr target = { .at = s->to, .revision = s->to_revision };
+	struct pitr target = { .at = s->until, .revision = s->to_revision };
 
 	if (pitr_is_asked(&target))
 		target.timeline = s->timeline;
@@ -172,9 +172,9 @@ static int check_options(const struct settings *s, struct err *e)
 	if (s->patch && s->name_only)
 		return err_set(e, ERR_USAGE,
 		               "--patch and --name-only cannot be combined");
-	if (s->to != NULL && s->to_revision != 0)
+	if (s->until != NULL && s->to_revision != 0)
 		return err_set(e, ERR_USAGE,
-		               "--to and --to-revision cannot be combined");
+		               "--until and --to-revision cannot be combined");
 	return 0;
 }
 

@@ -28,7 +28,6 @@ struct settings {
 	char *encryption_config, *token_file;
 	uint64_t revision;
 	char *at, *since, *until;       /* times, not yet parsed */
-	char *to;                       /* the time of `diff`'s second state */
 	uint64_t from_revision, to_revision, last;      /* 0: not set */
 	_Bool patch, name_only, deletions, expand, follow, top;
 	char *timeline;

@@ -231,11 +231,11 @@ logged_as() { # JQ ARG...
 		'[{"path":"data.tea","change":"removed","before":"3"}]' ]
 	run -0 --separate-stderr lifeboat diff base latest cm --to-revision 6 --name-only
 	[ ${#lines[@]} -eq 2 ]
-	run -0 lifeboat diff base latest cm --to now -p
+	run -0 lifeboat diff base latest cm --until now -p
 	[[ $output == *"- shop "*'- data.milk: "1"'* ]]
-	run -6 lifeboat diff base latest --to 1h
-	run -2 lifeboat diff base latest --to soon
-	run -2 lifeboat diff base latest --to 1m --to-revision 5
+	run -6 lifeboat diff base latest --until 1h
+	run -2 lifeboat diff base latest --until soon
+	run -2 lifeboat diff base latest --until 1m --to-revision 5
 }
 
 @test "the commands of history.md work" {
@@ -245,7 +245,7 @@ logged_as() { # JQ ARG...
 		step 1 docs/history.md 'Filter the log'
 		step 1 docs/history.md 'Compare two points in time'
 		step 1 docs/history.md 'Find what writes the most')
-	script=${script/--at 30m --to 10m/--revision 4 --to now}
+	script=${script/--at 30m --until 10m/--revision 4 --until now}
 	run -0 bash -e -c "$script"
 }
 

@@ -11,7 +11,7 @@ load mock/hosts
 		--cluster cluster.yml
 	[[ $output == *"configmaps/c3"$'\n'"1 added, 0 removed, 0 changed" ]]
 	run -0 "$bin/lifeboat" diff latest latest --revision 3 \
-		--to 2026-12-26T15:52:59.600Z --cluster cluster.yml
+		--until 2026-12-26T15:52:59.600Z --cluster cluster.yml
 	[[ $output == *"configmaps/c4"$'\n'"2 added, 0 removed, 0 changed" ]]
 	run -2 "$bin/lifeboat" log --follow --cluster cluster.yml
 	[[ $output == *"--follow cannot read the hosts"* ]]
