@@ -71,7 +71,7 @@ static const struct cli_opt opts[] = {
 	  .cmds = RESCUE,
 	  .help = "write the snapshot even if data is lost; the exit code is "
 	  "still 3" },
-	{ .name = "output", .letter = 'o', .type = CLI_PATH,
+	{ .name = "output-file", .type = CLI_PATH,
 	  .offset = AT(output_file), .arg = "FILE", .cmds = RESCUE,
 	  .help = "snapshot to create: NAME.tar.zst for an archive, or NAME.db "
 	  "for a plain etcd snapshot" },

@@ -240,7 +240,8 @@ static int retry_as_b(struct undelete *j, int argc, char **argv, struct err *e)
 		j->m.compared = 1;
 		if (parse_selector(j, argc, argv, e) < 0)
 			return -1;
-		return selector_learn(&j->m.pick, &j->m.d.view, e);
+		return secret_keys_learn(&j->out.keys, &j->m.pick, &j->m.d.view,
+		                         e);
 	}
 	if (why.kind != ERR_MISSING && why.sys != ENOENT && why.sys != EISDIR &&
 	    why.kind != ERR_USAGE) {

@@ -25,7 +25,7 @@ def rescue(*sources, name='out.db'):
     """Return the report, or None if nothing can be recovered."""
     (WORK / name).unlink(missing_ok=True)
     result = run_tool(LIFEBOAT, 'rescue', *sources, '--json', '--accept-loss',
-                      '--output', WORK / name)
+                      '--output-file', WORK / name)
     if 'nothing can be recovered' in result.stderr:
         return None
     if not result.stdout:
@@ -313,7 +313,7 @@ def test_bad_input(dirs):
     """Each fails with its own message, and leaves no file."""
     def refused(code, message, *sources, limit='unlimited'):
         result = run_tool('sh', '-c', f'trap "" XFSZ; ulimit -f {limit}; exec "$@"', 'sh',
-                          LIFEBOAT, 'rescue', *sources, '--output', WORK / 'bad.db')
+                          LIFEBOAT, 'rescue', *sources, '--output-file', WORK / 'bad.db')
         if result.returncode != code or list(WORK.glob('*bad.db*')) or \
            message not in result.stderr + result.stdout.decode():
             raise Failure(f'expected "{message}": {result}')
