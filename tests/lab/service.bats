@@ -37,12 +37,12 @@ on_node() {
 		"$lab" ssh root@m1 KUBECONFIG=/etc/kubernetes/admin.conf bash -ex
 }
 
-await_configmap() { # NAME
+await() { # KIND/NAME
 	for _ in {1..180}; do
-		! admin_kubectl get configmap "$1" 2>/dev/null || break
+		! admin_kubectl get "$1" 2>/dev/null || return 0
 		sleep 1
 	done
-	admin_kubectl get configmap "$1"
+	admin_kubectl get "$1"
 }
 
 @test "an RKE node needs no options, and keeps RKE's snapshots" {
@@ -88,7 +88,8 @@ await_configmap() { # NAME
 		<backup.tar
 	steps=$(page docs/rebuild-node.md 'Rebuild the node' | tr -d '\0')
 	"$lab" ssh root@m1 sh -ex <<<"${steps/10.0.0.11/192.168.0.11}"
-	await_configmap after-the-snapshot
+	await configmap/after-the-snapshot
+	await serviceaccount/default
 	admin_kubectl run new --image lifeboat-lab/pause:3.2 \
 		--overrides '{"spec": {"nodeName": "m1"}}'
 	admin_kubectl wait --for condition=Ready --timeout 180s pod/new
@@ -120,9 +121,11 @@ await_configmap() { # NAME
 @test "the manual recovers from quorum loss without a cluster.yml" {
 	local page=docs/restore-etcd.md
 
-	# The page's addresses, with m1 as the only survivor.
+	# Adapt the steps as the page says: m1 is the only survivor, and its data
+	# directory is a mount point.
 	follow() { sed 's/10\.0\.0\.11/192.168.0.11/g; s/ 10\.0\.0\.12 10\.0\.0\.13//
-		s/,m2=\S*//; s/scp \(.*\)root@$node:/cp \1/' | on_node; }
+		s/,\(m2=\|https:\)\S*//; s/scp \(.*\)root@$node:/cp \1/
+		s|^mv \(/var/lib/etcd\) \(.*\)|mkdir \2; mv \1/member \2|' | on_node; }
 
 	admin_kubectl create configmap last-write
 	# A second voting member that never starts takes the quorum away.
@@ -135,13 +138,15 @@ await_configmap() { # NAME
 	run ! admin_kubectl --request-timeout 10s create configmap refused
 
 	step 1 $page '1. Stop etcd and the API server' | follow
-	on_node <<<'timeout 120 sh -c "while pgrep -x etcd; do sleep 1; done"'
+	on_node <<<'timeout 120 sh -c "while pgrep -x etcd || pgrep -x kube-apiserver
+		do sleep 1; done"'
 	{
 		page $page "From a member's database"
 		page $page '3. Create the data directories'
 		page $page '4. Start etcd and the API server'
 	} | tr -d '\0' | follow
-	await_configmap last-write
+	await configmap/last-write
 	admin_kubectl create configmap accepted
-	on_node <<<'lifeboat snapshot save --new-cluster; lifeboat member list'
+	on_node <<<'lifeboat snapshot save --new-cluster'
+	step 2 docs/runbook.md '1. Check the members' | follow
 }
