@@ -122,6 +122,43 @@ through_proxy() {
 	[[ "$stderr" == *"it is behind a proxy; specify its own endpoint"* ]]
 }
 
+# Add the learner m4, which advertises its client URL.
+add_learner() {
+	local ports cluster url=http://127.0.0.1
+
+	mapfile -t ports < <(etcd_ports 2)
+	# Refused until the members have been connected for some seconds.
+	until_true etcd_ctl_at m1 member add m4 --learner \
+		--peer-urls "$url:${ports[1]}" 2>/dev/null
+	cluster=$(tr '\0' '\n' <"$(etcd_home m1)/args" |
+		sed -n '/^--initial-cluster$/{n;p}'),m4=$url:${ports[1]}
+	etcd_prepare m4 "$version" "$etcd_dir/c/m4" http "${ports[0]}" \
+		"${ports[1]}" "$cluster" --initial-cluster-state existing
+	etcd_launch m4 "$version" "$etcd_dir/c/m4" "$url:${ports[0]}"
+	until_true etcd_ctl_at m4 endpoint status
+}
+
+@test "a learner behind a proxy is not counted" {
+	version=$(etcd_installed | tail -n 1)
+	start_three
+	add_learner
+	through_proxy
+	verified --name learner
+}
+
+# These releases do not record a promotion in the database.
+@test "a promoted learner behind a proxy is counted" {
+	version=$(etcd_installed | grep -m 1 -x '3\.5\.1[0-6]') ||
+		skip "no etcd 3.5.10 to 3.5.16 is installed"
+	start_three
+	add_learner
+	until_true etcd_ctl_at m1 member promote "$(member_id m4)"
+	through_proxy
+	save --json --name promoted
+	[ "$status" -eq 0 ]
+	[ "$(jq '.members | length' <<<"$output")" -eq 4 ]
+}
+
 # Print how often the member has hashed its keys, according to its metrics.
 hashes() { # NAME
 	curl -s "$(etcd_url "$1")/metrics" |

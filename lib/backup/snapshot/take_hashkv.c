@@ -9,6 +9,7 @@ struct poll {
 	struct take_run *t;
 	struct take_hashkv *p;
 	_Bool timed_out;                /* a request was sent and timed out */
+	_Bool is_learner[ETCD_DISCOVERY_MEMBERS];
 };
 
 /* Where to send the request: endpoint `k` of a client, or else a peer URL. */
@@ -141,6 +142,10 @@ static int visit(void *arg, struct etcd_discovery_member *m,
 {
 	struct poll *l = arg;
 
+	if (l->t->behind_proxy && status->learner) {
+		m->done = l->is_learner[m - l->p->reach.members] = 1;
+		return 0;
+	}
 	if (!l->timed_out && etcd_maintenance_hash_is_quick(status))
 		return request_hash(l, m, &(struct target){ .client = c,
 		                    .k = k }, e);
@@ -195,6 +200,21 @@ static void record_source(struct poll *l)
 	record_hash(l, m, &h, 0);
 }
 
+/* Behind a proxy, a learner is known only from its own response. */
+static void drop_learners(const struct poll *l)
+{
+	struct etcd_discovery *r = &l->p->reach;
+	size_t kept = 0;
+
+	for (size_t i = 0; i < r->count; i++) {
+		if (l->is_learner[i])
+			continue;
+		r->members[kept] = r->members[i];
+		l->p->answer[kept++] = l->p->answer[i];
+	}
+	r->count = kept;
+}
+
 int take_hashkv(struct take_run *t, struct take_hashkv *p, struct err *e)
 {
 	struct poll l = { .t = t, .p = p };
@@ -209,6 +229,7 @@ int take_hashkv(struct take_run *t, struct take_hashkv *p, struct err *e)
 	etcd_discovery_enter(&p->reach, &t->members, t->behind_proxy);
 	record_source(&l);
 	rc = etcd_discovery_all(&p->reach, visit, &l, e);
+	drop_learners(&l);
 	for (size_t i = 0; rc == 0 && i < p->reach.count; i++)
 		rc = visit_peer(&l, &p->reach.members[i], e);
 	for (size_t i = 0; i < p->reach.count; i++)

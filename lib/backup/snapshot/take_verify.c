@@ -40,7 +40,8 @@ static int copy_urls(struct etcd_cluster_member *m, const struct json *member,
 	return 0;
 }
 
-/* {"<id>": {"name": ..., "clientURLs": [...], "isLearner": true}, ...} */
+/* Parse {"<id>": {"name": ..., "clientURLs": [...]}, ...}. "isLearner" is
+ * ignored, because some etcd releases do not update it after a promotion. */
 static int copy_members(struct etcd_cluster *out, const struct json *list,
                         struct err *e)
 {
@@ -59,8 +60,7 @@ static int copy_members(struct etcd_cluster *out, const struct json *list,
 		m->name = strdup(name == NULL ? "" : name);
 		if (m->name == NULL)
 			return err_nomem(e);
-		if (json_opt_bool(member, "isLearner", &m->learner, e) < 0 ||
-		    copy_urls(m, member, e) < 0)
+		if (copy_urls(m, member, e) < 0)
 			return -1;
 	}
 	return 0;
