@@ -316,9 +316,10 @@ void changelog_upload_run(const struct changelog_upload_task *task,
 
 	while (rc == 0 && !out->ok) {
 		int64_t begun = clock_monotonic_ms();
+		_Bool is_last = settings_stop != 0;
 
-		out->ok = settings_stop != 0;
 		rc = ship_all(&s, &out->err);
+		out->ok = rc == 0 && is_last;
 		if (rc == 0)
 			wait_for_more(&s, begun);
 	}

@@ -246,6 +246,7 @@ int snapshotd_cmd_run(void *config, int argc, char **argv)
 		(void)notify_stopping(&d.notify, &e);
 		task_stop(&d, TASK_SNAPSHOT);
 		stop_background_tasks(&d);
+		task_exit_all(&d);
 		log_say(LOG_INFO_LINE, "ended", LOG_I64("pid", getpid()));
 	}
 	if (d.shared != NULL)

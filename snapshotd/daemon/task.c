@@ -162,6 +162,14 @@ void task_stop(struct daemon *d, enum task_id id)
 		child_stop(&all[i].child, &w);
 }
 
+void task_exit_all(const struct daemon *d)
+{
+	for (enum task_id id = 0; id < TASK_TYPES; id++)
+		for (size_t i = 0; i < count(d, id); i++)
+			if (types[id]->at_exit != NULL)
+				types[id]->at_exit(&d->tasks[id][i]);
+}
+
 /* ---- timing and failures ---- */
 
 int64_t task_until_due(struct task *t)

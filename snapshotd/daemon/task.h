@@ -97,6 +97,8 @@ struct task_type {
 	void (*finish)(struct task *t, union task_result *r);
 	/* Optional: update the metrics before a request is served. */
 	void (*refresh)(struct task *t);
+	/* Optional: report unfinished work when the daemon exits. */
+	void (*at_exit)(const struct task *t);
 };
 
 extern const struct task_type task_capture, task_snapshot, task_ship,
@@ -119,6 +121,8 @@ void task_finish_all(struct daemon *d, const struct pollfd fds[TASK_SLOTS]);
 void task_refresh_all(struct daemon *d);
 /* Stop the processes of one type, and discard their results. */
 void task_stop(struct daemon *d, enum task_id id);
+/* Call this last, after all tasks have been stopped. */
+void task_exit_all(const struct daemon *d);
 
 /* ---- for the task types ---- */
 

@@ -84,8 +84,24 @@ static void refresh(struct task *t)
 	(void)memcpy(m->why, t->error, sizeof(m->why));
 }
 
+/* The last upload may have failed, or may have been killed at the deadline. */
+static void report_lag(const struct task *t)
+{
+	const struct daemon *d = t->daemon;
+	int64_t lag_ms = d->shared->capture.safe_ms -
+	                 d->shared->ship[t->index].safe_ms;
+
+	if (!is_enabled(d, t->index) || lag_ms <= 0)
+		return;
+	log_say(LOG_WARN_LINE, "ship-incomplete",
+	        LOG_TEXT("destination", d->ship_names[t->index]),
+	        LOG_MS("ms", lag_ms),
+	        LOG_TEXT("error", t->error[0] != '\0' ? t->error
+	                 : "the last upload did not finish"));
+}
+
 const struct task_type task_ship = {
 	.per_destination = 1, .flushes = 1,
 	.configure = configure, .wait_ms = until_due, .run = run,
-	.finish = finish, .refresh = refresh,
+	.finish = finish, .refresh = refresh, .at_exit = report_lag,
 };

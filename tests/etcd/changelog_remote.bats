@@ -203,6 +203,17 @@ has_no_pieces() { [ -z "$(find "$1" -type f -path "*${2##*/}?*")" ]; } # DESTINA
 	[ "$(grep -c ship-failed "$log")" -eq 1 ]
 }
 
+@test "the daemon reports at exit which destination lacks changes" {
+	: >"$D/file"
+	set_destinations "{at: $D/nas, name: nas}" "{at: $D/file/down, name: down}"
+	daemon
+	until_true is_recorded "$(put one 1)"
+	until_true has nas:latest one
+	stop_daemon
+	logged 'ship-incomplete destination=down .*error=.*/file/down'
+	run ! logged 'ship-incomplete destination=nas'
+}
+
 @test "a different file with the same name is not overwritten" {
 	daemon
 	until_true is_recorded "$(put one 1)"
