@@ -189,6 +189,18 @@ put_many() { # COUNT: one revision each
 		"$URL/v3/kv/put?n=[1-$1]" >/dev/null 2>&1
 }
 
+# Write 20 MB. The daemon estimates a backlog from the database size, which etcd
+# updates only when it commits the next batch of writes.
+put_large() {
+	probe fill 20 1000000
+	until_true is_larger_than 20000000
+}
+
+is_larger_than() { # BYTES
+	probe status
+	[[ $output =~ db_size=([0-9]+) ]] && ((BASH_REMATCH[1] > $1))
+}
+
 # Run the daemon's consistency check: snapshot plus log must match etcd's hash.
 log_matches_etcd() {
 	kill -USR1 "$daemon"
@@ -212,7 +224,7 @@ log_matches_etcd() {
 
 @test "a large backlog is read from a snapshot, so etcd's writers are not blocked" {
 	begin
-	for backlog in "probe fill 20 1000000" ${LIFEBOAT_LONG:+"put_many 5100"}; do
+	for backlog in put_large ${LIFEBOAT_LONG:+"put_many 5100"}; do
 		probe put a 1
 		last=${output#revision=}
 		until_true is_recorded "$last"
@@ -240,7 +252,7 @@ log_matches_etcd() {
 	etcd_relaunch m
 	etcd_wait m
 	probe put a other
-	probe fill 20 1000000
+	put_large
 	daemon
 	until_true logged 'changes-missed.*after=2.*different data at revision 2'
 	run ! logged changes-backfilled
