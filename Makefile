@@ -32,8 +32,9 @@ else ifeq ($(findstring -O0,$(OPT)),)
 HARD += -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
 endif
 CPPFLAGS += -D_GNU_SOURCE -Ilib -I. -I$(BUILD)/gen
-ALL_CFLAGS = -std=c17 $(OPT) $(WARN) $(HARD) -UNDEBUG $(CFLAGS) \
-             $(shell pkg-config --cflags $(PKGS))
+# The target `libraries` reports missing libraries.
+PKG_CFLAGS := $(shell pkg-config --cflags $(PKGS) 2>/dev/null)
+ALL_CFLAGS = -std=c17 $(OPT) $(WARN) $(HARD) -UNDEBUG $(CFLAGS) $(PKG_CFLAGS)
 # libarchive needs libxml2 only for a format that we do not use.
 LDLIBS = $(filter-out -lxml2,\
            $(shell pkg-config $(if $(STATIC),--static) --libs $(PKGS))) -lpthread
@@ -148,7 +149,7 @@ layers: all $(LIB)
 
 # Compiler flags for tools such as clang-tidy.
 print-flags: $(PB_C)
-	@printf '%s\n' '$(CPPFLAGS) -std=c17 $(shell pkg-config --cflags $(PKGS))'
+	@printf '%s\n' '$(CPPFLAGS) -std=c17 $(PKG_CFLAGS)'
 
 # ---- installation ----
 

@@ -67,3 +67,8 @@ fuzz:
 fuzz-replay: $(FUZZ)
 	$(Q)scripts/run-tests $(foreach t,$(FUZZ:$(BUILD)/tests/fuzz/%_fuzz=%),\
 	    "$(BUILD)/tests/fuzz/$t_fuzz tests/fuzz/corpus/$t")
+
+# Compile the tests without linking them, to see a compiler's warnings.
+test-objects: $(addsuffix .o,$(UNIT) $(FAULT) $(FUZZ)) $(ENGINE) \
+              $(FAKE_SRC:%.c=$(BUILD)/%.o)
+.PHONY: test-objects

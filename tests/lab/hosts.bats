@@ -120,6 +120,7 @@ other_docker() { # OLD NEW...
 }
 
 @test "a Docker too new for RKE's tools is refused, also on a joining node" {
+	long "four runs of up"
 	sed -i '/^system_images/,/^  pod_infra/d
 		s/^kubernetes_version.*/kubernetes_version: v1.30.7-rancher1-1/' cluster.yml
 	other_docker '"MinAPIVersion":"1.24"' '"MinAPIVersion":"1.44"'

@@ -397,7 +397,8 @@ raise_alarm() { # MEMBER-ID
 	run -0 drill --snapshot shop --identity admin.key
 }
 
-@test "a host fails during a restore, then another; the last one is restored" {
+@test "the other hosts are rolled back if one fails during a restore" {
+	long "tests/unit/scenarios covers the logic"
 	has_configmaps both || kubectl create configmap after
 	"$lab" run "$root/build/lifeboat-restore" cluster --snapshot one \
 		>dying 2>&1 &
@@ -409,6 +410,11 @@ raise_alarm() { # MEMBER-ID
 	[ "$failed" -eq 1 ]
 	grep -q 'the other hosts were rolled back' dying
 	has_configmaps both
+}
+
+@test "two hosts are lost; the last one is restored" {
+	has_configmaps both || kubectl create configmap after
+	[ -n "${LIFEBOAT_LONG-}" ] || "$lab" kill m3
 	run -4 member --host m2
 	[[ $output == *"apart from this member, only 1 of the 3 etcd members are healthy"* ]]
 

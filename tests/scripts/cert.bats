@@ -110,17 +110,15 @@ verify_with_etcd() { # DIR
 	etcd_start m "$v" "$etcd_dir/a" --tls
 	for f in "$1"/*-key.pem; do
 		who=$(basename "$f" -key.pem)
-		run etcd_ctl "$v" --endpoints "$(etcd_url m)" \
-			--command-timeout=1s --cacert "$1/kube-etcd-ca.pem" \
-			--cert "$1/$who.pem" --key "$f" endpoint health
+		run curl -fsS --cacert "$1/kube-etcd-ca.pem" \
+			--cert "$1/$who.pem" --key "$f" "$(etcd_url m)/version"
 		echo "$who: $status"
 		case $who in
 		*etcd*) [ "$status" -eq 0 ] ;;
 		*) [ "$status" -ne 0 ] ;;
 		esac
 	done
-	run ! etcd_ctl "$v" --endpoints "$(etcd_url m)" --command-timeout=1s \
-		--cacert "$1/kube-etcd-ca.pem" endpoint health
+	run ! curl -fsS --cacert "$1/kube-etcd-ca.pem" "$(etcd_url m)/version"
 }
 
 @test "RSA certificates work with openssl and etcd, and are created only once" {
