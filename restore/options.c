@@ -220,7 +220,7 @@ static const struct cli_opt opts[] = {
 	  .help = "decrypt Secrets with the keys in this file: the API "
 	  "server's EncryptionConfiguration, or the cluster state" },
 	{ .name = "token-file", .type = CLI_PATH, .offset = AT(token_file),
-	  .arg = "FILE", .cmds = EXPORT | LS | GET | DIFF | UNDELETE,
+	  .arg = "FILE", .cmds = EXPORT | LS | GET | DIFF | UNDELETE | LOG,
 	  .help = "the server token of k3s or RKE2, which must match the "
 	  "snapshot; it unlocks the snapshot's own keys for Secrets" },
 	{ .name = "all-kinds", .type = CLI_FLAG, .offset = AT(all_kinds),

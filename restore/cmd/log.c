@@ -231,6 +231,8 @@ static int run(struct query *j, struct err *e)
 	};
 
 	if (log_walk_open(&j->walk, &visitor, e) < 0 ||
+	    (j->s->token_file != NULL &&
+	     previous_load_keys(&j->previous, &j->keys, e) < 0) ||
 	    (j->s->last != 0 && skip_to_last(j, e) < 0))
 		return -1;
 	j->previous.keeps_values = j->s->patch;
@@ -272,7 +274,8 @@ static int prepare(struct query *j, int argc, char **argv, struct err *e)
 	                   e) < 0 ||
 	    time_parse_range(s->since, s->until, clock_wall_ns() / CLOCK_MS,
 	                     &j->walk.range, e) < 0 ||
-	    secret_keys_open(&j->keys, s->encryption_config, NULL, e) < 0)
+	    secret_keys_open(&j->keys, s->encryption_config, s->token_file,
+	                     e) < 0)
 		return -1;
 	if (s->identity != NULL && age_key_read(&j->own, s->identity, e) < 0)
 		return -1;

@@ -149,6 +149,24 @@ static int open_state(struct previous *p, const char *name, uint64_t revision,
 	return database_check(&p->snapshot, e);
 }
 
+int previous_load_keys(struct previous *p, struct secret_keys *keys,
+                       struct err *e)
+{
+	const struct catalog_entry *en = catalog_newest(
+		p->walk->source->snapshots, ~(1U << VERDICT_DAMAGED), NULL);
+	int rc;
+
+	if (en == NULL)
+		return err_set(e, ERR_MISSING, "--token-file needs a snapshot "
+		               "next to the change log, but none is intact");
+	rc = open_state(p, en->name, 0, e);
+	if (rc == 0)
+		rc = secret_keys_load(keys, &p->snapshot, NULL, e);
+	keys->count = 0;                /* the snapshot is closed below */
+	database_close(&p->snapshot);
+	return rc;
+}
+
 /* A key that the walk has not seen has had the same value ever since
  * `known_after`, so one state serves all later rows. */
 static int open_snapshot(struct previous *p, const struct log_walk_row *row,

@@ -8,6 +8,7 @@
 #include "backup/datadir/database.h"
 #include "backup/query/field_manager.h"
 #include "restore/history/log_walk.h"
+#include "restore/objects/secret_keys.h"
 
 struct previous_version {
 	struct record record;           /* without a value, unless kept */
@@ -44,6 +45,11 @@ void previous_remove(struct previous *p, const struct record *r);
 int previous_from_snapshot(struct previous *p, const struct log_walk_row *row,
                            const struct record *r, struct record *out,
                            struct err *e) MUST_USE;
+/* Load the keys that a server token unlocks from the newest snapshot, because
+ * the change log usually lacks the bootstrap data.  Call this before the
+ * walk. */
+int previous_load_keys(struct previous *p, struct secret_keys *keys,
+                       struct err *e) MUST_USE;
 /* Forget everything, because rows were skipped or the walk is over. */
 void previous_clear(struct previous *p);
 

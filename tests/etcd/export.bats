@@ -271,6 +271,25 @@ k3s_serve() {
 	[[ $output == *"warning: 'four.db': the token"*"password: b25l"* ]]
 }
 
+shows_deletion() { lifeboat log latest secrets -n shop | grep delete; }
+
+@test "log --patch reads the keys for Secrets from the newest snapshot" {
+	k3s_serve
+	snap_run daemon --interval 12h --jitter 0s
+	until_true logged following
+	until_true logged verdict=verified
+	etcd_ctl_at live del /registry/secrets/shop/db
+	until_true shows_deletion
+	run -0 lifeboat log latest secrets -n shop --patch --show-secrets
+	[[ $output != *b25l* ]]
+	run -0 lifeboat log latest secrets -n shop --patch --show-secrets \
+		--token-file token
+	[[ $output == *b25l* ]]
+	echo wrong >wrong
+	run -4 lifeboat log latest secrets -n shop --token-file wrong
+	[[ $output == *"does not match"* ]]
+}
+
 @test "a SQLite database of k3s gets its own message" {
 	{ printf 'SQLite format 3\0'; head -c 8176 /dev/zero; } >state.db
 	run -3 lifeboat snapshot export state.db out.db
