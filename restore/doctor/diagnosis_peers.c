@@ -9,6 +9,7 @@
 
 #include "db/bolt/salvage.h"
 #include "db/etcd/etcd_endpoints.h"
+#include "db/raft/raft_roles.h"
 #include "restore/doctor/diagnosis.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
@@ -19,7 +20,12 @@
 struct peer_reader {
 	struct diagnosis *d;
 	struct page_item bucket;        /* its key is NULL until it is found */
-	_Bool damaged;
+	_Bool damaged;                  /* the voters cannot be counted */
+	const struct diagnosis_member *owner;   /* of the database */
+	const struct diagnosis_paths *paths;
+	_Bool has_log;                  /* the next fields have been read */
+	struct raft_log log;
+	struct raft_roles roles;
 };
 
 /* ---- the member list ---- */
@@ -121,14 +127,37 @@ static void choose_url(struct diagnosis_member *m, const struct json *urls)
 	}
 }
 
+/* A member whose role is unknown is queried like a voter. */
+static int check_learner(struct peer_reader *x, uint64_t id, _Bool *learner,
+                         struct err *e)
+{
+	const struct raft_log *log = &x->log;
+	enum raft_role role = RAFT_ROLE_UNKNOWN;
+
+	if (!x->owner->in_use) {
+		if (!x->has_log &&
+		    (raft_roles_read(&x->roles, x->paths->snap, e) < 0 ||
+		     raft_log_read(&x->log, x->paths->wal, ".wal", e) < 0))
+			return -1;
+		x->has_log = 1;
+		role = raft_roles_find(&x->roles, log, id,
+		                       log->last_index > x->owner->index
+		                       ? log->last_index : x->owner->index);
+	}
+	*learner = role == RAFT_ROLE_LEARNER;
+	x->damaged |= role == RAFT_ROLE_UNKNOWN;
+	return 0;
+}
+
 static int on_member(void *arg, const struct page *p,
                      const struct page_item *it, struct err *e)
 {
 	struct peer_reader *x = arg;
-	struct diagnosis_member *m;
+	struct diagnosis_member *m = NULL;
 	char id[ETCD_CLUSTER_LABEL];
 	struct json *j = NULL;
 	_Bool learner = 0;
+	uint64_t number;
 
 	(void)p;
 	/* Member IDs exceed the range that json_parse() accepts. */
@@ -141,8 +170,10 @@ static int on_member(void *arg, const struct page *p,
 		return 0;
 	}
 	str_copy_upto(id, sizeof(id), it->key, it->key_len);
-	m = diagnosis_peers_enter(x->d, strtoull(id, NULL, 16),
-	                          json_text_at(j, "name"), learner, e);
+	number = strtoull(id, NULL, 16);
+	if (!learner || check_learner(x, number, &learner, e) == 0)
+		m = diagnosis_peers_enter(x->d, number, json_text_at(j, "name"),
+		                          learner, e);
 	if (m != NULL)
 		choose_url(m, json_find(j, "clientURLs"));
 	json_free(j);
@@ -151,22 +182,25 @@ static int on_member(void *arg, const struct page *p,
 
 /* Free pages are not searched for a root, because they may list the addresses
  * of former members. */
-static int read_members(struct diagnosis *d, struct salvage *file,
+static int read_members(struct peer_reader *x, struct salvage *file,
                         struct err *e)
 {
-	struct peer_reader x = { .d = d };
-	const struct salvage_visitor buckets = { on_bucket, on_lost, &x };
-	const struct salvage_visitor members = { on_member, on_lost, &x };
+	const struct salvage_visitor buckets = { on_bucket, on_lost, x };
+	const struct salvage_visitor members = { on_member, on_lost, x };
+	struct diagnosis *d = x->d;
 
-	for (unsigned i = 0; i < file->meta_count && x.bucket.key == NULL; i++)
+	for (unsigned i = 0; i < file->meta_count && x->bucket.key == NULL; i++)
 		if (salvage_walk(file, file->metas[i].root, &buckets, e) < 0)
 			return -1;
-	x.damaged = 0;
-	if (x.bucket.key != NULL &&
-	    salvage_bucket(file, &x.bucket, &members, e) < 0)
+	if (x->bucket.key == NULL)
+		return 0;
+	x->damaged = 0;
+	if (salvage_bucket(file, &x->bucket, &members, e) < 0)
 		return -1;
-	if (x.damaged)
-		d->voters = 0;
+	/* An earlier, damaged database may have listed some of them. */
+	d->voters = 0;
+	for (size_t i = 0; !x->damaged && i < d->member_count; i++)
+		d->voters += d->members[i].listed && !d->members[i].learner;
 	return 0;
 }
 
@@ -175,6 +209,7 @@ int diagnosis_peers(struct diagnosis *d, const struct diagnosis_member *m,
 {
 	struct salvage file = SALVAGE_INIT;
 	struct diagnosis_paths paths = { .db = "" };
+	struct peer_reader x = { .d = d, .owner = m, .paths = &paths };
 	void *map = MAP_FAILED;
 	struct stat st;
 	int fd, rc;
@@ -196,7 +231,8 @@ int diagnosis_peers(struct diagnosis *d, const struct diagnosis_member *m,
 		return rc;
 	rc = salvage_open(&file, map, (size_t)st.st_size, e);
 	if (rc == 0)
-		rc = read_members(d, &file, e);
+		rc = read_members(&x, &file, e);
+	raft_log_close(&x.log);
 	salvage_close(&file);
 	(void)munmap(map, (size_t)st.st_size);
 	return rc;

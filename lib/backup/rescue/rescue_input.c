@@ -230,7 +230,7 @@ static int note_raft_snapshots(struct rescue *r, const char *snap,
 	if (count > 0 && list[count - 1].index > r->committed)
 		r->committed = list[count - 1].index;
 	free(list);
-	return 0;
+	return raft_roles_read(&r->roles, snap, e);
 }
 
 static int read_member(struct rescue *r, const char *member, struct err *e)

@@ -9,6 +9,7 @@
 #include "db/mvcc/request_fields.h"
 #include "util/base/bytes.h"
 #include "util/base/escape.h"
+#include "util/base/str.h"
 #include "util/formats/jsonout.h"
 
 enum {
@@ -19,12 +20,47 @@ enum {
 
 /* ---- the quorum ---- */
 
-static _Bool is_voter(const struct mem_bucket_item *member)
+static enum raft_role role_of(const struct rescue *r,
+                              const struct mem_bucket_item *member)
 {
 	static const char learner[] = "\"isLearner\":true";
+	char id[17];
 
-	return member != NULL && memmem(member->value, member->value_len,
-	                                learner, strlen(learner)) == NULL;
+	if (memmem(member->value, member->value_len, learner,
+	           strlen(learner)) == NULL)
+		return RAFT_ROLE_VOTER;
+	str_copy_upto(id, sizeof(id), member->key, member->key_len);
+	return raft_roles_find(&r->roles, r->log, strtoull(id, NULL, 16),
+	                       r->database_index);
+}
+
+static _Bool is_voter(const struct rescue *r, uint64_t member_id)
+{
+	const struct mem_bucket_item *member;
+	char id[17];
+
+	(void)snprintf(id, sizeof(id), "%" PRIx64, member_id);
+	member = mem_bucket_find(&r->members, id, strlen(id));
+	return member != NULL && role_of(r, member) == RAFT_ROLE_VOTER;
+}
+
+/* Returns 0 if the number is unknown. */
+static unsigned count_voters(const struct rescue *r)
+{
+	unsigned voters = 0;
+
+	for (size_t i = raft_log_position(r->log, r->database_index + 1);
+	     i < r->log->count; i++)
+		if (r->log->entries[i].changes_members)
+			return 0;
+	for (size_t i = 0; i < r->members.n; i++) {
+		const enum raft_role role = role_of(r, &r->members.items[i]);
+
+		if (role == RAFT_ROLE_UNKNOWN)
+			return 0;
+		voters += role == RAFT_ROLE_VOTER;
+	}
+	return voters;
 }
 
 /* Without a database, the members are known only if there has been one. */
@@ -64,24 +100,12 @@ static void count_logs(struct rescue *r)
 {
 	struct rescue_report *out = &r->report;
 	const _Bool sole = is_sole_member(r);
-	char id[17];
 
-	for (size_t i = 0; i < r->members.n; i++)
-		out->voters += is_voter(&r->members.items[i]);
-	for (size_t i = raft_log_position(r->log, r->database_index + 1);
-	     i < r->log->count; i++)
-		if (r->log->entries[i].changes_members)
-			out->voters = 0;
-	if (sole)
-		out->voters = 1;
-	for (size_t i = 0; i < r->log_count; i++) {
-		(void)snprintf(id, sizeof(id), "%" PRIx64,
-		               r->logs[i].log.member_id);
+	out->voters = sole ? 1 : count_voters(r);
+	for (size_t i = 0; i < r->log_count; i++)
 		out->intact_logs += is_intact_log(r, i) &&
 		                    (sole || out->voters == 0 ||
-		                     is_voter(mem_bucket_find(&r->members, id,
-		                                              strlen(id))));
-	}
+		                     is_voter(r, r->logs[i].log.member_id));
 }
 
 /* ---- losses ---- */

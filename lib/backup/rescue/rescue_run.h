@@ -7,7 +7,7 @@
 #include "backup/rescue/rescue.h"
 #include "db/bolt/salvage.h"
 #include "db/mvcc/state_machine.h"
-#include "db/raft/raft_log.h"
+#include "db/raft/raft_roles.h"
 
 /* All of etcd's buckets except `key`. */
 #define RESCUE_BUCKETS(X) \
@@ -149,6 +149,7 @@ struct rescue {
 	struct spill_arena values;
 	uint64_t database_index;        /* of the newest database */
 	struct mem_bucket members;      /* of that database, if intact */
+	struct raft_roles roles;
 	uint64_t doubt_from;            /* set by rescue_doubt.c; 0: no doubt */
 	_Bool auth_unconfirmed;         /* users or roles have only one source
 	                                 */

@@ -85,10 +85,13 @@ static int add_entry(struct raft_log *log, const struct wal_record *r,
 		note_fault(log);
 		return 0;
 	}
-	if (!entry.changes_members && data.len > 0) {
+	if (data.len > 0)
 		entry.request = data.data;
+	if (entry.changes_members)
+		entry.change_len =
+			data.len < UINT16_MAX ? (uint16_t)data.len : UINT16_MAX;
+	else
 		entry.len = (uint32_t)data.len;
-	}
 	/* If the leader changed within the lost records, they may have
 	 * overwritten any uncommitted entry. */
 	if (entry.term != log->last_term &&

@@ -19,6 +19,8 @@ struct raft_log_entry {
 	const unsigned char *request;   /* in the mapping */
 	uint32_t len;                   /* 0 if the entry has no request */
 	_Bool changes_members;          /* it is a configuration change */
+	uint16_t change_len;            /* of that change's start, which
+	                                 * `request` points to */
 };
 
 struct raft_log_segment {
