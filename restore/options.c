@@ -374,7 +374,9 @@ static const struct cli_cmd cmds[] = {
 	  "next command to run. It never changes etcd or its files.\n\n"
 	  "Without arguments, it examines the hosts of the cluster.yml in "
 	  "the current directory, or else the etcd of this host. Each DIR is "
-	  "the data directory of a stopped member, or a copy of one.\n\n"
+	  "the data directory of a stopped member, or a copy of one. If etcd "
+	  "uses --wal-dir, give each WAL directory directly after its data "
+	  "directory.\n\n"
 	  "The exit code is 3 if data is damaged or differs, and 1 for any "
 	  "other problem." },
 	{ .name = "rescue", .args = "SOURCE...", .min_args = 1, .max_args = -1,
@@ -382,7 +384,8 @@ static const struct cli_cmd cmds[] = {
 	  .help = "recover the data of an etcd that does not start",
 	  .example = "lifeboat-restore rescue /var/lib/etcd --dry-run",
 	  .text = "Each SOURCE is the data directory or WAL directory of a "
-	  "stopped member, or a snapshot or change log file. The command "
+	  "stopped member, or a snapshot or change log file. Give a separate "
+	  "WAL directory directly after its data directory. The command "
 	  "salvages the intact pages of the databases, fills gaps from the "
 	  "other sources, replays the WAL, and writes the result as a "
 	  "snapshot. The sources are never modified.\n\n"

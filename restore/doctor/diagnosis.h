@@ -195,8 +195,8 @@ enum diagnosis_severity diagnosis_severity(enum diagnosis_cause cause);
 /* ---- the steps ---- */
 
 /* Examine the `count` data directories and s->etcd.endpoints.  If neither is
- * given, `found` receives the settings of this host's etcd; it must outlive
- * `d`. */
+ * given, it examines this host's etcd.  `found` may receive the settings of
+ * that etcd, and must outlive `d`. */
 struct distro_etcd;
 int diagnosis_local(struct diagnosis *d, const struct settings *s,
                     char *const *dirs, size_t count, struct distro_etcd *found,

@@ -2,7 +2,9 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "db/raft/raft_files.h"
 #include "restore/doctor/diagnosis.h"
 #include "util/base/shell_quote.h"
 
@@ -112,6 +114,11 @@ static void put_lifeboat(struct buf *command, const struct diagnosis *d,
 	put_target(command, d);
 }
 
+static _Bool has_separate_wal(const struct diagnosis_member *m)
+{
+	return m->wal_dir != NULL && raft_files_has_wal(m->wal_dir);
+}
+
 void diagnosis_advice_sources(const struct diagnosis *d, struct strvec *out)
 {
 	for (size_t i = 0; i < d->member_count; i++) {
@@ -122,11 +129,20 @@ void diagnosis_advice_sources(const struct diagnosis *d, struct strvec *out)
 			if (d->findings[k].member == m &&
 			    d->findings[k].cause == CAUSE_NO_DATA)
 				has_data = 0;
-		if (has_data)
+		if (has_data && access(m->dir, F_OK) == 0)
 			strvec_add(out, "%s", m->dir);
-		if (has_data && m->wal_dir != NULL)
+		if (has_data && has_separate_wal(m))
 			strvec_add(out, "%s", m->wal_dir);
 	}
+}
+
+static void put_directories(struct buf *command,
+                            const struct diagnosis_member *m)
+{
+	if (m->dir != NULL)
+		put_word(command, m->dir);
+	if (has_separate_wal(m))
+		put_word(command, m->wal_dir);
 }
 
 /* ---- single steps ---- */
@@ -451,10 +467,7 @@ static void advise_check_others(struct diagnosis *d)
 		return;
 	buf_puts(command, "lifeboat doctor");
 	for (size_t i = 0; i < d->member_count; i++)
-		if (d->members[i].dir != NULL) {
-			put_word(command, d->members[i].dir);
-			put_option(command, "wal-dir", d->members[i].wal_dir);
-		}
+		put_directories(command, &d->members[i]);
 	put_target(command, d);
 }
 

@@ -9,6 +9,7 @@
 #include "db/distro/distro.h"
 #include "db/etcd/etcd_peer.h"
 #include "db/etcd/etcd_quota.h"
+#include "db/raft/raft_files.h"
 #include "restore/cluster/member_copy.h"
 #include "restore/doctor/diagnosis.h"
 #include "restore/member/member_replace.h"
@@ -53,6 +54,21 @@ static int discover(struct diagnosis *d, struct distro_etcd *found,
 	return 0;
 }
 
+static int add_wal_directory(struct diagnosis *d, const char *dir,
+                             struct err *e)
+{
+	const size_t count = d->member_count;
+
+	if (count == 0 || d->members[count - 1].wal_dir != NULL) {
+		(void)err_set(e, ERR_USAGE, "the WAL directory '%.300s' has no "
+		              "data directory", dir);
+		return err_hint(e, "give each WAL directory directly after its "
+		                "data directory");
+	}
+	d->members[count - 1].wal_dir = dir;
+	return 0;
+}
+
 static int add_directory(struct diagnosis *d, const struct settings *s,
                          const char *dir, struct err *e)
 {
@@ -69,12 +85,42 @@ static int add_directory(struct diagnosis *d, const struct settings *s,
 		return err_hint(e, "use --cluster for a cluster.yml, and "
 		                "'lifeboat snapshot verify' for a snapshot");
 	}
+	if (raft_files_has_wal(dir))
+		return add_wal_directory(d, dir, e);
 	m = diagnosis_add_member(d, e);
 	if (m == NULL)
 		return -1;
 	m->dir = dir;
 	m->wal_dir = s->wal_dir;
 	return 0;
+}
+
+static _Bool is_same_directory(const char *a, const char *b)
+{
+	struct stat x, y;
+
+	return stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev &&
+	       x.st_ino == y.st_ino;
+}
+
+/* If a directory without a WAL belongs to this host's etcd, its configuration
+ * shows where the WAL is.  If the search fails, the WAL is reported as missing,
+ * with a reference to --wal-dir. */
+static void find_wal_directory(struct diagnosis_member *m,
+                               struct distro_etcd *found)
+{
+	struct diagnosis_paths paths = { .db = "" };
+	struct err ignored = ERR_INIT;
+	struct distro_etcd local;
+
+	if (m->wal_dir != NULL ||
+	    diagnosis_files_paths(m, &paths, &ignored) < 0 ||
+	    raft_files_has_wal(paths.wal) ||
+	    distro_find(NULL, &local, &ignored) != 1 ||
+	    !is_same_directory(m->dir, local.data_dir))
+		return;
+	*found = local;
+	m->wal_dir = unless_empty(found->wal_dir);
 }
 
 /* ---- running members ---- */
@@ -423,14 +469,19 @@ int diagnosis_local(struct diagnosis *d, const struct settings *s,
 	const _Bool discovers = count == 0 && s->etcd.endpoints == NULL;
 
 	d->etcd = s->etcd;
-	if (s->wal_dir != NULL && count != 1)
-		return err_set(e, ERR_USAGE, "--wal-dir needs exactly one data "
-		               "directory");
+	if (s->wal_dir != NULL && count != 1) {
+		(void)err_set(e, ERR_USAGE, "--wal-dir needs exactly one data "
+		              "directory");
+		return err_hint(e, "for several members, give each WAL "
+		                "directory directly after its data directory");
+	}
 	if (discovers && discover(d, found, e) < 0)
 		return -1;
 	for (size_t i = 0; i < count; i++)
 		if (add_directory(d, s, dirs[i], e) < 0)
 			return -1;
+	for (size_t i = 0; !discovers && i < d->member_count; i++)
+		find_wal_directory(&d->members[i], found);
 	if (examine_directories(d, e) < 0)
 		return -1;
 	if (d->etcd.endpoints == NULL) {

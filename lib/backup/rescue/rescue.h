@@ -43,7 +43,8 @@ enum { RESCUE_SOURCES_MAX = 1024, RESCUE_NAMED_MAX = 1000 };
 
 struct rescue_options {
 	/* Data directories, WAL directories, databases, snapshots and change
-	 * logs, in any order. */
+	 * logs.  A WAL directory belongs to the data directory directly before
+	 * it, if that has no WAL.  The order is otherwise arbitrary. */
 	char *const *paths;
 	size_t path_count;
 	const char *identity;           /* age identity file, or NULL */

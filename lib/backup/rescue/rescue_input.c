@@ -233,7 +233,9 @@ static int note_raft_snapshots(struct rescue *r, const char *snap,
 	return raft_roles_read(&r->roles, snap, e);
 }
 
-static int read_member(struct rescue *r, const char *member, struct err *e)
+/* `wal_dir` is NULL if the WAL is in `member`. */
+static int read_member(struct rescue *r, const char *member,
+                       const char *wal_dir, struct err *e)
 {
 	char wal[PATH_MAX], snap[PATH_MAX], db[PATH_MAX], name[ESCAPE_MAX];
 	const size_t logs = r->log_count, sources = r->source_count;
@@ -242,6 +244,8 @@ static int read_member(struct rescue *r, const char *member, struct err *e)
 	if (join(wal, member, "wal", e) < 0 ||
 	    join(snap, member, "snap", e) < 0 || join(db, snap, "db", e) < 0)
 		return -1;
+	if (wal_dir != NULL)
+		(void)snprintf(wal, sizeof(wal), "%s", wal_dir);
 	/* The database comes first, because it shows whether etcd is running.
 	 */
 	if (!exists(db))
@@ -258,7 +262,9 @@ static int read_member(struct rescue *r, const char *member, struct err *e)
 	if (read_received(r, snap, e) < 0)
 		return -1;
 	for (size_t i = sources; i < r->source_count; i++) {
-		r->sources[i]->identified = r->log_count > logs &&
+		/* A separate WAL may have been given by mistake. */
+		r->sources[i]->identified = wal_dir == NULL &&
+		                            r->log_count > logs &&
 		                            r->logs[logs].log.cluster_id != 0;
 		if (i >= received)
 			r->sources[i]->origin = RESCUE_COPY;
@@ -266,20 +272,34 @@ static int read_member(struct rescue *r, const char *member, struct err *e)
 	return 0;
 }
 
-static int read_directory(struct rescue *r, const char *dir, struct err *e)
+/* Find the directory that contains `snap` and `wal`, which may be `dir` itself.
+ * It may not exist. */
+static int find_member(const char *dir, char out[PATH_MAX], struct err *e)
 {
-	char member[PATH_MAX], wal[PATH_MAX], snap[PATH_MAX];
-	const size_t logs = r->log_count;
+	char wal[PATH_MAX], snap[PATH_MAX];
 
-	if (join(member, dir, "member", e) < 0 ||
-	    join(wal, dir, "wal", e) < 0 || join(snap, dir, "snap", e) < 0)
+	if (join(out, dir, "member", e) < 0 || join(wal, dir, "wal", e) < 0 ||
+	    join(snap, dir, "snap", e) < 0)
 		return -1;
-	if (exists(member))
-		return read_member(r, member, e);
-	if (exists(wal) || exists(snap))
-		return read_member(r, dir, e);
+	if (!exists(out) && (exists(wal) || exists(snap)))
+		(void)snprintf(out, PATH_MAX, "%s", dir);
+	return 0;
+}
+
+static int read_directory(struct rescue *r, const char *dir,
+                          const char *wal_dir, struct err *e)
+{
+	const size_t logs = r->log_count;
+	char member[PATH_MAX];
+
+	if (find_member(dir, member, e) < 0)
+		return -1;
+	if (wal_dir != NULL || exists(member))
+		return read_member(r, member, wal_dir, e);
 	if (read_logs(r, dir, e) < 0)
 		return -1;
+	for (size_t i = logs; i < r->log_count; i++)
+		r->logs[i].is_unmatched = 1;
 	if (r->log_count > logs)
 		return 0;
 	(void)err_set(e, ERR_MISSING, "'%.200s' is neither an etcd data "
@@ -298,7 +318,7 @@ static int read_path(struct rescue *r, const char *path, struct err *e)
 	if (fstat(fd, &st) < 0)
 		rc = err_sys(e, "cannot stat '%s'", path);
 	else if (S_ISDIR(st.st_mode))
-		rc = read_directory(r, path, e);
+		rc = read_directory(r, path, NULL, e);
 	else if (!S_ISREG(st.st_mode))
 		rc = err_set(e, ERR_USAGE, "'%.200s' is not a regular file or "
 		             "a directory", path);
@@ -310,10 +330,63 @@ static int read_path(struct rescue *r, const char *path, struct err *e)
 	return rc;
 }
 
+/* ---- separate WAL directories ---- */
+
+/* A path that cannot be examined is reported when it is read. */
+static _Bool lacks_wal(const char *path)
+{
+	char member[PATH_MAX], wal[PATH_MAX];
+	struct err ignored = ERR_INIT;
+	struct stat st;
+
+	return stat(path, &st) == 0 && S_ISDIR(st.st_mode) &&
+	       !raft_files_has_wal(path) &&
+	       find_member(path, member, &ignored) == 0 &&
+	       join(wal, member, "wal", &ignored) == 0 &&
+	       !raft_files_has_wal(wal);
+}
+
+static _Bool starts_pair(const struct rescue_options *o, size_t i)
+{
+	return i + 1 < o->path_count && raft_files_has_wal(o->paths[i + 1]) &&
+	       lacks_wal(o->paths[i]);
+}
+
+/* A database does not name its member, so only the order of the paths shows
+ * which WAL is its own.  If both kinds of directories are left over, the paths
+ * are probably in another order, such as all data directories first. */
+static _Bool is_in_pairs(const struct rescue_options *o)
+{
+	_Bool has_data = 0, has_wal = 0;
+
+	for (size_t i = 0; i < o->path_count; i++) {
+		if (starts_pair(o, i)) {
+			i++;
+			continue;
+		}
+		has_data = has_data || lacks_wal(o->paths[i]);
+		has_wal = has_wal || raft_files_has_wal(o->paths[i]);
+	}
+	return !has_data || !has_wal;
+}
+
 int rescue_input(struct rescue *r, struct err *e)
 {
-	for (size_t i = 0; i < r->options->path_count; i++)
-		if (read_path(r, r->options->paths[i], e) < 0)
+	const struct rescue_options *o = r->options;
+	const _Bool in_pairs = is_in_pairs(o);
+
+	if (!in_pairs)
+		buf_puts(&r->report.warnings, "the WAL directories were not "
+		         "matched with their members; give each one directly "
+		         "after its data directory\n");
+	for (size_t i = 0; i < o->path_count; i++) {
+		const char *path = o->paths[i];
+		const int rc = in_pairs && starts_pair(o, i)
+		               ? read_directory(r, path, o->paths[++i], e)
+		               : read_path(r, path, e);
+
+		if (rc < 0)
 			return -1;
+	}
 	return choose_log(r, e);
 }

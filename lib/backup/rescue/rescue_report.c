@@ -74,6 +74,13 @@ static _Bool is_sole_member(const struct rescue *r)
 	       raft_log_is_whole(r->log, 1, r->log->last_index);
 }
 
+static _Bool may_belong_to(const struct rescue_log *l,
+                           const struct rescue_source *s)
+{
+	return s->origin == l->log.member_id ||
+	       (l->is_unmatched && s->origin == 0);
+}
+
 static _Bool is_intact_log(const struct rescue *r, size_t n)
 {
 	const struct raft_log *log = &r->logs[n].log;
@@ -89,7 +96,7 @@ static _Bool is_intact_log(const struct rescue *r, size_t n)
 		return 0;
 	/* A log that ends before its own database has been truncated. */
 	for (size_t i = 0; i < r->source_count; i++)
-		if (r->sources[i]->origin == log->member_id &&
+		if (may_belong_to(&r->logs[n], r->sources[i]) &&
 		    r->sources[i]->own_index > log->last_index)
 			return 0;
 	return !r->logs[n].is_copy && !log->damaged_end &&

@@ -98,6 +98,7 @@ static inline _Bool rescue_is_mere_copy(const struct rescue_source *s)
 struct rescue_log {
 	struct raft_log log;
 	_Bool is_copy;                  /* from the .broken files of a repair */
+	_Bool is_unmatched;             /* its data directory is unknown */
 };
 
 /* A put or a lease request in the WAL. */

@@ -91,6 +91,17 @@ int raft_files_list(const char *dir, const char *suffix, struct raft_file **out,
 	return 0;
 }
 
+_Bool raft_files_has_wal(const char *dir)
+{
+	struct err ignored = ERR_INIT;
+	struct raft_file *list = NULL;
+	size_t count = 0;
+	const int rc = raft_files_list(dir, ".wal", &list, &count, &ignored);
+
+	free(list);
+	return rc == 0 && count > 0;
+}
+
 int raft_files_path(const char *dir, const struct raft_file *file,
                     const char *suffix, char out[PATH_MAX], struct err *e)
 {
