@@ -260,6 +260,12 @@ static int note_silence(struct diagnosis *d, const struct err *own,
 		const struct err *why =
 			m->dir == NULL && peers->kind != ERR_NONE ? peers : own;
 
+		if (m->listed && m->dir == NULL && m->url[0] == '\0') {
+			diagnosis_add(d, m, CAUSE_PEER_ONLY, "it was not "
+			              "checked, because its client URL is "
+			              "unknown; add it to --endpoints");
+			continue;
+		}
 		m->asked = 1;
 		str_copy_upto(m->why, sizeof(m->why), why->text,
 		              strlen(why->text));

@@ -14,8 +14,11 @@
 #include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/formats/json.h"
+#include "util/formats/protobuf.h"
 
 #define MEMBERS_BUCKET "members"
+
+enum { V2_PATH = 3, V2_VALUE = 4 };     /* fields of a v2 request */
 
 struct peer_reader {
 	struct diagnosis *d;
@@ -23,7 +26,7 @@ struct peer_reader {
 	_Bool damaged;                  /* the voters cannot be counted */
 	const struct diagnosis_member *owner;   /* of the database */
 	const struct diagnosis_paths *paths;
-	_Bool has_log;                  /* the next fields have been read */
+	_Bool has_raft_files;           /* the next fields have been read */
 	struct raft_log log;
 	struct raft_roles roles;
 };
@@ -127,37 +130,104 @@ static void choose_url(struct diagnosis_member *m, const struct json *urls)
 	}
 }
 
-/* A member whose role is unknown is queried like a voter. */
-static int check_learner(struct peer_reader *x, uint64_t id, _Bool *learner,
-                         struct err *e)
+/* Some releases, such as 3.5.16, never update an entry of the bucket.  The
+ * member's role, name and client URLs are then only in the Raft files.  The WAL
+ * of a running etcd is not read, because it changes. */
+static int read_raft_files(struct peer_reader *x, struct err *e)
 {
-	const struct raft_log *log = &x->log;
-	enum raft_role role = RAFT_ROLE_UNKNOWN;
+	if (x->has_raft_files)
+		return 0;
+	x->has_raft_files = 1;
+	if (raft_roles_read(&x->roles, x->paths->snap, e) < 0)
+		return -1;
+	if (x->owner->in_use)
+		return 0;
+	return raft_log_read(&x->log, x->paths->wal, ".wal", e);
+}
 
-	if (!x->owner->in_use) {
-		if (!x->has_log &&
-		    (raft_roles_read(&x->roles, x->paths->snap, e) < 0 ||
-		     raft_log_read(&x->log, x->paths->wal, ".wal", e) < 0))
-			return -1;
-		x->has_log = 1;
-		role = raft_roles_find(&x->roles, log, id,
-		                       log->last_index > x->owner->index
-		                       ? log->last_index : x->owner->index);
-	}
-	*learner = role == RAFT_ROLE_LEARNER;
+/* A member whose role is unknown is queried like a voter. */
+static _Bool is_still_learner(struct peer_reader *x, uint64_t id)
+{
+	const uint64_t last = x->log.last_index > x->owner->index
+	                      ? x->log.last_index : x->owner->index;
+	const enum raft_role role = raft_roles_find(
+		&x->roles, &x->log, id, x->owner->in_use ? INT64_MAX : last);
+
 	x->damaged |= role == RAFT_ROLE_UNKNOWN;
-	return 0;
+	return role == RAFT_ROLE_LEARNER;
+}
+
+/* Returns NULL for invalid text, which leaves the member's address unknown. */
+static struct json *parse_or_null(const void *text, size_t len)
+{
+	struct err ignored = ERR_INIT;
+	struct json *j = NULL;
+
+	if (len == 0 ||
+	    json_parse_stored(&j, text, len, BUF_MAX_STATE, &ignored) < 0)
+		return NULL;
+	return j;
+}
+
+/* Each member publishes its name and client URLs to the v2 store when it
+ * starts.  Returns NULL if no such record is left. */
+static struct json *find_attributes(const struct peer_reader *x, uint64_t id)
+{
+	const struct snapfile *snapshot = &x->roles.snapshot;
+	struct json *store, *found;
+	const char *text;
+	char path[128];
+
+	(void)snprintf(path, sizeof(path), "/0/members/%" PRIx64 "/attributes",
+	               id);
+	for (size_t i = x->log.count; i-- > 0;) {
+		const struct raft_log_entry *entry = &x->log.entries[i];
+		struct protobuf_field f =
+			protobuf_find(entry->request, entry->len, V2_PATH);
+
+		if (f.len != strlen(path) || memcmp(f.data, path, f.len) != 0)
+			continue;
+		f = protobuf_find(entry->request, entry->len, V2_VALUE);
+		return parse_or_null(f.data, f.len);
+	}
+	(void)snprintf(path, sizeof(path), "Root.Children.0.Children.members."
+	               "Children.%" PRIx64 ".Children.attributes.Value", id);
+	store = parse_or_null(snapshot->data, snapshot->data_len);
+	text = json_text_at(store, path);
+	found = parse_or_null(text, strlen(text));
+	json_free(store);
+	return found;
+}
+
+static int enter_stored(struct peer_reader *x, uint64_t id,
+                        const struct json *stored, _Bool learner, struct err *e)
+{
+	const _Bool has_urls = json_count(json_find(stored, "clientURLs")) > 0;
+	struct json *published = NULL;
+	struct diagnosis_member *m;
+
+	if ((learner || !has_urls) && read_raft_files(x, e) < 0)
+		return -1;
+	if (!has_urls)
+		published = find_attributes(x, id);
+	if (published != NULL)
+		stored = published;
+	m = diagnosis_peers_enter(x->d, id, json_text_at(stored, "name"),
+	                          learner && is_still_learner(x, id), e);
+	if (m != NULL)
+		choose_url(m, json_find(stored, "clientURLs"));
+	json_free(published);
+	return m == NULL ? -1 : 0;
 }
 
 static int on_member(void *arg, const struct page *p,
                      const struct page_item *it, struct err *e)
 {
 	struct peer_reader *x = arg;
-	struct diagnosis_member *m = NULL;
 	char id[ETCD_CLUSTER_LABEL];
 	struct json *j = NULL;
 	_Bool learner = 0;
-	uint64_t number;
+	int rc;
 
 	(void)p;
 	/* Member IDs exceed the range that json_parse() accepts. */
@@ -170,14 +240,9 @@ static int on_member(void *arg, const struct page *p,
 		return 0;
 	}
 	str_copy_upto(id, sizeof(id), it->key, it->key_len);
-	number = strtoull(id, NULL, 16);
-	if (!learner || check_learner(x, number, &learner, e) == 0)
-		m = diagnosis_peers_enter(x->d, number, json_text_at(j, "name"),
-		                          learner, e);
-	if (m != NULL)
-		choose_url(m, json_find(j, "clientURLs"));
+	rc = enter_stored(x, strtoull(id, NULL, 16), j, learner, e);
 	json_free(j);
-	return m == NULL ? -1 : 0;
+	return rc;
 }
 
 /* Free pages are not searched for a root, because they may list the addresses
@@ -233,6 +298,7 @@ int diagnosis_peers(struct diagnosis *d, const struct diagnosis_member *m,
 	if (rc == 0)
 		rc = read_members(&x, &file, e);
 	raft_log_close(&x.log);
+	raft_roles_close(&x.roles);
 	salvage_close(&file);
 	(void)munmap(map, (size_t)st.st_size);
 	return rc;

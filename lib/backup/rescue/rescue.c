@@ -460,6 +460,7 @@ void rescue_free(struct rescue *r)
 	free(r->puts.list);
 	free(r->leases.list);
 	mem_bucket_close(&r->members);
+	raft_roles_close(&r->roles);
 	spill_arena_close(&r->values);
 	revision_set_close(&r->report.lost);
 	buf_close(&r->report.sources);

@@ -21,10 +21,11 @@ static void read_snapshot(struct raft_roles *r, const char *snap_dir,
 	if (raft_files_path(snap_dir, file, ".snap", path, &ignored) == 0 &&
 	    file_read(path, &text, &ignored) == 0 && text.len > 0 &&
 	    snapfile_read(&r->snapshot, text.data, text.len, &ignored) == 0) {
-		r->snapshot.data = NULL;
-		r->snapshot.data_len = 0;
+		buf_close(&r->file);
+		r->file = text;
+	} else {
+		buf_close(&text);
 	}
-	buf_close(&text);
 }
 
 int raft_roles_read(struct raft_roles *r, const char *snap_dir, struct err *e)
@@ -72,4 +73,9 @@ enum raft_role raft_roles_find(const struct raft_roles *r,
 	    raft_log_is_whole(log, no_voter_at + 1, index))
 		return RAFT_ROLE_LEARNER;
 	return RAFT_ROLE_UNKNOWN;
+}
+
+void raft_roles_close(struct raft_roles *r)
+{
+	buf_close(&r->file);
 }

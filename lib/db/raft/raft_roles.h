@@ -11,9 +11,10 @@
 
 enum raft_role { RAFT_ROLE_UNKNOWN, RAFT_ROLE_LEARNER, RAFT_ROLE_VOTER };
 
-/* Initialise it with zeros. */
+/* Initialise it with zeros, and call raft_roles_close() afterwards. */
 struct raft_roles {
-	struct snapfile snapshot;       /* the newest one, without its data */
+	struct snapfile snapshot;       /* the newest one; index 0: none */
+	struct buf file;                /* holds its data */
 };
 
 /* Use the newest intact Raft snapshot in `snap_dir`, unless a newer one is
@@ -25,5 +26,6 @@ int raft_roles_read(struct raft_roles *r, const char *snap_dir, struct err *e)
 enum raft_role raft_roles_find(const struct raft_roles *r,
                                const struct raft_log *log, uint64_t id,
                                uint64_t index);
+void raft_roles_close(struct raft_roles *r);
 
 #endif
