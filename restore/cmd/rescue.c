@@ -1,6 +1,7 @@
 /* rescue.c - `rescue`: recover the data of an etcd that does not start. */
 #include "restore/cmd/commands.h"
 
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -95,7 +96,8 @@ static int run(const struct settings *s, const struct rescue_options *options,
 	if (s->output_file != NULL && rescue_write_check(s->output_file, e) < 0)
 		return -1;
 	if (rescue_new(r, options, e) < 0)
-		return rescue_summary_fail(*r, e);
+		return e->sys == EIO ? err_hint(e, ERR_READ_HINT)
+		                     : rescue_summary_fail(*r, e);
 	o.report = rescue_result(*r);
 	if (!s->dry_run && (s->accept_loss || !rescue_has_loss(o.report))) {
 		if (rescue_write(*r, s->output_file, &o.hash_kv, e) < 0)

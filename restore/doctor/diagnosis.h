@@ -67,7 +67,7 @@ enum diagnosis_severity {
 	X(NO_DATA, "data-missing", DAMAGE, \
 	  "etcd fails to join its cluster, or starts a new, empty one") \
 	X(READ_ERROR, "read-error", DAMAGE, \
-	  "the disk is failing; copy the files with ddrescue") \
+	  "the disk is failing, and etcd crashes when it reads that block") \
 	X(DISK_FULL, "disk-full", PROBLEM, \
 	  "etcd exits when it needs space (\"no space left on device\")") \
 	X(CERTIFICATE, "certificate-expired", PROBLEM, \

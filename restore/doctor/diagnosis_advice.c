@@ -231,6 +231,56 @@ static void advise_rescue(struct diagnosis *d, const char *condition)
 	strvec_clear(&paths);
 }
 
+static void put_copy_loop(struct buf *command, const char *from,
+                          const char *copy, const char *name)
+{
+	buf_puts(command, " for f in");
+	put_word(command, from);
+	buf_printf(command, "/*; do ddrescue \"$f\" \"%s/%s/${f##*/}\"; done;",
+	           copy, name);
+}
+
+/* Return a local member whose unreadable files a rescue needs, or NULL. */
+static const struct diagnosis_member *find_unreadable(const struct diagnosis *d)
+{
+	const struct diagnosis_finding *f = diagnosis_find(d, CAUSE_READ_ERROR);
+
+	if (f == NULL || f->member->dir == NULL ||
+	    (d->rescue != NULL && rescue_has_quorum(rescue_result(d->rescue)) &&
+	     !rescue_has_loss(rescue_result(d->rescue))))
+		return NULL;
+	return f->member;
+}
+
+/* The copy has zeros for the unreadable blocks, which a rescue can handle. */
+static void advise_copy(struct diagnosis *d, const struct diagnosis_member *m,
+                        const char *condition)
+{
+	struct diagnosis_paths paths = { .db = "" };
+	struct err ignored = ERR_INIT;
+	struct buf *command;
+	char copy[32];
+
+	(void)snprintf(copy, sizeof(copy), "etcd-copy-%td", m - d->members + 1);
+	command = add_step(d, "copy-files", "%scopy the readable blocks of %s "
+	                   "with GNU ddrescue; the current directory must be "
+	                   "on another disk", condition, diagnosis_label(m));
+	command->failed |= diagnosis_files_paths(m, &paths, &ignored) < 0;
+	buf_printf(command, "mkdir -m 700 %s %s/snap %s/wal && {", copy, copy,
+	           copy);
+	put_copy_loop(command, paths.snap, copy, "snap");
+	if (raft_files_has_wal(paths.wal))
+		put_copy_loop(command, paths.wal, copy, "wal");
+	buf_puts(command, " }");
+	command = add_step(d, "check-again", "examine the copy instead");
+	buf_puts(command, "lifeboat doctor");
+	for (size_t i = 0; i < d->member_count; i++)
+		if (&d->members[i] == m)
+			put_word(command, copy);
+		else
+			put_directories(command, &d->members[i]);
+}
+
 /* The local files may have stopped receiving writes long ago. */
 static _Bool prefers_survivor(const struct diagnosis *d)
 {
@@ -266,6 +316,8 @@ static void advise_restore(struct diagnosis *d, const char *condition)
 		                      "of a surviving member, and restore it "
 		                      "on all members", condition), d,
 		             "snapshot save --without-leader");
+	else if (find_unreadable(d) != NULL)
+		advise_copy(d, find_unreadable(d), condition);
 	else if (d->rescue != NULL ||
 	         diagnosis_find(d, CAUSE_NO_ESTIMATE) != NULL)
 		advise_rescue(d, condition);

@@ -23,6 +23,7 @@ struct database_file {
 	int fd;
 	unsigned char *chunk;
 	uint64_t size;
+	uint64_t read_bytes;            /* from the start, without an error */
 	uint64_t needed;                /* according to the meta page */
 	size_t page_size;
 	unsigned metas;                 /* the number of valid meta pages */
@@ -100,7 +101,17 @@ static int read_chunk(struct database_file *f, uint64_t at, struct err *e)
 	if (n < 0)
 		return err_sys(e, "cannot read the database");
 	(void)memset(f->chunk + n, 0, CHUNK - (size_t)n);
+	f->read_bytes = at + CHUNK;
 	return interrupt_check(e);
+}
+
+/* The later steps map the file, and a read error would then end the process. */
+static int read_rest(struct database_file *f, struct err *e)
+{
+	while (f->read_bytes < f->size)
+		if (read_chunk(f, f->read_bytes, e) < 0)
+			return -1;
+	return 0;
 }
 
 static int read_metas(struct database_file *f, struct err *e)
@@ -207,6 +218,8 @@ static int check_database(struct diagnosis *d, const struct diagnosis_member *m,
 	} else {
 		f->size = (uint64_t)st.st_size;
 		rc = check_pages(d, m, f, e);
+		if (rc == 0)
+			rc = read_rest(f, e);
 	}
 	free(f->chunk);
 	(void)close(f->fd);

@@ -193,6 +193,16 @@ static void check_start(struct wal_reader *x, uint64_t first_index)
 		              "damaged", x->newest_snapshot);
 }
 
+/* A rescue reads beyond the first damage, where the disk may be unreadable. */
+static int check_readable(const char *wal_dir, struct err *e)
+{
+	struct raft_log log = RAFT_LOG_INIT;
+	const int rc = raft_log_read(&log, wal_dir, ".wal", e);
+
+	raft_log_close(&log);
+	return rc;
+}
+
 int diagnosis_wal(struct diagnosis *d, struct diagnosis_member *m,
                   const struct diagnosis_paths *paths,
                   struct diagnosis_wal *out, struct err *e)
@@ -215,6 +225,8 @@ int diagnosis_wal(struct diagnosis *d, struct diagnosis_member *m,
 			rc = read_segment(&x, &list[i], i + 1 == out->segments,
 			                  e);
 	}
+	if (rc == 0 && out->damaged)
+		rc = check_readable(paths->wal, e);
 	if (rc == 0 && out->segments > 0)
 		check_start(&x, list[0].index);
 	free(list);

@@ -38,6 +38,11 @@ struct err {
 };
 #define ERR_INIT { .kind = ERR_NONE }
 
+/* The hint for an I/O error while a database or a WAL is read. */
+#define ERR_READ_HINT "copy unreadable files to another disk with ddrescue, " \
+	"and use the copies; for a data directory, 'lifeboat doctor DIR' " \
+	"prints the command"
+
 /* Make the compiler warn if the result is ignored. */
 #define MUST_USE __attribute__((warn_unused_result))
 
