@@ -17,7 +17,10 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return 1
 }
 
-teardown() { etcd_teardown; }
+teardown() {
+	! mountpoint -q "$BATS_TEST_TMPDIR/failing" || umount "$BATS_TEST_TMPDIR/failing"
+	etcd_teardown
+}
 
 long() { [ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long"; }
 data() { echo "$(etcd_home "$1")/data"; } # NAME
@@ -116,6 +119,9 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	doctor 3 one:wal-behind rescue
 	discover one "--wal-dir=$etcd_dir/wal"
 	doctor 1 one:member-down start-etcd
+	doctor 0 "" start-etcd "$(data one)"
+	run -2 lifeboat doctor "$etcd_dir/wal"
+	[[ $output == *"directly after its data directory"* ]]
 
 	# Other commands refer to `doctor` when they meet a damaged database.
 	dd if=/dev/zero of="$(data one)/member/snap/db" bs=4096 seek=2 count=64 conv=notrunc
@@ -127,6 +133,17 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	long
 	etcd_start one "$version" "$etcd_dir/one" --unsafe-no-fsync -- \
 		--quota-backend-bytes 2000000
+	doctor 0 "" "" --endpoints "$(etcd_url one)"
+	# A snapshot makes etcd commit, which updates the size that it reports.
+	grow() {
+		etcd_put_noise one big 30000
+		etcd_ctl_at one snapshot save size.db
+		[ "$(stat -c %s size.db)" -gt 1620000 ]
+	}
+	until_true grow
+	doctor 0 nearly-full defrag --endpoints "$(etcd_url one)"
+	[[ $output == *"etcd is healthy"*"nearly full: 1."[5-8]" MiB"* ]]
+
 	fill() { ! etcd_put_noise one big 200000; }
 	until_true fill
 	doctor 1 nospace-alarm defrag --endpoints "$(etcd_url one)"
@@ -166,6 +183,53 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	[[ $output == *"etcd has quorum; 2 of 3 members respond"* ]]
 	replace_as_advised m3
 	doctor 0 "" ""
+}
+
+@test "a member whose WAL is behind in a running cluster is replaced" {
+	long
+	start_three
+	# The leader must outlast m3.  This fails unless m3 is the leader.
+	etcd_ctl_at m3 move-leader "$(etcd_ctl_at m1 member list | sed -n 's/, started, m1,.*//p')" || true
+	# The WAL of m3 loses entries that the leader knows it to have.
+	cp -r --sparse=always "$(data m3)/member/wal" old-wal
+	for n in 1 2 3; do etcd_ctl_at m1 put newer $n; done
+	etcd_ctl_at m3 get newer
+	etcd_ctl_at m3 snapshot save unused.db
+	etcd_stop m3
+	etcd_wait m1 m2
+	rm -r "$(data m3)/member/wal"
+	doctor 3 m3:wal-behind replace-member "$(data m3)" --endpoints "$(etcd_url m3)"
+	[[ $output == *"the WAL is missing"* ]]
+	mv old-wal "$(data m3)/member/wal"
+	doctor 3 m3:wal-behind replace-member "$(data m3)" --endpoints "$(etcd_url m3)"
+	[[ $output == *"the WAL ends at Raft index"* ]]
+	etcd_relaunch m3
+	etcd_wait_exit m3
+	grep -q 'tocommit(.*) is out of range' "$(etcd_home m3)/log"
+	replace_as_advised m3
+	doctor 0 "" "" --endpoints "$(etcd_url m3)"
+}
+
+@test "files without other damage can be unrecoverable" {
+	long
+	etcd_start one "$version" "$etcd_dir/one" --unsafe-no-fsync
+	etcd_stop one
+	# Only the first records of the WAL are left: the IDs, but no entry.
+	rm "$(data one)/member/snap/db"
+	wal=$(echo "$(data one)"/member/wal/*.wal)
+	python3 - "$wal" <<-'END'
+	import sys
+	with open(sys.argv[1], "r+b") as wal:
+	    for _ in range(3):
+	        length = int.from_bytes(wal.read(8)[:7], "little")
+	        wal.seek(length + -length % 8, 1)
+	    wal.truncate()
+	END
+	doctor 3 "$(data one):database-rebuilt $(data one):unrecoverable" \
+		"check-members restore-backup" "$(data one)"
+	[[ $output == *"nothing can be recovered"*"nothing from these files alone"* ]]
+	etcd_relaunch one
+	run ! etcd_ctl_at one --command-timeout 3s put key value
 }
 
 @test "an expired certificate is recognised from the connection" {
@@ -343,4 +407,53 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	[[ $output == *"the disk of the data directory has only 0 B free"* ]]
 	[[ $output == *"df -h small/data"*"exit code 1"*"no space left on device"* ]]
 	[[ $output == *"etcd exits with "[12] && $output != *recoverable* ]]
+}
+
+# Mount a copy of a data directory as "failing", on a loop device that ends
+# before the last blocks of one file.
+mount_failing() { # DIR FILE BLOCKS
+	local last
+
+	mkdir -p failing
+	rm -f disk
+	mkfs.ext4 -q -b 4096 -O ^has_journal disk 32M
+	mount -o loop disk failing
+	cp -r --sparse=always "$1/member" failing
+	sync -f failing
+	last=$(filefrag -v -b4096 failing/member/$2 | tr -d .: |
+		awk '$1 ~ /^[0-9]+$/ && $5 > n { n = $5 } END { print n }')
+	umount failing
+	mount -o loop,ro disk failing
+	find failing -type f ! -path "failing/member/$2" -exec cat {} + >/dev/null
+	truncate -s $(((last + 1 - $3) * 4096)) disk
+	losetup -c "$(findmnt -n -o SOURCE failing)"
+}
+
+@test "after a read error, the printed commands copy and rescue the files" {
+	long
+	[ "$(id -u)" -eq 0 ] || skip "mounting needs root"
+	etcd_start one "$version" "$etcd_dir/one" --unsafe-no-fsync
+	for n in $(seq 12); do etcd_put_noise one "key$n" 200000; done
+	etcd_stop one
+	rm -f "$(data one)"/member/wal/*.tmp
+
+	mount_failing "$(data one)" 'wal/*.wal' 8
+	run -1 lifeboat rescue failing --output rescued.db
+	[[ $output == *".wal': "*"Input/output error"*"hint: "*"lifeboat doctor DIR"* ]]
+	doctor 3 failing:read-error "check-members copy-files check-again" failing
+	umount failing
+
+	# Without its meta pages, the check of the database ends early.
+	dd if=/dev/zero of="$(data one)/member/snap/db" bs=4096 count=2 conv=notrunc
+	mount_failing "$(data one)" snap/db 100
+	run -1 lifeboat rescue failing --output rescued.db
+	[[ $output == *"its disk is failing"*"hint: "*"lifeboat doctor DIR"* ]]
+	[ -z "$(find . -maxdepth 1 -name '*rescued*')" ]
+	doctor 3 "failing:database-invalid failing:read-error" \
+		"check-members copy-files check-again" failing
+	eval "$(jq -r '.next[1].command' <<<"$output")"
+	[ "$last" = "lifeboat doctor etcd-copy-1" ]
+	doctor 3 etcd-copy-1:database-invalid rescue etcd-copy-1
+	run -0 eval "$next"
+	[[ $output == *"keys         12"*"verdict      confirmed"* ]]
 }

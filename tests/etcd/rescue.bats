@@ -38,6 +38,17 @@ trials() { # MODE COUNT LONG-COUNT
 	trials damage 3 100
 }
 
+@test "a promoted learner counts as a voter" {
+	# This release leaves the learner flag in its database.
+	# shellcheck disable=SC2034  # read by etcd_versions
+	[ -n "${LIFEBOAT_LONG-}" ] || etcd_only=3.5.16
+	trials learners 1 1
+}
+
+@test "a separate WAL directory is matched with its data directory" {
+	trials wal-dir 1 1
+}
+
 # Print the exit code, and the files that remain on a disk of that size.
 rescue_to_disk() { # KIB NAME
 	# shellcheck disable=SC2016  # arguments of sh

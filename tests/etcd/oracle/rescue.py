@@ -1,6 +1,8 @@
 """Rescue data directories of real etcd members, and check each claim.
 
-    rescue.py replay|damage|conflicts TRIALS SEED LIFEBOAT ETCD_BIN DIR PORT...
+    rescue.py MODE TRIALS SEED LIFEBOAT ETCD_BIN DIR PORT...
+
+MODE is replay, damage, conflicts, learners or wal-dir.
 """
 import collections
 import hashlib
@@ -10,14 +12,15 @@ import json
 import math
 import pathlib
 import random
+import shlex
 import shutil
 import statistics
 import struct
 import sys
 import tempfile
 
-from servers import (Cluster, Daemon, Failure, Unavailable, encode, fetch, must_run,
-                     run_tool, wait_for)
+from servers import (Cluster, Daemon, Failure, Member, Unavailable, encode, fetch,
+                     must_run, run_tool, wait_for)
 
 PAGE = 4096
 BRANCH, LEAF = 1, 2
@@ -332,24 +335,24 @@ def with_large_pages(db, size=1 << 16):
 
 
 def check_lossy(report, state):
-    """Return the percentage of keys that are right.
+    """Return the keys that are right.
 
     A declared range must account for each other key.  With "keys missing", every
     key that is present must be current."""
     lost = [(r['first'], r['last'] or math.inf) for r in report['lostRevisions']]
-    found, right = {}, 0
+    found, right = {}, set()
     for revision, row in walk_rows((WORK / 'out.db').read_bytes()):
         if row:
             found[row[2:2 + row[1]].decode()] = int.from_bytes(revision[:8], 'big'), row
     for key in state.keys() | found.keys():
         want, (mod, row) = state.get(key), found.get(key, (0, b''))
         if want and want.mod == mod and want.value in row:
-            right += 1
+            right.add(key)
         elif row and report['verdict'] != 'uncertain':
             raise Failure(f'{key} is stale or deleted: {report}')
         elif not any(first <= want.mod <= last if want else mod <= last for first, last in lost):
             raise Failure(f'no lost range accounts for {key}: {report}')
-    return 100 * right / len(state)
+    return right
 
 
 def zero(db, pages):
@@ -380,36 +383,90 @@ def one_percent(db, used):
     zero(db, rng.sample(range(max(used) + 1), max(used) // 100))
 
 
-# Columns: members, the damage to each, and the target for 100 trials: the least
-# percentage of keys that are right, the least number of exact results, and the
-# greatest number of uncertain ones.
+# Columns: members, the damage to each, and the most uncertain results that are
+# expected in 100 trials.  None: the members lose the same rows on purpose.
 DAMAGE = {
-    'one page': (1, lambda db, used: zero(db, [rng.choice(used)]), (99.94, 31, 0)),
-    '1% of pages': (1, one_percent, (98.55, 0, 4)),
-    'a branch page': (1, next_branch, (92.59, 24, 4)),
-    'a stale page': (1, make_stale, (99.91, 28, 0)),
+    'one page': (1, lambda db, used: zero(db, [rng.choice(used)]), 0),
+    '1% of pages': (1, one_percent, 4),
+    'a branch page': (1, next_branch, 4),
+    'a stale page': (1, make_stale, 0),
     'truncation': (1, lambda db, used: db.__delitem__(
-        slice(int(max(used) * PAGE * rng.uniform(0.5, 0.99)), None)), (49.70, 0, 93)),
-    '2 members, 1% each': (2, one_percent, (99.96, 61, 0)),
+        slice(int(max(used) * PAGE * rng.uniform(0.5, 0.99)), None)), 93),
+    '2 members, 1% each': (2, one_percent, 0),
     '2 members, the same pages': (2, lambda db, used: zero(
         db, used[rng.randrange(5, 9):200:7]), None),
-    '3 members, 1% each': (3, one_percent, (99.99, 95, 0)),
-    '3 members, one bit each': (3, flip_bit, (100, 100, 0)),
+    '3 members, 1% each': (3, one_percent, 0),
+    '3 members, one bit each': (3, flip_bit, 0),
 }
 
 
-def check_target(name, verdicts, right, target):
-    """The targets are samples too, so allow for three standard errors of the difference.
+def compaction_of(db):
+    at = db.index(b'finishedCompactRev', root_page(db) * PAGE) + len('finishedCompactRev')
+    return int.from_bytes(db[at:at + 8], 'big')
 
-    They come from another workload, so also allow for one key per trial."""
-    def margin(count):
-        return 3 * math.sqrt(2 * max(count * (1 - count / 100), 1))
-    least_right, least_exact, most_uncertain = target
-    least_right -= 3 * statistics.stdev(right) * math.sqrt(2 / 100) + 100 / 1800
-    if statistics.mean(right) < least_right or \
-       sum(verdicts[v] for v in EXACT) < least_exact - margin(least_exact) or \
-       verdicts['uncertain'] + verdicts['nothing'] > most_uncertain + margin(most_uncertain):
-        raise Failure(f'{name}: the results are worse than {target}')
+
+def row_paths(db):
+    """Map each revision to the pages that a reader needs to reach and read its row."""
+    def visit(page, path):
+        at = page * PAGE
+        _, flags, count, overflow = struct.unpack_from('<QHHI', db, at)
+        for element in range(at + 16, at + 16 + 16 * count, 16):
+            if flags == BRANCH:
+                yield from visit(struct.unpack_from('<Q', db, element + 8)[0],
+                                 {*path, *range(page, page + overflow + 1)})
+                continue
+            _, offset, key, value = struct.unpack_from('<IIII', db, element)
+            start = element + offset
+            yield int.from_bytes(db[start:start + 8], 'big'), {
+                *path, page, *range(start // PAGE, (start + key + value - 1) // PAGE + 1)}
+    root, = struct.unpack_from('<Q', dict(walk(db, root_page(db)))[b'key'])
+    return dict(visit(root, {root_page(db)}))
+
+
+def readable_rows(paths, intact, db):
+    changed = {at // PAGE for at in range(0, len(intact), PAGE)
+               if db[at:at + PAGE] != intact[at:at + PAGE]}
+    return {revision for revision, pages in paths.items() if changed.isdisjoint(pages)}
+
+
+class Score:
+    """Compares the results with what the same damaged files still contain.
+
+    A fixed percentage would depend on the layout of the database, and on how
+    often the trials hit a branch page."""
+
+    def __init__(self, state, revisions, compacted):
+        self.state, self.compacted = state, compacted
+        self.old_rows = {revision for revision in revisions if revision <= compacted}
+        self.verdicts, self.right, self.possible = collections.Counter(), [], []
+        self.needless_losses = 0
+
+    def add(self, verdict, right, readable):
+        """Every readable key must be right.  So must every key that the WAL wrote
+        after the compaction, unless the verdict is "uncertain"."""
+        in_tree = {key for key, record in self.state.items() if record.mod in readable}
+        in_wal = {key for key, record in self.state.items() if record.mod > self.compacted}
+        lost = (in_tree | in_wal if verdict == 'keys missing' else in_tree) - right
+        if lost:
+            raise Failure(f'{verdict}: {len(lost)} recoverable keys are lost, such as {min(lost)}')
+        self.verdicts[verdict] += 1
+        self.right.append(100 * len(right) / len(self.state))
+        self.possible.append(100 * len(in_tree | in_wal) / len(self.state))
+        self.needless_losses += verdict == 'keys missing' and self.old_rows <= readable
+
+    def check_verdicts(self, name, most_uncertain):
+        """The limit is a sample too, so allow for three standard errors of the difference.
+
+        Two damaged neighbours can hide whether a row was between them."""
+        margin = 3 * math.sqrt(2 * max(most_uncertain * (1 - most_uncertain / 100), 1))
+        if self.verdicts['uncertain'] + self.verdicts['nothing'] > most_uncertain + margin or \
+           self.needless_losses > 2:
+            raise Failure(f'{name}: too few results are certain or exact')
+
+    def __str__(self):
+        return (f'{statistics.mean(self.right):.2f}% right, {statistics.mean(self.possible):.2f}% '
+                f'in the trees and the WAL, {self.needless_losses} needless losses, '
+                f'{dict(self.verdicts)}')
 
 
 def test_bad_input(dirs):
@@ -430,9 +487,19 @@ def test_bad_input(dirs):
     append_request(wal, {1300: pack({1: b'4.0.0'})})            # sets the cluster version
     refused(4, "wal' was written by a newer etcd", dirs[0])
     wal.write_bytes(log)
-    append_request(wal, {1999: pack({1: b'key'})})
-    refused(3, 'an unknown request, probably from a newer etcd', dirs[0])
-    wal.write_bytes(log)
+    put = pack({2: pack({1: b'key'})})                          # an operation of a transaction
+    nospace, corrupt = ({10: pack({1: 1, 2: 7, 3: alarm})} for alarm in (1, 2))
+    for message, requests in {
+        'an unknown request, probably from a newer etcd': [{1999: pack({1: b'key'})}],
+        'reads at an invalid revision': [
+            {6: pack({2: put}) + pack({2: pack({1: pack({1: b'key', 4: 1 << 40})})})}],
+        'a put in a nested transaction': [nospace, {6: pack({2: pack({4: pack({2: put})})})}],
+        'overlapping NOSPACE and CORRUPT': [nospace, corrupt, {4: pack({1: b'key'})}],
+    }.items():
+        for request in requests:
+            append_request(wal, request)
+        refused(3, message, dirs[0])
+        wal.write_bytes(log)
     other = Cluster(pathlib.Path(ETCD_BIN), WORK, 'other', [int(p) for p in PORTS[:2]])
     try:
         other.start()
@@ -498,9 +565,7 @@ def test_wal_gaps(dirs, snapshot, truth):
 
 def test_lost_compaction(directory, db, state):
     """The WAL rebuilds the part of a lost range that is after the compaction."""
-    compacted = int.from_bytes(db[db.index(b'finishedCompactRev', root_page(db) * PAGE) + 18:][:8],
-                               'big')
-    items = walk_rows(db)
+    compacted, items = compaction_of(db), walk_rows(db)
     first = next(i for i, (key, value) in enumerate(items)
                  if value and int.from_bytes(key[:8], 'big') > compacted)
     before = [page for page, value in items[:first] if value is None and is_page(db, page, LEAF)]
@@ -512,6 +577,24 @@ def test_lost_compaction(directory, db, state):
     check_lossy(report, state)
     if report['verdict'] != 'keys missing':
         raise Failure(f'a range across the compaction: {report}')
+
+
+def test_manifest(directory, db, state):
+    """An archive records the lost revisions, and the lost key that the WAL names."""
+    compacted = compaction_of(db)
+    key, record = max(((key, record) for key, record in state.items() if record.mod < compacted),
+                      key=lambda item: item[1].mod)
+    row, = [revision + value for revision, value in walk_rows(db)
+            if value and revision[:8] == record.mod.to_bytes(8, 'big')]
+    (directory / 'member/snap/db').write_bytes(db.replace(row, row[:17] + bytes(len(row) - 17)))
+    report = rescue(directory, name='out.tar.zst')
+    stored = json.loads(must_run('tar', '--zstd', '-xOf', WORK / 'out.tar.zst',
+                                 '--wildcards', '*manifest.json').stdout)['rescue']
+    lost, = stored['lostRevisions']
+    if stored != {name: report[name] for name in report.keys() - {'file', 'hashKv'}} or \
+       not stored['lostData'] or stored['lostKeys'] != [key] or \
+       not lost['first'] <= record.mod <= lost['last'] <= compacted:
+        raise Failure(f'expected {key} and revision {record.mod} in the manifest: {stored}')
 
 
 def fingerprint(dirs):
@@ -551,32 +634,41 @@ def test_damage():
         raise Failure('the sources were modified')
     test_bad_input(dirs)
     test_wal_gaps(dirs, old, truth)
-    for name, image in ('64 KiB pages', with_large_pages(db)), \
-                       ('both meta pages', bytes(2 * PAGE) + db[2 * PAGE:]):
+    for name, image, message in (
+            ('large pages', with_large_pages(db), '64 KiB pages'),
+            ('both meta pages', bytes(2 * PAGE) + db[2 * PAGE:], 'meta or root page damaged')):
         (dirs[-1] / 'member/snap/db').write_bytes(image)
-        require_hash(name, rescue(dirs[-1]), truth)
+        report = rescue(dirs[-1])
+        require_hash(name, report, truth)
+        if message not in report['sources'][0]:
+            raise Failure(f'{name}: expected "{message}": {report}')
     test_lost_compaction(dirs[-1], db, state)
-    for name, (count, damage, target) in DAMAGE.items():
-        verdicts, right = collections.Counter(), []
+    test_manifest(dirs[-1], db, state)
+    paths = {directory: row_paths(intact[directory][0]) for directory in dirs}
+    for name, (count, damage, most_uncertain) in DAMAGE.items():
+        score = Score(state, paths[dirs[0]], compaction_of(intact[dirs[0]][0]))
         for trial in range(int(TRIALS)):
+            copies = collections.Counter()
             for directory in dirs[:count]:
                 db = bytearray(intact[directory][0])
                 damage(db, intact[directory][1])
                 (directory / 'member/snap/db').write_bytes(db)
+                copies.update(readable_rows(paths[directory], intact[directory][0], db))
+            # A row with a flipped bit looks intact, so it must be outvoted.
+            readable = {row for row, n in copies.items() if n > (damage is flip_bit)}
             try:
                 report = rescue(*dirs[:count])
                 verdict = report['verdict'] if report else 'nothing'
-                verdicts[verdict] += 1
                 if verdict in EXACT:
                     require_hash('an exact verdict', report, truth)
-                right.append(100 if verdict in EXACT else
-                             check_lossy(report, state) if report else 0)
+                score.add(verdict, state.keys() if verdict in EXACT else
+                          check_lossy(report, state) if report else set(), readable)
             except Failure as failure:
                 kept = keep_trial(dirs[:count], intact[dirs[0]][0])
                 raise Failure(f'{name}, trial {trial} (kept in {kept}): {failure}') from failure
-        print(f'{name}: {statistics.mean(right):.2f}% right, {dict(verdicts)}', flush=True)
-        if has_targets and target:
-            check_target(name, verdicts, right, target)
+        print(f'{name}: {score}', flush=True)
+        if has_targets and most_uncertain is not None:
+            score.check_verdicts(name, most_uncertain)
 
 
 # ---- sources that contradict each other
@@ -867,8 +959,145 @@ def test_conflicts():
     test_other_histories(snapshot)
 
 
+# ---- the voters and their WALs
+
+def doctor(*arguments):
+    """Return the sorted codes of the findings, and the steps."""
+    result = run_tool(LIFEBOAT, 'doctor', '--json', *arguments)
+    if not result.stdout:
+        raise Failure(f'exit code {result.returncode}: {result.stderr}')
+    report = json.loads(result.stdout)
+    return sorted(finding['code'] for finding in report['findings']), report['next']
+
+
+def require_diagnosis(codes, actions, *arguments):
+    """Return the command of the last step."""
+    found, steps = doctor(*arguments)
+    if found != codes.split() or [step['action'] for step in steps] != actions.split():
+        raise Failure(f'doctor {arguments}: expected "{codes}" and "{actions}": {found} {steps}')
+    return steps[-1]['command']
+
+
+def require_logs(text, *sources):
+    result = run_tool(LIFEBOAT, 'rescue', '--dry-run', *sources)
+    if f'intact WALs  {text}' not in result.stdout.decode():
+        raise Failure(f'expected the intact WALs "{text}": {result}')
+
+
+def write_and_commit(cluster, count):
+    for n in range(count):
+        cluster.call('kv/put', {'key': encode(f'/k/{n}'), 'value': encode(rng.randbytes(9))})
+    for member in cluster.members:
+        cluster.catch_up(member)
+        save(member, WORK / 'unused.db')
+
+
+def test_learners():
+    """Some releases do not record promotions and client URLs in the bucket `members`."""
+    cluster = Cluster(pathlib.Path(ETCD_BIN), WORK, 'm', [int(p) for p in PORTS[:2]])
+    first, peers = cluster.members[0], f'm1=http://127.0.0.1:{PORTS[1]}'
+    options = ['--strict-reconfig-check=false', '--snapshot-count', '40']
+    first.command += options
+    try:
+        cluster.start()
+        for name, ports in ('m2', PORTS[2:4]), ('m3', PORTS[4:6]):
+            url = f'http://127.0.0.1:{ports[1]}'
+            peers += f',{name}={url}'
+            added = cluster.call('cluster/member/add', {'peerURLs': [url], 'isLearner': True})
+            member = Member(cluster.etcd_bin, WORK, name, [int(p) for p in ports], peers)
+            member.command += ['--initial-cluster-state', 'existing', *options]
+            member.start()
+            cluster.members.append(member)
+            cluster.call('cluster/member/promote', {'ID': added['member']['ID']},
+                         accept='can only promote a learner member"')
+        # This one stays a learner.  It is never started.
+        cluster.call('cluster/member/add', {'peerURLs': ['http://127.0.0.1:1'], 'isLearner': True})
+        write_and_commit(cluster, 100)
+        first.kill()
+        cluster.call('kv/range', {'key': encode('none')})
+        # The addresses of the others are in the WAL, and in the Raft snapshots.
+        wal, snap = first.data_dir / 'member/wal', first.data_dir / 'member/snap'
+        local = first.data_dir, '--endpoints', first.url
+        require_diagnosis('member-down', 'start-etcd replace-member', *local)
+        wal.rename(WORK / 'wal')
+        require_diagnosis('member-down wal-behind', 'replace-member', *local)
+        (WORK / 'wal').rename(wal)
+        for member in cluster.members:
+            member.kill()
+        require_diagnosis('member-down member-down member-down member-not-checked',
+                          'start-etcd rescue', *local)
+        dirs = [member.data_dir for member in cluster.members]
+        require_logs('2 of 3, which is a quorum', *dirs[1:])
+        (dirs[1] / 'member/snap/db').write_bytes(bytes(4 * PAGE))
+        require_diagnosis('database-invalid', 'start-etcd replace-member', *dirs)
+        files = {path: path.read_bytes() for path in snap.glob('*.snap')}
+        for path in files:
+            path.unlink()
+        require_logs('1 of 3, which is not a quorum', dirs[0])
+        # Neither the WAL nor a Raft snapshot shows the promotions.
+        cut_wal(wal, 0.6)
+        require_logs('1, which may not be a quorum', dirs[0])
+        for path, data in files.items():
+            path.write_bytes(data)
+        require_logs('1 of 3, which is not a quorum', dirs[0])
+    finally:
+        cluster.destroy()
+
+
+def test_wal_dirs():
+    """Members with --wal-dir give the same results as those without it."""
+    cluster = Cluster(pathlib.Path(ETCD_BIN), WORK, 'm', [int(p) for p in PORTS])
+    dirs = [member.data_dir for member in cluster.members]
+    wals = [WORK / f'{member.name}-wal' for member in cluster.members]
+    pairs = [path for pair in zip(dirs, wals) for path in pair]
+    for member, wal in zip(cluster.members, wals):
+        member.command += ['--wal-dir', str(wal)]
+    try:
+        cluster.start()
+        write_and_commit(cluster, 60)
+        truth = live_hash(cluster)
+    finally:
+        for member in cluster.members:
+            member.kill()
+    # With its start, a WAL alone would confirm every row.
+    cut = [wal.with_suffix('.cut') for wal in wals]
+    for wal, copy in zip(wals, cut):
+        must_run('cp', '-r', '--sparse=always', wal, copy)
+        cut_wal(copy, 0.5)
+    report = rescue(*(path for pair in zip(dirs, cut) for path in pair))
+    require_hash('separate WALs', report, truth)
+    if report['verdict'] != 'confirmed' or not report['quorumOfLogs'] or \
+       report['warnings'] or 'missing' in str(report['sources']):
+        raise Failure(f'separate WALs: {report}')
+    report = rescue(*dirs, *wals)
+    if not report['quorumOfLogs'] or 'directly after its data' not in str(report['warnings']):
+        raise Failure(f'WALs that cannot be matched: {report}')
+
+    # A WAL that ends before its database has lost writes.
+    last = max(wals[1].glob('*.wal'))
+    write_records(last, read_records(last)[:-20])
+    require_logs('1 of 3, which is not a quorum', *pairs[:4])
+    require_logs('1 of 3, which is not a quorum', *dirs[:2], *wals[:2])
+    require_diagnosis('wal-behind', 'start-etcd replace-member', *pairs)
+
+    # One member has lost its WAL disk, and another its data disk.
+    for path in wals[1], dirs[2]:
+        shutil.rmtree(path)
+        path.mkdir()
+    command = require_diagnosis('wal-behind', 'check-members rescue',
+                                dirs[1], '--wal-dir', wals[1])
+    require_hash('an empty WAL directory', rescue(*shlex.split(command)[2:-2]), truth)
+    command = require_diagnosis('database-rebuilt wal-behind', 'check-members rescue',
+                                *pairs[4:], dirs[1])
+    require_hash('an empty data directory', rescue(*shlex.split(command)[2:-2]), truth)
+
+
 try:
-    if MODE == 'damage':
+    if MODE == 'learners':
+        test_learners()
+    elif MODE == 'wal-dir':
+        test_wal_dirs()
+    elif MODE == 'damage':
         test_damage()
     elif MODE == 'conflicts':
         test_conflicts()
