@@ -129,7 +129,9 @@ void diagnosis_advice_sources(const struct diagnosis *d, struct strvec *out)
 			if (d->findings[k].member == m &&
 			    d->findings[k].cause == CAUSE_NO_DATA)
 				has_data = 0;
-		if (has_data && access(m->dir, F_OK) == 0)
+		/* A separate WAL can outlast its data directory. */
+		if (has_data &&
+		    (m->wal_dir == NULL || access(m->dir, F_OK) == 0))
 			strvec_add(out, "%s", m->dir);
 		if (has_data && has_separate_wal(m))
 			strvec_add(out, "%s", m->wal_dir);

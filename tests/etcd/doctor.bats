@@ -420,6 +420,7 @@ mount_failing() { # DIR FILE BLOCKS
 	mount -o loop disk failing
 	cp -r --sparse=always "$1/member" failing
 	sync -f failing
+	# shellcheck disable=SC2086  # FILE may be a pattern
 	last=$(filefrag -v -b4096 failing/member/$2 | tr -d .: |
 		awk '$1 ~ /^[0-9]+$/ && $5 > n { n = $5 } END { print n }')
 	umount failing
