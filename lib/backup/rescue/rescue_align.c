@@ -148,9 +148,9 @@ static _Bool find_entry(const struct rescue *r, const struct row_store_row *row,
 	                    out_index) == 1;
 }
 
-_Bool rescue_align_anchor(const struct rescue *r, const struct rescue_data *d,
-                          uint64_t before, uint64_t last,
-                          uint64_t *out_revision, uint64_t *out_index)
+static _Bool find_anchor(const struct rescue *r, const struct rescue_data *d,
+                         uint64_t before, uint64_t last, uint64_t distance,
+                         uint64_t *out_revision, uint64_t *out_index)
 {
 	size_t at = row_store_position(&d->known, revision_set_at(before));
 	_Bool found = 0;
@@ -167,10 +167,26 @@ _Bool rescue_align_anchor(const struct rescue *r, const struct rescue_data *d,
 		*out_revision = row->main;
 		*out_index = index;
 		found = 1;
-		if (row->main + ANCHOR_DISTANCE <= before)
+		if (row->main + distance <= before)
 			break;
 	}
 	return found;
+}
+
+_Bool rescue_align_anchor(const struct rescue *r, const struct rescue_data *d,
+                          uint64_t before, uint64_t last,
+                          uint64_t *out_revision, uint64_t *out_index)
+{
+	return find_anchor(r, d, before, last, ANCHOR_DISTANCE, out_revision,
+	                   out_index);
+}
+
+_Bool rescue_align_nearest(const struct rescue *r, const struct rescue_data *d,
+                           uint64_t before, uint64_t *out_revision,
+                           uint64_t *out_index)
+{
+	return find_anchor(r, d, before, UINT64_MAX, 0, out_revision,
+	                   out_index);
 }
 
 _Bool rescue_align_is_anchor(const struct rescue *r,

@@ -284,30 +284,45 @@ static int adopt_all(struct replay *x, const struct pass *p, struct err *e)
 
 /* ---- the four kinds of passes ---- */
 
+static int refill_from(struct replay *x, struct pass *p,
+                       struct revision_set_range lost, struct err *e)
+{
+	int rc = run_pass(x, p, UINT64_MAX, lost.to.main + EVIDENCE_MIN, e);
+
+	if (rc == 0 && p->matches &&
+	    revision_set_order(p->checked_to, lost.to) > 0) {
+		const uint64_t unsure = first_unsure(x, p);
+
+		rc = adopt(x, p, unsure != 0 && unsure <= p->checked_to.main
+		           ? revision_set_at(unsure) : p->checked_to, e);
+	}
+	close_pass(p);
+	return rc;
+}
+
 static int refill(struct replay *x, struct revision_set_range lost,
                   struct err *e)
 {
 	const uint64_t first = x->d->compacted + 1;
+	const uint64_t before = lost.from.main > first ? lost.from.main : first;
 	struct pass p = { .from_revision = x->d->compacted };
-	int rc;
+	struct pass nearest = { .index = 0 };
 
 	if (lost.to.main < first)
 		return 0;
-	if (!rescue_align_anchor(
-		    x->r, x->d, lost.from.main > first ? lost.from.main : first,
-		    UINT64_MAX, &p.from_revision, &p.index) &&
+	if (!rescue_align_anchor(x->r, x->d, before, UINT64_MAX,
+	                         &p.from_revision, &p.index) &&
 	    !rescue_align_compaction(x->r, x->d, &p.index))
 		return 0;
-	rc = run_pass(x, &p, UINT64_MAX, lost.to.main + EVIDENCE_MIN, e);
-	if (rc == 0 && p.matches &&
-	    revision_set_order(p.checked_to, lost.to) > 0) {
-		const uint64_t unsure = first_unsure(x, &p);
-
-		rc = adopt(x, &p, unsure != 0 && unsure <= p.checked_to.main
-		           ? revision_set_at(unsure) : p.checked_to, e);
-	}
-	close_pass(&p);
-	return rc;
+	if (refill_from(x, &p, lost, e) < 0)
+		return -1;
+	/* A wrong guess before the range need not affect the range itself. */
+	if (p.matches || !p.guessed ||
+	    !rescue_align_nearest(x->r, x->d, before, &nearest.from_revision,
+	                          &nearest.index) ||
+	    nearest.from_revision == p.from_revision)
+		return 0;
+	return refill_from(x, &nearest, lost, e);
 }
 
 static int refill_all(struct replay *x, struct err *e)

@@ -208,6 +208,10 @@ int rescue_align_index(struct rescue *r, struct err *e) MUST_USE;
 _Bool rescue_align_anchor(const struct rescue *r, const struct rescue_data *d,
                           uint64_t before, uint64_t last,
                           uint64_t *out_revision, uint64_t *out_index);
+/* Like rescue_align_anchor(), but find the last such put. */
+_Bool rescue_align_nearest(const struct rescue *r, const struct rescue_data *d,
+                           uint64_t before, uint64_t *out_revision,
+                           uint64_t *out_index);
 /* Return whether only the entry `index` can have written the known rows of
  * `revision`. */
 _Bool rescue_align_is_anchor(const struct rescue *r,

@@ -838,7 +838,7 @@ def test_guesses():
         pad()
         # The rejected requests expect `stale`, which is lost too.
         stale = send('L', 0, large('L'))
-        mod = {key: send(key, 0, put(key, b'L' * 3 * PAGE)) for key in 'ABCDE'}
+        mod = {key: send(key, 0, put(key, b'L' * 3 * PAGE)) for key in 'ABCDEF'}
         cluster.call('kv/compaction', {'revision': pad(), 'physical': True},
                      accept='has been compacted')
         pad()
@@ -860,6 +860,11 @@ def test_guesses():
         for n in range(1, 6):
             cluster.call('kv/deleterange', {'key': encode(f'/pad/{n}')})
         pad()
+        # F: the wrong guess is shortly before the lost row, which needs no guess.
+        send('F', stale, put('F', 'rejected'))
+        for key, value in ('/pad/6', 'anchor'), ('/pad/7', b'F' * 3 * PAGE):
+            cluster.call('kv/put', {'key': encode(key), 'value': encode(value)})
+        pad()
         db, (_, state) = save(member, WORK / 'guess.db').read_bytes()[:-32], cluster.read_all()
         member.kill()
         wal = shutil.copytree(member.data_dir / 'member/wal', WORK / 'guess-wal')
@@ -870,7 +875,7 @@ def test_guesses():
         for directory in wal, member.data_dir / 'member/wal':
             cut_wal(directory, 0.9)
         failures = []
-        for case in 'ABCDE':
+        for case in 'ABCDEF':
             damaged = db
             for fill in b'L', case.encode():
                 damaged = damaged.replace(fill * (2 * PAGE + 1), fill + bytes(2 * PAGE))
@@ -879,7 +884,7 @@ def test_guesses():
                             member.data_dir / 'member/wal' if case == 'E' else wal)
             try:
                 check_lossy(report, state)
-                if report['verdict'] != ('keys missing' if case == 'D' else 'uncertain'):
+                if report['verdict'] != ('keys missing' if case in 'DF' else 'uncertain'):
                     raise Failure(f'wrong verdict: {report}')
             except Failure as failure:
                 failures.append(f'guess {case}: {failure}')
