@@ -416,6 +416,7 @@ int translate_log(struct invocation *inv)
 {
 	int code;
 
+	restore_cmd_log_merge_deletions();
 	(void)source_default_apply(inv, 1);
 	if (has(inv, "cluster") && source_is_on_hosts(inv, inv->argv[0]) &&
 	    !str_has_suffix(inv->argv[0], ":"))

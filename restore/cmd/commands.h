@@ -43,5 +43,8 @@ void restore_cmd_undelete_search(const struct backups_hosts *hosts);
 /* Make `log` read these hosts, unless that is NULL.  Its first argument is then
  * only a label for messages.  The value is borrowed. */
 void restore_cmd_log_read_from(const struct backups_hosts *hosts);
+/* Make `log` show a mass deletion as one line.  `lifeboat-restore log` does not
+ * call this, because existing scripts expect one line for each object. */
+void restore_cmd_log_merge_deletions(void);
 
 #endif

@@ -244,6 +244,12 @@ static int run(struct query *j, struct err *e)
 /* ---- the command ---- */
 
 static const struct backups_hosts *given_hosts;
+static _Bool merges_deletions;
+
+void restore_cmd_log_merge_deletions(void)
+{
+	merges_deletions = 1;
+}
 
 void restore_cmd_log_read_from(const struct backups_hosts *hosts)
 {
@@ -301,7 +307,8 @@ int restore_cmd_log(void *config, int argc, char **argv)
 		},
 		.diff = { .keys = &j.keys, .show_secrets = s->show_secrets },
 		.out = {
-			.json = s->json, .expand = s->expand,
+			.json = s->json,
+			.expand = s->expand || !merges_deletions,
 			.diff = s->patch ? &j.diff : NULL,
 			.text = BUF_INIT(BUF_MAX_STATE),
 			.others = BUF_INIT(BUF_MAX_STATE),

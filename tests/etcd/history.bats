@@ -205,6 +205,8 @@ logged_as() { # JQ ARG...
 	[[ $output == *replicasets/web*configmaps/prices*namespaces/shop ]]
 	run -0 lifeboat log latest -n shop --deletions --expand
 	[ ${#lines[@]} -eq 28 ]
+	run -0 "$restore" log latest -n shop --deletions
+	[ ${#lines[@]} -eq 28 ]
 	run -0 lifeboat log latest pods --last 19
 	[ ${#lines[@]} -eq 19 ]
 	[ "$(lifeboat log latest --deletions --json | wc -l)" -eq 28 ]
