@@ -124,6 +124,7 @@ $(BUILD)/agent/%/entry.o: agent/%/main.c | $(PB_C)
 # The compiler does not report embedded files (embed.h) as dependencies.
 $(patsubst %.c,$(BUILD)/%.o,$(shell grep -l '^EMBED_FILE' $(LIB_SRC))): \
     $(wildcard share/kubernetes/* share/hosts/*)
+$(BUILD)/agent/onhost/service_dir.o: share/hosts/discard_service.sh
 $(BUILD)/snapshotd/work/install_plan.o: share/debian/snapshotd.yml \
     share/systemd/lifeboat-snapshotd.service.in
 

@@ -1,7 +1,6 @@
 /* cmd_kubeadm.c - the "kubeadm" command and its subcommands. */
 #include "agent/onhost/cmd_kubeadm.h"
 
-#include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,11 +41,10 @@ static int confine(char kubeadm[PATH_MAX], struct err *e)
 	if (host_ns_make_dir(CMD_KUBEADM_NEW, e) < 0 ||
 	    host_ns_make_dir(KUBEADM_PATCHES, e) < 0)
 		return -1;
-	if (unshare(CLONE_NEWNS) < 0 ||
-	    mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
-	    setenv("PATH", "/nowhere", 1) < 0)
-		return err_sys(e,
-		               "cannot create a mount namespace for kubeadm");
+	if (host_ns_unshare(e) < 0)
+		return -1;
+	if (setenv("PATH", "/nowhere", 1) < 0)
+		return err_nomem(e);
 	return mount_over(CMD_KUBEADM_MANIFESTS, CMD_KUBEADM_NEW, e) < 0 ||
 	       mount_over(KUBELET_DIR, CMD_KUBEADM_NEW, e) < 0 ||
 	       mount_over(KUBEADM_PKI, NULL, e) < 0 ? -1 : 0;

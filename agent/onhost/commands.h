@@ -24,6 +24,28 @@ int cmd_etcd_digest_run(int argc, char **argv, struct err *e) MUST_USE;
  * checked, starting with the etcd data directory. */
 int cmd_facts_run(int argc, char **argv, struct err *e) MUST_USE;
 
+/* Manage the images of a host without Docker.
+ * argv: the CRI endpoint, then one of the following.
+ *
+ *	find IMAGE      print its ID
+ *	pull IMAGE      with the credentials in /stage/user and /stage/password
+ *	load            import the archive /stage/file
+ *	remove IMAGE */
+int cmd_image_run(int argc, char **argv, struct err *e) MUST_USE;
+
+/* Manage the services of a host without Docker; see service_manager.h.
+ * argv: the CRI endpoint, then one of the following.
+ *
+ *	list                    print all services as JSON
+ *	read NAME               print its definition and state as JSON
+ *	logs NAME LINES all|stdout
+ *	create NAME RUN_ID      from the definition in /stage/spec.json
+ *	enable|disable|start|reload|remove NAME
+ *	stop NAME SECONDS
+ *	rename NAME NEW_NAME
+ *	sweep                   remove the temporary services of dead runs */
+int cmd_service_run(int argc, char **argv, struct err *e) MUST_USE;
+
 /* Keep a container running while its client is connected.
  * Run until standard input is closed. A dot is written periodically, so that a
  * dead connection is detected. */

@@ -7,11 +7,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mount.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "util/base/proc.h"
 #include "util/base/str.h"
+#include "util/files/file.h"
 #include "util/files/fs_compat.h"
 
 #define PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:" \
@@ -28,6 +30,14 @@ int host_ns_enter(struct err *e)
 		(void)err_sys(e, "cannot enter the host's mount namespace");
 	(void)close(fd);
 	return rc == 0 && setenv("PATH", PATH, 1) < 0 ? err_nomem(e) : rc;
+}
+
+int host_ns_unshare(struct err *e)
+{
+	if (unshare(CLONE_NEWNS) < 0 ||
+	    mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
+		return err_sys(e, "cannot create a mount namespace");
+	return 0;
 }
 
 /* ---- programs ---- */
@@ -93,6 +103,19 @@ _Bool host_ns_has(const char *path)
 {
 	return access(path, F_OK) == 0 ||
 	       (errno != ENOENT && errno != ENOTDIR);
+}
+
+_Bool host_ns_has_text(const char *path, const struct buf *text)
+{
+	struct buf found = BUF_INIT(BUF_MAX_TEXT);
+	struct err ignored = ERR_INIT;
+	_Bool same = file_read(path, &found, &ignored) == 0 &&
+	             found.len == text->len &&
+	             (found.len == 0 ||
+	              memcmp(found.data, text->data, found.len) == 0);
+
+	buf_close(&found);
+	return same;
 }
 
 int host_ns_make_dir(const char *path, struct err *e)

@@ -9,6 +9,8 @@
 
 /* Enter the namespace. The container's own files become inaccessible. */
 int host_ns_enter(struct err *e) MUST_USE;
+/* Continue in a copy of that namespace, whose mounts the host does not see. */
+int host_ns_unshare(struct err *e) MUST_USE;
 
 /* Search for a program in root's usual PATH. Return false if it is missing. */
 _Bool host_ns_find(const char *name, char out[PATH_MAX]);
@@ -16,6 +18,10 @@ _Bool host_ns_find(const char *name, char out[PATH_MAX]);
  * `output`, which may be NULL. An error message quotes the last line. */
 int host_ns_call(const char *const *argv, struct buf *output,
                  struct err *e) MUST_USE;
+#define HOST_NS_CALL(output, e, ...) \
+	host_ns_call((const char *const[]){ __VA_ARGS__, NULL }, output, e)
+/* Check whether a file is readable and has exactly this content. */
+_Bool host_ns_has_text(const char *path, const struct buf *text);
 /* False only if the path does not exist.  After any other error it is true, so
  * that the caller's next operation on the path reports that error. */
 _Bool host_ns_has(const char *path);

@@ -6,6 +6,7 @@
 
 #include "agent/onhost/cmd_kubeadm.h"
 #include "agent/onhost/host_ns.h"
+#include "agent/onhost/systemd.h"
 #include "cluster/cri/cri.h"
 #include "cluster/plan/desired.h"
 #include "cluster/plan/kubelet_flags.h"
@@ -15,14 +16,10 @@
 
 #define SETTINGS KUBELET_DIR "/config.yaml"
 #define FLAGS KUBELET_DIR "/kubeadm-flags.env"
-#define UNIT_DIR "/etc/systemd/system/kubelet.service.d"
+#define UNIT_DIR SYSTEMD_UNITS "/kubelet.service.d"
 #define UNIT UNIT_DIR "/20-lifeboat.conf"
 #define RUNTIME "--container-runtime-endpoint="
 #define DOCKER_UNITS "cri-docker.socket", "cri-docker.service"
-
-#define SYSTEMCTL(e, ...) \
-	host_ns_call((const char *const[]){ "systemctl", __VA_ARGS__, NULL }, \
-	             NULL, e)
 
 /* config.yaml comes last, because the packaged unit starts the kubelet as soon
  * as that file exists. */
@@ -40,17 +37,14 @@ enum { FILES = sizeof(files) / sizeof(files[0]) };
 
 /* ---- status ---- */
 
-/* Return true if kubeadm's files for the kubelet exist. */
-static _Bool is_configured(void)
+_Bool kubelet_is_configured(void)
 {
 	return host_ns_has(SETTINGS) && host_ns_has(FLAGS);
 }
 
 _Bool kubelet_runs(void)
 {
-	struct err ignored = ERR_INIT;
-
-	return SYSTEMCTL(&ignored, "is-active", "kubelet") == 0;
+	return systemd_is_active("kubelet");
 }
 
 /* The file has one line, NAME="--flag=value ...". Since 1.34, kubeadm sets the
@@ -116,7 +110,7 @@ void kubelet_describe(struct jsonout *o)
 {
 	struct strvec flags = STRVEC_INIT;
 
-	if (!is_configured())
+	if (!kubelet_is_configured())
 		return;
 	/* Missing flags count as drift, so `up` rewrites the files. */
 	(void)read_flags(&flags, &(struct err)ERR_INIT);

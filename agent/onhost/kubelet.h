@@ -9,6 +9,8 @@
 
 enum { KUBELET_RUNTIME = 200 };
 
+/* Return true if kubeadm's files for the kubelet exist. */
+_Bool kubelet_is_configured(void);
 _Bool kubelet_runs(void);
 /* Get the endpoint of the kubelet's container runtime; the default is
  * containerd's. Fails if the kubelet's files cannot be read, because a query to

@@ -18,6 +18,7 @@ int main(int argc, char **argv)
 		{ "custom", cmd_custom_files_run },
 		{ "heads", cmd_recovery_points_heads },
 		{ "hold", cmd_lock_run }, { "host", host_ns_run },
+		{ "image", cmd_image_run }, { "service", cmd_service_run },
 		{ "install", cmd_install_run }, { "kubeadm", cmd_kubeadm_run },
 		{ "listen", cmd_ports_listen }, { "look", cmd_facts_run },
 		{ "reach", cmd_ports_reach }, { "remark", cmd_mark_run },

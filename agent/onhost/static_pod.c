@@ -14,6 +14,7 @@
 #include "cluster/plan/observed_pod.h"
 #include "util/base/clock.h"
 #include "util/base/wait.h"
+#include "util/files/atomic_file.h"
 #include "util/files/file.h"
 
 /* A container counts as crashing once it has been down for ENDED_MS. The
@@ -93,7 +94,7 @@ int static_pod_describe(const char *name, struct jsonout *o, struct err *e)
 }
 
 /* containerd prefixes each line with a timestamp, the stream and a tag. */
-static void print_log(const char *path)
+static void read_log(const char *path, struct buf *out)
 {
 	static char text[TAIL_BYTES + 1];
 	struct err ignored = ERR_INIT;
@@ -112,29 +113,40 @@ static void print_log(const char *path)
 	while ((line = strsep(&next, "\n")) != NULL) {
 		const char *words = strstr(line, " F ");
 
-		(void)printf("%s\n", words == NULL ? line : words + 3);
+		if (line[0] != '\0')
+			buf_printf(out, "%s\n",
+			           words == NULL ? line : words + 3);
 	}
+}
+
+static _Bool is_newer_than_manifest(const struct cri_container *c,
+                                    const char *name)
+{
+	struct stat st;
+
+	return stat(paths_of(name).live, &st) == 0 &&
+	       c->made_ns > st.st_ctim.tv_sec * CLOCK_NS + st.st_ctim.tv_nsec;
 }
 
 int static_pod_why(const char *name, struct err *e)
 {
 	struct cri_containers all = { .count = 0 };
 	struct cri c = CRI_INIT;
+	struct buf log = BUF_INIT(BUF_MAX_TEXT);
 	struct cri_end end;
-	struct stat st;
 	int rc = open_runtime(&c, e) < 0 ? -1 : cri_static(&c, name, &all, e);
 
 	/* Ignore containers that are older than the current manifest. */
 	if (rc == 0 && all.count > 0 && all.list[0].ended &&
-	    stat(paths_of(name).live, &st) == 0 && all.list[0].made_ns >
-	    st.st_ctim.tv_sec * CLOCK_NS + st.st_ctim.tv_nsec &&
+	    is_newer_than_manifest(&all.list[0], name) &&
 	    cri_end(&c, all.list[0].id, &end, &(struct err)ERR_INIT) == 0 &&
 	    end.at_ns + ENDED_MS * CLOCK_MS < clock_wall_ns()) {
-		(void)printf("%s\n", end.why);
-		print_log(end.log);
+		read_log(end.log, &log);
+		(void)printf("%s\n%s", end.why, log.len > 0 ? log.data : "");
 	} else if (rc == 0) {
 		rc = kubelet_why(e);
 	}
+	buf_close(&log);
 	cri_close(&c);
 	return rc;
 }
@@ -292,4 +304,101 @@ int static_pod_undo(const char *name, struct err *e)
 	if (host_ns_move(p.stopped, NULL, e) < 0)
 		return -1;
 	return host_ns_has(p.old) ? activate(p.old, &p, e) : 0;
+}
+
+/* ---- the pods of Lifeboat's services ---- */
+
+_Bool static_pod_has_manifest(const char *name, const struct buf *text)
+{
+	const struct paths p = paths_of(name);
+	const char *path = host_ns_has(p.live) ? p.live : p.stopped;
+
+	return text == NULL ? host_ns_has(path) : host_ns_has_text(path, text);
+}
+
+int static_pod_runs(const char *name, _Bool *out, struct err *e)
+{
+	struct cri c = CRI_INIT;
+	int rc;
+
+	*out = 0;
+	if (!host_ns_has(paths_of(name).live))
+		return 0;
+	rc = open_runtime(&c, e);
+	if (rc == 0)
+		rc = find_running(&c, name, out, e);
+	cri_close(&c);
+	return rc;
+}
+
+int static_pod_log(const char *name, struct buf *out, struct err *e)
+{
+	struct cri_containers all = { .count = 0 };
+	struct cri c = CRI_INIT;
+	struct cri_end end;
+	int rc = open_runtime(&c, e);
+
+	if (rc == 0)
+		rc = cri_static(&c, name, &all, e);
+	if (rc == 0 && all.count > 0)
+		rc = cri_end(&c, all.list[0].id, &end, e);
+	if (rc == 0 && all.count > 0) {
+		if (end.why[0] != '\0')
+			buf_printf(out, "%s\n", end.why);
+		read_log(end.log, out);
+	}
+	cri_close(&c);
+	return rc;
+}
+
+int static_pod_write(const char *name, const struct buf *text, struct err *e)
+{
+	const struct paths p = paths_of(name);
+
+	if (static_pod_has_manifest(name, text))
+		return 0;
+	if (host_ns_make_dir(CMD_KUBEADM_STOPPED, e) < 0)
+		return -1;
+	/* The kubelet ignores the temporary file, which starts with a dot. */
+	return atomic_file_save(host_ns_has(p.live) ? p.live : p.stopped, text,
+	                        0600, 1, e);
+}
+
+/* A container that exited before the wait began does not count: the kubelet
+ * may be about to restart it. */
+static _Bool has_started(const struct cri_containers *all, int64_t since_ns)
+{
+	const struct cri_container *newest = &all->list[0];
+
+	return all->count > 0 &&
+	       (newest->runs || (newest->ended && newest->made_ns > since_ns));
+}
+
+int static_pod_wait(const char *name, struct err *e)
+{
+	struct wait w = wait_begin(WAIT_COMPONENT);
+	struct cri_containers all = { .count = 0 };
+	int64_t since_ns = clock_wall_ns();
+	struct cri c = CRI_INIT;
+	int rc = open_runtime(&c, e);
+
+	while (rc == 0 && (rc = cri_static(&c, name, &all, e)) == 0 &&
+	       !has_started(&all, since_ns))
+		if (!wait_more(&w)) {
+			(void)err_set(e, ERR_REMOTE, "the kubelet has not "
+			              "started the static pod %s", name);
+			rc = err_hint(e, "run 'journalctl -u kubelet' on the "
+			              "host");
+		}
+	cri_close(&c);
+	return rc;
+}
+
+int static_pod_delete(const char *name, struct err *e)
+{
+	const struct paths p = paths_of(name);
+
+	if (host_ns_move(p.live, NULL, e) < 0)
+		return -1;
+	return host_ns_move(p.stopped, NULL, e);
 }

@@ -18,4 +18,21 @@ int static_pod_remove(const char *name, struct err *e) MUST_USE;
 int static_pod_undo(const char *name, struct err *e) MUST_USE;
 int static_pod_why(const char *name, struct err *e) MUST_USE;
 
+/* The following are for the pods of Lifeboat's own services. */
+
+/* Check whether the pod has a manifest, active or stopped, that equals `text`
+ * unless that is NULL. */
+_Bool static_pod_has_manifest(const char *name, const struct buf *text);
+/* Check whether its manifest is active and its container is running. */
+int static_pod_runs(const char *name, _Bool *out, struct err *e) MUST_USE;
+/* Append the end of the log of its newest container. */
+int static_pod_log(const char *name, struct buf *out, struct err *e) MUST_USE;
+/* Replace its manifest.  A new pod is stopped. */
+int static_pod_write(const char *name, const struct buf *text,
+                     struct err *e) MUST_USE;
+/* Wait until the kubelet has started a container, which may have exited. */
+int static_pod_wait(const char *name, struct err *e) MUST_USE;
+/* Delete its manifest without keeping a copy. */
+int static_pod_delete(const char *name, struct err *e) MUST_USE;
+
 #endif

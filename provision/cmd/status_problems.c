@@ -274,10 +274,12 @@ static void check_changes(const struct status_collect *l, size_t i,
 	const char *host = l->session.c.nodes[i].address;
 
 	if (is_late(changes) || json_is_text(changes, "proof", "failed")) {
+		char command[SERVICE_LOG_COMMAND];
+
+		l->session.fleet.hosts[i].services->log_command(
+			"etcd-rolling-snapshots", command);
 		strvec_add(out, "%s: the change log is lagging or failed its "
-		           "consistency check: see 'docker logs "
-		           "etcd-rolling-snapshots'",
-		           host);
+		           "consistency check: see '%s'", host, command);
 		return;
 	}
 	for (size_t k = 0; k < json_count(list); k++) {

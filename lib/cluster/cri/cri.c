@@ -10,6 +10,8 @@
 #include "util/net/grpc.h"
 
 enum { CONTAINER_RUNNING = 1, CONTAINER_EXITED = 2, SANDBOX_READY = 0 };
+/* A registry password may be a whole service account key. */
+enum { REQUEST_MAX = 32 << 10 };
 
 int cri_open(struct cri *c, const char *address, struct err *e)
 {
@@ -43,7 +45,7 @@ static int invoke(struct cri *c, const struct call *q, ProtobufCMessage **out,
                   struct err *e)
 {
 	struct buf reply = BUF_INIT(BUF_MAX_RPC);
-	uint8_t request[2048];
+	uint8_t request[REQUEST_MAX];
 	char method[80];
 	struct grpc_call call = {
 		.endpoint = "http://localhost", .method = method,
@@ -58,6 +60,7 @@ static int invoke(struct cri *c, const struct call *q, ProtobufCMessage **out,
 	(void)protobuf_c_message_pack(q->request, request);
 	(void)snprintf(method, sizeof(method), "runtime.v1.%s", q->method);
 	rc = grpc_run(c->http, &call, NULL, e);
+	explicit_bzero(request, call.request_len);
 	if (rc == 0 && q->response != NULL) {
 		*out = protobuf_c_message_unpack(q->response, NULL, reply.len,
 		                                 (const uint8_t *)reply.data);
@@ -118,7 +121,10 @@ int cri_settings(struct cri *c, struct json **out, struct err *e)
 	return rc;
 }
 
-int cri_has_image(struct cri *c, const char *image, _Bool *out, struct err *e)
+/* ---- images ---- */
+
+int cri_image_id(struct cri *c, const char *image, char out[CRI_ID],
+                 struct err *e)
 {
 	Runtime__ImageStatusRequest m = RUNTIME__IMAGE_STATUS_REQUEST__INIT;
 	Runtime__Id name = id_of(image);
@@ -127,13 +133,84 @@ int cri_has_image(struct cri *c, const char *image, _Bool *out, struct err *e)
 		&runtime__image_status_response__descriptor, 0,
 	};
 	ProtobufCMessage *response = NULL;
+	const Runtime__Image *found;
 
 	m.image = &name;
 	if (invoke(c, &q, &response, e) < 0)
 		return -1;
-	*out = ((const Runtime__ImageStatusResponse *)response)->image != NULL;
+	found = ((const Runtime__ImageStatusResponse *)response)->image;
+	(void)snprintf(out, CRI_ID, "%s", found == NULL ? "" : found->id);
 	free_reply(response);
 	return 0;
+}
+
+int cri_has_image(struct cri *c, const char *image, _Bool *out, struct err *e)
+{
+	char id[CRI_ID];
+
+	if (cri_image_id(c, image, id, e) < 0)
+		return -1;
+	*out = id[0] != '\0';
+	return 0;
+}
+
+int cri_pull_image(struct cri *c, const char *image, const char *user,
+                   const char *password, struct err *e)
+{
+	Runtime__PullImageRequest m = RUNTIME__PULL_IMAGE_REQUEST__INIT;
+	Runtime__AuthConfig auth = RUNTIME__AUTH_CONFIG__INIT;
+	Runtime__Id name = id_of(image);
+	const struct call q = {
+		"ImageService/PullImage", &m.base, NULL, wait_ms(WAIT_HELPER),
+	};
+
+	auth.username = (char *)(uintptr_t)user;
+	auth.password = (char *)(uintptr_t)password;
+	m.image = &name;
+	m.auth = user[0] != '\0' ? &auth : NULL;
+	return invoke(c, &q, NULL, e);
+}
+
+/* The runtime itself would remove an image that is in use. */
+static int check_unused(struct cri *c, const char *image, const char *id,
+                        struct err *e)
+{
+	Runtime__ListContainersRequest m =
+		RUNTIME__LIST_CONTAINERS_REQUEST__INIT;
+	const struct call q = {
+		"RuntimeService/ListContainers", &m.base,
+		&runtime__list_containers_response__descriptor, 0,
+	};
+	ProtobufCMessage *response = NULL;
+	const Runtime__ListContainersResponse *r;
+	int rc = 0;
+
+	if (invoke(c, &q, &response, e) < 0)
+		return -1;
+	r = (const Runtime__ListContainersResponse *)response;
+	for (size_t i = 0; rc == 0 && i < r->n_containers; i++)
+		if (strcmp(r->containers[i]->image_ref, id) == 0)
+			rc = err_set(e, ERR_REFUSED, "a container uses the "
+			             "image '%s'", image);
+	free_reply(response);
+	return rc;
+}
+
+int cri_remove_image(struct cri *c, const char *image, struct err *e)
+{
+	Runtime__ImageStatusRequest m = RUNTIME__IMAGE_STATUS_REQUEST__INIT;
+	Runtime__Id name = id_of(image);
+	const struct call q = { "ImageService/RemoveImage", &m.base, NULL, 0 };
+	char id[CRI_ID];
+
+	if (cri_image_id(c, image, id, e) < 0)
+		return -1;
+	if (id[0] == '\0')
+		return 0;
+	if (check_unused(c, image, id, e) < 0)
+		return -1;
+	m.image = &name;
+	return invoke(c, &q, NULL, e);
 }
 
 /* ---- containers ---- */

@@ -7,6 +7,8 @@
 #include "util/base/strvec.h"
 #include "util/formats/json.h"
 
+enum { CRI_ID = 130, CRI_CONTAINERS = 16 };
+
 struct cri {
 	struct http *http;
 };
@@ -21,8 +23,14 @@ void cri_close(struct cri *c);
 int cri_settings(struct cri *c, struct json **out, struct err *e) MUST_USE;
 int cri_has_image(struct cri *c, const char *image, _Bool *out,
                   struct err *e) MUST_USE;
-
-enum { CRI_ID = 130, CRI_CONTAINERS = 16 };
+/* Get the ID of an image, or "" if the runtime does not have it. */
+int cri_image_id(struct cri *c, const char *image, char out[CRI_ID],
+                 struct err *e) MUST_USE;
+/* Pull an image; without credentials if `user` is "". */
+int cri_pull_image(struct cri *c, const char *image, const char *user,
+                   const char *password, struct err *e) MUST_USE;
+/* Remove an image, if it exists.  ERR_REFUSED if a container uses it. */
+int cri_remove_image(struct cri *c, const char *image, struct err *e) MUST_USE;
 
 struct cri_container {
 	char id[CRI_ID], pod[CRI_ID];   /* container ID and sandbox ID */

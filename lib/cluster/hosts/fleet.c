@@ -54,8 +54,9 @@ int fleet_open(struct fleet *f, const struct config *c,
 		return err_nomem(e);
 	for (size_t i = 0; i < f->count; i++)
 		f->hosts[i] = (struct fleet_host){
-			.node = &c->nodes[i], .number = i, .ssh = SSH_INIT,
-			.stop = o->stop, .exclusive = o->changes,
+			.config = c, .node = &c->nodes[i], .number = i,
+			.ssh = SSH_INIT, .stop = o->stop,
+			.exclusive = o->changes,
 			.engine = c->nodes[i].roles == CONFIG_BALANCER
 			          ? ENGINE_RKE : o->engine,
 		};

@@ -25,6 +25,7 @@ enum fleet_tunnel {
 };
 
 struct fleet_host {
+	const struct config *config;
 	const struct config_node *node;
 	size_t number;                  /* index in cluster.yml */
 	struct ssh ssh;

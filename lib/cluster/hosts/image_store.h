@@ -3,7 +3,6 @@
 #define HOSTS_IMAGE_STORE_H
 
 #include "cluster/config/config.h"
-#include "util/base/stream.h"
 
 enum { IMAGE_STORE_ID = 160 };
 
@@ -16,18 +15,19 @@ struct image_store {
 	/* Pull an image with the credentials of `private_registries`. */
 	MUST_USE int (*pull)(struct fleet_host *h, const struct config *c,
 	                     const char *image, struct err *e);
-	/* Load a `docker save` archive; ERR_CORRUPT if it is invalid. */
-	MUST_USE int (*load)(struct fleet_host *h,
-	                     const struct stream_source *tar, struct err *e);
+	/* Load a local `docker save` archive; ERR_CORRUPT if it is invalid. */
+	MUST_USE int (*load)(struct fleet_host *h, const char *path,
+	                     struct err *e);
 	/* Make an image of this store available to the containerd at the
-	 * endpoint `runtime`. */
+	 * endpoint `runtime`.  NULL if the store is that containerd. */
 	MUST_USE int (*share)(struct fleet_host *h, const char *runtime,
 	                      const char *image, struct err *e);
-	/* Remove an image, if it exists; ERR_REFUSED if it is in use. */
+	/* Remove an image, if it exists; ERR_REFUSED if it is in use.
+	 * Removing DESIRED_OWN_IMAGE removes the agent, so it must be last. */
 	MUST_USE int (*remove)(struct fleet_host *h, const char *image,
 	                       struct err *e);
 };
 
-extern const struct image_store image_store_docker;
+extern const struct image_store image_store_docker, image_store_cri;
 
 #endif

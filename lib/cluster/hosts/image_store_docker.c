@@ -1,6 +1,10 @@
 /* image_store_docker.c - keep a host's images in Docker. */
 #include "cluster/hosts/transport_docker.h"
 
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
 #include "cluster/docker/docker_image.h"
 #include "cluster/docker/registry_auth.h"
 #include "cluster/hosts/agent.h"
@@ -29,10 +33,30 @@ static int pull(struct fleet_host *h, const struct config *c, const char *image,
 	return rc;
 }
 
-static int load(struct fleet_host *h, const struct stream_source *tar,
-                struct err *e)
+static int read_file(void *arg, void *to, size_t room, size_t *out_len,
+                     struct err *e)
 {
-	return docker_image_load(docker_of(h), tar, e);
+	ssize_t n;
+
+	do
+		n = read(*(int *)arg, to, room);
+	while (n < 0 && errno == EINTR);
+	if (n < 0)
+		return err_sys(e, "cannot read the image archive");
+	*out_len = (size_t)n;
+	return 0;
+}
+
+static int load(struct fleet_host *h, const char *path, struct err *e)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC), rc;
+	const struct stream_source tar = { .read = read_file, .arg = &fd };
+
+	if (fd < 0)
+		return err_sys(e, "cannot open image archive '%s'", path);
+	rc = docker_image_load(docker_of(h), &tar, e);
+	(void)close(fd);
+	return rc;
 }
 
 static int share(struct fleet_host *h, const char *runtime, const char *image,

@@ -12,6 +12,8 @@
 
 struct fleet_host;
 
+enum { SERVICE_LOG_COMMAND = 80 };
+
 struct service_state {
 	_Bool running, out_of_memory;
 	int64_t exit_code;
@@ -48,6 +50,11 @@ struct service_manager {
 	/* Get the parent cgroup of new services, or "" for the default. */
 	MUST_USE int (*cgroup)(struct fleet_host *h, const char **out,
 	                       struct err *e);
+	/* Check whether the kubelet would run this service as a static pod.
+	 * NULL if that is never so. */
+	_Bool (*is_pod)(const struct desired_container *want);
+	/* For messages: get the command that shows a service's log. */
+	void (*log_command)(const char *name, char out[SERVICE_LOG_COMMAND]);
 
 	/* Create a stopped service, which is enabled if want->runs is set.
 	 * `digest` covers the files that it reads. */
@@ -83,5 +90,6 @@ struct service_manager {
 };
 
 extern const struct service_manager service_manager_docker;
+extern const struct service_manager service_manager_systemd;
 
 #endif

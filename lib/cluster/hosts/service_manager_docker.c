@@ -105,6 +105,11 @@ static int cgroup(struct fleet_host *h, const char **out, struct err *e)
 	return 0;
 }
 
+static void log_command(const char *name, char out[SERVICE_LOG_COMMAND])
+{
+	(void)snprintf(out, SERVICE_LOG_COMMAND, "docker logs %.60s", name);
+}
+
 /* ---- changes ---- */
 
 static int create(struct fleet_host *h, const struct desired_container *want,
@@ -204,4 +209,5 @@ const struct service_manager service_manager_docker = {
 	.create_temporary = create_temporary, .enable = enable, .start = start,
 	.stop = stop, .reload = reload, .rename = set_name,
 	.remove = remove_container, .discard = discard,
+	.log_command = log_command,
 };

@@ -1,6 +1,7 @@
 /* deploy.c - bring a host's containers to their desired state. */
 #include "cluster/rollout/deploy.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -109,13 +110,26 @@ unsigned deploy_stop_s(const char *name)
 	return strcmp(name, "kube-apiserver") == 0 ? SOON_S : STOP_S;
 }
 
+static _Bool is_pod_service(const struct fleet_host *h,
+                            const struct desired_container *want)
+{
+	return want->kind == DESIRED_CONTAINER && h->services->is_pod != NULL &&
+	       h->services->is_pod(want);
+}
+
 /* Also check a component that is already up to date, because the run that
  * replaced it may have been killed before the migration check. */
 static int wait_healthy(const struct engine_change *c, struct err *e)
 {
 	const struct deploy *p = c->arg;
+	struct desired_container want = *c->want;
 
-	if (component_health_wait(c->h, &p->session->id, c->want, e) < 0)
+	/* As a static pod, nginx-proxy starts some time after it is created.
+	 * Wait until it forwards a request to an API server. */
+	if (is_pod_service(c->h, &want))
+		(void)snprintf(want.health, sizeof(want.health),
+		               "https://localhost:6443/version");
+	if (component_health_wait(c->h, &p->session->id, &want, e) < 0)
 		return -1;
 	return c->verdict == DRIFT_MISSING || !deploy_migrates(p) ? 0
 	       : p->check.run(c->h, c->want->name, p->check.arg, e);
@@ -183,7 +197,8 @@ int deploy_one(struct fleet_host *h, struct deploy *p,
 	};
 	int may = 0;
 
-	if (want->kind == DESIRED_POD && ensure_kubelet(h, p->session, e) < 0)
+	if ((want->kind == DESIRED_POD || is_pod_service(h, want)) &&
+	    ensure_kubelet(h, p->session, e) < 0)
 		return -1;
 	if (compare(p->session, &c, e) < 0 ||
 	    component_engine(h, want->name, &c.from, e) < 0)

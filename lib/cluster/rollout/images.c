@@ -132,32 +132,6 @@ static const struct images_archive *find_archive(const struct images *im,
 	return NULL;
 }
 
-static int read_file(void *arg, void *to, size_t room, size_t *out_len,
-                     struct err *e)
-{
-	ssize_t n;
-
-	do
-		n = read(*(int *)arg, to, room);
-	while (n < 0 && errno == EINTR);
-	if (n < 0)
-		return err_sys(e, "cannot read the image archive");
-	*out_len = (size_t)n;
-	return 0;
-}
-
-static int load(struct fleet_host *h, const char *path, struct err *e)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC), rc;
-	const struct stream_source tar = { .read = read_file, .arg = &fd };
-
-	if (fd < 0)
-		return err_sys(e, "cannot open image archive '%s'", path);
-	rc = h->images->load(h, &tar, e);
-	(void)close(fd);
-	return rc;
-}
-
 static int get(struct fleet_host *h, struct images *im, const char *image,
                struct err *e)
 {
@@ -165,10 +139,11 @@ static int get(struct fleet_host *h, struct images *im, const char *image,
 
 	reporter_change(im->events, h->node->address, image,
 	                a != NULL ? "sending" : "pulling");
-	if ((a != NULL ? load(h, a->path, e)
+	if ((a != NULL ? h->images->load(h, a->path, e)
 	     : h->images->pull(h, im->c, image, e)) == 0)
 		return 0;
-	if (strstr(e->text, "no space left") != NULL) {
+	if (h->images == &image_store_docker &&
+	    strstr(e->text, "no space left") != NULL) {
 		(void)err_set(e, ERR_REFUSED, "%s: not enough disk space in "
 		              "Docker for '%.200s'", h->node->address, image);
 		return err_hint(e, "run 'docker system df' on the host to see "
@@ -213,7 +188,7 @@ int images_for_pods(struct fleet_host *h, struct images *im,
 		                !str_list_has(missing.data, "\n", image)))
 			continue;
 		rc = images_one(h, im, image, out_sent, e);
-		if (rc < 0 || docker)
+		if (rc < 0 || docker || h->images->share == NULL)
 			continue;
 		*out_sent = 1;
 		reporter_change(im->events, h->node->address, image,
@@ -237,7 +212,7 @@ int images_host(struct fleet_host *h, void *arg, struct err *e)
 
 		if (one->kind == DESIRED_POD || one->kind == DESIRED_DAEMON_SET)
 			strvec_add(&pod_images, "%s", one->image);
-		/* Drills run etcd in Docker, even with kubeadm. */
+		/* Drills take etcd from the host's image store. */
 		if (one->kind == DESIRED_CONTAINER ||
 		    strcmp(one->name, "etcd") == 0)
 			rc = images_one(h, im, one->image, &sent, e);

@@ -177,6 +177,7 @@ static int read_result(struct fleet_host *h, struct err *e)
 static int warn_about_failures(const struct setup *setup, struct fleet_host *h,
                                struct err *e)
 {
+	char command[SERVICE_LOG_COMMAND];
 	struct err why = ERR_INIT;
 
 	if (read_result(h, &why) == 0)
@@ -185,10 +186,10 @@ static int warn_about_failures(const struct setup *setup, struct fleet_host *h,
 		*e = why;
 		return -1;
 	}
+	h->services->log_command(NAME, command);
 	reporter_warn(&setup->r->session->events, h->node->address,
-	              "pod network setup "
-	              "%.250s; see 'docker logs " NAME "' on this host",
-	              why.text);
+	              "pod network setup %.250s; see '%s' on this host",
+	              why.text, command);
 	return 0;
 }
 

@@ -159,16 +159,15 @@ static void begin_dirs(const struct uninstall *c, struct strvec *out)
 static int remove_images(struct fleet_host *h, const struct uninstall *c,
                          struct err *e)
 {
-	int rc = h->transport->unlock(h, e) < 0 ||
-	         h->images->remove(h, DESIRED_PROBE_IMAGE, e) < 0
-	         ? -1 : h->images->remove(h, DESIRED_OWN_IMAGE, e);
-
-	for (int i = 0; c->purge && i < K8S_RELEASE_IMAGES && rc == 0; i++)
+	if (h->transport->unlock(h, e) < 0 ||
+	    h->images->remove(h, DESIRED_PROBE_IMAGE, e) < 0)
+		return -1;
+	for (int i = 0; c->purge && i < K8S_RELEASE_IMAGES; i++)
 		if (c->session->k.images[i][0] != '\0' &&
 		    h->images->remove(h, c->session->k.images[i], e) < 0 &&
 		    e->kind != ERR_REFUSED)
-			rc = -1;
-	return rc;
+			return -1;
+	return h->images->remove(h, DESIRED_OWN_IMAGE, e);
 }
 
 /* ---- cleaning a node ---- */

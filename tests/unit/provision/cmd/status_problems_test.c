@@ -54,6 +54,7 @@ static void set_up(struct cluster *c)
 		};
 		(void)snprintf(c->nodes[i].name, 8, "m%zu", i + 1);
 		c->fleet[i] = (struct fleet_host){
+			.services = &service_manager_docker,
 			.node = &c->nodes[i], .number = i, .up = 1,
 		};
 		c->seen[i] = (struct nodes_one){

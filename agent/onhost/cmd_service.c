@@ -1,0 +1,294 @@
+/* cmd_service.c - the "service" command: the operations of service_manager.h
+ * on a host without Docker. */
+#include "agent/onhost/commands.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "agent/onhost/host_ns.h"
+#include "agent/onhost/service_dir.h"
+#include "agent/onhost/service_runner.h"
+#include "util/files/file.h"
+#include "util/files/lock.h"
+#include "util/formats/jsonout.h"
+
+#define STAGED "/stage/" SERVICE_SPEC_FILE
+
+struct request {
+	const char *runtime, *name;
+	char **args;                    /* those after the name */
+	struct service_spec spec;       /* if the verb needs it */
+};
+
+static const struct service_runner *runner_of(const struct request *r)
+{
+	return r->spec.kind == SERVICE_SPEC_POD ? &service_runner_pod
+	       : &service_runner_unit;
+}
+
+static unsigned number(const char *text)
+{
+	return (unsigned)strtoul(text, NULL, 10);
+}
+
+/* Print and close `text`. */
+static int print(struct buf *text, struct err *e)
+{
+	int rc = buf_check(text, e);
+
+	if (rc == 0 && text->len > 0)
+		(void)fputs(text->data, stdout);
+	buf_close(text);
+	return rc;
+}
+
+/* ---- queries ---- */
+
+static int list(const struct request *r, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct jsonout o = JSONOUT_INIT(&text, 0);
+	struct strvec names = STRVEC_INIT;
+	int rc = service_dir_list(&names, e);
+
+	(void)r;
+	jsonout_list(&o, NULL);
+	for (size_t i = 0; i < names.count; i++) {
+		if (!service_dir_exists(names.list[i]))
+			continue;
+		jsonout_object(&o, NULL);
+		jsonout_str(&o, "name", names.list[i]);
+		if (service_dir_is_temporary(names.list[i]))
+			jsonout_bool(&o, "lease", 1);
+		jsonout_end(&o);
+	}
+	jsonout_end(&o);
+	strvec_clear(&names);
+	if (rc < 0)
+		buf_clear(&text);
+	return print(&text, e) < 0 ? -1 : rc;
+}
+
+static int describe(const struct request *r, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_RPC), spec = BUF_INIT(BUF_MAX_TEXT);
+	struct jsonout o = JSONOUT_INIT(&text, 0);
+	struct service_spec_status status = { .enabled = 0 };
+	struct service_state state = { .running = 0 };
+
+	if (r->spec.kind != SERVICE_SPEC_FILES &&
+	    runner_of(r)->status(&r->spec, &status, &state, e) < 0)
+		return -1;
+	service_spec_print(&r->spec, &spec);
+	jsonout_object(&o, NULL);
+	jsonout_bool(&o, "running", state.running);
+	jsonout_bool(&o, "outOfMemory", state.out_of_memory);
+	jsonout_i64(&o, "exitCode", state.exit_code);
+	jsonout_u64(&o, "restarts", state.restarts);
+	jsonout_bool(&o, "enabled", status.enabled);
+	jsonout_bool(&o, "edited", status.edited);
+	jsonout_raw(&o, "spec", spec.failed ? "null" : spec.data);
+	jsonout_end(&o);
+	text.failed |= spec.failed;
+	buf_close(&spec);
+	return print(&text, e);
+}
+
+static int logs(const struct request *r, struct err *e)
+{
+	struct buf log = BUF_INIT(BUF_MAX_RPC / 2);
+	unsigned lines = number(r->args[0]);
+	int rc = runner_of(r)->log(&r->spec, strcmp(r->args[1], "all") == 0,
+	                           &log, e);
+	size_t at = log.len > 0 ? log.len - 1 : 0;
+
+	while (at > 0 && (log.data[at - 1] != '\n' || --lines > 0))
+		at--;
+	if (rc == 0 && log.len > 0)
+		(void)fputs(log.data + at, stdout);
+	buf_close(&log);
+	return rc;
+}
+
+/* ---- creating and removing ---- */
+
+/* This works without the definition, which may be missing or damaged. */
+static int uninstall(const char *name, struct err *e)
+{
+	if (service_runner_unit.uninstall(name, e) < 0)
+		return -1;
+	return service_runner_pod.uninstall(name, e);
+}
+
+static int remove_named(const char *runtime, const char *name, struct err *e)
+{
+	if (uninstall(name, e) < 0)
+		return -1;
+	return service_dir_remove(runtime, name, e);
+}
+
+static int remove_one(const struct request *r, struct err *e)
+{
+	return remove_named(r->runtime, r->name, e);
+}
+
+/* Remove what an interrupted run left under a name that is to be used. */
+static int claim(const char *runtime, const char *name, struct err *e)
+{
+	if (service_dir_exists(name))
+		return err_set(e, ERR_REFUSED, "the service %s already exists",
+		               name);
+	return remove_named(runtime, name, e);
+}
+
+static int create(const struct request *r, struct err *e)
+{
+	struct err ignored = ERR_INIT;
+	int rc = 0;
+
+	if (claim(r->runtime, r->name, e) < 0)
+		return -1;
+	if (r->spec.kind == SERVICE_SPEC_TEMPORARY)
+		rc = service_dir_tie_to_run(r->runtime, r->name, r->args[0], e);
+	if (rc == 0)
+		rc = service_dir_create(r->runtime, &r->spec, e);
+	if (rc == 0 && r->spec.c.runs)
+		rc = runner_of(r)->enable(&r->spec, 1, e);
+	/* If this fails too, the next attempt removes the rest. */
+	if (rc < 0)
+		(void)!remove_one(r, &ignored);
+	return rc;
+}
+
+/* The service is stopped and disabled afterwards. */
+static int set_name(const struct request *r, struct err *e)
+{
+	const char *to = r->args[0];
+
+	if (service_spec_check_name(to, e) < 0 ||
+	    claim(r->runtime, to, e) < 0 || uninstall(r->name, e) < 0)
+		return -1;
+	return host_ns_move(service_dir_entry(r->name, "").text,
+	                    service_dir_entry(to, "").text, e);
+}
+
+static int sweep(const struct request *r, struct err *e)
+{
+	struct strvec names = STRVEC_INIT;
+	int rc = service_dir_list(&names, e);
+
+	for (size_t i = 0; rc == 0 && i < names.count; i++) {
+		const char *name = names.list[i];
+
+		if (service_dir_is_temporary(name) && !lock_is_held(
+			    service_dir_entry(name, SERVICE_DIR_LEASE).text))
+			rc = remove_named(r->runtime, name, e);
+	}
+	strvec_clear(&names);
+	return rc;
+}
+
+/* ---- starting and stopping ---- */
+
+static int check_runnable(const struct request *r, struct err *e)
+{
+	if (r->spec.kind != SERVICE_SPEC_FILES)
+		return 0;
+	return err_set(e, ERR_REFUSED, "%s only provides files", r->name);
+}
+
+static int enable(const struct request *r, struct err *e)
+{
+	if (check_runnable(r, e) < 0)
+		return -1;
+	return runner_of(r)->enable(&r->spec, 1, e);
+}
+
+static int disable(const struct request *r, struct err *e)
+{
+	return runner_of(r)->enable(&r->spec, 0, e);
+}
+
+static int start(const struct request *r, struct err *e)
+{
+	if (check_runnable(r, e) < 0)
+		return -1;
+	return runner_of(r)->start(&r->spec, e);
+}
+
+static int stop(const struct request *r, struct err *e)
+{
+	return runner_of(r)->stop(r->name, number(r->args[0]), e);
+}
+
+static int reload(const struct request *r, struct err *e)
+{
+	return runner_of(r)->reload(&r->spec, e);
+}
+
+/* ---- dispatch ---- */
+
+enum source { NO_SPEC, STORED_SPEC, STAGED_SPEC };
+
+static const struct verb {
+	const char *name;
+	int args;                       /* including the service's name */
+	enum source spec;
+	int (*run)(const struct request *r, struct err *e);
+} verbs[] = {
+	{ "list", 0, NO_SPEC, list }, { "sweep", 0, NO_SPEC, sweep },
+	{ "remove", 1, NO_SPEC, remove_one },
+	{ "create", 2, STAGED_SPEC, create },
+	{ "read", 1, STORED_SPEC, describe }, { "logs", 3, STORED_SPEC, logs },
+	{ "enable", 1, STORED_SPEC, enable },
+	{ "disable", 1, STORED_SPEC, disable },
+	{ "start", 1, STORED_SPEC, start }, { "stop", 2, STORED_SPEC, stop },
+	{ "reload", 1, STORED_SPEC, reload },
+	{ "rename", 2, STORED_SPEC, set_name },
+};
+
+static int read_staged(struct request *r, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	int rc = file_read(STAGED, &text, e);
+
+	if (rc == 0)
+		rc = service_spec_parse(&r->spec, r->name, &text, e);
+	buf_close(&text);
+	return rc;
+}
+
+static int run_verb(const struct verb *v, struct request *r, struct err *e)
+{
+	if ((v->args > 0 && service_spec_check_name(r->name, e) < 0) ||
+	    (v->spec == STAGED_SPEC && read_staged(r, e) < 0) ||
+	    host_ns_enter(e) < 0 ||
+	    (v->spec == STORED_SPEC &&
+	     service_dir_read(r->name, &r->spec, e) < 0))
+		return -1;
+	if (v->run(r, e) == 0)
+		return 0;
+	/* To the caller, ERR_MISSING means that there is no such service. */
+	if (e->kind == ERR_MISSING)
+		e->kind = ERR_REMOTE;
+	return -1;
+}
+
+int cmd_service_run(int argc, char **argv, struct err *e)
+{
+	for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++)
+		if (argc == 2 + verbs[i].args &&
+		    strcmp(argv[1], verbs[i].name) == 0) {
+			struct request r = {
+				.runtime = argv[0], .name = argv[2],
+				.args = argv + 3, .spec = SERVICE_SPEC_INIT,
+			};
+			int rc = run_verb(&verbs[i], &r, e);
+
+			service_spec_clear(&r.spec);
+			return rc;
+		}
+	return err_set(e, ERR_USAGE,
+	               "unknown service subcommand or wrong arguments");
+}

@@ -1,0 +1,319 @@
+/* service_manager_systemd.c - run services as systemd units and static pods,
+ * through `lifeboat-onhost service`. */
+#include "cluster/hosts/service_manager_systemd.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster/config/kubeadm.h"
+#include "cluster/hosts/agent.h"
+#include "cluster/hosts/service_spec.h"
+
+/* The verb and up to three arguments of a call. */
+struct request {
+	const char *verb, *name, *first, *second;
+	const struct memtar *files;
+};
+
+/* Set *out to the parsed output, or append it to `text`.  Both may be NULL. */
+static int call(struct fleet_host *h, struct request r, struct json **out,
+                struct buf *text, struct err *e)
+{
+	const char *const args[] = {
+		"service", kubeadm_runtime(h->config, h->node), r.verb, r.name,
+		r.first, r.second, NULL,
+	};
+	const struct agent o = {
+		.args = args, .files = r.files, .host_pid = 1,
+	};
+
+	return out != NULL ? agent_ask(h, &o, out, e)
+	                   : agent_run(h, &o, text, e);
+}
+
+static int change(struct fleet_host *h, const char *verb, const char *name,
+                  const char *argument, struct err *e)
+{
+	const struct request r = {
+		.verb = verb, .name = name, .first = argument,
+	};
+
+	return call(h, r, NULL, NULL, e);
+}
+
+/* ---- queries ---- */
+
+static int list(struct fleet_host *h, struct service_names *out, struct err *e)
+{
+	struct json *all = NULL;
+
+	if (call(h, (struct request){ .verb = "list" }, &all, NULL, e) < 0)
+		return -1;
+	for (size_t i = 0; i < json_count(all); i++) {
+		const struct json *one = json_item(all, i);
+
+		strvec_add(&out->all, "%s", json_text_at(one, "name"));
+		if (json_find(one, "lease") == NULL)
+			strvec_add(&out->managed, "%s",
+			           json_text_at(one, "name"));
+	}
+	json_free(all);
+	if (strvec_check(&out->all, e) < 0)
+		return -1;
+	return strvec_check(&out->managed, e);
+}
+
+static int has(struct fleet_host *h, const char *name, _Bool *out,
+               struct err *e)
+{
+	struct service_names names = { .all = STRVEC_INIT };
+	int rc = list(h, &names, e);
+
+	*out = strvec_has(&names.all, name);
+	service_names_clear(&names);
+	return rc;
+}
+
+struct report {
+	struct service_spec spec;
+	struct service_spec_status status;
+	struct service_state state;
+};
+
+static int parse_report(const struct json *j, const char *name,
+                        struct report *r, struct err *e)
+{
+	struct buf spec = BUF_INIT(BUF_MAX_RPC);
+	const struct json *stored = NULL;
+	int rc;
+
+	if (json_get_bool(j, "running", &r->state.running, e) < 0 ||
+	    json_get_bool(j, "outOfMemory", &r->state.out_of_memory, e) < 0 ||
+	    json_get_i64(j, "exitCode", &r->state.exit_code, e) < 0 ||
+	    json_get_u64(j, "restarts", &r->state.restarts, e) < 0 ||
+	    json_get_bool(j, "enabled", &r->status.enabled, e) < 0 ||
+	    json_get_bool(j, "edited", &r->status.edited, e) < 0 ||
+	    json_get_object(j, "spec", &stored, e) < 0)
+		return -1;
+	r->status.running = r->state.running;
+	json_print(stored, &spec, 0);
+	rc = service_spec_parse(&r->spec, name, &spec, e);
+	buf_close(&spec);
+	return rc;
+}
+
+/* Call service_spec_clear() on out->spec, even on failure. */
+static int read_report(struct fleet_host *h, const char *name,
+                       struct report *out, struct err *e)
+{
+	const struct request r = { .verb = "read", .name = name };
+	struct json *j = NULL;
+	int rc = call(h, r, &j, NULL, e);
+
+	*out = (struct report){ .spec = SERVICE_SPEC_INIT };
+	if (rc == 0 && parse_report(j, name, out, e) < 0)
+		rc = agent_bad_response(h, e);
+	json_free(j);
+	return rc;
+}
+
+static int read_settings(struct fleet_host *h, const char *name,
+                         struct observed *out, struct err *e)
+{
+	struct report r;
+	int rc = read_report(h, name, &r, e);
+
+	if (rc == 0)
+		rc = service_spec_observe(&r.spec, r.status, out, e);
+	service_spec_clear(&r.spec);
+	return rc;
+}
+
+static int read_state(struct fleet_host *h, const char *name,
+                      struct service_state *out, struct err *e)
+{
+	struct report r;
+	int rc = read_report(h, name, &r, e);
+
+	*out = r.state;
+	service_spec_clear(&r.spec);
+	return rc;
+}
+
+static int logs(struct fleet_host *h, const char *name, _Bool with_stderr,
+                unsigned lines, struct buf *out, struct err *e)
+{
+	char count[16];
+	const struct request r = {
+		.verb = "logs", .name = name, .first = count,
+		.second = with_stderr ? "all" : "stdout",
+	};
+
+	(void)snprintf(count, sizeof(count), "%u", lines);
+	return call(h, r, NULL, out, e);
+}
+
+/* Each unit names its own slice. */
+static int cgroup(struct fleet_host *h, const char **out, struct err *e)
+{
+	(void)h;
+	(void)e;
+	*out = "";
+	return 0;
+}
+
+static _Bool is_pod(const struct desired_container *want)
+{
+	return service_spec_kind_of(want) == SERVICE_SPEC_POD;
+}
+
+static void log_command(const char *name, char out[SERVICE_LOG_COMMAND])
+{
+	char unit[SERVICE_SPEC_HOST_NAME];
+
+	service_spec_host_name(name, unit);
+	(void)snprintf(out, SERVICE_LOG_COMMAND, "journalctl -u %s", unit);
+}
+
+int service_manager_systemd_path(struct fleet_host *h, const char *name,
+                                 const char *path, char out[PATH_MAX],
+                                 struct err *e)
+{
+	struct report r;
+	int rc = read_report(h, name, &r, e);
+
+	if (rc == 0)
+		rc = service_spec_host_path(&r.spec, AGENT_ROOT, path, out, e);
+	service_spec_clear(&r.spec);
+	return rc;
+}
+
+/* ---- changes ---- */
+
+static int send_spec(struct fleet_host *h, const struct service_spec *s,
+                     struct err *e)
+{
+	const struct tar_entry entry = { .mode = 0600 };
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct memtar files = MEMTAR_INIT;
+	const struct request r = {
+		.verb = "create", .name = s->c.name, .first = h->run_id,
+		.files = &files,
+	};
+	int rc = -1;
+
+	service_spec_print(s, &text);
+	if (service_spec_check(s, e) < 0)
+		(void)err_wrap(e, "%s", h->node->address);
+	else if (buf_check(&text, e) == 0 &&
+	         memtar_add(&files, "stage/" SERVICE_SPEC_FILE, &entry,
+	                    text.data, text.len, e) == 0 &&
+	         memtar_finish(&files, e) == 0)
+		rc = call(h, r, NULL, NULL, e);
+	memtar_clear(&files);
+	buf_close(&text);
+	return rc;
+}
+
+static int create(struct fleet_host *h, const struct desired_container *want,
+                  const char *digest, struct err *e)
+{
+	const struct service_spec s = {
+		.kind = service_spec_kind_of(want), .c = *want,
+		.digest = digest, .image_id = "",
+	};
+
+	return send_spec(h, &s, e);
+}
+
+static int create_temporary(struct fleet_host *h, const char *name,
+                            const char *image, const char *const *command,
+                            const char *volume, struct err *e)
+{
+	struct service_spec s = {
+		.kind = SERVICE_SPEC_TEMPORARY, .digest = "", .image_id = "",
+		.c = {
+			.name = name, .volume = volume, .low_priority = 1,
+			.confined = 1,
+		},
+	};
+	int rc;
+
+	(void)snprintf(s.c.image, sizeof(s.c.image), "%s",
+	               image != NULL ? image : "");
+	for (; *command != NULL; command++)
+		strvec_add(&s.c.entrypoint, "%s", *command);
+	rc = strvec_check(&s.c.entrypoint, e);
+	if (rc == 0)
+		rc = send_spec(h, &s, e);
+	service_spec_clear(&s);
+	return rc;
+}
+
+static int enable(struct fleet_host *h, const char *name, _Bool enabled,
+                  struct err *e)
+{
+	return change(h, enabled ? "enable" : "disable", name, NULL, e);
+}
+
+/* Starting or stopping a static pod can start the kubelet. */
+static void forget_kubelet_state(struct fleet_host *h)
+{
+	json_free(h->look);
+	h->look = NULL;
+}
+
+static int start(struct fleet_host *h, const char *name, struct err *e)
+{
+	forget_kubelet_state(h);
+	return change(h, "start", name, NULL, e);
+}
+
+static int stop(struct fleet_host *h, const char *name, unsigned grace_s,
+                struct err *e)
+{
+	char seconds[16];
+
+	(void)snprintf(seconds, sizeof(seconds), "%u", grace_s);
+	return change(h, "stop", name, seconds, e);
+}
+
+static int reload(struct fleet_host *h, const char *name, struct err *e)
+{
+	return change(h, "reload", name, NULL, e);
+}
+
+static int set_name(struct fleet_host *h, const char *name, const char *to,
+                    struct err *e)
+{
+	return change(h, "rename", name, to, e);
+}
+
+static int remove_service(struct fleet_host *h, const char *name, struct err *e)
+{
+	return change(h, "remove", name, NULL, e);
+}
+
+/* After an error, the host removes the service itself when the lease ends. */
+static void discard(struct fleet_host *h, const char *name)
+{
+	const volatile sig_atomic_t *stop_flag = h->stop;
+
+	h->stop = NULL;
+	(void)!remove_service(h, name, &(struct err)ERR_INIT);
+	h->stop = stop_flag;
+}
+
+int service_manager_systemd_sweep(struct fleet_host *h, struct err *e)
+{
+	return change(h, "sweep", NULL, NULL, e);
+}
+
+const struct service_manager service_manager_systemd = {
+	.has = has, .list = list, .read = read_settings, .state = read_state,
+	.logs = logs, .cgroup = cgroup, .is_pod = is_pod, .create = create,
+	.create_temporary = create_temporary, .enable = enable, .start = start,
+	.stop = stop, .reload = reload, .rename = set_name,
+	.remove = remove_service, .discard = discard,
+	.log_command = log_command,
+};
