@@ -9,6 +9,8 @@ host_on() { # NAME
 	[ -e "$live/$1" ] && [ -e "/proc/$(cat "$live/$1")/ns/net" ]
 }
 
+without_docker() { [ "$(cat "$live/runtime" 2>/dev/null)" = containerd ]; }
+
 # Run a command on a host as root.
 host_enter() { # NAME COMMAND...
 	local pid
@@ -42,17 +44,21 @@ host_disk() { # NAME [DOCKER]
 
 # Start the init process of a host, which waits for its network link.
 host_boot() { # NAME
-	local systemd=false
+	local systemd=false lower=$root
 
 	# shellcheck disable=SC2053  # it is a pattern
 	[[ $1 != $(cat "$live/systemd" 2>/dev/null) ]] || systemd=true
+	if [[ $1 == [mw]? ]] && without_docker; then
+		have_sudo
+		lower=$sudo:$root
+	fi
 	have_keys
 	mkdir -p "$logs"
 	(
 		group_join "$1"
 		exec setsid unshare --mount --pid --uts --ipc --net --cgroup \
 			--fork --kill-child "$here/host-init" "$1" \
-			"$(address "$1" || true)" "$root" "$disks/$1" "$keys" \
+			"$(address "$1" || true)" "$lower" "$disks/$1" "$keys" \
 			$systemd
 	) >"$logs/$1" 2>&1 </dev/null 9>&- &
 	disown

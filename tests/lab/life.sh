@@ -61,7 +61,7 @@ clear_all() {
 
 lab_up() {
 	local masters=3 workers=4 images=1 systemd=w1 kernel='' owner='- -' h
-	local names=()
+	local names=() runtime=docker
 
 	while [ $# -gt 0 ]; do
 		case $1 in
@@ -69,6 +69,7 @@ lab_up() {
 		--workers) workers=${2-}; shift ;;
 		--no-images) images= ;;
 		--systemd) systemd="[mw]?" ;;
+		--no-docker) runtime=containerd systemd="[mw]?" ;;
 		--kernel) kernel=m1 ;;
 		--for)
 			owner="${2-} $(started "${2-}")" ||
@@ -89,6 +90,8 @@ lab_up() {
 	mkdir -p "$live" "$disks"
 	have_root
 	have_keys
+	echo "$runtime" >"$live/runtime"
+	[ "$runtime" = docker ] || have_sudo
 	: >"$live/docker"
 	echo "$systemd" >"$live/systemd"
 	echo "$kernel" >"$live/kernel"

@@ -14,6 +14,11 @@ machine_disk() { # NAME
 	mkdir -p "$dir/memory"
 	cp -a "$root" "$root_fs"
 	cp -a "$kernel/x/usr/lib/uml/modules" "$root_fs/usr/lib"
+	if without_docker; then
+		have_sudo
+		cp -a --remove-destination "$sudo/." "$root_fs"
+		find "$root_fs"/{etc,usr} -type c -delete
+	fi
 	host_settle "$root_fs" "$1" true
 	install -m 755 "$here/machine-init" "$root_fs/init"
 	mkfs.ext4 -q -d "$root_fs" "$dir/disk.part" 20G >/dev/null
@@ -22,7 +27,10 @@ machine_disk() { # NAME
 }
 
 machine_answers() { # NAME
-	! host_on "$1" || (lab_ssh "root@$1" docker version) &>/dev/null </dev/null
+	local client=docker
+
+	! without_docker || client=ctr
+	! host_on "$1" || (lab_ssh "root@$1" $client version) &>/dev/null </dev/null
 }
 
 machine_start() { # NAME

@@ -150,3 +150,31 @@ have_root() { # -> $root
 	once host-root "$(digest host_root debian)" host_root
 	root=$built
 }
+
+# An overlay layer for the base image that adds sudo and hides Docker.
+sudo_layer() { # DIR
+	local file
+
+	unpack "$1" sudo
+	mkdir -p "$1"/{etc/sudoers.d,etc/pam.d,usr/bin}
+	mv "$1/x/usr/bin/sudo" "$1/usr/bin"
+	mv "$1/x/usr/libexec" "$1/usr"
+	rm -r "$1"/{x,apt}
+	chmod 4755 "$1/usr/bin/sudo"
+	printf '%s\n' 'Defaults env_reset' 'root ALL=(ALL:ALL) ALL' \
+		'rke ALL=(ALL) NOPASSWD: ALL' '@includedir /etc/sudoers.d' \
+		>"$1/etc/sudoers"
+	chmod 440 "$1/etc/sudoers"
+	printf '%s\n' 'auth required pam_unix.so' 'account required pam_permit.so' \
+		'session required pam_permit.so' >"$1/etc/pam.d/sudo"
+	(cd "$root" && find etc usr/bin usr/sbin usr/lib/systemd -name '*docker*' \
+		! -type d) | while read -r file; do
+		mkdir -p "$1/${file%/*}"
+		mknod "$1/$file" c 0 0
+	done
+}
+
+have_sudo() { # -> $sudo
+	once sudo "$(digest sudo_layer "$root")" sudo_layer
+	sudo=$built
+}
