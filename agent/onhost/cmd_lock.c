@@ -1,9 +1,17 @@
-/* cmd_lock.c - the "hold" command, which runs in the cluster lock container. */
+/* cmd_lock.c - the commands that hold the cluster lock and leases, and that
+ * clean up after their holders. */
 #include "agent/onhost/commands.h"
 
 #include <errno.h>
 #include <poll.h>
+#include <stdio.h>
 #include <unistd.h>
+
+#include "agent/onhost/call_record.h"
+#include "agent/onhost/host_ns.h"
+#include "cluster/hosts/host_paths.h"
+#include "util/files/file.h"
+#include "util/files/lock.h"
 
 enum { KEEPALIVE_MS = 3000 };
 
@@ -24,4 +32,71 @@ int cmd_lock_run(int argc, char **argv, struct err *e)
 		         : read(0, ignored, sizeof(ignored)) <= 0)
 			return 0;
 	}
+}
+
+/* ---- without Docker ---- */
+
+/* `serve` kills this process when the client disconnects. */
+static int hold_forever(struct err *e)
+{
+	if (puts("ready") < 0 || fflush(stdout) != 0)
+		return err_sys(e, "cannot report the lock");
+	for (;;)
+		(void)pause();
+}
+
+int cmd_lock_cluster(int argc, char **argv, struct err *e)
+{
+	int fd = -1;
+
+	if (argc != 2)
+		return err_set(e, ERR_USAGE, "lock requires a run ID and a "
+		               "description");
+	if (host_ns_enter(e) < 0 ||
+	    call_record_lock(HOST_PATHS_LOCK, 0, &fd, e) < 0)
+		return -1;
+	if (ftruncate(fd, 0) < 0 || dprintf(fd, "%s %s\n", argv[0], argv[1]) < 0)
+		return err_sys(e, "cannot write '%s'", HOST_PATHS_LOCK);
+	return hold_forever(e);
+}
+
+int cmd_lock_holder(int argc, char **argv, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	int rc;
+
+	(void)argc;
+	(void)argv;
+	if (host_ns_enter(e) < 0)
+		return -1;
+	if (!lock_is_held(HOST_PATHS_LOCK))
+		return 0;
+	rc = file_read(HOST_PATHS_LOCK, &text, e);
+	if (rc == 0)
+		(void)printf("held %s", text.len > 0 ? text.data : "");
+	buf_close(&text);
+	return rc;
+}
+
+int cmd_lock_lease(int argc, char **argv, struct err *e)
+{
+	char path[64];
+	int fd = -1;
+
+	if (argc != 1)
+		return err_set(e, ERR_USAGE, "lease requires a run ID");
+	(void)snprintf(path, sizeof(path), HOST_PATHS_LEASE "%.15s", argv[0]);
+	if (host_ns_enter(e) < 0 || call_record_lock(path, 1, &fd, e) < 0)
+		return -1;
+	return hold_forever(e);
+}
+
+int cmd_lock_orphans(int argc, char **argv, struct err *e)
+{
+	if (host_ns_enter(e) < 0 ||
+	    (argc > 0 && call_record_kill_others(argv[0], e) < 0))
+		return -1;
+	if (call_record_sweep(e) < 0)
+		(void)printf("%s\n", e->text);
+	return 0;
 }

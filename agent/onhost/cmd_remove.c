@@ -1,4 +1,5 @@
-/* cmd_remove.c - the "clean" command: unmount and delete directories. */
+/* cmd_remove.c - the "clean" and "uninstall" commands: unmount and delete
+ * directories. */
 #include "agent/onhost/commands.h"
 
 #include <errno.h>
@@ -10,6 +11,8 @@
 #include <unistd.h>
 
 #include "agent/onhost/host_ns.h"
+#include "cluster/hosts/host_paths.h"
+#include "util/base/str.h"
 #include "util/files/dir_walk.h"
 
 /* ---- mounts ---- */
@@ -117,4 +120,28 @@ int cmd_remove_run(int argc, char **argv, struct err *e)
 		rc = remove_dir(argv[i], keep, e);
 	free(keep);
 	return rc;
+}
+
+static _Bool is_own_command(void)
+{
+	char target[PATH_MAX] = "";
+
+	return readlink(HOST_PATHS_COMMAND, target, sizeof(target) - 1) > 0 &&
+	       str_has_prefix(target, HOST_PATHS_CURRENT "/");
+}
+
+int cmd_remove_uninstall(int argc, char **argv, struct err *e)
+{
+	(void)argc;
+	(void)argv;
+	if (host_ns_enter(e) < 0 ||
+	    (is_own_command() && host_ns_remove_tree(HOST_PATHS_COMMAND, e) < 0) ||
+	    host_ns_remove_tree(HOST_PATHS_CURRENT, e) < 0 ||
+	    remove_dir(HOST_PATHS_SERVICES, NULL, e) < 0 ||
+	    remove_dir(HOST_PATHS_SCRATCH, NULL, e) < 0 ||
+	    remove_dir(HOST_PATHS_BUNDLES, NULL, e) < 0)
+		return -1;
+	/* This fails if the directory has other files or is a mount point. */
+	(void)rmdir(HOST_PATHS_HOME);
+	return 0;
 }

@@ -50,6 +50,17 @@ int cmd_service_run(int argc, char **argv, struct err *e) MUST_USE;
  * Run until standard input is closed. A dot is written periodically, so that a
  * dead connection is detected. */
 int cmd_lock_run(int argc, char **argv, struct err *e);
+/* Without Docker: take the cluster lock or a lease, print "ready", and keep it
+ * until killed.  A lock that is taken fails with ERR_BUSY.
+ * argv: the run ID and, for the lock, a description of the run. */
+int cmd_lock_cluster(int argc, char **argv, struct err *e) MUST_USE;
+int cmd_lock_lease(int argc, char **argv, struct err *e) MUST_USE;
+/* Print "held RUN_ID DESCRIPTION" if the cluster lock is held. */
+int cmd_lock_holder(int argc, char **argv, struct err *e) MUST_USE;
+/* Remove the files of killed calls, and print the reason if that fails.
+ * argv: the run ID, if the run holds the cluster lock.  The programs of earlier
+ * holders are then killed first. */
+int cmd_lock_orphans(int argc, char **argv, struct err *e) MUST_USE;
 
 /* Record the result of a drill for a snapshot on this host.
  * argv: the directory, the file name, and the reason why etcd failed to start
@@ -63,6 +74,12 @@ int cmd_ports_listen(int argc, char **argv, struct err *e) MUST_USE;
 /* argv: "host port" pairs. Connects to all in parallel, and prints a line with
  * the reason for each one that is unreachable. */
 int cmd_ports_reach(int argc, char **argv, struct err *e) MUST_USE;
+
+/* Print the regular files of a host file or directory as a tar archive.
+ * argv: its path below AGENT_ROOT.  Names start with its last component. */
+int cmd_read_run(int argc, char **argv, struct err *e) MUST_USE;
+/* argv: such paths.  Prints the "index" of the first that exists, or -1. */
+int cmd_read_find(int argc, char **argv, struct err *e) MUST_USE;
 
 /* Find the snapshot and change log files that lead to a point in time.
  * argv: the snapshot directory, then the time, revision, starting revision,
@@ -78,6 +95,13 @@ int cmd_recovery_points_heads(int argc, char **argv, struct err *e) MUST_USE;
  * directory are unmounted first, and their contents are kept. A directory whose
  * name ends in "/" is only emptied. Requires the host's PID namespace. */
 int cmd_remove_run(int argc, char **argv, struct err *e) MUST_USE;
+/* Remove Lifeboat's own files from a host without Docker. */
+int cmd_remove_uninstall(int argc, char **argv, struct err *e) MUST_USE;
+
+/* Run one program for the sudo transport; see cluster/hosts/agent_wire.h.
+ * argv: the directory of the bundle.  This is the only command that starts in
+ * the host's own file system. */
+int cmd_serve_run(int argc, char **argv, struct err *e) MUST_USE;
 
 /* Swap the directories of an etcd member during a restore.
  * argv: a subcommand, a restore ID and the directories. "aside", "begin",

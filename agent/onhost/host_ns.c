@@ -13,6 +13,7 @@
 
 #include "util/base/proc.h"
 #include "util/base/str.h"
+#include "util/files/dir_walk.h"
 #include "util/files/file.h"
 #include "util/files/fs_compat.h"
 
@@ -154,4 +155,19 @@ int host_ns_move(const char *from, const char *to, struct err *e)
 		return err_sys(e, "cannot move or remove '%s'", from);
 	return to != NULL && sync_dir_of(to, e) < 0 ? -1
 	       : sync_dir_of(from, e);
+}
+
+static int remove_entry(const struct dir_walk_entry *t, void *arg,
+                        struct err *e)
+{
+	(void)arg;
+	if ((t->directory ? rmdir(t->path) : unlink(t->path)) < 0 &&
+	    errno != ENOENT)
+		return err_sys(e, "cannot remove '%s'", t->path);
+	return 0;
+}
+
+int host_ns_remove_tree(const char *path, struct err *e)
+{
+	return dir_walk(path, remove_entry, NULL, e);
 }

@@ -30,6 +30,8 @@ int host_ns_make_dir(const char *path, struct err *e) MUST_USE;
 /* Durably rename a file, or remove it if `to` is NULL. A missing file is not an
  * error. */
 int host_ns_move(const char *from, const char *to, struct err *e) MUST_USE;
+/* Remove a file or a directory tree, if it exists. Links are not followed. */
+int host_ns_remove_tree(const char *path, struct err *e) MUST_USE;
 
 /* argv: a host program and its arguments. It replaces this process. */
 int host_ns_run(int argc, char **argv, struct err *e) MUST_USE;

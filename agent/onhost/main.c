@@ -15,6 +15,11 @@ int main(int argc, char **argv)
 		int (*run)(int argc, char **argv, struct err *e);
 	} cmds[] = {
 		{ "ask", cmd_etcd_digest_run }, { "clean", cmd_remove_run },
+		{ "find", cmd_read_find }, { "holder", cmd_lock_holder },
+		{ "lease", cmd_lock_lease }, { "lock", cmd_lock_cluster },
+		{ "orphans", cmd_lock_orphans }, { "read", cmd_read_run },
+		{ "serve", cmd_serve_run },
+		{ "uninstall", cmd_remove_uninstall },
 		{ "custom", cmd_custom_files_run },
 		{ "heads", cmd_recovery_points_heads },
 		{ "hold", cmd_lock_run }, { "host", host_ns_run },

@@ -1,6 +1,13 @@
 /* agent.c - run a Lifeboat program on a host. */
 #include "cluster/hosts/agent.h"
 
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "util/base/clock.h"
+
 enum { ANSWER_MAX = 64 << 20 };
 
 int agent_run(struct fleet_host *h, const struct agent *o, struct buf *output,
@@ -66,4 +73,49 @@ int agent_bad_response(const struct fleet_host *h, struct err *e)
 	e->kind = ERR_REMOTE;
 	return err_wrap(e, "%s: unexpected response from %s", h->node->address,
 	                h->transport->name);
+}
+
+/* ---- for the transports ---- */
+
+/* Programs other than lifeboat-onhost process whole databases. */
+enum wait_limit agent_time_limit(const struct agent *o)
+{
+	return o->program == NULL ? WAIT_HELPER : WAIT_DATA_JOB;
+}
+
+static enum err_kind kind_of(int status)
+{
+	static const enum err_kind kinds[] = {
+		ERR_CORRUPT, ERR_REFUSED, ERR_BUSY, ERR_MISSING,
+	};
+
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
+		if (err_exit_code(kinds[i]) == status)
+			return kinds[i];
+	return ERR_REMOTE;
+}
+
+int agent_failed(const struct fleet_host *h, int status, const char *errors,
+                 struct err *e)
+{
+	size_t len = strlen(errors);
+
+	while (len > 0 && errors[len - 1] == '\n')
+		len--;
+	if (len == 0)
+		return err_set(e, kind_of(status), "%s: the helper failed",
+		               h->node->address);
+	return err_set(e, kind_of(status), "%s: %.*s", h->node->address,
+	               len < AGENT_ERROR_MAX ? (int)len : AGENT_ERROR_MAX,
+	               errors);
+}
+
+void agent_describe_run(char out[TRANSPORT_HOLDER])
+{
+	char machine[65] = "", now[CLOCK_TEXT];
+
+	(void)gethostname(machine, sizeof(machine) - 1);
+	clock_format_utc(clock_wall_ns(), now);
+	(void)snprintf(out, TRANSPORT_HOLDER, "'%.80s' on %s since %s",
+	               program_invocation_short_name, machine, now);
 }

@@ -52,4 +52,16 @@ int agent_ask(struct fleet_host *h, const struct agent *o,
  * data. */
 int agent_bad_response(const struct fleet_host *h, struct err *e);
 
+/* ---- for the transports ---- */
+
+enum { AGENT_ERROR_MAX = 400 };
+
+enum wait_limit agent_time_limit(const struct agent *o);
+/* Fill `e` for a program that exited with `status` and printed `errors`, and
+ * return -1. */
+int agent_failed(const struct fleet_host *h, int status, const char *errors,
+                 struct err *e);
+/* Describe this run for those that wait for its lock. */
+void agent_describe_run(char out[TRANSPORT_HOLDER]);
+
 #endif

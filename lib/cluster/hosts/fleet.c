@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 
 #include "cluster/hosts/fleet_connect.h"
+#include "cluster/hosts/transport_choice.h"
 #include "util/base/parallel.h"
 #include "util/base/wait.h"
 
@@ -37,7 +38,7 @@ static int make_dirs(struct fleet *f, struct err *e)
 static int open_transport(struct fleet_host *h, void *arg, struct err *e)
 {
 	(void)arg;
-	h->up = h->transport->open(h, e) == 0;
+	h->up = transport_choice_open(h, e) == 0;
 	return h->up ? 0 : -1;
 }
 
@@ -56,7 +57,7 @@ int fleet_open(struct fleet *f, const struct config *c,
 		f->hosts[i] = (struct fleet_host){
 			.config = c, .node = &c->nodes[i], .number = i,
 			.ssh = SSH_INIT, .stop = o->stop,
-			.exclusive = o->changes,
+			.exclusive = o->changes, .bundle = o->bundle,
 			.engine = c->nodes[i].roles == CONFIG_BALANCER
 			          ? ENGINE_RKE : o->engine,
 		};

@@ -35,6 +35,7 @@ struct fleet_host {
 	void *link;                     /* private to the three interfaces
 	                                 * above */
 	const volatile sig_atomic_t *stop;      /* or NULL */
+	const struct agent_bundle *bundle;      /* see fleet_options */
 	char dir[96];                   /* directory of its sockets */
 	char run_id[16];                /* random; unique to this run */
 	_Bool exclusive;                /* the run takes the cluster lock */
@@ -55,6 +56,9 @@ struct fleet_options {
 	_Bool removes;
 	enum engine_id engine;          /* of the nodes; see fleet_host */
 	const volatile sig_atomic_t *stop;
+	/* For hosts without Docker, where every operation needs the agent.  It
+	 * is not read before fleet_open() returns. */
+	const struct agent_bundle *bundle;
 };
 
 struct fleet {

@@ -7,9 +7,9 @@
 
 #include "cluster/hosts/fleet.h"
 
-/* Choose each host's transport, service manager and image store, and log in to
- * those that f->options selects. Fails only if out of memory; check `up` and
- * `err` of each host. */
+/* Log in to the hosts that f->options selects. All hosts get the Docker
+ * transport, until transport_choice_open() decides. Fails only if out of
+ * memory; check `up` and `err` of each host. */
 int fleet_connect(struct fleet *f, struct err *e) MUST_USE;
 
 #endif

@@ -8,6 +8,7 @@
 #include "cluster/config/registries.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/hosts/service_spec.h"
+#include "cluster/hosts/transport_sudo.h"
 #include "util/base/str.h"
 
 /* `o` has the files to send. */
@@ -65,21 +66,10 @@ static int load(struct fleet_host *h, const char *path, struct err *e)
 	return call(h, "load", NULL, (struct agent){ .file = path }, NULL, e);
 }
 
-static int remove_bundle(struct fleet_host *h, struct err *e)
-{
-	struct strvec paths = STRVEC_INIT;
-	int rc;
-
-	strvec_add(&paths, SERVICE_SPEC_DIR);
-	rc = agent_clean(h, &paths, e);
-	strvec_clear(&paths);
-	return rc;
-}
-
 static int remove_image(struct fleet_host *h, const char *image, struct err *e)
 {
 	if (strcmp(image, DESIRED_OWN_IMAGE) == 0)
-		return remove_bundle(h, e);
+		return transport_sudo_uninstall(h, e);
 	return call(h, "remove", image, (struct agent){ 0 }, NULL, e);
 }
 

@@ -7,15 +7,14 @@
  * containers labelled with its name are still in use. */
 #include "cluster/hosts/transport_docker.h"
 
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "cluster/docker/container_spec.h"
 #include "cluster/docker/docker_attach.h"
+#include "cluster/hosts/agent.h"
 #include "cluster/plan/desired.h"
-#include "util/base/clock.h"
 
 #define LOCK_NAME "lifeboat-lock"
 #define HOLDER_LABEL "lifeboat.holder"
@@ -27,7 +26,7 @@ static int create(struct fleet_host *h, const char *name,
 	static const char *const program[] = {
 		"/usr/bin/lifeboat-onhost", "hold", NULL,
 	};
-	char holder[200], machine[65] = "", now[CLOCK_TEXT];
+	char holder[TRANSPORT_HOLDER];
 	const struct container_spec spec = {
 		.image = DESIRED_OWN_IMAGE, .entrypoint = program,
 		.network = "none", .log_driver = "none", .has_stdin = 1,
@@ -38,10 +37,7 @@ static int create(struct fleet_host *h, const char *name,
 		},
 	};
 
-	(void)gethostname(machine, sizeof(machine) - 1);
-	clock_format_utc(clock_wall_ns(), now);
-	(void)snprintf(holder, sizeof(holder), "'%.80s' on %s since %s",
-	               program_invocation_short_name, machine, now);
+	agent_describe_run(holder);
 	return docker_create_exclusive(docker_of(h), name, &spec, out_id, e);
 }
 

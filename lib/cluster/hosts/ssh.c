@@ -14,6 +14,11 @@ void ssh_socket(const char *dir, size_t i, char out[108])
 	(void)snprintf(out, 108, "%.80s/%zu", dir, i);
 }
 
+void ssh_control_socket(const char *dir, char out[108])
+{
+	(void)snprintf(out, 108, "%.80s/c", dir);
+}
+
 static void add_login(struct strvec *a, const struct ssh_login *l)
 {
 	strvec_add(a, "-l%s", l->user);
@@ -89,6 +94,7 @@ static void add_forwards(struct strvec *a, const struct ssh_options *o)
 int ssh_start(struct ssh *s, const struct ssh_options *o, struct err *e)
 {
 	struct strvec a = STRVEC_INIT;
+	char control[108];
 	int rc;
 
 	*s = (struct ssh)SSH_INIT;
@@ -99,8 +105,11 @@ int ssh_start(struct ssh *s, const struct ssh_options *o, struct err *e)
 	strvec_add(&a, "-N");
 	strvec_add(&a, "-T");
 	/* Do not share the user's ControlMaster connection, which might close
-	 * before we are done. */
-	strvec_add(&a, "-Snone");
+	 * before we are done.  ssh_exec.h uses this private one. */
+	ssh_control_socket(o->dir, control);
+	strvec_add(&a, "-S%s", control);
+	strvec_add(&a, "-oControlMaster=yes");
+	strvec_add(&a, "-oControlPersist=no");
 	strvec_add(&a, "-oForwardAgent=no");
 	add_common(&a, o);
 	add_login(&a, &o->to);

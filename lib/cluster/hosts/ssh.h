@@ -49,5 +49,7 @@ void ssh_close(struct ssh *s);
 _Bool ssh_refused(const struct ssh *s, struct err *e);
 /* The path of socket number `i` in `dir`. */
 void ssh_socket(const char *dir, size_t i, char out[108]);
+/* The path of the socket through which commands use the connection. */
+void ssh_control_socket(const char *dir, char out[108]);
 
 #endif

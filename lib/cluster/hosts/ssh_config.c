@@ -9,6 +9,8 @@
 #include "cluster/hosts/fleet.h"
 #include "util/files/file.h"
 
+#define DOCKER_SOCKET "/var/run/docker.sock"
+
 static const char *text_at(const struct yaml_node *map, const char *key)
 {
 	return config_text_in(map, key, NULL);
@@ -84,6 +86,13 @@ static int find_keys(struct ssh_config *l, const struct config *c,
 	return e->kind == ERR_NONE ? 0 : -1;
 }
 
+_Bool ssh_config_has_docker_socket(const struct config_node *n)
+{
+	const char *path = text_at(n->at, "docker_socket");
+
+	return path != NULL && strcmp(path, DOCKER_SOCKET) != 0;
+}
+
 static void add_targets(struct ssh_config *l, const struct config_node *n)
 {
 	static const unsigned ports[FLEET_TUNNELS] = {
@@ -95,8 +104,7 @@ static void add_targets(struct ssh_config *l, const struct config_node *n)
 	const char *docker = text_at(n->at, "docker_socket");
 	char host[CONFIG_URL_HOST], text[CONFIG_URL_HOST + 8];
 
-	l->targets[FLEET_DOCKER] = docker != NULL ? docker
-	                           : "/var/run/docker.sock";
+	l->targets[FLEET_DOCKER] = docker != NULL ? docker : DOCKER_SOCKET;
 	config_url_host(n->internal, host);
 	(void)snprintf(text, sizeof(text), "%s:2379", host);
 	l->targets[FLEET_ETCD] = keep(l, text);

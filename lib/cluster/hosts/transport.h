@@ -5,8 +5,8 @@
  * that would change the cluster.  A lease excludes none: it shows other runs
  * that this run's programs and temporary services are still in use.
  *
- * fleet_connect() chooses the implementation.  Calls block, and only one thread
- * at a time may use a host. */
+ * transport_choice_open() chooses the implementation.  Calls block, and only
+ * one thread at a time may use a host. */
 #ifndef HOSTS_TRANSPORT_H
 #define HOSTS_TRANSPORT_H
 
@@ -26,13 +26,13 @@ struct transport_facts {
 	unsigned docker_oldest_api;     /* the oldest API 1.x that it accepts */
 };
 
-enum { TRANSPORT_LOCK_ID = 65 };
+enum { TRANSPORT_LOCK_ID = 65, TRANSPORT_HOLDER = 200 };
 
 struct transport_lock {
 	_Bool exists, is_this_run;
 	_Bool idle;                     /* not yet or no longer held */
 	char id[TRANSPORT_LOCK_ID];     /* differs each time it is taken */
-	char holder[200];               /* for messages */
+	char holder[TRANSPORT_HOLDER];  /* for messages */
 };
 
 struct transport {
@@ -54,7 +54,8 @@ struct transport {
 	MUST_USE int (*run)(struct fleet_host *h, const struct agent *o,
 	                    struct buf *output, struct err *e);
 	/* Start a program in the background; a run has at most one on each
-	 * host.  stop() also releases the lease and removes orphans. */
+	 * host.  It must print something once it is ready.  stop() also
+	 * releases the lease and removes orphans. */
 	MUST_USE int (*start)(struct fleet_host *h, const struct agent *o,
 	                      struct err *e);
 	MUST_USE int (*stop)(struct fleet_host *h, struct err *e);
@@ -93,6 +94,6 @@ struct transport {
 	                               struct err *e);
 };
 
-extern const struct transport transport_docker;
+extern const struct transport transport_docker, transport_sudo;
 
 #endif

@@ -214,26 +214,12 @@ static int send_file(struct docker_link *l, const struct agent *o,
 	return rc;
 }
 
-static enum err_kind kind_of(int status)
-{
-	static const enum err_kind kinds[] = {
-		ERR_CORRUPT, ERR_REFUSED, ERR_BUSY, ERR_MISSING,
-	};
-
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
-		if (err_exit_code(kinds[i]) == status)
-			return kinds[i];
-	return ERR_REMOTE;
-}
-
 static int run_helper(struct fleet_host *h, const struct agent *o,
                       struct buf *output, struct err *e)
 {
 	struct docker_link *l = link_of(h);
 	struct buf why = BUF_INIT(BUF_MAX_TEXT);
-	/* Programs other than lifeboat-onhost process whole databases. */
-	enum wait_limit limit = o->program == NULL ? WAIT_HELPER
-	                        : WAIT_DATA_JOB;
+	enum wait_limit limit = agent_time_limit(o);
 	int status = 0;
 
 	if (o->file != NULL && protect_transfer(h, e) < 0)
@@ -249,13 +235,8 @@ static int run_helper(struct fleet_host *h, const struct agent *o,
 	if (status == 0)
 		return output == NULL ? 0 : buf_check(output, e);
 	if (docker_logs(&l->api, l->helper, DOCKER_STDERR, LAST_LINES, &why,
-	                e) == 0) {
-		while (why.len > 0 && why.data[why.len - 1] == '\n')
-			why.data[--why.len] = '\0';
-		(void)err_set(e, kind_of(status), "%s: %.400s",
-		              h->node->address, why.len == 0
-		              ? "the helper failed" : why.data);
-	}
+	                e) == 0)
+		(void)agent_failed(h, status, why.len > 0 ? why.data : "", e);
 	buf_close(&why);
 	return -1;
 }

@@ -209,6 +209,7 @@ int session_connect(struct session *s, const struct fleet_options *o,
 	k8s_release_keep_etcd(&s->k, &s->c, s->state.kubernetes,
 	                      s->state.etcd_tag);
 	own.engine = engine_in_use(s);
+	own.bundle = &s->own;
 	if (open_fleet(s, &own, e) < 0)
 		return -1;
 	/* Lock first, because anything read earlier could be stale. */

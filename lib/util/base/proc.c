@@ -21,7 +21,8 @@
 enum { POLL_MS = 5 };
 
 /* Runs between fork() and exec(), and returns only on failure.  `channel` is
- * the child's end of the socket, or -1. */
+ * the child's end of the socket, or -1.  `parent` is 0 if the child may outlive
+ * the thread. */
 static void exec_child(const char *file, const char *const *argv, int log,
                        int channel, pid_t parent)
 {
@@ -31,8 +32,10 @@ static void exec_child(const char *file, const char *const *argv, int log,
 	(void)sigemptyset(&none);
 	(void)sigprocmask(SIG_SETMASK, &none, NULL);
 	(void)signal(SIGPIPE, SIG_DFL);
-	if (prctl(PR_SET_PDEATHSIG, SIGTERM) < 0 || getppid() != parent ||
-	    setsid() < 0 || null < 0 ||
+	if (parent != 0 &&
+	    (prctl(PR_SET_PDEATHSIG, SIGTERM) < 0 || getppid() != parent))
+		return;
+	if (setsid() < 0 || null < 0 ||
 	    dup2(channel < 0 ? null : channel, 0) < 0 ||
 	    dup2(channel < 0 ? log : channel, 1) < 0 || dup2(log, 2) < 0)
 		return;
@@ -58,9 +61,8 @@ static int wait_for_start(int from, const char *name, struct err *e)
 }
 
 static int start(struct proc *p, const char *file, const char *const *argv,
-                 int channel, struct err *e)
+                 int channel, pid_t parent, struct err *e)
 {
-	pid_t parent = getpid();
 	int ends[2], rc;
 
 	*p = (struct proc)PROC_INIT;
@@ -92,29 +94,41 @@ static int start(struct proc *p, const char *file, const char *const *argv,
 
 int proc_start(struct proc *p, const char *const *argv, struct err *e)
 {
-	return start(p, argv[0], argv, -1, e);
+	return start(p, argv[0], argv, -1, getpid(), e);
 }
 
 int proc_start_self(struct proc *p, const char *const *argv, struct err *e)
 {
-	return start(p, EXECUTABLE_SELF, argv, -1, e);
+	return start(p, EXECUTABLE_SELF, argv, -1, getpid(), e);
 }
 
-int proc_start_connected(struct proc *p, const char *const *argv, int *out_fd,
-                         struct err *e)
+static int start_connected(struct proc *p, const char *const *argv,
+                           pid_t parent, int *out_fd, struct err *e)
 {
 	int ends[2], rc;
 
 	*p = (struct proc)PROC_INIT;
 	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
 		return err_sys(e, "cannot start '%s'", argv[0]);
-	rc = start(p, argv[0], argv, ends[1], e);
+	rc = start(p, argv[0], argv, ends[1], parent, e);
 	(void)close(ends[1]);
 	if (rc == 0)
 		*out_fd = ends[0];
 	else
 		(void)close(ends[0]);
 	return rc;
+}
+
+int proc_start_connected(struct proc *p, const char *const *argv, int *out_fd,
+                         struct err *e)
+{
+	return start_connected(p, argv, getpid(), out_fd, e);
+}
+
+int proc_start_filter(struct proc *p, const char *const *argv, int *out_fd,
+                      struct err *e)
+{
+	return start_connected(p, argv, 0, out_fd, e);
 }
 
 _Bool proc_exited(struct proc *p)

@@ -32,6 +32,10 @@ int proc_start_self(struct proc *p, const char *const *argv,
  * which the caller closes.  Only its standard error is kept. */
 int proc_start_connected(struct proc *p, const char *const *argv, int *out_fd,
                          struct err *e) MUST_USE;
+/* The same for a program that exits at the end of its input.  Unlike other
+ * children, it may outlive the thread that starts it. */
+int proc_start_filter(struct proc *p, const char *const *argv, int *out_fd,
+                      struct err *e) MUST_USE;
 /* Has the process exited?  Does not block. */
 _Bool proc_exited(struct proc *p);
 /* Wait until it exits; ERR_REMOTE, naming it as `name`, if it is still running

@@ -1,0 +1,229 @@
+/* cmd_serve.c - the "serve" command: run one program for the sudo transport,
+ * relay its output, and kill it if the client disconnects. */
+#include "agent/onhost/commands.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <sys/signalfd.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "agent/onhost/sandbox.h"
+#include "agent/onhost/serve_request.h"
+#include "cluster/hosts/agent_wire.h"
+#include "util/base/bytes.h"
+
+enum { KEEPALIVE_MS = 3000, SIGNAL_EXIT = 128 };
+enum { PROGRAM_STDOUT, PROGRAM_STDERR, CLIENT, SIGNALS, WATCHED };
+
+struct relay {
+	pid_t pid;                      /* 0 once the program has exited */
+	int status;
+	struct pollfd watched[WATCHED];
+	_Bool disconnected;
+};
+
+/* ---- the response ---- */
+
+static _Bool write_all(const void *data, size_t len)
+{
+	for (size_t at = 0; at < len;) {
+		ssize_t n = write(1, (const char *)data + at, len - at);
+
+		if (n < 0 && errno != EINTR)
+			return 0;
+		at += n > 0 ? (size_t)n : 0;
+	}
+	return 1;
+}
+
+static void send_frame(struct relay *r, enum agent_wire_type type,
+                       const void *data, size_t len)
+{
+	unsigned char header[AGENT_WIRE_HEADER] = { (unsigned char)type };
+
+	bytes_put_le32(header + 1, (uint32_t)len);
+	if (!write_all(header, sizeof(header)) || !write_all(data, len))
+		r->disconnected = 1;
+}
+
+/* Relay what one of the program's pipes contains; false if it is empty. */
+static _Bool forward(struct relay *r, int which)
+{
+	static char piece[AGENT_WIRE_MAX];
+	struct pollfd *p = &r->watched[which];
+	ssize_t n = p->fd < 0 ? -1 : read(p->fd, piece, sizeof(piece));
+
+	if (n == 0) {
+		(void)close(p->fd);
+		p->fd = -1;
+	}
+	if (n > 0)
+		send_frame(r, which == PROGRAM_STDOUT ? AGENT_WIRE_STDOUT
+		           : AGENT_WIRE_STDERR, piece, (size_t)n);
+	return n > 0 && !r->disconnected;
+}
+
+/* ---- the program ---- */
+
+/* Runs in the child, and returns only on failure. */
+static int exec_program(const struct serve_request *q, const char *bundle,
+                        pid_t parent, struct err *e)
+{
+	static char path[] = "PATH=/usr/bin", home[] = "HOME=/";
+	char *const environment[] = { path, home, NULL };
+	const struct sandbox s = {
+		.bundle = bundle, .scratch = q->record.scratch,
+		.has_stage = q->file_fd >= 0, .directory = q->directory,
+		.volumes_of = q->volumes_of, .network_of = q->network_of,
+		.files = &q->files.tar,
+	};
+	int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
+	char program[PATH_MAX];
+	sigset_t none;
+
+	(void)sigemptyset(&none);
+	if (null < 0 || dup2(null, 0) < 0 ||
+	    sigprocmask(SIG_SETMASK, &none, NULL) < 0 ||
+	    signal(SIGPIPE, SIG_DFL) == SIG_ERR ||
+	    prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 || getppid() != parent)
+		return err_sys(e, "cannot start '%s'", q->argv.list[0]);
+	if (sandbox_enter(&s, e) < 0)
+		return -1;
+	(void)snprintf(program, sizeof(program), "/usr/bin/%s", q->argv.list[0]);
+	(void)execve(program, q->argv.list, environment);
+	return err_sys(e, "cannot start '%s'", program);
+}
+
+static int watch_signals(struct relay *r, struct err *e)
+{
+	sigset_t set;
+
+	(void)sigemptyset(&set);
+	(void)sigaddset(&set, SIGCHLD);
+	(void)sigaddset(&set, SIGTERM);
+	(void)sigaddset(&set, SIGHUP);
+	if (sigprocmask(SIG_BLOCK, &set, NULL) < 0 ||
+	    (r->watched[SIGNALS].fd = signalfd(-1, &set, SFD_CLOEXEC)) < 0)
+		return err_sys(e, "cannot watch for signals");
+	return 0;
+}
+
+/* After a failure this process exits, which closes the descriptors. */
+static int start(struct relay *r, const struct serve_request *q,
+                 const char *bundle, struct err *e)
+{
+	pid_t self = getpid(), pid;
+	int out[2], errors[2];
+
+	if (watch_signals(r, e) < 0)
+		return -1;
+	if (pipe2(out, O_CLOEXEC) < 0 || pipe2(errors, O_CLOEXEC) < 0 ||
+	    fcntl(out[0], F_SETFL, O_NONBLOCK) < 0 ||
+	    fcntl(errors[0], F_SETFL, O_NONBLOCK) < 0 || (pid = fork()) < 0)
+		return err_sys(e, "cannot start '%s'", q->argv.list[0]);
+	if (pid == 0) {
+		if (dup2(out[1], 1) >= 0 && dup2(errors[1], 2) >= 0 &&
+		    exec_program(q, bundle, self, e) < 0)
+			(void)fprintf(stderr, "%s\n", e->text);
+		_exit(1);
+	}
+	(void)close(out[1]);
+	(void)close(errors[1]);
+	r->pid = pid;
+	r->watched[PROGRAM_STDOUT].fd = out[0];
+	r->watched[PROGRAM_STDERR].fd = errors[0];
+	return 0;
+}
+
+static void handle_signal(struct relay *r)
+{
+	struct signalfd_siginfo info;
+
+	if (read(r->watched[SIGNALS].fd, &info, sizeof(info)) != sizeof(info) ||
+	    info.ssi_signo != SIGCHLD)
+		r->disconnected = 1;
+	else if (waitpid(r->pid, &r->status, WNOHANG) == r->pid)
+		r->pid = 0;
+}
+
+static void supervise(struct relay *r)
+{
+	for (int i = 0; i < WATCHED; i++)
+		r->watched[i].events = POLLIN;
+	while (r->pid != 0 && !r->disconnected) {
+		int n = poll(r->watched, WATCHED, KEEPALIVE_MS);
+
+		if (n == 0)
+			send_frame(r, AGENT_WIRE_KEEPALIVE, "", 0);
+		if (n < 0 && errno != EINTR)
+			r->disconnected = 1;
+		if (n <= 0)
+			continue;
+		/* The client sends nothing after the request. */
+		if (r->watched[CLIENT].revents != 0)
+			r->disconnected = 1;
+		(void)forward(r, PROGRAM_STDOUT);
+		(void)forward(r, PROGRAM_STDERR);
+		if (r->watched[SIGNALS].revents != 0)
+			handle_signal(r);
+	}
+	while (forward(r, PROGRAM_STDOUT) || forward(r, PROGRAM_STDERR))
+		;
+}
+
+/* The final SIGKILL also ends this process. */
+static void abort_call(struct relay *r, struct serve_request *q)
+{
+	if (r->pid != 0 && kill(r->pid, SIGKILL) == 0)
+		(void)waitpid(r->pid, NULL, 0);
+	serve_request_close(q);
+	(void)kill(-getpid(), SIGKILL);
+}
+
+static unsigned char exit_code(struct relay *r)
+{
+	char text[40];
+
+	if (WIFEXITED(r->status))
+		return (unsigned char)WEXITSTATUS(r->status);
+	(void)snprintf(text, sizeof(text), "killed by signal %d",
+	               WTERMSIG(r->status));
+	send_frame(r, AGENT_WIRE_STDERR, text, strlen(text));
+	return (unsigned char)(SIGNAL_EXIT + WTERMSIG(r->status));
+}
+
+int cmd_serve_run(int argc, char **argv, struct err *e)
+{
+	static const char greeting[] = "\n" AGENT_WIRE_GREETING "\n";
+	struct serve_request q = SERVE_REQUEST_INIT;
+	struct relay r = { .pid = 0 };
+	unsigned char code;
+
+	if (argc != 1)
+		return err_set(e, ERR_USAGE, "serve requires the directory of "
+		               "the bundle");
+	(void)umask(022);
+	if (signal(SIGPIPE, SIG_IGN) == SIG_ERR ||
+	    !write_all(greeting, strlen(greeting)))
+		return err_sys(e, "cannot greet the client");
+	if (serve_request_read(&q, e) < 0 || start(&r, &q, argv[0], e) < 0) {
+		serve_request_close(&q);
+		return -1;
+	}
+	supervise(&r);
+	if (r.disconnected) {
+		abort_call(&r, &q);
+		return err_set(e, ERR_STOPPED, "the client disconnected");
+	}
+	serve_request_close(&q);
+	code = exit_code(&r);
+	send_frame(&r, AGENT_WIRE_EXIT, &code, 1);
+	return 0;
+}

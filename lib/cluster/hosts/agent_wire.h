@@ -1,0 +1,36 @@
+/* agent_wire.h - the protocol between the sudo transport and `lifeboat-onhost
+ * serve`, which runs one program.
+ *
+ * Both ends are the same build.  The server first prints a line with
+ * AGENT_WIRE_GREETING.  After that, both send frames: a type, a 32-bit
+ * little-endian length, and that many bytes.  The client keeps the connection
+ * open after its request; when it closes, the server kills the program. */
+#ifndef HOSTS_AGENT_WIRE_H
+#define HOSTS_AGENT_WIRE_H
+
+#define AGENT_WIRE_GREETING "lifeboat-serve"
+
+enum { AGENT_WIRE_HEADER = 5, AGENT_WIRE_MAX = 128 << 10 };
+
+enum agent_wire_type {
+	/* The request starts with one of these, which contain the run ID.  The
+	 * next holder of the cluster lock kills an exclusive call. */
+	AGENT_WIRE_EXCLUSIVE = 'x',
+	AGENT_WIRE_SHARED = 's',
+	/* The fields of struct agent.  The first argument is the program. */
+	AGENT_WIRE_ARGUMENT = 'a',
+	AGENT_WIRE_DIRECTORY = 'd',
+	AGENT_WIRE_VOLUMES = 'v',
+	AGENT_WIRE_NETWORK = 'n',
+	AGENT_WIRE_FILES = 't',         /* the next part of the tar archive */
+	AGENT_WIRE_FILE = 'f',          /* the next part of /stage/file */
+	AGENT_WIRE_START = 'g',         /* ends the request */
+
+	/* The response. */
+	AGENT_WIRE_STDOUT = 'O',
+	AGENT_WIRE_STDERR = 'E',
+	AGENT_WIRE_KEEPALIVE = 'K',     /* lets sshd detect a dead client */
+	AGENT_WIRE_EXIT = 'X',          /* one byte, the exit code; the last */
+};
+
+#endif

@@ -1,0 +1,19 @@
+/* host_probe.h - the facts that a host's login user can read without Docker,
+ * sudo or the agent. */
+#ifndef HOSTS_HOST_PROBE_H
+#define HOSTS_HOST_PROBE_H
+
+#include "cluster/hosts/fleet.h"
+
+struct host_probe {
+	_Bool has_docker;               /* installed, but maybe not running */
+	_Bool has_services;             /* of Lifeboat, that do not use Docker */
+	_Bool is_root;                  /* the login user */
+	char architecture[32];          /* as in `uname -m` */
+	int64_t now_ns;                 /* 0 if `date` is not that precise */
+};
+
+int host_probe_run(const struct fleet_host *h, struct host_probe *out,
+                   struct err *e) MUST_USE;
+
+#endif

@@ -1,0 +1,184 @@
+/* sudo_call.c - sends a request to the agent and reads its response. */
+#include "cluster/hosts/sudo_call.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "cluster/hosts/agent_wire.h"
+#include "util/base/bytes.h"
+#include "util/base/progress.h"
+#include "util/files/file.h"
+
+/* ---- the request ---- */
+
+static int send_frame(struct ssh_exec *x, enum agent_wire_type type,
+                      const void *data, size_t len, struct err *e)
+{
+	unsigned char header[AGENT_WIRE_HEADER] = { (unsigned char)type };
+
+	if (len > AGENT_WIRE_MAX)
+		return err_set(e, ERR_LIMIT, "an argument for the agent is "
+		               "longer than %d bytes", AGENT_WIRE_MAX);
+	bytes_put_le32(header + 1, (uint32_t)len);
+	if (ssh_exec_write(x, header, sizeof(header), e) < 0)
+		return -1;
+	return ssh_exec_write(x, data, len, e);
+}
+
+static int send_text(struct ssh_exec *x, enum agent_wire_type type,
+                     const char *text, struct err *e)
+{
+	return text == NULL ? 0 : send_frame(x, type, text, strlen(text), e);
+}
+
+static int send_files(struct ssh_exec *x, const struct memtar *files,
+                      struct err *e)
+{
+	for (size_t at = 0; files != NULL && at < files->tar.len;
+	     at += AGENT_WIRE_MAX) {
+		size_t left = files->tar.len - at;
+
+		if (send_frame(x, AGENT_WIRE_FILES, files->tar.data + at,
+		               left < AGENT_WIRE_MAX ? left : AGENT_WIRE_MAX,
+		               e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+/* The last frame is empty, so that an empty file is created too. */
+static int send_file(struct ssh_exec *x, const struct agent *o, char *piece,
+                     struct err *e)
+{
+	struct stat st;
+	uint64_t at = 0;
+	ssize_t n = 1;
+	int fd = -1, rc = file_open(o->file, &fd, e);
+
+	if (rc < 0)
+		return -1;
+	if (o->bar != NULL && fstat(fd, &st) == 0)
+		progress_expect(o->bar, (uint64_t)st.st_size);
+	while (rc == 0 && n > 0 && !x->input_closed) {
+		n = file_read_at(fd, piece, AGENT_WIRE_MAX, at);
+		if (n < 0) {
+			rc = err_sys(e, "cannot read '%s'", o->file);
+			break;
+		}
+		rc = send_frame(x, AGENT_WIRE_FILE, piece, (size_t)n, e);
+		at += (uint64_t)n;
+		if (o->bar != NULL)
+			progress_add(o->bar, (uint64_t)n);
+	}
+	(void)close(fd);
+	return rc;
+}
+
+static int send_request(struct ssh_exec *x, const struct sudo_call *c,
+                        char *piece, struct err *e)
+{
+	const struct agent *o = c->agent;
+
+	if (send_text(x, c->exclusive ? AGENT_WIRE_EXCLUSIVE
+	              : AGENT_WIRE_SHARED, x->h->run_id, e) < 0 ||
+	    send_text(x, AGENT_WIRE_ARGUMENT, o->program != NULL ? o->program
+	              : "lifeboat-onhost", e) < 0)
+		return -1;
+	for (size_t i = 0; o->args[i] != NULL; i++)
+		if (send_text(x, AGENT_WIRE_ARGUMENT, o->args[i], e) < 0)
+			return -1;
+	if (send_text(x, AGENT_WIRE_DIRECTORY, o->directory, e) < 0 ||
+	    send_text(x, AGENT_WIRE_VOLUMES, o->volumes_of, e) < 0 ||
+	    send_text(x, AGENT_WIRE_NETWORK, o->network_of, e) < 0 ||
+	    send_files(x, o->files, e) < 0 ||
+	    (o->file != NULL && send_file(x, o, piece, e) < 0))
+		return -1;
+	return send_frame(x, AGENT_WIRE_START, "", 0, e);
+}
+
+/* ---- the response ---- */
+
+/* The end of the program's standard error. */
+struct error_tail {
+	char text[AGENT_ERROR_MAX + 1];
+	size_t len;
+};
+
+static void keep_tail(struct error_tail *t, const char *data, size_t len)
+{
+	size_t kept;
+
+	if (len > AGENT_ERROR_MAX) {
+		data += len - AGENT_ERROR_MAX;
+		len = AGENT_ERROR_MAX;
+	}
+	kept = t->len < AGENT_ERROR_MAX - len ? t->len : AGENT_ERROR_MAX - len;
+	(void)memmove(t->text, t->text + t->len - kept, kept);
+	(void)memcpy(t->text + kept, data, len);
+	t->len = kept + len;
+	t->text[t->len] = '\0';
+}
+
+static int read_frame(struct ssh_exec *x, int *out_type, char *data,
+                      size_t *out_len, struct err *e)
+{
+	unsigned char header[AGENT_WIRE_HEADER];
+
+	if (ssh_exec_read(x, header, sizeof(header), e) < 0)
+		return -1;
+	*out_type = header[0];
+	*out_len = bytes_le32(header + 1);
+	if (*out_len <= AGENT_WIRE_MAX)
+		return ssh_exec_read(x, data, *out_len, e);
+	(void)err_set(e, ERR_REMOTE, "a frame is too long");
+	return agent_bad_response(x->h, e);
+}
+
+static int read_response(struct ssh_exec *x, const struct sudo_call *c,
+                         char *piece, struct err *e)
+{
+	const struct stream_sink *out = c->output;
+	struct error_tail errors = { .len = 0 };
+	size_t len = 0;
+	int type = 0;
+
+	while (read_frame(x, &type, piece, &len, e) == 0) {
+		if (type == AGENT_WIRE_EXIT && len == 1) {
+			if (piece[0] == 0 && !c->background)
+				return 0;
+			return agent_failed(x->h, (unsigned char)piece[0],
+			                    errors.text, e);
+		}
+		if (type == AGENT_WIRE_STDERR) {
+			keep_tail(&errors, piece, len);
+		} else if (type == AGENT_WIRE_STDOUT) {
+			if (c->background)
+				return 0;
+			if (out != NULL && out->write(out->arg, piece, len, e) < 0)
+				return -1;
+		} else if (type != AGENT_WIRE_KEEPALIVE) {
+			(void)err_set(e, ERR_REMOTE, "unknown frame type %d",
+			              type);
+			return agent_bad_response(x->h, e);
+		}
+	}
+	return -1;
+}
+
+int sudo_call_run(struct ssh_exec *x, const struct sudo_call *c, struct err *e)
+{
+	char *piece = malloc(AGENT_WIRE_MAX);
+	int rc = -1;
+
+	if (piece == NULL)
+		return err_nomem(e);
+	/* Secrets are only sent once it is clear that the agent reads them. */
+	if (ssh_exec_expect(x, AGENT_WIRE_GREETING, piece, AGENT_WIRE_MAX,
+	                    e) == 0 && send_request(x, c, piece, e) == 0)
+		rc = read_response(x, c, piece, e);
+	explicit_bzero(piece, AGENT_WIRE_MAX);
+	free(piece);
+	return rc;
+}

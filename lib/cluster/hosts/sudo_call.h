@@ -1,0 +1,23 @@
+/* sudo_call.h - one program that runs on a host through `lifeboat-onhost
+ * serve`; the client side of agent_wire.h. */
+#ifndef HOSTS_SUDO_CALL_H
+#define HOSTS_SUDO_CALL_H
+
+#include "cluster/hosts/agent.h"
+#include "cluster/hosts/ssh_exec.h"
+
+struct sudo_call {
+	const struct agent *agent;
+	_Bool exclusive;                /* see AGENT_WIRE_EXCLUSIVE */
+	const struct stream_sink *output;       /* or NULL */
+	/* Return as soon as the program prints something, and leave it running
+	 * until `x` is closed. */
+	_Bool background;
+};
+
+/* Send the request to the server that was started in `x`, and read the
+ * response.  Errors are as for agent_run(). */
+int sudo_call_run(struct ssh_exec *x, const struct sudo_call *c,
+                  struct err *e) MUST_USE;
+
+#endif

@@ -1,0 +1,118 @@
+/* sudo_install.c - sends the agent bundle to share/hosts/install_bundle.sh. */
+#include "cluster/hosts/transport_sudo.h"
+
+#include <string.h>
+
+#include "cluster/hosts/agent_bundle.h"
+#include "util/base/embed.h"
+#include "util/base/str.h"
+
+EMBED_FILE(install_script, "share/hosts/install_bundle.sh");
+
+enum { PIECE = 1 << 16 };
+
+/* Add the script's arguments LOADER and LIBRARY_DIRECTORY. */
+static void add_libraries(struct strvec *words, const struct agent_bundle *b)
+{
+	const char *loader = "-";
+
+	for (size_t i = 0; i < b->names.count; i++)
+		if (strstr(b->names.list[i], "/ld-linux") != NULL)
+			loader = b->names.list[i];
+	strvec_add(words, "%s", loader);
+	for (size_t i = 0; i < b->names.count; i++) {
+		const char *name = b->names.list[i];
+		const char *slash = strrchr(name, '/');
+		char directory[PATH_MAX];
+
+		if (slash == NULL || strstr(slash, ".so") == NULL)
+			continue;
+		str_copy_upto(directory, sizeof(directory), name,
+		              (size_t)(slash - name));
+		if (!strvec_has(words, directory))
+			strvec_add(words, "%s", directory);
+	}
+}
+
+static int upload(struct ssh_exec *x, const struct agent_bundle *b,
+                  struct err *e)
+{
+	struct agent_bundle_tar t;
+	char piece[PIECE];
+	size_t len = 1;
+	int rc = 0;
+
+	agent_bundle_tar_open(&t, b);
+	while (rc == 0 && len > 0 && !x->input_closed) {
+		rc = agent_bundle_tar_read(&t, piece, sizeof(piece), &len, e);
+		if (rc == 0)
+			rc = ssh_exec_write(x, piece, len, e);
+	}
+	agent_bundle_tar_close(&t);
+	ssh_exec_end_input(x);
+	return rc;
+}
+
+static int converse(struct ssh_exec *x, const struct agent_bundle *b,
+                    struct err *e)
+{
+	char step[8];
+
+	if (ssh_exec_write(x, install_script, strlen(install_script), e) < 0)
+		return -1;
+	while (ssh_exec_expect(x, "lifeboat-", step, sizeof(step), e) == 0) {
+		if (strcmp(step, "done") == 0)
+			return 0;
+		if (strcmp(step, "send") == 0 && upload(x, b, e) < 0)
+			return -1;
+	}
+	return -1;
+}
+
+static int install(struct fleet_host *h, const struct agent_bundle *b,
+                   _Bool activate, struct err *e)
+{
+	struct sudo_link *l = sudo_link_of(h);
+	struct strvec words = STRVEC_INIT;
+	struct ssh_exec x = SSH_EXEC_INIT;
+	int rc;
+
+	strvec_add(&words, "/bin/sh");
+	strvec_add(&words, "-s");
+	strvec_add(&words, "%s", b->digest);
+	strvec_add(&words, "%d", activate);
+	add_libraries(&words, b);
+	rc = strvec_check(&words, e);
+	if (rc == 0)
+		rc = transport_sudo_exec(&x, h, (const char *const *)words.list,
+		                         WAIT_PROGRAM, e);
+	if (rc == 0)
+		rc = converse(&x, b, e);
+	/* A script that is still running cannot publish a partial bundle. */
+	(void)ssh_exec_close(&x);
+	strvec_clear(&words);
+	if (rc == 0) {
+		(void)strcpy(l->digest, b->digest);
+		l->activated = activate;
+	}
+	return rc;
+}
+
+int sudo_install_bundle(struct fleet_host *h, _Bool activate, struct err *e)
+{
+	const struct sudo_link *l = sudo_link_of(h);
+	const char *foreign = agent_bundle_foreign(l->host.architecture);
+	struct agent_bundle other = AGENT_BUNDLE_INIT;
+	int rc;
+
+	if (l->digest[0] != '\0' && (l->activated || !activate))
+		return 0;
+	if (foreign == NULL)
+		return install(h, h->bundle, activate, e);
+	if (agent_bundle_find_foreign(&other, h->bundle, foreign, e) < 0)
+		rc = err_wrap(e, "%s", h->node->address);
+	else
+		rc = install(h, &other, activate, e);
+	agent_bundle_clear(&other);
+	return rc;
+}

@@ -1,0 +1,58 @@
+/* transport_choice.c - choose between Docker and sudo for a host. */
+#include "cluster/hosts/transport_choice.h"
+
+#include "cluster/hosts/host_probe.h"
+#include "cluster/hosts/ssh_config.h"
+#include "cluster/hosts/ssh_exec.h"
+
+static int open_sudo(struct fleet_host *h, struct err *e)
+{
+	h->transport->close(h);
+	h->transport = &transport_sudo;
+	h->services = &service_manager_systemd;
+	h->images = &image_store_cri;
+	return h->transport->open(h, e);
+}
+
+static int refuse_rke(const struct fleet_host *h, struct err *e)
+{
+	if (h->node->roles == CONFIG_BALANCER) {
+		(void)err_set(e, ERR_REFUSED, "%s: Docker is not installed, "
+		              "and the load balancer requires it",
+		              h->node->address);
+		return err_hint(e, "install Docker there, or use your own load "
+		                "balancer");
+	}
+	(void)err_set(e, ERR_REFUSED, "%s: Docker is not installed, and the "
+	              "RKE engine requires it", h->node->address);
+	return err_hint(e, "install Docker; for a new cluster, you can set "
+	                "'engine: kubeadm' in cluster.yml instead");
+}
+
+/* Docker needs no shell, so the user may not have one.  A failed probe
+ * therefore leaves the result to Docker. */
+static _Bool probe(const struct fleet_host *h, struct host_probe *out)
+{
+	struct err ignored = ERR_INIT;
+
+	return ssh_exec_is_available(h) && host_probe_run(h, out, &ignored) == 0;
+}
+
+int transport_choice_open(struct fleet_host *h, struct err *e)
+{
+	struct host_probe host = { .has_docker = 1 };
+	_Bool known = h->engine == ENGINE_KUBEADM && probe(h, &host);
+
+	if (known && host.has_services)
+		return open_sudo(h, e);
+	if (h->transport->open(h, e) == 0)
+		return 0;
+	if (e->kind == ERR_STOPPED || (!known && !probe(h, &host)))
+		return -1;
+	if (h->engine == ENGINE_KUBEADM && host.has_services)
+		return open_sudo(h, e);
+	/* The probe does not know where such a Docker is installed. */
+	if (host.has_docker || ssh_config_has_docker_socket(h->node))
+		return -1;
+	return h->engine == ENGINE_KUBEADM ? open_sudo(h, e) : refuse_rke(h, e);
+}

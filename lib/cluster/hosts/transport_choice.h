@@ -1,0 +1,15 @@
+/* transport_choice.h - choose between Docker and sudo for a host. */
+#ifndef HOSTS_TRANSPORT_CHOICE_H
+#define HOSTS_TRANSPORT_CHOICE_H
+
+#include "cluster/hosts/fleet.h"
+
+/* Open the transport of a host that is logged in, and set its service manager
+ * and image store to match.
+ *
+ * A host that has Docker uses it.  If Docker is installed but does not respond,
+ * the host is down: its services may still exist there.  For the same reason, a
+ * host keeps using sudo if Docker is installed after Lifeboat's services. */
+int transport_choice_open(struct fleet_host *h, struct err *e) MUST_USE;
+
+#endif

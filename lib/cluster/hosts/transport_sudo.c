@@ -1,0 +1,297 @@
+/* transport_sudo.c - the transport for hosts without Docker, which runs each
+ * program in an SSH session of its own, through sudo and `lifeboat-onhost
+ * serve`. */
+#include "cluster/hosts/transport_sudo.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/hosts/agent_bundle.h"
+#include "cluster/hosts/host_paths.h"
+#include "cluster/hosts/reporter.h"
+#include "cluster/hosts/service_manager_systemd.h"
+
+/* ---- the connection ---- */
+
+int transport_sudo_exec(struct ssh_exec *x, const struct fleet_host *h,
+                        const char *const *words, enum wait_limit limit,
+                        struct err *e)
+{
+	/* sudo_errors() recognises only the English messages. */
+	static const char *const sudo[] = {
+		"env", "LC_ALL=C", "sudo", "-n", "--", NULL,
+	};
+	struct strvec all = STRVEC_INIT;
+	int rc;
+
+	for (size_t i = 0; !sudo_link_of(h)->host.is_root && sudo[i] != NULL;
+	     i++)
+		strvec_add(&all, "%s", sudo[i]);
+	for (; *words != NULL; words++)
+		strvec_add(&all, "%s", *words);
+	rc = strvec_check(&all, e);
+	if (rc == 0)
+		rc = ssh_exec_start(x, h, (const char *const *)all.list, limit,
+		                    e);
+	strvec_clear(&all);
+	return rc;
+}
+
+static int check_sudo(struct fleet_host *h, struct err *e)
+{
+	static const char *const words[] = {
+		"/bin/sh", "-c", "echo lifeboat-root", NULL,
+	};
+	struct ssh_exec x = SSH_EXEC_INIT;
+	char rest[2];
+	int rc = transport_sudo_exec(&x, h, words, WAIT_SSH, e);
+
+	if (rc == 0)
+		rc = ssh_exec_expect(&x, "lifeboat-root", rest, sizeof(rest), e);
+	/* The command changes nothing, so it may still run. */
+	(void)ssh_exec_close(&x);
+	return rc;
+}
+
+/* Docker is only needed to exclude runs that use it.  If this user cannot reach
+ * it, the host is still usable. */
+static void open_docker(const struct fleet_host *h, struct fleet_host *docker)
+{
+	struct err ignored = ERR_INIT;
+
+	*docker = *h;
+	docker->link = NULL;
+	docker->transport = &transport_docker;
+	docker->services = &service_manager_docker;
+	docker->images = &image_store_docker;
+	if (transport_docker.open(docker, &ignored) < 0)
+		transport_docker.close(docker);
+}
+
+static int open_link(struct fleet_host *h, struct err *e)
+{
+	struct sudo_link *l = h->link = malloc(sizeof(*l));
+
+	if (l == NULL)
+		return err_nomem(e);
+	*l = (struct sudo_link){
+		.lock = SSH_EXEC_INIT, .lease = SSH_EXEC_INIT,
+		.background = SSH_EXEC_INIT,
+	};
+	if (host_probe_run(h, &l->host, e) < 0 ||
+	    (!l->host.is_root && check_sudo(h, e) < 0))
+		return -1;
+	if (l->host.has_docker && h->exclusive)
+		open_docker(h, &l->docker);
+	return 0;
+}
+
+/* Programs that do not exit in time do so when the connection closes. */
+static void close_link(struct fleet_host *h)
+{
+	struct sudo_link *l = sudo_link_of(h);
+
+	if (l == NULL)
+		return;
+	(void)ssh_exec_close(&l->background);
+	(void)ssh_exec_close(&l->lease);
+	transport_docker.close(&l->docker);
+	(void)ssh_exec_close(&l->lock);
+	free(l);
+	h->link = NULL;
+}
+
+static int read_facts(struct fleet_host *h, struct transport_facts *out,
+                      struct err *e)
+{
+	struct host_probe host;
+
+	if (host_probe_run(h, &host, e) < 0)
+		return -1;
+	*out = (struct transport_facts){ .now_ns = host.now_ns };
+	(void)strcpy(out->architecture, host.architecture);
+	return 0;
+}
+
+static int install(struct fleet_host *h, const struct agent_bundle *bundle,
+                   struct err *e)
+{
+	if (strcmp(bundle->name, h->bundle->name) != 0)
+		return err_set(e, ERR_REFUSED, "%s: the image %s requires "
+		               "Docker", h->node->address, bundle->name);
+	return sudo_install_bundle(h, 0, e);
+}
+
+/* ---- running programs ---- */
+
+int transport_sudo_call(struct fleet_host *h, const struct sudo_call *c,
+                        struct ssh_exec *held, struct err *e)
+{
+	char bundle[128], program[160];
+	const char *const words[] = { program, "serve", bundle, NULL };
+	struct ssh_exec own = SSH_EXEC_INIT, *x = held != NULL ? held : &own;
+	int rc;
+
+	if (c->agent->image != NULL)
+		return err_set(e, ERR_REFUSED, "%s: running the image %s "
+		               "requires Docker", h->node->address,
+		               c->agent->image);
+	if (sudo_install_bundle(h, 0, e) < 0)
+		return -1;
+	(void)snprintf(bundle, sizeof(bundle), HOST_PATHS_BUNDLES "/%s",
+	               sudo_link_of(h)->digest);
+	(void)snprintf(program, sizeof(program), "%s/launch/lifeboat-onhost",
+	               bundle);
+	rc = transport_sudo_exec(x, h, words, agent_time_limit(c->agent), e);
+	if (rc == 0)
+		rc = sudo_call_run(x, c, e);
+	/* After a failure the program may outlive this wait; the next holder of
+	 * the cluster lock then kills it. */
+	if (rc < 0 || held == NULL)
+		(void)ssh_exec_close(x);
+	return rc;
+}
+
+static int run(struct fleet_host *h, const struct agent *o, struct buf *output,
+               struct err *e)
+{
+	const struct stream_sink sink = { .write = buf_collect, .arg = output };
+	const struct sudo_call c = {
+		.agent = o, .exclusive = h->exclusive,
+		.output = output != NULL ? &sink : NULL,
+	};
+
+	return transport_sudo_call(h, &c, NULL, e);
+}
+
+/* A temporary service that cannot be removed must not block a restore. */
+static int sweep_services(struct fleet_host *h, const struct reporter *events,
+                          struct err *e)
+{
+	if (!sudo_link_of(h)->host.has_services ||
+	    service_manager_systemd_sweep(h, e) == 0)
+		return 0;
+	if (e->kind == ERR_STOPPED)
+		return -1;
+	if (events != NULL)
+		reporter_warn(events, h->node->address, "cannot remove leftover "
+		              "services: %.300s", e->text);
+	return 0;
+}
+
+static int remove_orphans(struct fleet_host *h, const struct reporter *events,
+                          struct err *e)
+{
+	const char *const args[] = {
+		"orphans", h->exclusive ? h->run_id : NULL, NULL,
+	};
+	const struct agent o = { .args = args };
+	struct buf warnings = BUF_INIT(BUF_MAX_TEXT);
+	/* This is the first operation under the cluster lock.  Earlier, the
+	 * current bundle still belonged to the previous holder. */
+	int rc = sudo_install_bundle(h, h->exclusive, e);
+
+	if (rc == 0)
+		rc = run(h, &o, &warnings, e);
+	if (rc == 0 && warnings.len > 0 && events != NULL)
+		reporter_warn(events, h->node->address, "%.*s",
+		              (int)strcspn(warnings.data, "\n"), warnings.data);
+	buf_close(&warnings);
+	return rc < 0 ? -1 : sweep_services(h, events, e);
+}
+
+static int start(struct fleet_host *h, const struct agent *o, struct err *e)
+{
+	const struct sudo_call c = { .agent = o, .background = 1 };
+	struct sudo_link *l = sudo_link_of(h);
+
+	/* An earlier program exits as soon as the host sees the closed input. */
+	(void)ssh_exec_close(&l->background);
+	return transport_sudo_call(h, &c, &l->background, e);
+}
+
+static int stop(struct fleet_host *h, struct err *e)
+{
+	struct sudo_link *l = sudo_link_of(h);
+
+	if (!ssh_exec_close(&l->background) || !ssh_exec_close(&l->lease))
+		return err_set(e, ERR_REMOTE, "%s: a background program did "
+		               "not exit", h->node->address);
+	return remove_orphans(h, NULL, e);
+}
+
+int transport_sudo_uninstall(struct fleet_host *h, struct err *e)
+{
+	static const char *const args[] = { "uninstall", NULL };
+	const struct agent o = { .args = args };
+
+	if (run(h, &o, NULL, e) < 0)
+		return -1;
+	sudo_link_of(h)->digest[0] = '\0';
+	return 0;
+}
+
+/* ---- reading files ---- */
+
+static int add_path(struct strvec *args, struct fleet_host *h, const char *in,
+                    const char *path, struct err *e)
+{
+	char resolved[PATH_MAX];
+
+	if (in != NULL &&
+	    service_manager_systemd_path(h, in, path, resolved, e) < 0)
+		return -1;
+	strvec_add(args, "%s", in != NULL ? resolved : path);
+	return strvec_check(args, e);
+}
+
+static int read_path(struct fleet_host *h, const char *in, const char *path,
+                     const struct stream_sink *tar, struct err *e)
+{
+	struct strvec args = STRVEC_INIT;
+	struct agent o = { .args = NULL };
+	const struct sudo_call c = { .agent = &o, .output = tar };
+	int rc;
+
+	strvec_add(&args, "read");
+	rc = add_path(&args, h, in, path, e);
+	o.args = (const char *const *)args.list;
+	if (rc == 0)
+		rc = transport_sudo_call(h, &c, NULL, e);
+	strvec_clear(&args);
+	return rc;
+}
+
+static int find_path(struct fleet_host *h, const char *in,
+                     const char *const *paths, int n, int *out, struct err *e)
+{
+	struct strvec args = STRVEC_INIT;
+	struct agent o = { .args = NULL };
+	struct json *reply = NULL;
+	int64_t index = -1;
+	int rc;
+
+	strvec_add(&args, "find");
+	rc = strvec_check(&args, e);
+	for (int i = 0; rc == 0 && i < n; i++)
+		rc = add_path(&args, h, in, paths[i], e);
+	o.args = (const char *const *)args.list;
+	if (rc == 0)
+		rc = agent_ask(h, &o, &reply, e);
+	if (rc == 0 && json_get_i64(reply, "index", &index, e) < 0)
+		rc = agent_bad_response(h, e);
+	*out = index >= 0 && index < n ? (int)index : -1;
+	json_free(reply);
+	strvec_clear(&args);
+	return rc;
+}
+
+const struct transport transport_sudo = {
+	.name = "the agent", .open = open_link, .close = close_link,
+	.facts = read_facts, .install = install, .run = run, .start = start,
+	.stop = stop, .read = read_path, .find = find_path,
+	.lock = sudo_lock_take, .unlock = sudo_lock_release,
+	.read_lock = sudo_lock_read, .break_lock = sudo_lock_break,
+	.lease = sudo_lock_lease, .remove_orphans = remove_orphans,
+};

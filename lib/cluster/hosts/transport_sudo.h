@@ -1,0 +1,48 @@
+/* transport_sudo.h - the state that the files of the sudo transport share. */
+#ifndef HOSTS_TRANSPORT_SUDO_H
+#define HOSTS_TRANSPORT_SUDO_H
+
+#include "cluster/hosts/host_probe.h"
+#include "cluster/hosts/sudo_call.h"
+
+struct sudo_link {
+	struct host_probe host;
+	char digest[65];                /* of the installed bundle, or "" */
+	_Bool activated;                /* it is the host's current bundle */
+	struct ssh_exec lock, lease, background;
+	/* The same host through the Docker transport, if that works too.  Its
+	 * `link` is NULL otherwise. */
+	struct fleet_host docker;
+};
+
+static inline struct sudo_link *sudo_link_of(const struct fleet_host *h)
+{
+	return h->link;
+}
+
+/* Start the command `words` as root.  See ssh_exec_start(). */
+int transport_sudo_exec(struct ssh_exec *x, const struct fleet_host *h,
+                        const char *const *words, enum wait_limit limit,
+                        struct err *e) MUST_USE;
+/* Run a program.  A background program runs until the caller closes `held`,
+ * which is NULL for any other. */
+int transport_sudo_call(struct fleet_host *h, const struct sudo_call *c,
+                        struct ssh_exec *held, struct err *e) MUST_USE;
+/* Remove all bundles and services' files from the host.  The services must have
+ * been removed. */
+int transport_sudo_uninstall(struct fleet_host *h, struct err *e) MUST_USE;
+
+/* Install h->bundle, unless this run has done so.  With `activate`, also make
+ * it the bundle that new services and the `lifeboat` command use. */
+int sudo_install_bundle(struct fleet_host *h, _Bool activate,
+                        struct err *e) MUST_USE;
+
+/* Operations of struct transport. */
+int sudo_lock_take(struct fleet_host *h, struct err *e) MUST_USE;
+int sudo_lock_release(struct fleet_host *h, struct err *e) MUST_USE;
+int sudo_lock_read(struct fleet_host *h, struct transport_lock *out,
+                   struct err *e) MUST_USE;
+void sudo_lock_break(struct fleet_host *h, const char *id);
+int sudo_lock_lease(struct fleet_host *h, struct err *e) MUST_USE;
+
+#endif
