@@ -204,7 +204,7 @@ int kubeadm_facts_programs(int argc, char **argv, struct err *e)
 	};
 	static const char *const kubelet[] = { "kubelet", "--version", NULL };
 	static const char *const tools[] = {
-		"ctr", "docker", "ip", "iptables",
+		"ctr", "docker", "flock", "ip", "iptables",
 	};
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 0);

@@ -125,7 +125,7 @@ static int import_keys(const struct settings *s, const char *file,
 	         : session_connect(&session, &o, e);
 
 	if (rc == 0 && fleet_failure(&session.fleet, ~0U, e) < 0)
-		rc = err_wrap(e, "each host needs sshd and Docker");
+		rc = err_wrap(e, "each host needs sshd, and Docker or sudo");
 	for (size_t i = 0; rc == 0 && etcd_host == NULL &&
 	     i < session.fleet.count; i++)
 		if ((session.c.nodes[i].roles & CONFIG_ETCD) != 0)

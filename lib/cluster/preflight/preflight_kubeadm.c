@@ -23,6 +23,7 @@ struct host_facts {
 	const char *runtime;            /* endpoint its kubelet will use */
 	const struct json *programs, *look;     /* see kubeadm_host.h */
 	_Bool check_space;
+	_Bool uses_docker;              /* as its transport */
 	_Bool allows_cgroup1;           /* according to cluster.yml */
 };
 
@@ -120,6 +121,14 @@ static void check_free_space(const struct host_facts *p, struct diag *notes)
 	}
 }
 
+/* The agent lists the missing programs of both transports. */
+static _Bool is_needed(const struct host_facts *p, const char *program)
+{
+	if (strcmp(program, "docker") == 0)
+		return p->uses_docker || kubeadm_is_docker(p->runtime);
+	return strcmp(program, "flock") != 0 || !p->uses_docker;
+}
+
 static void check_host(const struct host_facts *p, const struct k8s_release *k,
                        struct diag *notes)
 {
@@ -133,9 +142,13 @@ static void check_host(const struct host_facts *p, const struct k8s_release *k,
 	else if (json_member(p->programs, "kubelet") != NULL && !has(p, "unit"))
 		NOTE(DIAG_ERROR, "kubelet.service or its kubeadm drop-in is "
 		     "missing; install the packages kubelet and kubeadm");
-	for (size_t i = 0; i < json_count(lacks); i++)
-		NOTE(DIAG_ERROR, "the program %.20s is missing",
-		     json_text(json_item(lacks, i)));
+	for (size_t i = 0; i < json_count(lacks); i++) {
+		const char *program = json_text(json_item(lacks, i));
+
+		if (program != NULL && is_needed(p, program))
+			NOTE(DIAG_ERROR, "the program %.20s is missing",
+			     program);
+	}
 	check_runtime(p, notes);
 	check_platform(p, k->version.minor, notes);
 	if (p->check_space)
@@ -176,6 +189,7 @@ static void evaluate(const struct fleet *f, struct fleet_host *h,
 	p.address = node.address;
 	p.runtime = kubeadm_runtime(f->c, &node);
 	p.look = h->look;
+	p.uses_docker = h->transport == &transport_docker;
 	p.allows_cgroup1 = allows_cgroup1(f->c);
 	check_host(&p, k, notes);
 }
