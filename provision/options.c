@@ -53,7 +53,7 @@ static const struct cli_opt opts[] = {
 	  "node" },
 	{ .name = "ssh-user", .type = CLI_TEXT, .offset = AT(ssh_user),
 	  .dflt = "root", .arg = "NAME", .cmds = ADOPT,
-	  .help = "SSH user on the hosts; needs access to Docker" },
+	  .help = "SSH user on the hosts; needs Docker or sudo" },
 	{ .name = "key-type", .type = CLI_CHOICE, .offset = AT(key_type),
 	  .dflt = "rsa-2048", .arg = "TYPE", .cmds = CERT | UP,
 	  .choices = key_types,
@@ -211,7 +211,7 @@ static const struct cli_cmd cmds[] = {
 	  .text = "The nodes and the configuration are read from the API "
 	  "server with --kubeconfig. The CA keys are copied from a control "
 	  "plane node over SSH into cluster.lifeboat. The hosts need Docker "
-	  "in addition to containerd. Nothing in the cluster changes until "
+	  "or passwordless sudo. Nothing in the cluster changes until "
 	  "you run 'lifeboat cluster up'." },
 	{ .name = "status", .args = "[FILE]", .max_args = 1, .bit = STATUS,
 	  .run = provision_cmd_status,
@@ -296,7 +296,7 @@ const struct cli_program provision_program = {
 	.name = "lifeboat-provision",
 	.purpose = "manage a Kubernetes cluster from a cluster.yml",
 	.text = "Creates and manages a highly available Kubernetes cluster "
-	"over SSH and Docker. RKE's cluster.yml files and clusters work "
+	"over SSH. RKE's cluster.yml files and clusters work "
 	"unchanged. FILE is the cluster.yml; the default is the one in the "
 	"current directory.\n\n"
 	"lifeboat-provision is a link to lifeboat(8) that keeps the command "

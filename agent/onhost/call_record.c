@@ -25,8 +25,9 @@
 int call_record_lock(const char *path, _Bool wait, int *out_fd, struct err *e)
 {
 	for (;;) {
-		int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW, 0600), rc = 0;
+		int fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW, 0600);
 		struct stat st = { .st_nlink = 0 };
+		int rc = 0;
 
 		if (fd < 0)
 			return err_sys(e, "cannot create '%s'", path);
@@ -66,7 +67,8 @@ int call_record_open(struct call_record *r, const char *run_id,
 {
 	if (getpgrp() != getpid() && setpgid(0, 0) < 0)
 		return err_sys(e, "cannot create a process group");
-	(void)snprintf(r->path, sizeof(r->path), HOST_PATHS_CALLS "/%s.%.15s.%d",
+	(void)snprintf(r->path, sizeof(r->path),
+	               HOST_PATHS_CALLS "/%s.%.15s.%d",
 	               exclusive ? EXCLUSIVE : SHARED, run_id, (int)getpid());
 	if (host_ns_make_dir(HOST_PATHS_CALLS, e) < 0 ||
 	    call_record_lock(r->path, 1, &r->fd, e) < 0)

@@ -21,8 +21,8 @@ static int enter_host(int argc, char **argv, struct err *e)
 {
 	for (int i = 0; i < argc; i++) {
 		if (!str_has_prefix(argv[i], AGENT_ROOT "/"))
-			return err_set(e, ERR_USAGE, "'%s' is not a path on the "
-			               "host", argv[i]);
+			return err_set(e, ERR_USAGE, "'%s' is not a path on "
+			               "the host", argv[i]);
 		argv[i] += strlen(AGENT_ROOT);
 	}
 	if (chroot(AGENT_ROOT) < 0 || chdir("/") < 0)
@@ -61,8 +61,8 @@ static int print_content(int fd, const char *path, uint64_t size, struct err *e)
 		if (n < 0)
 			return err_sys(e, "cannot read '%s'", path);
 		if (n == 0)
-			return err_set(e, ERR_SYS, "'%s' was truncated while it "
-			               "was read", path);
+			return err_set(e, ERR_SYS, "'%s' was truncated while "
+			               "it was read", path);
 		if (print(piece, (size_t)n, e) < 0)
 			return -1;
 		at += (uint64_t)n;

@@ -135,7 +135,8 @@ int cmd_remove_uninstall(int argc, char **argv, struct err *e)
 	(void)argc;
 	(void)argv;
 	if (host_ns_enter(e) < 0 ||
-	    (is_own_command() && host_ns_remove_tree(HOST_PATHS_COMMAND, e) < 0) ||
+	    (is_own_command() &&
+	     host_ns_remove_tree(HOST_PATHS_COMMAND, e) < 0) ||
 	    host_ns_remove_tree(HOST_PATHS_CURRENT, e) < 0 ||
 	    remove_dir(HOST_PATHS_SERVICES, NULL, e) < 0 ||
 	    remove_dir(HOST_PATHS_SCRATCH, NULL, e) < 0 ||

@@ -96,7 +96,8 @@ static int exec_program(const struct serve_request *q, const char *bundle,
 		return err_sys(e, "cannot start '%s'", q->argv.list[0]);
 	if (sandbox_enter(&s, e) < 0)
 		return -1;
-	(void)snprintf(program, sizeof(program), "/usr/bin/%s", q->argv.list[0]);
+	(void)snprintf(program, sizeof(program), "/usr/bin/%s",
+	               q->argv.list[0]);
 	(void)execve(program, q->argv.list, environment);
 	return err_sys(e, "cannot start '%s'", program);
 }

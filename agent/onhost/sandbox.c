@@ -89,7 +89,9 @@ static int mount_root(struct err *e)
 /* /etc and /var stay on the tmpfs, because calls send files there. */
 static int mount_bundle(const char *bundle, struct err *e)
 {
-	static const char *const own[] = { "etc", "var", "tmp", "launch", NULL };
+	static const char *const own[] = {
+		"etc", "var", "tmp", "launch", NULL,
+	};
 	char etc[PATH_MAX];
 
 	if (bind_children(bundle, "", own, e) < 0 ||

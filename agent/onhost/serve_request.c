@@ -28,7 +28,8 @@ static int read_exactly(void *to, size_t len, struct err *e)
 		if (n > 0)
 			at += (size_t)n;
 		else if (n == 0)
-			return err_set(e, ERR_REMOTE, "the request is truncated");
+			return err_set(e, ERR_REMOTE,
+			               "the request is truncated");
 		else if (errno != EINTR)
 			return err_sys(e, "cannot read the request");
 	}
@@ -44,7 +45,8 @@ static int read_frame(struct frame *f, struct err *e)
 	f->type = header[0];
 	f->len = bytes_le32(header + 1);
 	if (f->len > AGENT_WIRE_MAX)
-		return err_set(e, ERR_USAGE, "a frame of the request is too long");
+		return err_set(e, ERR_USAGE,
+		               "a frame of the request is too long");
 	f->data[f->len] = '\0';
 	return read_exactly(f->data, f->len, e);
 }
@@ -54,8 +56,8 @@ static int create_file(struct serve_request *r, struct err *e)
 	char path[PATH_MAX];
 
 	if (r->record.scratch[0] == '\0')
-		return err_set(e, ERR_SYS, "cannot store an upload in '%s': the "
-		               "file system is full or read-only",
+		return err_set(e, ERR_SYS, "cannot store an upload in '%s': "
+		               "the file system is full or read-only",
 		               HOST_PATHS_SCRATCH);
 	(void)snprintf(path, sizeof(path), "%s/stage", r->record.scratch);
 	if (host_ns_make_dir(path, e) < 0)

@@ -15,7 +15,7 @@ struct serve_request {
 	struct strvec argv;
 	char directory[PATH_MAX], volumes_of[NAME_MAX], network_of[NAME_MAX];
 	struct memtar files;
-	int file_fd;                    /* stage/file in the scratch directory */
+	int file_fd;                    /* receives /stage/file */
 	uint64_t file_size;
 };
 #define SERVE_REQUEST_INIT \

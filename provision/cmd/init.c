@@ -102,7 +102,7 @@ int provision_cmd_init(void *config, int argc, char **argv)
 	if (isatty(0)) {
 		prompt("control plane nodes (with etcd)", a.control);
 		prompt("workers", a.workers);
-		prompt("SSH user (needs access to Docker)", a.user);
+		prompt("SSH user (needs Docker or sudo)", a.user);
 		prompt("Kubernetes version", a.version);
 		prompt("load balancer for the API servers, if any", a.balancer);
 	}

@@ -19,7 +19,8 @@ static int64_t parse_time(const char *text)
 	const char *fraction = text + SECONDS_DIGITS + 1;
 
 	if (strspn(text, digits) != SECONDS_DIGITS || text[0] > '8' ||
-	    text[SECONDS_DIGITS] != '.' || strspn(fraction, digits) != NS_DIGITS)
+	    text[SECONDS_DIGITS] != '.' ||
+	    strspn(fraction, digits) != NS_DIGITS)
 		return 0;
 	return strtoll(text, NULL, 10) * CLOCK_NS + strtoll(fraction, NULL, 10);
 }
@@ -56,7 +57,7 @@ int host_probe_run(const struct fleet_host *h, struct host_probe *out,
 		rc = ssh_exec_expect(&x, "lifeboat-probe", line, sizeof(line),
 		                     e);
 	}
-	/* The script changes nothing, so it does not matter if it still runs. */
+	/* The script changes nothing, so it may still run. */
 	(void)ssh_exec_close(&x);
 	return rc < 0 ? -1 : parse(h, line, out, e);
 }

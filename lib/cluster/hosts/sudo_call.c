@@ -156,7 +156,8 @@ static int read_response(struct ssh_exec *x, const struct sudo_call *c,
 		} else if (type == AGENT_WIRE_STDOUT) {
 			if (c->background)
 				return 0;
-			if (out != NULL && out->write(out->arg, piece, len, e) < 0)
+			if (out != NULL &&
+			    out->write(out->arg, piece, len, e) < 0)
 				return -1;
 		} else if (type != AGENT_WIRE_KEEPALIVE) {
 			(void)err_set(e, ERR_REMOTE, "unknown frame type %d",

@@ -42,7 +42,8 @@ int sudo_errors(const char *output, int status, const char *user,
 		len = SHOWN_MAX;
 	}
 	if (status == SSH_FAILED)
-		return err_set(e, ERR_REMOTE, "the SSH session was closed%s%.*s",
+		return err_set(e, ERR_REMOTE,
+		               "the SSH session was closed%s%.*s",
 		               len > 0 ? ": " : "", (int)len, output);
 	if (len == 0)
 		return err_set(e, ERR_REMOTE, "a command on the host exited "

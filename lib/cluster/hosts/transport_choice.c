@@ -35,7 +35,8 @@ static _Bool probe(const struct fleet_host *h, struct host_probe *out)
 {
 	struct err ignored = ERR_INIT;
 
-	return ssh_exec_is_available(h) && host_probe_run(h, out, &ignored) == 0;
+	return ssh_exec_is_available(h) &&
+	       host_probe_run(h, out, &ignored) == 0;
 }
 
 int transport_choice_open(struct fleet_host *h, struct err *e)

@@ -48,7 +48,8 @@ static int check_sudo(struct fleet_host *h, struct err *e)
 	int rc = transport_sudo_exec(&x, h, words, WAIT_SSH, e);
 
 	if (rc == 0)
-		rc = ssh_exec_expect(&x, "lifeboat-root", rest, sizeof(rest), e);
+		rc = ssh_exec_expect(&x, "lifeboat-root", rest, sizeof(rest),
+		                     e);
 	/* The command changes nothing, so it may still run. */
 	(void)ssh_exec_close(&x);
 	return rc;
@@ -175,8 +176,8 @@ static int sweep_services(struct fleet_host *h, const struct reporter *events,
 	if (e->kind == ERR_STOPPED)
 		return -1;
 	if (events != NULL)
-		reporter_warn(events, h->node->address, "cannot remove leftover "
-		              "services: %.300s", e->text);
+		reporter_warn(events, h->node->address, "cannot remove "
+		              "leftover services: %.300s", e->text);
 	return 0;
 }
 
@@ -206,7 +207,7 @@ static int start(struct fleet_host *h, const struct agent *o, struct err *e)
 	const struct sudo_call c = { .agent = o, .background = 1 };
 	struct sudo_link *l = sudo_link_of(h);
 
-	/* An earlier program exits as soon as the host sees the closed input. */
+	/* An earlier program exits once the host sees the closed input. */
 	(void)ssh_exec_close(&l->background);
 	return transport_sudo_call(h, &c, &l->background, e);
 }

@@ -1,0 +1,227 @@
+#!/usr/bin/env bats
+# The transport for hosts without Docker, with the real agent on a host that
+# consists of namespaces.  Nothing is sent to the network.
+# shellcheck disable=SC2154,SC2016,SC2030,SC2031
+
+root=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
+bin=${BIN:-$root/${BUILD:-build}}
+mock=$root/tests/scripts/mock/shell
+archive=$root/tests/data/released/d060d2d/etcd-3.5.30.tar.zst
+namespaces=(unshare --map-root-user --mount --pid --net --fork --kill-child)
+
+setup_file() {
+	cd "$BATS_FILE_TMPDIR" || return 1
+	cat >cluster.yml <<-END
+	kubernetes_version: v1.34.3
+	network: {plugin: none}
+	nodes: [{address: 192.0.2.1, user: rke, role: [controlplane, etcd, worker]}]
+	END
+	"$bin/lifeboat" cert create --key-type ecdsa-p256 >/dev/null
+	# Mark the state as that of a kubeadm cluster, as 'cluster up' would.
+	jq '.schema = 3' cluster.lifeboat >state
+	cat state >cluster.lifeboat
+}
+
+setup() {
+	bats_require_minimum_version 1.5.0
+	started=()
+	"${namespaces[@]}" --mount-proc true 2>/dev/null ||
+		skip "creating user namespaces is not permitted"
+	export MOCK_DIR=$BATS_TEST_TMPDIR/mock
+	PATH=$mock:$PATH
+	mkdir "$MOCK_DIR"
+	"${namespaces[@]}" "$mock/host-init" "$MOCK_DIR" >"$MOCK_DIR/log" 3>&- &
+	started+=("$!")
+	await grep -q ready "$MOCK_DIR/log"
+	pgrep -P $! >"$MOCK_DIR/pid"
+	operator alice
+}
+
+teardown() {
+	local pid
+
+	for pid in "${started[@]}"; do
+		kill -KILL "$pid" || true
+		wait "$pid" || true
+	done 2>/dev/null
+	tail -n 12 "$BATS_TEST_TMPDIR"/*/*.out 2>/dev/null || true
+}
+
+operator() { # NAME
+	mkdir "$BATS_TEST_TMPDIR/$1"
+	cd "$BATS_TEST_TMPDIR/$1" || return 1
+	cp -p "$BATS_FILE_TMPDIR"/cluster.{yml,lifeboat} .
+}
+
+await() { # COMMAND...
+	for _ in {1..300}; do
+		! "$@" || return 0
+		sleep 0.05
+	done
+	echo "timed out: $*"
+	return 1
+}
+
+lifeboat() { "$bin/lifeboat" "$@"; }
+host() { "$mock/enter" sh -c "$1" sh "${@:2}"; } # SCRIPT ARG...
+
+# Start a command in the background; its PID is in $pid.
+start() { # ARG...
+	"$bin/lifeboat" "$@" >run.out 2>&1 3>&- &
+	pid=$!
+	started+=("$pid")
+}
+
+add_program() { # NAME SCRIPT
+	host 'printf "#!/bin/sh\n%s\n" "$2" >"/usr/local/bin/$1"
+		chmod +x "/usr/local/bin/$1"' "$@"
+}
+
+# Log in as a user other than root, whose sudo runs SCRIPT.
+add_sudo() { # SCRIPT
+	add_program id 'echo 1000'
+	add_program sudo "$1"
+}
+
+# Start a run that holds the lock and waits for a program on the host.
+start_holder() {
+	add_program kubeadm 'rm "$0"; exec sleep 599'
+	start cluster up
+	holder=$pid
+	await program_runs
+}
+program_runs() { host 'pgrep -fx "sleep 599"' >/dev/null; }
+program_is_gone() { ! program_runs; }
+agents_are_gone() { ! host 'pgrep -f "[l]ifeboat-onhost"' >/dev/null; }
+
+@test "the bundle is installed once, and only a run with the lock activates it" {
+	run -0 lifeboat snapshot list --cluster cluster.yml
+	inode=$(host 'stat -c %i /var/lib/lifeboat/bundles/*/usr/bin/lifeboat')
+	host 'test ! -L /usr/local/bin/lifeboat'
+	host 'cd /var/lib/lifeboat && mkdir bundles/recent bundles/old &&
+		touch -d "2 days ago" bundles/old && ln -sfn bundles/recent current'
+	run -0 lifeboat snapshot list --cluster cluster.yml
+	[ "$(host 'readlink /var/lib/lifeboat/current')" = bundles/recent ]
+
+	run -0 lifeboat restore cleanup
+	[ "$(host 'stat -c %i /var/lib/lifeboat/current/usr/bin/lifeboat')" = "$inode" ]
+	[ "$(host 'lifeboat version')" = "$(lifeboat version)" ]
+	host 'cd /var/lib/lifeboat && test -d bundles/recent -a ! -e bundles/old'
+	[ -z "$(host 'find /var/lib/lifeboat/tmp /run/lifeboat/calls -mindepth 1')" ]
+	run ! grep sudo "$MOCK_DIR/commands"
+}
+
+@test "a lifeboat that the user installed is kept" {
+	add_program lifeboat 'echo own'
+	run -0 lifeboat restore cleanup
+	[ "$(host lifeboat)" = own ]
+}
+
+@test "files are read unchanged, and arguments pass through no shell" {
+	name='a b;$(touch run)'\''".tar.zst'
+	add_sudo 'shift 2; exec "$@"'
+	host 'mkdir -p /opt/rke/etcd-snapshots; cat >"/opt/rke/etcd-snapshots/$1"' \
+		"$name" <"$archive"
+	run -0 lifeboat snapshot fetch --cluster cluster.yml "$name"
+	cmp "$name" "$archive"
+	grep -q 'sudo -n' "$MOCK_DIR/commands"
+	run ! grep -F 'touch run' "$MOCK_DIR/commands"
+}
+
+@test "each reason why sudo fails has its own message" {
+	while IFS='|' read -r said message; do
+		add_sudo "echo \"$said\" >&2; exit 1"
+		run -4 lifeboat cluster up
+		[[ $output == *"192.0.2.1: user 'rke' cannot become root: $message"*hint:* ]]
+	done <<-'END'
+	sudo: a password is required|sudo requires a password
+	sudo: sorry, you must have a tty to run sudo|sudo requires a terminal
+	rke is not in the sudoers file.|sudo is not permitted
+	END
+	host 'test ! -e /var/lib/lifeboat'
+}
+
+@test "a noexec or unprotected directory is refused" {
+	host 'mount -t tmpfs -o noexec,mode=755 tmpfs /var/lib'
+	run -4 lifeboat cluster up
+	[[ $output == *"cannot run programs in /var/lib/lifeboat: it is mounted noexec"* ]]
+	host 'umount /var/lib; mkdir -m 777 /var/lib/lifeboat'
+	run -4 lifeboat cluster up
+	[[ $output == *"/var/lib/lifeboat must be a directory that only root can write to"* ]]
+}
+
+@test "an incomplete bundle is not installed" {
+	host 'mount -t tmpfs -o size=1m,mode=755 tmpfs /var/lib'
+	run -1 lifeboat cluster up
+	[[ $output == *"192.0.2.1: "*tar* ]]
+	[ -z "$(host 'ls -A /var/lib/lifeboat/bundles')" ]
+}
+
+@test "a host of another architecture is refused" {
+	add_program uname 'echo riscv64'
+	run -4 lifeboat cluster up
+	[[ $output == *"192.0.2.1: the host's CPU architecture is riscv64"* ]]
+	host 'test ! -e /var/lib/lifeboat'
+}
+
+@test "a host whose Docker is down does not switch to sudo" {
+	: >"$MOCK_DIR/docker-installed"
+	add_program dockerd 'exit 1'
+	run -1 lifeboat cluster up
+	[[ $output == *"192.0.2.1: Docker"* ]]
+	rm "$MOCK_DIR/docker-installed"
+	sed -i 's|user: rke|&, docker_socket: /srv/docker.sock|' cluster.yml
+	run -1 lifeboat cluster up
+	[[ $output == *"192.0.2.1: Docker"* ]]
+	host 'test ! -e /var/lib/lifeboat'
+}
+
+@test "the RKE engine is refused without Docker" {
+	sed -i 's/v1.34.3/v1.20.15-rancher2-2/' cluster.yml
+	rm cluster.lifeboat
+	run -4 lifeboat cluster up
+	[[ $output == *"Docker is not installed, and the RKE engine requires it"* ]]
+	host 'test ! -e /var/lib/lifeboat'
+}
+
+@test "a killed run's program ends, and the waiting run gets the lock" {
+	start_holder
+	operator bob
+	start restore cleanup
+	await grep -q "waiting for 'lifeboat' on " run.out
+	program_runs
+	kill -KILL "$holder"
+	wait "$pid"
+	await program_is_gone
+	await agents_are_gone
+}
+
+@test "the next holder of the lock kills the programs of the previous one" {
+	start_holder
+	host 'kill -KILL $(pgrep -f "^lifeboat-onhost lock")'
+	program_runs
+	operator bob
+	run -0 lifeboat restore cleanup
+	program_is_gone
+}
+
+@test "a host that gets Docker later keeps using sudo, and takes both locks" {
+	docker=$BATS_TEST_TMPDIR/docker
+	mkdir "$docker"
+	: >"$docker/log"
+	python3 -S "$mock/../docker.py" "$docker" "$bin" 192.0.2.1 3>&- &
+	started+=("$!")
+	await test -e "$docker/ready"
+	ln -s "$docker/192.0.2.1.sock" "$MOCK_DIR/docker.sock"
+	: >"$MOCK_DIR/docker-installed"
+	add_program dockerd 'exit 1'
+	host 'mkdir -p /var/lib/lifeboat/services'
+	start_holder
+
+	# A run with the RKE engine uses Docker.
+	operator bob
+	sed -i 's/v1.34.3/v1.20.15-rancher2-2/' cluster.yml
+	rm cluster.lifeboat
+	start cluster up
+	await grep -q "waiting for 'lifeboat' on " run.out
+}
