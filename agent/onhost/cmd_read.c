@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <fts.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -11,6 +10,7 @@
 
 #include "cluster/hosts/agent.h"
 #include "util/base/str.h"
+#include "util/files/dir_walk.h"
 #include "util/files/file.h"
 #include "util/pack/tarball.h"
 
@@ -98,36 +98,14 @@ out:
 }
 
 /* Files that are deleted from a directory meanwhile are left out. */
-static int print_entry(const FTSENT *f, size_t name_at, struct err *e)
+static int print_entry(const struct dir_walk_entry *t, void *arg, struct err *e)
 {
-	if (f->fts_info == FTS_F &&
-	    print_file(f->fts_path, f->fts_path + name_at, e) < 0)
-		return e->kind == ERR_MISSING && f->fts_level > 0 ? 0 : -1;
-	if ((f->fts_info == FTS_ERR || f->fts_info == FTS_DNR ||
-	     f->fts_info == FTS_NS) && f->fts_errno != ENOENT)
-		return err_set(e, ERR_SYS, "cannot read '%s': %s", f->fts_path,
-		               strerror(f->fts_errno));
-	return 0;
-}
+	const char *top = arg;
+	const char *name = t->path + (strrchr(top, '/') + 1 - top);
 
-/* Unlike dir_walk(), this enters other file systems. */
-static int print_tree(char *path, struct err *e)
-{
-	char *paths[] = { path, NULL };
-	size_t name_at = (size_t)(strrchr(path, '/') + 1 - path);
-	FTS *tree = fts_open(paths, FTS_PHYSICAL | FTS_COMFOLLOW | FTS_NOCHDIR,
-	                     NULL);
-	const FTSENT *f;
-	int rc = 0;
-
-	if (tree == NULL)
-		return err_sys(e, "cannot read '%s'", path);
-	while (rc == 0 && (f = fts_read(tree)) != NULL)
-		rc = print_entry(f, name_at, e);
-	if (rc == 0 && errno != 0)
-		rc = err_sys(e, "cannot read all of '%s'", path);
-	(void)fts_close(tree);
-	return rc;
+	if (!S_ISREG(t->st->st_mode) || print_file(t->path, name, e) == 0)
+		return 0;
+	return e->kind == ERR_MISSING && !t->top ? 0 : -1;
 }
 
 int cmd_read_run(int argc, char **argv, struct err *e)
@@ -137,7 +115,8 @@ int cmd_read_run(int argc, char **argv, struct err *e)
 	if (argc != 1)
 		return err_set(e, ERR_USAGE, "read requires one path");
 	if (enter_host(argc, argv, e) < 0 || check_exists(argv[0], e) < 0 ||
-	    print_tree(argv[0], e) < 0 || print(end, sizeof(end), e) < 0)
+	    dir_walk_all(argv[0], print_entry, argv[0], e) < 0 ||
+	    print(end, sizeof(end), e) < 0)
 		return -1;
 	return fflush(stdout) == 0 ? 0 : err_sys(e, "cannot print the archive");
 }

@@ -20,7 +20,7 @@ refuse() {
 
 # Root runs the programs in these directories, so nobody else may change them.
 check_directory() {
-	[ -e "$1" ] || [ -L "$1" ] || mkdir -p -m 755 "$1"
+	[ -e "$1" ] || [ -L "$1" ] || mkdir -p "$1"
 	[ -n "$(find -H "$1" -prune -type d -user 0 ! -perm -020 ! -perm -002)" ] ||
 		refuse "$1 must be a directory that only root can write to" \
 			"Lifeboat installs its programs there; move other data away"

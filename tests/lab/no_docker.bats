@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # A kubeadm cluster on hosts that have containerd and sudo, but no Docker.
-# shellcheck disable=SC2154
+# shellcheck disable=SC2154,SC2016,SC2030,SC2031
 
 setup_file() {
 	bats_require_minimum_version 1.5.0

@@ -28,7 +28,7 @@ int ssh_exec_start(struct ssh_exec *x, const struct fleet_host *h,
                    const char *const *words, enum wait_limit limit,
                    struct err *e) MUST_USE;
 /* If the command has exited, this sets x->input_closed and discards the data,
- * so that the caller goes on to read the reason. */
+ * so that the caller can read the reason. */
 int ssh_exec_write(struct ssh_exec *x, const void *data, size_t len,
                    struct err *e) MUST_USE;
 void ssh_exec_end_input(struct ssh_exec *x);

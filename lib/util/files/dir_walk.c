@@ -27,18 +27,16 @@ static int visit_entry(const FTSENT *f,
 	                 strerror(f->fts_errno));
 }
 
-int dir_walk(const char *directory,
-             int (*visit)(const struct dir_walk_entry *t, void *arg,
-                          struct err *e),
-             void *arg, struct err *e)
+static int walk(const char *directory, int options,
+                int (*visit)(const struct dir_walk_entry *t, void *arg,
+                             struct err *e),
+                void *arg, struct err *e)
 {
 	char *name = strdup(directory);
 	char *directories[] = { name, NULL };
-	FTS *tree =
-		name == NULL
-			? NULL
-			: fts_open(directories,
-	                           FTS_PHYSICAL | FTS_NOCHDIR | FTS_XDEV, NULL);
+	FTS *tree = name == NULL ? NULL
+	            : fts_open(directories,
+	                       FTS_PHYSICAL | FTS_NOCHDIR | options, NULL);
 	FTSENT *f;
 	int rc = 0;
 
@@ -55,4 +53,20 @@ int dir_walk(const char *directory,
 	(void)fts_close(tree);
 	free(name);
 	return rc;
+}
+
+int dir_walk(const char *directory,
+             int (*visit)(const struct dir_walk_entry *t, void *arg,
+                          struct err *e),
+             void *arg, struct err *e)
+{
+	return walk(directory, FTS_XDEV, visit, arg, e);
+}
+
+int dir_walk_all(const char *directory,
+                 int (*visit)(const struct dir_walk_entry *t, void *arg,
+                              struct err *e),
+                 void *arg, struct err *e)
+{
+	return walk(directory, FTS_COMFOLLOW, visit, arg, e);
 }

@@ -1,5 +1,5 @@
-/* dir_walk.h - recursive directory traversal that does not follow symbolic
- * links or enter other file systems. */
+/* dir_walk.h - recursive directory traversal that by default does not follow
+ * symbolic links or enter other file systems. */
 #ifndef FILES_DIR_WALK_H
 #define FILES_DIR_WALK_H
 
@@ -20,5 +20,11 @@ int dir_walk(const char *directory,
              int (*visit)(const struct dir_walk_entry *t, void *arg,
                           struct err *e),
              void *arg, struct err *e) MUST_USE;
+/* The same, but enter other file systems, and follow `directory` itself if it
+ * is a symbolic link. */
+int dir_walk_all(const char *directory,
+                 int (*visit)(const struct dir_walk_entry *t, void *arg,
+                              struct err *e),
+                 void *arg, struct err *e) MUST_USE;
 
 #endif
