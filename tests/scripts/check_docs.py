@@ -53,6 +53,8 @@ JSON_STORED = (
 # Files that write JSON for Docker, Kubernetes or Lifeboat's own use.
 JSON_INTERNAL = (
     "agent/*",
+    "lib/cluster/hosts/service_pod.c",
+    "lib/cluster/hosts/service_spec.c",
     "lib/backup/changelog/recovery_points.c",
     "lib/cluster/certs/pki.c",
     "lib/cluster/certs/state*.c",
