@@ -18,8 +18,6 @@
 #include "util/files/file.h"
 #include "util/files/lock.h"
 
-#define BUNDLE "/var/lib/lifeboat/current"
-#define LEASE_PREFIX "/run/lifeboat/lease."
 /* discard_service.sh also uses these two entries. */
 #define IMAGE "image"
 #define CONTAINERD "containerd"
@@ -94,9 +92,9 @@ int service_dir_read(const char *name, struct service_spec *out, struct err *e)
 
 static int find_bundle(char out[PATH_MAX], struct err *e)
 {
-	if (realpath(BUNDLE, out) != NULL)
+	if (realpath(HOST_PATHS_CURRENT, out) != NULL)
 		return 0;
-	return err_sys(e, "cannot resolve '" BUNDLE "'");
+	return err_sys(e, "cannot resolve '" HOST_PATHS_CURRENT "'");
 }
 
 int service_dir_image_id(const char *runtime, const char *image,
@@ -297,7 +295,7 @@ int service_dir_tie_to_run(const char *runtime, const char *name,
 	struct buf script = BUF_INIT(BUF_MAX_TEXT);
 	char lease[PATH_MAX], unit[UNIT_SIZE], cleanup[UNIT_SIZE];
 
-	(void)snprintf(lease, sizeof(lease), LEASE_PREFIX "%s", run_id);
+	(void)snprintf(lease, sizeof(lease), HOST_PATHS_LEASE "%s", run_id);
 	if (!lock_is_held(lease))
 		return err_set(e, ERR_REMOTE, "cannot create %s: this run has "
 		               "lost its lease", name);

@@ -8,12 +8,13 @@
 
 #include <limits.h>
 
+#include "cluster/hosts/host_paths.h"
 #include "cluster/plan/desired.h"
 #include "cluster/plan/observed.h"
 #include "util/base/buf.h"
 
 /* Each service has a directory here, named after it. */
-#define SERVICE_SPEC_DIR "/var/lib/lifeboat/services"
+#define SERVICE_SPEC_DIR HOST_PATHS_SERVICES
 /* The entries of that directory. */
 #define SERVICE_SPEC_FILE "spec.json"
 #define SERVICE_SPEC_ROOT "root"        /* its root file system */

@@ -409,6 +409,8 @@ static int scan_pods(struct scanner *s, struct err *e)
 	for (size_t i = 0; !s->all_pods && desired_components[i] != NULL; i++)
 		strvec_add(&s->skip, MANIFESTS "/%s.yaml",
 		           desired_components[i]);
+	/* A former worker without Docker may still have its API proxy. */
+	strvec_add(&s->skip, MANIFESTS "/lifeboat-nginx-proxy.yaml");
 	return visit_directory(s, &r, 0, e);
 }
 
