@@ -83,6 +83,18 @@ add_sudo() { # SCRIPT
 	add_program sudo "$1"
 }
 
+start_docker() {
+	docker=$BATS_TEST_TMPDIR/docker
+	mkdir "$docker"
+	: >"$docker/log"
+	python3 -S "$mock/../docker.py" "$docker" "$bin" 192.0.2.1 3>&- &
+	started+=("$!")
+	await test -e "$docker/ready"
+	ln -s "$docker/192.0.2.1.sock" "$MOCK_DIR/docker.sock"
+	: >"$MOCK_DIR/docker-installed"
+	add_program dockerd 'exit 1'
+}
+
 # Start a run that holds the lock and waits for a program on the host.
 start_holder() {
 	add_program kubeadm 'rm "$0"; exec sleep 599'
@@ -206,15 +218,7 @@ agents_are_gone() { ! host 'pgrep -f "[l]ifeboat-onhost"' >/dev/null; }
 }
 
 @test "a host that gets Docker later keeps using sudo, and takes both locks" {
-	docker=$BATS_TEST_TMPDIR/docker
-	mkdir "$docker"
-	: >"$docker/log"
-	python3 -S "$mock/../docker.py" "$docker" "$bin" 192.0.2.1 3>&- &
-	started+=("$!")
-	await test -e "$docker/ready"
-	ln -s "$docker/192.0.2.1.sock" "$MOCK_DIR/docker.sock"
-	: >"$MOCK_DIR/docker-installed"
-	add_program dockerd 'exit 1'
+	start_docker
 	host 'mkdir -p /var/lib/lifeboat/services'
 	start_holder
 
@@ -224,4 +228,23 @@ agents_are_gone() { ! host 'pgrep -f "[l]ifeboat-onhost"' >/dev/null; }
 	rm cluster.lifeboat
 	start cluster up
 	await grep -q "waiting for 'lifeboat' on " run.out
+}
+
+@test "a Docker that cannot be locked is reported" {
+	: >"$MOCK_DIR/docker-installed"
+	add_program dockerd 'exit 1'
+	host 'mkdir -p /var/lib/lifeboat/services'
+	run -0 lifeboat restore cleanup
+	[[ $output == *"lock does not exclude Lifeboat commands that use Docker on this host: Docker"* ]]
+}
+
+@test "without a shell, Docker is used only if the host has no systemd services" {
+	start_docker
+	add_program uname 'kill -KILL $PPID'
+	run -0 lifeboat restore cleanup
+	grep -q 'test ! -d.* /var/lib/lifeboat/services' "$docker/log"
+
+	echo '{"on": "wait.*test ! -d", "exit": 1}' >"$docker/rules"
+	run -1 lifeboat restore cleanup
+	[[ $output == *"cannot run commands over SSH, and cannot use Docker instead"* ]]
 }

@@ -39,6 +39,7 @@ struct fleet_host {
 	char dir[96];                   /* directory of its sockets */
 	char run_id[16];                /* random; unique to this run */
 	_Bool exclusive;                /* the run takes the cluster lock */
+	_Bool probe_failed;             /* see transport_choice_confirm() */
 	enum engine_id engine;          /* kubeadm, if the host may have kubeadm
 	                                 * components */
 	struct json *look;              /* cached by kubeadm_host_look() */

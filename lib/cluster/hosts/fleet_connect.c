@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "cluster/hosts/ssh_config.h"
+#include "cluster/hosts/transport_choice.h"
 #include "util/base/clock.h"
 #include "util/base/wait.h"
 
@@ -151,9 +152,7 @@ int fleet_connect(struct fleet *f, struct err *e)
 	for (size_t i = 0; i < f->count; i++) {
 		struct fleet_host *h = &f->hosts[i];
 
-		h->transport = &transport_docker;
-		h->services = &service_manager_docker;
-		h->images = &image_store_docker;
+		transport_choice_default(h);
 		q.all[i] = (struct connection){
 			.host = h, .login = SSH_CONFIG_INIT,
 			.phase = f->options.roles == 0 ||

@@ -1,9 +1,18 @@
 /* transport_choice.c - choose between Docker and sudo for a host. */
 #include "cluster/hosts/transport_choice.h"
 
+#include "cluster/hosts/agent.h"
+#include "cluster/hosts/host_paths.h"
 #include "cluster/hosts/host_probe.h"
 #include "cluster/hosts/ssh_config.h"
 #include "cluster/hosts/ssh_exec.h"
+
+void transport_choice_default(struct fleet_host *h)
+{
+	h->transport = &transport_docker;
+	h->services = &service_manager_docker;
+	h->images = &image_store_docker;
+}
 
 static int open_sudo(struct fleet_host *h, struct err *e)
 {
@@ -46,8 +55,11 @@ int transport_choice_open(struct fleet_host *h, struct err *e)
 
 	if (known && host.has_services)
 		return open_sudo(h, e);
-	if (h->transport->open(h, e) == 0)
+	if (h->transport->open(h, e) == 0) {
+		h->probe_failed = h->engine == ENGINE_KUBEADM && !known &&
+		                  ssh_exec_is_available(h);
 		return 0;
+	}
 	if (e->kind == ERR_STOPPED || (!known && !probe(h, &host)))
 		return -1;
 	if (h->engine == ENGINE_KUBEADM && host.has_services)
@@ -56,4 +68,20 @@ int transport_choice_open(struct fleet_host *h, struct err *e)
 	if (host.has_docker || ssh_config_has_docker_socket(h->node))
 		return -1;
 	return h->engine == ENGINE_KUBEADM ? open_sudo(h, e) : refuse_rke(h, e);
+}
+
+int transport_choice_confirm(struct fleet_host *h, struct err *e)
+{
+	static const char *const services[] = { HOST_PATHS_SERVICES, NULL };
+
+	if (!h->probe_failed ||
+	    agent_shell(h, "test ! -d \"$1\" || { echo \"Lifeboat has systemd "
+	                "services in $1\" >&2; exit 1; }", services, e) == 0)
+		return 0;
+	if (e->kind == ERR_STOPPED)
+		return -1;
+	(void)err_wrap(e, "cannot run commands over SSH, and cannot use Docker "
+	               "instead");
+	return err_hint(e, "check that user '%s' has a login shell, and try "
+	                "again", h->node->user);
 }

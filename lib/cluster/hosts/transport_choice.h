@@ -4,6 +4,9 @@
 
 #include "cluster/hosts/fleet.h"
 
+/* Select Docker for all three interfaces, without opening the transport. */
+void transport_choice_default(struct fleet_host *h);
+
 /* Open the transport of a host that is logged in, and set its service manager
  * and image store to match.
  *
@@ -11,5 +14,9 @@
  * the host is down: its services may still exist there.  For the same reason, a
  * host keeps using sudo if Docker is installed after Lifeboat's services. */
 int transport_choice_open(struct fleet_host *h, struct err *e) MUST_USE;
+
+/* If Docker was chosen only because the host's shell failed, check through
+ * Docker that the host has no systemd services.  Requires the agent. */
+int transport_choice_confirm(struct fleet_host *h, struct err *e) MUST_USE;
 
 #endif

@@ -11,6 +11,7 @@
 #include "cluster/hosts/host_paths.h"
 #include "cluster/hosts/reporter.h"
 #include "cluster/hosts/service_manager_systemd.h"
+#include "cluster/hosts/transport_choice.h"
 
 /* ---- the connection ---- */
 
@@ -56,17 +57,13 @@ static int check_sudo(struct fleet_host *h, struct err *e)
 }
 
 /* Docker is only needed to exclude runs that use it.  If this user cannot reach
- * it, the host is still usable. */
+ * it, the host is still usable, and remove_orphans() gives a warning. */
 static void open_docker(const struct fleet_host *h, struct fleet_host *docker)
 {
-	struct err ignored = ERR_INIT;
-
 	*docker = *h;
 	docker->link = NULL;
-	docker->transport = &transport_docker;
-	docker->services = &service_manager_docker;
-	docker->images = &image_store_docker;
-	if (transport_docker.open(docker, &ignored) < 0)
+	transport_choice_default(docker);
+	if (transport_docker.open(docker, &docker->err) < 0)
 		transport_docker.close(docker);
 }
 
@@ -181,6 +178,17 @@ static int sweep_services(struct fleet_host *h, const struct reporter *events,
 	return 0;
 }
 
+static void warn_without_docker_lock(const struct fleet_host *h,
+                                     const struct reporter *events)
+{
+	const struct fleet_host *docker = &sudo_link_of(h)->docker;
+
+	if (events != NULL && docker->err.kind != ERR_NONE)
+		reporter_warn(events, h->node->address, "the cluster lock does "
+		              "not exclude Lifeboat commands that use Docker "
+		              "on this host: %.300s", fleet_reason(docker));
+}
+
 static int remove_orphans(struct fleet_host *h, const struct reporter *events,
                           struct err *e)
 {
@@ -199,6 +207,7 @@ static int remove_orphans(struct fleet_host *h, const struct reporter *events,
 		reporter_warn(events, h->node->address, "%.*s",
 		              (int)strcspn(warnings.data, "\n"), warnings.data);
 	buf_close(&warnings);
+	warn_without_docker_lock(h, events);
 	return rc < 0 ? -1 : sweep_services(h, events, e);
 }
 

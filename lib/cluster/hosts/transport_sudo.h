@@ -11,7 +11,7 @@ struct sudo_link {
 	_Bool activated;                /* it is the host's current bundle */
 	struct ssh_exec lock, lease, background;
 	/* The same host through the Docker transport, if that works too.  Its
-	 * `link` is NULL otherwise. */
+	 * `link` is NULL otherwise, and its `err` is set if Docker failed. */
 	struct fleet_host docker;
 };
 

@@ -14,6 +14,7 @@
 #include "cluster/config/validate.h"
 #include "cluster/engine/component.h"
 #include "cluster/engine/kubeadm_host.h"
+#include "cluster/hosts/transport_choice.h"
 #include "cluster/plan/host_facts.h"
 #include "cluster/session/cluster_lock.h"
 #include "cluster/session/ownership.h"
@@ -96,7 +97,8 @@ static int inspect_host(struct fleet_host *h, void *arg, struct err *e)
 	if (rc == 0 && h->exclusive)
 		rc = h->transport->remove_orphans(h, &s->events, e);
 	if (rc == 0 && h->engine == ENGINE_KUBEADM)
-		rc = agent_bundle_send(h, &s->own, e) < 0 ? -1
+		rc = agent_bundle_send(h, &s->own, e) < 0 ||
+		     transport_choice_confirm(h, e) < 0 ? -1
 		     : kubeadm_host_look(h, &look, e);
 	for (int i = 0; i < 2 && rc == 0; i++)
 		if (component_read(h, names[i], &runs, e) < 0 &&
