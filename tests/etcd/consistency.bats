@@ -240,21 +240,6 @@ diverged_members() {
 	done
 }
 
-add_learner() { # VERSION DIR: start m4 as a learner of m1's cluster
-	local ports url cluster
-
-	mapfile -t ports < <(etcd_ports 2)
-	url=https://127.0.0.1
-	# Refused until the members have been connected for some seconds.
-	until_true etcd_ctl_at m1 member add m4 --learner \
-		--peer-urls "$url:${ports[1]}" 2>/dev/null
-	cluster=$(tr '\0' '\n' <"$(etcd_home m1)/args" |
-		sed -n '/^--initial-cluster$/{n;p}'),m4=$url:${ports[1]}
-	etcd_prepare m4 "$1" "$2/m4" https "${ports[0]}" "${ports[1]}" \
-		"$cluster" --initial-cluster-state existing
-	etcd_launch m4 "$1" "$2/m4" "$url:${ports[0]}"
-}
-
 learner_responds() {
 	[ "$(etcd_ctl_at m4 endpoint status -w json 2>/dev/null |
 		grep -c '"isLearner":true')" -eq 1 ]
@@ -263,7 +248,7 @@ learner_responds() {
 @test "a learner is neither read nor counted" {
 	for v in $(etcd_versions); do
 		start_three "$v"
-		add_learner "$v" "$etcd_dir/c-$v"
+		etcd_add_learner "$v" "$etcd_dir/c-$v" https
 		until_true learner_responds
 		snap_to m4
 		save

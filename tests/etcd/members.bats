@@ -122,19 +122,8 @@ through_proxy() {
 	[[ "$stderr" == *"it is behind a proxy; specify its own endpoint"* ]]
 }
 
-# Add the learner m4, which advertises its client URL.
 add_learner() {
-	local ports cluster url=http://127.0.0.1
-
-	mapfile -t ports < <(etcd_ports 2)
-	# Refused until the members have been connected for some seconds.
-	until_true etcd_ctl_at m1 member add m4 --learner \
-		--peer-urls "$url:${ports[1]}" 2>/dev/null
-	cluster=$(tr '\0' '\n' <"$(etcd_home m1)/args" |
-		sed -n '/^--initial-cluster$/{n;p}'),m4=$url:${ports[1]}
-	etcd_prepare m4 "$version" "$etcd_dir/c/m4" http "${ports[0]}" \
-		"${ports[1]}" "$cluster" --initial-cluster-state existing
-	etcd_launch m4 "$version" "$etcd_dir/c/m4" "$url:${ports[0]}"
+	etcd_add_learner "$version" "$etcd_dir/c" http
 	until_true etcd_ctl_at m4 endpoint status
 }
 

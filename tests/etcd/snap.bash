@@ -97,6 +97,21 @@ until_true() { # COMMAND...
 	return 1
 }
 
+# Start m4 as a learner of m1's cluster, with its files in DIRECTORY/m4.
+etcd_add_learner() { # VERSION DIRECTORY SCHEME
+	local ports cluster url=$3://127.0.0.1
+
+	mapfile -t ports < <(etcd_ports 2)
+	# Refused until the members have been connected for some seconds.
+	until_true etcd_ctl_at m1 member add m4 --learner \
+		--peer-urls "$url:${ports[1]}" 2>/dev/null
+	cluster=$(tr '\0' '\n' <"$(etcd_home m1)/args" |
+		sed -n '/^--initial-cluster$/{n;p}'),m4=$url:${ports[1]}
+	etcd_prepare m4 "$1" "$2/m4" "$3" "${ports[0]}" "${ports[1]}" \
+		"$cluster" --initial-cluster-state existing
+	etcd_launch m4 "$1" "$2/m4" "$url:${ports[0]}"
+}
+
 # Register PID as NAME, so that etcd_teardown always kills it.
 snap_register() { # NAME PID
 	printf '%s\n' "$2" "$(proc_start "$2")" >"$etcd_dir/servers/$1"
