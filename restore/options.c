@@ -175,7 +175,8 @@ static const struct cli_opt opts[] = {
 	  .offset = AT(deletions), .cmds = LOG,
 	  .help = "show only deletions, and the updates that start one" },
 	{ .name = "expand", .type = CLI_FLAG, .offset = AT(expand), .cmds = LOG,
-	  .help = "list every object of a mass deletion" },
+	  .help = "list every object of a mass deletion, as 'lifeboat-restore "
+	          "log' always does" },
 	{ .name = "patch", .letter = 'p', .type = CLI_FLAG, .offset = AT(patch),
 	  .cmds = LOG | DIFF,
 	  .help = "show the fields of every created, changed and deleted "
