@@ -269,7 +269,7 @@ static int run_verb(const struct verb *v, struct request *r, struct err *e)
 		return -1;
 	if (v->run(r, e) == 0)
 		return 0;
-	/* To the caller, ERR_MISSING means that there is no such service. */
+	/* To the caller, ERR_MISSING means that the service does not exist. */
 	if (e->kind == ERR_MISSING)
 		e->kind = ERR_REMOTE;
 	return -1;

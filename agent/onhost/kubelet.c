@@ -13,6 +13,7 @@
 #include "util/base/str.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
+#include "util/formats/json_strvec.h"
 
 #define SETTINGS KUBELET_DIR "/config.yaml"
 #define FLAGS KUBELET_DIR "/kubeadm-flags.env"
@@ -117,10 +118,7 @@ void kubelet_describe(struct jsonout *o)
 	jsonout_object(o, NULL);
 	jsonout_str(o, "name", "kubelet");
 	jsonout_str(o, "state", kubelet_runs() ? "running" : "exited");
-	jsonout_list(o, "args");
-	for (size_t i = 0; i < flags.count; i++)
-		jsonout_str(o, NULL, flags.list[i]);
-	jsonout_end(o);
+	json_strvec_put(o, "args", &flags);
 	describe_digest(o);
 	jsonout_end(o);
 	strvec_clear(&flags);

@@ -39,7 +39,7 @@ int service_dir_tie_to_run(const char *runtime, const char *name,
 /* Copy the service's files, then store its definition with the image's ID. */
 int service_dir_create(const char *runtime, const struct service_spec *s,
                        struct err *e) MUST_USE;
-/* Succeeds if there is no such directory. */
+/* Succeeds if the directory does not exist. */
 int service_dir_remove(const char *runtime, const char *name,
                        struct err *e) MUST_USE;
 

@@ -89,7 +89,7 @@ static int read_journal(const struct service_spec *s, struct buf *out,
 	                    u.identifier);
 }
 
-/* The journal does not tell a service's output from its errors. */
+/* The journal merges a service's standard output and standard error. */
 static int read_log(const struct service_spec *s, _Bool with_stderr,
                     struct buf *out, struct err *e)
 {

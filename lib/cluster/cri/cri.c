@@ -95,6 +95,21 @@ static const char *value_of(Runtime__Pair *const *all, size_t n,
 	return NULL;
 }
 
+/* `filter` may be NULL.  Free *out with free_reply(). */
+static int list_containers(struct cri *c, Runtime__ContainerFilter *filter,
+                           ProtobufCMessage **out, struct err *e)
+{
+	Runtime__ListContainersRequest m =
+		RUNTIME__LIST_CONTAINERS_REQUEST__INIT;
+	const struct call q = {
+		"RuntimeService/ListContainers", &m.base,
+		&runtime__list_containers_response__descriptor, 0,
+	};
+
+	m.filter = filter;
+	return invoke(c, &q, out, e);
+}
+
 /* ---- the runtime ---- */
 
 int cri_settings(struct cri *c, struct json **out, struct err *e)
@@ -175,17 +190,11 @@ int cri_pull_image(struct cri *c, const char *image, const char *user,
 static int check_unused(struct cri *c, const char *image, const char *id,
                         struct err *e)
 {
-	Runtime__ListContainersRequest m =
-		RUNTIME__LIST_CONTAINERS_REQUEST__INIT;
-	const struct call q = {
-		"RuntimeService/ListContainers", &m.base,
-		&runtime__list_containers_response__descriptor, 0,
-	};
 	ProtobufCMessage *response = NULL;
 	const Runtime__ListContainersResponse *r;
 	int rc = 0;
 
-	if (invoke(c, &q, &response, e) < 0)
+	if (list_containers(c, NULL, &response, e) < 0)
 		return -1;
 	r = (const Runtime__ListContainersResponse *)response;
 	for (size_t i = 0; rc == 0 && i < r->n_containers; i++)
@@ -247,12 +256,6 @@ int cri_static(struct cri *c, const char *name, struct cri_containers *out,
 	Runtime__Pair own = RUNTIME__PAIR__INIT, space = RUNTIME__PAIR__INIT;
 	Runtime__Pair *labels[] = { &own, &space };
 	Runtime__ContainerFilter filter = RUNTIME__CONTAINER_FILTER__INIT;
-	Runtime__ListContainersRequest m =
-		RUNTIME__LIST_CONTAINERS_REQUEST__INIT;
-	const struct call q = {
-		"RuntimeService/ListContainers", &m.base,
-		&runtime__list_containers_response__descriptor, 0,
-	};
 	ProtobufCMessage *response = NULL;
 	const Runtime__ListContainersResponse *r;
 
@@ -262,8 +265,7 @@ int cri_static(struct cri *c, const char *name, struct cri_containers *out,
 	space.value = "kube-system";
 	filter.label_selector = labels;
 	filter.n_label_selector = 2;
-	m.filter = &filter;
-	if (invoke(c, &q, &response, e) < 0)
+	if (list_containers(c, &filter, &response, e) < 0)
 		return -1;
 	r = (const Runtime__ListContainersResponse *)response;
 	if (r->n_containers > 1)

@@ -10,7 +10,7 @@
 /* Remove the temporary services whose run no longer holds a lease. */
 int service_manager_systemd_sweep(struct fleet_host *h, struct err *e) MUST_USE;
 /* Convert a path in the file system of service `name` to one in the agent's.
- * Fails with ERR_MISSING if there is no such service. */
+ * Fails with ERR_MISSING if the service does not exist. */
 int service_manager_systemd_path(struct fleet_host *h, const char *name,
                                  const char *path, char out[PATH_MAX],
                                  struct err *e) MUST_USE;

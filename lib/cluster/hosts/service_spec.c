@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "util/base/str.h"
+#include "util/formats/json_strvec.h"
 #include "util/formats/jsonout.h"
 
 #define PREFIX "lifeboat-"
@@ -117,15 +118,6 @@ int service_spec_host_path(const struct service_spec *s, const char *prefix,
 
 /* ---- the stored form ---- */
 
-static void print_list(struct jsonout *o, const char *key,
-                       const struct strvec *list)
-{
-	jsonout_list(o, key);
-	for (size_t i = 0; i < list->count; i++)
-		jsonout_str(o, NULL, list->list[i]);
-	jsonout_end(o);
-}
-
 void service_spec_print(const struct service_spec *s, struct buf *out)
 {
 	struct jsonout o = JSONOUT_INIT(out, 1);
@@ -135,10 +127,10 @@ void service_spec_print(const struct service_spec *s, struct buf *out)
 	jsonout_str(&o, "image", s->c.image);
 	jsonout_str(&o, "imageId", s->image_id);
 	jsonout_str(&o, "digest", s->digest);
-	print_list(&o, "entrypoint", &s->c.entrypoint);
-	print_list(&o, "args", &s->c.args);
-	print_list(&o, "env", &s->c.env);
-	print_list(&o, "binds", &s->c.binds);
+	json_strvec_put(&o, "entrypoint", &s->c.entrypoint);
+	json_strvec_put(&o, "args", &s->c.args);
+	json_strvec_put(&o, "env", &s->c.env);
+	json_strvec_put(&o, "binds", &s->c.binds);
 	jsonout_str(&o, "volume", s->c.volume);
 	jsonout_str(&o, "volumesFrom", s->c.volumes_from);
 	jsonout_bool(&o, "hostNetwork", s->c.host_network);
@@ -226,7 +218,7 @@ static void print_host_config(struct jsonout *o, const struct service_spec *s,
                               _Bool enabled)
 {
 	jsonout_object(o, "HostConfig");
-	print_list(o, "Binds", &s->c.binds);
+	json_strvec_put(o, "Binds", &s->c.binds);
 	jsonout_list(o, "VolumesFrom");
 	if (s->c.volumes_from != NULL)
 		jsonout_str(o, NULL, s->c.volumes_from);
@@ -256,9 +248,9 @@ int service_spec_observe(const struct service_spec *s,
 	jsonout_end(&o);
 	jsonout_object(&o, "Config");
 	jsonout_str(&o, "Image", s->c.image);
-	print_list(&o, "Entrypoint", &s->c.entrypoint);
-	print_list(&o, "Cmd", &s->c.args);
-	print_list(&o, "Env", &s->c.env);
+	json_strvec_put(&o, "Entrypoint", &s->c.entrypoint);
+	json_strvec_put(&o, "Cmd", &s->c.args);
+	json_strvec_put(&o, "Env", &s->c.env);
 	jsonout_object(&o, "Labels");
 	jsonout_str(&o, DESIRED_DIGEST, status.edited ? "edited" : s->digest);
 	jsonout_end(&o);

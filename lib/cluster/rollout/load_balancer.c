@@ -197,25 +197,13 @@ static int wait_for_api(const struct balancer *j, struct fleet_host *h,
 
 /* ---- rollout ---- */
 
-/* The host has no kubelet that could run nginx as a static pod. */
-static int need_docker(const struct fleet_host *h, struct err *e)
-{
-	if (h->services == &service_manager_docker)
-		return 0;
-	(void)err_set(e, ERR_REFUSED, "%s: the load balancer requires Docker",
-	              h->node->address);
-	return err_hint(e, "install Docker on that host, or remove "
-	                "load_balancer from cluster.yml and use your own");
-}
-
 static int set_up(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct balancer *j = arg;
 	const char *image = j->session->k.images[K8S_RELEASE_TOOLS];
 	_Bool sent = 0;
 
-	if (need_docker(h, e) < 0 ||
-	    agent_bundle_send(h, &j->session->own, e) < 0 ||
+	if (agent_bundle_send(h, &j->session->own, e) < 0 ||
 	    images_one(h, &j->images, image, &sent, e) < 0 ||
 	    write_conf(j, h, image, e) < 0 || run_nginx(j, h, image, e) < 0)
 		return -1;
