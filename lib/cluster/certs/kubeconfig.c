@@ -40,6 +40,14 @@ static int find_server(const struct config *c, struct buf *out, struct err *e)
 	return buf_check(out, e);
 }
 
+static void write_cluster(struct buf *out, const char *name, const char *server,
+                          const struct cert_pair *ca)
+{
+	yamlout_line(out, "- name", name);
+	yamlout_line(out, "  cluster:\n    server", server);
+	write_data(out, "certificate-authority-data", &ca->cert);
+}
+
 int kubeconfig_print(const struct state *s, const struct kubeconfig_target *w,
                      struct buf *out, struct err *e)
 {
@@ -48,10 +56,12 @@ int kubeconfig_print(const struct state *s, const struct kubeconfig_target *w,
 	if (ca == NULL)
 		return err_set(e, ERR_MISSING, "the state file has no "
 		               "certificate '" PKI_CA "'");
-	yamlout_line(out, "apiVersion: v1\nkind: Config\nclusters:\n- name",
-	             w->cluster);
-	yamlout_line(out, "  cluster:\n    server", w->server);
-	write_data(out, "certificate-authority-data", &ca->cert);
+	buf_puts(out, "apiVersion: v1\nkind: Config\nclusters:\n");
+	write_cluster(out, w->cluster, w->server, ca);
+	/* kubeadm prefers an unnamed cluster when it prints a join command.
+	 * Clients ignore it, because no context refers to it. */
+	if (w->join_server != NULL && w->join_server[0] != '\0')
+		write_cluster(out, "", w->join_server, ca);
 	yamlout_line(out, "users:\n- name", w->user);
 	buf_puts(out, "  user:\n");
 	write_data(out, "client-certificate-data", &w->pair->cert);

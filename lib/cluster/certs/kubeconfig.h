@@ -7,6 +7,9 @@
 
 struct kubeconfig_target {
 	const char *cluster, *server;   /* cluster name and API server URL */
+	/* The URL for `kubeadm token create --print-join-command`, if that
+	 * differs from `server`; otherwise NULL or "". */
+	const char *join_server;
 	const char *user;
 	const struct cert_pair *pair;
 };

@@ -16,7 +16,7 @@ static int fill(const struct state *s, struct node_files_entry *f,
 {
 	const struct kubeconfig_target w = {
 		.cluster = "kubernetes", .server = f->server, .user = f->name,
-		.pair = state_get(s, f->name),
+		.join_server = f->join_server, .pair = state_get(s, f->name),
 	};
 	const char *at, *first;
 	size_t len;
@@ -136,6 +136,9 @@ int file_contents_digest(const struct file_contents *c,
 	struct digest all = DIGEST_INIT;
 	int rc = node_files_list(config, k, node, &one, &files, e);
 
+	/* No component reads this address, so it must not restart one. */
+	for (size_t i = 0; i < files.count; i++)
+		files.list[i].join_server[0] = '\0';
 	if (rc == 0)
 		rc = file_contents_fill(c, &files, e) < 0 ? -1
 		     : digest_init(&all, e);

@@ -31,6 +31,7 @@ struct node_files_entry {
 	enum node_files_kind kind;
 	char name[STATE_NAME];
 	char server[CONFIG_URL_HOST + 24];
+	char join_server[CONFIG_URL_HOST + 24]; /* see kubeconfig_target */
 	char owner[32];         /* "UID:GID", or "" for root */
 	_Bool secret;           /* readable only by its owner; never shown */
 	struct buf text;

@@ -73,6 +73,9 @@ void node_files_kubeadm_describe(const struct node_files_render *t,
 	     !kubeadm_endpoint_url(t->c, f->server)))
 		(void)snprintf(f->server, sizeof(f->server),
 		               "https://127.0.0.1:6443");
+	if (strcmp(r->file, "admin.conf") == 0 &&
+	    !kubeadm_endpoint_url(t->c, f->join_server))
+		f->join_server[0] = '\0';
 }
 
 void node_files_kubeadm_list(struct strvec *out)

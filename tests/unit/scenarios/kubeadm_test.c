@@ -100,6 +100,24 @@ static void cluster_info_follows_the_endpoint(void **state)
 	scenario_expect_no_change(UP, 0, "nothing was changed");
 }
 
+static void admin_conf_names_the_endpoint_for_joins(void **state)
+{
+	static const char path[] = "/etc/kubernetes/admin.conf";
+	const char *text;
+
+	(void)state;
+	assert_null(strstr(world_file(world.hosts, path)->data, "name: \"\""));
+	scenario_configure(ROLES, KUBEADM "kubeadm: "
+	                   "{control_plane_endpoint: '192.0.2.1:6443'}\n");
+	scenario_expect(UP, 0, "the cluster is up");
+	assert_null(strstr(scenario_output(), "kube-apiserver replacing"));
+	text = strstr(world_file(world.hosts, path)->data, "127.0.0.1:6443");
+	assert_non_null(text);
+	text = strstr(text, "- name: \"\"\n");
+	assert_non_null(text);
+	assert_non_null(strstr(text, "https://192.0.2.1:6443"));
+}
+
 static void cluster_info_follows_the_ca(void **state)
 {
 	const char *ca = world_file(world.hosts, PKI "ca.crt")->data;
@@ -178,6 +196,7 @@ int main(void)
 		SCENARIO(status_reports_the_certificates_on_the_hosts),
 		SCENARIO(cluster_info_follows_the_endpoint),
 		SCENARIO(cluster_info_follows_the_ca),
+		SCENARIO(admin_conf_names_the_endpoint_for_joins),
 		SCENARIO(adopt_keeps_the_flags_of_the_kubelets),
 		SCENARIO(adopt_refuses_kubelet_flags_that_it_cannot_keep),
 	};
