@@ -203,7 +203,11 @@ static const struct cli_cmd cmds[] = {
 	  .text = "The command removes RKE's stopped containers, its keys "
 	  "on the hosts, and the RBAC permissions of its jobs and of its "
 	  "shared kubelet certificate. This cannot be undone: the migration "
-	  "can no longer be rolled back." },
+	  "can no longer be rolled back.\n\n"
+	  "On hosts with containerd and passwordless sudo, it also moves "
+	  "Lifeboat's services out of Docker, so that Docker can be "
+	  "uninstalled. It names each host that still needs Docker, and the "
+	  "reason. It can be run again at any time." },
 	{ .name = "adopt", .args = "[FILE]", .max_args = 1, .bit = ADOPT,
 	  .run = provision_cmd_adopt,
 	  .help = "create a cluster.yml for a kubeadm cluster",

@@ -1,10 +1,11 @@
 /* cleanup.c - `cluster finish-migration`: remove RKE's containers and keys
- * after a migration to kubeadm. */
+ * after a migration to kubeadm, and move Lifeboat's services out of Docker. */
 #include "provision/cmd/commands.h"
 
 #include <stdio.h>
 
 #include "cluster/engine/component.h"
+#include "cluster/migrate/docker_exit.h"
 #include "cluster/migrate/migrate.h"
 #include "cluster/migrate/rke_cleanup.h"
 #include "provision/conf/settings.h"
@@ -57,18 +58,37 @@ static int disable_rollback(struct session *session, struct err *e)
 	return session_save(session, e) < 0 ? -1 : rollout_steps_files(&r, e);
 }
 
-static void report(const struct session *session, _Bool dry, size_t count)
+static void print_result(_Bool dry, size_t removed,
+                         const struct docker_exit *docker)
 {
-	if (session->events.json)
-		reporter_end(&session->events, dry ? "dry run" : NULL,
-		             count == 0 ? "unchanged" : "done");
-	else if (count == 0)
+	if (removed == 0)
 		(void)printf("no RKE containers or keys remain\n");
 	else
 		(void)printf(dry ? "nothing was changed; without --dry-run, a "
 		             "rollback to RKE becomes impossible\n"
 		             : "the migration to kubeadm is complete and can "
 		             "no longer be rolled back\n");
+	if (docker->needed > 0)
+		(void)printf("Docker is still needed on %zu host%s; resolve "
+		             "the warnings above, and run this command again\n",
+		             docker->needed, docker->needed == 1 ? "" : "s");
+	else if (docker->freed > 0 && dry && removed + docker->moved > 0)
+		(void)printf("without --dry-run, no host would need Docker "
+		             "afterwards\n");
+	else if (docker->freed > 0)
+		(void)printf("Docker can be uninstalled from all nodes; keep "
+		             "containerd\n");
+}
+
+static void report(const struct session *session, _Bool dry, size_t removed,
+                   const struct docker_exit *docker)
+{
+	if (session->events.json)
+		reporter_end(&session->events, dry ? "dry run" : NULL,
+		             removed + docker->moved == 0 ? "unchanged"
+		             : "done");
+	else
+		print_result(dry, removed, docker);
 }
 
 int provision_cmd_cleanup(void *config, int argc, char **argv)
@@ -83,6 +103,7 @@ int provision_cmd_cleanup(void *config, int argc, char **argv)
 	struct session session = SESSION_INIT;
 	struct lock lock = LOCK_INIT;
 	struct err e = ERR_INIT;
+	struct docker_exit docker = { .moved = 0 };
 	size_t count = 0;
 	int rc = state_file_lock(file, &lock, &e);
 
@@ -97,7 +118,9 @@ int provision_cmd_cleanup(void *config, int argc, char **argv)
 	if (rc == 0)
 		rc = rke_cleanup_remove(&session, s->dry_run, &count, &e);
 	if (rc == 0)
-		report(&session, s->dry_run, count);
+		rc = docker_exit_run(&session, s->dry_run, &docker, &e);
+	if (rc == 0)
+		report(&session, s->dry_run, count, &docker);
 	session_close(&session);
 	lock_drop(&lock);
 	return rc == 0 ? 0 : provision_fail(&e);

@@ -138,3 +138,10 @@ host_heal() { # NAME
 	cable_set "$1" up
 	host_enter "$1" rm -rf /full
 }
+
+host_add_sudo() { # NAME
+	have_root
+	have_sudo
+	tar -C "$sudo" -c etc/{sudoers,sudoers.d,pam.d/sudo} usr/{bin/sudo,libexec} |
+		host_enter "$1" tar -C / -x
+}

@@ -209,7 +209,8 @@ setup() {
 	run -22 "$lab" run curl -fsk --cert node.pem \
 		https://192.168.0.11:6443/api/v1/namespaces/default/secrets/word
 	run -0 provision cleanup
-	[ "$output" = "no RKE containers or keys remain" ]
+	[[ $output == *"no RKE containers or keys remain"* && $output != *removing* ]]
+	[[ $output == *"192.168.0.15 "*"Docker is still needed: it runs the load balancer"* ]]
 	back
 	run -4 provision up
 	there

@@ -58,10 +58,13 @@ static int check_sudo(struct fleet_host *h, struct err *e)
 
 /* Docker is only needed to exclude runs that use it.  If this user cannot reach
  * it, the host is still usable, and remove_orphans() gives a warning. */
-static void open_docker(const struct fleet_host *h, struct fleet_host *docker)
+void transport_sudo_open_docker(const struct fleet_host *h)
 {
+	struct fleet_host *docker = &sudo_link_of(h)->docker;
+
 	*docker = *h;
 	docker->link = NULL;
+	docker->look = NULL;
 	transport_choice_default(docker);
 	if (transport_docker.open(docker, &docker->err) < 0)
 		transport_docker.close(docker);
@@ -81,7 +84,7 @@ static int open_link(struct fleet_host *h, struct err *e)
 	    (!l->host.is_root && check_sudo(h, e) < 0))
 		return -1;
 	if (l->host.has_docker && h->exclusive)
-		open_docker(h, &l->docker);
+		transport_sudo_open_docker(h);
 	return 0;
 }
 

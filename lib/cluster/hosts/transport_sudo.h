@@ -20,6 +20,9 @@ static inline struct sudo_link *sudo_link_of(const struct fleet_host *h)
 	return h->link;
 }
 
+/* Open the link's `docker`.  A run that takes the cluster lock has done so. */
+void transport_sudo_open_docker(const struct fleet_host *h);
+
 /* Start the command `words` as root.  See ssh_exec_start(). */
 int transport_sudo_exec(struct ssh_exec *x, const struct fleet_host *h,
                         const char *const *words, enum wait_limit limit,

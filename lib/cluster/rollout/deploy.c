@@ -10,6 +10,7 @@
 #include "cluster/hosts/agent.h"
 #include "cluster/rollout/added_flags.h"
 #include "cluster/rollout/component_health.h"
+#include "cluster/rollout/service_move.h"
 
 /* When stopped, an API server or etcd finishes its requests quickly, but then
  * waits a long time for watches that never close. */
@@ -195,13 +196,16 @@ int deploy_one(struct fleet_host *h, struct deploy *p,
 		.cluster = session_for_engine(p->session), .h = h, .want = want,
 		.digest = digest, .wait_healthy = wait_healthy, .arg = p,
 	};
+	_Bool moves = 0;
 	int may = 0;
 
 	if ((want->kind == DESIRED_POD || is_pod_service(h, want)) &&
 	    ensure_kubelet(h, p->session, e) < 0)
 		return -1;
 	if (compare(p->session, &c, e) < 0 ||
-	    component_engine(h, want->name, &c.from, e) < 0)
+	    component_engine(h, want->name, &c.from, e) < 0 ||
+	    (want->kind == DESIRED_CONTAINER &&
+	     service_move_is_pending(h, want->name, &moves, e) < 0))
 		return -1;
 	if ((c.verdict == DRIFT_DIFFERENT || c.verdict == DRIFT_MISSING) &&
 	    to->stage != NULL && stage(p->session, to, c, e) < 0)
@@ -211,6 +215,10 @@ int deploy_one(struct fleet_host *h, struct deploy *p,
 	if (may < 0)
 		return -1;
 	c.grace_s = may == DEPLOY_SOON ? SOON_S : deploy_stop_s(want->name);
+	if (moves) {
+		report(p, h, want->name, "moving out of Docker");
+		return service_move_apply(&c, e);
+	}
 	if (c.verdict == DRIFT_DIFFERENT && to != c.from)
 		report(p, h, want->name, to->id == ENGINE_KUBEADM
 		       ? "handing over" : "taking back");

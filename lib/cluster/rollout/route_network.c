@@ -9,6 +9,7 @@
 #include "cluster/config/network_plugin.h"
 #include "cluster/kube/kube_api.h"
 #include "cluster/kube/nodes.h"
+#include "cluster/rollout/service_move.h"
 #include "util/base/digest.h"
 #include "util/base/embed.h"
 
@@ -33,6 +34,8 @@ static int count_existing(struct fleet_host *h, void *arg, struct err *e)
 	_Bool exists = 0;
 	int rc = h->services->has(h, NAME, &exists, e);
 
+	if (rc == 0 && !exists)
+		rc = service_move_is_pending(h, NAME, &exists, e);
 	(void)__atomic_add_fetch(&setup->ours, exists, __ATOMIC_RELAXED);
 	return rc;
 }

@@ -345,6 +345,8 @@ static void finishes_only_a_complete_migration(void **state)
 	scenario_expect_no_change("cluster finish-migration --dry-run", 0,
 	                          "would be removed");
 	scenario_expect(FINISH, 0, "can no longer be rolled back");
+	assert_null(checks_output_has("still needed: Pods run in it"));
+	assert_null(checks_output_has("Docker is still needed on 4 hosts"));
 	scenario_assert(is_migrated);
 	assert_null(world_container(world.hosts, "etcd"));
 	assert_null(world_object(BINDINGS "job-deployer"));
