@@ -119,7 +119,8 @@ _Bool discovery_wants_node_files(const struct settings *s)
 
 	if (mode != SETTINGS_NODE_FILES_AUTO)
 		return mode != SETTINGS_NODE_FILES_OFF;
-	/* A job that has always used the default must keep working as it is. */
+	/* Commands for the default endpoint worked before discovery existed.
+	 * Their archives must not start to contain private keys. */
 	return s->discovery.found && s->format == 0 &&
 	       !is_default(s->discovery.etcd.endpoint) &&
 	       cli_has_word("kubeadm kubespray",
@@ -180,7 +181,7 @@ void discovery_report(const struct settings *s)
 	const struct settings_discovery *d = &s->discovery;
 
 	print_warning(s);
-	/* Jobs that have always used the default must stay quiet. */
+	/* Existing cron jobs use the default endpoint, and expect no output. */
 	if (d->found && !s->quiet &&
 	    (!is_default(d->etcd.endpoint) || isatty(STDERR_FILENO)))
 		warnx("found etcd at %s (%s, from %s)%s", d->etcd.endpoint,
