@@ -5,6 +5,7 @@
 #include "backup/rescue/rescue_run.h"
 #include "db/mvcc/buckets.h"
 #include "db/mvcc/db_check_zeros.h"
+#include "db/objects/object.h"
 #include "util/base/bytes.h"
 #include "util/base/interrupt.h"
 
@@ -16,6 +17,25 @@ static _Bool has_key(const struct page_item *it, const char *key)
 }
 
 /* ---- rows ---- */
+
+/* A single zero byte in the last disk block is certain to be the client's only
+ * if it ends a Kubernetes protobuf object. */
+static _Bool may_have_lost_block(const struct page *p,
+                                 const struct page_item *it,
+                                 const struct record *r)
+{
+	struct object object;
+
+	if (db_check_zeros_in(p, p->size, it))
+		return 1;
+	if (!db_check_zeros_at_end(p, p->size, it))
+		return 0;
+	if (r->value_len == 0 ||
+	    r->value + r->value_len != it->value + it->value_len)
+		return 1;
+	object_read(&object, r->value, r->value_len);
+	return object.form != OBJECT_PROTOBUF;
+}
 
 /* Return false if the entry contradicts itself or its revision. */
 static _Bool parse_row(const struct page *p, const struct page_item *it,
@@ -34,7 +54,7 @@ static _Bool parse_row(const struct page *p, const struct page_item *it,
 		.value = it->value, .len = it->value_len & ROW_STORE_VALUE_MAX,
 		.main = rev.main, .sub = (uint32_t)rev.sub,
 		.tombstone = rev.tombstone,
-		.suspect = db_check_zeros_in(p, p->size, it),
+		.suspect = may_have_lost_block(p, it, &r),
 	};
 	/* A revision bump leaves a row without a value. */
 	if (it->value_len == 0 || (rev.tombstone && r.key_len > 0))
@@ -167,6 +187,7 @@ static int on_entry(void *arg, const struct page *p, const struct page_item *it,
 
 	if (it == NULL || it->is_bucket || it->key_len > PAGE_KEY_MAX ||
 	    db_check_zeros_in(p, p->size, it) ||
+	    db_check_zeros_at_end(p, p->size, it) ||
 	    (x->is_leases && !is_lease(it))) {
 		x->damaged = 1;
 		return 0;

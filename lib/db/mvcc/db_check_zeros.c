@@ -50,6 +50,16 @@ _Bool db_check_zeros_in(const struct page *p, size_t used,
 	return 0;
 }
 
+_Bool db_check_zeros_at_end(const struct page *p, size_t used,
+                            const struct page_item *it)
+{
+	const unsigned char *end = p->data + used;
+
+	return used % BLOCK == 1 && it->value_len > 0 &&
+	       it->value + it->value_len == end && end[-1] == 0 &&
+	       !is_all_zeros(it, end - 1);
+}
+
 _Bool db_check_zeros_any(const struct page *p)
 {
 	const size_t used = page_used(p);

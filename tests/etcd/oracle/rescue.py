@@ -685,6 +685,25 @@ def with_digest(db):
     return WORK / 'edited.db'
 
 
+def test_last_byte():
+    """The only row ends with the first byte of a disk block, and that byte is zero."""
+    cluster, value = start(1), b'v' * (PAGE - 61)
+    try:
+        cluster.call('kv/put', {'key': encode('/k'), 'value': encode(value)})
+        db = save(cluster.leader, WORK / 'one-row.db').read_bytes()[:-32]
+    finally:
+        cluster.destroy()
+    if (db.index(value) + len(value)) % PAGE != 1:
+        raise Failure('the value does not end at the start of a block')
+    def ending_in_zero(prefix):
+        return rescue(with_digest(db.replace(value, prefix + value[len(prefix):-1] + b'\0')))
+    require_doubt('a lost last byte', ending_in_zero(b'{'), 'no intact copy')
+    envelope = pack({1: pack({1: b'v1', 2: b'Pod'}), 2: value[:-22], 3: b'', 4: b''})
+    for prefix in b'k8s\0' + envelope[:-1], bytes(len(value) - 1):
+        if ending_in_zero(prefix)['verdict'] != 'complete':
+            raise Failure(f'a value that begins with {prefix[:4]} must end with a zero')
+
+
 def test_damaged_sources(dirs, snapshot, truth):
     path, out = dirs[0] / 'member/snap/db', WORK / 'out.db'
     intact, copy = path.read_bytes(), WORK / 'copy.db'
@@ -958,6 +977,7 @@ def test_conflicts():
         cluster.destroy()
     test_wiped_member(cluster, dirs[0])
     test_damaged_sources(dirs, snapshot, truth)
+    test_last_byte()
     test_repaired_wal()
     test_rejected_before_compaction()
     test_guesses()
