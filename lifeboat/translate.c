@@ -258,15 +258,46 @@ int translate_read(struct invocation *inv)
 	return read_snapshots(inv, &inv->command->route, 1, SOURCE_AT_TIME);
 }
 
+/* An absolute path in a snapshot argument is read as a file name, unless it
+ * is below /registry.  Could the user have meant an etcd key? */
+static _Bool may_be_key(const char *arg)
+{
+	struct stat st;
+
+	return arg[0] == '/' && strchr(strrchr(arg, '/'), '.') == NULL &&
+	       !str_has_suffix(arg, "/latest") && stat(arg, &st) < 0;
+}
+
+/* Run a query that accepts a /KEY after its `count` snapshots. */
+static int run_query(struct invocation *inv, int count)
+{
+	const char *key = NULL;
+	int code;
+
+	for (int i = 0; inv->argc == count && i < count; i++)
+		if (may_be_key(inv->argv[i]))
+			key = inv->argv[i];
+	code = read_snapshots(inv, &inv->command->route, count, SOURCE_AT_TIME);
+	if (code == err_exit_code(ERR_MISSING) && key != NULL)
+		(void)fprintf(stderr, "hint: if '%s' is an etcd key, give %s "
+		              "before it, such as 'latest'\n", key,
+		              count == 1 ? "a snapshot" : "two snapshots");
+	return code;
+}
+
 int translate_ls(struct invocation *inv)
 {
 	(void)source_default_apply(inv, 1);
-	return translate_read(inv);
+	return run_query(inv, 1);
 }
 
 int translate_get(struct invocation *inv)
 {
 	(void)source_default_apply(inv, 1);
+	if (inv->argc < 2 && may_be_key(inv->argv[0]))
+		return invocation_refuse("'get' needs a snapshot before the "
+		                         "key: 'lifeboat get latest %s'",
+		                         inv->argv[0]);
 	if (inv->argc < 2)
 		return invocation_refuse("'get' needs an object: KIND/NAME or "
 		                         "/KEY");
@@ -284,7 +315,7 @@ int translate_diff(struct invocation *inv)
 	    !has(inv, "until") && !has(inv, "to-revision"))
 		return invocation_refuse("'diff' needs a snapshot, --at TIME "
 		                         "or --revision N");
-	return read_snapshots(inv, &inv->command->route, 2, SOURCE_AT_TIME);
+	return run_query(inv, 2);
 }
 
 struct second_snapshot {
@@ -354,11 +385,23 @@ static int prepare_selector(struct invocation *inv, struct err *e)
 	return 0;
 }
 
+/* Return the only argument if it could be a namespace that lacks its -n. */
+static const char *possible_namespace(const struct invocation *inv)
+{
+	const char *arg = inv->argv[0];
+
+	if (inv->argc != 1 || has(inv, "namespace") || has_point_in_time(inv) ||
+	    strcmp(arg, "latest") == 0 || strpbrk(arg, "/:._") != NULL)
+		return NULL;
+	return arg;
+}
+
 int translate_undelete(struct invocation *inv)
 {
 	struct second_snapshot b = { .inv = inv, .source = SOURCE_INIT };
 	struct err e = ERR_INIT;
 	const int inserted = source_default_apply(inv, 1);
+	const char *name = possible_namespace(inv);
 	int code;
 
 	source_default_kubeconfig(inv);
@@ -375,6 +418,9 @@ int translate_undelete(struct invocation *inv)
 	code = translate_read(inv);
 	restore_cmd_undelete_resolve_with(NULL, NULL);
 	source_close(&b.source);
+	if (code == err_exit_code(ERR_MISSING) && name != NULL)
+		(void)fprintf(stderr, "hint: if '%s' is a namespace, run "
+		              "'lifeboat undelete -n %s'\n", name, name);
 	return code;
 }
 
@@ -422,7 +468,7 @@ int translate_log(struct invocation *inv)
 	    !str_has_suffix(inv->argv[0], ":"))
 		code = log_on_hosts(inv);
 	else
-		code = translate_read(inv);
+		code = run_query(inv, 1);
 	return code;
 }
 

@@ -141,6 +141,20 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 2 "different locations" lifeboat snapshot pin s/one nas:one -c c.yml
 }
 
+@test "a key or a namespace given as a snapshot gets a hint" {
+	mkdir s
+	cp "$archive" s/one.tar.zst
+	expect 6 "if '/myapp' is an etcd key, give a snapshot" lifeboat ls /myapp -d s
+	expect 6 "if '/myapp' is an etcd key" lifeboat log /myapp -d s
+	expect 6 "etcd key, give two snapshots" lifeboat diff one /myapp -d s
+	expect 2 "'lifeboat get latest /myapp/a'" lifeboat get /myapp/a -d s
+	expect 6 "'lifeboat undelete -n shop'" lifeboat undelete shop -d s
+	expect 6 "" lifeboat ls /gone/one.db
+	[[ $output != *"etcd key"* ]]
+	expect 6 "" lifeboat ls latest /myapp -d s
+	[[ $output != *"etcd key"* ]]
+}
+
 @test "log reads the change logs of the hosts" {
 	expect 6 "'cluster.yml' has no change log" lifeboat log --cluster cluster.yml
 	MOCK_UNREACHABLE=$h2 expect 1 "$h2" lifeboat log --cluster cluster.yml
