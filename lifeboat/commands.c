@@ -346,9 +346,12 @@ static const struct frontend_command commands[] = {
 	{ .cmd = {
 		.name = "restore cluster", .args = "[SNAPSHOT]", .max_args = 1,
 		.example = "lifeboat restore cluster latest --dry-run\n"
-		"lifeboat restore cluster --at 14:30",
+		"lifeboat restore cluster --at 14:30\n"
+		"lifeboat restore cluster --ssh cp1,cp2,cp3",
 		.text = "The command works on the hosts of a cluster.yml, "
-		"including clusters built by RKE. It verifies the snapshot "
+		"including clusters built by RKE. With --ssh, it works on a "
+		"kubeadm or kubespray cluster that has no cluster.yml, and "
+		"SNAPSHOT defaults to 'latest'. It verifies the snapshot "
 		"and stages the new data on every host before it stops the "
 		"API servers and etcd. After the switch, every member must be "
 		"healthy and have the restored data; otherwise the old data "
@@ -392,7 +395,8 @@ static const struct frontend_command commands[] = {
 	  },
 	  .route = {
 		.backend = BACKEND_RESTORE, .command = "cleanup",
-	  } },
+	  },
+	  .run = translate_cleanup },
 	{ .cmd = {
 		.name = "rescue", .args = "SOURCE...", .min_args = 1,
 		.max_args = -1,
@@ -418,7 +422,8 @@ static const struct frontend_command commands[] = {
 	  },
 	  .route = {
 		.backend = BACKEND_RESTORE, .command = "member",
-		.without = "host start accept-new-hosts timeout-factor",
+		.without = "host start ssh lost accept-new-hosts "
+		           "timeout-factor",
 	  },
 	  .cluster_route = {
 		.backend = BACKEND_PROVISION, .command = "status",
@@ -428,15 +433,16 @@ static const struct frontend_command commands[] = {
 		.name = "member replace", .args = "MEMBER", .min_args = 1,
 		.max_args = 1,
 		.help = "replace a failed or damaged etcd member",
-		.example = "lifeboat member replace 10.0.0.13",
+		.example = "lifeboat member replace 10.0.0.13\n"
+		"lifeboat member replace cp3 --ssh cp1,cp2,cp3",
 		.text = "The old member is removed. The new one joins as a "
 		"learner and is promoted once it is in sync, while the "
 		"cluster keeps running. The command refuses if too few "
 		"members would remain. To resume an interrupted replacement, "
 		"run it again.\n\n"
-		"With a cluster.yml, MEMBER is the address or name of a host; "
-		"its data is moved aside and etcd is restarted there. For any "
-		"other etcd, such as kubeadm's, run the command on a healthy "
+		"With a cluster.yml or --ssh, MEMBER is the address or name of "
+		"a host; its data is moved aside and etcd is restarted there. "
+		"For any other etcd, run the command on a healthy "
 		"member or give --endpoints, with a "
 		"member name, ID or peer URL as MEMBER. The command then "
 		"prints how to start the new member, and waits for it.",

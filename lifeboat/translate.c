@@ -556,10 +556,37 @@ int translate_drill(struct invocation *inv)
 
 /* ---- restores and members ---- */
 
+/* --ssh replaces every other way to name the cluster. */
+static int check_ssh(const struct invocation *inv)
+{
+	static const char *const others[] = {
+		"cluster", "endpoints", "start", "cacert", "cert", "key", NULL,
+	};
+
+	for (size_t i = 0; has(inv, "ssh") && others[i] != NULL; i++)
+		if (has(inv, others[i]))
+			return invocation_refuse("--ssh cannot be combined "
+			                         "with --%s", others[i]);
+	return 0;
+}
+
+int translate_cleanup(struct invocation *inv)
+{
+	const int code = check_ssh(inv);
+
+	return code != 0 ? code : run_route(inv);
+}
+
 int translate_restore(struct invocation *inv)
 {
 	const struct backend_route *r = &inv->command->route;
+	const int code = check_ssh(inv);
 
+	if (code != 0)
+		return code;
+	/* This default is safe, because it is refused while etcd has quorum. */
+	if (inv->argc == 0 && has(inv, "ssh"))
+		source_default_insert(inv, 0);
 	if (inv->argc == 0 && !has(inv, "at") && !has(inv, "revision") &&
 	    !has(inv, "timeline") && !invocation_flag(inv, "abort"))
 		return invocation_refuse("'%s' needs a target: a snapshot, "
@@ -647,8 +674,12 @@ int translate_member_replace(struct invocation *inv)
 	const char *file = invocation_get(inv, "cluster");
 	struct err e = ERR_INIT;
 	_Bool use_cluster;
-	int code = choose_members(inv, 1, &use_cluster);
+	int code = check_ssh(inv);
 
+	if (code == 0 && (has(inv, "ssh") || has(inv, "lost")))
+		return run_route(inv);
+	if (code == 0)
+		code = choose_members(inv, 1, &use_cluster);
 	if (code != 0)
 		return code;
 	/* If the cluster.yml were missing, the backend would fall back to

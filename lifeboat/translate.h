@@ -28,6 +28,7 @@ int translate_undelete(struct invocation *inv);
 int translate_extract(struct invocation *inv);
 int translate_log(struct invocation *inv);
 int translate_restore(struct invocation *inv);
+int translate_cleanup(struct invocation *inv);
 int translate_doctor(struct invocation *inv);
 int translate_member_list(struct invocation *inv);
 int translate_member_replace(struct invocation *inv);

@@ -109,6 +109,15 @@ static const struct cli_opt opts[] = {
 	  .cmds = CLUSTER | REBUILD | MEMBER | DRILL | CLEANUP | DOCTOR,
 	  .help = "path to cluster.yml; the cluster state is stored next to "
 	  "it" },
+	{ .name = "ssh", .type = CLI_LIST, .offset = AT(ssh),
+	  .arg = "HOST,...", .cmds = CLUSTER | MEMBER | CLEANUP,
+	  .help = "work without a cluster.yml on these hosts of a kubeadm or "
+	  "kubespray cluster, each as [USER@]HOST[:PORT]; name all etcd and "
+	  "control plane nodes" },
+	{ .name = "lost", .type = CLI_LIST, .offset = AT(lost),
+	  .arg = "MEMBER,...", .cmds = CLUSTER | MEMBER | CLEANUP,
+	  .help = "with --ssh, continue without these permanently lost "
+	  "members, given by name or address" },
 	{ .name = "host", .type = CLI_TEXT, .offset = AT(host),
 	  .arg = "ADDRESS|NAME", .cmds = MEMBER | DRILL,
 	  .help = "etcd host to use, as named in cluster.yml" },

@@ -110,4 +110,16 @@ int cmd_serve_run(int argc, char **argv, struct err *e) MUST_USE;
  * their IDs, and "list" prints all restores as JSON. */
 int cmd_swap_run(int argc, char **argv, struct err *e) MUST_USE;
 
+/* Control the components of a cluster that Lifeboat does not manage, without
+ * changing their configuration.  argv is one of the following.
+ *
+ *	survey              print the JSON that unmanaged_check.h describes
+ *	look, why NAME, stop NAME SECONDS, start NAME, pause
+ *	                    as in cmd_kubeadm.h
+ *	join MEMBERS        start the stopped etcd as a new member, with this
+ *	                    --initial-cluster until the next `stop` or `start`
+ *	joinable            fail if `join` is impossible
+ *	snapshot            take one with the settings of the host's daemon */
+int cmd_unmanaged_run(int argc, char **argv, struct err *e) MUST_USE;
+
 #endif

@@ -20,6 +20,7 @@ int main(int argc, char **argv)
 		{ "orphans", cmd_lock_orphans }, { "read", cmd_read_run },
 		{ "serve", cmd_serve_run },
 		{ "uninstall", cmd_remove_uninstall },
+		{ "unmanaged", cmd_unmanaged_run },
 		{ "custom", cmd_custom_files_run },
 		{ "heads", cmd_recovery_points_heads },
 		{ "hold", cmd_lock_run }, { "host", host_ns_run },

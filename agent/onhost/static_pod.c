@@ -202,7 +202,7 @@ static _Bool is_torn_down(struct cri *c, const char *name)
  * has not reached the API server since it started does not stop pods, so it is
  * restarted without the manifest. */
 static int stop_by_kubelet(struct cri *c, const char *name, unsigned grace_s,
-                           struct err *e)
+                           int (*start_kubelet)(struct err *e), struct err *e)
 {
 	struct wait w = wait_begin_ms(grace_s * INT64_C(1000));
 	_Bool running = 1;
@@ -218,25 +218,35 @@ static int stop_by_kubelet(struct cri *c, const char *name, unsigned grace_s,
 		if (!wait_more(&w))
 			return kubelet_pause(e) < 0 ||
 			       stop_all(c, name, 0, 1, e) < 0 ? -1
-			       : kubelet_start(e);
+			       : start_kubelet(e);
 	return 0;
+}
+
+int static_pod_halt(const char *name, unsigned grace_s,
+                    int (*start_kubelet)(struct err *e), struct err *e)
+{
+	struct cri c = CRI_INIT;
+	int rc = open_runtime(&c, e);
+
+	if (rc == 0 && kubelet_runs())
+		rc = stop_by_kubelet(&c, name, grace_s, start_kubelet, e);
+	else if (rc == 0)
+		rc = stop_all(&c, name, grace_s, 1, e);
+	cri_close(&c);
+	return rc;
 }
 
 int static_pod_stop(const char *name, unsigned grace_s, struct err *e)
 {
 	const struct paths p = paths_of(name);
-	struct cri c = CRI_INIT;
-	int rc = open_runtime(&c, e);
+	char runtime[KUBELET_RUNTIME];
 
-	if (rc == 0)
-		rc = host_ns_make_dir(CMD_KUBEADM_STOPPED, e);
-	if (rc == 0)
-		rc = host_ns_move(p.live, p.stopped, e);
-	if (rc == 0)
-		rc = kubelet_runs() ? stop_by_kubelet(&c, name, grace_s, e)
-		     : stop_all(&c, name, grace_s, 1, e);
-	cri_close(&c);
-	return rc;
+	/* The manifest stays if the runtime is unknown. */
+	if (kubelet_runtime(runtime, e) < 0 ||
+	    host_ns_make_dir(CMD_KUBEADM_STOPPED, e) < 0 ||
+	    host_ns_move(p.live, p.stopped, e) < 0)
+		return -1;
+	return static_pod_halt(name, grace_s, kubelet_start, e);
 }
 
 /* ---- starting ---- */

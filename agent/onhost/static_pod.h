@@ -18,6 +18,12 @@ int static_pod_remove(const char *name, struct err *e) MUST_USE;
 int static_pod_undo(const char *name, struct err *e) MUST_USE;
 int static_pod_why(const char *name, struct err *e) MUST_USE;
 
+/* Stop the containers of a pod whose manifest has been removed.  A kubelet that
+ * does not react is stopped, and then started with `start_kubelet`. */
+int static_pod_halt(const char *name, unsigned grace_s,
+                    int (*start_kubelet)(struct err *e),
+                    struct err *e) MUST_USE;
+
 /* The following are for the pods of Lifeboat's own services. */
 
 /* Check whether the pod has a manifest, active or stopped, that equals `text`

@@ -249,13 +249,17 @@ static int check_certs(struct session *session, struct err *e)
 
 int recovery_inspect(struct recovery *r, struct err *e)
 {
-	r->of = calloc(r->session.fleet.count + 1, sizeof(*r->of));
+	const _Bool managed = !r->session.c.unmanaged;
+	struct fleet *f = &r->session.fleet;
+
+	r->of = calloc(f->count + 1, sizeof(*r->of));
 	if (r->of == NULL)
 		return err_nomem(e);
-	if (check_all_up(&r->session, e) < 0 || check_certs(&r->session, e) < 0)
+	if (check_all_up(&r->session, e) < 0 ||
+	    (managed && check_certs(&r->session, e) < 0))
 		return -1;
-	if (fleet_all(&r->session.fleet, CONFIG_ETCD, inspect_host, r, e) < 0 ||
-	    fleet_all(&r->session.fleet, ~0U, find_new_host, r, e) < 0)
+	if (fleet_all(f, CONFIG_ETCD, inspect_host, r, e) < 0 ||
+	    (managed && fleet_all(f, ~0U, find_new_host, r, e) < 0))
 		return -1;
 	recovery_find_begun(r);
 	return 0;
@@ -271,5 +275,6 @@ void recovery_clear(struct recovery *r)
 	atomic_file_close(&r->stage);
 	if (r->file >= 0)
 		(void)close(r->file);
+	unmanaged_close(&r->unmanaged);
 	session_close(&r->session);
 }

@@ -6,7 +6,8 @@
  *	recovery_survivor.c  query the members that still respond
  *	recovery_stage.c     build the new data next to the old one
  *	recovery_switch.c    stop etcd, swap the data, start and verify; or undo
- *	recovery_restart.c   restart the control plane and the nodes */
+ *	recovery_restart.c   restart the control plane and the nodes
+ *	recovery_unmanaged.c the steps that differ with --ssh */
 #ifndef RESTORE_RECOVERY_H
 #define RESTORE_RECOVERY_H
 
@@ -15,6 +16,7 @@
 #include "cluster/kube/nodes.h"
 #include "cluster/members/member.h"
 #include "cluster/rollout/rollout_steps.h"
+#include "cluster/unmanaged/unmanaged.h"
 #include "util/files/atomic_file.h"
 
 /* The progress of a restore on one host. */
@@ -72,6 +74,7 @@ struct recovery_host {
 
 struct recovery {
 	struct session session;
+	struct unmanaged unmanaged;     /* if session.c.unmanaged is set */
 	enum recovery_command command;
 	enum recovery_task task;
 	size_t new_hosts;               /* hosts that lack cluster components */
@@ -182,16 +185,37 @@ void recovery_stage_drop(struct recovery *r);
 /* Stop the API servers and etcd, swap in the new data, and start etcd. Every
  * member must become healthy and serve the staged data. */
 int recovery_switch(struct recovery *r, struct err *e) MUST_USE;
+/* Only stop the API servers, the controller managers and the schedulers. */
+int recovery_switch_stop_control(struct recovery *r, struct err *e) MUST_USE;
 /* Roll back to the old data, or commit the new data, on every host. */
 void recovery_switch_back(struct recovery *r);
 int recovery_switch_keep(struct recovery *r, struct err *e) MUST_USE;
 /* Start the control plane and the kubelets, after a restore or a rollback. */
 int recovery_restart(struct recovery *r, struct err *e) MUST_USE;
+/* Only stop the kubelets.  A failure is a warning. */
+void recovery_restart_stop_kubelets(struct recovery *r);
 /* Start all components other than etcd on new hosts. */
 int recovery_restart_new_hosts(struct recovery *r, struct err *e) MUST_USE;
 /* Wait for the nodes, and run the remaining steps of `lifeboat cluster up`. */
 int recovery_restart_nodes(struct recovery *r, struct err *e) MUST_USE;
 /* Take the first snapshots of the restored cluster, one on every host. */
 int recovery_restart_snapshots(struct recovery *r, struct err *e) MUST_USE;
+
+/* ---- clusters without a cluster.yml ---- */
+
+struct manifest;
+
+/* Check the members of the snapshot `fd` against the hosts.  `m` is its
+ * manifest, which may be empty. */
+int recovery_unmanaged_check(struct recovery *r, const char *name, int fd,
+                             const struct manifest *m, struct err *e) MUST_USE;
+/* Start all components that a run has stopped, without waiting for them. */
+int recovery_unmanaged_release(struct recovery *r, struct err *e) MUST_USE;
+/* Roll back, and start all components even if the old data has no quorum. */
+int recovery_unmanaged_roll_back(struct recovery *r, struct err *e) MUST_USE;
+/* Wait for the controllers, and report the hosts that need manual steps. */
+int recovery_unmanaged_finish(struct recovery *r, struct err *e) MUST_USE;
+/* Take a snapshot on each host that has the backup daemon. */
+void recovery_unmanaged_snapshots(struct recovery *r);
 
 #endif

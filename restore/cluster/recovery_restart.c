@@ -18,6 +18,12 @@
 enum { STOP_S = 10 };
 enum { HEAD_START_MS = 10000 };
 
+/* May this run apply cluster.yml to the hosts and to the cluster? */
+static _Bool applies_config(const struct recovery *r)
+{
+	return !recovery_undoes(r) && !r->session.c.unmanaged;
+}
+
 /* ---- containers that refer to old hosts ---- */
 
 /* Is the comma-separated list `a` a subset of `b`? */
@@ -127,7 +133,7 @@ static int start_api(struct recovery *r, struct fleet_host *h, struct err *e)
 {
 	_Bool renewed = 0;
 
-	if (!recovery_undoes(r) &&
+	if (applies_config(r) &&
 	    renew(r, h, "kube-apiserver", "--etcd-servers", &renewed, e) < 0)
 		return -1;
 	if (renewed)
@@ -191,13 +197,18 @@ static int stop_kubelet(struct fleet_host *h, void *arg, struct err *e)
 	return 0;
 }
 
+void recovery_restart_stop_kubelets(struct recovery *r)
+{
+	(void)fleet_each(&r->session.fleet, ~0U, stop_kubelet, r);
+}
+
 /* The kubelet and kube-proxy also cache the old objects. */
 static int restart_node(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct recovery *r = arg;
 	_Bool renewed;
 
-	if (!recovery_undoes(r) &&
+	if (applies_config(r) &&
 	    renew(r, h, "nginx-proxy", "CP_HOSTS", &renewed, e) < 0)
 		return -1;
 	return restart(r, h, "kubelet", e) < 0 ? -1
@@ -232,7 +243,7 @@ static void complete(struct recovery *r, const char *what,
 {
 	struct err why = ERR_INIT;
 
-	if (!recovery_undoes(r) && step(&r->rollout, &why) < 0)
+	if (applies_config(r) && step(&r->rollout, &why) < 0)
 		reporter_warn(&r->session.events, what,
 		              "%.300s; run 'lifeboat cluster up' to retry",
 		              why.text);
@@ -245,7 +256,7 @@ int recovery_restart(struct recovery *r, struct err *e)
 	struct start start = { .r = r };
 
 	if (r->task != RECOVERY_UNDO_REST)
-		(void)fleet_each(f, ~0U, stop_kubelet, r);
+		recovery_restart_stop_kubelets(r);
 	(void)fleet_each(f, CONFIG_CONTROL, start_in_turn, &start);
 	if (r->task != RECOVERY_UNDO_REST)
 		delete_leader_leases(r);
@@ -362,8 +373,14 @@ int recovery_restart_nodes(struct recovery *r, struct err *e)
  * in none of their snapshots, so take one on each host now. */
 int recovery_restart_snapshots(struct recovery *r, struct err *e)
 {
-	snapshots_take(&r->session, NULL, 1, NULL);
-	return fleet_failure(&r->session.fleet, CONFIG_ETCD, e) == 0 ? 0
+	const _Bool unmanaged = r->session.c.unmanaged;
+
+	if (unmanaged)
+		recovery_unmanaged_snapshots(r);
+	else
+		snapshots_take(&r->session, NULL, 1, NULL);
+	return fleet_failure(&r->session.fleet, unmanaged ? ~0U : CONFIG_ETCD,
+	                     e) == 0 ? 0
 	       : err_wrap(e, "the cluster is restored, but taking a new "
 	                  "snapshot failed");
 }

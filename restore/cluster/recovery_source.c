@@ -520,6 +520,9 @@ static int verify(struct recovery *r, const char *name, struct err *e)
 	if (rc == 0 && v.manifest.rescue_lost_data)
 		reporter_warn(&r->session.events, "snapshot", "'%.200s' is the "
 		              "result of a rescue that lost data", name);
+	if (rc == 0 && r->session.c.unmanaged && !r->own_data &&
+	    !r->other_cluster)
+		rc = recovery_unmanaged_check(r, name, fd, &v.manifest, e);
 	if (rc == 0) {
 		r->revision = v.sum.revision;
 		r->image_bytes = v.image_bytes;
@@ -610,8 +613,9 @@ int recovery_source_check_current(struct recovery *r, struct err *e)
 		return recovery_survivor_check_idle(r, e);
 	(void)err_set(e, ERR_REFUSED, "etcd has regained quorum, so a restore "
 	              "would discard its newest writes");
-	return err_hint(e, "run 'lifeboat cluster status', and replace the "
-	                "members that still fail");
+	return err_hint(e, "run 'lifeboat %s', and replace the members that "
+	                "still fail",
+	                r->session.c.unmanaged ? "doctor" : "cluster status");
 }
 
 void recovery_source_pass(struct recovery *r)
@@ -634,7 +638,8 @@ int recovery_source(struct recovery *r, const char *name, struct err *e)
 		return err_hint(e, "run the command again: 'latest' skips "
 		                "snapshots that are known to be damaged");
 	}
-	return r->own_data ? 0 : check_keys(r, name, e);
+	return r->own_data || r->session.c.unmanaged ? 0
+	       : check_keys(r, name, e);
 }
 
 int recovery_source_newer(struct recovery *r, struct err *e)

@@ -157,11 +157,16 @@ void recovery_switch_back(struct recovery *r)
 	(void)fleet_each(&r->session.fleet, CONFIG_ETCD, roll_back, r);
 }
 
+int recovery_switch_stop_control(struct recovery *r, struct err *e)
+{
+	return fleet_all(&r->session.fleet, CONFIG_CONTROL, stop_control, r, e);
+}
+
 int recovery_switch(struct recovery *r, struct err *e)
 {
 	struct fleet *f = &r->session.fleet;
 
-	if (fleet_all(f, CONFIG_CONTROL, stop_control, r, e) < 0 ||
+	if (recovery_switch_stop_control(r, e) < 0 ||
 	    fleet_all(f, CONFIG_ETCD, stop_etcd, r, e) < 0 ||
 	    fleet_all(f, CONFIG_ETCD, swap_in, r, e) < 0 || start_all(r, e) < 0)
 		return -1;

@@ -55,12 +55,16 @@ int restore_cmd_cleanup(void *config, int argc, char **argv)
 	struct recovery r = RECOVERY_INIT;
 	struct lock lock = LOCK_INIT;
 	struct err e = ERR_INIT;
-	int rc = state_file_lock(s->cluster_yml, &lock, &e);
+	int rc = settings_check_ssh(s, &e);
 
 	(void)argc;
 	(void)argv;
-	if (rc == 0)
-		rc = session_open(&r.session, s->cluster_yml, &o, &e);
+	if (rc == 0 && s->ssh != NULL)
+		rc = unmanaged_open(&r.unmanaged, &r.session, s->ssh, s->lost,
+		                    &o, &e);
+	else if (rc == 0)
+		rc = state_file_lock(s->cluster_yml, &lock, &e) < 0 ? -1
+		     : session_open(&r.session, s->cluster_yml, &o, &e);
 	if (rc == 0)
 		rc = recovery_inspect(&r, &e);
 	if (rc == 0)

@@ -35,6 +35,8 @@ static int roll_back(struct recovery *r, struct err *e)
 
 	reporter_step(&r->session.events, "back to the old data");
 	r->task = recovery_decide(r, 1);
+	if (r->session.c.unmanaged)
+		return recovery_unmanaged_roll_back(r, e);
 	recovery_switch_back(r);
 	rc = recovery_restart(r, e);
 	/* Drop the staged data last, because it shows a later run that the
@@ -49,6 +51,8 @@ static int check_rollback(const struct recovery *r, struct err *e)
 	if (r->id[0] == '\0') {
 		(void)err_set(e, ERR_MISSING, "there is no interrupted "
 		              "restore to roll back");
+		if (r->session.c.unmanaged)
+			return -1;
 		return err_hint(e, "if an earlier rollback left services "
 		                "stopped, run 'lifeboat cluster up' to start "
 		                "them");
@@ -60,14 +64,26 @@ static int check_rollback(const struct recovery *r, struct err *e)
 	               "--abort");
 }
 
+/* With --ssh, --abort also starts the components of a restore whose staged data
+ * is gone. */
+static _Bool is_only_stopped(const struct recovery *r)
+{
+	return r->session.c.unmanaged && r->id[0] == '\0' &&
+	       unmanaged_was_stopped(&r->unmanaged);
+}
+
 /* Only the etcd hosts record an unfinished rollback, so a second run does not
  * find one that failed elsewhere. */
 static int abort_restore(struct recovery *r, struct err *e)
 {
+	if (is_only_stopped(r))
+		return recovery_unmanaged_release(r, e);
 	if (check_rollback(r, e) < 0)
 		return -1;
 	if (roll_back(r, e) == 0)
 		return 0;
+	if (r->session.c.unmanaged)
+		return err_hint(e, "fix that host, and run the command again");
 	return err_hint(e, "run the command again; if it finds nothing to roll "
 	                "back, run 'lifeboat cluster up' to start the "
 	                "remaining services");
@@ -124,7 +140,11 @@ static int begin(struct recovery *r, const char *snapshot, struct err *e)
 	*interrupt_by_signal() = 0;     /* as in roll_back_failed() */
 	fleet_clear_errors(&r->session.fleet);
 	recovery_stage_drop(r);
-	if (may_be_stopped)
+	if (r->session.c.unmanaged && unmanaged_was_stopped(&r->unmanaged))
+		return err_hint(e, "the old data is unchanged, but an "
+		                "interrupted command has stopped services: "
+		                "restore again, or start them with --abort");
+	if (may_be_stopped && !r->session.c.unmanaged)
 		return err_hint(e, "the old data is unchanged, but an "
 		                "interrupted restore may have stopped "
 		                "services: restore again, or run 'lifeboat "
@@ -190,7 +210,8 @@ static int restore(struct recovery *r, const struct settings *s, struct err *e)
 		return err_hint(e,
 		                "etcd has the restored data: run the command "
 		                "again to resume, or add --abort to roll back");
-	if (recovery_restart_nodes(r, e) < 0)
+	if ((r->session.c.unmanaged ? recovery_unmanaged_finish(r, e)
+	                            : recovery_restart_nodes(r, e)) < 0)
 		return err_hint(e, "the data is restored; only this last step "
 		                "failed");
 	reporter_step(&r->session.events, "snapshots");
@@ -223,7 +244,7 @@ static int check_nothing_pending(const struct recovery *r, struct err *e)
 static int dry_run(struct recovery *r, const struct settings *s, struct err *e)
 {
 	if (s->abort)
-		return check_rollback(r, e);
+		return is_only_stopped(r) ? 0 : check_rollback(r, e);
 	if (check_nothing_pending(r, e) < 0 || begin(r, snapshot_of(s), e) < 0)
 		return -1;
 	recovery_stage_drop(r);
@@ -237,6 +258,10 @@ static void print_result(const struct recovery *r, const struct settings *s)
 	if (r->session.events.json)
 		reporter_end(&r->session.events, s->dry_run ? "dry run" : NULL,
 		             s->abort && !s->dry_run ? "undone" : "done");
+	else if (s->abort && is_only_stopped(r))
+		(void)printf("no data had to be rolled back; the stopped "
+		             "components %s started\n",
+		             s->dry_run ? "would be" : "were");
 	else if (s->abort && s->dry_run)
 		(void)printf("nothing was changed; without --dry-run, the "
 		             "restore '%s' is rolled back and its data is "
@@ -289,8 +314,20 @@ static int check_rebuild(struct recovery *r, struct err *e)
 	                "snapshot to it");
 }
 
+/* A rollback must be possible even if the preflight would fail. */
+static int open_unmanaged(struct recovery *r, const struct settings *s,
+                          const struct fleet_options *o, struct err *e)
+{
+	struct unmanaged *u = &r->unmanaged;
+
+	if (unmanaged_open(u, &r->session, s->ssh, s->lost, o, e) < 0 ||
+	    (!s->abort && unmanaged_preflight(u, e) < 0))
+		return -1;
+	return recovery_inspect(r, e);
+}
+
 static int open_cluster(struct recovery *r, const struct settings *s,
-                        struct err *e)
+                        struct lock *lock, struct err *e)
 {
 	const struct fleet_options o = {
 		.stop = interrupt_by_signal(),
@@ -299,6 +336,10 @@ static int open_cluster(struct recovery *r, const struct settings *s,
 	};
 	char path[STATE_FILE_PATH] = "";
 
+	if (s->ssh != NULL)
+		return open_unmanaged(r, s, &o, e);
+	if (state_file_lock(s->cluster_yml, lock, e) < 0)
+		return -1;
 	if (rebuilds(r) && access(s->cluster_yml, F_OK) < 0) {
 		(void)err_set(e, ERR_MISSING, "'%s' not found",
 		              s->cluster_yml);
@@ -345,9 +386,9 @@ static int run(const struct settings *s, enum recovery_command command)
 	if (rc == 0)
 		rc = pitr_fix_time(&r.target, r.at, &e);
 	if (rc == 0)
-		rc = state_file_lock(s->cluster_yml, &lock, &e);
+		rc = settings_check_ssh(s, &e);
 	if (rc == 0)
-		rc = open_cluster(&r, s, &e);
+		rc = open_cluster(&r, s, &lock, &e);
 	if (rc == 0)
 		rc = s->dry_run ? dry_run(&r, s, &e) : restore(&r, s, &e);
 	if (rc == 0)

@@ -38,6 +38,47 @@ static int choose_etcd(struct session *session, const struct fleet_host *h,
 	                "settings that the cluster runs", session->file);
 }
 
+static void print_result(const struct session *session,
+                         const struct fleet_host *h)
+{
+	if (session->events.json)
+		reporter_end(&session->events, NULL, "done");
+	else
+		(void)printf("etcd on %s has rejoined the cluster; its old "
+		             "data is kept on the host\n", h->node->address);
+}
+
+static int replace_unmanaged(const struct settings *s, const char *name,
+                             struct err *e)
+{
+	const struct fleet_options o = {
+		.stop = interrupt_by_signal(),
+		.accept_new = s->accept_new_hosts,
+		.changes = 1,
+	};
+	struct session session = SESSION_INIT;
+	struct unmanaged u = UNMANAGED_INIT;
+	struct fleet_host *h = NULL;
+	int rc;
+
+	if (name == NULL)
+		return err_set(e, ERR_USAGE, "no member given: specify its "
+		               "name or its host");
+	session.events.json = s->json;
+	rc = unmanaged_open(&u, &session, s->ssh, s->lost, &o, e);
+	if (rc == 0)
+		rc = unmanaged_etcd_host(&u, name, &h, e);
+	if (rc == 0)
+		rc = unmanaged_preflight(&u, e);
+	if (rc == 0)
+		rc = member_join_unmanaged(&u, h, e);
+	if (rc == 0)
+		print_result(&session, h);
+	unmanaged_close(&u);
+	session_close(&session);
+	return rc;
+}
+
 static int replace_host(const struct settings *s, struct err *e)
 {
 	const struct fleet_options o = {
@@ -66,11 +107,8 @@ static int replace_host(const struct settings *s, struct err *e)
 		rc = prepare(&session, h, e);
 	if (rc == 0)
 		rc = member_join_host(&session, h, e);
-	if (rc == 0 && s->json)
-		reporter_end(&session.events, NULL, "done");
-	else if (rc == 0)
-		(void)printf("etcd on %s has rejoined the cluster; its old "
-		             "data is kept on the host\n", h->node->address);
+	if (rc == 0)
+		print_result(&session, h);
 	session_close(&session);
 	lock_drop(&lock);
 	return rc;
@@ -96,7 +134,11 @@ int restore_cmd_member(void *config, int argc, char **argv)
 	struct err e = ERR_INIT;
 	int rc;
 
-	if (argc == 0 && has_file)
+	if (settings_check_ssh(s, &e) < 0)
+		rc = -1;
+	else if (s->ssh != NULL)
+		rc = replace_unmanaged(s, which, &e);
+	else if (argc == 0 && has_file)
 		rc = replace_host(s, &e);
 	else if (s->etcd.endpoints == NULL)
 		rc = refuse(s, has_file, &e);

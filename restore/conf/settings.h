@@ -20,6 +20,7 @@ struct settings {
 	_Bool accept_loss, skip_rescue;
 	char *output_file;
 	char *cluster_yml, *snapshot, *host;
+	char *ssh, *lost;               /* comma-separated */
 	_Bool dry_run, abort, other_cluster, accept_new_hosts;
 	_Bool explicit_target;          /* refuse a plain "latest" while etcd
 	                                 * has quorum */
@@ -57,6 +58,14 @@ static inline struct pitr settings_pitr(const struct settings *s)
 	return (struct pitr){
 		.at = s->at, .revision = s->revision, .timeline = s->timeline,
 	};
+}
+
+/* Fail with ERR_USAGE if --lost is given without --ssh. */
+static inline int settings_check_ssh(const struct settings *s, struct err *e)
+{
+	return s->lost == NULL || s->ssh != NULL ? 0
+	       : err_set(e, ERR_USAGE, "--lost needs --ssh; with a "
+	                 "cluster.yml, remove lost hosts from that file");
 }
 
 enum settings_output { SETTINGS_YAML, SETTINGS_JSON, SETTINGS_RAW };

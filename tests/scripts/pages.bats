@@ -21,9 +21,12 @@ docs/nodes.md|Apply a change|tests/lab/up.bats
 docs/rebuild.md|Rebuild the cluster|tests/lab/restore.bats
 docs/remove-cluster.md|Remove the cluster|tests/lab/up.bats
 docs/replace-member.md|With a cluster.yml|tests/lab/restore.bats
+docs/replace-member.md|With --ssh|tests/lab/unmanaged.bats
 docs/replace-member.md|Without a cluster.yml|tests/etcd/member_replace.bats
 docs/rescue.md|Rescue a cluster|tests/etcd/rescue.bats
 docs/restore-cluster.md|Restore the cluster|tests/lab/restore.bats
+docs/restore-ssh.md|Restore the cluster|tests/lab/unmanaged.bats
+docs/restore-ssh.md|If hosts are permanently lost|tests/lab/unmanaged.bats
 docs/runbook.md|etcd has quorum|tests/etcd/member_replace.bats
 docs/runbook.md|Quorum is lost|tests/lab/restore.bats
 docs/security.md|Respond to a leaked key|tests/lab/up.bats

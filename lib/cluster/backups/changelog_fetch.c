@@ -3,6 +3,7 @@
 #include "cluster/backups/changelog_fetch.h"
 
 #include <fcntl.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -70,7 +71,7 @@ static int write_chunk(void *arg, const void *data, size_t len, struct err *e)
 static int fetch(struct fleet_host *h, const char *name, struct file *out,
                  struct err *e)
 {
-	char path[sizeof(SNAPSHOTS_DIR) + STORE_NAME_MAX + 1];
+	char path[PATH_MAX];
 	const struct download d = {
 		.path = path, .write = write_chunk, .arg = out,
 	};
@@ -81,7 +82,7 @@ static int fetch(struct fleet_host *h, const char *name, struct file *out,
 		               "%s returned an invalid file name",
 		               h->node->address);
 	(void)snprintf(out->item.name, sizeof(out->item.name), "%s", name);
-	(void)snprintf(path, sizeof(path), SNAPSHOTS_DIR "/%s",
+	(void)snprintf(path, sizeof(path), "%s/%s", snapshots_dir(h),
 	               out->item.name);
 	return tempfile_open(&out->copy, tempfile_dir(), e) < 0 ? -1
 	       : download_run(h, &d, e);

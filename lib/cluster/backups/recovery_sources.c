@@ -60,9 +60,9 @@ static int query_host(struct fleet_host *h, void *arg, struct err *e)
 	const char *timeline = timeline_for(j, h->number);
 	char n[4][24];
 	const char *const args[] = {
-		"way", SNAPSHOTS_DIR, n[0], n[1], n[2], n[3], timeline, NULL,
+		"way", snapshots_dir(h), n[0], n[1], n[2], n[3], timeline, NULL,
 	};
-	const struct agent o = { .args = args, .directory = SNAPSHOTS_DIR };
+	const struct agent o = { .args = args, .directory = snapshots_dir(h) };
 
 	if (json_count(j->all->of[h->number]) == 0 || timeline == NULL)
 		return 0;

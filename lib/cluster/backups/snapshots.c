@@ -2,6 +2,7 @@
  * hosts and object store. */
 #include "cluster/backups/snapshots.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,17 +23,25 @@ enum { SAME_SLOT_S = 300 };
 
 /* ---- listing ---- */
 
+const char *snapshots_dir(const struct fleet_host *h)
+{
+	return h->config->unmanaged ? h->node->host.snapshot_dir
+	                            : SNAPSHOTS_DIR;
+}
+
 static int list_host(struct fleet_host *h, void *arg, struct err *e)
 {
-	static const char *const args[] = {
-		"list", "--json", "--dir=" SNAPSHOTS_DIR, NULL,
-	};
+	char directory[PATH_MAX];
+	const char *const args[] = { "list", "--json", directory, NULL };
 	const struct agent o = {
 		.program = "lifeboat-snapshotd", .args = args,
-		.directory = SNAPSHOTS_DIR,
+		.directory = snapshots_dir(h),
 	};
 	struct snapshots *s = arg;
 
+	if (o.directory[0] == '\0')
+		return json_parse(&s->of[h->number], "[]", 2, 2, e);
+	(void)snprintf(directory, sizeof(directory), "--dir=%s", o.directory);
 	return agent_ask(h, &o, &s->of[h->number], e);
 }
 
@@ -525,13 +534,14 @@ static int from_host(struct fleet_host *h, const struct snapshots_one *from,
                      struct atomic_file *to, struct err *e)
 {
 	struct fetch a = { .to = to };
-	char path[sizeof(SNAPSHOTS_DIR) + 260];
+	char path[PATH_MAX];
 	const struct download d = {
 		.path = path, .write = write_chunk, .arg = &a,
 	};
 	int rc;
 
-	(void)snprintf(path, sizeof(path), SNAPSHOTS_DIR "/%s", from->name);
+	(void)snprintf(path, sizeof(path), "%s/%s", snapshots_dir(h),
+	               from->name);
 	progress_start(&a.bar, 2, "fetch", from->bytes, 0);
 	rc = download_run(h, &d, e);
 	progress_end(&a.bar);

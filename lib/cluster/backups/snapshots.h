@@ -53,6 +53,9 @@ struct snapshots {
 };
 #define SNAPSHOTS_INIT { .list = NULL }
 
+/* Return the host's snapshot directory, or "" if it has none. */
+const char *snapshots_dir(const struct fleet_host *h);
+
 /* List the snapshots of all etcd hosts in parallel. A host that fails keeps its
  * error in the fleet. Call snapshots_clear() even on failure. */
 int snapshots_read(struct snapshots *out, struct session *session,

@@ -2,6 +2,7 @@
  * snapshot. */
 #include "cluster/backups/snapshots_mark.h"
 
+#include <limits.h>
 #include <stdio.h>
 
 #include "backup/snapshot/sidecar.h"
@@ -12,13 +13,14 @@
  * damaged data is not a failure here. */
 static int verify(struct fleet_host *h, const char *name, struct err *e)
 {
-	static const char directory[] = "--dir=" SNAPSHOTS_DIR;
+	char directory[PATH_MAX];
 	const char *const args[] = { "verify", directory, "--", name, NULL };
 	const struct agent o = {
 		.program = "lifeboat-snapshotd", .args = args,
-		.directory = SNAPSHOTS_DIR,
+		.directory = snapshots_dir(h),
 	};
 
+	(void)snprintf(directory, sizeof(directory), "--dir=%s", o.directory);
 	return agent_run(h, &o, NULL, e) < 0 && e->kind != ERR_CORRUPT ? -1
 	                                                               : 0;
 }

@@ -35,6 +35,9 @@ struct config_host {
 	/* Whether each runtime uses the systemd cgroup driver. */
 	_Bool docker_systemd, containerd_systemd;
 	_Bool resolved;                 /* the host uses systemd-resolved */
+	/* These are only known in an unmanaged cluster. */
+	char peer_urls[1024];           /* of its etcd member, or "" */
+	char snapshot_dir[256];         /* of its daemon, or "" */
 };
 
 struct config_node {
@@ -76,6 +79,9 @@ struct config {
 	_Bool etcd_ca;
 	struct config_hardening hardening;
 	enum config_ca ca;
+	/* There is no cluster.yml: the nodes come from --ssh, and their
+	 * configuration must not change.  See cluster/unmanaged/. */
+	_Bool unmanaged;
 };
 #define CONFIG_INIT { .file = NULL }
 

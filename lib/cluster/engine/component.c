@@ -8,6 +8,10 @@ int component_engine(struct fleet_host *h, const char *name,
 {
 	enum engine_presence kubeadm = ENGINE_ABSENT, rke = ENGINE_ABSENT;
 
+	if (h->config->unmanaged) {
+		*out = &engine_kubeadm;
+		return 0;
+	}
 	if (engine_kubeadm.find(h, name, &kubeadm, e) < 0 ||
 	    (kubeadm == ENGINE_STOPPED &&
 	     engine_rke.find(h, name, &rke, e) < 0))
@@ -30,6 +34,13 @@ int component_is_kubeadms(struct fleet_host *h, const char *name, _Bool *out,
 int component_has(struct fleet_host *h, const char *name, _Bool *out,
                   struct err *e)
 {
+	if (h->config->unmanaged) {
+		enum engine_presence is;
+		int rc = engine_kubeadm.find(h, name, &is, e);
+
+		*out = is != ENGINE_ABSENT;
+		return rc;
+	}
 	if (component_is_kubeadms(h, name, out, e) < 0)
 		return -1;
 	return *out ? 0 : h->services->has(h, name, out, e);

@@ -11,10 +11,16 @@
 #include "cluster/plan/kubeadm_patch.h"
 #include "util/files/file.h"
 
+/* Both commands of the agent have the subcommands that control a component. */
+static const char *command_for(const struct fleet_host *h)
+{
+	return h->config->unmanaged ? "unmanaged" : "kubeadm";
+}
+
 static int query(struct fleet_host *h, const char *verb, struct json **out,
                  struct err *e)
 {
-	const char *const args[] = { "kubeadm", verb, NULL };
+	const char *const args[] = { command_for(h), verb, NULL };
 	const struct agent o = { .args = args, .host_pid = 1 };
 
 	return agent_ask(h, &o, out, e);
@@ -39,7 +45,7 @@ int kubeadm_host_programs(struct fleet_host *h, struct json **out,
 int kubeadm_host_call(struct fleet_host *h, const char *verb, const char *word,
                       const char *more, struct buf *output, struct err *e)
 {
-	const char *const args[] = { "kubeadm", verb, word, more, NULL };
+	const char *const args[] = { command_for(h), verb, word, more, NULL };
 	const struct agent o = { .args = args, .host_pid = 1 };
 
 	if (strcmp(verb, "why") != 0) {

@@ -1,6 +1,7 @@
 /* kubeadm_host.h - drive kubeadm on a host through `lifeboat-onhost kubeadm`.
  * The subcommands are documented in agent/. The host must have Lifeboat's
- * image. */
+ * image.  In an unmanaged cluster, the calls go to `lifeboat-onhost unmanaged`
+ * instead. */
 #ifndef ENGINE_KUBEADM_HOST_H
 #define ENGINE_KUBEADM_HOST_H
 

@@ -21,7 +21,8 @@ void ssh_control_socket(const char *dir, char out[108])
 
 static void add_login(struct strvec *a, const struct ssh_login *l)
 {
-	strvec_add(a, "-l%s", l->user);
+	if (l->user[0] != '\0')
+		strvec_add(a, "-l%s", l->user);
 	if (l->port != NULL)
 		strvec_add(a, "-p%s", l->port);
 	if (l->key_file != NULL)
@@ -143,6 +144,36 @@ int ssh_poll(struct ssh *s, struct err *e)
 		return 1;
 	}
 	return 0;
+}
+
+/* The connection replaces the old socket, because of StreamLocalBindUnlink. */
+int ssh_forward(const struct ssh *s, const char *dir, size_t i,
+                const char *target, struct err *e)
+{
+	char control[108], path[108], forward[512];
+	const char *const argv[] = {
+		"ssh", "-F/dev/null", "-S", control, "-Oforward", forward, "--",
+		s->address, NULL,
+	};
+	struct buf output = BUF_INIT(BUF_MAX_LINE);
+	struct proc p = PROC_INIT;
+	int rc;
+
+	ssh_control_socket(dir, control);
+	ssh_socket(dir, i, path);
+	(void)snprintf(forward, sizeof(forward), "-L%s:%s", path, target);
+	rc = proc_start(&p, argv, e);
+	if (rc == 0)
+		rc = proc_wait(&p, "ssh", WAIT_SSH, e);
+	if (rc == 0 && p.status != 0) {
+		proc_output(&p, &output);
+		rc = err_set(e, ERR_REMOTE, "%s: ssh cannot forward to %s: "
+		             "%.200s", s->address, target,
+		             output.len > 0 ? output.data : "no output");
+	}
+	buf_close(&output);
+	proc_stop(&p);
+	return rc;
 }
 
 _Bool ssh_refused(const struct ssh *s, struct err *e)

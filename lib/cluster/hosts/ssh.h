@@ -13,7 +13,7 @@
 enum { SSH_FORWARDS_MAX = 12 };
 
 struct ssh_login {
-	const char *address, *user;
+	const char *address, *user;     /* user "": ssh's default */
 	const char *port;               /* NULL: ssh's default */
 	const char *key_file, *cert_file;       /* NULL: ssh's default */
 };
@@ -44,6 +44,9 @@ int ssh_start(struct ssh *s, const struct ssh_options *o,
 /* Return 1 if connected, 0 if still connecting, or -1 on failure. */
 int ssh_poll(struct ssh *s, struct err *e) MUST_USE;
 void ssh_close(struct ssh *s);
+/* Give socket number `i` of an established connection another target. */
+int ssh_forward(const struct ssh *s, const char *dir, size_t i,
+                const char *target, struct err *e) MUST_USE;
 /* Check whether sshd refused a forwarded connection, and put its reason in
  * `e`. */
 _Bool ssh_refused(const struct ssh *s, struct err *e);

@@ -130,7 +130,8 @@ int ssh_config_build(struct ssh_config *l, const struct config *c,
 		.dir = dir, .targets = l->targets, .n = FLEET_TUNNELS,
 	};
 	add_targets(l, n);
-	if (find_keys(l, c, n->at, &l->options.to, e) < 0)
+	/* Without a cluster.yml, ssh chooses the key. */
+	if (!c->unmanaged && find_keys(l, c, n->at, &l->options.to, e) < 0)
 		return err_wrap(e, "%s", n->address);
 	if (text_at(jump, "address") != NULL) {
 		l->jump = (struct ssh_login){

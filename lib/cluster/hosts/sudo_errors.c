@@ -1,6 +1,7 @@
 /* sudo_errors.c - maps the error output of sudo to messages and hints. */
 #include "cluster/hosts/sudo_errors.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #define NOPASSWD "give the user a sudoers rule with 'NOPASSWD: ALL', or log " \
@@ -28,11 +29,14 @@ int sudo_errors(const char *output, int status, const char *user,
                 struct err *e)
 {
 	size_t len = strlen(output);
+	char who[64] = "the SSH user";
 
+	if (user[0] != '\0')
+		(void)snprintf(who, sizeof(who), "user '%.40s'", user);
 	for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
 		if (strstr(output, reasons[i].output) != NULL) {
-			(void)err_set(e, ERR_REFUSED, "user '%.40s' cannot "
-			              "become root: %s", user, reasons[i].what);
+			(void)err_set(e, ERR_REFUSED, "%s cannot become root: "
+			              "%s", who, reasons[i].what);
 			return err_hint(e, "%s", reasons[i].hint);
 		}
 	while (len > 0 && strchr("\r\n", output[len - 1]) != NULL)

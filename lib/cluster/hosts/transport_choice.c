@@ -6,6 +6,7 @@
 #include "cluster/hosts/host_probe.h"
 #include "cluster/hosts/ssh_config.h"
 #include "cluster/hosts/ssh_exec.h"
+#include "cluster/hosts/transport_sudo.h"
 
 void transport_choice_default(struct fleet_host *h)
 {
@@ -48,11 +49,27 @@ static _Bool probe(const struct fleet_host *h, struct host_probe *out)
 	       host_probe_run(h, out, &ignored) == 0;
 }
 
+/* Such a run removes Lifeboat's programs, which the services would need. */
+static int open_unmanaged(struct fleet_host *h, struct err *e)
+{
+	if (open_sudo(h, e) < 0)
+		return -1;
+	if (!sudo_link_of(h)->host.has_services)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "%s: Lifeboat manages this host",
+	              h->node->address);
+	return err_hint(e, "use its cluster.yml instead of --ssh; 'lifeboat "
+	                "snapshot extract' gets that file from a snapshot");
+}
+
 int transport_choice_open(struct fleet_host *h, struct err *e)
 {
 	struct host_probe host = { .has_docker = 1 };
-	_Bool known = h->engine == ENGINE_KUBEADM && probe(h, &host);
+	_Bool known;
 
+	if (h->config->unmanaged)
+		return open_unmanaged(h, e);
+	known = h->engine == ENGINE_KUBEADM && probe(h, &host);
 	if (known && host.has_services)
 		return open_sudo(h, e);
 	if (h->transport->open(h, e) == 0) {

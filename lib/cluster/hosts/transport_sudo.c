@@ -83,7 +83,7 @@ static int open_link(struct fleet_host *h, struct err *e)
 	if (host_probe_run(h, &l->host, e) < 0 ||
 	    (!l->host.is_root && check_sudo(h, e) < 0))
 		return -1;
-	if (l->host.has_docker && h->exclusive)
+	if (l->host.has_docker && h->exclusive && !h->config->unmanaged)
 		transport_sudo_open_docker(h);
 	return 0;
 }
@@ -202,7 +202,8 @@ static int remove_orphans(struct fleet_host *h, const struct reporter *events,
 	struct buf warnings = BUF_INIT(BUF_MAX_TEXT);
 	/* This is the first operation under the cluster lock.  Earlier, the
 	 * current bundle still belonged to the previous holder. */
-	int rc = sudo_install_bundle(h, h->exclusive, e);
+	int rc = sudo_install_bundle(h, h->exclusive && !h->config->unmanaged,
+	                             e);
 
 	if (rc == 0)
 		rc = run(h, &o, &warnings, e);

@@ -11,6 +11,7 @@
 #include "db/etcd/etcd_cluster.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "util/base/doc_hint.h"
+#include "util/base/str.h"
 #include "util/base/wait.h"
 
 struct query {
@@ -304,7 +305,8 @@ _Bool quorum_is_at(const struct etcd_cluster_member *m,
 	config_url_host(n->internal, host);
 	(void)snprintf(url, sizeof(url), "https://%s:2380", host);
 	for (char **u = m->peer_urls; *u != NULL; u++)
-		if (strcmp(*u, url) == 0)
+		if (strcmp(*u, url) == 0 ||
+		    str_list_has(n->host.peer_urls, ",", *u))
 			return 1;
 	return 0;
 }

@@ -7,17 +7,20 @@
 #include <string.h>
 
 #include "cluster/engine/component.h"
+#include "cluster/engine/kubeadm_host.h"
 #include "cluster/members/divergence.h"
 #include "cluster/members/member.h"
 #include "cluster/members/quorum.h"
 #include "cluster/rollout/added_flags.h"
 #include "cluster/rollout/component_health.h"
 #include "cluster/rollout/deploy.h"
+#include "cluster/unmanaged/url_list.h"
 #include "db/etcd/etcd_membership.h"
 #include "util/base/clock.h"
 
 struct join {
 	struct session *session;
+	const struct unmanaged *unmanaged;      /* or NULL */
 	struct fleet_host *h;
 	struct etcd_client *c;          /* connected to another member */
 	struct etcd_cluster all;
@@ -90,14 +93,27 @@ static int stop_own(const struct join *j, struct err *e)
 	report(j, j->h->node->address, "stopping");
 	if (component_stop(j->h, "etcd", deploy_stop_s("etcd"), e) < 0)
 		return -1;
-	return component_remove(j->h, "etcd", e);
+	return j->unmanaged != NULL ? 0 : component_remove(j->h, "etcd", e);
 }
 
-/* Check whether the member's host is not an etcd node in cluster.yml. */
+static _Bool is_lost(const struct unmanaged *u,
+                     const struct etcd_cluster_member *m)
+{
+	const char *url = m->peer_urls[0];
+	struct url_list_item peer;
+
+	return url != NULL && u->check.omitted.len > 0 &&
+	       url_list_next(&url, &peer) &&
+	       url_list_has(u->check.omitted.data, peer.host, peer.port);
+}
+
+/* Check whether the member's host is not an etcd node in cluster.yml, or is
+ * named by --lost. */
 static _Bool is_unlisted(const struct join *j,
                          const struct etcd_cluster_member *m)
 {
-	return !quorum_is_known(&j->session->c, m);
+	return j->unmanaged != NULL ? is_lost(j->unmanaged, m)
+	       : !quorum_is_known(&j->session->c, m);
 }
 
 /* etcd allows only one learner at a time. */
@@ -222,6 +238,8 @@ static int plan(struct join *j, struct err *e)
 	struct desired_container *want, merged;
 	int rc;
 
+	if (j->unmanaged != NULL)
+		return kubeadm_host_call(j->h, "joinable", NULL, NULL, NULL, e);
 	if (desired_node(&j->session->c, &j->session->k, j->h->number,
 	                 &j->planned, e) < 0)
 		return -1;
@@ -234,10 +252,50 @@ static int plan(struct join *j, struct err *e)
 	return rc;
 }
 
+static int start_unmanaged(const struct join *j, struct err *e)
+{
+	struct strvec members = STRVEC_INIT, flag = STRVEC_INIT;
+	int rc;
+
+	etcd_membership_initial(&j->all, j->id, j->own.is.name, &members);
+	strvec_set_list(&flag, "members", &members);
+	rc = strvec_check(&members, e) < 0 || strvec_check(&flag, e) < 0 ? -1
+	     : kubeadm_host_call(j->h, "join", strvec_get(&flag, "members"),
+	                         NULL, NULL, e);
+	strvec_clear(&members);
+	strvec_clear(&flag);
+	return rc;
+}
+
+static int restart(const struct join *j, const struct desired_container *c,
+                   struct err *e)
+{
+	reporter_change(&j->session->events, j->h->node->address, c->name,
+	                "restarting");
+	if (component_stop(j->h, c->name, deploy_stop_s(c->name), e) < 0 ||
+	    component_start(j->h, c->name, e) < 0)
+		return -1;
+	return component_health_wait(j->h, &j->session->id, c, e);
+}
+
+/* Once etcd has data, it can run with its own configuration again. */
+static int run_unmanaged(struct join *j, struct err *e)
+{
+	const struct desired_container want = {
+		.name = "etcd", .health = "https://etcd:2379/health",
+	};
+
+	if (start_unmanaged(j, e) < 0 || catch_up(j, &want, e) < 0)
+		return -1;
+	return restart(j, &want, e);
+}
+
 static int run_new(struct join *j, struct err *e)
 {
 	struct desired_container *want = desired_find(&j->planned, "etcd");
 
+	if (j->unmanaged != NULL)
+		return run_unmanaged(j, e);
 	if (want == NULL)
 		return 0;
 	return start(j, want, e) < 0 ? -1 : catch_up(j, want, e);
@@ -274,11 +332,12 @@ static int join(struct join *j, struct err *e)
 	               : 0;
 }
 
-int member_join_host(struct session *session, struct fleet_host *h,
-                     struct err *e)
+static int run(struct session *session, const struct unmanaged *u,
+               struct fleet_host *h, struct err *e)
 {
 	struct join j = {
-		.session = session, .h = h, .all = ETCD_CLUSTER_INIT,
+		.session = session, .unmanaged = u, .h = h,
+		.all = ETCD_CLUSTER_INIT,
 	};
 	int rc = join(&j, e);
 
@@ -286,4 +345,28 @@ int member_join_host(struct session *session, struct fleet_host *h,
 	etcd_cluster_clear(&j.all);
 	desired_clear(&j.planned);
 	return rc;
+}
+
+int member_join_host(struct session *session, struct fleet_host *h,
+                     struct err *e)
+{
+	return run(session, NULL, h, e);
+}
+
+int member_join_unmanaged(struct unmanaged *u, struct fleet_host *h,
+                          struct err *e)
+{
+	const struct desired_container api = {
+		.name = "kube-apiserver",
+		.health = "https://127.0.0.1:6443/healthz",
+	};
+	const struct join j = { .session = u->session, .h = h };
+
+	if (run(u->session, u, h, e) < 0)
+		return -1;
+	/* It may have cached the objects of a cluster that the old member had
+	 * started on its own. */
+	if ((h->node->roles & CONFIG_CONTROL) != 0)
+		return restart(&j, &api, e);
+	return 0;
 }

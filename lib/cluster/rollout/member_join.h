@@ -3,7 +3,7 @@
 #ifndef ROLLOUT_MEMBER_JOIN_H
 #define ROLLOUT_MEMBER_JOIN_H
 
-#include "cluster/session/session.h"
+#include "cluster/unmanaged/unmanaged.h"
 
 /* The host's previous member is removed from the cluster, and its data is moved
  * aside within the data directory. The new member joins as a learner and is
@@ -12,5 +12,11 @@
  * next run finishes an interrupted join. */
 int member_join_host(struct session *session, struct fleet_host *h,
                      struct err *e) MUST_USE;
+/* The same without a cluster.yml.  Of the other members, only lost ones are
+ * removed.  The new member runs with temporary flags until it is promoted, and
+ * is then restarted with its own configuration, followed by the host's API
+ * server. */
+int member_join_unmanaged(struct unmanaged *u, struct fleet_host *h,
+                          struct err *e) MUST_USE;
 
 #endif

@@ -224,6 +224,16 @@ int session_connect(struct session *s, const struct fleet_options *o,
 	return o->changes ? check_owner(s, e) : 0;
 }
 
+int session_connect_unmanaged(struct session *s, const struct fleet_options *o,
+                              struct err *e)
+{
+	struct fleet_options own = *o;
+
+	own.engine = s->k.engine = ENGINE_KUBEADM;
+	own.bundle = &s->own;
+	return open_fleet(s, &own, e);
+}
+
 /* Return true if `planned` is the member's release or a later patch release. */
 static _Bool can_join(const struct version *planned, const struct version *is)
 {

@@ -52,6 +52,9 @@ int session_read(struct session *s, const char *file, struct err *e) MUST_USE;
  * belong to that state (ownership.h). */
 int session_connect(struct session *s, const struct fleet_options *o,
                     struct err *e) MUST_USE;
+/* Only connect to the nodes of s->c; see cluster/unmanaged/unmanaged.h. */
+int session_connect_unmanaged(struct session *s, const struct fleet_options *o,
+                              struct err *e) MUST_USE;
 /* Plan new etcd members with the version that the existing ones run, since only
  * `cluster up` checks an upgrade. The member on `except`, which may be NULL, is
  * ignored. */

@@ -14,8 +14,7 @@
 #include "util/files/file.h"
 #include "util/files/rooted.h"
 
-#define MANIFESTS "/etc/kubernetes/manifests/"
-#define API_SERVER MANIFESTS "kube-apiserver.yaml"
+#define API_SERVER "kube-apiserver.yaml"
 #define KUBESPRAY_ENV "/etc/etcd.env"
 #define ENCRYPTION_FLAG "encryption-provider-config"
 
@@ -93,24 +92,43 @@ static _Bool is_missing(const char *path)
 
 /* ---- Kubernetes in static pods ---- */
 
-static int read_etcd_pod(struct candidate *c, const char *manifest,
-                         struct err *e)
+/* Get the path of the manifest `name`, which a restore may have hidden. */
+static void find_manifest(const struct candidate *c, const char *name,
+                          char out[PATH_MAX])
 {
+	char live[DISTRO_TEXT], stopped[DISTRO_TEXT];
+
+	(void)snprintf(out, PATH_MAX, DISTRO_MANIFESTS DISTRO_STOPPED "%s",
+	               name);
+	set_host_path(c, stopped, out);
+	set_below(c, live, DISTRO_MANIFESTS, name);
+	if (!is_missing(live) || is_missing(stopped))
+		(void)snprintf(out, PATH_MAX, DISTRO_MANIFESTS "%s", name);
+}
+
+static int read_etcd_pod(struct candidate *c, const char *name, struct err *e)
+{
+	char manifest[PATH_MAX];
+
+	find_manifest(c, name, manifest);
 	set_host_path(c, c->etcd.source, manifest);
 	return launch_read_pod(&c->launch, c->root, manifest, "etcd", e);
 }
 
 /* `usual` is the path in the container if no flag names one, or NULL.  A broken
  * API server must not stop the backups of etcd. */
-static void read_api_server(struct candidate *c, const char *manifest,
+static void read_api_server(struct candidate *c, const char *name,
                             const char *usual)
 {
 	struct launch api = LAUNCH_INIT;
-	char *out = c->etcd.encryption_config;
-	int rc = launch_read_pod(&api, c->root, manifest, "kube-apiserver",
-	                         &c->etcd.encryption_error);
-	const char *named = launch_flag(&api, ENCRYPTION_FLAG);
+	char *out = c->etcd.encryption_config, manifest[PATH_MAX];
+	const char *named;
+	int rc;
 
+	find_manifest(c, name, manifest);
+	rc = launch_read_pod(&api, c->root, manifest, "kube-apiserver",
+	                     &c->etcd.encryption_error);
+	named = launch_flag(&api, ENCRYPTION_FLAG);
 	if (rc == 1)
 		set_path(c, &api, out, named != NULL ? named : usual);
 	set_path(c, &api, c->etcd.api_cert, launch_flag(&api, "etcd-certfile"));
@@ -121,10 +139,10 @@ static void read_api_server(struct candidate *c, const char *manifest,
 
 static int read_openshift(struct candidate *c, struct err *e)
 {
-	int found = read_etcd_pod(c, MANIFESTS "etcd-pod.yaml", e);
+	int found = read_etcd_pod(c, "etcd-pod.yaml", e);
 
 	if (found == 1)
-		read_api_server(c, MANIFESTS "kube-apiserver-pod.yaml",
+		read_api_server(c, "kube-apiserver-pod.yaml",
 		                "/etc/kubernetes/static-pod-resources/secrets/"
 		                "encryption-config/encryption-config");
 	return found;
@@ -132,7 +150,7 @@ static int read_openshift(struct candidate *c, struct err *e)
 
 static int read_kubeadm(struct candidate *c, struct err *e)
 {
-	int found = read_etcd_pod(c, MANIFESTS "etcd.yaml", e);
+	int found = read_etcd_pod(c, "etcd.yaml", e);
 
 	if (found == 1)
 		read_api_server(c, API_SERVER, NULL);
@@ -144,11 +162,13 @@ static int read_external_etcd(struct candidate *c, struct err *e)
 	const char *servers;
 	struct launch *l = &c->launch;
 	struct distro_etcd *d = &c->etcd;
-	int found = launch_read_pod(l, c->root, API_SERVER, "kube-apiserver",
-	                            e);
+	char manifest[PATH_MAX];
+	int found;
 
+	find_manifest(c, API_SERVER, manifest);
+	found = launch_read_pod(l, c->root, manifest, "kube-apiserver", e);
 	c->rank = RANK_ELSEWHERE;
-	set_host_path(c, d->source, API_SERVER);
+	set_host_path(c, d->source, manifest);
 	servers = launch_flag(l, "etcd-servers");
 	if (found <= 0 || servers == NULL)
 		return found < 0 ? -1 : 0;
@@ -471,7 +491,6 @@ static void examine(struct candidate *c)
 
 	if (found == 1)
 		found = describe(c, &c->why);
-	launch_clear(&c->launch);
 	c->failed = found < 0;
 	if (found == 0)
 		c->rank = RANK_NONE;
@@ -505,7 +524,8 @@ const char *distro_root(const char *option)
 	return strcmp(root, "off") == 0 ? NULL : root;
 }
 
-int distro_find(const char *root, struct distro_etcd *out, struct err *e)
+int distro_find_launch(const char *root, struct distro_etcd *out,
+                       struct launch *out_launch, struct err *e)
 {
 	struct candidate best = { .rank = RANK_NONE };
 	struct err tie = ERR_INIT;
@@ -521,20 +541,34 @@ int distro_find(const char *root, struct distro_etcd *out, struct err *e)
 
 		examine(&c);
 		if (c.rank > best.rank) {
+			launch_clear(&best.launch);
 			best = c;
 			tie.kind = ERR_NONE;
-		} else if (c.rank == best.rank && c.rank != RANK_NONE) {
-			(void)refuse_two(&best, &c, &tie);
+			continue;
 		}
+		if (c.rank == best.rank && c.rank != RANK_NONE)
+			(void)refuse_two(&best, &c, &tie);
+		launch_clear(&c.launch);
 	}
 	if (best.rank == RANK_NONE)
 		return 0;
 	if (best.failed || tie.kind != ERR_NONE) {
+		launch_clear(&best.launch);
 		*e = best.failed ? best.why : tie;
 		return -1;
 	}
 	*out = best.etcd;
+	*out_launch = best.launch;
 	return 1;
+}
+
+int distro_find(const char *root, struct distro_etcd *out, struct err *e)
+{
+	struct launch launch = LAUNCH_INIT;
+	int found = distro_find_launch(root, out, &launch, e);
+
+	launch_clear(&launch);
+	return found;
 }
 
 int distro_check_access(const struct distro_etcd *d, struct err *e)

@@ -5,9 +5,14 @@
 #ifndef DISTRO_DISTRO_H
 #define DISTRO_DISTRO_H
 
+#include "db/distro/launch.h"
 #include "util/base/err.h"
 
 #define DISTRO_ROOT_ENV "LIFEBOAT_HOST_ROOT"
+#define DISTRO_MANIFESTS "/etc/kubernetes/manifests/"
+/* A restore stops a static pod by giving its manifest this prefix, because the
+ * kubelet ignores hidden files.  The search still finds such a manifest. */
+#define DISTRO_STOPPED ".lifeboat-stopped-"
 
 enum { DISTRO_TEXT = 1024 };
 
@@ -44,6 +49,10 @@ const char *distro_root(const char *option);
  * found. */
 int distro_find(const char *root, struct distro_etcd *out,
                 struct err *e) MUST_USE;
+/* Like distro_find(), and also get etcd's settings, which are empty for an
+ * external etcd.  Call launch_clear() if the result is 1. */
+int distro_find_launch(const char *root, struct distro_etcd *out,
+                       struct launch *out_launch, struct err *e) MUST_USE;
 /* Check that this process can read the CA, client certificate and key. */
 int distro_check_access(const struct distro_etcd *d, struct err *e) MUST_USE;
 

@@ -333,6 +333,14 @@ int agent_serve(struct program *p)
 		return build_data_dir(p);
 	if (is(command, "kubeadm"))
 		return kubeadm_serve(p);
+	if (is(command, "unmanaged"))
+		return unmanaged_serve(p);
+	/* A command with --lost probes the address of each lost member. */
+	if (is(command, "reach") && p->args[1] != NULL && p->args[3] == NULL &&
+	    world_host_at(p->args[1]) != NULL &&
+	    (world_host_at(p->args[1])->troubles & UNREACHABLE) != 0)
+		buf_printf(&p->output, "%s %s no answer\n", p->args[1],
+		           p->args[2]);
 	if (is(command, "install"))
 		return install(p);
 	if (is(command, "clean"))

@@ -96,8 +96,10 @@ static int print_components(struct program *p)
 		if (k->live.name == NULL)
 			continue;
 		buf_clear(&one);
-		buf_printf(&one, "{\"name\":\"%s\",\"state\":\"%s\",%s",
-		           k->live.name, k->live.runs ? "running" : "exited",
+		buf_printf(&one, "{\"name\":\"%s\",\"state\":\"%s\","
+		           "\"stopped\":%s,%s", k->live.name,
+		           k->live.runs ? "running" : "exited",
+		           k->hidden ? "true" : "false",
 		           k->live.config + 1);
 		jsonout_raw(&o, NULL, one.data);
 	}

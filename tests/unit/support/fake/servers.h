@@ -64,6 +64,7 @@ struct program {
 /* These return the exit code. */
 int agent_serve(struct program *p);
 int kubeadm_serve(struct program *p);
+int unmanaged_serve(struct program *p);
 /* Return the contents of an uploaded file, or NULL. */
 const char *agent_uploaded(const struct program *p, const char *path);
 

@@ -9,6 +9,7 @@
  *	docker.c    a host's Docker daemon
  *	agent.c     Lifeboat's programs on a host
  *	kubeadm.c   kubeadm, the kubelet service and static pods
+ *	unmanaged.c the same components, for commands with --ssh
  *	etcd.c      members, learners, quorum and leadership
  *	api.c       the API server and the health endpoints
  *	checks.c    checks that several tests share
@@ -53,6 +54,7 @@ struct process {
 struct kubeadm_component {
 	struct process live;
 	const char *staged, *previous;  /* manifests, or NULL */
+	_Bool hidden;                   /* stopped by a command with --ssh */
 };
 
 struct file {

@@ -1,0 +1,252 @@
+/* cmd_unmanaged.c - the "unmanaged" command and its subcommands. */
+#include "agent/onhost/commands.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "agent/onhost/kubelet.h"
+#include "agent/onhost/static_pod.h"
+#include "agent/onhost/systemd.h"
+#include "agent/onhost/unmanaged_pod.h"
+#include "agent/onhost/unmanaged_survey.h"
+#include "agent/onhost/unmanaged_unit.h"
+#include "cluster/config/config.h"
+#include "util/files/file.h"
+
+static _Bool is_etcd(const char *name)
+{
+	return strcmp(name, "etcd") == 0;
+}
+
+static int print_json(struct buf *text, int rc, struct err *e)
+{
+	if (rc == 0)
+		rc = buf_check(text, e);
+	if (rc == 0)
+		(void)printf("%s\n", text->data);
+	file_wipe(text);
+	return rc;
+}
+
+static int survey(const struct unmanaged_etcd *etcd, char **args, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_RPC);
+	struct jsonout o = JSONOUT_INIT(&text, 0);
+
+	(void)args;
+	return print_json(&text, unmanaged_survey_put(&o, etcd, e), e);
+}
+
+/* ---- describing components ---- */
+
+static void begin_component(struct jsonout *o, const char *name, _Bool runs,
+                            _Bool stopped)
+{
+	jsonout_object(o, NULL);
+	jsonout_str(o, "name", name);
+	jsonout_str(o, "state", runs ? "running" : "exited");
+	jsonout_bool(o, "stopped", stopped);
+}
+
+/* Describe etcd as a container that mounts its directories at their own
+ * paths. */
+static void put_member(struct jsonout *o, const struct unmanaged_etcd *etcd)
+{
+	jsonout_list(o, "args");
+	jsonout_fmt(o, NULL, "--name=%s", etcd->found.name);
+	jsonout_fmt(o, NULL, "--initial-advertise-peer-urls=%s",
+	            launch_setting(&etcd->launch,
+	                           "initial-advertise-peer-urls"));
+	jsonout_fmt(o, NULL, "--data-dir=%s", etcd->data);
+	jsonout_fmt(o, NULL, "--wal-dir=%s", etcd->wal);
+	jsonout_end(o);
+	jsonout_list(o, "binds");
+	jsonout_fmt(o, NULL, "%s:%s", etcd->data, etcd->data);
+	if (etcd->wal[0] != '\0')
+		jsonout_fmt(o, NULL, "%s:%s", etcd->wal, etcd->wal);
+	jsonout_end(o);
+}
+
+/* The new data gets the owner of the data directory, which may be missing. */
+static void put_owner(struct jsonout *o, const struct unmanaged_etcd *etcd)
+{
+	struct stat st;
+
+	if (stat(etcd->data, &st) == 0)
+		jsonout_fmt(o, "user", "%u:%u", st.st_uid, st.st_gid);
+}
+
+static int put_image(struct jsonout *o, const char *path, struct err *e)
+{
+	const struct yaml_notes quiet = { .report = NULL };
+	const struct yaml_node *all;
+	struct yaml *manifest = NULL;
+
+	if (yaml_read_loose(&manifest, path, &quiet, e) < 0)
+		return -1;
+	all = yaml_get(yaml_get(yaml_root(manifest), "spec"), "containers");
+	jsonout_str(o, "image", config_text_in(all != NULL ? all->first : NULL,
+	                                       "image", ""));
+	yaml_free(manifest);
+	return 0;
+}
+
+static int put_component(struct jsonout *o, const struct unmanaged_etcd *etcd,
+                         const char *name, struct err *e)
+{
+	char manifest[PATH_MAX];
+	_Bool runs = 0;
+	int rc = 0;
+
+	if (is_etcd(name) && etcd->is_unit) {
+		begin_component(o, name, systemd_is_active("etcd"),
+		                unmanaged_unit_is_stopped());
+	} else if (unmanaged_pod_manifest(name, manifest)) {
+		if (static_pod_runs(name, &runs, e) < 0)
+			return err_wrap(e, "the container runtime");
+		begin_component(o, name, runs, unmanaged_pod_is_stopped(name));
+		rc = put_image(o, manifest, e);
+	} else {
+		return 0;
+	}
+	if (is_etcd(name)) {
+		put_member(o, etcd);
+		put_owner(o, etcd);
+	}
+	jsonout_end(o);
+	return rc;
+}
+
+static int look(const struct unmanaged_etcd *etcd, char **args, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct jsonout o = JSONOUT_INIT(&text, 0);
+	int rc = 0;
+
+	(void)args;
+	jsonout_object(&o, NULL);
+	jsonout_list(&o, "components");
+	for (size_t i = 0; rc == 0 && unmanaged_pod_names[i] != NULL; i++)
+		rc = put_component(&o, etcd, unmanaged_pod_names[i], e);
+	if (unmanaged_survey_has_kubelet()) {
+		begin_component(&o, "kubelet", kubelet_runs(), 0);
+		jsonout_end(&o);
+	}
+	jsonout_end(&o);
+	jsonout_end(&o);
+	return print_json(&text, rc, e);
+}
+
+static int why(const struct unmanaged_etcd *etcd, char **args, struct err *e)
+{
+	char manifest[PATH_MAX];
+
+	if (is_etcd(args[0]) && etcd->is_unit)
+		return unmanaged_unit_why(e);
+	(void)snprintf(manifest, sizeof(manifest), DISTRO_MANIFESTS "%s.yaml",
+	               args[0]);
+	if (host_ns_has(manifest))
+		return static_pod_why(args[0], e);
+	(void)printf("'%s' does not exist\n", manifest);
+	return 0;
+}
+
+/* ---- stopping and starting ---- */
+
+static int stop(const struct unmanaged_etcd *etcd, char **args, struct err *e)
+{
+	const unsigned grace_s = (unsigned)strtoul(args[1], NULL, 10);
+
+	if (!is_etcd(args[0]))
+		return unmanaged_pod_stop(args[0], grace_s, e);
+	if ((etcd->is_unit ? unmanaged_unit_stop(e)
+	                   : unmanaged_pod_stop("etcd", grace_s, e)) < 0)
+		return -1;
+	return unmanaged_etcd_wait_closed(etcd, e);
+}
+
+/* A member that would cause a split brain stays stopped, which `look` shows. */
+static int start(const struct unmanaged_etcd *etcd, char **args, struct err *e)
+{
+	if (strcmp(args[0], "kubelet") == 0)
+		return unmanaged_pod_start_kubelet(e);
+	if (is_etcd(args[0]) && unmanaged_etcd_would_bootstrap(etcd))
+		return 0;
+	return is_etcd(args[0]) && etcd->is_unit ? unmanaged_unit_start(e)
+	       : unmanaged_pod_start(args[0], e);
+}
+
+static int pause_kubelet(const struct unmanaged_etcd *etcd, char **args,
+                         struct err *e)
+{
+	(void)etcd;
+	(void)args;
+	return kubelet_pause(e);
+}
+
+/* The list is written to a manifest or a unit file, which expand `$`. */
+static int join(const struct unmanaged_etcd *etcd, char **args, struct err *e)
+{
+	const char *members = args[0];
+
+	if (members != NULL &&
+	    members[strspn(members, "abcdefghijklmnopqrstuvwxyz0123456789"
+	                   "ABCDEFGHIJKLMNOPQRSTUVWXYZ-_.,=:/[]")] != '\0')
+		return err_set(e, ERR_REFUSED, "the member list '%.200s' has "
+		               "special characters", members);
+	return etcd->is_unit ? unmanaged_unit_join(members, e)
+	                     : unmanaged_pod_join(members, e);
+}
+
+/* The daemon uploads the snapshot later. */
+static int snapshot(const struct unmanaged_etcd *etcd, char **args,
+                    struct err *e)
+{
+	char program[PATH_MAX], config[PATH_MAX];
+	int found = unmanaged_survey_daemon(program, config, e);
+
+	(void)etcd;
+	(void)args;
+	if (found <= 0)
+		return found < 0 ? -1 : err_set(e, ERR_MISSING, "the backup "
+		                                "daemon is not installed");
+	return HOST_NS_CALL(NULL, e, program, "snapshot", "save", "--config",
+	                    config, "--new-cluster", "--allow-lower-revision",
+	                    "--to=");
+}
+
+/* ---- dispatch ---- */
+
+int cmd_unmanaged_run(int argc, char **argv, struct err *e)
+{
+	static const struct {
+		const char *name;
+		int args;
+		int (*run)(const struct unmanaged_etcd *etcd, char **args,
+		           struct err *e);
+	} verbs[] = {
+		{ "survey", 0, survey }, { "look", 0, look }, { "why", 1, why },
+		{ "stop", 2, stop }, { "start", 1, start },
+		{ "pause", 0, pause_kubelet }, { "join", 1, join },
+		{ "joinable", 0, join }, { "snapshot", 0, snapshot },
+	};
+	struct unmanaged_etcd etcd;
+	int rc;
+
+	for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+		if (argc != verbs[i].args + 1 ||
+		    strcmp(argv[0], verbs[i].name) != 0)
+			continue;
+		if (host_ns_enter(e) < 0)
+			return -1;
+		rc = unmanaged_etcd_find(&etcd, e);
+		if (rc == 0)
+			rc = verbs[i].run(&etcd, argv + 1, e);
+		unmanaged_etcd_clear(&etcd);
+		return rc;
+	}
+	return err_set(e, ERR_USAGE,
+	               "unknown unmanaged subcommand or missing arguments");
+}

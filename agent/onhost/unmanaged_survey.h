@@ -1,0 +1,20 @@
+/* unmanaged_survey.h - describe a host that Lifeboat does not manage; requires
+ * host_ns_enter(). */
+#ifndef AGENT_UNMANAGED_SURVEY_H
+#define AGENT_UNMANAGED_SURVEY_H
+
+#include "agent/onhost/unmanaged_etcd.h"
+#include "util/formats/jsonout.h"
+
+/* Write the object that cluster/unmanaged/unmanaged_check.h describes.  It
+ * contains private keys. */
+int unmanaged_survey_put(struct jsonout *o, const struct unmanaged_etcd *etcd,
+                         struct err *e) MUST_USE;
+/* Check whether the host has a kubelet that has joined a cluster. */
+_Bool unmanaged_survey_has_kubelet(void);
+/* Get the executable and the configuration file of the backup daemon's service.
+ * Returns 1, 0 if there is no such service, or -1. */
+int unmanaged_survey_daemon(char program[PATH_MAX], char config[PATH_MAX],
+                            struct err *e) MUST_USE;
+
+#endif

@@ -1,0 +1,349 @@
+/* unmanaged.c - discover a cluster from its hosts. */
+#include "cluster/unmanaged/unmanaged.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/certs/pki.h"
+#include "cluster/hosts/agent.h"
+#include "cluster/hosts/transport_sudo.h"
+#include "cluster/members/member.h"
+#include "cluster/session/cluster_lock.h"
+#include "cluster/unmanaged/unmanaged_hosts.h"
+#include "cluster/unmanaged/url_list.h"
+#include "db/etcd/etcd_endpoints.h"
+#include "db/etcd/etcd_kv.h"
+#include "util/base/clock.h"
+#include "util/base/str.h"
+#include "util/files/file.h"
+#include "util/formats/json_lookup.h"
+
+/* Each running API server has a key here, which is named after its address. */
+#define API_LEASES "/registry/masterleases"
+
+/* ---- surveying ---- */
+
+/* A member that is left out would keep the old data. */
+static int check_all_up(const struct fleet *f, struct err *e)
+{
+	if (fleet_failure(f, ~0U, e) == 0)
+		return 0;
+	if (e->kind != ERR_REMOTE)
+		return -1;
+	return err_hint(e, "every host of --ssh must be reachable; move a "
+	                "permanently lost member from --ssh to --lost");
+}
+
+static int survey(struct fleet_host *h, void *arg, struct err *e)
+{
+	static const char *const args[] = { "unmanaged", "survey", NULL };
+	const struct agent o = { .args = args, .host_pid = 1 };
+	const struct unmanaged *u = arg;
+	struct buf text = BUF_INIT(BUF_MAX_RPC);
+	int rc = h->transport->remove_orphans(h, &u->session->events, e);
+
+	if (rc == 0)
+		rc = agent_run(h, &o, &text, e);
+	if (rc == 0 &&
+	    json_parse_buf(&u->check.surveys[h->number], &text, e) < 0)
+		rc = agent_bad_response(h, e);
+	file_wipe(&text);
+	return rc;
+}
+
+static int copy_text(char *out, size_t size, const struct json *survey,
+                     const char *path, struct err *e)
+{
+	const char *text = json_text_at(survey, path);
+
+	if (strlen(text) >= size)
+		return err_set(e, ERR_LIMIT, "'%.200s' is too long", text);
+	str_copy_upto(out, size, text, strlen(text));
+	return 0;
+}
+
+/* `internal` is the name in etcd's certificate. */
+static int describe_node(struct unmanaged *u, size_t i, struct err *e)
+{
+	struct config_node *n = &u->session->c.nodes[i];
+	const struct json *j = u->check.surveys[i];
+	const char *urls = json_text_at(j, "etcd.clientUrls");
+	struct url_list_item client;
+
+	n->roles = CONFIG_WORKER;
+	if (json_find(j, "api") != NULL)
+		n->roles |= CONFIG_CONTROL;
+	if (url_list_next(&urls, &client)) {
+		n->roles |= CONFIG_ETCD;
+		strvec_add(&u->addresses, "%s", client.host);
+		if (strvec_check(&u->addresses, e) < 0)
+			return -1;
+		n->internal = u->addresses.list[u->addresses.count - 1];
+	}
+	if (copy_text(n->name, sizeof(n->name), j, "hostname", e) < 0 ||
+	    copy_text(n->host.peer_urls, sizeof(n->host.peer_urls), j,
+	              "etcd.peerUrls", e) < 0)
+		return -1;
+	return copy_text(n->host.snapshot_dir, sizeof(n->host.snapshot_dir), j,
+	                 "snapshotDir", e);
+}
+
+/* ---- reaching etcd and the API servers ---- */
+
+static int forward(struct fleet_host *h, enum fleet_tunnel tunnel,
+                   const char *address, const char *port, struct err *e)
+{
+	char host[CONFIG_URL_HOST], target[CONFIG_URL_HOST + 16];
+
+	config_url_host(address, host);
+	(void)snprintf(target, sizeof(target), "%s:%.8s", host, port);
+	return ssh_forward(&h->ssh, h->dir, tunnel, target, e);
+}
+
+static int open_tunnels(struct fleet_host *h, void *arg, struct err *e)
+{
+	static const char *const any[] = { "", "0.0.0.0", "::", NULL };
+	const struct unmanaged *u = arg;
+	const struct json *j = u->check.surveys[h->number];
+	const char *clients = json_text_at(j, "etcd.clientUrls");
+	const char *bound = json_text_at(j, "api.bindAddress");
+	const char *port = json_text_at(j, "api.port");
+	struct url_list_item etcd;
+
+	if (url_list_next(&clients, &etcd) &&
+	    forward(h, FLEET_ETCD, etcd.host, etcd.port, e) < 0)
+		return -1;
+	if ((h->node->roles & CONFIG_CONTROL) == 0)
+		return 0;
+	return forward(h, FLEET_API,
+	               str_is_one_of(bound, any) ? "127.0.0.1" : bound,
+	               port[0] != '\0' ? port : "6443", e);
+}
+
+/* Add the "ca", "cert" and "key" of the first host that has `part` to the
+ * state, which is never saved. */
+static int add_credentials(const struct unmanaged *u, const char *part,
+                           const char *ca_name, const char *name,
+                           struct err *e)
+{
+	struct state *state = &u->session->state;
+	const struct json *from = NULL;
+	struct cert_pair *ca, *own;
+
+	for (size_t i = 0; json_find(from, "key") == NULL &&
+	     i < u->session->c.count; i++)
+		from = json_find(u->check.surveys[i], part);
+	ca = state_add(state, ca_name, e);
+	own = ca == NULL ? NULL : state_add(state, name, e);
+	if (own == NULL)
+		return -1;
+	buf_puts(&ca->cert, json_text_at(from, "ca"));
+	buf_puts(&own->cert, json_text_at(from, "cert"));
+	buf_puts(&own->key, json_text_at(from, "key"));
+	if (buf_check(&ca->cert, e) < 0 || buf_check(&own->cert, e) < 0)
+		return -1;
+	return buf_check(&own->key, e);
+}
+
+static int log_in(struct unmanaged *u, struct err *e)
+{
+	struct session *s = u->session;
+
+	for (size_t i = 0; i < s->c.count; i++)
+		if (describe_node(u, i, e) < 0)
+			return err_wrap(e, "%s", s->c.nodes[i].address);
+	if (fleet_all(&s->fleet, ~0U, open_tunnels, u, e) < 0 ||
+	    add_credentials(u, "admin", PKI_CA, "kube-admin", e) < 0 ||
+	    add_credentials(u, "etcd", PKI_ETCD_CA, PKI_ETCD_CLIENT, e) < 0)
+		return -1;
+	return tunnel_http_identity_open(&s->id, &s->state, e);
+}
+
+int unmanaged_open(struct unmanaged *u, struct session *session,
+                   const char *hosts, const char *lost,
+                   const struct fleet_options *o, struct err *e)
+{
+	u->session = session;
+	u->check = (struct unmanaged_check){
+		.c = &session->c, .events = &session->events,
+		.lost = lost != NULL ? lost : "",
+		.omitted = BUF_INIT(BUF_MAX_TEXT),
+	};
+	if (unmanaged_hosts_parse(&session->c, hosts, e) < 0 ||
+	    (session->store != NULL &&
+	     s3_flags_apply(session->store, &session->c, e) < 0))
+		return -1;
+	u->check.surveys = calloc(session->c.count + 1, sizeof(struct json *));
+	if (u->check.surveys == NULL)
+		return err_nomem(e);
+	if (session_connect_unmanaged(session, o, e) < 0 ||
+	    check_all_up(&session->fleet, e) < 0 ||
+	    cluster_lock_take(session, e) < 0)
+		return -1;
+	u->locked = 1;
+	if (fleet_all(&session->fleet, ~0U, survey, u, e) < 0 ||
+	    unmanaged_check_hosts(&u->check, e) < 0)
+		return -1;
+	return log_in(u, e);
+}
+
+/* ---- lost members ---- */
+
+/* The agent prints a line that starts with each address that it cannot reach,
+ * so nothing for a member that is up. */
+static int probe(struct fleet_host *h, const struct url_list_item *m,
+                 struct err *e)
+{
+	const char *const args[] = { "reach", m->host, m->port, NULL };
+	const struct agent o = { .args = args };
+	struct buf output = BUF_INIT(BUF_MAX_LINE);
+	int rc = agent_run(h, &o, &output, e);
+
+	if (rc == 0 && output.len == 0) {
+		(void)err_set(e, ERR_REFUSED, "--lost names the member "
+		              "'%.64s', but %.100s accepts connections",
+		              m->name, m->url);
+		rc = err_hint(e, "add its host to --ssh, or stop etcd there "
+		              "for good: it would keep serving the old data");
+	}
+	buf_close(&output);
+	return rc;
+}
+
+int unmanaged_probe_lost(struct unmanaged *u, struct err *e)
+{
+	const struct buf *omitted = &u->check.omitted;
+	const char *at = omitted->len > 0 ? omitted->data + u->probed : "";
+	struct url_list_item m;
+
+	/* A snapshot may have a loopback address for a member, or none. */
+	while (url_list_next(&at, &m))
+		if (m.port[0] != '\0' && !etcd_endpoints_is_loopback(m.url) &&
+		    probe(&u->session->fleet.hosts[0], &m, e) < 0)
+			return -1;
+	u->probed = omitted->len;
+	return 0;
+}
+
+/* ---- other API servers ---- */
+
+static int add_address(void *arg, const struct etcd_kv_pair *pair,
+                       struct err *e)
+{
+	const size_t skip = strlen(API_LEASES "/");
+
+	if (pair->key.len > skip)
+		strvec_add(arg, "%.*s", (int)(pair->key.len - skip),
+		           (const char *)pair->key.data + skip);
+	return strvec_check(arg, e);
+}
+
+static int list_api_servers(const struct unmanaged *u,
+                            const struct fleet_host *h, struct strvec *out,
+                            struct err *e)
+{
+	const struct etcd_kv_range leases = {
+		.key = { API_LEASES "/", sizeof(API_LEASES) },
+		.end = { API_LEASES "0", sizeof(API_LEASES) },
+		.keys_only = 1, .serializable = 1,
+	};
+	struct etcd_client *c = member_client(h, &u->session->id, e);
+	int rc = c == NULL ? -1
+	         : etcd_kv_range(c, &leases, add_address, out, NULL, e);
+
+	etcd_client_free(c);
+	return rc;
+}
+
+/* An API server that keeps running would serve old objects from its cache. */
+static int check_api_servers(const struct unmanaged *u, struct err *e)
+{
+	const struct fleet *f = &u->session->fleet;
+	struct strvec all = STRVEC_INIT;
+	struct err why = ERR_INIT;
+	_Bool listed = 0;
+	int rc = 0;
+
+	for (size_t i = 0; i < f->count; i++)
+		if ((f->hosts[i].node->roles & CONFIG_ETCD) != 0)
+			listed |= list_api_servers(u, &f->hosts[i], &all,
+			                           &why) == 0;
+	if (!listed)
+		reporter_warn(&u->session->events, "API servers", "etcd cannot "
+		              "list them (%.200s); afterwards, restart any "
+		              "that is not on a host of --ssh", why.text);
+	for (size_t i = 0; rc == 0 && i < all.count; i++)
+		rc = unmanaged_check_api_server(&u->check, all.list[i], e);
+	strvec_clear(&all);
+	return rc;
+}
+
+int unmanaged_preflight(struct unmanaged *u, struct err *e)
+{
+	if (unmanaged_check_startable(&u->check, clock_wall_ns() / CLOCK_NS,
+	                              e) < 0 || unmanaged_probe_lost(u, e) < 0)
+		return -1;
+	return unmanaged_check_has_remote_clients(&u->check)
+	       ? check_api_servers(u, e) : 0;
+}
+
+/* ---- hosts ---- */
+
+int unmanaged_etcd_host(const struct unmanaged *u, const char *name,
+                        struct fleet_host **out, struct err *e)
+{
+	*out = NULL;
+	for (size_t i = 0; i < u->session->fleet.count; i++) {
+		struct fleet_host *h = &u->session->fleet.hosts[i];
+
+		if ((h->node->roles & CONFIG_ETCD) == 0 ||
+		    (strcmp(name, h->node->address) != 0 &&
+		     strcmp(name, h->node->internal) != 0 &&
+		     strcmp(name, h->node->name) != 0 &&
+		     !json_is_text(u->check.surveys[i], "etcd.name", name)))
+			continue;
+		if (*out != NULL)
+			return err_set(e, ERR_USAGE, "'%.100s' matches both %s "
+			               "and %s", name, (*out)->node->address,
+			               h->node->address);
+		*out = h;
+	}
+	if (*out != NULL)
+		return 0;
+	return err_set(e, ERR_MISSING, "no host of --ssh runs the etcd member "
+	               "'%.100s'", name);
+}
+
+_Bool unmanaged_was_stopped(const struct unmanaged *u)
+{
+	for (size_t i = 0; i < u->session->c.count; i++)
+		if (json_lookup_flag(u->check.surveys[i], "stopped"))
+			return 1;
+	return 0;
+}
+
+static int uninstall(struct fleet_host *h, void *arg, struct err *e)
+{
+	if (transport_sudo_uninstall(h, e) < 0 && e->kind != ERR_STOPPED)
+		reporter_warn(arg, h->node->address, "cannot remove Lifeboat's "
+		              "programs: %.300s", e->text);
+	return 0;
+}
+
+/* Without the lock, another run may be using the programs. */
+void unmanaged_close(struct unmanaged *u)
+{
+	if (u->locked) {
+		fleet_clear_errors(&u->session->fleet);
+		(void)fleet_each(&u->session->fleet, ~0U, uninstall,
+		                 &u->session->events);
+	}
+	for (size_t i = 0; u->check.surveys != NULL && i < u->session->c.count;
+	     i++)
+		json_free(u->check.surveys[i]);
+	free(u->check.surveys);
+	buf_close(&u->check.omitted);
+	strvec_clear(&u->addresses);
+	*u = (struct unmanaged)UNMANAGED_INIT;
+}

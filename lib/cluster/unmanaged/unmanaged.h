@@ -1,0 +1,41 @@
+/* unmanaged.h - a session with a cluster that has no cluster.yml, because
+ * kubeadm or kubespray manages it.
+ *
+ * The hosts come from --ssh.  Their roles, addresses and credentials are read
+ * from them, so that the usual restore and member replacement can run.  The
+ * configuration of the hosts never changes: components are only stopped and
+ * started, and Lifeboat's programs are removed when the session ends. */
+#ifndef UNMANAGED_UNMANAGED_H
+#define UNMANAGED_UNMANAGED_H
+
+#include "cluster/session/session.h"
+#include "cluster/unmanaged/unmanaged_check.h"
+
+struct unmanaged {
+	struct session *session;        /* NULL until it is opened */
+	struct unmanaged_check check;
+	struct strvec addresses;        /* that the nodes point to */
+	size_t probed;                  /* bytes of check.omitted */
+	_Bool locked;
+};
+#define UNMANAGED_INIT { .session = NULL }
+
+/* Connect to all of `hosts`, lock them, and check that they are one whole
+ * cluster apart from the members in `lost`, which may be NULL.  Even on
+ * failure, call unmanaged_close() and then session_close(). */
+int unmanaged_open(struct unmanaged *u, struct session *session,
+                   const char *hosts, const char *lost,
+                   const struct fleet_options *o, struct err *e) MUST_USE;
+/* Also check that the components can start again, that no API server is
+ * missing, and that the lost members are down. */
+int unmanaged_preflight(struct unmanaged *u, struct err *e) MUST_USE;
+/* Fail if a member that was omitted since the last call accepts connections. */
+int unmanaged_probe_lost(struct unmanaged *u, struct err *e) MUST_USE;
+/* Find an etcd host by its address, host name or member name. */
+int unmanaged_etcd_host(const struct unmanaged *u, const char *name,
+                        struct fleet_host **out, struct err *e) MUST_USE;
+/* Check whether an earlier run had left components stopped. */
+_Bool unmanaged_was_stopped(const struct unmanaged *u);
+void unmanaged_close(struct unmanaged *u);
+
+#endif

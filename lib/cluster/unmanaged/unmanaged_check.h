@@ -1,0 +1,55 @@
+/* unmanaged_check.h - decide whether the hosts of --ssh are one whole cluster
+ * that can be restored.  Nothing here contacts a host.
+ *
+ * `lifeboat-onhost unmanaged survey` describes each host in JSON.  Whatever the
+ * host does not have is absent.  Member lists are "NAME=PEER-URL,...".
+ *
+ *	hostname, kubelet, clusterCa
+ *	stopped         a run has stopped a component, and not started it again
+ *	etcd            source, name, peerUrls, clientUrls, initialCluster and
+ *	                forceNewCluster from its configuration; clusterId and
+ *	                members or membersError from its data; and ca, cert and
+ *	                key for a client
+ *	api             bindAddress, port, address, etcdServers
+ *	admin           ca, cert, key
+ *	certificates    a map from paths to the certificates in use
+ *	daemon, snapshotDir
+ *
+ * The checks fail with ERR_REFUSED, or with ERR_USAGE for contradicting
+ * options. */
+#ifndef UNMANAGED_UNMANAGED_CHECK_H
+#define UNMANAGED_UNMANAGED_CHECK_H
+
+#include <stdint.h>
+
+#include "cluster/config/config.h"
+#include "cluster/hosts/reporter.h"
+#include "util/formats/json.h"
+
+struct unmanaged_check {
+	const struct config *c;
+	const struct reporter *events;
+	struct json **surveys;          /* by host number */
+	const char *lost;               /* the value of --lost, or "" */
+	/* The checks add the members that `lost` has excused to this list. */
+	struct buf omitted;
+};
+
+/* Check that the hosts belong to one cluster, and that no member is missing. */
+int unmanaged_check_hosts(struct unmanaged_check *u, struct err *e) MUST_USE;
+/* Check that etcd and the control plane can start at the Unix time `now`. */
+int unmanaged_check_startable(const struct unmanaged_check *u, int64_t now,
+                              struct err *e) MUST_USE;
+/* Check that the snapshot `name` is from this cluster, and that none of its
+ * `members` is missing.  Their URLs may be client URLs.  `cluster_id` is 0 if
+ * it is unknown. */
+int unmanaged_check_snapshot(struct unmanaged_check *u, const char *name,
+                             uint64_t cluster_id, const char *members,
+                             struct err *e) MUST_USE;
+/* Check whether API servers on other hosts could use this etcd. */
+_Bool unmanaged_check_has_remote_clients(const struct unmanaged_check *u);
+/* Check that the API server with this advertised address is not missing. */
+int unmanaged_check_api_server(const struct unmanaged_check *u,
+                               const char *address, struct err *e) MUST_USE;
+
+#endif

@@ -1,0 +1,12 @@
+/* unmanaged_hosts.h - turn the value of --ssh into the nodes of a cluster. */
+#ifndef UNMANAGED_UNMANAGED_HOSTS_H
+#define UNMANAGED_UNMANAGED_HOSTS_H
+
+#include "cluster/config/config.h"
+
+/* Parse "[USER@]HOST[:PORT],...", or fail with ERR_USAGE.  Every node has the
+ * etcd role until its host is surveyed.  Free `out` with config_clear(). */
+int unmanaged_hosts_parse(struct config *out, const char *list,
+                          struct err *e) MUST_USE;
+
+#endif

@@ -1,0 +1,41 @@
+/* stored_members.c - reads the member list in an etcd database. */
+#include "db/mvcc/stored_members.h"
+
+#include "db/bolt/tree.h"
+#include "util/formats/json.h"
+
+static int add_member(const struct page_item *item, struct buf *out,
+                      struct err *e)
+{
+	struct json *member = NULL;
+
+	/* The member's ID may exceed the range of a signed integer. */
+	if (json_parse_stored(&member, (const char *)item->value,
+	                      item->value_len, BUF_MAX_TEXT, e) < 0)
+		return err_wrap(e, "bucket 'members'");
+	buf_printf(out, "%s%s=%s", out->len > 0 ? "," : "",
+	           json_text_at(member, "name"),
+	           json_text_at(member, "peerURLs[0]"));
+	json_free(member);
+	return buf_check(out, e);
+}
+
+int stored_members_read(int fd, struct buf *out, struct err *e)
+{
+	struct tree t = TREE_INIT;
+	struct tree_bucket members;
+	struct tree_cursor cursor;
+	struct page_item item;
+	_Bool found = 0;
+	int rc = tree_open(&t, fd, e);
+
+	if (rc == 0)
+		rc = tree_bucket(&t, "members", &members, e);
+	if (rc == 0)
+		rc = tree_first(&cursor, &t, &members, e);
+	while (rc == 0 && (rc = tree_next(&cursor, &item, &found, e)) == 0 &&
+	       found)
+		rc = add_member(&item, out, e);
+	tree_close(&t);
+	return rc;
+}

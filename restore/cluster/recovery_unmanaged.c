@@ -1,0 +1,275 @@
+/* recovery_unmanaged.c - the steps that differ in a cluster without a
+ * cluster.yml, where no `cluster up` can start what a restore has stopped. */
+#include <stdio.h>
+#include <string.h>
+#include <strings.h>
+
+#include "backup/snapshot/manifest.h"
+#include "cluster/engine/component.h"
+#include "cluster/engine/kubeadm_host.h"
+#include "cluster/members/quorum.h"
+#include "cluster/rollout/component_health.h"
+#include "cluster/unmanaged/url_list.h"
+#include "db/mvcc/stored_members.h"
+#include "restore/cluster/recovery.h"
+#include "util/formats/json_lookup.h"
+
+/* ---- the snapshot ---- */
+
+int recovery_unmanaged_check(struct recovery *r, const char *name, int fd,
+                             const struct manifest *m, struct err *e)
+{
+	struct buf members = BUF_INIT(BUF_MAX_TEXT);
+	struct err why = ERR_INIT;
+	int rc;
+
+	for (size_t i = 0; i < m->member_count; i++) {
+		const struct manifest_member *one = &m->members[i];
+
+		buf_printf(&members, "%s=%s,",
+		           one->name != NULL ? one->name : "",
+		           one->endpoint != NULL ? one->endpoint : "");
+	}
+	/* This fails for an archive, whose database is compressed. */
+	if (members.len == 0 && stored_members_read(fd, &members, &why) < 0)
+		buf_clear(&members);
+	rc = buf_check(&members, e);
+	if (rc == 0 && members.len == 0)
+		reporter_warn(&r->session.events, name, "the snapshot's "
+		              "members are unknown, so it cannot be checked "
+		              "that it belongs to this cluster");
+	else if (rc == 0)
+		rc = unmanaged_check_snapshot(&r->unmanaged.check, name,
+		                              m->cluster_id, members.data, e);
+	buf_close(&members);
+	return rc < 0 ? -1 : unmanaged_probe_lost(&r->unmanaged, e);
+}
+
+/* ---- starting what is stopped ---- */
+
+static int is_stopped(struct fleet_host *h, const char *name, _Bool *out,
+                      struct err *e)
+{
+	const struct json *look;
+
+	if (kubeadm_host_look(h, &look, e) < 0)
+		return -1;
+	*out = json_lookup_flag(json_lookup_item(
+		json_member(look, "components"), "name", name), "stopped");
+	return 0;
+}
+
+/* Stop it first, because a killed run may have done only half of that. */
+static int release_one(struct recovery *r, struct fleet_host *h,
+                       const char *name, struct err *e)
+{
+	_Bool stopped = 0;
+
+	if (is_stopped(h, name, &stopped, e) < 0)
+		return -1;
+	if (!stopped)
+		return 0;
+	reporter_change(&r->session.events, h->node->address, name, "starting");
+	if (component_stop(h, name, 0, e) < 0 ||
+	    component_start(h, name, e) < 0 ||
+	    is_stopped(h, name, &stopped, e) < 0)
+		return -1;
+	if (stopped)
+		reporter_warn(&r->session.events, h->node->address, "etcd "
+		              "stays stopped, because it has no data and would "
+		              "start a new cluster; replace this member, or "
+		              "restore the cluster");
+	return 0;
+}
+
+/* A host on which the old data is not back must stay stopped. */
+static int release(struct fleet_host *h, void *arg, struct err *e)
+{
+	static const char *const pods[] = {
+		"etcd", "kube-apiserver", "kube-controller-manager",
+		"kube-scheduler", NULL,
+	};
+	struct recovery *r = arg;
+	_Bool has_kubelet = 0;
+
+	if (r->of[h->number].phase == RECOVERY_MOVED)
+		return 0;
+	for (size_t i = 0; pods[i] != NULL; i++)
+		if (release_one(r, h, pods[i], e) < 0)
+			return -1;
+	if (component_has(h, "kubelet", &has_kubelet, e) < 0)
+		return -1;
+	return has_kubelet ? component_start(h, "kubelet", e) : 0;
+}
+
+int recovery_unmanaged_release(struct recovery *r, struct err *e)
+{
+	fleet_clear_errors(&r->session.fleet);
+	return fleet_all(&r->session.fleet, ~0U, release, r, e);
+}
+
+/* ---- rolling back ---- */
+
+/* The old member may be damaged, so its failure is expected. */
+static int await_member(struct fleet_host *h, void *arg, struct err *e)
+{
+	const struct recovery *r = arg;
+	struct wait w = wait_begin(WAIT_ETCD);
+	struct etcd_maintenance_status is;
+
+	while (member_status(h, &r->session.id, &is, e) < 0 &&
+	       e->kind != ERR_STOPPED &&
+	       component_health_check_state(h, "etcd", e) == 0 && wait_more(&w))
+		;
+	return 0;
+}
+
+/* Without quorum, the API servers cannot become healthy. */
+static int restart_old(struct recovery *r, struct err *e)
+{
+	struct fleet *f = &r->session.fleet;
+
+	(void)fleet_each(f, CONFIG_ETCD, await_member, r);
+	if (quorum_has_leader(&r->session))
+		return recovery_restart(r, e);
+	reporter_warn(&r->session.events, "etcd", "it has no quorum with the "
+	              "old data, so the API stays unavailable");
+	if (r->task == RECOVERY_UNDO)
+		recovery_restart_stop_kubelets(r);
+	return fleet_failure(f, ~0U, e);
+}
+
+int recovery_unmanaged_roll_back(struct recovery *r, struct err *e)
+{
+	struct err why = ERR_INIT;
+	int rc = 0;
+
+	/* The control plane may have cached the restored data.  Each step runs
+	 * even after a failure, and the first error is reported. */
+	fleet_clear_errors(&r->session.fleet);
+	if (r->task == RECOVERY_UNDO)
+		rc = recovery_switch_stop_control(r, e);
+	recovery_switch_back(r);
+	if (restart_old(r, rc == 0 ? e : &why) < 0)
+		rc = -1;
+	if (recovery_unmanaged_release(r, rc == 0 ? e : &why) < 0)
+		rc = -1;
+	/* The staged data shows a later run that the rollback is unfinished. */
+	if (recovery_count(r, RECOVERY_MOVED) == 0)
+		recovery_stage_drop(r);
+	return rc < 0 ? -1 : fleet_failure(&r->session.fleet, ~0U, e);
+}
+
+/* ---- the last steps ---- */
+
+static int await_component(struct fleet_host *h, const char *name,
+                           struct err *e)
+{
+	struct wait w = wait_begin(WAIT_COMPONENT);
+	_Bool exists = 0, runs = 0;
+
+	while (component_has(h, name, &exists, e) == 0 &&
+	       component_runs(h, name, &runs, e) == 0) {
+		if (runs || !exists)
+			return 0;
+		if (!wait_more(&w))
+			return err_set(e, ERR_REMOTE, "%s: %s has not started",
+			               h->node->address, name);
+		json_free(h->look);
+		h->look = NULL;
+	}
+	return -1;
+}
+
+static int await_controllers(struct fleet_host *h, void *arg, struct err *e)
+{
+	(void)arg;
+	if (await_component(h, "kube-controller-manager", e) < 0)
+		return -1;
+	return await_component(h, "kube-scheduler", e);
+}
+
+static _Bool is_listed(const struct recovery *r, const struct nodes_one *node)
+{
+	const struct buf *omitted = &r->unmanaged.check.omitted;
+
+	for (size_t i = 0; i < r->session.c.count; i++) {
+		const struct config_node *n = &r->session.c.nodes[i];
+
+		if (strcasecmp(node->name, n->name) == 0 ||
+		    strcmp(node->address, n->internal) == 0)
+			return 1;
+	}
+	return omitted->len > 0 &&
+	       url_list_has(omitted->data, node->address, NULL);
+}
+
+static int warn_of_other_nodes(const struct recovery *r, struct err *e)
+{
+	struct buf names = BUF_INIT(BUF_MAX_LINE);
+	struct nodes all = NODES_INIT;
+	size_t count = 0;
+	int rc = nodes_read(&all, &r->session, e);
+
+	for (size_t i = 0; rc == 0 && i < all.count; i++)
+		if (!is_listed(r, &all.list[i]) && count++ < 5)
+			buf_printf(&names, "%s%.50s", count > 1 ? ", " : "",
+			           all.list[i].name);
+	if (names.len > 0)
+		reporter_warn(&r->session.events, "nodes", "run 'systemctl "
+		              "restart kubelet' on the nodes that --ssh did "
+		              "not name: %s%s", names.data,
+		              count > 5 ? ", ..." : "");
+	buf_close(&names);
+	nodes_clear(&all);
+	return rc;
+}
+
+static void warn_of_lost_members(const struct recovery *r)
+{
+	const struct buf *omitted = &r->unmanaged.check.omitted;
+	const char *at = omitted->len > 0 ? omitted->data : "";
+	struct url_list_item m;
+
+	while (url_list_next(&at, &m))
+		reporter_warn(&r->session.events, m.name, "this lost member is "
+		              "not part of the restored cluster: reinstall its "
+		              "host or run 'kubeadm reset' there before it "
+		              "reconnects, or it can serve the old data");
+}
+
+int recovery_unmanaged_finish(struct recovery *r, struct err *e)
+{
+	struct fleet *f = &r->session.fleet;
+
+	warn_of_lost_members(r);
+	(void)fleet_each(f, CONFIG_CONTROL, await_controllers, NULL);
+	if (warn_of_other_nodes(r, e) < 0)
+		return -1;
+	return fleet_failure(f, ~0U, e);
+}
+
+static int take_snapshot(struct fleet_host *h, void *arg, struct err *e)
+{
+	const struct recovery *r = arg;
+
+	if (!json_lookup_flag(r->unmanaged.check.surveys[h->number], "daemon"))
+		return 0;
+	reporter_change(&r->session.events, h->node->address, "snapshot",
+	                "taking one");
+	return kubeadm_host_call(h, "snapshot", NULL, NULL, NULL, e);
+}
+
+void recovery_unmanaged_snapshots(struct recovery *r)
+{
+	_Bool any = 0;
+
+	for (size_t i = 0; i < r->session.c.count; i++)
+		any |= json_lookup_flag(r->unmanaged.check.surveys[i],
+		                        "daemon");
+	if (!any)
+		reporter_warn(&r->session.events, "snapshots", "no host has "
+		              "the service lifeboat-snapshotd, so no snapshot "
+		              "of the restored cluster was taken");
+	(void)fleet_each(&r->session.fleet, ~0U, take_snapshot, r);
+}

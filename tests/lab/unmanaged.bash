@@ -1,0 +1,183 @@
+# shellcheck shell=bash disable=SC2154,SC2016
+# A cluster that plain kubeadm builds on hosts without Docker, with only the
+# backup daemon added.  Source this after cluster.bash and kubeadm.bash.
+
+ssh_hosts=m1,m2,m3
+manifests=/etc/kubernetes/manifests
+
+lifeboat() { "$lab" run "$root/build/lifeboat" "$@"; }
+on() { "$lab" ssh "root@$1" "${@:2}"; } # HOST COMMAND...
+address_of() { echo "192.168.0.1${1#m}"; } # HOST
+
+kubectl_at() { # HOST ARG...
+	"$lab" run kubectl --kubeconfig admin.conf --request-timeout 10s \
+		--server "https://$(address_of "$1"):6443" "${@:2}"
+}
+
+# Run lifeboat, show its output, and expect this exit code.
+expect() { # CODE ARG...
+	run lifeboat "${@:2}"
+	echo "$output" >&2
+	[ "$status" -eq "$1" ]
+}
+
+await() { # COMMAND...
+	for _ in {1..90}; do
+		! "$@" || return 0
+		sleep 2
+	done
+	return 1
+}
+
+# ---- building
+
+add_bridge() { # HOST NUMBER
+	on "$1" 'mkdir -p /etc/cni/net.d; cat >/etc/cni/net.d/10-lab.conflist' <<-END
+	{"cniVersion": "0.3.1", "name": "lab", "plugins": [{"type": "bridge",
+	"ipam": {"type": "host-local", "subnet": "10.244.$2.0/24"}}]}
+	END
+}
+
+join_control_plane() { # HOST
+	on m1 'cd /etc/kubernetes/pki; tar -c ca.* sa.* front-proxy-ca.* etcd/ca.*' |
+		on "$1" 'mkdir -p /etc/kubernetes/pki; tar -x -C /etc/kubernetes/pki'
+	on "$1" 'cat >admin.conf' <admin.conf
+	on "$1" 'cat >join.yml; kubeadm join --config join.yml \
+		--ignore-preflight-errors all --skip-phases preflight >/dev/null' <<-END
+	apiVersion: kubeadm.k8s.io/v1beta4
+	kind: JoinConfiguration
+	discovery: {file: {kubeConfigPath: /root/admin.conf}}
+	controlPlane: {localAPIEndpoint: {advertiseAddress: $(address_of "$1")}}
+	nodeRegistration: {criSocket: "unix:///run/containerd/containerd.sock"}
+	END
+}
+
+install_daemon() { # HOST OPTION...
+	ldd "$root/build/lifeboat" | awk '$3 ~ /^\// { print "usr" $3 }' |
+		sed 's|^usr/usr|usr|' | tar -ch -C / -T - |
+		on "$1" tar -x -C / --skip-old-files
+	on "$1" 'cat >lifeboat; chmod +x lifeboat' <"$root/build/lifeboat"
+	on "$1" ./lifeboat daemon install "${@:2}"
+}
+
+# Each host differs from the defaults: m2 has a WAL directory of its own and
+# another snapshot directory.  On m3, the data directory is a symbolic link, the
+# API server has a --bind-address, and the kubelet does not start at boot.
+build_cluster() {
+	local host
+
+	for host in m1 m2 m3; do add_bridge $host "${host#m}"; done
+	kubeadm_init $'{}\ncontrolPlaneEndpoint: 192.168.0.11:6443'
+	join_control_plane m2
+	join_control_plane m3
+	on m2 "mv $manifests/etcd.yaml .; while pgrep -x etcd; do sleep 1; done
+		mkdir -p /srv/etcd /srv/backups
+		mv /var/lib/etcd/member/wal /srv/etcd
+		sed -i 's|^    - etcd\$|&\n    - --wal-dir=/wal/wal|
+			s|^    volumeMounts:|&\n    - {name: wal, mountPath: /wal}|
+			s|^  volumes:|&\n  - {name: wal, hostPath: {path: /srv/etcd}}|' etcd.yaml
+		mv etcd.yaml $manifests" >/dev/null
+	await kubectl_at m2 get --raw /readyz
+	on m3 "ln -s /var/lib/etcd /srv/data; systemctl -q disable kubelet
+		sed -i 's|path: /var/lib/etcd|path: /srv/data|' $manifests/etcd.yaml
+		sed -i 's|^    - kube-apiserver\$|&\n    - --bind-address=192.168.0.13|' \
+			$manifests/kube-apiserver.yaml"
+	await on m3 "pgrep -f '[b]ind-address=192'"
+	await kubectl_at m3 get --raw /readyz
+	install_daemon m1
+	install_daemon m2 --dir /srv/backups
+	install_daemon m3
+}
+
+# Run etcd as kubespray does: as a service of its own user, with /etc/etcd.env.
+convert_to_service() { # HOST
+	on "$1" sh -e <<-'END'
+	cp "/proc/$(pgrep -x etcd)/exe" /usr/local/bin/etcd
+	mv /etc/kubernetes/manifests/etcd.yaml .
+	while pgrep -x etcd >/dev/null; do sleep 1; done
+	mkdir -p /etc/ssl/etcd
+	cp /etc/kubernetes/pki/etcd/* /etc/ssl/etcd
+	sed -n 's/^    - --//p' etcd.yaml | awk -F= '{ name = toupper($1)
+		gsub("-", "_", name); sub(/^[^=]*/, "ETCD_" name); print }' |
+		sed 's|/etc/kubernetes/pki/etcd|/etc/ssl/etcd|; s|=/wal/|=/srv/etcd/|' \
+		>/etc/etcd.env
+	mkdir -p /srv/etcd
+	chown -R nobody /etc/ssl/etcd /var/lib/etcd /srv/etcd
+	printf '%s\n' '[Service]' Type=notify User=nobody Restart=always RestartSec=10 \
+		EnvironmentFile=/etc/etcd.env ExecStart=/usr/local/bin/etcd \
+		'[Install]' WantedBy=multi-user.target >/etc/systemd/system/etcd.service
+	systemctl daemon-reload
+	systemctl -q enable --now etcd
+	systemctl restart lifeboat-snapshotd
+	END
+}
+
+# ---- checking
+
+# Print what no command with --ssh may change.
+configuration() {
+	local host
+
+	for host in ${ssh_hosts//,/ }; do
+		on "$host" 'find /etc/kubernetes /etc/systemd/system /etc/etcd.env \
+			/usr/local/bin /var/lib/lifeboat /var/lib/kubelet/*.env \
+			/var/lib/kubelet/*.yaml -printf "%p %m %u %l\n" \
+			-type f -exec sha256sum {} + 2>/dev/null | sort'
+	done
+}
+
+processes() {
+	local host
+
+	for host in m1 m2 m3; do
+		on $host "pgrep -x 'etcd|kube-apiserver|kubelet'"
+	done
+}
+
+# Check that the API servers of these hosts show exactly these ConfigMaps.
+serve() { # NAMES HOST...
+	local host
+
+	for host in "${@:2}"; do
+		await kubectl_at "$host" get --raw /readyz
+		[ "$(kubectl_at "$host" get configmap -l test -o name |
+			sed 's|.*/||' | xargs)" = "$1" ]
+	done
+}
+
+create() { # NAME
+	echo "{apiVersion: v1, kind: ConfigMap,
+		metadata: {name: $1, labels: {test: a}}}" | tr -d '\t' | sed '1i ---' >object.yml
+	await kubectl_at m1 apply -f object.yml
+}
+
+# ---- faults
+
+# Zero the start of the database, so that etcd does not start.
+damage() { # HOST
+	on "$1" 'pid=$(pgrep -x etcd); kill -STOP $pid
+		dd if=/dev/zero of=/var/lib/etcd/member/snap/db bs=4k count=2 \
+			conv=notrunc status=none; kill -KILL $pid'
+}
+
+# Start lifeboat, and kill it after it has printed so many lines, or a line that
+# matches.  Fail if it has finished by then.
+kill_after() { # LINES|PATTERN DELAY ARG...
+	local pid code=0
+
+	: >killed.log
+	"$lab" run "$root/build/lifeboat" "${@:3}" >killed.log 2>&1 3>&- &
+	pid=$!
+	while kill -0 $pid 2>/dev/null; do
+		case $1 in
+		[0-9]*) [ "$(wc -l <killed.log)" -lt "$1" ] || break ;;
+		*) ! grep -q "$1" killed.log || break ;;
+		esac
+		sleep 0.05
+	done
+	sleep "$2"
+	kill -KILL $pid 2>/dev/null || true
+	wait $pid || code=$?
+	echo "killed with $code after: $(tail -n 1 killed.log)" >&2
+	[ $code -eq 137 ]
+}

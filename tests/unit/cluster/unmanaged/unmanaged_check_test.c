@@ -1,0 +1,261 @@
+/* unmanaged_check_test.c - which hosts --ssh accepts as one whole cluster. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "cluster/certs/cert.h"
+#include "cluster/unmanaged/unmanaged_check.h"
+#include "cluster/unmanaged/unmanaged_hosts.h"
+#include "util/formats/jsonout.h"
+
+#define M(n) "m" #n "=https://10.0.0." #n ":2380"
+#define ALL M(1) "," M(2) "," M(3)
+#define LOCAL "https://127.0.0.1:2379"
+
+/* A host without a `number` has no etcd, and one without `servers` has no API
+ * server. */
+struct host {
+	int number;
+	const char *members, *initial, *servers, *ca, *certificate;
+	uint64_t cluster_id;
+	_Bool forces, bare;
+};
+
+static struct config c;
+static struct json *surveys[4];
+static struct unmanaged_check u;
+static struct err e;
+
+static void put_etcd(struct jsonout *o, const struct host *h)
+{
+	jsonout_object(o, "etcd");
+	jsonout_fmt(o, "name", "m%d", h->number);
+	jsonout_fmt(o, "peerUrls", "https://10.0.0.%d:2380", h->number);
+	jsonout_fmt(o, "clientUrls", "https://10.0.0.%d:2379", h->number);
+	jsonout_str(o, "initialCluster", h->initial);
+	jsonout_str(o, "members", h->members);
+	jsonout_hex(o, "clusterId", h->cluster_id);
+	jsonout_bool(o, "forceNewCluster", h->forces);
+	jsonout_str(o, "ca", h->ca != NULL ? h->ca : "shared");
+	jsonout_str(o, "key", "key");
+	jsonout_end(o);
+}
+
+static struct json *survey_of(const struct host *h)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct jsonout o = JSONOUT_INIT(&text, 0);
+	struct json *j = NULL;
+
+	jsonout_object(&o, NULL);
+	jsonout_bool(&o, "kubelet", !h->bare);
+	if (h->number != 0)
+		put_etcd(&o, h);
+	if (h->servers != NULL) {
+		jsonout_object(&o, "api");
+		jsonout_str(&o, "etcdServers", h->servers);
+		jsonout_str(&o, "address", "10.0.1.1");
+		jsonout_end(&o);
+		jsonout_raw(&o, "admin", "{\"key\": \"key\"}");
+	}
+	if (h->certificate != NULL) {
+		jsonout_object(&o, "certificates");
+		jsonout_str(&o, "/pki/peer.crt", h->certificate);
+		jsonout_end(&o);
+	}
+	jsonout_end(&o);
+	assert_int_equal(json_parse_buf(&j, &text, &e), 0);
+	buf_close(&text);
+	return j;
+}
+
+static int clear(void **state)
+{
+	(void)state;
+	for (size_t i = 0; i < c.count; i++) {
+		json_free(surveys[i]);
+		surveys[i] = NULL;
+	}
+	config_clear(&c);
+	buf_close(&u.omitted);
+	return 0;
+}
+
+static int check(const char *lost, size_t count, const struct host *hosts)
+{
+	static const struct reporter events = { .quiet = 1 };
+	char list[] = "a,b,c,d";
+
+	(void)clear(NULL);
+	list[2 * count - 1] = '\0';
+	assert_int_equal(unmanaged_hosts_parse(&c, list, &e), 0);
+	for (size_t i = 0; i < count; i++)
+		surveys[i] = survey_of(&hosts[i]);
+	u = (struct unmanaged_check){
+		.c = &c, .events = &events, .surveys = surveys, .lost = lost,
+		.omitted = BUF_INIT(BUF_MAX_TEXT),
+	};
+	return unmanaged_check_hosts(&u, &e);
+}
+
+#define CHECK(lost, ...) \
+	check(lost, sizeof((struct host[]){ __VA_ARGS__ }) / \
+	      sizeof(struct host), (struct host[]){ __VA_ARGS__ })
+#define STACKED(n) { .number = n, .members = ALL, .servers = LOCAL }
+
+static void fails(int rc, enum err_kind kind, const char *text)
+{
+	assert_int_equal(rc, -1);
+	if (strstr(e.text, text) == NULL)
+		fail_msg("'%s' lacks '%s'", e.text, text);
+	assert_int_equal(e.kind, kind);
+}
+
+static void parses_users_ports_and_ipv6(void **state)
+{
+	static const char *const invalid[] = {
+		"-oProxyCommand=x", "a b", "@a", "a:0", "a:x", "-l@a", "[::1",
+		",", "a,root@a",
+	};
+
+	(void)state;
+	assert_int_equal(unmanaged_hosts_parse(
+		&c, "cp1, root@cp2:2222,[fd00::3]:22,fd00::4", &e), 0);
+	assert_string_equal(c.nodes[0].user, "");
+	assert_null(c.nodes[0].port);
+	assert_string_equal(c.nodes[1].user, "root");
+	assert_string_equal(c.nodes[1].port, "2222");
+	assert_string_equal(c.nodes[2].address, "fd00::3");
+	assert_string_equal(c.nodes[3].address, "fd00::4");
+	for (size_t i = 0; i < sizeof(invalid) / sizeof(invalid[0]); i++) {
+		config_clear(&c);
+		fails(unmanaged_hosts_parse(&c, invalid[i], &e), ERR_USAGE,
+		      "--ssh");
+	}
+}
+
+static void every_member_must_be_listed_or_lost(void **state)
+{
+	(void)state;
+	assert_int_equal(CHECK("", STACKED(1), STACKED(2), STACKED(3),
+	                       { .number = 0 }), 0);
+	fails(CHECK("", STACKED(1), STACKED(2)), ERR_REFUSED, "member 'm3'");
+	fails(CHECK("m2", STACKED(1)), ERR_REFUSED, "member 'm3'");
+	assert_int_equal(CHECK("m2,10.0.0.3", STACKED(1)), 0);
+	assert_string_equal(u.omitted.data, M(2) "," M(3));
+	fails(CHECK("m1", STACKED(1)), ERR_USAGE, "which --lost names");
+	fails(CHECK("", STACKED(1), STACKED(1)), ERR_USAGE, "the same etcd");
+	fails(CHECK("", STACKED(1), { .bare = 1 }), ERR_REFUSED, "neither");
+}
+
+static void a_wiped_member_hides_no_host(void **state)
+{
+	const struct host alone = {
+		.number = 1, .members = M(1), .initial = M(1), .servers = LOCAL,
+	};
+
+	(void)state;
+	assert_int_equal(CHECK("", alone, STACKED(2), STACKED(3)), 0);
+	fails(CHECK("", alone, STACKED(2)), ERR_REFUSED, "data on b lists");
+	fails(CHECK("", { .number = 3, .initial = ALL, .servers = LOCAL }),
+	      ERR_REFUSED, "configuration on a lists");
+	assert_int_equal(CHECK("", alone), 0);
+	fails(unmanaged_check_snapshot(&u, "x", 7, "m1=" LOCAL ",m2=https://"
+	                               "10.0.0.2:2379", &e), ERR_REFUSED,
+	      "snapshot 'x' lists the etcd member 'm2'");
+}
+
+static void data_supersedes_the_initial_cluster(void **state)
+{
+	(void)state;
+	assert_int_equal(CHECK("", { .number = 3, .members = M(3),
+	                             .initial = ALL, .servers = LOCAL }), 0);
+}
+
+static void refuses_two_clusters_even_with_one_ca(void **state)
+{
+	(void)state;
+	fails(CHECK("", STACKED(1), STACKED(2),
+	            { .number = 3, .members = ALL, .ca = "other" }),
+	      ERR_REFUSED, "etcd CAs differ");
+	fails(CHECK("", STACKED(1), STACKED(2), STACKED(3),
+	            { .number = 4, .members = M(4), .initial = M(4) }),
+	      ERR_REFUSED, "a and d belong to different clusters");
+}
+
+static void equal_names_do_not_identify_a_snapshot(void **state)
+{
+	static const char members[] = "m1=https://10.9.9.1:2379";
+
+	(void)state;
+	assert_int_equal(CHECK("", { .number = 1, .members = M(1),
+	                             .servers = LOCAL, .cluster_id = 7 }), 0);
+	assert_int_equal(unmanaged_check_snapshot(&u, "x", 7, members, &e), 0);
+	assert_int_equal(unmanaged_check_snapshot(&u, "x", 8, M(1), &e), 0);
+	fails(unmanaged_check_snapshot(&u, "x", 8, members, &e), ERR_REFUSED,
+	      "another cluster");
+}
+
+static void an_external_etcd_needs_both_kinds_of_hosts(void **state)
+{
+	const struct host etcd = { .number = 1, .members = M(1) };
+	const struct host api = { .servers = "https://10.0.0.1:2379" };
+
+	(void)state;
+	fails(CHECK("", api), ERR_REFUSED, "add the etcd hosts");
+	fails(CHECK("", etcd), ERR_REFUSED, "add all control plane nodes");
+	fails(CHECK("", etcd, { .servers = LOCAL }), ERR_REFUSED,
+	      "has no etcd.yaml");
+	assert_int_equal(CHECK("10.0.1.3", etcd, api), 0);
+	assert_true(unmanaged_check_has_remote_clients(&u));
+	assert_int_equal(unmanaged_check_api_server(&u, "10.0.1.1", &e), 0);
+	assert_int_equal(unmanaged_check_api_server(&u, "10.0.1.3", &e), 0);
+	fails(unmanaged_check_api_server(&u, "10.0.1.2", &e), ERR_REFUSED,
+	      "API server at 10.0.1.2");
+}
+
+static void refuses_what_could_not_start_again(void **state)
+{
+	const struct cert_spec spec = {
+		.name = "peer", .key = CERT_ECDSA_P256, .from = 1000,
+		.until = 2000,
+	};
+	struct cert_pair pair = CERT_PAIR_INIT;
+	struct host h = { .number = 1, .members = M(1), .servers = LOCAL };
+
+	(void)state;
+	assert_int_equal(cert_issue(&spec, NULL, &pair, &e), 0);
+	h.certificate = pair.cert.data;
+	assert_int_equal(CHECK("", h), 0);
+	assert_int_equal(unmanaged_check_startable(&u, 1999, &e), 0);
+	fails(unmanaged_check_startable(&u, 2000, &e), ERR_REFUSED,
+	      "'/pki/peer.crt' expired");
+	h.forces = 1;
+	assert_int_equal(CHECK("", h), 0);
+	fails(unmanaged_check_startable(&u, 1999, &e), ERR_REFUSED,
+	      "force-new-cluster");
+	cert_pair_clear(&pair);
+}
+
+#define TEST(name) cmocka_unit_test_teardown(name, clear)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(parses_users_ports_and_ipv6),
+		TEST(every_member_must_be_listed_or_lost),
+		TEST(a_wiped_member_hides_no_host),
+		TEST(data_supersedes_the_initial_cluster),
+		TEST(refuses_two_clusters_even_with_one_ca),
+		TEST(equal_names_do_not_identify_a_snapshot),
+		TEST(an_external_etcd_needs_both_kinds_of_hosts),
+		TEST(refuses_what_could_not_start_again),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

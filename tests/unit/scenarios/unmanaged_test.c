@@ -1,0 +1,252 @@
+/* unmanaged_test.c - commands with --ssh leave the hosts' configuration as it
+ * was, wherever they fail or are killed. */
+#include "tests/unit/support/fake/checks.h"
+
+#define SSH " --ssh 192.0.2.1,192.0.2.2,192.0.2.3,192.0.2.4"
+/* The sample has the members of another cluster. */
+#define SAMPLE "restore cluster ./sample.db --other-cluster"
+#define RESTORE SAMPLE SSH
+#define ABORT "restore cluster --abort" SSH
+#define REPLACE "member replace node1" SSH
+
+static struct world before;
+
+/* ---- checks ---- */
+
+static const char *keeps_old_data(void)
+{
+	for (int i = 0; i < 3; i++)
+		if (!checks_has_data(&world.hosts[i], &before.hosts[i].data))
+			return "the old data is lost";
+	return NULL;
+}
+
+static const char *is_configured_as_before(void)
+{
+	for (int i = 0; i < 4; i++) {
+		const struct host *h = &world.hosts[i];
+
+		for (int k = 0; k < KUBEADM_COMPONENTS; k++)
+			if (h->kubeadm[k].hidden ||
+			    h->kubeadm[k].live.config !=
+			    before.hosts[i].kubeadm[k].live.config)
+				return "a manifest is hidden or changed";
+		for (int k = 0; k < FILES; k++)
+			if (h->files[k].data != before.hosts[i].files[k].data)
+				return "a file was changed";
+	}
+	return NULL;
+}
+
+static const char *runs_as_before(void)
+{
+	const char *problem = is_configured_as_before();
+
+	return problem != NULL ? problem : checks_cluster_runs();
+}
+
+static const char *is_restored(void)
+{
+	for (int i = 0; i < 3; i++) {
+		if (world.hosts[i].data.hash == SCENARIO_LIVE_HASH)
+			return "a member still has the old data";
+		if (world.hosts[i].snapshots_taken ==
+		    before.hosts[i].snapshots_taken)
+			return "the restored cluster has no snapshot";
+	}
+	if (checks_is_untouched(&before, 3, "kubelet"))
+		return "the worker's kubelet was not restarted";
+	return runs_as_before();
+}
+
+static const char *is_rolled_back(void)
+{
+	for (int i = 0; i < 3; i++)
+		if (world.hosts[i].data.hash != SCENARIO_LIVE_HASH)
+			return "a member does not have the old data";
+	return runs_as_before();
+}
+
+static const char *resume_or_abort(void)
+{
+	static struct world interrupted;
+	int exit_code;
+
+	interrupted = world;
+	scenario_expect(RESTORE, 0, "the cluster is restored to revision 8");
+	scenario_assert(is_restored);
+
+	world = interrupted;
+	exit_code = scenario_run(ABORT);
+	if (exit_code == EXIT_REFUSED)
+		return checks_output_has("the data is restored");
+	if (exit_code == EXIT_MISSING &&
+	    world.hosts[0].data.hash != SCENARIO_LIVE_HASH)
+		return is_configured_as_before();
+	if (exit_code != 0 && exit_code != EXIT_MISSING)
+		return "--abort fails";
+	return is_rolled_back();
+}
+
+static const char *is_replaced(void)
+{
+	if (world.hosts[0].data.member_id == before.hosts[0].data.member_id)
+		return "the old member is still there";
+	if (checks_is_untouched(&before, 0, "kube-apiserver"))
+		return "the host's API server was not restarted";
+	return runs_as_before();
+}
+
+static int setup(void **state)
+{
+	if (scenario_setup(state) != 0)
+		return -1;
+	scenario_configure("ce ce ce w", "engine: kubeadm");
+	scenario_expect(UP, 0, "the cluster is up");
+	world.cluster_yml = world.state_file = NULL;
+	world.lock_quorum = 1;
+	scenario_save();
+	return 0;
+}
+
+static int reset(void **state)
+{
+	(void)scenario_reset(state);
+	before = world;
+	scenario_options.invariant = keeps_old_data;
+	return 0;
+}
+
+static void kill_restore_after(const char *call)
+{
+	scenario_options.kill_after = call;
+	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
+}
+
+/* ---- restoring ---- */
+
+static void a_restore_survives_faults(void **state)
+{
+	(void)state;
+	scenario_explore(&(struct exploration){
+		.command = RESTORE, .succeeded = is_restored,
+		.recover = resume_or_abort,
+		.call_stride = 11, .recovery_stride = 13,
+	});
+}
+
+static void a_rollback_survives_faults(void **state)
+{
+	(void)state;
+	kill_restore_after("\"start\",\"kube-apiserver\"");
+	scenario_explore(&(struct exploration){
+		.command = ABORT, .succeeded = is_rolled_back,
+		.recover = resume_or_abort,
+		.call_stride = 11, .recovery_stride = 13,
+	});
+}
+
+static void a_rollback_restarts_the_api_servers(void **state)
+{
+	static struct world interrupted;
+
+	(void)state;
+	kill_restore_after("\"start\",\"kube-scheduler\"");
+	interrupted = world;
+	scenario_expect(ABORT, 0, "rolled back");
+	for (int i = 0; i < 3; i++)
+		assert_false(checks_is_untouched(&interrupted, i,
+		                                 "kube-apiserver"));
+	scenario_expect_no_change(ABORT, EXIT_MISSING, "no interrupted");
+}
+
+static void a_rollback_without_quorum_puts_all_manifests_back(void **state)
+{
+	(void)state;
+	kill_restore_after("\"forth\"");
+	world.hosts[1].troubles = world.hosts[2].troubles = ETCD_CRASHES;
+	scenario_expect(ABORT, 0, "no quorum with the old data");
+	scenario_assert(is_configured_as_before);
+}
+
+static void abort_starts_components_whose_restore_is_gone(void **state)
+{
+	(void)state;
+	kill_restore_after("\"stop\",\"etcd\"");
+	scenario_expect("restore cluster ./missing.db" SSH, EXIT_MISSING,
+	                "start them with --abort");
+	scenario_expect(ABORT, 0, "components were started");
+	scenario_assert(is_rolled_back);
+}
+
+static void lost_members_must_be_named_and_down(void **state)
+{
+#define ONE SAMPLE " --ssh 192.0.2.1"
+#define LOST " --lost etcd-node2,192.0.2.3"
+	(void)state;
+	scenario_expect_no_change(ONE, EXIT_REFUSED, "member 'etcd-node2'");
+	scenario_expect_no_change(ONE LOST, EXIT_REFUSED,
+	                          "accepts connections");
+	checks_power_off(&world.hosts[1]);
+	checks_power_off(&world.hosts[2]);
+	scenario_expect_no_change(RESTORE, 1, "from --ssh to --lost");
+	scenario_expect(ONE LOST, 0, "run 'kubeadm reset' there");
+	assert_int_equal(world_count_members(world_live_etcd()), 1);
+}
+
+static void refuses_the_snapshot_of_another_cluster(void **state)
+{
+	(void)state;
+	scenario_expect_no_change("restore cluster ./sample.db" SSH,
+	                          EXIT_REFUSED, "belongs to another cluster");
+}
+
+static void refuses_contradicting_options(void **state)
+{
+	(void)state;
+	scenario_expect_no_change(RESTORE " --cluster x.yml", 2,
+	                          "cannot be combined with --cluster");
+	scenario_expect_no_change(REPLACE " --endpoints https://a:1", 2,
+	                          "cannot be combined with --endpoints");
+	scenario_expect_no_change(SAMPLE " --lost a", 2, "--lost needs --ssh");
+	scenario_expect_no_change("member replace node4" SSH, EXIT_MISSING,
+	                          "no host of --ssh runs");
+}
+
+/* ---- replacing a member ---- */
+
+static const char *keeps_quorum_and_old_data(void)
+{
+	const char *problem = keeps_old_data();
+
+	return problem != NULL ? problem : checks_cluster_serves();
+}
+
+static void a_replacement_survives_faults(void **state)
+{
+	(void)state;
+	scenario_options.invariant = keeps_quorum_and_old_data;
+	scenario_explore(&(struct exploration){
+		.command = REPLACE, .succeeded = is_replaced,
+		.call_stride = 5, .recovery_stride = 2,
+	});
+}
+
+#define TEST(name) cmocka_unit_test_setup(name, reset)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(a_rollback_restarts_the_api_servers),
+		TEST(a_rollback_without_quorum_puts_all_manifests_back),
+		TEST(abort_starts_components_whose_restore_is_gone),
+		TEST(lost_members_must_be_named_and_down),
+		TEST(refuses_the_snapshot_of_another_cluster),
+		TEST(refuses_contradicting_options),
+		TEST(a_restore_survives_faults),
+		TEST(a_rollback_survives_faults),
+		TEST(a_replacement_survives_faults),
+	};
+
+	return cmocka_run_group_tests(tests, setup, scenario_teardown);
+}
