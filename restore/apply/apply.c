@@ -95,13 +95,19 @@ static void print_failure(const struct apply_step *s)
 static int summarize(const struct apply_plan *p, struct err *e)
 {
 	enum err_kind kind = ERR_REFUSED;
-	size_t created = 0;
+	size_t done = 0, created = 0, missing = 0;
 
-	for (size_t i = 0; i < p->count; i++)
-		created += p->steps[i].state == APPLY_CREATED;
-	(void)printf("restored %zu of %zu missing objects\n", created,
-	             p->count);
-	if (created == p->count)
+	for (size_t i = 0; i < p->count; i++) {
+		const struct apply_step *s = &p->steps[i];
+
+		done += s->state == APPLY_CREATED;
+		missing += !s->only_rebinds;
+		created += !s->only_rebinds && s->state == APPLY_CREATED;
+	}
+	if (missing > 0)
+		(void)printf("restored %zu of %zu missing objects\n", created,
+		             missing);
+	if (done == p->count)
 		return 0;
 	(void)printf("not restored:\n");
 	for (size_t i = 0; i < p->count; i++) {
@@ -114,7 +120,7 @@ static int summarize(const struct apply_plan *p, struct err *e)
 	if (interrupt_check(e) < 0)
 		return err_hint(e, "run the same command again to continue");
 	(void)err_set(e, kind, "%zu of the objects were not restored",
-	              p->count - created);
+	              p->count - done);
 	return err_hint(e, "resolve the causes above, and run the same command "
 	                "again; it creates only what is still missing");
 }

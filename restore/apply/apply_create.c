@@ -87,7 +87,7 @@ static int rebind(struct attempt *a, struct err *e)
 {
 	char volume[ESCAPE_MAX];
 
-	if (post(a, 1, e) < 0 &&
+	if (!a->step->only_rebinds && post(a, 1, e) < 0 &&
 	    strstr(e->text, "does not support dry run") == NULL)
 		return -1;
 	(void)escape_name(json_text_at(a->step->object, "spec.volumeName"),
@@ -103,6 +103,8 @@ static int create(struct attempt *a, struct err *e)
 {
 	struct apply_step *s = a->step;
 
+	if (s->only_rebinds)
+		return rebind(a, e);
 	if (s->old_claim_uid[0] != '\0' && rebind(a, e) < 0)
 		return -1;
 	/* Each repetition removes an address, so the loop ends. */
@@ -151,7 +153,8 @@ static _Bool run_step(const struct apply_plan *p, struct live_cluster *c,
 	(void)object_export_title(&s->at, title);
 	if (create(&a, &why) == 0) {
 		s->state = APPLY_CREATED;
-		(void)printf("created %s\n", title);
+		if (!s->only_rebinds)
+			(void)printf("created %s\n", title);
 	} else if (strcmp(a.call.reason, "AlreadyExists") == 0) {
 		s->state = APPLY_EXISTS;
 	} else if (!is_temporary(p, &a, &why)) {

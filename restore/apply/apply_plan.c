@@ -33,6 +33,12 @@ static int add_step(void *arg, const struct document *one, unsigned rank,
 	return 0;
 }
 
+static void clear_step(struct apply_step *s)
+{
+	free(s->resource);
+	json_free(s->object);
+}
+
 static int add_steps(struct apply_plan *p, struct live_cluster *c,
                      struct err *e)
 {
@@ -80,8 +86,8 @@ void apply_plan_volume_path(const struct apply_step *claim,
 	                  json_text_at(claim->object, "spec.volumeName"), out);
 }
 
-/* The claim does not exist, so a volume that names it is released, even if its
- * phase does not show that yet. */
+/* A volume that names the claim with another UID is released, even if its phase
+ * does not show that yet.  A missing claim has no UID. */
 static int plan_rebind(struct apply_step *claim, struct live_cluster *c,
                        struct err *e)
 {
@@ -98,11 +104,59 @@ static int plan_rebind(struct apply_step *claim, struct live_cluster *c,
 		                "nothing was changed");
 	ref = json_find(volume, "spec.claimRef");
 	if (json_is_text(ref, "namespace", json_text_at(meta, "namespace")) &&
-	    json_is_text(ref, "name", json_text_at(meta, "name")))
+	    json_is_text(ref, "name", json_text_at(meta, "name")) &&
+	    !json_is_text(ref, "uid", json_text_at(meta, "uid")))
 		(void)snprintf(claim->old_claim_uid,
 		               sizeof(claim->old_claim_uid), "%s",
 		               json_text_at(ref, "uid"));
 	json_free(volume);
+	return 0;
+}
+
+/* A claim that was recreated from a manifest stays Pending while its volume is
+ * reserved for the old claim. */
+static int add_pending_claim(struct apply_plan *p, struct live_cluster *c,
+                             const struct document *old, struct err *e)
+{
+	char path[LIVE_CLUSTER_PATH];
+	struct apply_step *step;
+	struct json *claim;
+
+	live_cluster_path_of(c, &old->at, &old->names, path);
+	if (live_cluster_get(c, path, &claim, e) < 0)
+		return err_wrap(e, "cannot check a claim, so nothing was "
+		                "changed");
+	if (!json_is_text(claim, "status.phase", "Pending")) {
+		json_free(claim);
+		return 0;
+	}
+	if (add_step(p, old, 0, claim, e) < 0)
+		return -1;
+	step = &p->steps[p->count - 1];
+	step->only_rebinds = 1;
+	if (plan_rebind(step, c, e) < 0)
+		return -1;
+	if (step->old_claim_uid[0] == '\0')
+		clear_step(&p->steps[--p->count]);
+	return 0;
+}
+
+static int add_pending_claims(struct apply_plan *p, struct live_cluster *c,
+                              struct err *e)
+{
+	struct deleted_objects *m = c->m;
+
+	for (size_t i = 0; i < m->d.view.count; i++) {
+		struct document old = DOCUMENT_INIT;
+
+		keyspace_get(&m->d.view, i, &old.at);
+		if (selector_has(&m->pick, &old.at, &old.names) &&
+		    strcmp(old.names.resource, "persistentvolumeclaims") == 0 &&
+		    live_objects_look(&m->now, &old.at, &old.names) ==
+		            LIVE_OBJECTS_YES &&
+		    add_pending_claim(p, c, &old, e) < 0)
+			return -1;
+	}
 	return 0;
 }
 
@@ -196,7 +250,7 @@ static int review_step(struct review *r, const struct apply_step *s,
 		json_text_at(s->object, "metadata.namespace"),
 	}, rebind = { "patch", "v1", "persistentvolumes", "" };
 
-	if (require(r, &create, e) < 0)
+	if (!s->only_rebinds && require(r, &create, e) < 0)
 		return -1;
 	return s->old_claim_uid[0] != '\0' ? require(r, &rebind, e) : 0;
 }
@@ -229,10 +283,12 @@ static int check_permissions(const struct apply_plan *p, struct live_cluster *c,
 
 int apply_plan_make(struct apply_plan *p, struct live_cluster *c, struct err *e)
 {
-	if (add_steps(p, c, e) < 0 || check_exported(c->m->reader, e) < 0)
+	if (add_pending_claims(p, c, e) < 0 || add_steps(p, c, e) < 0 ||
+	    check_exported(c->m->reader, e) < 0)
 		return -1;
 	for (size_t i = 0; i < p->count; i++)
-		if (plan_rebind(&p->steps[i], c, e) < 0)
+		if (!p->steps[i].only_rebinds &&
+		    plan_rebind(&p->steps[i], c, e) < 0)
 			return -1;
 	return check_permissions(p, c, e);
 }
@@ -250,17 +306,16 @@ void apply_plan_print(const struct apply_plan *p, const struct live_cluster *c)
 		if (s->old_claim_uid[0] != '\0')
 			(void)printf("  rebind persistentvolumes/%s\n",
 			             escape_name(volume, shown));
-		(void)printf("  create %s\n",
-		             object_export_title(&s->at, shown));
+		if (!s->only_rebinds)
+			(void)printf("  create %s\n",
+			             object_export_title(&s->at, shown));
 	}
 }
 
 void apply_plan_clear(struct apply_plan *p)
 {
-	for (size_t i = 0; i < p->count; i++) {
-		free(p->steps[i].resource);
-		json_free(p->steps[i].object);
-	}
+	for (size_t i = 0; i < p->count; i++)
+		clear_step(&p->steps[i]);
 	free(p->steps);
 	*p = (struct apply_plan){ .steps = NULL };
 }

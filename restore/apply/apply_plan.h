@@ -17,6 +17,7 @@ struct apply_step {
 	char *resource;                 /* as in struct resource_key */
 	struct json *object;
 	_Bool last;                     /* it has the rank of webhooks */
+	_Bool only_rebinds;             /* `object` is a live, pending claim */
 	/* For a claim whose released volume is still reserved for the old
 	 * claim, the UID of that claim; otherwise "". */
 	char old_claim_uid[64];

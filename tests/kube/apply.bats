@@ -402,6 +402,29 @@ release() { k -n shop patch "$1" -p '{"metadata":{"finalizers":null}}'; }
 	prints '' field pvc/lost .spec.volumeName
 }
 
+@test "a claim that was recreated from the manifest gets its released volume" {
+	[ -n "${LIFEBOAT_LONG-}" ] || skip "set LIFEBOAT_LONG=1"
+	kube_start a "$(kube_versions | tail -n 1)" --controllers
+	k create namespace shop
+	create_disk bound
+	create_disk released
+	k patch pv/released -p '{"spec":{"persistentVolumeReclaimPolicy":"Retain"}}'
+	eventually prints "Bound Bound" field pvc '..status.phase'
+	kube_save a "$PWD/a.db"
+	release pvc/released
+	k -n shop delete pvc/released
+	kube_save a "$PWD/b.db"
+	lifeboat undelete ./a.db ./b.db -n shop | k create -f -
+	eventually prints Released k get pv/released -o 'jsonpath={.status.phase}'
+	prints Pending field pvc/released .status.phase
+
+	run -0 lifeboat undelete ./a.db -n shop --apply --yes
+	[ "${lines[*]:1}" = "  rebind persistentvolumes/released rebound persistentvolumes/released" ]
+	eventually prints "Bound Bound" field pvc '..status.phase'
+	run -0 lifeboat undelete ./a.db -n shop --apply --yes
+	[ "$output" = "nothing to restore" ]
+}
+
 @test "--timeout-factor extends the wait for a Terminating object" {
 	local factor clock
 
