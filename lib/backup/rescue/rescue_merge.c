@@ -133,12 +133,13 @@ static int find_lost(struct merge *m, struct err *e)
 
 /* Return whether the source of `c` shows that the row that `holder` has at `at`
  * does not exist. */
-static _Bool denies(const struct cursor *c, const struct rescue_source *holder,
-                    struct revision at)
+static _Bool denies(const struct merge *m, const struct cursor *c,
+                    const struct rescue_source *holder, struct revision at)
 {
 	const struct rescue_source *s = c->source;
 
-	if (c->row != NULL)
+	/* Up to the floor, the cursor of an unused source has no rows. */
+	if (c->row != NULL || (!c->below_floor && at.main <= m->floor))
 		return 0;
 	if (!revision_set_has(&s->covered, at))
 		return s->has_end && !s->end_unsure && holder->has_state &&
@@ -274,7 +275,7 @@ static const struct cursor *count_votes(const struct merge *m,
 		out_row->confirmed = confirmed;
 	}
 	for (size_t i = 0; best != NULL && i < m->count; i++)
-		if (denies(&m->cursors[i], best->source,
+		if (denies(m, &m->cursors[i], best->source,
 		           row_store_revision(best->row)))
 			cast(&m->cursors[i], weight_at(m->cursors[i].source,
 			                               best->row->main));
@@ -313,7 +314,7 @@ static int vote(struct merge *m, struct revision at, struct err *e)
 			c->source->outvoted += !c->row->suspect &&
 				(margin < 0 || !row_store_equal(c->row, &row));
 		else if (margin > 0)
-			c->source->outvoted += denies(c, best->source, at);
+			c->source->outvoted += denies(m, c, best->source, at);
 	}
 	row.suspect = 0;
 	if (margin > 0 && is_tainted(m, &row) &&

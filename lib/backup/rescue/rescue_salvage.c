@@ -326,8 +326,10 @@ static int find_root(struct rescue_source *s, struct root *root, struct err *e)
 		    check_root(file, root, e) < 0)
 			return -1;
 		s->end_unsure = i > 0 || file->meta_count < 2;
+		/* If a meta page is lost, it may have been the newer one. */
 		if (!root->damaged)
-			return 0;
+			return file->meta_count < 2 ? search_root(file, root, e)
+			                            : 0;
 	}
 	s->end_unsure = root->damaged = 1;
 	return search_root(file, root, e);

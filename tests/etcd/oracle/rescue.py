@@ -579,6 +579,30 @@ def test_lost_compaction(directory, db, state):
         raise Failure(f'a range across the compaction: {report}')
 
 
+def test_other_compactions(dirs, db, snapshot, truth):
+    """A source with an earlier or unfinished compaction does not dispute old rows."""
+    path, compacted = dirs[-1] / 'member/snap/db', compaction_of(db)
+    path.write_bytes(db)
+    alone = rescue(path)
+    require_hash('a database and a much older snapshot', rescue(path, snapshot),
+                 (alone['revision'], alone['hashKv']))
+    items = walk_rows(db)
+    first = next(i for i, (key, value) in enumerate(items)
+                 if value and int.from_bytes(key[:8], 'big') > compacted)
+    leaves = [page for page, value in items[:first] if value is None and is_page(db, page, LEAF)]
+    name, damaged = b'finishedCompactRev', bytearray(db)
+    zero(damaged, [leaves[-3]])
+    path.write_bytes(damaged.replace(name + compacted.to_bytes(8, 'big'),
+                                     name + (2).to_bytes(8, 'big')))
+    require_hash('an unfinished compaction', rescue(dirs[0], dirs[-1]), truth)
+    # The other meta page is from before the end of the compaction.
+    zero(damaged, [struct.unpack_from('<Q', db, PAGE + 32)[0] == root_page(db)])
+    path.write_bytes(damaged)
+    report = rescue(dirs[-1])
+    if report['verdict'] != 'keys missing':
+        raise Failure(f'the newer meta page is lost: {report}')
+
+
 def test_manifest(directory, db, state):
     """An archive records the lost revisions, and the lost key that the WAL names."""
     compacted = compaction_of(db)
@@ -644,6 +668,7 @@ def test_damage():
             raise Failure(f'{name}: expected "{message}": {report}')
     test_lost_compaction(dirs[-1], db, state)
     test_manifest(dirs[-1], db, state)
+    test_other_compactions(dirs, db, old, truth)
     paths = {directory: row_paths(intact[directory][0]) for directory in dirs}
     for name, (count, damage, most_uncertain) in DAMAGE.items():
         score = Score(state, paths[dirs[0]], compaction_of(intact[dirs[0]][0]))
