@@ -139,7 +139,7 @@ refused() { # HOST MESSAGE FAULT REPAIR [HOSTS]
 	unchanged
 
 	kill_after 'etcd stopping' 1 restore cluster --ssh "$ssh_hosts"
-	for host in m2 m3; do "$lab" kill $host; "$lab" start $host; done
+	for host in m2 m3; do "$lab" kill $host; "$lab" start $host 3>&-; done
 	await on m3 systemctl -q is-active containerd
 	expect 0 restore cluster --ssh "$ssh_hosts"
 	serve "$old" m1 m2 m3
@@ -148,9 +148,11 @@ refused() { # HOST MESSAGE FAULT REPAIR [HOSTS]
 
 @test "a member that started a cluster of its own is replaced" {
 	old=$(kubectl_at m1 get configmap -l test -o name | sed 's|.*/||' | xargs)
+	on m1 lifeboat snapshot save own
 	on m1 'rm -r /var/lib/etcd/member; kill -KILL $(pgrep -x etcd)'
 	await on m1 test -e /var/lib/etcd/member/wal
-	expect 4 restore cluster first --ssh m1
+	expect 4 restore cluster own --ssh m1
+	[[ $output == *"the snapshot 'own' lists the etcd member"* ]]
 	kill_after 'etcd joining' 1 member replace m1 --ssh "$ssh_hosts"
 	expect 0 member replace m1 --ssh "$ssh_hosts"
 	serve "$old" m1 m2 m3
@@ -183,7 +185,7 @@ refused() { # HOST MESSAGE FAULT REPAIR [HOSTS]
 
 	kill_after 'etcd stopping' 2 restore cluster first --ssh "$ssh_hosts"
 	"$lab" kill m3
-	"$lab" start m3
+	"$lab" start m3 3>&-
 	await on m3 'systemctl status etcd | grep -qi condition'
 	on m3 '! pgrep -x etcd'
 	expect 0 restore cluster first --ssh "$ssh_hosts"
