@@ -32,7 +32,9 @@ static int open_key(const char *dir, const char *name, struct memfile *out,
 static int run_on_host(struct session *s, const char *dir, api_host_step step,
                        struct err *e)
 {
-	struct fleet_host host = { .node = &s->c.nodes[0], .up = 1 };
+	struct fleet_host host = {
+		.config = &s->c, .node = &s->c.nodes[0], .up = 1,
+	};
 	int rc;
 
 	(void)snprintf(host.dir, sizeof(host.dir), "%s", dir);

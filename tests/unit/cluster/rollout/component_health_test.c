@@ -41,8 +41,10 @@ static void *serve(void *arg)
 static void expect(char *container, const char *want)
 {
 	const struct config_node node = { .address = "m2" };
+	const struct config c = CONFIG_INIT;
 	struct fleet_host h = {
-		.node = &node, .services = &service_manager_docker,
+		.config = &c, .node = &node,
+		.services = &service_manager_docker,
 	};
 	struct sockaddr_un to = { .sun_family = AF_UNIX };
 	struct err e = ERR_INIT;
