@@ -16,6 +16,7 @@ enum {
 	CHUNK_BYTES = ROW_INDEX_CHUNK * (int)sizeof(struct row),
 	TABLE_LOG2_MAX = 19,            /* slots; 16 bytes each: 8 MiB */
 	TABLE_LOG2_MIN = 8,
+	BATCH_ROWS = 32,
 	RELEASE_EVERY = 8192,           /* runs; see release_mapped() */
 };
 
@@ -251,11 +252,16 @@ static int table_open(struct table *t, uint32_t n_rows, struct err *e)
 	return t->slots == NULL ? err_nomem(e) : 0;
 }
 
+static uint32_t first_slot(const struct table *t, uint64_t key)
+{
+	return (uint32_t)(key >> 32) & t->mask;
+}
+
 /* Return the slot for `key`, or NULL if the table is full. That means the keys
  * are unevenly distributed, and the result would be wrong. */
 static struct seen *table_slot(const struct table *t, uint64_t key)
 {
-	uint32_t i = (uint32_t)(key >> 32) & t->mask;
+	uint32_t i = first_slot(t, key);
 
 	for (uint32_t n = 0; n <= t->mask; n++, i = (i + 1) & t->mask)
 		if (t->slots[i].key == key || t->slots[i].key == 0)
@@ -276,12 +282,44 @@ static void check_version(const struct row *row, const struct seen *newer,
 		                 row->main, row->sub, newer->version, want);
 }
 
-/* Mark the newest row of each key at or below `revision`, unless it is a
- * tombstone. If `f` is given, also check that versions are consecutive. */
-static int mark_part(struct row_index *r, const struct table *t, uint32_t part,
-                     uint64_t revision, uint64_t *marked,
-                     struct check_errors *f, struct err *e)
+/* Rows whose table slots are being fetched into the CPU's cache. Waiting for
+ * one slot at a time takes twice as long. */
+struct batch {
+	struct row *rows[BATCH_ROWS];
+	unsigned count;
+};
+
+/* Mark each row that is the first of its key, unless it is a tombstone, and
+ * empty the batch. With `f`, also check that versions are consecutive. */
+static int mark_batch(struct row_index *r, const struct table *t,
+                      struct batch *b, struct check_errors *f, struct err *e)
 {
+	for (unsigned i = 0; i < b->count; i++) {
+		struct row *row = b->rows[i];
+		struct seen *s = table_slot(t, row->key);
+
+		if (s == NULL)
+			return err_set(e, ERR_SYS, "key fingerprints are not "
+			               "evenly distributed");
+		row->newest = s->key == 0 && !row->tombstone;
+		r->n_newest += row->newest;
+		r->n_nameless += row->newest && row->blank;
+		if (s->key != 0 && f != NULL)
+			check_version(row, s, f);
+		s->key = row->key;
+		s->version = row->version;
+		s->check = !row->tombstone && !row->blank;
+	}
+	b->count = 0;
+	return 0;
+}
+
+/* Mark the rows of one partition, from `revision` down to the oldest. */
+static int mark_part(struct row_index *r, const struct table *t, uint32_t part,
+                     uint64_t revision, struct check_errors *f, struct err *e)
+{
+	struct batch b = { .count = 0 };
+
 	(void)memset(t->slots, 0, ((size_t)t->mask + 1) * sizeof(*t->slots));
 	for (size_t n = r->n_runs; n-- > 0; ) {
 		const struct row_index_run *run = &r->runs[n];
@@ -289,26 +327,18 @@ static int mark_part(struct row_index *r, const struct table *t, uint32_t part,
 		release_mapped(r, n);
 		for (uint32_t i = run->count; i-- > 0; ) {
 			struct row *row = row_at(r, run->first + i);
-			struct seen *s;
 
-			if (row->main > revision || row->key % t->parts != part)
+			if (row->main > revision ||
+			    (uint32_t)row->key % t->parts != part)
 				continue;
-			s = table_slot(t, row->key);
-			if (s == NULL)
-				return err_set(e, ERR_SYS,
-				               "key fingerprints are not "
-				               "evenly distributed");
-			row->newest = s->key == 0 && !row->tombstone;
-			*marked += row->newest;
-			r->n_nameless += row->newest && row->blank;
-			if (s->key != 0 && f != NULL)
-				check_version(row, s, f);
-			s->key = row->key;
-			s->version = row->version;
-			s->check = !row->tombstone && !row->blank;
+			__builtin_prefetch(&t->slots[first_slot(t, row->key)]);
+			b.rows[b.count++] = row;
+			if (b.count == BATCH_ROWS &&
+			    mark_batch(r, t, &b, f, e) < 0)
+				return -1;
 		}
 	}
-	return 0;
+	return mark_batch(r, t, &b, f, e);
 }
 
 /* Set `newest` on the rows that a compaction at `revision` would keep. */
@@ -324,7 +354,7 @@ static int mark_newest(struct row_index *r, uint64_t revision,
 	r->n_newest = r->n_nameless = 0;
 	rc = table_open(&t, r->n_rows, e);
 	for (uint32_t part = 0; rc == 0 && part < t.parts; part++)
-		rc = mark_part(r, &t, part, revision, &r->n_newest, f, e);
+		rc = mark_part(r, &t, part, revision, f, e);
 	free(t.slots);
 	r->marked = rc == 0;
 	r->marked_at = revision;
