@@ -107,6 +107,35 @@ is_recorded() { curl -s "$(metrics_url)/metrics" | grep -qx "lifeboat_changes_re
 			.pods == 1 and .["(other keys)"] == 1 and .jobs == null)' "$D/info-latest"
 }
 
+# Print ARCHIVE with another database, but with its own manifest frame and index.
+splice() { # ARCHIVE DIRECTORY-WITH-DB
+	local offset size
+
+	offset=$(tail -c 48 "$1" | od -An -N8 -tu8)
+	tar -c -b 1 -C "$2" db | head -c -1024 | zstd -q >"$D/frame"
+	size=$(stat -c %s "$D/frame")
+	cat "$D/frame"
+	tail -c +$((offset + 1)) "$1" | head -c -48
+	python3 -c "import sys; sys.stdout.buffer.write(($size).to_bytes(8, 'little'))"
+	tail -c 40 "$1"
+}
+
+@test "a query detects a changed value, even if the zstd checksums are valid" {
+	put configmaps/shop ConfigMap prices ',"x":"original"'
+	save --name plain
+	"$restore" unpack "$folder/plain.tar.zst" "$D/parts"
+	splice "$folder/plain.tar.zst" "$D/parts" >"$D/spliced.tar.zst"
+	"$restore" ls "$D/spliced.tar.zst" -n shop
+
+	LC_ALL=C sed -i s/original/modified/g "$D/parts/db"
+	splice "$folder/plain.tar.zst" "$D/parts" >"$D/spliced.tar.zst"
+	run -3 --separate-stderr "$restore" undelete "$D/spliced.tar.zst" -n shop
+	[[ $output == '' && $stderr == *"status hash is"* ]]
+	tar -c --zstd -C "$D/parts" db >"$D/repacked.tar.zst"
+	run -3 --separate-stderr "$restore" undelete "$D/repacked.tar.zst" -n shop
+	[[ $output == '' && $stderr == *"digest mismatch"* ]]
+}
+
 @test "a remote archive of several blocks is streamed, and checked to its end" {
 	snap_store
 	write_objects

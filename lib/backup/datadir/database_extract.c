@@ -2,11 +2,13 @@
 #include "backup/datadir/database_extract.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
 #include <unistd.h>
 
+#include "backup/snapshot/manifest_parse.h"
 #include "backup/snapshot/snapshot_file.h"
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"
@@ -158,6 +160,8 @@ static int start_check(struct database_extract *in, _Bool copies,
 	if (db_check_open(&in->image, in->image_size, in->has_digest,
 	                  in->spill_dir, e) < 0)
 		return -1;
+	if (in->checks_status_hash)
+		return 0;
 	/* A thread that also writes the database has no time left to hash. */
 	if (copies)
 		return digest_thread_start(&in->hasher, e);
@@ -176,7 +180,8 @@ static int feed(struct database_extract *in, const unsigned char *data,
 	if (interrupt_check(e) < 0)
 		return -1;
 	progress_add(&bar, n);
-	archive_in_hash(in->archive, &in->hasher, data, n);
+	if (!in->checks_status_hash)
+		archive_in_hash(in->archive, &in->hasher, data, n);
 	if (out != NULL && outfile_append(out, data, n, e) < 0)
 		return -1;
 	if (db_check_feed(&in->image, data, n, e) < 0)
@@ -232,11 +237,29 @@ int database_extract_copy(struct database_extract *in, struct outfile *out,
 	return rc < 0 ? add_damage_hint(in, e) : 0;
 }
 
+/* The digest would take a third of a query's CPU time. It was verified when
+ * Lifeboat wrote the archive, and the frames' checksums detect later damage. A
+ * repacked archive has no index, and is therefore still hashed. */
+static void use_status_hash(struct database_extract *in)
+{
+	struct manifest m = MANIFEST_INIT;
+	struct err unused = ERR_INIT;
+
+	in->checks_status_hash = in->form == FILE_TYPE_TAR_ZSTD &&
+	                         in->fd >= 0 &&
+	                         manifest_parse_fast(&m, in->fd, &unused) == 0;
+	in->status_hash = m.status_hash;
+	manifest_clear(&m);
+}
+
 int database_extract_select(struct database_extract *in,
                             struct keyspace_subset *subset, struct err *e)
 {
-	int rc = start_check(in, 0, e);
+	int rc;
 
+	if (!subset->summarizes)
+		use_status_hash(in);
+	rc = start_check(in, 0, e);
 	if (rc == 0)
 		rc = keyspace_subset_open(subset, &in->image, e);
 	if (rc == 0)
@@ -299,11 +322,22 @@ static int check_unchanged(const struct database_extract *in, struct err *e)
 	return 0;
 }
 
+static int check_status_hash(const struct database_extract *in, struct err *e)
+{
+	if (in->image.sum.status_hash == in->status_hash)
+		return 0;
+	return err_set(e, ERR_CORRUPT, "the database's status hash is %" PRIu32
+	               ", but the manifest has %" PRIu32,
+	               in->image.sum.status_hash, in->status_hash);
+}
+
 static int check_digest(struct database_extract *in, struct err *e)
 {
 	unsigned char sum[DIGEST_LEN];
 	char want[DIGEST_HEX + 1], got[DIGEST_HEX + 1];
 
+	if (in->checks_status_hash)
+		return check_status_hash(in, e);
 	if (digest_thread_finish(&in->hasher, sum, e) < 0)
 		return -1;
 	if (!in->has_digest || memcmp(in->digest, sum, DIGEST_LEN) == 0)

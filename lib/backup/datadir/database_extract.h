@@ -38,6 +38,9 @@ struct database_extract {
 	char spill_dir[32];
 	uint64_t done;                  /* bytes read so far */
 	struct digest_thread hasher;    /* computes the digest */
+	/* If set, the manifest's status hash is checked instead. */
+	_Bool checks_status_hash;
+	uint32_t status_hash;
 	struct db_check image;
 	struct member_db member;        /* only for a database without a
 	                                 * digest */
@@ -72,7 +75,9 @@ _Bool database_extract_is_plain(const struct database_extract *in);
 /* Copy the database to the empty file `out` while checking it. */
 int database_extract_copy(struct database_extract *in, struct outfile *out,
                           struct err *e) MUST_USE;
-/* Check the database, and offer its rows to `subset` instead of copying it. */
+/* Check the database, and offer its rows to `subset` instead of copying it.
+ * For a local Lifeboat archive, the status hash replaces the digest, unless the
+ * subset summarizes. */
 int database_extract_select(struct database_extract *in,
                             struct keyspace_subset *subset, struct err *e)
 	MUST_USE;
