@@ -68,6 +68,8 @@ static int locate_in_local_destination(struct source *out, const char *dir,
 {
 	struct store *store = NULL;
 
+	if (store_url_check(dir, e) < 0)
+		return -1;
 	/* Open the directory as a store first, so that the error for a missing
 	 * one calls it a destination rather than a snapshot directory. */
 	if (store_url_open(&store, &(struct store_url){ .at = dir }, NULL,

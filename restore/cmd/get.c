@@ -107,6 +107,8 @@ static int print_one(struct query *j, const struct record *r, struct err *e)
 	j->printed++;
 	if (rc == 0 || e->kind == ERR_SYS)
 		return rc;
+	if (j->s->output != SETTINGS_RAW && selector_is_plain_key(r))
+		(void)err_hint(e, "--output raw prints the stored value");
 	object_export_fail(&j->out, r, e);
 	*e = (struct err)ERR_INIT;
 	return 0;

@@ -178,6 +178,16 @@ static int open_snapshot(struct listing *j, const char *path,
 	                "--dir %.200s'", path);
 }
 
+static int fail_empty(struct listing *j, const char *path, struct err *e)
+{
+	keyspace_sort(j->d.view.items, j->d.view.count);
+	(void)!selector_none(&j->pick, &j->d.view, path, e);
+	if (j->pick.space == NULL || j->pick.word[0] != '\0')
+		return -1;
+	return err_hint(e, "if the namespace was deleted, 'lifeboat undelete "
+	                "-n %.63s' recovers it", j->pick.space);
+}
+
 int restore_cmd_ls(void *config, int argc, char **argv)
 {
 	const struct settings *s = config;
@@ -216,10 +226,8 @@ int restore_cmd_ls(void *config, int argc, char **argv)
 		print_table(&j);
 	if (rc == 0)
 		rc = database_done(&j.d, &e);
-	if (rc == 0 && j.found == 0) {
-		keyspace_sort(j.d.view.items, j.d.view.count);
-		rc = selector_none(&j.pick, &j.d.view, argv[0], &e);
-	}
+	if (rc == 0 && j.found == 0)
+		rc = fail_empty(&j, argv[0], &e);
 	buf_close(&j.line);
 	file_wipe(&j.plain);
 	secret_keys_clear(&j.keys);

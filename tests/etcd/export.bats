@@ -386,4 +386,6 @@ shows_deletion() { lifeboat log latest secrets -n shop | grep delete; }
 	lifeboat snapshot save own --dir k3s "${to[@]}"
 	cp one.db k3s/etcd-snapshot-a-9766000000
 	[ "$(lifeboat get k3s/latest /newer -o raw)" = yes ]
+	run -4 lifeboat get k3s/latest /newer
+	[[ $output == *"--output raw prints the stored value"* ]]
 }

@@ -68,6 +68,8 @@ expect_retry() { # SNAPSHOT
 	[[ $output == *"has no objects in namespace 'workshop'"* ]]
 	run -6 "$restore" undelete "$folder/latest" -n nowhere
 	[[ $output == *"has no objects in namespace 'nowhere'"* ]]
+	run -6 "$restore" ls "$folder/latest" -n shop
+	[[ $output == *"'lifeboat undelete -n shop' recovers it"* ]]
 }
 
 @test "a namespace that is empty but still Terminating gets the same hint" {

@@ -13,7 +13,10 @@ static int open_scratch(struct database *d, struct err *e)
 	const char *dir = tempfile_dir();
 
 	d->scratch = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	return d->scratch < 0 ? err_sys(e, "cannot open '%s'", dir) : 0;
+	if (d->scratch >= 0)
+		return 0;
+	(void)err_sys(e, "cannot open the temporary directory '%s'", dir);
+	return err_hint(e, "set TMPDIR to an existing directory");
 }
 
 static int send_warnings(const struct database *d, struct err *e)
