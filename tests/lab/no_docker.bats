@@ -128,6 +128,37 @@ is_idle() { ! on m3 "pgrep -f '[l]ifeboat-onhost'"; }
 	await lifeboat cluster status
 }
 
+# Create ConfigMaps until one is refused, and print the error.
+fill_etcd() {
+	head -c 900000 /dev/urandom >filler
+	for n in {1..60}; do
+		kubectl create configmap "filler-$n" --from-file filler 2>&1 || return 0
+	done
+	return 1
+}
+
+@test "up names the alarm of a full etcd, and defrag clears it" {
+	cp cluster.yml cluster.yml.unlimited
+	sed -i 's/^  etcd: {/&extra_args: {quota-backend-bytes: 20000000}, /' cluster.yml
+	expect 0 cluster up
+	run -0 fill_etcd
+	[[ $output == *"database space exceeded"* ]]
+	expect 3 cluster status
+	[[ $output == *"NOSPACE alarm"*"lifeboat defrag"* ]]
+
+	# The alarm stays raised after the members restart with a larger quota.
+	cp cluster.yml.unlimited cluster.yml
+	expect 4 cluster up
+	[[ $output == *"NOSPACE alarm"*"run 'lifeboat defrag'"* ]]
+	for host in "${masters[@]}"; do
+		on "$host" '! grep 20000000 /etc/kubernetes/manifests/etcd.yaml'
+	done
+	expect 0 defrag --cluster cluster.yml
+	expect 0 cluster up
+	kubectl delete configmap filler-1
+	works
+}
+
 @test "the certificates are rotated" {
 	before=$(serial 192.168.0.11:6443)
 	expect 0 cert rotate
