@@ -49,23 +49,13 @@ static void print_result(const struct session *session,
 }
 
 static int replace_unmanaged(const struct settings *s, const char *name,
-                             struct err *e)
+                             struct session *session,
+                             const struct fleet_options *o, struct err *e)
 {
-	const struct fleet_options o = {
-		.stop = interrupt_by_signal(),
-		.accept_new = s->accept_new_hosts,
-		.changes = 1,
-	};
-	struct session session = SESSION_INIT;
 	struct unmanaged u = UNMANAGED_INIT;
 	struct fleet_host *h = NULL;
-	int rc;
+	int rc = unmanaged_open(&u, session, s->ssh, s->lost, o, e);
 
-	if (name == NULL)
-		return err_set(e, ERR_USAGE, "no member given: specify its "
-		               "name or its host");
-	session.events.json = s->json;
-	rc = unmanaged_open(&u, &session, s->ssh, s->lost, &o, e);
 	if (rc == 0)
 		rc = unmanaged_etcd_host(&u, name, &h, e);
 	if (rc == 0)
@@ -73,13 +63,29 @@ static int replace_unmanaged(const struct settings *s, const char *name,
 	if (rc == 0)
 		rc = member_join_unmanaged(&u, h, e);
 	if (rc == 0)
-		print_result(&session, h);
+		print_result(session, h);
 	unmanaged_close(&u);
-	session_close(&session);
 	return rc;
 }
 
-static int replace_host(const struct settings *s, struct err *e)
+static int replace_managed(const struct settings *s, const char *name,
+                           struct session *session,
+                           const struct fleet_options *o, struct err *e)
+{
+	struct fleet_host *h = NULL;
+
+	if (session_open(session, s->cluster_yml, o, e) < 0 ||
+	    session_etcd_host(session, name, &h, e) < 0 ||
+	    choose_etcd(session, h, e) < 0 || prepare(session, h, e) < 0 ||
+	    member_join_host(session, h, e) < 0)
+		return -1;
+	print_result(session, h);
+	return 0;
+}
+
+/* Replace a member on a host of --ssh or of the cluster.yml. */
+static int replace_on_host(const struct settings *s, const char *name,
+                           struct err *e)
 {
 	const struct fleet_options o = {
 		.stop = interrupt_by_signal(),
@@ -87,28 +93,17 @@ static int replace_host(const struct settings *s, struct err *e)
 		.changes = 1,
 	};
 	struct session session = SESSION_INIT;
-	struct fleet_host *h = NULL;
 	struct lock lock = LOCK_INIT;
-	int rc = 0;
+	int rc = -1;
 
+	if (name == NULL)
+		return err_set(e, ERR_USAGE, "no member given: specify the "
+		               "address or name of its host");
 	session.events.json = s->json;
-	if (s->host == NULL)
-		rc = err_set(e, ERR_USAGE, "no member given: specify the "
-		             "address or name of its host");
-	if (rc == 0)
-		rc = state_file_lock(s->cluster_yml, &lock, e);
-	if (rc == 0)
-		rc = session_open(&session, s->cluster_yml, &o, e);
-	if (rc == 0)
-		rc = session_etcd_host(&session, s->host, &h, e);
-	if (rc == 0)
-		rc = choose_etcd(&session, h, e);
-	if (rc == 0)
-		rc = prepare(&session, h, e);
-	if (rc == 0)
-		rc = member_join_host(&session, h, e);
-	if (rc == 0)
-		print_result(&session, h);
+	if (s->ssh != NULL)
+		rc = replace_unmanaged(s, name, &session, &o, e);
+	else if (state_file_lock(s->cluster_yml, &lock, e) == 0)
+		rc = replace_managed(s, name, &session, &o, e);
 	session_close(&session);
 	lock_drop(&lock);
 	return rc;
@@ -136,10 +131,8 @@ int restore_cmd_member(void *config, int argc, char **argv)
 
 	if (settings_check_ssh(s, &e) < 0)
 		rc = -1;
-	else if (s->ssh != NULL)
-		rc = replace_unmanaged(s, which, &e);
-	else if (argc == 0 && has_file)
-		rc = replace_host(s, &e);
+	else if (s->ssh != NULL || (argc == 0 && has_file))
+		rc = replace_on_host(s, which, &e);
 	else if (s->etcd.endpoints == NULL)
 		rc = refuse(s, has_file, &e);
 	else if (which == NULL)
