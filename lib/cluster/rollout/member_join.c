@@ -46,6 +46,9 @@ static int find_other(struct join *j, struct err *e)
 	(void)err_set(e, ERR_REFUSED,
 	              "the other etcd members have no quorum: %.200s",
 	              why.text);
+	if (j->unmanaged != NULL)
+		return err_hint(e, "run 'lifeboat restore cluster --ssh' with "
+		                "the same hosts to restore all members");
 	return err_hint(e, "run 'lifeboat restore cluster' to restore all "
 	                "members");
 }
