@@ -12,8 +12,9 @@ int unmanaged_survey_put(struct jsonout *o, const struct unmanaged_etcd *etcd,
                          struct err *e) MUST_USE;
 /* Check whether the host has a kubelet that has joined a cluster. */
 _Bool unmanaged_survey_has_kubelet(void);
-/* Get the executable and the configuration file of the backup daemon's service.
- * Returns 1, 0 if there is no such service, or -1. */
+/* Read the paths of the executable and the configuration file from
+ * lifeboat-snapshotd.service.  Returns 1 on success, 0 if the unit is not
+ * installed, and -1 on error. */
 int unmanaged_survey_daemon(char program[PATH_MAX], char config[PATH_MAX],
                             struct err *e) MUST_USE;
 

@@ -25,8 +25,9 @@ enum { SAME_SLOT_S = 300 };
 
 const char *snapshots_dir(const struct fleet_host *h)
 {
-	return h->config->unmanaged ? h->node->host.snapshot_dir
-	                            : SNAPSHOTS_DIR;
+	const char *discovered = h->node->host.snapshot_dir;
+
+	return discovered != NULL ? discovered : SNAPSHOTS_DIR;
 }
 
 static int list_host(struct fleet_host *h, void *arg, struct err *e)

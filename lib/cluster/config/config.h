@@ -35,9 +35,10 @@ struct config_host {
 	/* Whether each runtime uses the systemd cgroup driver. */
 	_Bool docker_systemd, containerd_systemd;
 	_Bool resolved;                 /* the host uses systemd-resolved */
-	/* These are only known in an unmanaged cluster. */
-	char peer_urls[1024];           /* of its etcd member, or "" */
-	char snapshot_dir[256];         /* of its daemon, or "" */
+	/* Discovered settings that override Lifeboat's own; NULL if unset. */
+	const char *peer_urls;          /* of the etcd member */
+	const char *snapshot_dir;       /* "" if the host has none */
+	const char *api_name;           /* in the API server's certificate */
 };
 
 struct config_node {
@@ -79,8 +80,9 @@ struct config {
 	_Bool etcd_ca;
 	struct config_hardening hardening;
 	enum config_ca ca;
-	/* There is no cluster.yml: the nodes come from --ssh, and their
-	 * configuration must not change.  See cluster/unmanaged/. */
+	/* True if the nodes were given with --ssh instead of a cluster.yml.
+	 * Lifeboat must not modify the configuration of such nodes.  See
+	 * cluster/unmanaged/. */
 	_Bool unmanaged;
 };
 #define CONFIG_INIT { .file = NULL }

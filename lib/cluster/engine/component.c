@@ -8,6 +8,7 @@ int component_engine(struct fleet_host *h, const char *name,
 {
 	enum engine_presence kubeadm = ENGINE_ABSENT, rke = ENGINE_ABSENT;
 
+	/* Such a host has no RKE containers and no Lifeboat services. */
 	if (h->config->unmanaged) {
 		*out = &engine_kubeadm;
 		return 0;
@@ -34,16 +35,12 @@ int component_is_kubeadms(struct fleet_host *h, const char *name, _Bool *out,
 int component_has(struct fleet_host *h, const char *name, _Bool *out,
                   struct err *e)
 {
-	if (h->config->unmanaged) {
-		enum engine_presence is;
-		int rc = engine_kubeadm.find(h, name, &is, e);
+	const struct engine *engine;
 
-		*out = is != ENGINE_ABSENT;
-		return rc;
-	}
-	if (component_is_kubeadms(h, name, out, e) < 0)
+	*out = 0;
+	if (component_engine(h, name, &engine, e) < 0)
 		return -1;
-	return *out ? 0 : h->services->has(h, name, out, e);
+	return engine->has(h, name, out, e);
 }
 
 int component_read(struct fleet_host *h, const char *name, struct observed *out,

@@ -40,6 +40,8 @@ struct engine {
 	/* A component is active if it runs or will be restarted. */
 	MUST_USE int (*find)(struct fleet_host *h, const char *name,
 	                     enum engine_presence *out, struct err *e);
+	MUST_USE int (*has)(struct fleet_host *h, const char *name, _Bool *out,
+	                    struct err *e);
 	/* Prepare the change while the old component still runs; or NULL. */
 	MUST_USE int (*stage)(const struct engine_change *c, struct err *e);
 	/* Apply the change and wait until the component is healthy.  If it is

@@ -37,6 +37,16 @@ static int find(struct fleet_host *h, const char *name,
 	return rc;
 }
 
+static int has(struct fleet_host *h, const char *name, _Bool *out,
+               struct err *e)
+{
+	const struct json *j;
+	int rc = describe(h, name, &j, e);
+
+	*out = j != NULL;
+	return rc;
+}
+
 static int read_component(struct fleet_host *h, const char *name,
                           struct observed *out, struct err *e)
 {
@@ -124,8 +134,8 @@ static int apply(const struct engine_change *c, struct err *e)
 }
 
 const struct engine engine_kubeadm = {
-	.id = ENGINE_KUBEADM, .find = find, .stage = stage, .apply = apply,
-	.undo = undo, .read = read_component, .crash_log = crash_log,
-	.start = start, .stop = stop, .pause = pause_component,
-	.remove = remove_component,
+	.id = ENGINE_KUBEADM, .find = find, .has = has, .stage = stage,
+	.apply = apply, .undo = undo, .read = read_component,
+	.crash_log = crash_log, .start = start, .stop = stop,
+	.pause = pause_component, .remove = remove_component,
 };

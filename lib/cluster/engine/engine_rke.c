@@ -35,6 +35,12 @@ static int find(struct fleet_host *h, const char *name,
 	return -1;
 }
 
+static int has(struct fleet_host *h, const char *name, _Bool *out,
+               struct err *e)
+{
+	return h->services->has(h, name, out, e);
+}
+
 static int crash_log(struct fleet_host *h, const char *name, struct buf *out,
                      struct err *e)
 {
@@ -167,7 +173,8 @@ static int apply(const struct engine_change *c, struct err *e)
 }
 
 const struct engine engine_rke = {
-	.id = ENGINE_RKE, .find = find, .apply = apply, .undo = undo,
-	.read = read_container, .crash_log = crash_log, .start = start,
-	.stop = stop, .pause = pause_container, .remove = remove_container,
+	.id = ENGINE_RKE, .find = find, .has = has, .apply = apply,
+	.undo = undo, .read = read_container, .crash_log = crash_log,
+	.start = start, .stop = stop, .pause = pause_container,
+	.remove = remove_container,
 };

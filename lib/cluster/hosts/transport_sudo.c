@@ -70,6 +70,12 @@ void transport_sudo_open_docker(const struct fleet_host *h)
 		transport_docker.close(docker);
 }
 
+/* Check whether this run may change a host on which Lifeboat is installed. */
+static _Bool manages_host(const struct fleet_host *h)
+{
+	return h->exclusive && !h->config->unmanaged;
+}
+
 static int open_link(struct fleet_host *h, struct err *e)
 {
 	struct sudo_link *l = h->link = malloc(sizeof(*l));
@@ -83,7 +89,7 @@ static int open_link(struct fleet_host *h, struct err *e)
 	if (host_probe_run(h, &l->host, e) < 0 ||
 	    (!l->host.is_root && check_sudo(h, e) < 0))
 		return -1;
-	if (l->host.has_docker && h->exclusive && !h->config->unmanaged)
+	if (l->host.has_docker && manages_host(h))
 		transport_sudo_open_docker(h);
 	return 0;
 }
@@ -202,8 +208,7 @@ static int remove_orphans(struct fleet_host *h, const struct reporter *events,
 	struct buf warnings = BUF_INIT(BUF_MAX_TEXT);
 	/* This is the first operation under the cluster lock.  Earlier, the
 	 * current bundle still belonged to the previous holder. */
-	int rc = sudo_install_bundle(h, h->exclusive && !h->config->unmanaged,
-	                             e);
+	int rc = sudo_install_bundle(h, manages_host(h), e);
 
 	if (rc == 0)
 		rc = run(h, &o, &warnings, e);

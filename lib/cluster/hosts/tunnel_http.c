@@ -189,9 +189,8 @@ static int run(const struct fleet_host *h, struct http *http,
 		config_url_host(c->host, host);
 	else if (tunnels[c->way].by_address)
 		config_url_host(h->node->internal, host);
-	/* kubeadm's certificates are not valid for "localhost". */
-	else if (c->way == FLEET_API && h->config->unmanaged)
-		config_url_host("kubernetes", host);
+	else if (c->way == FLEET_API && h->node->host.api_name != NULL)
+		config_url_host(h->node->host.api_name, host);
 	else
 		config_url_host("localhost", host);
 	(void)snprintf(url, sizeof(url), "%s://%s%s",

@@ -306,7 +306,8 @@ _Bool quorum_is_at(const struct etcd_cluster_member *m,
 	(void)snprintf(url, sizeof(url), "https://%s:2380", host);
 	for (char **u = m->peer_urls; *u != NULL; u++)
 		if (strcmp(*u, url) == 0 ||
-		    str_list_has(n->host.peer_urls, ",", *u))
+		    (n->host.peer_urls != NULL &&
+		     str_list_has(n->host.peer_urls, ",", *u)))
 			return 1;
 	return 0;
 }

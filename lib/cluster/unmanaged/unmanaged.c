@@ -52,18 +52,8 @@ static int survey(struct fleet_host *h, void *arg, struct err *e)
 	return rc;
 }
 
-static int copy_text(char *out, size_t size, const struct json *survey,
-                     const char *path, struct err *e)
-{
-	const char *text = json_text_at(survey, path);
-
-	if (strlen(text) >= size)
-		return err_set(e, ERR_LIMIT, "'%.200s' is too long", text);
-	str_copy_upto(out, size, text, strlen(text));
-	return 0;
-}
-
-/* `internal` is the name in etcd's certificate. */
+/* `internal` is the name in etcd's certificate.  The node borrows strings from
+ * the survey. */
 static int describe_node(struct unmanaged *u, size_t i, struct err *e)
 {
 	struct config_node *n = &u->session->c.nodes[i];
@@ -81,12 +71,13 @@ static int describe_node(struct unmanaged *u, size_t i, struct err *e)
 			return -1;
 		n->internal = u->addresses.list[u->addresses.count - 1];
 	}
-	if (copy_text(n->name, sizeof(n->name), j, "hostname", e) < 0 ||
-	    copy_text(n->host.peer_urls, sizeof(n->host.peer_urls), j,
-	              "etcd.peerUrls", e) < 0)
-		return -1;
-	return copy_text(n->host.snapshot_dir, sizeof(n->host.snapshot_dir), j,
-	                 "snapshotDir", e);
+	(void)snprintf(n->name, sizeof(n->name), "%s",
+	               json_text_at(j, "hostname"));
+	n->host.peer_urls = json_text_at(j, "etcd.peerUrls");
+	n->host.snapshot_dir = json_text_at(j, "snapshotDir");
+	/* kubeadm's certificates are not valid for "localhost". */
+	n->host.api_name = "kubernetes";
+	return 0;
 }
 
 /* ---- reaching etcd and the API servers ---- */
