@@ -103,13 +103,14 @@ enum diagnosis_cause {
 enum {
 	DIAGNOSIS_MEMBERS_MAX = 128,
 	DIAGNOSIS_FINDINGS_MAX = 512,
-	DIAGNOSIS_STEPS_MAX = 3,
+	DIAGNOSIS_STEPS_MAX = 4,
 	DIAGNOSIS_TEXT = 640,
 };
 
 struct diagnosis_member {
 	char name[ETCD_CLIENT_URL_MAX]; /* for `member replace`; "": unknown */
 	char url[ETCD_CLIENT_URL_MAX];  /* for clients; "": unknown */
+	char peer_url[ETCD_CLIENT_URL_MAX];     /* "": unknown */
 	uint64_t id, cluster_id;        /* 0: unknown */
 	_Bool listed, learner;          /* according to the member list */
 	/* Its files. */

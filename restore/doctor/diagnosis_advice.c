@@ -4,6 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cluster/unmanaged/url_list.h"
+#include "db/etcd/etcd_endpoints.h"
 #include "db/raft/raft_files.h"
 #include "restore/doctor/diagnosis.h"
 #include "util/base/shell_quote.h"
@@ -15,19 +17,20 @@ static const struct platform {
 	const char *name;
 	const char *start, *renew;      /* commands, or "" */
 	_Bool manages_members;          /* it adds etcd members itself */
+	_Bool supports_ssh;             /* `restore cluster --ssh` works */
 } platforms[] = {
 	{ "kubeadm", "systemctl restart kubelet", "kubeadm certs renew all",
-	  0 },
-	{ "RKE", "docker start etcd", "", 0 },
-	{ "kubespray", "systemctl start etcd", "", 0 },
-	{ "package", "systemctl start etcd", "", 0 },
-	{ "k3s", "systemctl start k3s", "systemctl restart k3s", 1 },
+	  0, 1 },
+	{ "RKE", "docker start etcd", "", 0, 0 },
+	{ "kubespray", "systemctl start etcd", "", 0, 1 },
+	{ "package", "systemctl start etcd", "", 0, 0 },
+	{ "k3s", "systemctl start k3s", "systemctl restart k3s", 1, 0 },
 	{ "RKE2", "systemctl start rke2-server",
-	  "systemctl restart rke2-server", 1 },
+	  "systemctl restart rke2-server", 1, 0 },
 	{ "k0s", "systemctl start k0scontroller",
-	  "systemctl restart k0scontroller", 1 },
-	{ "OpenShift", "", "", 1 },
-	{ NULL, "", "", 0 },
+	  "systemctl restart k0scontroller", 1, 0 },
+	{ "OpenShift", "", "", 1, 0 },
+	{ NULL, "", "", 0, 0 },
 };
 
 static const struct platform *platform_of(const struct diagnosis *d)
@@ -304,9 +307,46 @@ static _Bool prefers_survivor(const struct diagnosis *d)
 	       (newest > 0 && newest == r->revision && rescue_has_loss(r));
 }
 
+/* Append the members' addresses, or a placeholder unless all are known. */
+static void put_ssh_hosts(struct buf *command, const struct diagnosis *d)
+{
+	struct buf hosts = BUF_INIT(BUF_MAX_TEXT);
+	_Bool known = d->voters > 0;
+
+	for (size_t i = 0; known && i < d->member_count; i++) {
+		const char *url = d->members[i].peer_url;
+		struct url_list_item peer;
+
+		known = url_list_next(&url, &peer) &&
+		        !etcd_endpoints_is_loopback(peer.url);
+		buf_printf(&hosts, "%s%s", i > 0 ? "," : "", peer.host);
+	}
+	put_option(command, "ssh", known ? hosts.data : "HOST1,HOST2,HOST3");
+	command->failed |= hosts.failed;
+	buf_close(&hosts);
+}
+
+static void advise_ssh_restore(struct diagnosis *d, const char *condition)
+{
+	struct buf *command = add_step(
+		d, "restore-cluster", "%srestore the cluster from a machine "
+		"with SSH access; name all etcd and control plane nodes in "
+		"--ssh, but permanently lost ones in --lost; this dry run "
+		"shows what will be recovered", condition);
+
+	buf_puts(command, "lifeboat restore cluster");
+	put_ssh_hosts(command, d);
+	buf_puts(command, " --dry-run");
+}
+
 /* Get the data out of a cluster that will not regain quorum. */
 static void advise_restore(struct diagnosis *d, const char *condition)
 {
+	/* --ssh requires an etcd with client certificates. */
+	if (platform_of(d)->supports_ssh && d->etcd.cert != NULL) {
+		advise_ssh_restore(d, condition);
+		condition = "to restore it without SSH instead, ";
+	}
 	if (d->cluster_yml != NULL)
 		put_lifeboat(add_step(d, "restore-cluster", "%sremove any lost "
 		                      "hosts from cluster.yml, and restore the "

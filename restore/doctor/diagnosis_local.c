@@ -191,6 +191,9 @@ static int use_survey(void *arg, const struct member_list *l, struct err *e)
 
 		if (m == NULL)
 			return -1;
+		if (is->peer_urls[0] != NULL)
+			(void)snprintf(m->peer_url, sizeof(m->peer_url), "%s",
+			               is->peer_urls[0]);
 		note_response(m, &l->seen[i], l);
 	}
 	diagnosis_peers_identify(d);

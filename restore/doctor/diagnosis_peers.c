@@ -203,6 +203,8 @@ static int enter_stored(struct peer_reader *x, uint64_t id,
                         const struct json *stored, _Bool learner, struct err *e)
 {
 	const _Bool has_urls = json_count(json_find(stored, "clientURLs")) > 0;
+	const char *peer_url =
+		json_text(json_item(json_find(stored, "peerURLs"), 0));
 	struct json *published = NULL;
 	struct diagnosis_member *m;
 
@@ -216,6 +218,9 @@ static int enter_stored(struct peer_reader *x, uint64_t id,
 	                          learner && is_still_learner(x, id), e);
 	if (m != NULL)
 		choose_url(m, json_find(stored, "clientURLs"));
+	if (m != NULL && peer_url != NULL)
+		(void)snprintf(m->peer_url, sizeof(m->peer_url), "%s",
+		               peer_url);
 	json_free(published);
 	return m == NULL ? -1 : 0;
 }

@@ -116,7 +116,8 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	discover one
 	doctor 1 one:member-down start-etcd
 	mv "$(data one)/member/wal" "$etcd_dir/wal"
-	doctor 3 one:wal-behind rescue
+	doctor 3 one:wal-behind "restore-cluster rescue"
+	[[ $next == "lifeboat restore cluster --ssh "*" --dry-run" ]]
 	discover one "--wal-dir=$etcd_dir/wal"
 	doctor 1 one:member-down start-etcd
 	doctor 0 "" start-etcd "$(data one)"

@@ -153,6 +153,44 @@ static void loss_is_accepted_with_all_directories(void **state)
 	assert_non_null(strstr(advises("rescue"), "--accept-loss"));
 }
 
+static void lose_quorum_on(const char *distribution, _Bool tls)
+{
+	static char cert[] = "client.crt";
+
+	d->distribution = distribution;
+	d->etcd.cert = tls ? cert : NULL;
+	(void)strcpy(m1->peer_url, "https://10.0.0.1:2380");
+	(void)strcpy(m2->peer_url, "https://cp2:2380");
+	responds(m1, 0, 100);
+}
+
+static void kubeadm_is_restored_with_ssh(void **state)
+{
+	(void)state;
+	lose_quorum_on("kubeadm", 1);
+	(void)strcpy(m3->peer_url, "https://[fd00::3]:2380");
+	(void)advises("save-snapshot");
+	assert_string_equal(d->steps[1].action, "restore-cluster");
+	assert_string_equal(d->steps[1].command.data, "lifeboat restore "
+	                    "cluster --ssh 10.0.0.1,cp2,fd00::3 --dry-run");
+}
+
+static void an_incomplete_host_list_is_not_printed(void **state)
+{
+	(void)state;
+	lose_quorum_on("kubespray", 1);
+	(void)advises("save-snapshot");
+	assert_non_null(strstr(d->steps[1].command.data, "--ssh HOST1,"));
+}
+
+static void ssh_is_not_advised_without_tls(void **state)
+{
+	(void)state;
+	lose_quorum_on("kubeadm", 0);
+	(void)advises("save-snapshot");
+	assert_int_equal(d->step_count, 2);
+}
+
 static void a_damaged_member_is_not_started(void **state)
 {
 	(void)state;
@@ -209,6 +247,9 @@ int main(void)
 		TEST(a_newer_survivor_is_preferred),
 		TEST(loss_is_not_accepted_while_directories_are_missing),
 		TEST(loss_is_accepted_with_all_directories),
+		TEST(kubeadm_is_restored_with_ssh),
+		TEST(an_incomplete_host_list_is_not_printed),
+		TEST(ssh_is_not_advised_without_tls),
 		TEST(a_damaged_member_is_not_started),
 		TEST(a_wrong_clock_renews_nothing),
 		TEST(an_expired_ca_is_rotated),
