@@ -112,7 +112,7 @@ is_deleted() { in_daemon log ns/bank | grep ' delete '; }
 	run -1 eval "$(step 1 docs/runbook.md '1. Check the members')"
 	[[ $output == *quorum* ]]
 	sed -i '/hostname_override: m[23]/d' cluster.yml
-	eval "$(step 1 docs/runbook.md 'Quorum is lost')"
+	eval "$(step 2 docs/runbook.md 'Quorum is lost')"
 	[ "$(price)" = 5 ]
 }
 

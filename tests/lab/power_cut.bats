@@ -102,7 +102,7 @@ on_disk() { # HOST COMMAND
 	run -3 eval "$(step 1 docs/runbook.md 'Start with lifeboat doctor')"
 	echo "$output"
 	diagnosis=$output
-	run -0 eval "$(step 1 docs/runbook.md 'Quorum is lost')"
+	run -0 eval "$(step 2 docs/runbook.md 'Quorum is lost')"
 	echo "$output"
 	[[ $output == *"no acknowledged write is lost"* ]]
 	[[ $output == *"source: the members' databases and WALs"* ]]
