@@ -143,7 +143,7 @@ fill_etcd() {
 	expect 0 cluster up
 	run -0 fill_etcd
 	[[ $output == *"database space exceeded"* ]]
-	expect 3 cluster status
+	expect 1 cluster status
 	[[ $output == *"NOSPACE alarm"*"lifeboat defrag"* ]]
 
 	# The alarm stays raised after the members restart with a larger quota.
