@@ -4,6 +4,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "backup/datadir/database.h"
 #include "backup/snapshot/manifest.h"
 #include "cluster/engine/component.h"
 #include "cluster/engine/kubeadm_host.h"
@@ -12,9 +13,29 @@
 #include "cluster/unmanaged/url_list.h"
 #include "db/mvcc/stored_members.h"
 #include "restore/cluster/recovery.h"
+#include "restore/conf/print_notice.h"
 #include "util/formats/json_lookup.h"
 
 /* ---- the snapshot ---- */
+
+/* Read the members from the database, and extract it first if `fd` is an
+ * archive.  A replayed change log gives an archive without a manifest. */
+static int read_members(const struct recovery *r, int fd, struct buf *out,
+                        struct err *e)
+{
+	struct database d = DATABASE_INIT;
+	int rc;
+
+	if (stored_members_read(fd, out, e) == 0)
+		return 0;
+	buf_clear(out);
+	rc = database_load(&d, r->path, print_notice, e);
+	if (rc == 0)
+		rc = stored_members_read(d.copy.fd >= 0 ? d.copy.fd : fd, out,
+		                         e);
+	database_close(&d);
+	return rc;
+}
 
 int recovery_unmanaged_check(struct recovery *r, const char *name, int fd,
                              const struct manifest *m, struct err *e)
@@ -30,14 +51,15 @@ int recovery_unmanaged_check(struct recovery *r, const char *name, int fd,
 		           one->name != NULL ? one->name : "",
 		           one->endpoint != NULL ? one->endpoint : "");
 	}
-	/* This fails for an archive, whose database is compressed. */
-	if (members.len == 0 && stored_members_read(fd, &members, &why) < 0)
+	if (members.len == 0 && read_members(r, fd, &members, &why) < 0)
 		buf_clear(&members);
 	rc = buf_check(&members, e);
 	if (rc == 0 && members.len == 0)
 		reporter_warn(&r->session.events, name, "the snapshot's "
 		              "members are unknown, so it cannot be checked "
-		              "that it belongs to this cluster");
+		              "that it belongs to this cluster: %.200s",
+		              why.kind != ERR_NONE ? why.text
+		                                   : "it lists none");
 	else if (rc == 0)
 		rc = unmanaged_check_snapshot(&r->unmanaged.check, name,
 		                              m->cluster_id, members.data, e);
@@ -110,17 +132,34 @@ int recovery_unmanaged_release(struct recovery *r, struct err *e)
 
 /* ---- rolling back ---- */
 
-/* The old member may be damaged, so its failure is expected. */
+struct old_members {
+	const struct recovery *r;
+	unsigned count, failed;
+};
+
+static _Bool may_reach_quorum(const struct old_members *m)
+{
+	return 2 * __atomic_load_n(&m->failed, __ATOMIC_RELAXED) < m->count;
+}
+
+/* The old member may be damaged, so its failure is expected.  An intact one
+ * does not respond until there is a quorum. */
 static int await_member(struct fleet_host *h, void *arg, struct err *e)
 {
-	const struct recovery *r = arg;
+	struct old_members *m = arg;
 	struct wait w = wait_begin(WAIT_ETCD);
 	struct etcd_maintenance_status is;
 
-	while (member_status(h, &r->session.id, &is, e) < 0 &&
-	       e->kind != ERR_STOPPED &&
-	       component_health_check_state(h, "etcd", e) == 0 && wait_more(&w))
-		;
+	while (member_status(h, &m->r->session.id, &is, e) < 0 &&
+	       e->kind != ERR_STOPPED) {
+		if (component_health_check_state(h, "etcd", e) < 0) {
+			(void)__atomic_add_fetch(&m->failed, 1,
+			                         __ATOMIC_RELAXED);
+			break;
+		}
+		if (!may_reach_quorum(m) || !wait_more(&w))
+			break;
+	}
 	return 0;
 }
 
@@ -128,8 +167,9 @@ static int await_member(struct fleet_host *h, void *arg, struct err *e)
 static int restart_old(struct recovery *r, struct err *e)
 {
 	struct fleet *f = &r->session.fleet;
+	struct old_members m = { .r = r, .count = fleet_count(f, CONFIG_ETCD) };
 
-	(void)fleet_each(f, CONFIG_ETCD, await_member, r);
+	(void)fleet_each(f, CONFIG_ETCD, await_member, &m);
 	if (quorum_has_leader(&r->session))
 		return recovery_restart(r, e);
 	reporter_warn(&r->session.events, "etcd", "it has no quorum with the "

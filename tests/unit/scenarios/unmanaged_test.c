@@ -1,6 +1,7 @@
 /* unmanaged_test.c - commands with --ssh leave the hosts' configuration as it
  * was, wherever they fail or are killed. */
 #include "tests/unit/support/fake/checks.h"
+#include "util/base/wait.h"
 
 #define SSH " --ssh 192.0.2.1,192.0.2.2,192.0.2.3,192.0.2.4"
 /* The sample has the members of another cluster. */
@@ -169,6 +170,19 @@ static void a_rollback_without_quorum_puts_all_manifests_back(void **state)
 	scenario_assert(is_configured_as_before);
 }
 
+static void a_rollback_does_not_wait_for_an_impossible_quorum(void **state)
+{
+	int64_t began_ms;
+
+	(void)state;
+	kill_restore_after("\"forth\"");
+	world.hosts[0].troubles = world.hosts[1].troubles = ETCD_CRASHES;
+	world.hosts[2].troubles = ETCD_AWAITS_QUORUM;
+	began_ms = world_now_ms;
+	scenario_expect(ABORT, 0, "no quorum with the old data");
+	assert_true(world_now_ms - began_ms < wait_ms(WAIT_ETCD));
+}
+
 static void abort_starts_components_whose_restore_is_gone(void **state)
 {
 	(void)state;
@@ -198,6 +212,15 @@ static void refuses_the_snapshot_of_another_cluster(void **state)
 {
 	(void)state;
 	scenario_expect_no_change("restore cluster ./sample.db" SSH,
+	                          EXIT_REFUSED, "belongs to another cluster");
+}
+
+static void refuses_a_point_in_time_of_another_cluster(void **state)
+{
+	(void)state;
+	scenario_give_snapshots(&world.hosts[0], scenario_source(
+		"tests/data/released/6c1e28a/changes"));
+	scenario_expect_no_change("restore cluster --revision 20" SSH,
 	                          EXIT_REFUSED, "belongs to another cluster");
 }
 
@@ -248,9 +271,11 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(a_rollback_restarts_the_api_servers),
 		TEST(a_rollback_without_quorum_puts_all_manifests_back),
+		TEST(a_rollback_does_not_wait_for_an_impossible_quorum),
 		TEST(abort_starts_components_whose_restore_is_gone),
 		TEST(lost_members_must_be_named_and_down),
 		TEST(refuses_the_snapshot_of_another_cluster),
+		TEST(refuses_a_point_in_time_of_another_cluster),
 		TEST(refuses_contradicting_options),
 		TEST(a_restore_survives_faults),
 		TEST(a_rollback_survives_faults),

@@ -364,7 +364,8 @@ FAKE(int, etcd_maintenance_status, struct etcd_client *c, size_t endpoint,
 	int leader;
 
 	(void)endpoint;
-	if (!begin(c, "status", ANY_MEMBER))
+	if (!begin(c, "status", c->host->troubles & ETCD_AWAITS_QUORUM
+	                        ? QUORUM : ANY_MEMBER))
 		return end(c, e);
 	leader = leader_of(c->cluster);
 	*out = (struct etcd_maintenance_status){

@@ -2,6 +2,7 @@
  * components. */
 #include <string.h>
 
+#include "cluster/backups/snapshots.h"
 #include "servers.h"
 #include "util/formats/jsonout.h"
 
@@ -82,6 +83,8 @@ static int print_survey(struct program *p)
 	jsonout_bool(&o, "kubelet", 1);
 	jsonout_bool(&o, "stopped", stopped);
 	jsonout_bool(&o, "daemon", etcd->name != NULL);
+	if (h->snapshot_dir != NULL)
+		jsonout_str(&o, "snapshotDir", SNAPSHOTS_DIR);
 	if (etcd->name != NULL)
 		put_etcd(&o, h, etcd);
 	if (world_kubeadm(h, "kube-apiserver")->live.name != NULL) {

@@ -94,6 +94,7 @@ enum trouble {
 	API_DENIES_TOKENS = 1 << 15,
 	API_DENIES_PODS = 1 << 16,
 	NAMESPACE_TERMINATES = 1 << 17, /* that of the host's pod */
+	ETCD_AWAITS_QUORUM = 1 << 18,   /* before it reports its status */
 };
 
 struct host {
