@@ -119,7 +119,7 @@ defrag() { "$lifeboat" defrag --dir "$folder" "${to[@]}" "$@"; }
 }
 
 @test "a member that stalls for longer than one request causes no refusal" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "set LIFEBOAT_LONG"
+	long
 	start "$(etcd_versions | tail -n 1)" 3
 	etcd_pause m3
 	"$lifeboat" defrag --dir "$folder" "${to[@]}" 3>&- &

@@ -22,7 +22,6 @@ teardown() {
 	etcd_teardown
 }
 
-long() { [ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long"; }
 data() { echo "$(etcd_home "$1")/data"; } # NAME
 
 # Expect these findings ("CODE" or "MEMBER:CODE") and next steps, and set $next

@@ -18,6 +18,11 @@ etcd_root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 etcd_wait_s=60
 export LIFEBOAT_HOST_ROOT=off   # never discover an etcd of this machine
 
+# Skip the current test unless `scripts/check --long` runs it.
+long() { # [REASON]
+	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long${1:+: $1}"
+}
+
 # ---- directories and versions
 
 etcd_setup() {

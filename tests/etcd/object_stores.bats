@@ -227,7 +227,7 @@ encryption_of() { # PREFIX
 }
 
 @test "encryption that is misconfigured, unavailable or ignored is reported" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long: two more stores"
+	long "two more stores"
 	start_minio
 	for each in 'sse: kms|AES256 or aws:kms' 'sse_kms_key_id: k|requires' \
 		'sse: "aws:kms", sse_kms_key_id: "a\r\nb: c"|without spaces'; do

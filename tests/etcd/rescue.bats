@@ -46,7 +46,7 @@ trials() { # MODE COUNT LONG-COUNT
 }
 
 @test "a separate WAL directory is matched with its data directory" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long"
+	long
 	trials wal-dir 1 1
 }
 

@@ -139,7 +139,7 @@ refusals() {
 }
 
 @test "each obstacle has its own message, and leaves nothing installed" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs with LIFEBOAT_LONG"
+	long
 	on_node refusals
 }
 
@@ -164,6 +164,6 @@ read_only_then_package() {
 }
 
 @test "a read-only /usr is avoided, and a package takes over the service" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs with LIFEBOAT_LONG"
+	long
 	on_node read_only_then_package
 }

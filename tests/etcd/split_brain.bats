@@ -80,7 +80,7 @@ start_own_cluster() { # NAME [FLAG...]
 }
 
 @test "no cluster is recommended when the one with the data has no leader" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long"
+	long
 	start_three
 	start_own_cluster m1
 	etcd_kill m3
@@ -92,7 +92,7 @@ start_own_cluster() { # NAME [FLAG...]
 }
 
 @test "two leaders with one cluster ID are a split brain" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long"
+	long
 	start_three
 	etcd_stop m1
 	# Use another peer port, so that the others do not learn of their
@@ -124,7 +124,7 @@ start_own_cluster() { # NAME [FLAG...]
 }
 
 @test "a member that was never started is named by its ID" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long"
+	long
 	start_three
 	added() {
 		etcd_ctl_at m1 member add m4 \

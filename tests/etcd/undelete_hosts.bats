@@ -70,7 +70,7 @@ prepare() {
 }
 
 @test "log follows the hosts, and takes previous versions from their snapshots" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "set LIFEBOAT_LONG=1"
+	long
 	prepare
 	run -0 "$bin/lifeboat" log -n shop --patch --show-secrets --from-revision 4
 	[[ $output == *"delete"*"- data.p: "* && $output != *"not available"* ]]

@@ -158,7 +158,7 @@ is_logged() { lifeboat log "${@:2}" 2>/dev/null | grep -q " $1  "; } # REVISION 
 @test "damage is reported, and another node's change log replaces it" {
 	local own file
 
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "set LIFEBOAT_LONG=1"
+	long
 	start_daemon
 	until_true logged verdict=verified
 	put configmaps/shop/c ConfigMap         # 5
@@ -187,7 +187,7 @@ is_logged() { lifeboat log "${@:2}" 2>/dev/null | grep -q " $1  "; } # REVISION 
 @test "a deletion is found in encrypted backups in S3 and over SFTP" {
 	local url
 
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "set LIFEBOAT_LONG=1"
+	long
 	snap_store
 	age-keygen -o key 2>/dev/null
 	rm "$folder"/first*

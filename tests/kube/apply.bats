@@ -285,7 +285,7 @@ check_missing_key() {
 @test "bad input changes nothing, and an interrupted run can be repeated" {
 	local version before apply=(lifeboat undelete ./a.db -n shop --apply)
 
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "set LIFEBOAT_LONG=1"
+	long
 	version=$(kube_versions | tail -n 1)
 	echo 'viewer-token,viewer,viewer' >extra-tokens
 	echo 'test-token,admin,admin,"system:masters"' >>extra-tokens
@@ -373,7 +373,7 @@ create_disk() { # NAME
 release() { k -n shop patch "$1" -p '{"metadata":{"finalizers":null}}'; }
 
 @test "a disk with the policy Delete is saved while it exists, or reported as lost" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "set LIFEBOAT_LONG=1"
+	long
 	kube_start a "$(kube_versions | tail -n 1)" --controllers
 	k create namespace shop
 	create_disk lost
@@ -403,7 +403,7 @@ release() { k -n shop patch "$1" -p '{"metadata":{"finalizers":null}}'; }
 }
 
 @test "a claim that was recreated from the manifest gets its released volume" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "set LIFEBOAT_LONG=1"
+	long
 	kube_start a "$(kube_versions | tail -n 1)" --controllers
 	k create namespace shop
 	create_disk bound
@@ -428,7 +428,7 @@ release() { k -n shop patch "$1" -p '{"metadata":{"finalizers":null}}'; }
 @test "--timeout-factor extends the wait for a Terminating object" {
 	local factor clock
 
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "set LIFEBOAT_LONG=1"
+	long
 	clock=$(find /usr/lib -name libfaketimeMT.so.1 | head -n 1)
 	[ -n "$clock" ] || skip "libfaketime is not installed"
 	kube_start a "$(kube_versions | tail -n 1)"
@@ -470,7 +470,7 @@ boats() { # VERSIONS
 @test "objects that the API server rejects as they are stored come back" {
 	local way objects=(deployment/web pod/tool boats.v1.example.org/one)
 
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "set LIFEBOAT_LONG=1"
+	long
 	kube_start a "$(kube_versions | tail -n 1)"
 	k create namespace shop
 	boats '[{"name": "v1alpha1", "served": true}]'

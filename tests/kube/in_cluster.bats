@@ -7,7 +7,7 @@ setup() {
 	bats_require_minimum_version 1.5.0
 	# shellcheck source=tests/kube/lib.sh
 	source "$BATS_TEST_DIRNAME/lib.sh"
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long: another API server"
+	long "another API server"
 	kube_setup
 	build=$kube_root/${BUILD:-build}
 	kube_start a "$(kube_versions | tail -n 1)" --controllers

@@ -6,7 +6,7 @@
 setup() {
 	bats_require_minimum_version 1.5.0
 	source "$BATS_TEST_DIRNAME/lib.sh"
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long"
+	long
 	[ "$(id -u)" -eq 0 ] || skip "namespaces need root"
 	source "$BATS_TEST_DIRNAME/../etcd/pages.sh"
 	kube_setup
