@@ -64,26 +64,43 @@ static int put_all(struct bulk_load *d, uint64_t n, const char *without,
 	return rc;
 }
 
+/* Omitted objects leave gaps between the revisions, which count as damage
+ * unless they are compacted. */
+static int put_meta(struct bulk_load *d, uint64_t n, struct err *e)
+{
+	static char last[REVISION_BYTES];
+	const size_t len = revision_format(&(struct revision){ .main = 1 + n },
+	                                   last);
+
+	if (bulk_load_bucket(d, "meta", 4, 0, e) < 0 ||
+	    bulk_load_put(d, BUCKETS_INDEX, strlen(BUCKETS_INDEX),
+	                  "\0\0\0\0\0\0\0\1", 8, e) < 0 ||
+	    bulk_load_put(d, BUCKETS_COMPACTED, strlen(BUCKETS_COMPACTED), last,
+	                  len, e) < 0 ||
+	    bulk_load_put(d, BUCKETS_COMPACTING, strlen(BUCKETS_COMPACTING),
+	                  last, len, e) < 0)
+		return -1;
+	return bulk_load_bucket_end(d, e);
+}
+
 int main(int argc, char **argv)
 {
 	struct outfile out = OUTFILE_INIT;
 	struct bulk_load d = BULK_LOAD_INIT;
 	struct err e = ERR_INIT;
 	struct meta m;
+	uint64_t objects;
 	int fd, failed;
 
 	if (argc < 3)
 		return 2;
+	objects = strtoull(argv[2], NULL, 10);
 	fd = open(argv[1], O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	failed = (fd < 0 ? err_sys(&e, "%s", argv[1])
 	          : outfile_open(&out, fd, 0, argv[1], &e)) < 0 ||
 	         bulk_load_open(&d, &out, 4096, 100, 2, &e) < 0 ||
-	         put_all(&d, strtoull(argv[2], NULL, 10),
-	                 argc > 3 ? argv[3] : "", &e) < 0 ||
-	         bulk_load_bucket(&d, "meta", 4, 0, &e) < 0 ||
-	         bulk_load_put(&d, BUCKETS_INDEX, strlen(BUCKETS_INDEX),
-	                       "\0\0\0\0\0\0\0\1", 8, &e) < 0 ||
-	         bulk_load_bucket_end(&d, &e) < 0 ||
+	         put_all(&d, objects, argc > 3 ? argv[3] : "", &e) < 0 ||
+	         put_meta(&d, objects, &e) < 0 ||
 	         bulk_load_finish(&d, 1, 0, &m, &e) < 0 ||
 	         outfile_flush(&out, &e) < 0;
 	if (failed)
