@@ -127,6 +127,7 @@ verified: equal on all members up to revision "* ]]
 }
 
 @test "a snapshot of a fully compacted etcd is reported as not compared" {
+	long "another large database"
 	start_three "$(versions_with_hashes | tail -n 1)"
 	"$probe" "${to[@]}" compact "$(revision)"
 	save --name compacted
@@ -139,6 +140,7 @@ verified: equal on all members up to revision "* ]]
 }
 
 @test "a restarted member has no hash, and is not asked to compute one" {
+	long "another large database"
 	start_three "$(versions_with_hashes | tail -n 1)"
 	save --name restarted
 	compact_like_kubernetes
@@ -194,6 +196,7 @@ has_metric() { curl -s "$(metrics_url)/metrics" | grep -xF "$1" >/dev/null; }
 is_verified() { [ "$(verdict "$1")" = verified ]; }
 
 @test "the daemon compares pending snapshots, including those from before its start" {
+	long "another large database"
 	start_three "$(versions_with_hashes | tail -n 1)"
 	save --name before
 	snap_run daemon --creation 12h --listen 127.0.0.1:0 --log-level info

@@ -245,6 +245,7 @@ in_bucket() { "$restore" ls s3://bucket/latest 2>&1 | grep -q "$1"; } # KEY
 }
 
 @test "a listing of more than one page is read completely" {
+	long "over a thousand objects"
 	mkdir -p "$D/store/bucket"
 	(cd "$D/store/bucket" && touch f{1..1200})
 	snap_store

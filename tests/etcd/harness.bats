@@ -54,6 +54,7 @@ none_left() {
 }
 
 @test "three members with TLS, every version" {
+	long "other files start such clusters"
 	for v in $(etcd_versions); do
 		etcd_cluster_start "$v" "$etcd_dir/$v" 3 --tls
 		smoke_test m2

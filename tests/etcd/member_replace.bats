@@ -139,6 +139,7 @@ interrupt_at() { # SIGNAL PATTERN ARG...
 }
 
 @test "the new member can have another address" {
+	long "another cluster"
 	version=$(etcd_versions | tail -n 1)
 	lose_one "$version"
 	other=http://127.0.0.1:$(etcd_ports 1)
@@ -159,6 +160,7 @@ interrupt_at() { # SIGNAL PATTERN ARG...
 }
 
 @test "--start runs a command that starts the new member" {
+	long "another cluster"
 	version=$(etcd_versions | tail -n 1)
 	lose_one "$version"
 	home=$(etcd_home m3)
@@ -191,6 +193,7 @@ removed() { # ID
 }
 
 @test "two of five members are replaced in turn" {
+	long "five members"
 	version=$(etcd_versions | tail -n 1)
 	etcd_cluster_start "$version" "$etcd_dir/c" 5 --unsafe-no-fsync
 	read -r id other < <(etcd_ctl_at m1 member list |

@@ -67,6 +67,7 @@ port_of() { local url; url=$(etcd_url "$1"); echo "${url##*:}"; }
 }
 
 @test "every member is reached through a single load balancer" {
+	long "many connection attempts"
 	start_three http://127.0.0.1:9
 	: >"$BATS_TEST_TMPDIR/port"
 	python3 -B "$BATS_TEST_DIRNAME/peer/balancer.py" "$(port_of m1)" \
@@ -188,6 +189,7 @@ leader() {
 }
 
 @test "a large etcd is not asked for its hash" {
+	long "a large database"
 	start_three
 	"$probe" "${to[@]}" fill 700 100000
 	save --json --name large

@@ -64,6 +64,7 @@ on_share() { LD_PRELOAD=$share "$@"; }
 @test "adjacent values of 10 MiB are not reported as damage" {
 	local v file i
 
+	long "a large database"
 	v=$(etcd_versions | tail -n 1)
 	etcd_start m "$v" "$etcd_dir" --unsafe-no-fsync -- \
 		--max-request-bytes 10485760

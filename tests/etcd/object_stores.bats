@@ -192,6 +192,7 @@ encryption_of() { # PREFIX
 }
 
 @test "server-side encryption covers every object, and can be read back" {
+	long "another store"
 	start_minio "MINIO_KMS_SECRET_KEY=etcd:$(head -c 32 /dev/urandom | base64)"
 	run -0 check '{url: "s3://bucket/s3", sse: AES256, changes_every: 300ms}' \
 		'{url: "s3://bucket/kms", sse: "aws:kms", sse_kms_key_id: etcd,
@@ -383,6 +384,7 @@ begin_upload() { # KEY
 }
 
 @test "region discovery, clock skew, and objects written by other programs" {
+	long "another store"
 	start_minio MINIO_REGION=eu-central-1
 	save --name ours --to s3://bucket/a
 	[ "$status" -eq 0 ]
