@@ -1,32 +1,21 @@
 # shellcheck shell=bash disable=SC2154,SC2016
 # A cluster that plain kubeadm builds on hosts without Docker, with only the
-# backup daemon added.  Source this after cluster.bash and kubeadm.bash.
+# backup daemon added.  Source this after cluster.bash, kubeadm.bash and
+# lifeboat.bash.
 
 ssh_hosts=m1,m2,m3
 manifests=/etc/kubernetes/manifests
 
-lifeboat() { "$lab" run "$root/build/lifeboat" "$@"; }
-on() { "$lab" ssh "root@$1" "${@:2}"; } # HOST COMMAND...
-address_of() { echo "192.168.0.1${1#m}"; } # HOST
+address_of() { # HOST
+	case $1 in
+	m*) echo "192.168.0.1${1#m}" ;;
+	w*) echo "192.168.0.1$((${1#w} + 3))" ;;
+	esac
+}
 
 kubectl_at() { # HOST ARG...
 	"$lab" run kubectl --kubeconfig admin.conf --request-timeout 10s \
 		--server "https://$(address_of "$1"):6443" "${@:2}"
-}
-
-# Run lifeboat, show its output, and expect this exit code.
-expect() { # CODE ARG...
-	run lifeboat "${@:2}"
-	echo "$output" >&2
-	[ "$status" -eq "$1" ]
-}
-
-await() { # COMMAND...
-	for _ in {1..90}; do
-		! "$@" || return 0
-		sleep 2
-	done
-	return 1
 }
 
 # ---- building
@@ -38,18 +27,24 @@ add_bridge() { # HOST NUMBER
 	END
 }
 
-join_control_plane() { # HOST
-	on m1 'cd /etc/kubernetes/pki; tar -c ca.* sa.* front-proxy-ca.* etcd/ca.*' |
-		on "$1" 'mkdir -p /etc/kubernetes/pki; tar -x -C /etc/kubernetes/pki'
+kubeadm_join() { # HOST [SETTING]
 	on "$1" 'cat >admin.conf' <admin.conf
 	on "$1" 'cat >join.yml; kubeadm join --config join.yml \
 		--ignore-preflight-errors all --skip-phases preflight >/dev/null' <<-END
 	apiVersion: kubeadm.k8s.io/v1beta4
 	kind: JoinConfiguration
 	discovery: {file: {kubeConfigPath: /root/admin.conf}}
-	controlPlane: {localAPIEndpoint: {advertiseAddress: $(address_of "$1")}}
 	nodeRegistration: {criSocket: "unix:///run/containerd/containerd.sock"}
+	${2-}
 	END
+}
+
+join_control_plane() { # HOST
+	on m1 'cd /etc/kubernetes/pki; tar -c ca.* sa.* front-proxy-ca.* \
+		$([ ! -d etcd ] || echo etcd/ca.*)' |
+		on "$1" 'mkdir -p /etc/kubernetes/pki; tar -x -C /etc/kubernetes/pki'
+	kubeadm_join "$1" \
+		"controlPlane: {localAPIEndpoint: {advertiseAddress: $(address_of "$1")}}"
 }
 
 install_daemon() { # HOST OPTION...
@@ -129,9 +124,16 @@ configuration() {
 processes() {
 	local host
 
-	for host in m1 m2 m3; do
-		on $host "pgrep -x 'etcd|kube-apiserver|kubelet'"
+	for host in ${ssh_hosts//,/ }; do
+		on "$host" "pgrep -x 'etcd|kube-apiserver|kubelet'"
 	done
+}
+
+unchanged() { diff before <(configuration); }
+
+# List the ConfigMaps that the tests have created.
+created() { # HOST
+	kubectl_at "$1" get configmap -l test -o name | sed 's|.*/||' | xargs
 }
 
 # Check that the API servers of these hosts show exactly these ConfigMaps.
@@ -140,8 +142,7 @@ serve() { # NAMES HOST...
 
 	for host in "${@:2}"; do
 		await kubectl_at "$host" get --raw /readyz
-		[ "$(kubectl_at "$host" get configmap -l test -o name |
-			sed 's|.*/||' | xargs)" = "$1" ]
+		[ "$(created "$host")" = "$1" ]
 	done
 }
 

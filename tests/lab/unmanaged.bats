@@ -17,12 +17,11 @@ teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
 setup() {
 	load cluster
 	load kubeadm
+	load lifeboat
 	load unmanaged
 	long "a cluster without a cluster.yml"
 	cd "$BATS_FILE_TMPDIR" || return 1
 }
-
-unchanged() { diff before <(configuration); }
 
 @test "a lost quorum is restored with one command, and no write is lost" {
 	on m1 '! command -v docker dockerd'
@@ -33,6 +32,11 @@ unchanged() { diff before <(configuration); }
 	[[ $output == *"etcd still has quorum"* ]]
 	damage m2
 	damage m3
+	await on m1 'lifeboat doctor | grep -F "lifeboat restore cluster --ssh"'
+	advice=$(on m1 lifeboat doctor --json |
+		jq -r '.next[] | select(.action == "restore-cluster").command')
+	[ "$(grep -o '192[0-9.]*' <<<"$advice" | sort | xargs)" = "$(echo 192.168.0.1{1,2,3})" ]
+	eval "$advice"
 	expect 0 restore cluster --ssh "$ssh_hosts" --dry-run
 	expect 0 restore cluster --ssh "$ssh_hosts"
 	serve "first second" m1 m2 m3
@@ -48,6 +52,7 @@ unchanged() { diff before <(configuration); }
 	create undone
 	await on m1 'lifeboat log latest configmaps | grep -q undone'
 	expect 0 restore cluster --ssh root@m1,m2:22,192.168.0.13 --at "$moment"
+	[[ $output != *"members are unknown"* ]]
 	serve "first kept second" m1 m2 m3
 	expect 0 restore cleanup --ssh "$ssh_hosts"
 	on m1 test ! -e /var/lib/etcd/lifeboat-restore
@@ -115,7 +120,7 @@ refused() { # HOST MESSAGE FAULT REPAIR [HOSTS]
 		step=$((7 + RANDOM % 27)) delay=0.$((RANDOM % 10))
 		echo "round $round: kill $delay s after line $step" >&2
 		create late
-		old=$(kubectl_at m1 get configmap -l test -o name | sed 's|.*/||' | xargs)
+		old=$(created m1)
 		kill_after $step $delay restore cluster first --ssh "$ssh_hosts"
 		if ((round % 2 == 0)); then
 			expect 0 restore cluster --abort --ssh "$ssh_hosts"
@@ -130,7 +135,7 @@ refused() { # HOST MESSAGE FAULT REPAIR [HOSTS]
 
 @test "a restore without quorum survives a kill, a reboot and a rollback" {
 	create rebooted
-	old=$(kubectl_at m1 get configmap -l test -o name | sed 's|.*/||' | xargs)
+	old=$(created m1)
 	damage m2
 	damage m3
 	kill_after 'etcd starting' 0 restore cluster --ssh "$ssh_hosts"
@@ -147,7 +152,7 @@ refused() { # HOST MESSAGE FAULT REPAIR [HOSTS]
 }
 
 @test "a member that started a cluster of its own is replaced" {
-	old=$(kubectl_at m1 get configmap -l test -o name | sed 's|.*/||' | xargs)
+	old=$(created m1)
 	on m1 lifeboat snapshot save own
 	on m1 'rm -r /var/lib/etcd/member; kill -KILL $(pgrep -x etcd)'
 	await on m1 test -e /var/lib/etcd/member/wal
@@ -157,6 +162,15 @@ refused() { # HOST MESSAGE FAULT REPAIR [HOSTS]
 	expect 0 member replace m1 --ssh "$ssh_hosts"
 	serve "$old" m1 m2 m3
 	on m1 lifeboat member list
+	unchanged
+}
+
+@test "a damaged member with a separate WAL directory is replaced" {
+	old=$(created m1)
+	damage m2
+	expect 0 member replace m2 --ssh "$ssh_hosts"
+	serve "$old" m1 m2 m3
+	on m2 'lifeboat doctor && test ! -e /var/lib/etcd/member/wal'
 	unchanged
 }
 
@@ -171,7 +185,7 @@ refused() { # HOST MESSAGE FAULT REPAIR [HOSTS]
 	on m3 "rm $manifests/*; while pgrep -x kube-apiserver; do sleep 1; done"
 	create service
 	configuration >before
-	old=$(kubectl_at m1 get configmap -l test -o name | sed 's|.*/||' | xargs)
+	old=$(created m1)
 
 	damage m3
 	await lifeboat member replace m3 --ssh "$ssh_hosts"
@@ -195,7 +209,7 @@ refused() { # HOST MESSAGE FAULT REPAIR [HOSTS]
 
 @test "two lost hosts are left out only on request" {
 	create last
-	old=$(kubectl_at m1 get configmap -l test -o name | sed 's|.*/||' | xargs)
+	old=$(created m1)
 	"$lab" kill m2
 	"$lab" kill m3
 	expect 4 restore cluster --ssh m1
