@@ -311,13 +311,13 @@ int unmanaged_check_hosts(struct unmanaged_check *u, struct err *e)
 		if (check_host(u, i, e) < 0)
 			return -1;
 	if (check_cas(u, e) < 0 ||
-	    (first < u->c->count && check_related(u, first, e) < 0) ||
-	    check_roles(u, e) < 0)
+	    (first < u->c->count && check_related(u, first, e) < 0))
 		return -1;
 	for (size_t i = 0; i < u->c->count; i++)
 		if (check_members(u, i, e) < 0)
 			return -1;
-	return 0;
+	/* Its warnings assume that no member was left out by mistake. */
+	return check_roles(u, e);
 }
 
 _Bool unmanaged_check_has_remote_clients(const struct unmanaged_check *u)

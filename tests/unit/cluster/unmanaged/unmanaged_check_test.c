@@ -219,6 +219,15 @@ static void an_external_etcd_needs_both_kinds_of_hosts(void **state)
 	      "API server at 10.0.1.2");
 }
 
+/* Otherwise, the user would be told to remove a healthy member's URL. */
+static void a_missing_member_is_reported_before_the_api_servers(void **state)
+{
+	(void)state;
+	fails(CHECK("", { .number = 1, .members = ALL },
+	            { .servers = "https://10.0.0.2:2379" }), ERR_REFUSED,
+	      "member 'm2'");
+}
+
 static void refuses_what_could_not_start_again(void **state)
 {
 	const struct cert_spec spec = {
@@ -254,6 +263,7 @@ int main(void)
 		TEST(refuses_two_clusters_even_with_one_ca),
 		TEST(equal_names_do_not_identify_a_snapshot),
 		TEST(an_external_etcd_needs_both_kinds_of_hosts),
+		TEST(a_missing_member_is_reported_before_the_api_servers),
 		TEST(refuses_what_could_not_start_again),
 	};
 
