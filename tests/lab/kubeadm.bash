@@ -202,14 +202,16 @@ add_pod_network() { # HOST NUMBER
 		>/etc/cni/net.d/10-lab.conflist"
 }
 
-# Initialize m1, and fetch its admin.conf.
-kubeadm_init() { # API_SERVER_SETTINGS
-	"$lab" ssh root@m1 'cat >init.yml; kubeadm init --config init.yml \
+# Initialize m1 or another control plane host, and fetch its admin.conf.
+kubeadm_init() { # API_SERVER_SETTINGS [ETCD_SETTINGS [HOST]]
+	local etcd=${2:-'{local: {imageTag: v3.5.16}}'} host=${3-m1}
+
+	"$lab" ssh "root@$host" 'cat >init.yml; kubeadm init --config init.yml \
 		--ignore-preflight-errors all --skip-phases preflight,addon/coredns \
 		>/dev/null' <<-END
 	apiVersion: kubeadm.k8s.io/v1beta4
 	kind: InitConfiguration
-	localAPIEndpoint: {advertiseAddress: 192.168.0.11}
+	localAPIEndpoint: {advertiseAddress: 192.168.0.1${host#m}}
 	nodeRegistration: {criSocket: "unix:///run/containerd/containerd.sock"}
 	---
 	apiVersion: kubeadm.k8s.io/v1beta4
@@ -217,7 +219,7 @@ kubeadm_init() { # API_SERVER_SETTINGS
 	kubernetesVersion: v1.34.3
 	imageRepository: lifeboat-lab
 	networking: {podSubnet: 10.244.0.0/16}
-	etcd: {local: {imageTag: v3.5.16}}
+	etcd: $etcd
 	apiServer: $1
 	---
 	apiVersion: kubelet.config.k8s.io/v1beta1
@@ -230,5 +232,5 @@ kubeadm_init() { # API_SERVER_SETTINGS
 	kind: KubeProxyConfiguration
 	conntrack: {maxPerCore: 0, min: 0}
 	END
-	"$lab" ssh root@m1 cat /etc/kubernetes/admin.conf >admin.conf
+	"$lab" ssh "root@$host" cat /etc/kubernetes/admin.conf >admin.conf
 }

@@ -107,6 +107,72 @@ convert_to_service() { # HOST
 	END
 }
 
+issue_etcd_certificate() { # NAME ADDRESS
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 \
+		-CA ssl/ca.pem -CAkey ca-key.pem -subj "/CN=$1" \
+		-addext basicConstraints=CA:FALSE \
+		-addext "subjectAltName=IP:$2,IP:127.0.0.1" \
+		-keyout "ssl/$1-key.pem" -out "ssl/$1.pem" 2>/dev/null
+}
+
+# Install the member etcdN on the host wN, with the paths that kubespray uses.
+install_etcd_service() { # HOST
+	local address ssl=/etc/ssl/etcd/ssl n members=
+
+	address=$(address_of "$1")
+	for n in 1 2 3; do members+=",etcd$n=https://$(address_of w$n):2380"; done
+	on "$1" 'cat >/usr/local/bin/etcd; chmod +x /usr/local/bin/etcd' \
+		<"$("$root/scripts/etcd-versions" | sed -n 's/^3\.5\.16 //p')/etcd"
+	on "$1" 'cat >/etc/etcd.env' <<-END
+	ETCD_NAME=etcd${1#w}
+	ETCD_DATA_DIR=/var/lib/etcd
+	ETCD_INITIAL_CLUSTER=${members#,}
+	ETCD_INITIAL_CLUSTER_STATE=new
+	ETCD_INITIAL_CLUSTER_TOKEN=lab
+	ETCD_INITIAL_ADVERTISE_PEER_URLS=https://$address:2380
+	ETCD_LISTEN_PEER_URLS=https://$address:2380
+	ETCD_ADVERTISE_CLIENT_URLS=https://$address:2379
+	ETCD_LISTEN_CLIENT_URLS=https://$address:2379,https://127.0.0.1:2379
+	$(for n in '' PEER_; do
+		echo "ETCD_${n}CLIENT_CERT_AUTH=true"
+		echo "ETCD_${n}TRUSTED_CA_FILE=$ssl/ca.pem"
+		echo "ETCD_${n}CERT_FILE=$ssl/member-$1.pem"
+		echo "ETCD_${n}KEY_FILE=$ssl/member-$1-key.pem"
+	done)
+	END
+	on "$1" sh -e <<-'END'
+	printf '%s\n' '[Service]' Type=notify Restart=always RestartSec=10 \
+		EnvironmentFile=/etc/etcd.env ExecStart=/usr/local/bin/etcd \
+		'[Install]' WantedBy=multi-user.target >/etc/systemd/system/etcd.service
+	systemctl daemon-reload
+	systemctl -q enable etcd
+	systemctl start --no-block etcd
+	END
+}
+
+# Run etcd on w1 to w3, and the control plane on m1 and m2.
+build_external_cluster() {
+	local host ssl=/etc/ssl/etcd/ssl
+
+	mkdir ssl
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 \
+		-subj /CN=etcd-ca -keyout ca-key.pem -out ssl/ca.pem 2>/dev/null
+	issue_etcd_certificate node 127.0.0.1
+	for host in w1 w2 w3; do
+		issue_etcd_certificate member-$host "$(address_of $host)"
+	done
+	for host in m1 m2 w1 w2 w3; do
+		tar -c ssl | on $host 'mkdir -p /etc/ssl/etcd; tar -x -C /etc/ssl/etcd'
+	done
+	for host in w1 w2 w3; do install_etcd_service $host; done
+	for host in m1 m2; do add_bridge $host "${host#m}"; done
+	kubeadm_init $'{}\ncontrolPlaneEndpoint: 192.168.0.11:6443' "{external: {
+  endpoints: [$(printf '"%s",' https://192.168.0.1{4,5,6}:2379)],
+  caFile: $ssl/ca.pem, certFile: $ssl/node.pem, keyFile: $ssl/node-key.pem}}"
+	join_control_plane m2
+	for host in w1 w2 w3; do install_daemon $host; done
+}
+
 # ---- checking
 
 # Print what no command with --ssh may change.
