@@ -274,6 +274,7 @@ logged_pruned() { [ "$(grep -c 'pruned name' "$log")" -ge "$1" ]; }
 leads() { [ "$(etcd_ctl_at "$1" endpoint status | cut -d , -f 5)" = " true" ]; }
 
 @test "a lagging member is not mistaken for a restore" {
+	long "another cluster"
 	etcd_cluster_start "$(etcd_versions | tail -n 1)" \
 		"$BATS_TEST_TMPDIR/three" 3 --unsafe-no-fsync -- \
 		--election-timeout 30000

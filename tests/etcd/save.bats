@@ -404,6 +404,7 @@ hint: create it, or choose another one with --dir" ]
 }
 
 @test "list reads a few kilobytes of each of a thousand archives of 1 GB" {
+	long "a thousand archives"
 	snap_to "one-$(etcd_versions | tail -n 1)"
 	save --name real
 	cd "$folder"

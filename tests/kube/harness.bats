@@ -13,6 +13,7 @@ teardown() { kube_teardown; }
 @test "the API server and the controllers work, and stop with the test" {
 	local version
 
+	long "every other file uses the harness"
 	version=$(kube_versions | tail -n 1)
 	kube_start a "$version" --controllers
 	kube_ctl a create namespace shop

@@ -113,6 +113,7 @@ start_shop() { # VERSION
 @test "objects encrypted at rest are reported, or decrypted with the cluster's keys" {
 	local version key=MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY=
 
+	long "apply.bats also decrypts Secrets"
 	version=$(kube_versions | tail -n 1)
 	provider() { # RESOURCE PROVIDER
 		echo "- resources: [$1]"
@@ -171,6 +172,7 @@ start_shop() { # VERSION
 @test "the documented command that lists all kinds works as written" {
 	local version line
 
+	long "another API server"
 	line=$(sed -n 's/^kubectl get "\(.*\)/kubectl get "\1/p' \
 		"$kube_root/docs/undelete.md")
 	[ -n "$line" ]

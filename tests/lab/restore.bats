@@ -126,6 +126,7 @@ await_status() { # CODE TEXT [FILE]
 }
 
 @test "a drill starts etcd from a snapshot and cleans up" {
+	long "the test of an encrypted snapshot also runs a drill"
 	volumes=$("$lab" ssh root@m2 docker volume ls -q)
 	# It also removes the container and the volume of a killed drill.
 	"$lab" run "$root/build/lifeboat-restore" drill --snapshot one --host m2 \

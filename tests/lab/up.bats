@@ -177,6 +177,7 @@ settings() { grep . /proc/sys/kernel/{panic*,keys/root*} /proc/sys/vm/{over,pani
 }
 
 @test "a node with unmanaged pods is drained only with force" {
+	long "tests/unit/scenarios covers the logic"
 	sed -i 's/max_unavailable_worker: 2/&, drain: true/' cluster.yml
 	"$lab" ssh root@w1 'docker rm -f kube-proxy &&
 		docker create --name kube-proxy lifeboat-lab/busybox:1.35'
@@ -308,6 +309,7 @@ settings() { grep . /proc/sys/kernel/{panic*,keys/root*} /proc/sys/vm/{over,pani
 }
 
 @test "addons are applied, and deleted when cluster.yml no longer lists them" {
+	long "four more runs of up"
 	cat >>cluster.yml <<-'END'
 	addons: |-
 	  apiVersion: v1
