@@ -101,3 +101,17 @@ refused() { # HOSTS MESSAGE
 	[ "$(processes)" = "$running" ]
 	unchanged
 }
+
+@test "a damaged member is replaced, even if the command is killed" {
+	old=$(created m1)
+	damage w1
+	expect 0 member replace etcd1 --ssh "$ssh_hosts"
+	on w1 lifeboat doctor
+
+	damage w2
+	kill_after 'etcd joining' 1 member replace w2 --ssh "$ssh_hosts"
+	expect 0 member replace w2 --ssh "$ssh_hosts"
+	on w2 lifeboat doctor
+	serve "$old" m1 m2
+	unchanged
+}
