@@ -360,6 +360,7 @@ ttls_known() { # REVISION
 }
 
 @test "leases keep their TTL, however many there are" {
+	long "thousands of leases"
 	begin -- --max-txn-ops 5000
 	put_leased 1 1100 3600
 	# TTLs that are still queued are recorded after the restart.

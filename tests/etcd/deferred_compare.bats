@@ -117,6 +117,7 @@ verified: equal on all members up to revision "* ]]
 }
 
 @test "Kubernetes' compact_rev_key avoids waiting for another compaction" {
+	long "another large database"
 	start_three "$(versions_with_hashes | tail -n 1)"
 	save --name noted
 	compact_like_kubernetes

@@ -321,6 +321,7 @@ ended() { ! proc_start "$1" >/dev/null; }
 }
 
 @test "pruning a destination follows its own rules and keeps foreign files" {
+	long "many snapshots"
 	snap_store
 	echo other >"$D/store/bucket/other.txt"
 	for i in 1 2 3 4; do

@@ -139,6 +139,7 @@ restore_with_etcd() { # VERSION FILE
 }
 
 @test "the printed steps fit the cluster, and etcd's steps work as printed" {
+	long "another cluster"
 	origins() {
 		rm -f s.db out.db
 		etcd_ctl_at live snapshot save s.db >&2

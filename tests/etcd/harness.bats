@@ -66,6 +66,7 @@ none_left() {
 }
 
 @test "a killed member restarts, and a paused one does not respond" {
+	long "other files kill and pause members"
 	v=$(etcd_versions | tail -n 1)
 	etcd_cluster_start "$v" "$etcd_dir/c" 3 --tls
 	etcd_ctl_at m1 put k before

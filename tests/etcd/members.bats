@@ -59,6 +59,7 @@ port_of() { local url; url=$(etcd_url "$1"); echo "${url##*:}"; }
 }
 
 @test "unusable advertised URLs do not stop a save" {
+	long "another cluster"
 	start_three https://127.0.0.1:9,unix://127.0.0.1:9
 	verified --name all
 	to=(--endpoints "$(etcd_url m1)")
@@ -129,6 +130,7 @@ add_learner() {
 }
 
 @test "a learner behind a proxy is not counted" {
+	long "another cluster"
 	version=$(etcd_installed | tail -n 1)
 	start_three
 	add_learner

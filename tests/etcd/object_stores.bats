@@ -130,6 +130,7 @@ in_locked() { # KEY
 }
 
 @test "a bucket with Object Lock accepts change logs, pins and records" {
+	long "another store"
 	start_minio
 	make_locked
 	start_peer locked

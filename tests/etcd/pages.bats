@@ -188,6 +188,7 @@ backup_tasks() { # WORK BIN
 }
 
 @test "the backup and inspection pages work on one etcd host" {
+	long "many commands"
 	run -0 hosts_run backup_tasks "$etcd_dir" "$bin"
 	[[ $output == *"health     ok: "*"matching the snapshot"* ]]
 	[[ $output == *"; verified"*"prices"* ]]

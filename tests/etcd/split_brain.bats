@@ -178,6 +178,7 @@ id_from() { # FILE [OPTION...]: the cluster ID that one of two members gets
 }
 
 @test "a member that was restored from other data cannot join" {
+	long "another cluster"
 	start_three
 	etcd_ctl_at m1 snapshot save "$D/m3.db"
 	etcd_ctl_at m1 put later 1

@@ -173,6 +173,7 @@ splice() { # ARCHIVE DIRECTORY-WITH-DB
 is_uploaded() { "$restore" log "$1" --identity "$D/key" | grep -qw "$2"; } # URL KEY
 
 @test "a remote change log is streamed, whether it is small, large or in segments" {
+	long "large change logs"
 	snap_store
 	serve_sftp
 	printf 'dir: %s\ndestinations: [{url: "s3://bucket/a", changes_every: 200ms}]\n' \
