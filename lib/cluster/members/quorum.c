@@ -115,7 +115,9 @@ size_t quorum_healthy(struct session *session, const struct fleet_host *except)
 		return healthy;
 	votes = half_of_voters(session, except);
 	votes = votes > half ? votes : half;
-	while (count_members(session, except, "/version") > votes &&
+	/* The skipped member also has a vote. */
+	while (count_members(session, NULL, "/version") > votes &&
+	       count_members(session, except, "/version") > healthy &&
 	       wait_more(&w)) {
 		healthy = count_members(session, except, MEMBER_HEALTH);
 		if (healthy > half)

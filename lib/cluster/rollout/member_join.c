@@ -62,9 +62,9 @@ static _Bool is_own(const struct join *j, const struct etcd_cluster_member *m)
 
 /* Check that the others keep quorum without this member; the current quorum may
  * depend on it. */
-static int check_quorum(const struct join *j, struct err *e)
+static int check_quorum(const struct join *j, size_t healthy, struct err *e)
 {
-	size_t healthy = quorum_healthy(j->session, j->h), voters = 0;
+	size_t voters = 0;
 	_Bool leaves = 0;
 
 	for (size_t i = 0; i < j->all.count; i++) {
@@ -77,6 +77,18 @@ static int check_quorum(const struct join *j, struct err *e)
 	               "of the %zu etcd members are healthy; replacing it "
 	               "would cause quorum loss", j->h->node->address, healthy,
 	               voters);
+}
+
+/* Count the healthy members first, which waits for an election. The other
+ * checks would mistake an election for quorum loss. */
+static int check_others(struct join *j, struct err *e)
+{
+	size_t healthy = quorum_healthy(j->session, j->h);
+
+	if (divergence_check_split(j->session, j->h, e) < 0 ||
+	    find_other(j, e) < 0)
+		return -1;
+	return check_quorum(j, healthy, e);
 }
 
 /* ---- the member list ---- */
@@ -319,20 +331,14 @@ static int join(struct join *j, struct err *e)
 
 	clock_format_compact(clock_wall_ns(), now);
 	(void)snprintf(id, sizeof(id), "%s-member", now);
-	return agent_bundle_send(j->h, &j->session->own, e) < 0 ||
-	                       member_find(j->session, j->h, &j->own, e) < 0 ||
-	                       divergence_check_split(j->session, j->h, e) <
-	                               0 ||
-	                       find_other(j, e) < 0 || check_quorum(j, e) < 0 ||
-	                       plan(j, e) < 0 || stop_own(j, e) < 0 ||
-	                       remove_all(j, blocks_join, e) < 0 ||
-	                       member_swap(j->h, &j->own, "aside", id, NULL,
-	                                   e) < 0 ||
-	                       add(j, e) < 0 || run_new(j, e) < 0 ||
-	                       etcd_membership_disarm_stale(
-				       j->c, &j->all, report_alarm, j, e) < 0
-	               ? -1
-	               : 0;
+	if (agent_bundle_send(j->h, &j->session->own, e) < 0 ||
+	    member_find(j->session, j->h, &j->own, e) < 0 ||
+	    check_others(j, e) < 0 || plan(j, e) < 0 || stop_own(j, e) < 0 ||
+	    remove_all(j, blocks_join, e) < 0 ||
+	    member_swap(j->h, &j->own, "aside", id, NULL, e) < 0 ||
+	    add(j, e) < 0 || run_new(j, e) < 0)
+		return -1;
+	return etcd_membership_disarm_stale(j->c, &j->all, report_alarm, j, e);
 }
 
 static int run(struct session *session, const struct unmanaged *u,

@@ -83,6 +83,28 @@ static void keeps_a_member_that_the_quorum_needs(void **state)
 	scenario_expect_no_change(REPLACE, EXIT_REFUSED, "have no quorum");
 }
 
+static void begin_election(void)
+{
+	world.etcds[0].elected_at_ms = world_now_ms + 20000;
+}
+
+/* An election must not be mistaken for quorum loss, because the advice would
+ * be to restore all members. */
+static void a_replacement_waits_for_an_election(void **state)
+{
+	(void)state;
+	before = world;
+	world_crash(&world.hosts[0], "etcd");
+	begin_election();
+	scenario_expect(REPLACE, 0, "has rejoined");
+
+	/* The member to be replaced has a vote in this election. */
+	world = before;
+	world_crash(&world.hosts[2], "etcd");
+	begin_election();
+	scenario_expect(REPLACE, EXIT_REFUSED, "only 1 of the 3");
+}
+
 /* Two of four members are half, but no majority. */
 static void counts_the_majority_of_an_even_cluster(void **state)
 {
@@ -280,6 +302,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		SCENARIO(replaces_a_member_on_a_reinstalled_host),
 		SCENARIO(keeps_a_member_that_the_quorum_needs),
+		SCENARIO(a_replacement_waits_for_an_election),
 		SCENARIO(counts_the_majority_of_an_even_cluster),
 		SCENARIO(refuses_a_host_that_is_not_a_reachable_member),
 		SCENARIO(refuses_to_join_a_split_brain),

@@ -63,7 +63,7 @@ static int leader_of(const struct etcd *c)
 		if (world_votes(c, i))
 			first = i;
 	}
-	if (votes <= voters / 2)
+	if (votes <= voters / 2 || world_now_ms < c->elected_at_ms)
 		return -1;
 	return world_votes(c, c->leader) ? c->leader : first;
 }

@@ -134,6 +134,8 @@ static void settle(struct world *w)
 		EACH(k, h->kubeadm)
 			k->live.healthy_at_ms = 0;
 	}
+	EACH(c, w->etcds)
+		c->elected_at_ms = 0;
 	w->state_file = read_file(STATE_FILE);
 }
 

@@ -129,6 +129,7 @@ struct etcd {
 	struct etcd_member members[HOSTS];
 	int leader;                     /* a host number */
 	unsigned elections;             /* leaders that were simply stopped */
+	int64_t elected_at_ms;          /* there is no leader until then */
 };
 
 struct object {
