@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,7 @@
 
 #include "agent/onhost/containerd.h"
 #include "agent/onhost/systemd.h"
+#include "util/base/clock.h"
 #include "util/base/embed.h"
 #include "util/files/atomic_file.h"
 #include "util/files/dir_iter.h"
@@ -269,7 +271,7 @@ int service_dir_create(const char *runtime, const struct service_spec *s,
 
 /* ---- temporary services ---- */
 
-enum { UNIT_SIZE = SERVICE_SPEC_HOST_NAME + 20 };
+enum { UNIT_SIZE = SERVICE_SPEC_HOST_NAME + 48 };
 
 static void unit_of(const char *name, const char *suffix, char out[UNIT_SIZE])
 {
@@ -293,7 +295,7 @@ int service_dir_tie_to_run(const char *runtime, const char *name,
                            const char *run_id, struct err *e)
 {
 	struct buf script = BUF_INIT(BUF_MAX_TEXT);
-	char lease[PATH_MAX], unit[UNIT_SIZE], cleanup[UNIT_SIZE];
+	char lease[PATH_MAX], unit[UNIT_SIZE], cleanup[UNIT_SIZE], suffix[32];
 
 	(void)snprintf(lease, sizeof(lease), HOST_PATHS_LEASE "%s", run_id);
 	if (!lock_is_held(lease))
@@ -307,7 +309,11 @@ int service_dir_tie_to_run(const char *runtime, const char *name,
 	if (save(name, DISCARD, &script, e) < 0)
 		return -1;
 	unit_of(name, "", unit);
-	unit_of(name, "-cleanup", cleanup);
+	/* A run may reuse the service's name, and systemd keeps the name of a
+	 * stopped unit reserved until it has unloaded that unit. */
+	(void)snprintf(suffix, sizeof(suffix), "-cleanup-%" PRId64,
+	               clock_wall_ns());
+	unit_of(name, suffix, cleanup);
 	return HOST_NS_CALL(NULL, e, "systemd-run", "--collect", "--unit",
 	                    cleanup, "/bin/sh",
 	                    service_dir_entry(name, DISCARD).text,
@@ -345,7 +351,7 @@ int service_dir_remove(const char *runtime, const char *name, struct err *e)
 	    dir_walk(service_dir_entry(name, "").text, remove_entry, lease.text,
 	             e) < 0)
 		return -1;
-	unit_of(name, "-cleanup", cleanup);
+	unit_of(name, "-cleanup*", cleanup);
 	/* The cleanup unit may also exit by itself at any time. */
 	if (temporary && SYSTEMCTL(e, "stop", cleanup) < 0 &&
 	    systemd_is_active(cleanup))
