@@ -12,6 +12,7 @@
 #include "util/base/clock.h"
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"
+#include "util/net/resolve.h"
 
 static const char *text_of(const struct unmanaged_check *u, size_t host,
                            const char *path)
@@ -193,20 +194,40 @@ static int check_related(const struct unmanaged_check *u, size_t first,
 
 /* ---- missing members ---- */
 
+/* The database of etcd 3.5.16 lacks the names of members that joined later, as
+ * with kubeadm.  For those, the names in --lost are taken as host names. */
+static _Bool is_lost(const struct unmanaged_check *u,
+                     const struct url_list_item *m)
+{
+	const char *at = u->lost, *item;
+	char name[sizeof(m->host)];
+	size_t len;
+
+	if (str_list_has(u->lost, ",", m->host))
+		return 1;
+	if (m->name[0] != '\0')
+		return str_list_has(u->lost, ",", m->name);
+	while (str_list_next(&at, ",", &item, &len)) {
+		(void)snprintf(name, sizeof(name), "%.*s", (int)len, item);
+		if (resolve_matches(name, m->host))
+			return 1;
+	}
+	return 0;
+}
+
 /* `source` completes the sentence "... lists the etcd member". */
 static int omit(struct unmanaged_check *u, const struct url_list_item *m,
                 const char *source, struct err *e)
 {
 	const char *label = m->name[0] != '\0' ? m->name : m->host;
 
-	if (!str_list_has(u->lost, ",", label) &&
-	    !str_list_has(u->lost, ",", m->host)) {
+	if (!is_lost(u, m)) {
 		(void)err_set(e, ERR_REFUSED, "%.120s lists the etcd member "
 		              "'%.64s' (%.80s), but no host of --ssh runs it",
 		              source, label, m->url);
 		return err_hint(e, "add its host to --ssh; if it is "
-		                "permanently lost or was removed, add it to "
-		                "--lost");
+		                "permanently lost or was removed, add %.64s to "
+		                "--lost", label);
 	}
 	if (!url_list_has(u->omitted.len > 0 ? u->omitted.data : "", m->host,
 	                  NULL))

@@ -153,6 +153,18 @@ static void every_member_must_be_listed_or_lost(void **state)
 	fails(CHECK("", STACKED(1), { .bare = 1 }), ERR_REFUSED, "neither");
 }
 
+static void a_member_without_a_name_is_lost_by_its_host_name(void **state)
+{
+	struct host h = { .number = 1, .servers = LOCAL,
+	                  .members = M(1) ",=https://127.0.0.1:2380" };
+
+	(void)state;
+	assert_int_equal(CHECK("localhost", h), 0);
+	assert_string_equal(u.omitted.data, "127.0.0.1=https://127.0.0.1:2380");
+	h.members = M(1) ",=https://10.0.0.2:2380";
+	fails(CHECK("localhost", h), ERR_REFUSED, "member '10.0.0.2'");
+}
+
 static void a_wiped_member_hides_no_host(void **state)
 {
 	const struct host alone = {
@@ -258,6 +270,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(parses_users_ports_and_ipv6),
 		TEST(every_member_must_be_listed_or_lost),
+		TEST(a_member_without_a_name_is_lost_by_its_host_name),
 		TEST(a_wiped_member_hides_no_host),
 		TEST(data_supersedes_the_initial_cluster),
 		TEST(refuses_two_clusters_even_with_one_ca),

@@ -1,0 +1,23 @@
+/* resolve.c - look up host names. */
+#include "util/net/resolve.h"
+
+#include <netdb.h>
+#include <string.h>
+
+_Bool resolve_matches(const char *name, const char *address)
+{
+	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
+	struct addrinfo *all;
+	char text[NI_MAXHOST];
+	_Bool found = 0;
+
+	if (getaddrinfo(name, NULL, &hints, &all) != 0)
+		return 0;
+	for (struct addrinfo *a = all; a != NULL && !found; a = a->ai_next)
+		found = getnameinfo(a->ai_addr, a->ai_addrlen, text,
+		                    sizeof(text), NULL, 0,
+		                    NI_NUMERICHOST) == 0 &&
+		        strcmp(text, address) == 0;
+	freeaddrinfo(all);
+	return found;
+}
