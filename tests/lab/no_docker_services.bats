@@ -6,7 +6,7 @@ setup_file() {
 	bats_require_minimum_version 1.5.0
 	[ -n "${LIFEBOAT_LONG-}" ] || return 0
 	load cluster
-	"$lab" up --for $$ --no-docker --masters 1 --workers 1 >&2
+	"$lab" up --for $$ --no-docker --masters 1 --workers 2 >&2
 	"$lab" install 1.34.3 m1 w1
 }
 teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
@@ -176,9 +176,51 @@ start_registry() {
 	unchanged
 }
 
+install_nginx() { # HOST
+	local nginx
+
+	nginx=$("$root/scripts/unpacked" nginx libnginx-mod-stream)
+	tar -c -C "$nginx" usr/sbin/nginx usr/lib/nginx/modules | on "$1" tar -x -C /
+	on "$1" 'mkdir -p /etc/nginx/modules-enabled /var/log/nginx
+		echo "load_module /usr/lib/nginx/modules/ngx_stream_module.so;" \
+			>/etc/nginx/modules-enabled/stream.conf'
+}
+
+balances() { "$lab" run curl -fsk "https://$1/healthz"; } # ADDRESS:PORT
+balancer_pid() { on "$1" systemctl show --value -p MainPID lifeboat-balancer; } # HOST
+
+@test "the load balancer can share its host with a node" {
+	install_nginx w1
+	echo 'load_balancer: {host: 192.168.0.14, port: 8443}' >>cluster.yml
+	run -0 provision up
+	balances 192.168.0.14:8443
+	unchanged
+	sed -i '/^load_balancer/d' cluster.yml
+}
+
+@test "the load balancer uses the host's nginx, and needs no container runtime" {
+	on w2 systemctl -q disable --now containerd
+	echo 'load_balancer: {host: 192.168.0.15}' >>cluster.yml
+	run -1 provision up
+	[[ $output == *"neither Docker nor nginx is installed"*"apt install"* ]]
+	install_nginx w2
+	run -0 provision up
+	grep -q 192.168.0.15:6443 kube_config_cluster.yml
+	kubectl get nodes
+	unchanged
+
+	pid=$(balancer_pid w2)
+	sed -i '/^load_balancer/s/}/, port: 9443}/' cluster.yml
+	run -0 provision up
+	balances 192.168.0.15:9443
+	[ "$(balancer_pid w2)" -eq "$pid" ]
+	run -0 provision status
+}
+
 @test "the services start again after a reboot" {
-	for host in m1 w1; do "$lab" kill $host; done
-	for host in m1 w1; do "$lab" start $host; done
+	on w2 systemctl -q enable containerd    # the lab waits for it
+	for host in m1 w1 w2; do "$lab" kill $host; done
+	for host in m1 w1 w2; do "$lab" start $host; done
 	eventually on w1 nc -z 127.0.0.1 6443
 	eventually provision status
 	on m1 systemctl is-active $daemon
@@ -187,12 +229,17 @@ start_registry() {
 }
 
 @test "remove deletes all services, and keeps the snapshots" {
+	on w2 systemctl stop containerd
 	run -0 provision remove --force
-	for host in m1 w1; do
+	[[ $output != *warning* ]]
+	on w2 systemctl start containerd
+	on w2 rmdir /etc/kubernetes/lifeboat    # a node on that host may use it
+	for host in m1 w1 w2; do
 		run -1 on $host 'systemctl list-units --all --plain --type service |
 			grep lifeboat'
-		[ -z "$(on $host "find /etc/systemd /etc/kubernetes /var/lib \
-			-maxdepth 3 -name '*lifeboat*' 2>/dev/null")" ]
+		run on $host "find /etc/systemd /etc/kubernetes /var/lib \
+			-maxdepth 3 -name '*lifeboat*' 2>/dev/null"
+		[ -z "$output" ]
 		[ -z "$(on $host ctr -n k8s.io containers ls -q)" ]
 	done
 	run ! on w1 nc -z 127.0.0.1 6443

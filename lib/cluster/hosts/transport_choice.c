@@ -26,13 +26,6 @@ static int open_sudo(struct fleet_host *h, struct err *e)
 
 static int refuse_rke(const struct fleet_host *h, struct err *e)
 {
-	if (h->node->roles == CONFIG_BALANCER) {
-		(void)err_set(e, ERR_REFUSED, "%s: Docker is not installed, "
-		              "and the load balancer requires it",
-		              h->node->address);
-		return err_hint(e, "install Docker there, or use your own load "
-		                "balancer");
-	}
 	(void)err_set(e, ERR_REFUSED, "%s: Docker is not installed, and the "
 	              "RKE engine requires it", h->node->address);
 	return err_hint(e, "install Docker; for a new cluster, you can set "
@@ -62,6 +55,31 @@ static int open_unmanaged(struct fleet_host *h, struct err *e)
 	                "snapshot extract' gets that file from a snapshot");
 }
 
+/* The load balancer stays where it was created.  Its host may also be a node
+ * whose other services have left Docker. */
+static int open_balancer(struct fleet_host *h, struct err *e)
+{
+	struct host_probe host;
+	_Bool has_docker, is_unit = 0;
+
+	if (!probe(h, &host))
+		return h->transport->open(h, e);
+	has_docker = host.has_docker || ssh_config_has_docker_socket(h->node);
+	if (has_docker && !host.has_services)
+		return h->transport->open(h, e);
+	if (open_sudo(h, e) < 0 ||
+	    (has_docker &&
+	     h->services->has(h, DESIRED_BALANCER, &is_unit, e) < 0))
+		return -1;
+	if (!has_docker || is_unit) {
+		h->engine = ENGINE_KUBEADM;     /* the only one that uses sudo */
+		return 0;
+	}
+	h->transport->close(h);
+	transport_choice_default(h);
+	return h->transport->open(h, e);
+}
+
 int transport_choice_open(struct fleet_host *h, struct err *e)
 {
 	struct host_probe host = { .has_docker = 1 };
@@ -69,6 +87,8 @@ int transport_choice_open(struct fleet_host *h, struct err *e)
 
 	if (h->config->unmanaged)
 		return open_unmanaged(h, e);
+	if (h->node->roles == CONFIG_BALANCER)
+		return open_balancer(h, e);
 	known = h->engine == ENGINE_KUBEADM && probe(h, &host);
 	if (known && host.has_services)
 		return open_sudo(h, e);

@@ -6,6 +6,7 @@
 #include "cluster/config/kubeadm.h"
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/hosts/transport_switch.h"
+#include "cluster/rollout/load_balancer.h"
 #include "cluster/rollout/route_network.h"
 #include "cluster/rollout/service_move.h"
 #include "util/base/str.h"
@@ -231,17 +232,33 @@ static int report_host(const struct move *m, struct fleet_host *h,
 	return 0;
 }
 
+static int find_transport(struct fleet_host *h, void *arg, struct err *e)
+{
+	_Bool *uses_docker = arg;
+
+	(void)e;
+	*uses_docker = h->transport == &transport_docker;
+	return 0;
+}
+
 /* A load balancer on a node is found among that node's containers. */
 static void report_balancer(const struct move *m)
 {
 	const struct config *c = &m->session->c;
 	const char *host = config_text_in(config_find(c, "load_balancer"),
 	                                  "host", "");
+	struct err why = ERR_INIT;
+	_Bool uses_docker = 0;
 
 	for (size_t i = 0; i < c->count; i++)
 		if (strcmp(c->nodes[i].address, host) == 0)
 			return;
-	if (host[0] != '\0')
+	if (load_balancer_host(m->session, find_transport, &uses_docker,
+	                       &why) < 0)
+		reporter_warn(&m->session->events, host, "cannot check whether "
+		              "the load balancer needs Docker: %.300s",
+		              why.text);
+	else if (uses_docker)
 		keep_docker(m, host, "it runs the load balancer");
 }
 

@@ -8,10 +8,13 @@
 #include "cluster/hosts/agent.h"
 #include "cluster/rollout/component_health.h"
 #include "cluster/session/extra_host.h"
+#include "util/base/embed.h"
 #include "util/base/wait.h"
 
 #define CONF DESIRED_BALANCER_FILES "/nginx.conf"
 #define LOADED DESIRED_BALANCER_FILES "/nginx.conf.loaded"
+
+EMBED_FILE(check_script, "share/hosts/check_nginx.sh");
 
 struct balancer {
 	struct session *session;
@@ -66,9 +69,32 @@ static void finish(struct balancer *j)
 
 /* ---- nginx ---- */
 
-/* Test the new nginx.conf in a temporary container. */
-static int try_conf(struct fleet_host *h, const char *image,
-                    const struct buf *conf, struct err *e)
+static _Bool uses_docker(const struct fleet_host *h)
+{
+	return h->transport == &transport_docker;
+}
+
+/* Without Docker, a service of Lifeboat's own image runs the host's nginx. */
+static const char *image_of(const struct balancer *j,
+                            const struct fleet_host *h)
+{
+	return uses_docker(h) ? j->session->k.images[K8S_RELEASE_TOOLS]
+	       : DESIRED_OWN_IMAGE;
+}
+
+static int try_on_host(struct fleet_host *h, const struct buf *conf,
+                       struct err *e)
+{
+	const char *const words[] = { conf->data, NULL };
+
+	if (agent_shell(h, check_script, words, e) == 0)
+		return 0;
+	return err_hint(e, "install nginx with its stream module on that host; "
+	                "on Debian, run 'apt install libnginx-mod-stream'");
+}
+
+static int try_in_container(struct fleet_host *h, const char *image,
+                            const struct buf *conf, struct err *e)
 {
 	static const char *const args[] = {
 		"-t", "-q", "-c", "/stage/nginx.conf", "-g",
@@ -85,11 +111,22 @@ static int try_conf(struct fleet_host *h, const char *image,
 
 	if (rc == 0)
 		rc = memtar_finish(&files, e);
-	if (rc == 0 && agent_run(h, &o, NULL, e) < 0)
-		rc = err_wrap(e, "the load balancer keeps its previous "
-		              "configuration");
+	if (rc == 0)
+		rc = agent_run(h, &o, NULL, e);
 	memtar_clear(&files);
 	return rc;
+}
+
+static int compare_on_host(const struct balancer *j, struct fleet_host *h,
+                           struct file_sync_file *f, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	int rc = file_sync_read_host(h, "", f->path, &text, e);
+
+	f->there = rc == 0 && text.len == j->conf.len &&
+	           memcmp(text.data, j->conf.data, text.len) == 0;
+	buf_close(&text);
+	return rc < 0 && e->kind != ERR_MISSING ? -1 : 0;
 }
 
 static int compare_files(struct balancer *j, struct fleet_host *h,
@@ -106,8 +143,10 @@ static int compare_files(struct balancer *j, struct fleet_host *h,
 		};
 		(void)snprintf(f->path, sizeof(f->path), "%.150s%s",
 		               config_prefix(&j->session->c), inside[i]);
+		if (!uses_docker(h) && compare_on_host(j, h, f, e) < 0)
+			return -1;
 	}
-	return file_sync_compare(h, j->files, 2, e);
+	return uses_docker(h) ? file_sync_compare(h, j->files, 2, e) : 0;
 }
 
 static int write_conf(struct balancer *j, struct fleet_host *h,
@@ -118,36 +157,45 @@ static int write_conf(struct balancer *j, struct fleet_host *h,
 		return -1;
 	if (j->files[0].there)
 		return 0;
-	if (try_conf(h, image, &j->conf, e) < 0)
-		return -1;
+	if ((uses_docker(h) ? try_in_container(h, image, &j->conf, e)
+	                    : try_on_host(h, &j->conf, e)) < 0)
+		return err_wrap(e, "the load balancer keeps its previous "
+		                "configuration");
 	return file_sync_files(h, &j->install, &j->files[0], 1, e);
 }
 
-static void describe(const struct balancer *j, const char *image,
+static void describe(const struct balancer *j, const struct fleet_host *h,
                      struct desired_container *d)
 {
 	*d = (struct desired_container){
 		.name = DESIRED_BALANCER, .host_network = 1, .runs = 1,
 	};
-	(void)snprintf(d->image, sizeof(d->image), "%s", image);
+	(void)snprintf(d->image, sizeof(d->image), "%s", image_of(j, h));
+	if (uses_docker(h)) {
+		strvec_add(&d->binds, "%s" DESIRED_BALANCER_FILES ":"
+		           DESIRED_BALANCER_FILES,
+		           config_prefix(&j->session->c));
+	} else {
+		strvec_add(&d->entrypoint, "/usr/bin/lifeboat-onhost");
+		strvec_add(&d->entrypoint, "host");
+	}
 	strvec_add(&d->entrypoint, "nginx");
 	strvec_add(&d->args, "-c");
-	strvec_add(&d->args, CONF);
+	strvec_add(&d->args, "%s", uses_docker(h) ? CONF : j->files[0].path);
 	strvec_add(&d->args, "-g");
-	strvec_add(&d->args, "daemon off; error_log stderr;");
-	strvec_add(&d->binds, "%s" DESIRED_BALANCER_FILES ":"
-	           DESIRED_BALANCER_FILES, config_prefix(&j->session->c));
+	/* The default PID file may belong to the host's own nginx service. */
+	strvec_add(&d->args, "daemon off; error_log stderr;%s", uses_docker(h)
+	           ? "" : " pid /run/" DESIRED_BALANCER ".pid;");
 }
 
 /* On a reload, nginx starts new workers and lets the old ones finish their
  * connections. */
-static int run_nginx(struct balancer *j, struct fleet_host *h,
-                     const char *image, struct err *e)
+static int run_nginx(struct balancer *j, struct fleet_host *h, struct err *e)
 {
 	struct desired_container d;
 	int rc;
 
-	describe(j, image, &d);
+	describe(j, h, &d);
 	rc = deploy_one(h, &j->deploy, &d, "", e);
 	if (rc == 0 && j->deploy.changed == 0 && !j->files[1].there)
 		rc = h->services->reload(h, DESIRED_BALANCER, e);
@@ -177,8 +225,10 @@ static int wait_for_api(const struct balancer *j, struct fleet_host *h,
                         struct err *e)
 {
 	struct wait w = wait_begin(WAIT_BALANCER);
+	char log[SERVICE_LOG_COMMAND];
 	struct err why = ERR_INIT;
 
+	h->services->log_command(DESIRED_BALANCER, log);
 	while (request(j, h, &why) < 0) {
 		if (component_health_check_state(h, DESIRED_BALANCER, e) < 0)
 			return -1;
@@ -187,9 +237,8 @@ static int wait_for_api(const struct balancer *j, struct fleet_host *h,
 			(void)err_wrap(e, "no API server is reachable through "
 			               "the load balancer");
 			return err_hint(e, "check that no other program uses "
-			                "port %u on that host, and see 'docker "
-			                "logs " DESIRED_BALANCER "'",
-			                j->b.listen);
+			                "port %u on that host, and see '%s'",
+			                j->b.listen, log);
 		}
 	}
 	return 0;
@@ -200,12 +249,12 @@ static int wait_for_api(const struct balancer *j, struct fleet_host *h,
 static int set_up(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct balancer *j = arg;
-	const char *image = j->session->k.images[K8S_RELEASE_TOOLS];
+	const char *image = image_of(j, h);
 	_Bool sent = 0;
 
 	if (agent_bundle_send(h, &j->session->own, e) < 0 ||
 	    images_one(h, &j->images, image, &sent, e) < 0 ||
-	    write_conf(j, h, image, e) < 0 || run_nginx(j, h, image, e) < 0)
+	    write_conf(j, h, image, e) < 0 || run_nginx(j, h, e) < 0)
 		return -1;
 	if (wait_for_api(j, h, e) < 0 ||
 	    (!j->files[1].there &&

@@ -1,5 +1,6 @@
 /* load_balancer.h - the nginx load balancer in front of the API servers. It
- * runs in a container on the host that `load_balancer` in cluster.yml names. */
+ * runs on the host that `load_balancer` in cluster.yml names, in a container
+ * or, without Docker, as a systemd unit. */
 #ifndef ROLLOUT_LOAD_BALANCER_H
 #define ROLLOUT_LOAD_BALANCER_H
 

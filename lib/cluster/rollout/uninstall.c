@@ -270,10 +270,12 @@ static int check_balancer(struct fleet_host *h, const struct uninstall *c,
 {
 	struct buf conf = BUF_INIT(BUF_MAX_TEXT);
 	struct err why = ERR_INIT;
-	_Bool ours = file_sync_read(h, DESIRED_BALANCER_FILES "/nginx.conf",
-	                            &conf, &why) < 0 && why.kind == ERR_MISSING;
 	const struct config *all = &c->session->c;
 	char server[CONFIG_URL_HOST + 16], host[CONFIG_URL_HOST];
+	_Bool ours = file_sync_read_host(h, config_prefix(all),
+	                                 DESIRED_BALANCER_FILES "/nginx.conf",
+	                                 &conf, &why) < 0 &&
+	             why.kind == ERR_MISSING;
 
 	for (size_t i = 0; conf.data != NULL && i < all->count; i++) {
 		config_url_host(all->nodes[i].internal, host);
@@ -296,17 +298,21 @@ int uninstall_balancer(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct uninstall *c = arg;
 	struct strvec directories = STRVEC_INIT;
-	int rc = check_balancer(h, c, e);
+	int rc = agent_bundle_send(h, &c->session->own, e);
 
+	if (rc == 0)
+		rc = check_balancer(h, c, e);
 	strvec_add(&directories, "%s" DESIRED_BALANCER_FILES,
 	           config_prefix(&c->session->c));
 	if (rc == 0)
 		report(h, c);
-	if (rc == 0 && (agent_bundle_send(h, &c->session->own, e) < 0 ||
-	                h->services->remove(h, DESIRED_BALANCER, e) < 0 ||
-	                agent_clean(h, &directories, e) < 0 ||
-	                remove_images(h, c, e) < 0))
+	if (rc == 0 && (h->services->remove(h, DESIRED_BALANCER, e) < 0 ||
+	                agent_clean(h, &directories, e) < 0))
 		rc = -1;
 	strvec_clear(&directories);
-	return rc;
+	if (rc < 0)
+		return -1;
+	/* Without Docker, the host need not have a container runtime. */
+	return h->transport == &transport_docker ? remove_images(h, c, e)
+	       : h->images->remove(h, DESIRED_OWN_IMAGE, e);
 }

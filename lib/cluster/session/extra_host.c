@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "cluster/hosts/transport_sudo.h"
+
 static const struct config_node *first_control_plane(const struct config *c)
 {
 	for (size_t i = 0; i < c->count; i++)
@@ -35,6 +37,12 @@ int extra_host_open(struct extra_host *l, const struct session *session,
 	if (fleet_open(&l->fleet, &l->c, &o, e) < 0 ||
 	    fleet_failure(&l->fleet, ~0U, e) < 0)
 		return -1;
+	/* The host may also be a node, where this run's own programs would
+	 * otherwise be killed as orphans. */
+	if (l->fleet.hosts->transport == &transport_sudo)
+		(void)memcpy(l->fleet.hosts->run_id,
+		             session->fleet.hosts->run_id,
+		             sizeof(l->fleet.hosts->run_id));
 	if (!o.changes)
 		return 0;
 	return l->fleet.hosts->transport->remove_orphans(l->fleet.hosts,
