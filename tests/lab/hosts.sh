@@ -15,6 +15,10 @@ without_docker() { [ "$(cat "$live/runtime" 2>/dev/null)" = containerd ]; }
 host_enter() { # NAME COMMAND...
 	local pid
 
+	if is_machine "$1"; then
+		(lab_ssh "root@$1" "$(printf '%q ' "${@:2}")")
+		return
+	fi
 	pid=$(cat "$live/$1")
 	shift
 	nsenter -t "$pid" -m -u -i -n -p -C --root="/proc/$pid/root" \
@@ -93,7 +97,7 @@ host_start() { # NAME
 		say "$1 is already running"
 		return
 	fi
-	if [ "$1" = "$(cat "$live/kernel")" ]; then
+	if is_machine "$1"; then
 		machine_start "$1"
 		return
 	fi

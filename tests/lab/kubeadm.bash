@@ -17,6 +17,11 @@ provision_live() {
 	fi
 }
 
+# An empty name means that the lab was started without such a host.
+has_cgroup_v2() { # HOST
+	[ -z "$1" ] || on "$1" grep -qw memory /sys/fs/cgroup/cgroup.controllers
+}
+
 # Print a cluster.yml with DNS, and with a load balancer on the second worker
 # host. In the lab, RKE's kubelets use containerd.
 describe() { # VERSION

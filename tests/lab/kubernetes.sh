@@ -31,8 +31,13 @@ host_install() { # NAME VERSION
 	have_kubernetes
 	for k in "${kubes[@]}" ''; do [ "${k##*/}" != "$2" ] || break; done
 	[ -n "$k" ] || die 2 "the lab has Kubernetes $kube_versions, not '$2'"
-	mkdir -p "$into"
-	cp -lf "$k"/{kubelet,tools/kubeadm} "$into" 2>/dev/null ||
-		cp -f "$k"/{kubelet,tools/kubeadm} "$into"
+	if is_machine "$1"; then
+		tar -ch -C "$k" kubelet -C tools kubeadm |
+			host_enter "$1" tar -x -C /var/lib/containerd --one-top-level=packages
+	else
+		mkdir -p "$into"
+		cp -lf "$k"/{kubelet,tools/kubeadm} "$into" 2>/dev/null ||
+			cp -f "$k"/{kubelet,tools/kubeadm} "$into"
+	fi
 	host_enter "$1" sh -e <"$here/kubeadm-packages"
 }

@@ -1,13 +1,14 @@
 #!/usr/bin/env bats
 # The whole way off RKE: migrate, uninstall Docker, reboot, and continue with
 # kubeadm's own commands.  LAB_FROM and LAB_TO select other versions.
+# LAB_KERNEL names the host that has cgroup v2.
 # shellcheck disable=SC2154,SC2016,SC2030,SC2031
 
 setup_file() {
 	bats_require_minimum_version 1.5.0
 	[ -n "${LIFEBOAT_LONG-}" ] || return 0
 	setup
-	"$lab" up --for $$ --systemd --masters 3 --workers 2 >&2
+	"$lab" up --for $$ --systemd --kernel "${LAB_KERNEL-w1}" --masters 3 --workers 2 >&2
 	migrate >&2
 }
 teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
@@ -139,6 +140,7 @@ nodes_are_ready() { # VERSION COUNT
 		"$lab" start "$host"
 		on "$host" '! command -v docker dockerd'
 	done
+	has_cgroup_v2 "${LAB_KERNEL-w1}"
 	await kubectl exec client -- timeout 2 wget -q -O - \
 		http://web.default.svc.cluster.local
 	await lifeboat cluster status

@@ -70,7 +70,7 @@ lab_up() {
 		--no-images) images= ;;
 		--systemd) systemd="[mw]?" ;;
 		--no-docker) runtime=containerd systemd="[mw]?" ;;
-		--kernel) kernel=m1 ;;
+		--kernel) kernel=${2-}; shift ;;
 		--for)
 			owner="${2-} $(started "${2-}")" ||
 				die 2 "no process '${2-}'"
@@ -82,6 +82,7 @@ lab_up() {
 	done
 	[[ $masters =~ ^[0-3]$ ]] || die 2 "--masters must be 0 to 3, not '$masters'"
 	[[ $workers =~ ^[0-5]$ ]] || die 2 "--workers must be 0 to 5, not '$workers'"
+	[[ $kernel =~ ^(m[1-3]|w[1-5])?$ ]] || die 2 "--kernel requires a host, not '$kernel'"
 	! is_up || die 5 "the hosts are up already: $(cat "$live/who")" \
 		"(hint: lab down)"
 

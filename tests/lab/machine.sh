@@ -1,10 +1,28 @@
 # shellcheck shell=bash disable=SC2034,SC2154
 # A host that runs its own kernel, User Mode Linux, to provide cgroup v2. It has
-# one CPU, is much slower than the other hosts, and starts without images.
+# one CPU, and is much slower than the other hosts.
 
 kernel() { # DIR
 	unpack "$1" user-mode-linux
 	rm -rf "$1/apt"
+}
+
+is_machine() { [ "$1" = "$(cat "$live/kernel" 2>/dev/null)" ]; } # NAME
+
+machine_add_images() { # ROOT
+	local from runtime link
+
+	from=$(cat "$live/docker")
+	[ -n "$from" ] || return 0
+	for runtime in containerd $(without_docker || echo docker); do
+		mkdir -p "$1/var/lib/$runtime"
+		cp -al "${from%/*}/$runtime/." "$1/var/lib/$runtime"
+	done
+	# Like the host, kube-proxy must use the legacy iptables; see machine-init.
+	find "$1/var/lib" -path '*/etc/alternatives/ip*tables*' -lname '*-nft*' |
+		while read -r link; do
+			ln -sfT "$(readlink "$link" | sed s/-nft/-legacy/)" "$link"
+		done
 }
 
 machine_disk() { # NAME
@@ -19,18 +37,19 @@ machine_disk() { # NAME
 		cp -a --remove-destination "$sudo/." "$root_fs"
 		find "$root_fs"/{etc,usr} -type c -delete
 	fi
+	machine_add_images "$root_fs"
 	host_settle "$root_fs" "$1" true
 	install -m 755 "$here/machine-init" "$root_fs/init"
-	mkfs.ext4 -q -d "$root_fs" "$dir/disk.part" 20G >/dev/null
+	mkfs.ext4 -q -E lazy_itable_init=1,lazy_journal_init=1 \
+		-d "$root_fs" "$dir/disk.part" 60G >/dev/null
 	rm -rf "$root_fs"
 	mv "$dir/disk.part" "$dir/disk"
 }
 
 machine_answers() { # NAME
-	local client=docker
+	local ready='ctr version && { ! command -v docker || docker version; }'
 
-	! without_docker || client=ctr
-	! host_on "$1" || (lab_ssh "root@$1" $client version) &>/dev/null </dev/null
+	! host_on "$1" || (lab_ssh "root@$1" "$ready") &>/dev/null </dev/null
 }
 
 machine_start() { # NAME
@@ -42,7 +61,8 @@ machine_start() { # NAME
 	machine_disk "$1"
 	in_switch ip link del "v$1" 2>/dev/null || true
 	in_switch ip tuntap add "v$1" mode tap
-	in_switch ip link set "v$1" master lb0 up
+	# The guest's driver drops frames that are larger than the MTU.
+	in_switch ip link set "v$1" gso_max_segs 1 master lb0 up
 	(
 		group_join "$1"
 		# shellcheck disable=SC2016  # expanded on the host

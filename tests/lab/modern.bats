@@ -6,7 +6,7 @@ setup_file() {
 	bats_require_minimum_version 1.5.0
 	[ -n "${LIFEBOAT_LONG-}" ] || return 0
 	setup
-	"$lab" up --for $$ --kernel --no-images --masters 1 --workers 0 >&2
+	"$lab" up --for $$ --kernel m1 --no-images --masters 1 --workers 0 >&2
 	archives=$("$lab" images)
 	grep -E '/(pause|busybox)-' <<<"$archives" | while read -r one; do
 		"$lab" ssh root@m1 ctr -n k8s.io images import - <"$one" >&2

@@ -1,12 +1,13 @@
 #!/usr/bin/env bats
 # A kubeadm cluster on hosts that have containerd and sudo, but no Docker.
+# LAB_KERNEL names the host that has cgroup v2.
 # shellcheck disable=SC2154,SC2016,SC2030,SC2031
 
 setup_file() {
 	bats_require_minimum_version 1.5.0
 	[ -n "${LIFEBOAT_LONG-}" ] || return 0
 	setup
-	"$lab" up --for $$ --no-docker --masters 3 --workers 1 >&2
+	"$lab" up --for $$ --no-docker --kernel "${LAB_KERNEL-w1}" --masters 3 --workers 1 >&2
 	"$lab" install 1.34.3 "${nodes[@]}"
 	ln -s "$("$lab" images | grep /rke-tools-)" rke-tools.tar
 }
@@ -21,12 +22,14 @@ setup() {
 	cd "$BATS_FILE_TMPDIR" || return 1
 }
 
-# Print the PIDs of the components and services on all hosts.
+# Print the PIDs of the components and daemons on all hosts.  The daemon's own
+# child processes come and go.
 processes() {
 	local host
 
 	for host in "${nodes[@]}"; do
-		on "$host" "pgrep -x 'etcd|kube-apiserver|kubelet|lifeboat-snapsh'"
+		on "$host" "pgrep -x -P 1 lifeboat-snapsh
+			pgrep -x 'etcd|kube-apiserver|kubelet'"
 	done
 }
 
@@ -47,6 +50,7 @@ describe_hosts() {
 
 @test "a cluster is created, and a second run changes nothing" {
 	for host in "${nodes[@]}"; do on "$host" '! command -v docker dockerd'; done
+	has_cgroup_v2 "${LAB_KERNEL-w1}"
 	describe_hosts >cluster.yml
 	expect 0 cluster up
 	start_shop
@@ -178,6 +182,8 @@ fill_etcd() {
 	"$lab" kill m3
 	sed -i.three '/hostname_override: m[23]/d' cluster.yml
 	expect 0 restore cluster --at "$moment"
+	[[ $output == *"node m2"*"run 'kubectl delete node' to reschedule its pods"* ]]
+	kubectl delete node m2 m3       # CoreDNS may have run there
 	[ -n "$(has configmap kept)" ]
 	[ -z "$(has configmap undone)" ]
 	works

@@ -1,13 +1,14 @@
 #!/usr/bin/env bats
 # `restore cluster --ssh` and `member replace --ssh` on a cluster that plain
 # kubeadm has built.  SSH_SEED and SSH_ROUNDS select the random kills.
+# LAB_KERNEL=m3 gives that host cgroup v2, which is much slower.
 # shellcheck disable=SC2154,SC2016,SC2030,SC2031
 
 setup_file() {
 	bats_require_minimum_version 1.5.0
 	[ -n "${LIFEBOAT_LONG-}" ] || return 0
 	setup
-	"$lab" up --for $$ --no-docker --masters 3 --workers 1 >&2
+	"$lab" up --for $$ --no-docker --kernel "${LAB_KERNEL-}" --masters 3 --workers 1 >&2
 	"$lab" install 1.34.3 m1 m2 m3
 	build_cluster >&2
 	configuration >before
@@ -25,6 +26,7 @@ setup() {
 
 @test "a lost quorum is restored with one command, and no write is lost" {
 	on m1 '! command -v docker dockerd'
+	has_cgroup_v2 "${LAB_KERNEL-}"
 	create first
 	on m2 lifeboat snapshot save first
 	create second
