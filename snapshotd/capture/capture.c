@@ -79,10 +79,12 @@ static int begin_chain(struct capture *f, struct err *e)
 {
 	struct capture_state *state = f->task->state;
 	struct recorder *r = &f->recorder;
+	struct etcd_maintenance_status member;
 	uint32_t crc = 0;
 	_Bool all_rows;
 
 	if (digest_random(&r->o.chain, sizeof(r->o.chain), e) < 0 ||
+	    etcd_maintenance_status(f->client, f->endpoint, &member, e) < 0 ||
 	    capture_watch_checkpoint(f, e) < 0 ||
 	    capture_watch_is_whole(f, r->checkpoint.revision, &all_rows,
 	                           e) < 0)
@@ -96,6 +98,8 @@ static int begin_chain(struct capture *f, struct err *e)
 	state->since = r->checkpoint.revision;
 	state->cluster_id = r->o.cluster_id;
 	state->timeline = r->o.timeline.number;
+	state->began_ms = clock_monotonic_ms();
+	state->db_bytes = member.db_size;
 	state->chains++;
 	state->attempts = 0;
 	state->new_chain = 0;

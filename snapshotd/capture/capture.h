@@ -21,6 +21,9 @@ struct capture_state {
 	_Atomic uint64_t since;
 	_Atomic uint64_t cluster_id;
 	_Atomic uint32_t timeline;      /* the number of its timeline */
+	/* When it began (monotonic clock), and etcd's database size then. */
+	_Atomic int64_t began_ms;
+	_Atomic uint64_t db_bytes;
 	_Atomic uint64_t revision;      /* the last revision on disk */
 	_Atomic uint64_t gaps;          /* chains that could not be resumed */
 	/* Everything that etcd had committed by this time (monotonic clock) is

@@ -55,6 +55,7 @@ struct daemon {
 		_Bool full_compare;
 		int64_t taken_ms;       /* the last success */
 		unsigned chains;        /* chains that have a base snapshot */
+		unsigned deferred;      /* the last chain logged as deferred */
 	} snapshot;
 	struct {
 		int event;              /* eventfd, signalled after startup */

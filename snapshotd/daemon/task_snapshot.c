@@ -17,6 +17,10 @@ enum {
 	/* Snapshots for new change log chains may use at most 1/20 of the
 	 * time. */
 	BASE_SHARE = 20,
+	/* The pause after a restore: one second per 10 MB of the database. */
+	SETTLE_BYTES_PER_MS = 10000,
+	SETTLE_MAX_MS = 120000,
+	SETTLE_LOG_MS = 1000,           /* a shorter pause is not logged */
 };
 
 /* ---- planning ---- */
@@ -51,6 +55,22 @@ static int64_t until_capture_begins(const struct daemon *d)
 	return d->capture.first_ms + CAPTURE_WAIT_MS - clock_monotonic_ms();
 }
 
+/* The API servers start right after a restore, and a large snapshot would
+ * prolong the outage.  Return the time left until they should have started. */
+static int64_t until_restore_settles(struct daemon *d)
+{
+	const struct capture_state *state = &d->shared->capture;
+	uint64_t pause = state->db_bytes / SETTLE_BYTES_PER_MS;
+	int64_t left = state->began_ms - clock_monotonic_ms() +
+	               (pause < SETTLE_MAX_MS ? (int64_t)pause : SETTLE_MAX_MS);
+
+	if (left >= SETTLE_LOG_MS && d->snapshot.deferred != state->chains) {
+		d->snapshot.deferred = state->chains;
+		log_say(LOG_INFO_LINE, "snapshot-deferred", LOG_MS(NULL, left));
+	}
+	return left;
+}
+
 /* A new chain of change log files is usable only with a snapshot to replay it
  * onto. Return the time until that snapshot is due, or TASK_NEVER if none is
  * needed. */
@@ -69,8 +89,9 @@ static int64_t until_base_due(struct daemon *d)
 		return TASK_NEVER;
 	}
 	/* A new timeline has no backup at all yet. */
-	if (d->snapshot.taken_ms == 0 ||
-	    (d->dir.timeline != 0 && d->dir.timeline != state->timeline))
+	if (d->dir.timeline != 0 && d->dir.timeline != state->timeline)
+		return until_restore_settles(d);
+	if (d->snapshot.taken_ms == 0)
 		return 0;
 	return d->snapshot.taken_ms - clock_monotonic_ms() +
 	       (int64_t)(d->metrics.duration_last_s * 1000) * BASE_SHARE;

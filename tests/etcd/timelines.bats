@@ -49,9 +49,20 @@ keys_of() { # ARG...: the keys that `ls` prints, on one line
 is() { [ "$(keys_of "${@:2}")" = "$1" ]; } # KEYS ARG...
 is_logged() { "$restore" log "$folder" 2>/dev/null | grep -qw -e "$1"; } # KEY
 listed() { "$snapshotd" list --dir "${2:-$folder}" --json | jq -r "$1"; }
-has_snapshots() { [ "$(listed length)" -ge "$1" ]; } # COUNT
+# The list also shows a snapshot that is still being written.
+has_snapshots() { # COUNT
+	[ "$(listed 'map(select(.file | endswith(".part") | not)) | length')" -ge "$1" ]
+}
 metric() { curl -s "$(metrics_url)/metrics" | sed -n "s/^lifeboat_$1 //p"; }
 metric_is() { [ "$(metric "$1")" = "$2" ]; }
+
+# Print the time in the name of the last file, in seconds.
+start_time() { # FILE...
+	local name=${*: -1}
+
+	name=${name##*/}
+	date -ud "${name:0:8} ${name:9:2}:${name:11:2}:${name:13:2}" +%s
+}
 
 wipe() {
 	etcd_kill m
@@ -107,6 +118,22 @@ wipe() {
 		"${ids[1]}new1 ${ids[1]}new2" ]
 	run -0 "$snapshotd" verify --dir "$folder"
 	run -0 "$snapshotd" drill --dir "$folder" --etcd "$(etcd_bin "$version")/etcd"
+}
+
+@test "the snapshot after a restore waits longer for a larger database" {
+	start_daemon
+	until_true has_snapshots 1
+	"$probe" "${to[@]}" fill 400 100000
+	etcd_ctl_at m snapshot save "$D/base.db"
+	put old
+	until_true is_logged old
+	restore_with_same_id m "$D/base.db"
+	until_true logged snapshot-deferred
+	put new
+	until_true has_snapshots 2
+	chain=$(start_time "$folder"/*.changes)
+	[ $(($(start_time "$folder"/*.tar.zst) - chain)) -ge 3 ]
+	"$restore" ls "$folder/latest" | grep -qw new
 }
 
 @test "a restore is noticed although etcd has passed its old revision" {
