@@ -269,6 +269,10 @@ void recovery_survivor_changes(const struct recovery *r)
 		}
 		if (r->of[i].etcd.has_container)
 			why = e;
+		/* The query reads the whole database.  If one member has
+		 * received it, do not put that load on the others too. */
+		if (now > 0)
+			break;
 	}
 	if (why.kind != ERR_NONE && why.kind != ERR_STOPPED)
 		reporter_warn(&r->session.events, "etcd",
