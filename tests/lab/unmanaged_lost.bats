@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # Two of three control plane nodes of a plain kubeadm cluster are lost for good.
-# shellcheck disable=SC2154,SC2016,SC2030,SC2031
+# shellcheck disable=SC2154,SC2016,SC2030,SC2031,SC2034
 
 setup_file() {
 	bats_require_minimum_version 1.5.0

@@ -72,7 +72,8 @@ static int open_balancer(struct fleet_host *h, struct err *e)
 	     h->services->has(h, DESIRED_BALANCER, &is_unit, e) < 0))
 		return -1;
 	if (!has_docker || is_unit) {
-		h->engine = ENGINE_KUBEADM;     /* the only one that uses sudo */
+		/* Only this engine supports the sudo transport. */
+		h->engine = ENGINE_KUBEADM;
 		return 0;
 	}
 	h->transport->close(h);
