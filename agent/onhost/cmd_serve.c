@@ -1,5 +1,5 @@
-/* cmd_serve.c - the "serve" command: run one program for the sudo transport,
- * relay its output, and kill it if the client disconnects. */
+/* cmd_serve.c - the "serve" command: run programs for the sudo transport, one
+ * at a time, relay their output, and kill them if the client disconnects. */
 #include "agent/onhost/commands.h"
 
 #include <errno.h>
@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
@@ -167,7 +168,7 @@ static void supervise(struct relay *r)
 			r->disconnected = 1;
 		if (n <= 0)
 			continue;
-		/* The client sends nothing after the request. */
+		/* The client sends nothing while the program runs. */
 		if (r->watched[CLIENT].revents != 0)
 			r->disconnected = 1;
 		(void)forward(r, PROGRAM_STDOUT);
@@ -200,21 +201,15 @@ static unsigned char exit_code(struct relay *r)
 	return (unsigned char)(SIGNAL_EXIT + WTERMSIG(r->status));
 }
 
-int cmd_serve_run(int argc, char **argv, struct err *e)
+/* ---- the session ---- */
+
+static int serve_call(const char *bundle, struct err *e)
 {
-	static const char greeting[] = "\n" AGENT_WIRE_GREETING "\n";
 	struct serve_request q = SERVE_REQUEST_INIT;
 	struct relay r = { .pid = 0 };
 	unsigned char code;
 
-	if (argc != 1)
-		return err_set(e, ERR_USAGE, "serve requires the directory of "
-		               "the bundle");
-	(void)umask(022);
-	if (signal(SIGPIPE, SIG_IGN) == SIG_ERR ||
-	    !write_all(greeting, strlen(greeting)))
-		return err_sys(e, "cannot greet the client");
-	if (serve_request_read(&q, e) < 0 || start(&r, &q, argv[0], e) < 0) {
+	if (serve_request_read(&q, e) < 0 || start(&r, &q, bundle, e) < 0) {
 		serve_request_close(&q);
 		return -1;
 	}
@@ -226,5 +221,60 @@ int cmd_serve_run(int argc, char **argv, struct err *e)
 	serve_request_close(&q);
 	code = exit_code(&r);
 	send_frame(&r, AGENT_WIRE_EXIT, &code, 1);
+	return 0;
+}
+
+/* Return false at the end of the input. */
+static _Bool await_request(void)
+{
+	struct pollfd p = { .fd = 0, .events = POLLIN };
+	int available = 0;
+
+	while (poll(&p, 1, -1) < 0 && errno == EINTR)
+		;
+	return ioctl(0, FIONREAD, &available) == 0 && available > 0;
+}
+
+/* A child that failed has printed the reason, and ends the session. */
+static int await_call(pid_t pid, struct err *e)
+{
+	int status = 0;
+
+	while (waitpid(pid, &status, 0) < 0)
+		if (errno != EINTR)
+			return err_sys(e, "cannot wait for a call");
+	if (WIFSIGNALED(status))
+		return err_set(e, ERR_REMOTE, "the agent was killed by signal "
+		               "%d", WTERMSIG(status));
+	if (WEXITSTATUS(status) != 0)
+		_exit(WEXITSTATUS(status));
+	return 0;
+}
+
+/* Each call has its own process, which leads the group that a later run kills
+ * (see call_record.h). */
+int cmd_serve_run(int argc, char **argv, struct err *e)
+{
+	static const char greeting[] = "\n" AGENT_WIRE_GREETING "\n";
+	const pid_t self = getpid();
+	pid_t pid;
+
+	if (argc != 1)
+		return err_set(e, ERR_USAGE, "serve requires the directory of "
+		               "the bundle");
+	(void)umask(022);
+	if (signal(SIGPIPE, SIG_IGN) == SIG_ERR)
+		return err_sys(e, "cannot ignore SIGPIPE");
+	while (write_all(greeting, strlen(greeting)) && await_request()) {
+		pid = fork();
+		if (pid < 0 || (pid == 0 &&
+		                (prctl(PR_SET_PDEATHSIG, SIGTERM) < 0 ||
+		                 getppid() != self)))
+			return err_sys(e, "cannot start a call");
+		if (pid == 0)
+			return serve_call(argv[0], e);
+		if (await_call(pid, e) < 0)
+			return -1;
+	}
 	return 0;
 }

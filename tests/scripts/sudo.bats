@@ -140,6 +140,15 @@ agents_are_gone() { ! host 'pgrep -f "[l]ifeboat-onhost"' >/dev/null; }
 	run ! grep -F 'touch run' "$MOCK_DIR/commands"
 }
 
+@test "consecutive calls share one session, which ends with the command" {
+	host 'mkdir -p /opt/rke/etcd-snapshots; cat >/opt/rke/etcd-snapshots/a.tar.zst' \
+		<"$archive"
+	run -0 lifeboat snapshot fetch --cluster cluster.yml a.tar.zst
+	cmp a.tar.zst "$archive"
+	[ "$(grep -c 'lifeboat-onhost.* serve' "$MOCK_DIR/commands")" -eq 1 ]
+	await agents_are_gone
+}
+
 @test "each reason why sudo fails has its own message" {
 	while IFS='|' read -r said message; do
 		add_sudo "echo \"$said\" >&2; exit 1"

@@ -1,8 +1,8 @@
 /* agent_wire.h - the protocol between the sudo transport and `lifeboat-onhost
- * serve`, which runs one program.
+ * serve`, which runs one program at a time.
  *
- * Both ends are the same build.  The server first prints a line with
- * AGENT_WIRE_GREETING.  After that, both send frames: a type, a 32-bit
+ * Both ends are the same build.  Before each call, the server prints a line
+ * with AGENT_WIRE_GREETING.  Then both send frames: a type, a 32-bit
  * little-endian length, and that many bytes.  The client keeps the connection
  * open after its request; when it closes, the server kills the program. */
 #ifndef HOSTS_AGENT_WIRE_H

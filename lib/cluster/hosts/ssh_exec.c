@@ -56,6 +56,15 @@ int ssh_exec_start(struct ssh_exec *x, const struct fleet_host *h,
 	return rc;
 }
 
+_Bool ssh_exec_reuse(struct ssh_exec *x, const struct fleet_host *h,
+                     enum wait_limit limit)
+{
+	x->h = h;
+	x->limit = limit;
+	x->deadline = wait_begin(limit);
+	return x->fd >= 0 && !x->input_closed && !proc_exited(&x->proc);
+}
+
 static int await(struct ssh_exec *x, short events, struct err *e)
 {
 	struct pollfd p = { .fd = x->fd, .events = events };

@@ -27,6 +27,10 @@ _Bool ssh_exec_is_available(const struct fleet_host *h);
 int ssh_exec_start(struct ssh_exec *x, const struct fleet_host *h,
                    const char *const *words, enum wait_limit limit,
                    struct err *e) MUST_USE;
+/* Use a running command for another task, with a new time limit.  Returns false
+ * if it has exited. */
+_Bool ssh_exec_reuse(struct ssh_exec *x, const struct fleet_host *h,
+                     enum wait_limit limit);
 /* If the command has exited, this sets x->input_closed and discards the data,
  * so that the caller can read the reason. */
 int ssh_exec_write(struct ssh_exec *x, const void *data, size_t len,

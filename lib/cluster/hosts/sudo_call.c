@@ -137,7 +137,7 @@ static int read_frame(struct ssh_exec *x, int *out_type, char *data,
 }
 
 static int read_response(struct ssh_exec *x, const struct sudo_call *c,
-                         char *piece, struct err *e)
+                         char *piece, _Bool *out_exited, struct err *e)
 {
 	const struct stream_sink *out = c->output;
 	struct error_tail errors = { .len = 0 };
@@ -146,6 +146,7 @@ static int read_response(struct ssh_exec *x, const struct sudo_call *c,
 
 	while (read_frame(x, &type, piece, &len, e) == 0) {
 		if (type == AGENT_WIRE_EXIT && len == 1) {
+			*out_exited = 1;
 			if (piece[0] == 0 && !c->background)
 				return 0;
 			return agent_failed(x->h, (unsigned char)piece[0],
@@ -168,17 +169,19 @@ static int read_response(struct ssh_exec *x, const struct sudo_call *c,
 	return -1;
 }
 
-int sudo_call_run(struct ssh_exec *x, const struct sudo_call *c, struct err *e)
+int sudo_call_run(struct ssh_exec *x, const struct sudo_call *c,
+                  _Bool *out_exited, struct err *e)
 {
 	char *piece = malloc(AGENT_WIRE_MAX);
 	int rc = -1;
 
+	*out_exited = 0;
 	if (piece == NULL)
 		return err_nomem(e);
 	/* Secrets are only sent once it is clear that the agent reads them. */
 	if (ssh_exec_expect(x, AGENT_WIRE_GREETING, piece, AGENT_WIRE_MAX,
 	                    e) == 0 && send_request(x, c, piece, e) == 0)
-		rc = read_response(x, c, piece, e);
+		rc = read_response(x, c, piece, out_exited, e);
 	explicit_bzero(piece, AGENT_WIRE_MAX);
 	free(piece);
 	return rc;

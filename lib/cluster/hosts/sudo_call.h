@@ -16,8 +16,9 @@ struct sudo_call {
 };
 
 /* Send the request to the server that was started in `x`, and read the
- * response.  Errors are as for agent_run(). */
+ * response.  Errors are as for agent_run().  *out_exited is set if the program
+ * has exited, with any code, and the server awaits the next call. */
 int sudo_call_run(struct ssh_exec *x, const struct sudo_call *c,
-                  struct err *e) MUST_USE;
+                  _Bool *out_exited, struct err *e) MUST_USE;
 
 #endif

@@ -1,6 +1,5 @@
-/* transport_sudo.c - the transport for hosts without Docker, which runs each
- * program in an SSH session of its own, through sudo and `lifeboat-onhost
- * serve`. */
+/* transport_sudo.c - the transport for hosts without Docker, which runs
+ * programs in SSH sessions, through sudo and `lifeboat-onhost serve`. */
 #include "cluster/hosts/transport_sudo.h"
 
 #include <stdio.h>
@@ -12,6 +11,31 @@
 #include "cluster/hosts/reporter.h"
 #include "cluster/hosts/service_manager_systemd.h"
 #include "cluster/hosts/transport_choice.h"
+
+/* ---- the idle agent ---- */
+
+/* Starting ssh, a login shell and sudo takes longer than most calls, so an
+ * agent that has completed a call is kept for the next one. */
+static void exchange_idle(const struct fleet_host *h, struct ssh_exec *x)
+{
+	struct sudo_link *l = sudo_link_of(h);
+	const struct ssh_exec given = *x;
+
+	(void)pthread_mutex_lock(&l->idle_mutex);
+	*x = l->idle;
+	l->idle = given;
+	(void)pthread_mutex_unlock(&l->idle_mutex);
+}
+
+/* Call this before opening a session, which counts toward sshd's MaxSessions.
+ * An idle agent runs no program, so it does not matter if it exits late. */
+static void close_idle(const struct fleet_host *h)
+{
+	struct ssh_exec x = SSH_EXEC_INIT;
+
+	exchange_idle(h, &x);
+	(void)ssh_exec_close(&x);
+}
 
 /* ---- the connection ---- */
 
@@ -26,6 +50,7 @@ int transport_sudo_exec(struct ssh_exec *x, const struct fleet_host *h,
 	struct strvec all = STRVEC_INIT;
 	int rc;
 
+	close_idle(h);
 	for (size_t i = 0; !sudo_link_of(h)->host.is_root && sudo[i] != NULL;
 	     i++)
 		strvec_add(&all, "%s", sudo[i]);
@@ -84,7 +109,8 @@ static int open_link(struct fleet_host *h, struct err *e)
 		return err_nomem(e);
 	*l = (struct sudo_link){
 		.lock = SSH_EXEC_INIT, .lease = SSH_EXEC_INIT,
-		.background = SSH_EXEC_INIT,
+		.background = SSH_EXEC_INIT, .idle = SSH_EXEC_INIT,
+		.idle_mutex = PTHREAD_MUTEX_INITIALIZER,
 	};
 	if (host_probe_run(h, &l->host, e) < 0 ||
 	    (!l->host.is_root && check_sudo(h, e) < 0))
@@ -101,6 +127,7 @@ static void close_link(struct fleet_host *h)
 
 	if (l == NULL)
 		return;
+	close_idle(h);
 	(void)ssh_exec_close(&l->background);
 	(void)ssh_exec_close(&l->lease);
 	transport_docker.close(&l->docker);
@@ -114,6 +141,7 @@ static int read_facts(struct fleet_host *h, struct transport_facts *out,
 {
 	struct host_probe host;
 
+	close_idle(h);
 	if (host_probe_run(h, &host, e) < 0)
 		return -1;
 	*out = (struct transport_facts){ .now_ns = host.now_ns };
@@ -132,12 +160,29 @@ static int install(struct fleet_host *h, const struct agent_bundle *bundle,
 
 /* ---- running programs ---- */
 
-int transport_sudo_call(struct fleet_host *h, const struct sudo_call *c,
-                        struct ssh_exec *held, struct err *e)
+/* Take the idle agent, or start one.  `x` must be closed. */
+static int open_agent(struct ssh_exec *x, struct fleet_host *h,
+                      enum wait_limit limit, struct err *e)
 {
 	char bundle[128], program[160];
 	const char *const words[] = { program, "serve", bundle, NULL };
+
+	exchange_idle(h, x);
+	if (ssh_exec_reuse(x, h, limit))
+		return 0;
+	(void)ssh_exec_close(x);
+	(void)snprintf(bundle, sizeof(bundle), HOST_PATHS_BUNDLES "/%s",
+	               sudo_link_of(h)->digest);
+	(void)snprintf(program, sizeof(program), "%s/launch/lifeboat-onhost",
+	               bundle);
+	return transport_sudo_exec(x, h, words, limit, e);
+}
+
+int transport_sudo_call(struct fleet_host *h, const struct sudo_call *c,
+                        struct ssh_exec *held, struct err *e)
+{
 	struct ssh_exec own = SSH_EXEC_INIT, *x = held != NULL ? held : &own;
+	_Bool exited = 0;
 	int rc;
 
 	if (c->agent->image != NULL)
@@ -146,13 +191,11 @@ int transport_sudo_call(struct fleet_host *h, const struct sudo_call *c,
 		               c->agent->image);
 	if (sudo_install_bundle(h, 0, e) < 0)
 		return -1;
-	(void)snprintf(bundle, sizeof(bundle), HOST_PATHS_BUNDLES "/%s",
-	               sudo_link_of(h)->digest);
-	(void)snprintf(program, sizeof(program), "%s/launch/lifeboat-onhost",
-	               bundle);
-	rc = transport_sudo_exec(x, h, words, agent_time_limit(c->agent), e);
+	rc = open_agent(x, h, agent_time_limit(c->agent), e);
 	if (rc == 0)
-		rc = sudo_call_run(x, c, e);
+		rc = sudo_call_run(x, c, &exited, e);
+	if (exited)
+		exchange_idle(h, x);
 	/* After a failure the program may outlive this wait; the next holder of
 	 * the cluster lock then kills it. */
 	if (rc < 0 || held == NULL)
@@ -247,6 +290,7 @@ int transport_sudo_uninstall(struct fleet_host *h, struct err *e)
 
 	if (run(h, &o, NULL, e) < 0)
 		return -1;
+	close_idle(h);
 	sudo_link_of(h)->digest[0] = '\0';
 	return 0;
 }

@@ -2,6 +2,8 @@
 #ifndef HOSTS_TRANSPORT_SUDO_H
 #define HOSTS_TRANSPORT_SUDO_H
 
+#include <pthread.h>
+
 #include "cluster/hosts/host_probe.h"
 #include "cluster/hosts/sudo_call.h"
 
@@ -10,6 +12,8 @@ struct sudo_link {
 	char digest[65];                /* of the installed bundle, or "" */
 	_Bool activated;                /* it is the host's current bundle */
 	struct ssh_exec lock, lease, background;
+	struct ssh_exec idle;           /* an agent that waits for a call */
+	pthread_mutex_t idle_mutex;
 	/* The same host through the Docker transport, if that works too.  Its
 	 * `link` is NULL otherwise, and its `err` is set if Docker failed. */
 	struct fleet_host docker;
