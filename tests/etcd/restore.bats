@@ -261,6 +261,54 @@ each_pair() { # COUNT [OPTION...], with pairs in file 9
 	done
 }
 
+# Put or delete about 100 of 900 keys in each transaction.
+churn() { # NAME ROUNDS SEED VERSION
+	local round
+
+	for ((round = 0; round < $2; round++)); do
+		awk -v seed="$3$round" 'BEGIN { srand(seed); print ""
+			for (k = int(rand() * 9); k < 900; k += 9) {
+				size = rand() < 0.1 ? 9000 : 300
+				if (rand() < 0.2) print "del k" k
+				else printf "put k%d %0" int(1 + rand() * size) "d\n", k, seed
+			}
+			print "\n" }' |
+			ETCDCTL_API=3 "$(etcd_bin "$4")/etcdctl" txn \
+				--endpoints "$(etcd_url "$1")" 3>&- | grep -x SUCCESS
+	done >/dev/null
+}
+
+@test "etcd keeps working on a database from which a bump removed the history" {
+	local v dir=$etcd_dir/bump name
+
+	for v in $(etcd_versions); do
+		mkdir "$dir"
+		etcd_start src "$v" "$dir/source" --unsafe-no-fsync
+		churn src 20 1 "$v"
+		etcd_ctl_at src snapshot save "$dir/db" >/dev/null
+		restore_and_start "$dir/db" "$v" "$dir" 1 --bump-revision 100 \
+			--mark-compacted
+		diff <(keys_of src) <(keys_of m1)
+		[ "$(keys_of m1 | jq length)" -gt 500 ]
+		run ! grep 'resume scheduled compaction' "$dir/m1/log"
+
+		# This compaction modifies and merges the rewritten leaves.
+		for name in src m1; do
+			churn $name 10 2 "$v"
+			etcd_ctl_at $name compaction --physical "$(revision_of $name)"
+		done
+		etcd_restart m1
+		etcd_wait m1
+		diff <(etcd_ctl_at src get k --prefix) <(etcd_ctl_at m1 get k --prefix)
+		etcd_ctl_at m1 snapshot save "$dir/later" >/dev/null
+		"$restore" verify "$dir/later"
+		etcd_util "$v" snapshot status "$dir/later"
+		etcd_stop src
+		etcd_stop m1
+		rm -rf "$dir"
+	done
+}
+
 @test "etcd's own tools accept the restored database" {
 	local v status copy=$etcd_dir/copy.db option
 

@@ -3,6 +3,7 @@
 #include "backup/datadir/database_rewrite.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 #include "util/files/file.h"
@@ -64,6 +65,26 @@ static int copy_to(struct database_rewrite *w, int fd, _Bool temporary,
 	return rc;
 }
 
+/* Do the compaction that a revision bump schedules.  etcd takes several times
+ * as long for it, and does it while the API servers start. */
+static int patch_without_history(struct database_rewrite *w,
+                                 const struct membership_reset_options *o,
+                                 struct err *e)
+{
+	struct membership_reset_options with_live = *o;
+	struct leaf_filter live = { .count = w->in->image.sum.rows.rows };
+	unsigned char *bits = NULL;
+	int rc = row_index_live(&w->in->image.rows, &bits, e);
+
+	live.bits = bits;
+	with_live.live = &live;
+	if (rc == 0)
+		rc = patch(w, &with_live, w->fd, e);
+	w->reset.patch.filter = NULL;
+	free(bits);
+	return rc;
+}
+
 /* Copy the database, check it, and patch the few pages that must change. The
  * digest takes longest, so the copy is synced while it is computed. */
 static int write_in_place(struct database_rewrite *w,
@@ -81,6 +102,8 @@ static int write_in_place(struct database_rewrite *w,
 	/* A database copied from a member has unused space at its end. */
 	if (ftruncate(w->fd, (off_t)(s->pages * s->page_size)) < 0)
 		return err_sys(e, "cannot truncate '%s'", w->name);
+	if (o->bump_revision > 0 && !o->keep_members)
+		return patch_without_history(w, o, e);
 	return patch(w, o, w->fd, e);
 }
 

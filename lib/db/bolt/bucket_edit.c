@@ -21,14 +21,6 @@ struct editor {
 	_Bool rewrite;
 };
 
-static struct bulk_load_element leaf_element(const struct page_item *it)
-{
-	return (struct bulk_load_element){
-		.key = it->key, .key_len = it->key_len, .value = it->value,
-		.value_len = it->value_len, .is_bucket = it->is_bucket,
-	};
-}
-
 static struct bulk_load_element row_element(const struct bucket_edit *p)
 {
 	return (struct bulk_load_element){
@@ -67,7 +59,7 @@ static int edge_leaf(struct editor *ed, const struct page *p, struct edge *out,
 	for (size_t i = 0; i < n; i++) {
 		struct page_item it = page_item(p, (unsigned)i);
 
-		items[i] = leaf_element(&it);
+		items[i] = bulk_load_element_of(&it);
 	}
 	items[n] = row_element(ed->p);
 	out->up[0] = items[0];
@@ -138,8 +130,7 @@ static int append_to_tree(struct editor *ed, const struct tree_cursor *c,
 	struct edge now, up;
 	unsigned at = c->depth - 1;
 
-	if (check_key_order(ed->p, &c->path[at].page, e) < 0 ||
-	    edge_leaf(ed, &c->path[at].page, &now, e) < 0)
+	if (edge_leaf(ed, &c->path[at].page, &now, e) < 0)
 		return -1;
 	while (at-- > 0) {
 		if (edge_branch(ed, &c->path[at].page, &now, &up, e) < 0)
@@ -160,8 +151,10 @@ static int copy_bucket(struct editor *ed, const struct page_item *name,
                        struct err *e)
 {
 	const struct bucket_edit *p = ed->p;
+	const struct leaf_filter *f = with_row ? p->filter : NULL;
 	struct tree_cursor c;
 	struct page_item it;
+	uint64_t n = 0;
 	_Bool found;
 
 	if (bulk_load_bucket(&ed->d, name->key, name->key_len, b->sequence, e) <
@@ -177,14 +170,34 @@ static int copy_bucket(struct editor *ed, const struct page_item *name,
 			return err_set(e, ERR_CORRUPT,
 			               "bucket '%s' contains nested buckets",
 			               b->name);
+		if (f != NULL && !leaf_filter_keeps(f, n++))
+			continue;
 		if (bulk_load_put(&ed->d, it.key, it.key_len, it.value,
 		                  it.value_len, e) < 0)
 			return err_wrap(e, "bucket '%s'", b->name);
 	}
+	if (f != NULL && leaf_filter_check(f, b, n, e) < 0)
+		return -1;
 	if (with_row && bulk_load_put(&ed->d, p->key, p->key_len, p->value,
 	                              p->value_len, e) < 0)
 		return err_wrap(e, "bucket '%s'", b->name);
 	return bulk_load_bucket_end(&ed->d, e);
+}
+
+/* The new entry gets a leaf of its own. */
+static int filter_and_append(struct editor *ed, const struct page_item *name,
+                             const struct tree_bucket *b, struct err *e)
+{
+	const struct bucket_edit *p = ed->p;
+	struct bulk_load *d = &ed->d;
+
+	if (bulk_load_bucket(d, name->key, name->key_len, b->sequence, e) < 0 ||
+	    leaf_filter_link(p->filter, ed->t, b, d, e) < 0 ||
+	    bulk_load_put(d, p->key, p->key_len, p->value, p->value_len,
+	                  e) < 0 ||
+	    bulk_load_bucket_end(d, e) < 0)
+		return -1;
+	return leaf_filter_apply(p->filter, ed->t, b, d, e);
 }
 
 static int append_row(struct editor *ed, const struct page_item *name,
@@ -199,6 +212,10 @@ static int append_row(struct editor *ed, const struct page_item *name,
 	/* An inline bucket or an empty leaf is cheap to copy. */
 	if (b->root == 0 || c.path[c.depth - 1].page.count == 0)
 		return copy_bucket(ed, name, b, 1, e);
+	if (check_key_order(ed->p, &c.path[c.depth - 1].page, e) < 0)
+		return -1;
+	if (ed->p->filter != NULL)
+		return filter_and_append(ed, name, b, e);
 	if (append_to_tree(ed, &c, &root, e) < 0)
 		return -1;
 	bytes_put_le64(v, root);

@@ -2,18 +2,17 @@
  * or while rewriting it.
  *
  * A patch replaces the entire contents of small buckets, and may append one
- * entry to a large bucket. An in-place edit leaves the existing pages
- * untouched, appends the changed ones and commits them with new meta pages, so
- * its cost is independent of the database size. A rewrite defragments the
- * database in one sequential pass.
+ * entry to a large bucket and remove others from it. An in-place edit appends
+ * the changed pages and commits them with new meta pages. Unless it removes
+ * entries, its cost is independent of the database size. A rewrite defragments
+ * the database in one sequential pass.
  *
  * Neither an edit nor a rewrite is crash-safe. Use them only on a file that is
  * still under a temporary name, and discard that file after a crash. */
 #ifndef BOLT_BUCKET_EDIT_H
 #define BOLT_BUCKET_EDIT_H
 
-#include "db/bolt/bulk_load.h"
-#include "db/bolt/tree.h"
+#include "db/bolt/leaf_filter.h"
 
 struct bucket_edit_bucket {
 	const char *name;
@@ -26,6 +25,8 @@ struct bucket_edit {
 	const char *append_to;          /* bucket to append to, or NULL */
 	const unsigned char *key, *value;
 	size_t key_len, value_len;
+	const struct leaf_filter *filter;       /* its entries to keep; NULL:
+	                                         * all */
 };
 
 /* Apply the patch to the database that `t` maps. `out` is the same file,

@@ -1,11 +1,11 @@
 /* bulk_load.c - builds bbolt B+trees bottom-up from sorted entries. */
 #include "db/bolt/bulk_load.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "db/bolt/check_errors.h"
-#include "db/bolt/page.h"
 #include "util/base/bytes.h"
 
 enum { COUNT_MAX = 0xFFFE };            /* maximum elements per page */
@@ -125,6 +125,52 @@ int bulk_load_page(struct bulk_load *d, _Bool leaf,
 	return 0;
 }
 
+/* Encode a leaf into the zeroed memory at `p`. */
+static void format_leaf(unsigned char *p, uint64_t id, uint64_t overflow,
+                        const struct bulk_load_element *items, size_t n)
+{
+	size_t at = PAGE_HEADER + n * PAGE_ELEMENT;
+
+	page_header(p, id, 1, n, overflow);
+	for (size_t i = 0; i < n; i++) {
+		const struct bulk_load_element *el = &items[i];
+		size_t head = PAGE_HEADER + i * PAGE_ELEMENT;
+
+		bytes_put_le32(p + head, el->is_bucket);
+		bytes_put_le32(p + head + 4, (uint32_t)(at - head));
+		bytes_put_le32(p + head + 8, el->key_len);
+		bytes_put_le32(p + head + 12, el->value_len);
+		(void)memcpy(p + at, el->key, el->key_len);
+		at += el->key_len;
+		if (el->value != NULL)
+			(void)memcpy(p + at, el->value, el->value_len);
+		at += el->value_len;
+	}
+}
+
+int bulk_load_overwrite(struct bulk_load *d, const struct page *old,
+                        const struct bulk_load_element *items, size_t n,
+                        struct err *e)
+{
+	uint64_t size = bulk_load_size(1, items, n);
+	size_t pages = (size_t)((size + d->page_size - 1) / d->page_size);
+	unsigned char *p;
+	int rc;
+
+	/* Entries that overlap in the old page need more space than it has. */
+	if (size > old->size)
+		return err_set(e, ERR_CORRUPT, "page %" PRIu64 " has "
+		               "overlapping entries", old->id);
+	p = calloc(pages, d->page_size);
+	if (p == NULL)
+		return err_nomem(e);
+	format_leaf(p, old->id, pages - 1, items, n);
+	rc = outfile_put_at(d->out, old->id * d->page_size, p,
+	                    pages * d->page_size, e);
+	free(p);
+	return rc;
+}
+
 /* ---- building a tree bottom-up ---- */
 
 static int level_add(struct bulk_load *d, unsigned at,
@@ -170,10 +216,9 @@ static int level_add(struct bulk_load *d, unsigned at,
 		return err_set(e, ERR_LIMIT, "the tree is more than %d "
 		               "levels high", BULK_LOAD_LEVELS);
 	l = &d->levels[at];
-	if (at == d->height) {
-		d->height++;
-		l->n = 0;
-		l->size = PAGE_HEADER;
+	for (; d->height <= at; d->height++) {
+		d->levels[d->height].n = 0;
+		d->levels[d->height].size = PAGE_HEADER;
 	}
 	/* bbolt panics if it ever has to merge the only child of a branch. So
 	 * hold back the last element of a full branch, in case only one more
@@ -261,34 +306,29 @@ int bulk_load_put(struct bulk_load *d, const void *key, size_t key_len,
 	return put(d, &el, e);
 }
 
+int bulk_load_link(struct bulk_load *d, const struct bulk_load_element *first,
+                   uint64_t page, struct err *e)
+{
+	const struct bulk_load_element el = {
+		.key = first->key, .key_len = first->key_len, .child = page,
+	};
+
+	return level_add(d, 1, &el, e);
+}
+
 /* Store the bucket inline, in the value of its root bucket entry. */
 static int put_inline(struct bulk_load *d, struct err *e)
 {
 	const struct bulk_load_level *l = &d->levels[0];
-	size_t n = d->height == 0 ? 0 : l->n, at = PAGE_HEADER;
+	size_t n = d->height == 0 ? 0 : l->n;
 	size_t size = n == 0 ? PAGE_HEADER : (size_t)l->size;
-	unsigned char *v = calloc(1, PAGE_BUCKET_HEADER + size), *p;
+	unsigned char *v = calloc(1, PAGE_BUCKET_HEADER + size);
 	int rc;
 
 	if (v == NULL)
 		return err_nomem(e);
-	p = v + PAGE_BUCKET_HEADER;
 	bytes_put_le64(v + 8, d->sequence);
-	page_header(p, 0, 1, n, 0);
-	at += n * PAGE_ELEMENT;
-	for (size_t i = 0; i < n; i++) {
-		const struct bulk_load_element *el = &l->items[i];
-		size_t head = PAGE_HEADER + i * PAGE_ELEMENT;
-
-		bytes_put_le32(p + head + 4, (uint32_t)(at - head));
-		bytes_put_le32(p + head + 8, el->key_len);
-		bytes_put_le32(p + head + 12, el->value_len);
-		(void)memcpy(p + at, el->key, el->key_len);
-		at += el->key_len;
-		if (el->value != NULL)
-			(void)memcpy(p + at, el->value, el->value_len);
-		at += el->value_len;
-	}
+	format_leaf(v + PAGE_BUCKET_HEADER, 0, 0, l->items, n);
 	rc = mem_bucket_put(&d->top, d->bucket, d->bucket_len, v,
 	                    PAGE_BUCKET_HEADER + size, e);
 	free(v);

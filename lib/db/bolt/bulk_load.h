@@ -19,6 +19,7 @@
 
 #include "db/bolt/mem_bucket.h"
 #include "db/bolt/meta.h"
+#include "db/bolt/page.h"
 #include "util/base/err.h"
 #include "util/files/outfile.h"
 
@@ -35,6 +36,15 @@ struct bulk_load_element {
 	uint64_t child;
 	_Bool is_bucket;
 };
+
+static inline struct bulk_load_element
+bulk_load_element_of(const struct page_item *it)
+{
+	return (struct bulk_load_element){
+		.key = it->key, .key_len = it->key_len, .value = it->value,
+		.value_len = it->value_len, .is_bucket = it->is_bucket,
+	};
+}
 
 struct bulk_load_level {
 	struct bulk_load_element *items;
@@ -68,6 +78,10 @@ int bulk_load_bucket(struct bulk_load *d, const void *name, size_t len,
 /* Add an entry. Fails with ERR_CORRUPT unless keys are strictly ascending. */
 int bulk_load_put(struct bulk_load *d, const void *key, size_t key_len,
                   const void *value, size_t value_len, struct err *e) MUST_USE;
+/* Add the existing leaf `page`, whose first entry is `first`.  Add all such
+ * leaves in key order, and then at least one entry with bulk_load_put(). */
+int bulk_load_link(struct bulk_load *d, const struct bulk_load_element *first,
+                   uint64_t page, struct err *e) MUST_USE;
 int bulk_load_bucket_end(struct bulk_load *d, struct err *e) MUST_USE;
 /* Add an existing bucket by copying its header and any inline page. */
 int bulk_load_adopt(struct bulk_load *d, const void *name, size_t len,
@@ -84,6 +98,11 @@ void bulk_load_close(struct bulk_load *d);
 int bulk_load_page(struct bulk_load *d, _Bool leaf,
                    const struct bulk_load_element *items, size_t n,
                    uint64_t *out_page, struct err *e) MUST_USE;
+/* Replace the existing leaf `old` with a subset of its entries.  Overflow pages
+ * that it no longer needs become free. */
+int bulk_load_overwrite(struct bulk_load *d, const struct page *old,
+                        const struct bulk_load_element *items, size_t n,
+                        struct err *e) MUST_USE;
 /* Return the size of a page with these elements, including its header. */
 uint64_t bulk_load_size(_Bool leaf, const struct bulk_load_element *items,
                         size_t n);

@@ -384,6 +384,22 @@ int tree_next(struct tree_cursor *c, struct page_item *out, _Bool *found,
 	return 0;
 }
 
+int tree_next_leaf(struct tree_cursor *c, const struct page **out,
+                   struct err *e)
+{
+	struct tree_step *s;
+
+	*out = NULL;
+	if (climb(c, e) < 0)
+		return -1;
+	if (c->depth == 0)
+		return 0;
+	s = &c->path[c->depth - 1];
+	s->at = s->page.count;
+	*out = &s->page;
+	return 0;
+}
+
 int tree_get(struct tree *t, const struct tree_bucket *b, const void *key,
              size_t len, struct page_item *out, _Bool *found, struct err *e)
 {

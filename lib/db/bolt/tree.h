@@ -78,6 +78,10 @@ int tree_seek(struct tree_cursor *c, struct tree *t,
 /* Get the next entry. *found is false at the end. */
 int tree_next(struct tree_cursor *c, struct page_item *out, _Bool *found,
               struct err *e) MUST_USE;
+/* Get the next leaf that has entries, and skip those.  *out is NULL at the end,
+ * and otherwise valid until the cursor moves. */
+int tree_next_leaf(struct tree_cursor *c, const struct page **out,
+                   struct err *e) MUST_USE;
 /* Look up `key`. *found is false if it does not exist. */
 int tree_get(struct tree *t, const struct tree_bucket *b, const void *key,
              size_t len, struct page_item *out, _Bool *found,

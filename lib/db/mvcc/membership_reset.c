@@ -112,8 +112,17 @@ static int plan_alarms(struct membership_reset *r, struct tree *t,
 	return 0;
 }
 
-static int plan_bump(struct membership_reset *r, uint64_t by, struct err *e)
+static int put_revision(struct membership_reset *r, const char *key,
+                        struct err *e)
 {
+	return mem_bucket_put(&r->meta, key, strlen(key), r->row_key,
+	                      r->patch.key_len, e);
+}
+
+static int plan_bump(struct membership_reset *r,
+                     const struct membership_reset_options *opts, struct err *e)
+{
+	const uint64_t by = opts->bump_revision;
 	struct revision rev = { .sub = 0 };
 
 	if (by == 0)
@@ -130,9 +139,10 @@ static int plan_bump(struct membership_reset *r, uint64_t by, struct err *e)
 	 * so it names no etcd key. */
 	r->patch.value = r->row_key + r->patch.key_len;
 	r->patch.value_len = 0;
-	return mem_bucket_put(&r->meta, BUCKETS_COMPACTING,
-	                      strlen(BUCKETS_COMPACTING), r->row_key,
-	                      r->patch.key_len, e);
+	r->patch.filter = opts->live;
+	if (put_revision(r, BUCKETS_COMPACTING, e) < 0)
+		return -1;
+	return opts->live == NULL ? 0 : put_revision(r, BUCKETS_COMPACTED, e);
 }
 
 int membership_reset_plan(struct membership_reset *r, struct tree *t,
@@ -157,7 +167,7 @@ int membership_reset_plan(struct membership_reset *r, struct tree *t,
 	    plan_alarms(r, t, opts, e) < 0 ||
 	    buckets_revision(t, &r->meta, &r->revision, e) < 0)
 		return -1;
-	return plan_bump(r, opts->bump_revision, e);
+	return plan_bump(r, opts, e);
 }
 
 void membership_reset_close(struct membership_reset *r)

@@ -27,6 +27,9 @@ struct membership_reset_options {
 	size_t n_members;
 	uint64_t index, term;           /* of the new WAL's Raft snapshot */
 	uint64_t bump_revision;         /* amount to add; 0 for no bump */
+	/* With a bump, the rows that survive its compaction.  If NULL, etcd
+	 * compacts when it starts. */
+	const struct leaf_filter *live;
 	_Bool clear_alarms;
 	/* Make only the optional changes, because another program resets the
 	 * membership.  `n_members` must be 0. */

@@ -475,3 +475,28 @@ int row_index_hash(struct row_index *r, uint64_t revision,
 	*out_hash = crc;
 	return 0;
 }
+
+/* ---- the live rows ---- */
+
+int row_index_live(struct row_index *r, unsigned char **out_bits, struct err *e)
+{
+	unsigned char *bits;
+	size_t at = 0;
+
+	if (mark_newest(r, r->n_runs == 0 ? 0 : last_revision(r), NULL, e) < 0)
+		return -1;
+	bits = calloc(r->n_rows / 8 + 1, 1);
+	if (bits == NULL)
+		return err_nomem(e);
+	for (size_t n = 0; n < r->n_runs; n++) {
+		release_mapped(r, n);
+		for (uint32_t i = 0; i < r->runs[n].count; i++, at++) {
+			const struct row *row = row_at(r, r->runs[n].first + i);
+
+			if (row->newest && !row->blank)
+				bits[at / 8] |= (unsigned char)(1U << at % 8);
+		}
+	}
+	*out_bits = bits;
+	return 0;
+}

@@ -97,6 +97,10 @@ int row_index_finish(struct row_index *r, struct row_index_summary *sum,
 int row_index_hash(struct row_index *r, uint64_t revision,
                    int64_t compact_revision, uint32_t *out_hash, struct err *e)
 	MUST_USE;
+/* Allocate a bitmap, in revision order, of the rows that hold the current
+ * value of a key.  Requires row_index_finish(). */
+int row_index_live(struct row_index *r, unsigned char **out_bits,
+                   struct err *e) MUST_USE;
 /* Return the CRC32C of the rows of one revision, as stored in the change log,
  * or 0 if there are none. Requires row_index_finish(). */
 uint32_t row_index_revision_crc(const struct row_index *r, uint64_t revision);

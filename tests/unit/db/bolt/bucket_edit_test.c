@@ -14,6 +14,8 @@
 enum { KEY = 24 };
 
 static unsigned char blob[3 << 20];     /* backs all values */
+/* Removing rows of a single key would leave gaps in its versions. */
+static _Bool has_distinct_keys;
 
 /* Use etcd's key format, so that the database check accepts the rows. */
 static size_t row_key(unsigned char *key, uint64_t main)
@@ -30,6 +32,12 @@ static size_t row_value(unsigned char *v, uint64_t main, size_t pad)
 
 	(void)memcpy(v, "\x0a\x01k\x10", 4);
 	n = 4;
+	if (has_distinct_keys) {
+		v[1] = 9;
+		bytes_put_be64(v + 3, main);
+		v[11] = 0x10;
+		n = 12;
+	}
 	v[n++] = 2;                             /* created at 2 */
 	v[n++] = 0x18;
 	for (uint64_t x = main; ; x >>= 7) {
@@ -193,12 +201,14 @@ static void rewrite_keeps_the_hash(void **state)
 }
 
 /* Append a row in place, and optionally return the result of a check. */
-static const char *append(int fd, uint64_t main, struct db_check_summary *sum)
+static const char *edit(int fd, uint64_t main, const struct leaf_filter *filter,
+                        struct db_check_summary *sum)
 {
 	static char why[512];
 	unsigned char key[KEY];
 	struct bucket_edit p = { .append_to = "key", .key = key,
-	                         .value = (const unsigned char *)"" };
+	                         .value = (const unsigned char *)"",
+	                         .filter = filter };
 	struct tree t = TREE_INIT;
 	struct outfile out = OUTFILE_INIT;
 	struct meta m;
@@ -219,6 +229,11 @@ static const char *append(int fd, uint64_t main, struct db_check_summary *sum)
 		return sum == NULL ? "" : dbfile_check(fd, sum);
 	(void)snprintf(why, sizeof(why), "%s", e.text);
 	return why;
+}
+
+static const char *append(int fd, uint64_t main, struct db_check_summary *sum)
+{
+	return edit(fd, main, NULL, sum);
 }
 
 /* bbolt requires two children in every branch, both on the right edge and
@@ -333,6 +348,76 @@ static void appends_at_every_shape(void **state)
 	}
 }
 
+/* Check that the bucket has exactly the selected rows, and then a blank one. */
+static void check_rows(int fd, const struct leaf_filter *f,
+                       size_t (*pad)(size_t))
+{
+	struct tree t = TREE_INIT;
+	struct tree_bucket b;
+	struct tree_cursor c;
+	struct page_item it;
+	struct err e = ERR_INIT;
+	unsigned char key[KEY];
+	_Bool found;
+
+	assert_int_equal(tree_open(&t, fd, &e), 0);
+	assert_int_equal(tree_bucket(&t, "key", &b, &e), 0);
+	assert_int_equal(tree_first(&c, &t, &b, &e), 0);
+	for (size_t i = 0; i < f->count; i++) {
+		if (!leaf_filter_keeps(f, i))
+			continue;
+		assert_int_equal(tree_next(&c, &it, &found, &e), 0);
+		assert_true(found);
+		assert_memory_equal(it.key, key, row_key(key, i + 2));
+		assert_int_equal(it.value_len, row_value(blob, i + 2, pad(i)));
+		assert_memory_equal(it.value, blob, it.value_len);
+	}
+	assert_int_equal(tree_next(&c, &it, &found, &e), 0);
+	assert_true(found && it.value_len == 0);
+	assert_int_equal(tree_next(&c, &it, &found, &e), 0);
+	assert_false(found);
+	tree_close(&t);
+}
+
+static void removes_any_subset_of_rows(void **state)
+{
+	static const struct {
+		uint32_t page_size;
+		size_t n;
+		size_t (*pad)(size_t);
+	} shapes[] = {
+		{ 4096, 0, pad_small }, { 4096, 5, pad_small },
+		{ 4096, 60, pad_small }, { 1024, 7000, pad_small },
+		{ 4096, 300, pad_mixed }, { 4096, 5, pad_huge },
+	};
+	static const unsigned percents[] = { 0, 1, 20, 50, 90, 100 };
+	static unsigned char bits[1000];
+	unsigned seed = 1;
+
+	(void)state;
+	has_distinct_keys = 1;
+	for (size_t i = 0; i < 6 * sizeof(shapes) / sizeof(shapes[0]); i++) {
+		struct leaf_filter f = { bits, shapes[i / 6].n };
+		int fd = build(shapes[i / 6].page_size, 100, f.count,
+		               shapes[i / 6].pad);
+		struct db_check_summary sum;
+
+		(void)memset(bits, 0, sizeof(bits));
+		for (size_t k = 0; k < f.count; k++)
+			if ((unsigned)rand_r(&seed) % 100 < percents[i % 6])
+				bits[k / 8] |= (unsigned char)(1U << k % 8);
+		assert_string_equal(edit(fd, 100000, &f, &sum), "");
+		check_rows(fd, &f, shapes[i / 6].pad);
+		check_branches(fd);
+		if (percents[i % 6] == 0)
+			assert_in_range(sum.pages - sum.free_pages, 3, 4);
+		f.count = sum.rows.rows + 1;
+		assert_non_null(strstr(edit(fd, 100001, &f, NULL), "expected"));
+		(void)close(fd);
+	}
+	has_distinct_keys = 0;
+}
+
 static void replaces_buckets(void **state)
 {
 	struct mem_bucket meta = MEM_BUCKET_INIT, members = MEM_BUCKET_INIT;
@@ -410,6 +495,7 @@ int main(void)
 		cmocka_unit_test(rewrite_keeps_the_hash),
 		cmocka_unit_test(long_keys_make_a_tree),
 		cmocka_unit_test(appends_at_every_shape),
+		cmocka_unit_test(removes_any_subset_of_rows),
 		cmocka_unit_test(replaces_buckets),
 	};
 
