@@ -106,8 +106,9 @@ static int decode(struct comparison *c, struct record r, struct json **out,
 	if (rc == 0 && o.form == OBJECT_PROTOBUF && c->d->types.text == NULL)
 		rc = proto_schema_open(&c->d->types, e);
 	if (rc == 0)
-		rc = o.form == OBJECT_OTHER ? wrap_value(&r, out, e)
-		                            : object_json_parse(&o, &p, out, e);
+		rc = o.form == OBJECT_OTHER || o.form == OBJECT_CBOR
+		     ? wrap_value(&r, out, e)
+		     : object_json_parse(&o, &p, out, e);
 	file_wipe(&plain);
 	return rc;
 }

@@ -82,10 +82,10 @@ static _Bool is_foreign(const struct deleted_objects *m, const struct record *r)
 
 	if (resource_key_has_default_prefix(r->key, r->key_len))
 		return 0;
-	/* An API server may use another prefix.  Any program may store JSON,
-	 * so that counts only under a prefix that holds a cluster. */
+	/* An API server may use another prefix.  Any program may store JSON or
+	 * CBOR, so those count only under a prefix that holds a cluster. */
 	object_read(&o, r->value, r->value_len);
-	if (o.form == OBJECT_JSON)
+	if (o.form == OBJECT_JSON || o.form == OBJECT_CBOR)
 		return deleted_objects_find(m, r, "namespaces/kube-system") ==
 		       m->d.view.count;
 	return o.form == OBJECT_OTHER;

@@ -269,3 +269,29 @@ follow_advice() { # PATTERN
 	[ "$(k get pv -o 'jsonpath={..persistentVolumeReclaimPolicy}')" = \
 		"Retain Retain Retain Retain" ]
 }
+
+@test "a custom resource that is stored as CBOR is reported as such" {
+	local v
+
+	v=$(kube_versions | tail -n 1)
+	! kube_before "$v" 1.32 || skip "CBOR storage needs Kubernetes 1.32"
+	kube_start a "$v" -- --feature-gates=CBORServingAndStorage=true
+	kube_ctl a create -f - <<-END
+	apiVersion: apiextensions.k8s.io/v1
+	kind: CustomResourceDefinition
+	metadata: {name: carts.example.com}
+	spec:
+	  group: example.com
+	  scope: Namespaced
+	  names: {plural: carts, kind: Cart}
+	  versions:
+	  - {name: v1, served: true, storage: true, schema: {openAPIV3Schema: {type: object}}}
+	END
+	until_prints 0 succeeds kube_ctl a get carts
+	kube_ctl a create namespace shop
+	kube_ctl a create -n shop -f - <<<'{"apiVersion": "example.com/v1", "kind": "Cart",
+		"metadata": {"name": "one"}}'
+	kube_save a "$etcd_dir/a.db"
+	run -4 "$restore" undelete "$etcd_dir/a.db" -n shop
+	[[ $output == *"carts"*"one"*"stored as CBOR"* ]]
+}

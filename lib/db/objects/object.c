@@ -11,6 +11,7 @@
 
 static const char magic[] = { 'k', '8', 's', '\0' };
 static const char encrypted[] = "k8s:enc:";
+static const char cbor[] = "\xd9\xd9\xf7";      /* RFC 8949, section 3.4.6 */
 
 static void read_type(struct object *o, const struct protobuf_field *type)
 {
@@ -169,6 +170,8 @@ void object_read(struct object *out, const void *value, size_t len)
 	         memcmp(at, encrypted, strlen(encrypted)) == 0)
 		read_encrypted(out, (const char *)value + strlen(encrypted),
 		               len - strlen(encrypted));
+	else if (len >= strlen(cbor) && memcmp(at, cbor, strlen(cbor)) == 0)
+		out->form = OBJECT_CBOR;
 	else if (len > 0 && at[0] == '{')
 		read_json(out, json_peek_bytes(value, len));
 }

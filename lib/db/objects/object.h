@@ -1,8 +1,9 @@
 /* object.h - a Kubernetes object as stored in etcd.
  *
  * Most objects are protobuf in an envelope that names their kind. Custom
- * resources are JSON. With encryption at rest, some can be decrypted only with
- * the API server's key. All input is treated as untrusted. */
+ * resources are JSON, or CBOR behind a feature gate. With encryption at rest,
+ * some can be decrypted only with the API server's key. All input is treated as
+ * untrusted. */
 #ifndef OBJECTS_OBJECT_H
 #define OBJECTS_OBJECT_H
 
@@ -13,6 +14,7 @@
 enum object_form {
 	OBJECT_OTHER,                   /* not a Kubernetes object */
 	OBJECT_PROTOBUF, OBJECT_JSON, OBJECT_ENCRYPTED,
+	OBJECT_CBOR,                    /* recognised, but not decoded */
 };
 
 struct object {
@@ -51,8 +53,8 @@ struct object_print {
 	struct buf *lost;
 };
 /* Append the object as JSON. Fails with ERR_CORRUPT if the bytes do not match
- * its kind, and with ERR_REFUSED if it is encrypted or its kind is not in the
- * schema. */
+ * its kind, and with ERR_REFUSED if it is encrypted or CBOR, or its kind is not
+ * in the schema. */
 int object_json(const struct object *o, struct object_print *p, struct buf *out,
                 struct err *e) MUST_USE;
 /* Parse the output of object_json(). Free the result with json_free(). */

@@ -551,6 +551,10 @@ int object_json(const struct object *o, struct object_print *p, struct buf *out,
 	case OBJECT_ENCRYPTED:
 		return err_set(e, ERR_REFUSED, "the object is encrypted (%s)",
 		               o->provider);
+	case OBJECT_CBOR:
+		return err_set(e, ERR_REFUSED, "the object is stored as CBOR "
+		               "(feature gate CBORServingAndStorage), which "
+		               "Lifeboat cannot decode");
 	default:
 		return err_set(e, ERR_REFUSED,
 		               "the value is not a Kubernetes object");
