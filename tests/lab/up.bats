@@ -197,7 +197,7 @@ settings() { grep . /proc/sys/kernel/{panic*,keys/root*} /proc/sys/vm/{over,pani
 		for _ in $(seq 30); do
 			run "$lab" ssh root@$host 'docker exec \
 				etcd-rolling-snapshots lifeboat-snapshotd list'
-			[[ $output != *verified* ]] || break
+			[[ $output != *" verified "* ]] || break
 			sleep 1
 		done
 		[[ $output == *" verified "* ]]
