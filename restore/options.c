@@ -70,6 +70,9 @@ static const struct cli_opt opts[] = {
 	{ .name = "skip-hash-check", .alias = "no-digest", .type = CLI_FLAG,
 	  .offset = AT(skip_hash_check), .cmds = EXPORT | DATA_DIR,
 	  .help = "accept a database that has no checksum at its end" },
+	{ .name = "status-hash", .type = CLI_COUNT, .offset = AT(status_hash),
+	  .cmds = DATA_DIR, .max = UINT32_MAX, .hidden = 1, .arg = "N",
+	  .help = "check this status hash instead of the digest" },
 	{ .name = "accept-loss", .type = CLI_FLAG, .offset = AT(accept_loss),
 	  .cmds = EXPORT | DATA_DIR | LS | GET | DIFF | UNDELETE,
 	  .help = "use a member's database even if it is behind its WAL or "

@@ -7,6 +7,7 @@
  *	recovery_stage.c     build the new data next to the old one
  *	recovery_switch.c    stop etcd, swap the data, start and verify; or undo
  *	recovery_restart.c   restart the control plane and the nodes
+ *	recovery_snapshot.c  take the first snapshots of the restored cluster
  *	recovery_unmanaged.c the steps that differ with --ssh */
 #ifndef RESTORE_RECOVERY_H
 #define RESTORE_RECOVERY_H
@@ -103,6 +104,7 @@ struct recovery {
 	_Bool own_data;                 /* taken from the members */
 	_Bool compared_files;           /* chosen by a copy of their files */
 	uint64_t revision, image_bytes, keys;
+	uint32_t status_hash;
 	char id[160];                   /* TIME-rREVISION-HASH of the current
 	                                 * restore, or "" */
 	struct nodes before;            /* node status in the restored data */
@@ -182,8 +184,8 @@ int recovery_stage(struct recovery *r, struct err *e) MUST_USE;
 /* Remove staged data that has not been swapped in. As in all these steps, a
  * failing host does not stop the others, and its error is kept in the fleet. */
 void recovery_stage_drop(struct recovery *r);
-/* Stop the API servers and etcd, swap in the new data, and start etcd. Every
- * member must become healthy and serve the staged data. */
+/* Stop the kubelets, the control plane and etcd, swap in the new data, and
+ * start etcd. Every member must become healthy and serve the staged data. */
 int recovery_switch(struct recovery *r, struct err *e) MUST_USE;
 /* Only stop the API servers, the controller managers and the schedulers. */
 int recovery_switch_stop_control(struct recovery *r, struct err *e) MUST_USE;
@@ -198,8 +200,8 @@ void recovery_restart_stop_kubelets(struct recovery *r);
 int recovery_restart_new_hosts(struct recovery *r, struct err *e) MUST_USE;
 /* Wait for the nodes, and run the remaining steps of `lifeboat cluster up`. */
 int recovery_restart_nodes(struct recovery *r, struct err *e) MUST_USE;
-/* Take the first snapshots of the restored cluster, one on every host. */
-int recovery_restart_snapshots(struct recovery *r, struct err *e) MUST_USE;
+/* Take the first snapshots of the restored cluster. */
+int recovery_snapshot(struct recovery *r, struct err *e) MUST_USE;
 
 /* ---- clusters without a cluster.yml ---- */
 

@@ -3,7 +3,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/backups/snapshots_take.h"
 #include "cluster/engine/component.h"
 #include "cluster/kube/kube_api.h"
 #include "cluster/rollout/addons.h"
@@ -255,7 +254,8 @@ int recovery_restart(struct recovery *r, struct err *e)
 	struct err why = ERR_INIT;
 	struct start start = { .r = r };
 
-	if (r->task != RECOVERY_UNDO_REST)
+	/* For a restore, recovery_switch() has stopped them. */
+	if (r->task == RECOVERY_UNDO)
 		recovery_restart_stop_kubelets(r);
 	(void)fleet_each(f, CONFIG_CONTROL, start_in_turn, &start);
 	if (r->task != RECOVERY_UNDO_REST)
@@ -365,22 +365,4 @@ int recovery_restart_nodes(struct recovery *r, struct err *e)
 			rc = -1;
 		}
 	return rc;
-}
-
-/* ---- snapshots ---- */
-
-/* The restored cluster has a new ID. The daemons refuse a cluster whose ID is
- * in none of their snapshots, so take one on each host now. */
-int recovery_restart_snapshots(struct recovery *r, struct err *e)
-{
-	const _Bool unmanaged = r->session.c.unmanaged;
-
-	if (unmanaged)
-		recovery_unmanaged_snapshots(r);
-	else
-		snapshots_take(&r->session, NULL, 1, NULL);
-	return fleet_failure(&r->session.fleet, unmanaged ? ~0U : CONFIG_ETCD,
-	                     e) == 0 ? 0
-	       : err_wrap(e, "the cluster is restored, but taking a new "
-	                  "snapshot failed");
 }

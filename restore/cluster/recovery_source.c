@@ -526,6 +526,7 @@ static int verify(struct recovery *r, const char *name, struct err *e)
 	if (rc == 0) {
 		r->revision = v.sum.revision;
 		r->image_bytes = v.image_bytes;
+		r->status_hash = v.sum.status_hash;
 		r->keys = v.sum.rows.served_keys;
 		clock_format_compact(clock_wall_ns(), now);
 		(void)snprintf(r->id, sizeof(r->id),

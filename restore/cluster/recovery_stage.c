@@ -83,6 +83,7 @@ static void add_args(const struct staging *j, const struct recovery_host *own,
 	strvec_add(out, "--bump-revision=%" PRIu64, j->bump);
 	strvec_add(out, "--mark-compacted");
 	strvec_add(out, "--clear-alarms");
+	strvec_add(out, "--status-hash=%" PRIu32, j->r->status_hash);
 	if (own->etcd.version[0] != '\0')
 		strvec_add(out, "--server-version=%s", own->etcd.version);
 	if (strchr(own->etcd.user, ':') != NULL)

@@ -173,6 +173,7 @@ struct changes {
 	size_t count;
 	char names[270];
 	_Bool cut;                      /* `names` is incomplete */
+	_Bool too_large;                /* the database was not queried */
 };
 
 /* Kubernetes recreates these objects. */
@@ -213,7 +214,8 @@ static int on_pair(void *arg, const struct etcd_kv_pair *pair, struct err *e)
 	return 0;
 }
 
-/* A serializable read works without quorum. */
+/* A serializable read works without quorum.  To filter by revision, etcd loads
+ * all values into memory at once, so only a small database is queried. */
 static int list_changes(struct etcd_client *c, uint64_t revision,
                         uint64_t *out_now, struct changes *l, struct err *e)
 {
@@ -226,7 +228,10 @@ static int list_changes(struct etcd_client *c, uint64_t revision,
 	if (etcd_maintenance_status(c, 0, &is, e) < 0)
 		return -1;
 	*out_now = (uint64_t)is.revision;
-	return *out_now <= revision ? 0
+	if (*out_now <= revision)
+		return 0;
+	l->too_large = !etcd_maintenance_hash_is_quick(&is);
+	return l->too_large ? 0
 	       : etcd_kv_range(c, &changed, on_pair, l, NULL, e);
 }
 
@@ -238,6 +243,12 @@ static void report_changes(const struct recovery *r, const struct fleet_host *h,
 		              "etcd is at revision %" PRIu64 ", which is older "
 		              "than the snapshot's revision %" PRIu64,
 		              now, r->revision);
+	else if (l->too_large)
+		reporter_warn(&r->session.events, h->node->address,
+		              "the restore discards revisions %" PRIu64 " to %"
+		              PRIu64 "; to list the changed objects, save a "
+		              "snapshot and run 'lifeboat diff'",
+		              r->revision + 1, now);
 	else if (l->count > 0)
 		reporter_warn(&r->session.events, h->node->address,
 		              "objects created or changed after the snapshot "

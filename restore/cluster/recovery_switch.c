@@ -166,6 +166,9 @@ int recovery_switch(struct recovery *r, struct err *e)
 {
 	struct fleet *f = &r->session.fleet;
 
+	/* Stop the kubelets before the outage begins.  Static pods also stop
+	 * faster without one. */
+	recovery_restart_stop_kubelets(r);
 	if (recovery_switch_stop_control(r, e) < 0 ||
 	    fleet_all(f, CONFIG_ETCD, stop_etcd, r, e) < 0 ||
 	    fleet_all(f, CONFIG_ETCD, swap_in, r, e) < 0 || start_all(r, e) < 0)

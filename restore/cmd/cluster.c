@@ -215,7 +215,7 @@ static int restore(struct recovery *r, const struct settings *s, struct err *e)
 		return err_hint(e, "the data is restored; only this last step "
 		                "failed");
 	reporter_step(&r->session.events, "snapshots");
-	return recovery_restart_snapshots(r, e);
+	return recovery_snapshot(r, e);
 }
 
 /* ---- a dry run ---- */

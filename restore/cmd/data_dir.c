@@ -104,6 +104,7 @@ static int read_settings(const struct settings *s, const char *file,
 		.compact = s->compact,
 		.clear_alarms = s->clear_alarms,
 		.skip_hash_check = s->skip_hash_check,
+		.status_hash = (uint32_t)s->status_hash,
 	};
 	if (s->data_dir == NULL)
 		return err_set(e, ERR_USAGE, "--data-dir is required");

@@ -14,7 +14,7 @@ struct settings {
 	char *name, *initial_cluster, *initial_cluster_token;
 	char *initial_advertise_peer_urls;
 	char *server_version, *owner;
-	uint64_t bump_revision, quota_backend_bytes;
+	uint64_t bump_revision, quota_backend_bytes, status_hash;
 	_Bool mark_compacted, compact, clear_alarms, skip_hash_check, json,
 		quiet;
 	_Bool accept_loss, skip_rescue;

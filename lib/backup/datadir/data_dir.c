@@ -244,6 +244,8 @@ static int build(struct builder *j, struct err *e)
 	j->in.identity = o->identity;
 	j->in.target = o->target;
 	j->in.notice = o->notice;
+	j->in.checks_status_hash = o->status_hash != 0;
+	j->in.status_hash = o->status_hash;
 	j->to.has_owner = o->has_owner;
 	j->to.uid = o->uid;
 	j->to.gid = o->gid;

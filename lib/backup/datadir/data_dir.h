@@ -30,6 +30,9 @@ struct data_dir_options {
 	_Bool compact;                  /* defragment the database */
 	_Bool clear_alarms;
 	_Bool skip_hash_check;          /* accept a database without a digest */
+	/* The caller has verified the digest, and found this status hash, which
+	 * is much faster to check.  0: check the digest. */
+	uint32_t status_hash;
 	_Bool has_owner;
 	uid_t uid;
 	gid_t gid;

@@ -327,7 +327,7 @@ static int check_status_hash(const struct database_extract *in, struct err *e)
 	if (in->image.sum.status_hash == in->status_hash)
 		return 0;
 	return err_set(e, ERR_CORRUPT, "the database's status hash is %" PRIu32
-	               ", but the manifest has %" PRIu32,
+	               ", expected %" PRIu32,
 	               in->image.sum.status_hash, in->status_hash);
 }
 

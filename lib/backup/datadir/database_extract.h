@@ -38,7 +38,7 @@ struct database_extract {
 	char spill_dir[32];
 	uint64_t done;                  /* bytes read so far */
 	struct digest_thread hasher;    /* computes the digest */
-	/* If set, the manifest's status hash is checked instead. */
+	/* If set, `status_hash` is checked instead. */
 	_Bool checks_status_hash;
 	uint32_t status_hash;
 	struct db_check image;

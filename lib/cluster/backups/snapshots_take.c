@@ -116,6 +116,13 @@ void snapshots_take(struct session *session, const char *name, _Bool local_only,
 	});
 }
 
+void snapshots_take_one(struct session *session, size_t host)
+{
+	struct request j = { .session = session, .local_only = 1 };
+
+	(void)fleet_one(&session->fleet, host, CONFIG_ETCD, take, &j);
+}
+
 void snapshots_take_reset(struct session *session, const char *name,
                           struct buf *output)
 {

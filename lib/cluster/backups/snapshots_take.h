@@ -14,6 +14,8 @@
  * one has uploaded the copy. */
 void snapshots_take(struct session *session, const char *name, _Bool local_only,
                     struct buf *output);
+/* Like snapshots_take() without a name or uploads, on one host. */
+void snapshots_take_one(struct session *session, size_t host);
 /* Like snapshots_take() with uploads, but also confirm to the hosts that etcd
  * was emptied on purpose. */
 void snapshots_take_reset(struct session *session, const char *name,

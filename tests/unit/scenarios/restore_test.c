@@ -289,6 +289,64 @@ static void reports_a_failed_first_snapshot(void **state)
 	scenario_expect(RESTORE, 1, "taking a new snapshot failed");
 }
 
+/* Restore a large database, and return the number of snapshots that each etcd
+ * host took, as decimal digits. */
+static unsigned restore_large(int exit_code, const char *text)
+{
+	unsigned digits = 0;
+
+	for (int i = 0; i < 3; i++) {
+		world.hosts[i].db_size = 1 << 30;
+		world.hosts[i].snapshots_taken = 0;
+	}
+	scenario_expect(RESTORE, exit_code, text);
+	for (int i = 0; i < 3; i++)
+		digits = 10 * digits + world.hosts[i].snapshots_taken;
+	return digits;
+}
+
+static void leaves_large_snapshots_to_running_daemons(void **state)
+{
+	(void)state;
+	scenario_options.invariant = NULL;
+	assert_int_equal(restore_large(0, "left to the daemon"), 100);
+	world_running(&world.hosts[2], "etcd-rolling-snapshots")->runs = 0;
+	assert_int_equal(restore_large(0, "left to the daemon"), 101);
+	world.hosts[0].troubles = SNAPSHOT_FAILS;
+	assert_int_equal(restore_large(1, "a new snapshot failed"), 11);
+	world.hosts[0].troubles = 0;
+	scenario_configure("ce ce ce w", "services: {etcd: {pitr_window: 0}}");
+	assert_int_equal(restore_large(0, "is restored"), 111);
+}
+
+static unsigned ranges;
+
+static void count_ranges(struct host *h, const char *what)
+{
+	(void)h;
+	if (strstr(what, "range") != NULL && ranges++ > 0)
+		world_violate("a second member is asked for the changes");
+}
+
+static void refuse_ranges(struct host *h, const char *what)
+{
+	ranges = 1;
+	count_ranges(h, what);
+}
+
+static void lists_changes_without_overloading_etcd(void **state)
+{
+	(void)state;
+	scenario_options.before_call = count_ranges;
+	scenario_options.fail_at = "range";
+	scenario_expect(RESTORE " --dry-run", 0, "cannot list the objects");
+	scenario_options.before_call = refuse_ranges;
+	scenario_options.fail_at = NULL;
+	world.hosts[0].db_size = 1 << 30;
+	world.hosts[0].db_is_full = 1;
+	scenario_expect(RESTORE " --dry-run", 0, "discards revisions 9 to ");
+}
+
 static void resumes_only_with_the_same_snapshot(void **state)
 {
 	(void)state;
@@ -438,6 +496,8 @@ int main(void)
 		TEST(rolls_back_if_a_member_does_not_start),
 		TEST(reports_a_node_that_does_not_return),
 		TEST(reports_a_failed_first_snapshot),
+		TEST(leaves_large_snapshots_to_running_daemons),
+		TEST(lists_changes_without_overloading_etcd),
 		TEST(resumes_only_with_the_same_snapshot),
 		TEST(reports_what_an_earlier_run_may_have_stopped),
 		TEST(cannot_abort_what_is_absent_or_committed),

@@ -16,6 +16,7 @@
 #include "backup/datadir/database.h"
 #include "backup/datadir/snapshot_export.h"
 #include "backup/snapshot/archive_out.h"
+#include "tests/unit/support/dbfile.h"
 #include "tests/unit/support/tempdir.h"
 #include "util/files/file.h"
 
@@ -177,6 +178,26 @@ static void every_way_of_copying_checks_the_digest(void **state)
 	}
 }
 
+static struct db_check_summary summary_of(const char *file)
+{
+	struct db_check_summary sum;
+	int fd = open(file, O_RDONLY | O_CLOEXEC);
+
+	assert_string_equal(dbfile_check(fd, &sum), "");
+	(void)close(fd);
+	return sum;
+}
+
+static void a_known_status_hash_replaces_the_digest(void **state)
+{
+	(void)state;
+	options.status_hash = summary_of("bare.db").status_hash;
+	make("digest.tar.zst", ERR_NONE, "");
+	options.status_hash++;
+	make("good.tar.zst", ERR_CORRUPT, "status hash");
+	make("good.db", ERR_CORRUPT, "status hash");
+}
+
 static void damaged_pages_are_found_without_a_digest(void **state)
 {
 	(void)state;
@@ -308,6 +329,28 @@ static void a_bump_must_be_marked_as_compacted(void **state)
 	export("good.db", ERR_NONE, "");
 	assert_int_equal(exported.revision, made.revision);
 	assert_int_equal(exported.hash_kv, made.hash_kv);
+}
+
+static void a_bump_leaves_no_history_to_compact(void **state)
+{
+	struct db_check_summary sum = summary_of("bare.db");
+	const uint64_t keys = sum.rows.served_keys;
+
+	(void)state;
+	assert_true(sum.rows.rows > keys && sum.rows.tombstones > 0);
+	options.bump_revision = options.mark_compacted = 1;
+	options.skip_hash_check = 1;
+	shell("cp bare.db again.db");
+	/* The second round also removes the row of the first bump. */
+	for (int round = 1; round <= 2; round++) {
+		make("again.db", ERR_NONE, "");
+		shell("cp data/member/snap/db again.db");
+		sum = summary_of("again.db");
+		assert_int_equal(sum.rows.served_keys, keys);
+		assert_int_equal(sum.rows.rows, keys + 1);
+		assert_int_equal(sum.compact_revision, REVISION + round);
+		assert_int_equal(sum.scheduled_compact, REVISION + round);
+	}
 }
 
 static void refuses_a_server_that_cannot_read_the_data(void **state)
@@ -499,6 +542,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		TEST(every_way_of_copying_checks_the_digest),
+		TEST(a_known_status_hash_replaces_the_digest),
 		TEST(damaged_pages_are_found_without_a_digest),
 		TEST(a_missing_digest_must_be_accepted),
 		TEST(the_end_of_an_archive_must_be_intact),
@@ -507,6 +551,7 @@ int main(void)
 		TEST(a_query_checks_its_database),
 		TEST(members_with_different_data_reject_each_other),
 		TEST(a_bump_must_be_marked_as_compacted),
+		TEST(a_bump_leaves_no_history_to_compact),
 		TEST(refuses_a_server_that_cannot_read_the_data),
 		TEST(warns_of_a_cluster_that_would_not_work),
 		TEST(an_export_clears_alarms_only_on_request),

@@ -263,6 +263,8 @@ static int build_data_dir(struct program *p)
 		return fail(p, ERR_REFUSED, "the directory is not a new swap");
 	require_argument(p, "--mark-compacted");
 	require_argument(p, "--clear-alarms");
+	if (strtoull(option(p, "--status-hash="), NULL, 10) == 0)
+		world_violate("the status hash of the snapshot is not passed");
 	require_argument(p, "--server-version=3.5");
 	s->new = etcd_bootstrap(p->host, option(p, "--initial-cluster="),
 	                        option(p, "--initial-cluster-token="));

@@ -373,7 +373,8 @@ FAKE(int, etcd_maintenance_status, struct etcd_client *c, size_t endpoint,
 		.leader_id = leader < 0 ? 0 : c->cluster->members[leader].id,
 		.revision = (int64_t)data->revision, .version = "3.5.12",
 		.db_size = c->host->db_size, .db_quota = ETCD_QUOTA,
-		.db_in_use = 1, .no_space = c->cluster->no_space,
+		.db_in_use = c->host->db_is_full ? c->host->db_size : 1,
+		.no_space = c->cluster->no_space,
 	};
 	return end(c, e);
 }

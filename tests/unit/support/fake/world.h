@@ -110,6 +110,7 @@ struct host {
 	struct file files[FILES];
 	struct etcd_data data;
 	uint64_t db_size;
+	_Bool db_is_full;               /* has no free pages */
 	struct swap swaps[SWAPS];
 	const char *snapshot_dir;       /* a local directory, or NULL */
 	const char *snapshot_list;      /* its listing in JSON */
