@@ -10,6 +10,7 @@ setup_file() {
 	"$lab" up --for $$ --no-docker --kernel "${LAB_KERNEL-w1}" --masters 3 --workers 1 >&2
 	"$lab" install 1.34.3 "${nodes[@]}"
 	ln -s "$("$lab" images | grep /rke-tools-)" rke-tools.tar
+	ln -s "$("$lab" images | grep /pause-)" pause.tar
 }
 teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
 
@@ -37,7 +38,11 @@ processes() {
 describe_hosts() {
 	describe 1.34.3 | sed '/hyperkube/d; /^load_balancer/d
 		/: w1}/s/user: rke/user: root/'
-	echo 'images: [rke-tools.tar]'
+	echo 'images: [rke-tools.tar, pause.tar]'
+}
+
+remove_pause_image() { # HOST
+	on "$1" ctr -n k8s.io images rm docker.io/lifeboat-lab/pause:3.2
 }
 
 @test "the RKE engine is refused, and nothing is installed" {
@@ -52,7 +57,9 @@ describe_hosts() {
 	for host in "${nodes[@]}"; do on "$host" '! command -v docker dockerd'; done
 	has_cgroup_v2 "${LAB_KERNEL-w1}"
 	describe_hosts >cluster.yml
+	remove_pause_image m3
 	expect 0 cluster up
+	[[ $output == *"pause:3.2 sending"* && $output != *"no pod starts"* ]]
 	start_shop
 	before=$(processes)
 	expect 0 cluster up
@@ -60,6 +67,16 @@ describe_hosts() {
 	[ "$(processes)" = "$before" ]
 	expect 0 cluster status
 	expect 0 cluster check --hosts
+}
+
+@test "a missing pause image that no archive contains is named" {
+	remove_pause_image m2
+	sed -i 's/, pause.tar//' cluster.yml
+	run lifeboat cluster up
+	describe_hosts >cluster.yml
+	[[ $output == *"no pod starts until containerd has pulled 'lifeboat-lab/pause:3.2'"* ]]
+	expect 0 cluster up
+	on m2 ctr -n k8s.io images ls -q | grep pause:3.2
 }
 
 @test "snapshots are saved, listed, fetched and drilled" {

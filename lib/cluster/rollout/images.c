@@ -199,6 +199,63 @@ int images_for_pods(struct fleet_host *h, struct images *im,
 	return rc;
 }
 
+/* ---- the pause image under kubeadm ---- */
+
+/* The runtime chooses this image, and not every runtime reports its choice. */
+static void add_pause_images(const struct images *im, struct strvec *out)
+{
+	for (size_t i = 0; i < im->count; i++)
+		for (size_t k = 0; k < im->list[i].names.count; k++) {
+			const char *name = im->list[i].names.list[k];
+
+			if (strstr(name, "pause:") != NULL)
+				strvec_add(out, "%s", name);
+		}
+}
+
+/* Archives or a default registry suggest that the host cannot reach public
+ * registries. */
+static int check_pause_image(struct fleet_host *h, const struct images *im,
+                             struct err *e)
+{
+	const struct json *look;
+	const char *image;
+	char registry[128];
+
+	k8s_release_registry(im->c, registry);
+	if (im->count == 0 && registry[0] == '\0')
+		return 0;
+	if (kubeadm_host_look(h, &look, e) < 0)
+		return -1;
+	image = json_text(json_find(look, "containerd.missingPause"));
+	if (image != NULL && find_archive(im, image) == NULL &&
+	    (registry[0] == '\0' || !str_has_prefix(image, registry)))
+		reporter_warn(im->events, h->node->address,
+		              "no pod starts until containerd has pulled "
+		              "'%.200s'; if that registry is unreachable, add "
+		              "the image to an archive in 'images', or name "
+		              "your copy in /etc/containerd/config.toml",
+		              image);
+	return 0;
+}
+
+static int send_kubeadm_images(struct fleet_host *h, struct images *im,
+                               struct strvec *pod_images, _Bool *out_sent,
+                               struct err *e)
+{
+	const char *runtime = kubeadm_runtime(im->c, h->node);
+
+	if (pod_images->count > 0) {
+		add_pause_images(im, pod_images);
+		if (!kubeadm_is_docker(runtime) &&
+		    check_pause_image(h, im, e) < 0)
+			return -1;
+	}
+	return images_for_pods(h, im, runtime, pod_images, out_sent, e);
+}
+
+/* ---- all images of a host ---- */
+
 int images_host(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct images *im = arg;
@@ -219,8 +276,7 @@ int images_host(struct fleet_host *h, void *arg, struct err *e)
 	}
 	/* RKE's kubelets need their own pause image to start pods. */
 	if (rc == 0 && im->k->engine == ENGINE_KUBEADM)
-		rc = images_for_pods(h, im, kubeadm_runtime(im->c, h->node),
-		                     &pod_images, &sent, e);
+		rc = send_kubeadm_images(h, im, &pod_images, &sent, e);
 	else if (rc == 0)
 		rc = images_one(h, im, im->k->images[K8S_RELEASE_PAUSE], &sent,
 		                e);

@@ -246,6 +246,22 @@ static void hosts_need_cgroup_v2_and_containerd_2(void **state)
 	assert_null(checks_output_has("containerd 1.7.28 does not support"));
 }
 
+static void a_pause_image_outside_the_registry_is_named(void **state)
+{
+#define CONTAINERD "kubeadm: {runtime: containerd}\n"
+#define REGISTRY CONTAINERD \
+	"private_registries: [{url: own.example, is_default: true}]\n"
+	(void)state;
+	world.hosts[3].missing_pause = "registry.k8s.io/pause:3.10";
+	upgrade(34, CONTAINERD);
+	assert_null(strstr(scenario_output(), "no pod starts"));
+	upgrade(34, REGISTRY);
+	assert_null(checks_output_has("pulled 'registry.k8s.io/pause:3.10'"));
+	world.hosts[3].missing_pause = "own.example/pause:3.10";
+	upgrade(34, REGISTRY);
+	assert_null(strstr(scenario_output(), "no pod starts"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -259,6 +275,7 @@ int main(void)
 		SCENARIO(unsupported_etcd_steps_are_refused),
 		SCENARIO(settings_that_stop_etcd_are_refused),
 		SCENARIO(hosts_need_cgroup_v2_and_containerd_2),
+		SCENARIO(a_pause_image_outside_the_registry_is_named),
 		SCENARIO(an_etcd_upgrade_survives_faults),
 	};
 

@@ -86,6 +86,10 @@ static int print_components(struct program *p)
 	jsonout_object(&o, NULL);
 	if (ca != NULL)
 		jsonout_str(&o, "authority", ca->data);
+	jsonout_object(&o, "containerd");
+	if (p->host->missing_pause != NULL)
+		jsonout_str(&o, "missingPause", p->host->missing_pause);
+	jsonout_end(&o);
 	jsonout_object(&o, "certificates");
 	EACH(f, p->host->files)
 		if (f->path != NULL && str_has_suffix(f->path, ".crt"))

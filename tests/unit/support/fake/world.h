@@ -103,6 +103,7 @@ struct host {
 	const char *packages;           /* their version; NULL: the usual */
 	const char *platform;           /* more members for `kubeadm programs`,
 	                                 * each followed by a comma; or NULL */
+	const char *missing_pause;      /* containerd's pause image, or NULL */
 	_Bool has_image;                /* Lifeboat's own */
 	_Bool has_pod;                  /* one that a drain evicts */
 	struct process containers[CONTAINERS];
