@@ -26,14 +26,17 @@ have_kubernetes() { # -> $kubernetes, the first version's directory; $kubes, all
 # Imitate the kubeadm and kubelet packages on a host that runs systemd. The
 # binaries are in a directory that is bind-mounted from the machine.
 host_install() { # NAME VERSION
-	local k into=$disks/$1/containerd/packages
+	local k file into=$disks/$1/containerd/packages
 
 	have_kubernetes
 	for k in "${kubes[@]}" ''; do [ "${k##*/}" != "$2" ] || break; done
 	[ -n "$k" ] || die 2 "the lab has Kubernetes $kube_versions, not '$2'"
 	if is_machine "$1"; then
-		tar -ch -C "$k" kubelet -C tools kubeadm |
-			host_enter "$1" tar -x -C /var/lib/containerd --one-top-level=packages
+		# Not with tar, which fails if another lab links a file meanwhile.
+		for file in "$k"/{kubelet,tools/kubeadm}; do
+			host_enter "$1" install -D /dev/stdin \
+				"/var/lib/containerd/packages/${file##*/}" <"$file"
+		done
 	else
 		mkdir -p "$into"
 		cp -lf "$k"/{kubelet,tools/kubeadm} "$into" 2>/dev/null ||
