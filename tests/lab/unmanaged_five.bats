@@ -34,7 +34,7 @@ setup() {
 	"$lab" kill w2
 	damage m2
 	expect 4 member replace m2 --ssh "$ssh_hosts"
-	[[ $output == *"'w2'"*--lost* ]]
+	[[ $output == *"add 192.168.0.15 to --lost"* ]]
 	expect 0 member replace m2 --ssh "$ssh_hosts" --lost w2
 	serve first m1 m2 m3 w1
 	run -0 on m2 lifeboat member list
