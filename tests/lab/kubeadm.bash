@@ -137,6 +137,13 @@ works() {
 	[ "$(kubectl get secret word -o 'jsonpath={.data.index\.html}')" = aGVsbG8= ]
 }
 
+# After all pods were recreated, they can be Ready before kube-proxy has their
+# new addresses.  This needs lifeboat.bash.
+await_dns() {
+	await kubectl exec client -- timeout 2 wget -q -O - \
+		http://web.default.svc.cluster.local
+}
+
 # Ignore the client's calls so far: the test itself made some of them fail.
 ignore_earlier_calls() {
 	local before

@@ -16,6 +16,7 @@ setup() {
 	load cluster
 	load watch
 	load kubeadm
+	load lifeboat
 	long "two more clusters"
 	cd "$BATS_FILE_TMPDIR" || return 1
 }
@@ -81,6 +82,7 @@ setup() {
 	done
 	run -0 restore rebuild --snapshot last.tar.zst
 	echo "$output" >&2
+	await_dns
 	works
 	run -0 provision remove --force
 }

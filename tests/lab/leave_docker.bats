@@ -141,8 +141,7 @@ nodes_are_ready() { # VERSION COUNT
 		on "$host" '! command -v docker dockerd'
 	done
 	has_cgroup_v2 "${LAB_KERNEL-w1}"
-	await kubectl exec client -- timeout 2 wget -q -O - \
-		http://web.default.svc.cluster.local
+	await_dns
 	await lifeboat cluster status
 	works
 	is_recorded m1 after-reboot

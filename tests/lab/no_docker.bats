@@ -221,6 +221,7 @@ fill_etcd() {
 	done
 	expect 0 restore rebuild last.tar.zst
 	[ -n "$(has configmap kept)" ]
+	await_dns
 	works
 	expect 0 cluster remove --force
 }
