@@ -12,7 +12,8 @@ setup() {
 run_tests() { # STATUS OPTION... FILE...
 	local path=${PATH//*bats-core:/}
 
-	run "-$1" env -i PATH="$path" HERE="$PWD" \
+	mkdir -p tmp
+	run "-$1" env -i PATH="$path" HERE="$PWD" TMPDIR="$PWD/tmp" \
 		"$root/scripts/run-tests" "${@:2}"
 	echo "$output"
 }
@@ -58,6 +59,17 @@ why() { # <log
 	[[ $output == *"not ok 0 ./slow: ended after 1 seconds"* ]]
 	[[ $output == *"not ok 0 slow.bats: ended after 1 seconds, in never done"* ]]
 	ended "$(cat slow.pid)"
+}
+
+@test "temporary files are removed only for a file that was killed" {
+	program slow <<<'mktemp; sleep 1000'
+	program untidy <<<'mktemp'
+	program tidy <<<'true'
+	run_tests 1 --limit 1 ./slow ./tidy
+	[[ $output == *"$PWD/tmp/"* ]]
+	[ -z "$(ls -A tmp)" ]
+	run_tests 0 ./untidy
+	[[ $output == "$PWD/tmp/"* && -f $output ]]
 }
 
 @test "a leftover process fails the file and is killed" {
