@@ -45,6 +45,7 @@ static void put_settings(struct jsonout *o, const struct json *all)
 	const char *name = json_text(json_find(all, "containerd."
 	                                       "defaultRuntimeName"));
 	const char *plugins = plugin_directory(all);
+	const char *pause = json_text(json_member(all, "sandboxImage"));
 	struct err ignored = ERR_INIT;
 	_Bool systemd = 0;
 
@@ -54,19 +55,9 @@ static void put_settings(struct jsonout *o, const struct json *all)
 	jsonout_bool(o, "systemd", systemd);
 	if (plugins != NULL && plugins[0] != '\0')
 		jsonout_str(o, "plugins", plugins);
-}
-
-/* Not every release of containerd 2 reports its pause image. */
-static void put_missing_pause(struct jsonout *o, struct cri *c,
-                              const struct json *settings)
-{
-	const char *image = json_text(json_member(settings, "sandboxImage"));
-	struct err ignored = ERR_INIT;
-	_Bool has = 0;
-
-	if (image != NULL && image[0] != '\0' &&
-	    cri_has_image(c, image, &has, &ignored) == 0 && !has)
-		jsonout_str(o, "missingPause", image);
+	/* Not every release of containerd 2 reports its pause image. */
+	if (pause != NULL && pause[0] != '\0')
+		jsonout_str(o, "pause", pause);
 }
 
 static void put_containerd(struct jsonout *o)
@@ -77,12 +68,10 @@ static void put_containerd(struct jsonout *o)
 
 	jsonout_object(o, "containerd");
 	if (cri_open(&c, KUBEADM_CONTAINERD, &why) < 0 ||
-	    cri_settings(&c, &settings, &why) < 0) {
+	    cri_settings(&c, &settings, &why) < 0)
 		jsonout_str(o, "error", why.text);
-	} else if (settings != NULL) {
+	else if (settings != NULL)
 		put_settings(o, settings);
-		put_missing_pause(o, &c, settings);
-	}
 	jsonout_end(o);
 	json_free(settings);
 	cri_close(&c);

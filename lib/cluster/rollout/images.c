@@ -213,6 +213,30 @@ static void add_pause_images(const struct images *im, struct strvec *out)
 		}
 }
 
+static int warn_if_missing(struct fleet_host *h, const struct images *im,
+                           const char *image, struct err *e)
+{
+	struct buf missing = BUF_INIT(BUF_MAX_TEXT);
+	struct strvec one = STRVEC_INIT;
+	int rc;
+
+	strvec_add(&one, "%s", image);
+	rc = strvec_check(&one, e) < 0 ? -1
+	     : kubeadm_host_lacks(h, kubeadm_runtime(im->c, h->node), &one,
+	                          &missing, e);
+	if (rc == 0 && missing.data != NULL &&
+	    str_list_has(missing.data, "\n", image))
+		reporter_warn(im->events, h->node->address,
+		              "no pod starts until containerd has pulled "
+		              "'%.200s'; if that registry is unreachable, add "
+		              "the image to an archive in 'images', or name "
+		              "your copy in /etc/containerd/config.toml",
+		              image);
+	strvec_clear(&one);
+	buf_close(&missing);
+	return rc;
+}
+
 /* Archives or a default registry suggest that the host cannot reach public
  * registries. */
 static int check_pause_image(struct fleet_host *h, const struct images *im,
@@ -227,16 +251,11 @@ static int check_pause_image(struct fleet_host *h, const struct images *im,
 		return 0;
 	if (kubeadm_host_look(h, &look, e) < 0)
 		return -1;
-	image = json_text(json_find(look, "containerd.missingPause"));
-	if (image != NULL && find_archive(im, image) == NULL &&
-	    (registry[0] == '\0' || !str_has_prefix(image, registry)))
-		reporter_warn(im->events, h->node->address,
-		              "no pod starts until containerd has pulled "
-		              "'%.200s'; if that registry is unreachable, add "
-		              "the image to an archive in 'images', or name "
-		              "your copy in /etc/containerd/config.toml",
-		              image);
-	return 0;
+	image = json_text(json_find(look, "containerd.pause"));
+	if (image == NULL || find_archive(im, image) != NULL ||
+	    (registry[0] != '\0' && str_has_prefix(image, registry)))
+		return 0;
+	return warn_if_missing(h, im, image, e);
 }
 
 static int send_kubeadm_images(struct fleet_host *h, struct images *im,

@@ -252,12 +252,15 @@ static void a_pause_image_outside_the_registry_is_named(void **state)
 #define REGISTRY CONTAINERD \
 	"private_registries: [{url: own.example, is_default: true}]\n"
 	(void)state;
-	world.hosts[3].missing_pause = "registry.k8s.io/pause:3.10";
+	world.hosts[3].pause = "registry.k8s.io/pause:3.10";
+	upgrade(34, REGISTRY);
+	assert_null(strstr(scenario_output(), "no pod starts"));
+	world.hosts[3].lacks_pause = 1;
 	upgrade(34, CONTAINERD);
 	assert_null(strstr(scenario_output(), "no pod starts"));
 	upgrade(34, REGISTRY);
 	assert_null(checks_output_has("pulled 'registry.k8s.io/pause:3.10'"));
-	world.hosts[3].missing_pause = "own.example/pause:3.10";
+	world.hosts[3].pause = "own.example/pause:3.10";
 	upgrade(34, REGISTRY);
 	assert_null(strstr(scenario_output(), "no pod starts"));
 }

@@ -87,8 +87,8 @@ static int print_components(struct program *p)
 	if (ca != NULL)
 		jsonout_str(&o, "authority", ca->data);
 	jsonout_object(&o, "containerd");
-	if (p->host->missing_pause != NULL)
-		jsonout_str(&o, "missingPause", p->host->missing_pause);
+	if (p->host->pause != NULL)
+		jsonout_str(&o, "pause", p->host->pause);
 	jsonout_end(&o);
 	jsonout_object(&o, "certificates");
 	EACH(f, p->host->files)
@@ -193,6 +193,9 @@ int kubeadm_serve(struct program *p)
 		return print_programs(p);
 	if (is(verb, "why") && !world_by_kubeadm(p->host, name))
 		buf_puts(&p->output, "panic: crashed\n");
+	if (is(verb, "lacks") && p->host->lacks_pause &&
+	    is(p->args[3], p->host->pause))
+		buf_printf(&p->output, "%s\n", p->host->pause);
 	if (is(verb, "why") || is(verb, "lacks") || is(verb, "empty"))
 		return 0;
 	world_require_lock(verb);

@@ -103,7 +103,8 @@ struct host {
 	const char *packages;           /* their version; NULL: the usual */
 	const char *platform;           /* more members for `kubeadm programs`,
 	                                 * each followed by a comma; or NULL */
-	const char *missing_pause;      /* containerd's pause image, or NULL */
+	const char *pause;              /* containerd's pause image, or NULL */
+	_Bool lacks_pause;
 	_Bool has_image;                /* Lifeboat's own */
 	_Bool has_pod;                  /* one that a drain evicts */
 	struct process containers[CONTAINERS];
