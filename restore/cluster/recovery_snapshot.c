@@ -25,6 +25,7 @@ static _Bool is_large(const struct recovery *r)
 	return 0;
 }
 
+/* The daemon writes a change log unless pitr_window is 0. */
 static _Bool has_change_log(const struct config *c)
 {
 	static const char key[] = "services.etcd.pitr_window";

@@ -12,7 +12,7 @@
 #include "util/base/progress.h"
 #include "util/base/wait.h"
 
-enum { LISTED_MAX = 8 };
+enum { LISTED_MAX = 8, QUERIED_MAX_BYTES = 64 << 20 };
 
 /* ---- finding the newest member ---- */
 
@@ -230,7 +230,7 @@ static int list_changes(struct etcd_client *c, uint64_t revision,
 	*out_now = (uint64_t)is.revision;
 	if (*out_now <= revision)
 		return 0;
-	l->too_large = !etcd_maintenance_hash_is_quick(&is);
+	l->too_large = etcd_maintenance_used_bytes(&is) > QUERIED_MAX_BYTES;
 	return l->too_large ? 0
 	       : etcd_kv_range(c, &changed, on_pair, l, NULL, e);
 }

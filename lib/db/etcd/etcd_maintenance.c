@@ -64,6 +64,11 @@ static int decode_status(const struct buf *b,
 	return 0;
 }
 
+uint64_t etcd_maintenance_used_bytes(const struct etcd_maintenance_status *s)
+{
+	return s->db_in_use > 0 ? s->db_in_use : s->db_size;
+}
+
 _Bool etcd_maintenance_leads(const struct etcd_maintenance_status *s)
 {
 	return s->leader_id != 0 && s->leader_id == s->member_id;
@@ -182,9 +187,7 @@ int etcd_maintenance_hash(struct etcd_client *c, size_t endpoint,
 
 _Bool etcd_maintenance_hash_is_quick(const struct etcd_maintenance_status *s)
 {
-	uint64_t bytes = s->db_in_use > 0 ? s->db_in_use : s->db_size;
-
-	return bytes <= QUICK_BYTES;
+	return etcd_maintenance_used_bytes(s) <= QUICK_BYTES;
 }
 
 /* ---- alarms ---- */

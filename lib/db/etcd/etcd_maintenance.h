@@ -26,6 +26,8 @@ struct etcd_maintenance_status {
 	_Bool learner, no_space, corrupt, no_leader;
 };
 
+/* Return the bytes in use, or the file size if etcd does not report them. */
+uint64_t etcd_maintenance_used_bytes(const struct etcd_maintenance_status *s);
 /* Return whether the member is the leader. */
 _Bool etcd_maintenance_leads(const struct etcd_maintenance_status *s);
 
