@@ -19,3 +19,25 @@ await() { # COMMAND...
 	done
 	return 1
 }
+
+# Start lifeboat, and kill it after it has printed so many lines, or a line that
+# matches.  Fail if it has finished by then.
+kill_after() { # LINES|PATTERN DELAY ARG...
+	local pid code=0
+
+	: >killed.log
+	"$lab" run "$root/build/lifeboat" "${@:3}" >killed.log 2>&1 3>&- &
+	pid=$!
+	while kill -0 $pid 2>/dev/null; do
+		case $1 in
+		[0-9]*) [ "$(wc -l <killed.log)" -lt "$1" ] || break ;;
+		*) ! grep -q "$1" killed.log || break ;;
+		esac
+		sleep 0.05
+	done
+	sleep "$2"
+	kill -KILL $pid 2>/dev/null || true
+	wait $pid || code=$?
+	echo "killed with $code after: $(tail -n 1 killed.log)" >&2
+	[ $code -eq 137 ]
+}

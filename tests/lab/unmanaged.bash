@@ -1,10 +1,17 @@
 # shellcheck shell=bash disable=SC2154,SC2016
 # A cluster that plain kubeadm builds on hosts without Docker, with only the
-# backup daemon added.  Source this after cluster.bash, kubeadm.bash and
-# lifeboat.bash.
+# backup daemon added.  This file also defines setup() for the tests.
 
 ssh_hosts=m1,m2,m3
 manifests=/etc/kubernetes/manifests
+
+setup() {
+	load cluster
+	load kubeadm
+	load lifeboat
+	long "a cluster without a cluster.yml"
+	cd "$BATS_FILE_TMPDIR" || return 1
+}
 
 address_of() { # HOST
 	case $1 in
@@ -225,26 +232,4 @@ damage() { # HOST
 	on "$1" 'pid=$(pgrep -x etcd); kill -STOP $pid
 		dd if=/dev/zero of=/var/lib/etcd/member/snap/db bs=4k count=2 \
 			conv=notrunc status=none; kill -KILL $pid'
-}
-
-# Start lifeboat, and kill it after it has printed so many lines, or a line that
-# matches.  Fail if it has finished by then.
-kill_after() { # LINES|PATTERN DELAY ARG...
-	local pid code=0
-
-	: >killed.log
-	"$lab" run "$root/build/lifeboat" "${@:3}" >killed.log 2>&1 3>&- &
-	pid=$!
-	while kill -0 $pid 2>/dev/null; do
-		case $1 in
-		[0-9]*) [ "$(wc -l <killed.log)" -lt "$1" ] || break ;;
-		*) ! grep -q "$1" killed.log || break ;;
-		esac
-		sleep 0.05
-	done
-	sleep "$2"
-	kill -KILL $pid 2>/dev/null || true
-	wait $pid || code=$?
-	echo "killed with $code after: $(tail -n 1 killed.log)" >&2
-	[ $code -eq 137 ]
 }

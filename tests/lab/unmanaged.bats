@@ -4,6 +4,8 @@
 # LAB_KERNEL=m3 gives that host cgroup v2, which is much slower.
 # shellcheck disable=SC2154,SC2016,SC2030,SC2031
 
+load unmanaged
+
 setup_file() {
 	bats_require_minimum_version 1.5.0
 	[ -n "${LIFEBOAT_LONG-}" ] || return 0
@@ -14,15 +16,6 @@ setup_file() {
 	configuration >before
 }
 teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
-
-setup() {
-	load cluster
-	load kubeadm
-	load lifeboat
-	load unmanaged
-	long "a cluster without a cluster.yml"
-	cd "$BATS_FILE_TMPDIR" || return 1
-}
 
 @test "a lost quorum is restored with one command, and no write is lost" {
 	on m1 '! command -v docker dockerd'

@@ -3,6 +3,9 @@
 # service on hosts of its own, as kubespray installs it.
 # shellcheck disable=SC2154,SC2016,SC2030,SC2031
 
+load unmanaged
+ssh_hosts=m1,m2,w1,w2,w3
+
 setup_file() {
 	bats_require_minimum_version 1.5.0
 	[ -n "${LIFEBOAT_LONG-}" ] || return 0
@@ -13,16 +16,6 @@ setup_file() {
 	configuration >before
 }
 teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
-
-setup() {
-	load cluster
-	load kubeadm
-	load lifeboat
-	load unmanaged
-	long "an external etcd without a cluster.yml"
-	ssh_hosts=m1,m2,w1,w2,w3
-	cd "$BATS_FILE_TMPDIR" || return 1
-}
 
 # Check that a restore and a member replacement refuse these hosts.
 refused() { # HOSTS MESSAGE

@@ -3,6 +3,8 @@
 # is damaged and another one is lost.
 # shellcheck disable=SC2154,SC2034
 
+load unmanaged
+
 setup_file() {
 	bats_require_minimum_version 1.5.0
 	[ -n "${LIFEBOAT_LONG-}" ] || return 0
@@ -16,15 +18,6 @@ setup_file() {
 	done
 }
 teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
-
-setup() {
-	load cluster
-	load kubeadm
-	load lifeboat
-	load unmanaged
-	long "a cluster without a cluster.yml"
-	cd "$BATS_FILE_TMPDIR" || return 1
-}
 
 @test "a damaged member is replaced while another member is lost" {
 	ssh_hosts=m1,m2,m3,w1

@@ -2,6 +2,8 @@
 # Two of three control plane nodes of a plain kubeadm cluster are lost for good.
 # shellcheck disable=SC2154,SC2016,SC2030,SC2031,SC2034
 
+load unmanaged
+
 setup_file() {
 	bats_require_minimum_version 1.5.0
 	[ -n "${LIFEBOAT_LONG-}" ] || return 0
@@ -11,15 +13,6 @@ setup_file() {
 	build_cluster >&2
 }
 teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
-
-setup() {
-	load cluster
-	load kubeadm
-	load lifeboat
-	load unmanaged
-	long "a cluster without a cluster.yml"
-	cd "$BATS_FILE_TMPDIR" || return 1
-}
 
 @test "the surviving node is restored alone, with its last write" {
 	ssh_hosts=m1
