@@ -207,9 +207,11 @@ restart_pods() { # HOST
 	await kubectl --server https://192.168.0.12:6443 exec client -- true
 	on m2 kubeadm token list
 	is_recorded m2 after-renewal
+	# The kubelet of m2 could not report while its API server was down.
+	await nodes_are_ready "$from" 5
 }
 
-# A new kubelet may restart the node's static pods, including etcd.
+# A new kubelet may restart the node's static pods, including etcd and the proxy.
 has_settled() { # HOST
 	[[ $1 == m? ]] || return 0
 	kubectl get node "$1" | grep -q " Ready .* v$to" || return 1
@@ -234,7 +236,7 @@ has_settled() { # HOST
 		[[ $(kubectl --server https://192.168.0.1$n:6443 get --raw /version) == *"\"v$to\""* ]]
 	done
 	works
-	proxy_works
+	await proxy_works
 	is_recorded m1 after-upgrade
 	on m1 lifeboat snapshot save after-upgrade \
 		--config /etc/kubernetes/lifeboat/snapshotd.yml
