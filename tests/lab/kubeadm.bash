@@ -137,11 +137,14 @@ works() {
 	[ "$(kubectl get secret word -o 'jsonpath={.data.index\.html}')" = aGVsbG8= ]
 }
 
-# After all pods were recreated, they can be Ready before kube-proxy has their
-# new addresses.  This needs lifeboat.bash.
+# After an API outage, kube-proxy can take a minute to reload the endpoints.  It
+# picks one at random for each lookup, so one success is not enough.  This needs
+# lifeboat.bash.
 await_dns() {
-	await kubectl exec client -- timeout 2 wget -q -O - \
-		http://web.default.svc.cluster.local
+	# shellcheck disable=SC2016  # expanded in the pod
+	await kubectl exec client -- sh -ec 'for n in $(seq 12); do
+		timeout 2 wget -q -O /dev/null http://web.default.svc.cluster.local
+	done'
 }
 
 # Ignore the client's calls so far: the test itself made some of them fail.
