@@ -74,6 +74,7 @@ remove_pause_image() { # HOST
 	sed -i 's/, pause.tar//' cluster.yml
 	run lifeboat cluster up
 	describe_hosts >cluster.yml
+	[ "$status" -eq 0 ]
 	[[ $output == *"no pod starts until containerd has pulled 'lifeboat-lab/pause:3.2'"* ]]
 	expect 0 cluster up
 	on m2 ctr -n k8s.io images ls -q | grep pause:3.2
