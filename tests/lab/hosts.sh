@@ -53,8 +53,8 @@ host_boot() { # NAME
 	# shellcheck disable=SC2053  # it is a pattern
 	[[ $1 != $(cat "$live/systemd" 2>/dev/null) ]] || systemd=true
 	if [[ $1 == [mw]? ]] && without_docker; then
-		have_sudo
-		lower=$sudo:$root
+		have_layers
+		lower=$(IFS=: && echo "${layers[*]}:$root")
 	fi
 	have_keys
 	mkdir -p "$logs"

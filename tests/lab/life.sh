@@ -92,7 +92,8 @@ lab_up() {
 	have_root
 	have_keys
 	echo "$runtime" >"$live/runtime"
-	[ "$runtime" = docker ] || have_sudo
+	echo "${LAB_CONTAINERD-}" >"$live/containerd"
+	[ "$runtime" = docker ] || have_layers
 	: >"$live/docker"
 	echo "$systemd" >"$live/systemd"
 	echo "$kernel" >"$live/kernel"

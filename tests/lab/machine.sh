@@ -33,8 +33,8 @@ machine_disk() { # NAME
 	cp -a "$root" "$root_fs"
 	cp -a "$kernel/x/usr/lib/uml/modules" "$root_fs/usr/lib"
 	if without_docker; then
-		have_sudo
-		cp -a --remove-destination "$sudo/." "$root_fs"
+		have_layers
+		cp -a --remove-destination "${layers[@]/%//.}" "$root_fs"
 		find "$root_fs"/{etc,usr} -type c -delete
 	fi
 	machine_add_images "$root_fs"

@@ -76,8 +76,8 @@ mirror() {
 	echo "$uri"
 }
 
-# Run apt for Debian 12 with a private configuration in DIR. It ignores the
-# machine's sources, packages and pins, but uses its proxy.
+# Run apt for $suite, by default Debian 12, with a private configuration in DIR.
+# It ignores the machine's sources, packages and pins, but uses its proxy.
 private_apt() { # DIR TOOL ARG...
 	local d=$1 tool=$2 uri
 
@@ -86,7 +86,7 @@ private_apt() { # DIR TOOL ARG...
 		mkdir -p "$d/lists/partial" "$d/cache/archives/partial"
 		: >"$d/status"
 		uri=$(mirror)
-		echo "deb [signed-by=$keyring] $uri bookworm main" \
+		echo "deb [signed-by=$keyring] $uri ${suite:-bookworm} main" \
 			>"$d/sources.list"
 		private_apt "$d" apt-get update -o APT::Update::Error-Mode=any
 	fi
@@ -100,7 +100,7 @@ private_apt() { # DIR TOOL ARG...
 		-o Acquire::Languages=none -o APT::Sandbox::User=root "$@"
 }
 
-# Unpack packages of Debian 12 below DIR/x, without installing them.
+# Unpack packages of $suite below DIR/x, without installing them.
 unpack() { # DIR PACKAGE...
 	local d=$1 deb
 
@@ -177,4 +177,23 @@ sudo_layer() { # DIR
 have_sudo() { # -> $sudo
 	once sudo "$(digest sudo_layer "$root")" sudo_layer
 	sudo=$built
+}
+
+# An overlay layer that replaces containerd with that of $suite.
+containerd_layer() { # DIR
+	unpack "$1" containerd
+	mkdir "$1/usr"
+	mv "$1/x/usr/bin" "$1/usr"
+	rm -r "$1"/{x,apt}
+}
+
+have_layers() { # -> $layers, for hosts without Docker
+	local suite
+
+	have_sudo
+	layers=("$sudo")
+	suite=$(cat "$live/containerd")
+	[ -n "$suite" ] || return 0
+	once "containerd.$suite" "$(digest containerd_layer)" containerd_layer
+	layers+=("$built")
 }
