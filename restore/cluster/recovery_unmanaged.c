@@ -215,8 +215,7 @@ static int await_component(struct fleet_host *h, const char *name,
 		if (!wait_more(&w))
 			return err_set(e, ERR_REMOTE, "%s: %s has not started",
 			               h->node->address, name);
-		json_free(h->look);
-		h->look = NULL;
+		kubeadm_host_forget(h);
 	}
 	return -1;
 }

@@ -3,22 +3,27 @@
 
 #include <string.h>
 
+/* The state of kubeadm's variant is read last, because that may take an agent
+ * call, and only matters during a migration. */
 int component_engine(struct fleet_host *h, const char *name,
                      const struct engine **out, struct err *e)
 {
 	enum engine_presence kubeadm = ENGINE_ABSENT, rke = ENGINE_ABSENT;
+	_Bool exists = 0;
 
 	/* Such a host has no RKE containers and no Lifeboat services. */
 	if (h->config->unmanaged) {
 		*out = &engine_kubeadm;
 		return 0;
 	}
-	if (engine_kubeadm.find(h, name, &kubeadm, e) < 0 ||
-	    (kubeadm == ENGINE_STOPPED &&
-	     engine_rke.find(h, name, &rke, e) < 0))
+	if (engine_kubeadm.has(h, name, &exists, e) < 0 ||
+	    (exists && h->services == &service_manager_docker &&
+	     engine_rke.find(h, name, &rke, e) < 0) ||
+	    (rke == ENGINE_ACTIVE &&
+	     engine_kubeadm.find(h, name, &kubeadm, e) < 0))
 		return -1;
-	*out = kubeadm == ENGINE_ABSENT || rke == ENGINE_ACTIVE ? &engine_rke
-	       : &engine_kubeadm;
+	*out = !exists || (rke == ENGINE_ACTIVE && kubeadm != ENGINE_ACTIVE)
+	       ? &engine_rke : &engine_kubeadm;
 	return 0;
 }
 

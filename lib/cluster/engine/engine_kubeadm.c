@@ -9,20 +9,27 @@
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/engine/runtime_switch.h"
 
+static const struct json *component_in(const struct json *look,
+                                       const char *name)
+{
+	const struct json *all = json_member(look, "components");
+
+	for (size_t i = 0; i < json_count(all); i++)
+		if (json_is_text(json_item(all, i), "name", name))
+			return json_item(all, i);
+	return NULL;
+}
+
 /* Get the agent's description of a component; *out is NULL if there is none. */
 static int describe(struct fleet_host *h, const char *name,
                     const struct json **out, struct err *e)
 {
-	const struct json *look = NULL, *all;
+	const struct json *look = NULL;
+	int rc = desired_is_component(name) ? kubeadm_host_look(h, &look, e)
+	                                    : 0;
 
-	*out = NULL;
-	if (desired_is_component(name) && kubeadm_host_look(h, &look, e) < 0)
-		return -1;
-	all = json_member(look, "components");
-	for (size_t i = 0; i < json_count(all); i++)
-		if (json_is_text(json_item(all, i), "name", name))
-			*out = json_item(all, i);
-	return 0;
+	*out = component_in(look, name);
+	return rc;
 }
 
 static int find(struct fleet_host *h, const char *name,
@@ -40,10 +47,11 @@ static int find(struct fleet_host *h, const char *name,
 static int has(struct fleet_host *h, const char *name, _Bool *out,
                struct err *e)
 {
-	const struct json *j;
-	int rc = describe(h, name, &j, e);
+	const struct json *look = NULL;
+	int rc = desired_is_component(name)
+	         ? kubeadm_host_look_cached(h, &look, e) : 0;
 
-	*out = j != NULL;
+	*out = component_in(look, name) != NULL;
 	return rc;
 }
 

@@ -9,6 +9,7 @@
 #include "cluster/hosts/agent.h"
 #include "cluster/plan/kubeadm_config.h"
 #include "cluster/plan/kubeadm_patch.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 
 /* Both commands of the agent have the subcommands that control a component. */
@@ -26,14 +27,29 @@ static int query(struct fleet_host *h, const char *verb, struct json **out,
 	return agent_ask(h, &o, out, e);
 }
 
-int kubeadm_host_look(struct fleet_host *h, const struct json **out,
-                      struct err *e)
+void kubeadm_host_forget(struct fleet_host *h)
+{
+	json_free(h->look);
+	h->look = NULL;
+	h->look_is_stale = 0;
+}
+
+int kubeadm_host_look_cached(struct fleet_host *h, const struct json **out,
+                             struct err *e)
 {
 	if (h->engine == ENGINE_KUBEADM && h->look == NULL &&
 	    query(h, "look", &h->look, e) < 0)
 		return -1;
 	*out = h->look;
 	return 0;
+}
+
+int kubeadm_host_look(struct fleet_host *h, const struct json **out,
+                      struct err *e)
+{
+	if (h->look_is_stale)
+		kubeadm_host_forget(h);
+	return kubeadm_host_look_cached(h, out, e);
 }
 
 int kubeadm_host_programs(struct fleet_host *h, struct json **out,
@@ -48,10 +64,10 @@ int kubeadm_host_call(struct fleet_host *h, const char *verb, const char *word,
 	const char *const args[] = { command_for(h), verb, word, more, NULL };
 	const struct agent o = { .args = args, .host_pid = 1 };
 
-	if (strcmp(verb, "why") != 0) {
-		json_free(h->look);
-		h->look = NULL;
-	}
+	if (str_list_has("start stop pause", " ", verb))
+		h->look_is_stale = 1;
+	else if (strcmp(verb, "why") != 0)
+		kubeadm_host_forget(h);
 	return agent_run(h, &o, output, e);
 }
 

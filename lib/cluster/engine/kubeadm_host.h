@@ -11,6 +11,12 @@
  * the cluster does not use kubeadm. */
 int kubeadm_host_look(struct fleet_host *h, const struct json **out,
                       struct err *e) MUST_USE;
+/* The same, but the cache also outlasts starting and stopping components.  Use
+ * it only to find which components exist. */
+int kubeadm_host_look_cached(struct fleet_host *h, const struct json **out,
+                             struct err *e) MUST_USE;
+/* Discard the cache. */
+void kubeadm_host_forget(struct fleet_host *h);
 /* Get the output of `programs`; free it with json_free(). */
 int kubeadm_host_programs(struct fleet_host *h, struct json **out,
                           struct err *e) MUST_USE;

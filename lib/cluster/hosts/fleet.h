@@ -43,6 +43,7 @@ struct fleet_host {
 	enum engine_id engine;          /* kubeadm, if the host may have kubeadm
 	                                 * components */
 	struct json *look;              /* cached by kubeadm_host_look() */
+	_Bool look_is_stale;            /* it has outdated component states */
 	char architecture[32];          /* as in `uname -m`; "": unknown */
 	_Bool up;
 	struct err err;                 /* why it is down or a step failed */
