@@ -19,6 +19,7 @@
 #include "cluster/preflight/preflight_kubeadm.h"
 #include "cluster/rollout/addons.h"
 #include "cluster/rollout/addons_network.h"
+#include "cluster/rollout/kubeadm_objects.h"
 #include "cluster/rollout/load_balancer.h"
 #include "cluster/rollout/node_remove.h"
 #include "cluster/rollout/rke_state.h"
@@ -296,7 +297,8 @@ static int roll_out(struct up *u, struct err *e)
 	     up_upgrade_etcd_via(r, u->etcd_via, e) < 0) ||
 	    roll_out_control_plane(r, e) < 0 ||
 	    step(r, "nodes", rollout_steps_workers, e) < 0 ||
-	    step(r, "ready", rollout_steps_ready, e) < 0 || add_rest(r, e) < 0)
+	    step(r, "ready", rollout_steps_ready, e) < 0 ||
+	    add_rest(r, e) < 0 || kubeadm_objects_wait_proxy(r, e) < 0)
 		return -1;
 	return migrate_end(&u->migration, r, e);
 }

@@ -82,6 +82,7 @@ has_recovered() {
 	"$lab" install 1.34.3 "${nodes[@]}"
 	sed -i 's/1\.33\.4/1.34.3/g' cluster.yml
 	expect 0 cluster up
+	[[ $output == *"kube-proxy waiting"* && $output != *stalled* ]]
 	[ "$(kubectl get nodes | grep -c ' Ready .* v1\.34\.3')" -eq 4 ]
 	[[ $(kubectl get --raw /version) == *'"v1.34.3"'* ]]
 	expect 0 cluster status

@@ -3,6 +3,7 @@
 #include "cluster/kube/system_pods.h"
 
 #include "cluster/kube/kube_api.h"
+#include "util/base/wait.h"
 #include "util/formats/json_lookup.h"
 
 /* The API omits fields that are 0. */
@@ -56,4 +57,41 @@ int system_pods_missing(const struct session *session, struct strvec *out,
 		json_free(response);
 	}
 	return strvec_check(out, e);
+}
+
+/* Count the pods that are both current and ready.  The status describes the
+ * previous template until the controller has seen the new one. */
+static int64_t count_rolled_out(const struct json *set)
+{
+	int64_t updated = number(set, "status.updatedNumberScheduled");
+	int64_t ready = number(set, "status.numberReady");
+
+	if (number(set, "status.observedGeneration") <
+	    number(set, "metadata.generation"))
+		return -1;
+	return updated < ready ? updated : ready;
+}
+
+int system_pods_wait_rollout(const struct session *session, const char *path,
+                             _Bool *out_done, struct err *e)
+{
+	struct wait w = wait_begin(WAIT_COMPONENT);
+	int64_t most = -1;
+
+	do {
+		struct json *set = NULL;
+		int64_t count;
+
+		if (kube_api_get(session, path, &set, e) < 0)
+			return -1;
+		count = count_rolled_out(set);
+		*out_done =
+			count >= number(set, "status.desiredNumberScheduled");
+		json_free(set);
+		if (count > most) {
+			most = count;
+			wait_renew(&w, WAIT_COMPONENT);
+		}
+	} while (!*out_done && wait_more(&w));
+	return 0;
 }

@@ -13,5 +13,9 @@ int system_pods_missing(const struct session *session, struct strvec *out,
  * `list` that has fewer ready pods than desired. */
 void system_pods_compare(const struct json *list, const char *kind,
                          struct strvec *out);
+/* Wait until all pods of the DaemonSet at `path` are current and ready.
+ * *out_done is false if the rollout has stalled. */
+int system_pods_wait_rollout(const struct session *session, const char *path,
+                             _Bool *out_done, struct err *e) MUST_USE;
 
 #endif

@@ -9,6 +9,7 @@
 #include "cluster/engine/component.h"
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/kube/kube_api.h"
+#include "cluster/kube/system_pods.h"
 #include "cluster/plan/kubeadm_config.h"
 #include "cluster/rollout/cluster_info.h"
 #include "cluster/rollout/component_health.h"
@@ -120,6 +121,7 @@ static int put_proxy(struct objects *j, struct err *e)
 		return -1;
 	if (j->new_proxy)
 		return 0;
+	j->r->proxy_changed = 1;
 	return kube_api_send(session, "PATCH", PROXY, patch, e);
 }
 
@@ -293,4 +295,25 @@ int kubeadm_objects_rollout(struct rollout *r, _Bool early, struct err *e)
 	json_free(j.kept);
 	buf_close(&j.config);
 	return rc;
+}
+
+/* A node that is down stalls the rollout, and may be one that is not in
+ * cluster.yml.  A stall is therefore only a warning. */
+int kubeadm_objects_wait_proxy(const struct rollout *r, struct err *e)
+{
+	const struct session *session = r->session;
+	_Bool done = 0;
+
+	if (!r->proxy_changed ||
+	    fleet_count(&session->fleet, ~0U) < session->fleet.count)
+		return 0;
+	reporter_change(&session->events, NULL, "kube-proxy",
+	                "waiting for the new pods");
+	if (system_pods_wait_rollout(session, PROXY, &done, e) < 0)
+		return -1;
+	if (!done)
+		reporter_warn(&session->events, "kube-proxy", "the rollout has "
+		              "stalled; see 'kubectl -n kube-system get pods "
+		              "-l k8s-app=kube-proxy -o wide'");
+	return 0;
 }

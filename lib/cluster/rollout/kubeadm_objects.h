@@ -11,5 +11,8 @@
  * kube-proxy yet are not waited for. */
 int kubeadm_objects_rollout(struct rollout *r, _Bool early,
                             struct err *e) MUST_USE;
+/* If that has changed kube-proxy, wait until its new pods are ready.  Does
+ * nothing while a host is down. */
+int kubeadm_objects_wait_proxy(const struct rollout *r, struct err *e) MUST_USE;
 
 #endif

@@ -23,6 +23,7 @@ struct rollout {
 	_Bool no_manifest;              /* its manifest is unavailable */
 	_Bool unmade;                   /* kubelets must create the Nodes */
 	_Bool no_place;                 /* no node accepts pods */
+	_Bool proxy_changed;            /* kube-proxy's pods are restarting */
 };
 
 int rollout_steps_images(struct rollout *r, struct err *e) MUST_USE;

@@ -246,6 +246,29 @@ static void hosts_need_cgroup_v2_and_containerd_2(void **state)
 	assert_null(checks_output_has("containerd 1.7.28 does not support"));
 }
 
+/* Upgrade while the DaemonSet keeps this status. */
+static _Bool proxy_stalls(int observed, int updated, int ready)
+{
+	assert_int_equal(scenario_reset(NULL), 0);
+	world.proxy = world_text("{\"metadata\":{\"generation\":2},\"status\":{"
+		"\"observedGeneration\":%d,\"desiredNumberScheduled\":4,"
+		"\"updatedNumberScheduled\":%d,\"numberReady\":%d}}",
+		observed, updated, ready);
+	upgrade(35, "");
+	return strstr(scenario_output(), "the rollout has stalled") != NULL;
+}
+
+static void an_upgrade_waits_for_kube_proxy(void **state)
+{
+	(void)state;
+	assert_false(proxy_stalls(2, 4, 4));
+	assert_true(proxy_stalls(1, 4, 4));
+	assert_true(proxy_stalls(2, 3, 4));
+	assert_true(proxy_stalls(2, 4, 3));
+	scenario_expect_no_change(UP, 0, "nothing was changed");
+	assert_null(strstr(scenario_output(), "kube-proxy"));
+}
+
 static void a_pause_image_outside_the_registry_is_named(void **state)
 {
 #define CONTAINERD "kubeadm: {runtime: containerd}\n"
@@ -278,6 +301,7 @@ int main(void)
 		SCENARIO(unsupported_etcd_steps_are_refused),
 		SCENARIO(settings_that_stop_etcd_are_refused),
 		SCENARIO(hosts_need_cgroup_v2_and_containerd_2),
+		SCENARIO(an_upgrade_waits_for_kube_proxy),
 		SCENARIO(a_pause_image_outside_the_registry_is_named),
 		SCENARIO(an_etcd_upgrade_survives_faults),
 	};

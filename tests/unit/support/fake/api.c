@@ -220,6 +220,9 @@ static int serve_kubernetes(struct request *r)
 		return serve_pods(r);
 	if (strncmp(last, "/daemonsets", strlen("/daemonsets")) == 0)
 		return list_daemon_sets(r);
+	if (world.proxy != NULL && strcmp(r->path, PROXY) == 0 &&
+	    strcmp(r->method, "GET") == 0)
+		return reply(r, world.proxy);
 	if (strcmp(last, "/token") == 0)
 		return r->host->troubles & API_DENIES_TOKENS ? 403
 		       : reply(r, "{\"status\":{\"token\":\"token\"}}");

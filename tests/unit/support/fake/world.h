@@ -144,6 +144,7 @@ struct world {
 	struct etcd etcds[ETCDS];
 	struct object objects[OBJECTS];
 	const char *cluster_yml, *state_file;   /* on the operator's machine */
+	const char *proxy;              /* overrides kube-proxy's DaemonSet */
 	unsigned lock_quorum;           /* hosts that a command must lock */
 	const char *violation;          /* the first broken invariant */
 };
