@@ -20,8 +20,6 @@ teardown() {
 
 stop() { [ -z "$1" ] || { kill "$1" && wait "$1"; } 2>/dev/null || true; }
 
-k() { kube_ctl a "$@"; }
-
 eventually() { # COMMAND...
 	local end=$((SECONDS + 90))
 

@@ -179,6 +179,9 @@ kube_ctl() { # NAME ARG...
 		--cache-dir "$etcd_dir/$1/cache" "${@:2}" 3>&-
 }
 
+# Most tests have one cluster, named "a".
+k() { kube_ctl a "$@"; }
+
 kube_save() { # NAME FILE
 	etcd_ctl_at "$1" snapshot save "$2" >/dev/null 2>&1
 }

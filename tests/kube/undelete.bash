@@ -13,8 +13,6 @@ setup() {
 
 teardown() { kube_teardown; }
 
-k() { kube_ctl a "$@"; }
-
 # Wait until the command prints TEXT.
 until_prints() { # TEXT COMMAND...
 	local want=$1 got i

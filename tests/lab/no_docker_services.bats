@@ -1,18 +1,20 @@
 #!/usr/bin/env bats
-# Lifeboat's own services and images on hosts that have containerd 2 and no Docker.
+# Lifeboat's own services and images on hosts that have no Docker.
+# LAB_CONTAINERD=sid runs these tests with containerd 2.
 # shellcheck disable=SC2154,SC2016  # quoted commands are expanded on the host
 
 setup_file() {
 	bats_require_minimum_version 1.5.0
 	[ -n "${LIFEBOAT_LONG-}" ] || return 0
 	load cluster
-	LAB_CONTAINERD=sid "$lab" up --for $$ --no-docker --masters 1 --workers 2 >&2
+	"$lab" up --for $$ --no-docker --masters 1 --workers 2 >&2
 	"$lab" install 1.34.3 m1 w1
 }
 teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
 
 setup() {
 	load cluster
+	load lifeboat
 	long "a cluster without Docker"
 	cd "$BATS_FILE_TMPDIR" || return 1
 }
@@ -21,7 +23,6 @@ daemon=lifeboat-etcd-rolling-snapshots
 services=/var/lib/lifeboat/services
 manifest=/etc/kubernetes/manifests/lifeboat-nginx-proxy.yaml
 
-on() { "$lab" ssh "root@$1" "${@:2}"; }
 property() { on m1 systemctl show --value -p "$2" "$1"; } # UNIT NAME
 
 eventually() { # COMMAND...
@@ -47,7 +48,6 @@ drill_remains() {
 no_drill() { [ -z "$(drill_remains)" ]; }
 
 @test "up runs the daemon and routes as units, and the API proxy as a pod" {
-	[[ $(on m1 ctr version) == *Server:*"Version:  2."* ]]
 	recipe 1 1 1.34.3 | sed '/hyperkube/d
 		s/retention: 24h/&, drill: 24h/' >cluster.yml
 	cat >>cluster.yml <<-END
