@@ -229,6 +229,18 @@ balancer_pid() { on "$1" systemctl show --value -p MainPID lifeboat-balancer; } 
 	unchanged
 }
 
+@test "the confined daemon uploads snapshots and change logs to S3" {
+	add_bucket
+	[ -d store ] || skip "there is no object store; see scripts/object-store"
+	run -0 provision up
+	run -0 provision snapshot save --name uploaded
+	on m1 rm /opt/rke/etcd-snapshots/uploaded.tar.zst
+	run -0 provision snapshot fetch uploaded
+	[[ $output == *" from s3://backups/prod, verified" ]]
+	eventually sh -c "find store -type f -path '*.changes*' | grep ."
+	eventually on m1 "journalctl -u $daemon | grep -E ' copied +destination='"
+}
+
 @test "remove deletes all services, and keeps the snapshots" {
 	on w2 systemctl stop containerd
 	run -0 provision remove --force
