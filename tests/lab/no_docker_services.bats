@@ -238,7 +238,7 @@ balancer_pid() { on "$1" systemctl show --value -p MainPID lifeboat-balancer; } 
 	run -0 provision snapshot fetch uploaded
 	[[ $output == *" from s3://backups/prod, verified" ]]
 	eventually sh -c "find store -type f -path '*.changes*' | grep ."
-	eventually on m1 "journalctl -u $daemon | grep -E ' copied +destination='"
+	eventually on m1 "journalctl -u $daemon | grep -E ' copied .* snapshots=[1-9]'"
 }
 
 @test "remove deletes all services, and keeps the snapshots" {
