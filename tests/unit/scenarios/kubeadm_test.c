@@ -61,6 +61,22 @@ static void other_commands_keep_flags_that_were_added_by_hand(void **state)
 	assert_int_equal(checks_count_with(api, "/srv/oidc:/oidc"), 1);
 }
 
+static void forbid_look_while_etcd_stops(struct host *h, const char *what)
+{
+	if (strstr(what, "\"look\"") != NULL &&
+	    world_kubeadm(h, "etcd")->live.runs &&
+	    !world_kubeadm(h, "kubelet")->live.runs)
+		world_violate("the host is inspected between two stops");
+}
+
+/* With Docker, each inspection runs a container, which prolongs the outage. */
+static void a_restore_stops_all_components_after_one_inspection(void **state)
+{
+	(void)state;
+	scenario_options.before_call = forbid_look_while_etcd_stops;
+	scenario_expect("restore cluster ./sample.db", 0, "is restored");
+}
+
 static void status_reports_the_certificates_on_the_hosts(void **state)
 {
 	struct cert_pair ca = CERT_PAIR_INIT;
@@ -193,6 +209,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		SCENARIO(a_flag_that_was_added_by_hand_is_drift),
 		SCENARIO(other_commands_keep_flags_that_were_added_by_hand),
+		SCENARIO(a_restore_stops_all_components_after_one_inspection),
 		SCENARIO(status_reports_the_certificates_on_the_hosts),
 		SCENARIO(cluster_info_follows_the_endpoint),
 		SCENARIO(cluster_info_follows_the_ca),
