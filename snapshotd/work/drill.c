@@ -232,6 +232,18 @@ static void clear_environment(void)
 	}
 }
 
+/* exec() also fails with ENOENT if the program exists but its loader does not,
+ * as in the container of a static Lifeboat. */
+static int explain_missing(const char *etcd, struct err *e)
+{
+	if (etcd[0] != '/' || access(etcd, X_OK) < 0)
+		return err_hint(e, "set the path of etcd with --etcd, or with "
+		                "drill.etcd in the configuration");
+	(void)err_set(e, ERR_MISSING, "cannot start '%s': its dynamic loader "
+	              "or interpreter is missing", etcd);
+	return err_hint(e, "use a statically linked etcd, such as upstream's");
+}
+
 static int start(struct drill *w, struct err *e)
 {
 	const char *const argv[] = {
@@ -247,8 +259,7 @@ static int start(struct drill *w, struct err *e)
 	proc_stop(&w->proc);
 	if (proc_start(&w->proc, argv, e) < 0)
 		return e->kind != ERR_MISSING ? -1
-		       : err_hint(e, "set the path of etcd with --etcd, or "
-		                  "with drill.etcd in the configuration");
+		       : explain_missing(w->s->drill_etcd, e);
 	if (wait_for_etcd(w, e) < 0)
 		return -1;
 	w->out->start_ms = clock_monotonic_ms() - begun;

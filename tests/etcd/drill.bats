@@ -54,6 +54,9 @@ nothing_left() {
 	run -6 "$snapshotd" drill --dir "$folder" none --etcd "$etcd"
 	run -6 "$snapshotd" drill --dir "$folder" --etcd /none/etcd
 	[[ $output == *"set the path of etcd"* ]]
+	install <(echo '#!/none/loader') "$BATS_TEST_TMPDIR/etcd-without-loader"
+	run -6 "$snapshotd" drill --dir "$folder" --etcd "$BATS_TEST_TMPDIR/etcd-without-loader"
+	[[ $output == *"dynamic loader or interpreter is missing"* ]]
 	run -1 "$snapshotd" drill --dir "$folder" --etcd /bin/false
 	cp "$folder/good.tar.zst" "$folder/bad.tar.zst"
 	printf x | dd of="$folder/bad.tar.zst" bs=1 seek=3000 conv=notrunc status=none
