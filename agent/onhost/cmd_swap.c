@@ -7,18 +7,29 @@
 #include "util/files/dir_swap.h"
 #include "util/formats/jsonout.h"
 
+static int drop(struct dir_swap *s, struct err *e)
+{
+	if (dir_swap_drop(s, e) < 0)
+		return -1;
+	if (s->kept)
+		(void)printf("%s" DIR_SWAP_KEPT "\n", s->id);
+	return 0;
+}
+
 static int clean_one(struct dir_swap *s, void *arg, struct err *e)
 {
-	(void)arg;
-	if (s->phase != DIR_SWAP_ENDED)
+	const struct dir_swap *except = arg;
+
+	if (s->phase != DIR_SWAP_ENDED || strcmp(s->id, except->id) == 0)
 		return 0;
 	(void)printf("%s\n", s->id);
 	return dir_swap_clean(s, e);
 }
 
+/* Remove all committed swaps except `s`. */
 static int clean(struct dir_swap *s, struct err *e)
 {
-	return dir_swap_each(s, clean_one, NULL, e);
+	return dir_swap_each(s, clean_one, s, e);
 }
 
 static int list_one(struct dir_swap *s, void *arg, struct err *e)
@@ -76,7 +87,7 @@ int cmd_swap_run(int argc, char **argv, struct err *e)
 		{ "aside", dir_swap_aside },
 		{ "begin", dir_swap_begin }, { "forth", dir_swap_apply },
 		{ "back", dir_swap_rollback }, { "end", dir_swap_commit },
-		{ "drop", dir_swap_drop }, { "clean", clean },
+		{ "drop", drop }, { "clean", clean },
 	};
 
 	if (argc < 3)

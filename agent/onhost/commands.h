@@ -105,9 +105,10 @@ int cmd_serve_run(int argc, char **argv, struct err *e) MUST_USE;
 
 /* Swap the directories of an etcd member during a restore.
  * argv: a subcommand, a restore ID and the directories. "aside", "begin",
- * "forth", "back", "end" and "drop" call the functions in dir_swap.h. Two take
- * the ID "-": "clean" deletes the old data of finished restores and prints
- * their IDs, and "list" prints all restores as JSON. */
+ * "forth", "back", "end" and "drop" call the functions in dir_swap.h. "drop"
+ * prints the ID of the data that it keeps, if any. "clean" deletes the old data
+ * of all finished restores except the given one, and prints their IDs. "list"
+ * prints all restores as JSON. These two also take the ID "-". */
 int cmd_swap_run(int argc, char **argv, struct err *e) MUST_USE;
 
 /* Control the components of a cluster that Lifeboat does not manage, without

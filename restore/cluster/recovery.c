@@ -44,12 +44,17 @@ int recovery_note(struct recovery_host *own, const char *id, const char *phase,
 {
 	struct recovery_trace *t = find_trace(own, id);
 	enum recovery_phase is = read_phase(phase);
+	const _Bool committed = is == RECOVERY_ENDED;
+	const _Bool in_place = committed ||
+		strcmp(phase, dir_swap_phase_word(DIR_SWAP_DONE)) == 0;
 
 	if (strcmp(phase, dir_swap_phase_word(DIR_SWAP_ASIDE)) == 0)
 		own->half_replaced = 1;
 	if (t != NULL) {
 		if (t->phase != is)
 			t->phase = RECOVERY_MOVED;
+		t->in_place &= in_place;
+		t->committed |= committed;
 		return 0;
 	}
 	t = array_grow(own->traces, own->trace_count, &own->trace_capacity,
@@ -59,6 +64,8 @@ int recovery_note(struct recovery_host *own, const char *id, const char *phase,
 	own->traces = t;
 	t += own->trace_count++;
 	t->phase = is;
+	t->in_place = in_place;
+	t->committed = committed;
 	(void)snprintf(t->id, sizeof(t->id), "%s", id);
 	return 0;
 }
@@ -99,6 +106,8 @@ void recovery_find_begun(struct recovery *r)
 		const struct recovery_trace *t = find_trace(&r->of[i], r->id);
 
 		r->of[i].phase = t == NULL ? RECOVERY_NONE : t->phase;
+		r->of[i].in_place = t != NULL && t->in_place;
+		r->committed |= t != NULL && t->committed;
 	}
 }
 
@@ -130,6 +139,15 @@ static _Bool serves_old_data(const struct recovery *r)
 	return old > all / 2;
 }
 
+/* Have all hosts that take part in the restore completed the swap? */
+static _Bool is_in_place(const struct recovery *r)
+{
+	for (size_t i = 0; i < r->session.c.count; i++)
+		if (r->of[i].phase != RECOVERY_NONE && !r->of[i].in_place)
+			return 0;
+	return 1;
+}
+
 enum recovery_task recovery_decide(const struct recovery *r, _Bool undo)
 {
 	_Bool moved = recovery_count(r, RECOVERY_MOVED) > 0;
@@ -141,12 +159,13 @@ enum recovery_task recovery_decide(const struct recovery *r, _Bool undo)
 	if (undo)
 		return everywhere || (moved && !serves_old_data(r))
 		       ? RECOVERY_UNDO : RECOVERY_UNDO_REST;
+	if (everywhere && (moved || r->committed))
+		return is_in_place(r) ? RECOVERY_RESUME_REST : RECOVERY_RESUME;
 	if (!moved)
 		return RECOVERY_NEW;
-	if (everywhere)
-		return RECOVERY_RESUME;
-	return recovery_count(r, RECOVERY_ENDED) > 0 ? RECOVERY_KEEP_FIRST
-	       : RECOVERY_UNDO_FIRST;
+	if (r->committed || (is_in_place(r) && !serves_old_data(r)))
+		return RECOVERY_KEEP_FIRST;
+	return RECOVERY_UNDO_FIRST;
 }
 
 _Bool recovery_undoes(const struct recovery *r)

@@ -33,10 +33,12 @@ enum recovery_phase {
 enum recovery_task {
 	RECOVERY_NEW,                   /* a complete restore */
 	RECOVERY_RESUME,                /* the remaining steps of r->id */
+	/* Likewise, but all hosts have the new data in place, and may serve
+	 * clients. A running etcd or control plane is not restarted. */
+	RECOVERY_RESUME_REST,
 	/* r->id cannot be resumed if some hosts are not part of it. These two
 	 * tasks bring all hosts to a common state, and RECOVERY_NEW follows. */
-	RECOVERY_KEEP_FIRST,            /* commit it, as some hosts already
-	                                 * have */
+	RECOVERY_KEEP_FIRST,            /* commit it, as it may be in use */
 	RECOVERY_UNDO_FIRST,            /* roll it back */
 	RECOVERY_UNDO,                  /* roll back all hosts */
 	/* Roll back the remaining hosts while etcd serves the old data on those
@@ -58,6 +60,8 @@ enum recovery_command {
 struct recovery_trace {
 	char id[160];
 	enum recovery_phase phase;
+	_Bool in_place;                 /* all directories have the new data */
+	_Bool committed;                /* at least one has committed it */
 };
 
 struct recovery_host {
@@ -65,6 +69,7 @@ struct recovery_host {
 	struct recovery_trace *traces;  /* all restores on this host */
 	size_t trace_count, trace_capacity;
 	enum recovery_phase phase;      /* of the restore r->id */
+	_Bool in_place;                 /* an earlier run completed its swap */
 	_Bool half_replaced;            /* a member replacement was interrupted
 	                                 * while it moved the old data aside */
 	uint64_t revision, hash, keys;  /* of the staged data; 0 if another run
@@ -107,6 +112,7 @@ struct recovery {
 	uint32_t status_hash;
 	char id[160];                   /* TIME-rREVISION-HASH of the current
 	                                 * restore, or "" */
+	_Bool committed;                /* by an earlier run, on any host */
 	struct nodes before;            /* node status in the restored data */
 	struct rollout rollout;         /* creates the objects that the snapshot
 	                                 * lacks */
@@ -181,11 +187,13 @@ void recovery_survivor_changes(const struct recovery *r);
 int recovery_stage_new_hosts(struct recovery *r, struct err *e) MUST_USE;
 /* Build the new data next to the old on every etcd host. */
 int recovery_stage(struct recovery *r, struct err *e) MUST_USE;
-/* Remove staged data that has not been swapped in. As in all these steps, a
- * failing host does not stop the others, and its error is kept in the fleet. */
+/* Remove staged data, or keep it until `restore cleanup` if it was ever swapped
+ * in. As in all these steps, a failing host does not stop the others, and its
+ * error is kept in the fleet. */
 void recovery_stage_drop(struct recovery *r);
 /* Stop the kubelets, the control plane and etcd, swap in the new data, and
- * start etcd. Every member must become healthy and serve the staged data. */
+ * start etcd. Every member must become healthy and serve the staged data. A
+ * member that already runs on the new data is not stopped. */
 int recovery_switch(struct recovery *r, struct err *e) MUST_USE;
 /* Only stop the API servers, the controller managers and the schedulers. */
 int recovery_switch_stop_control(struct recovery *r, struct err *e) MUST_USE;

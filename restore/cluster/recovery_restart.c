@@ -91,6 +91,16 @@ static int renew(struct recovery *r, struct fleet_host *h, const char *name,
 
 /* ---- the control plane ---- */
 
+/* May a running component have cached data that etcd no longer serves? A
+ * restore swaps the data even if the components of a node still run. */
+static _Bool may_be_stale(const struct recovery *r, const char *name)
+{
+	if (r->task == RECOVERY_RESUME_REST)
+		return strcmp(name, "kubelet") == 0 ||
+		       strcmp(name, "kube-proxy") == 0;
+	return r->task != RECOVERY_UNDO_REST;
+}
+
 /* Start a container, or restart it if the data has changed. Does nothing if the
  * host has no such container. */
 static int restart(struct recovery *r, struct fleet_host *h, const char *name,
@@ -102,7 +112,7 @@ static int restart(struct recovery *r, struct fleet_host *h, const char *name,
 	    (!runs && component_has(h, name, &exists, e) < 0))
 		return -1;
 	/* A stop that was interrupted may have disabled its start at boot. */
-	if (runs && r->task == RECOVERY_UNDO_REST)
+	if (runs && !may_be_stale(r, name))
 		return component_start(h, name, e);
 	/* Leave a kube-proxy that was migrated to kubeadm alone. */
 	if (!runs && (!exists || (r->session.k.engine == ENGINE_KUBEADM &&
@@ -258,7 +268,8 @@ int recovery_restart(struct recovery *r, struct err *e)
 	if (r->task == RECOVERY_UNDO)
 		recovery_restart_stop_kubelets(r);
 	(void)fleet_each(f, CONFIG_CONTROL, start_in_turn, &start);
-	if (r->task != RECOVERY_UNDO_REST)
+	/* A controller that keeps running may hold its lease. */
+	if (may_be_stale(r, "kube-controller-manager"))
 		delete_leader_leases(r);
 	(void)fleet_each(f, CONFIG_CONTROL, restart_controllers, r);
 	if (r->new_hosts == 0)

@@ -9,6 +9,7 @@
 #include "util/base/clock.h"
 #include "util/base/progress.h"
 #include "util/base/units.h"
+#include "util/files/dir_swap.h"
 
 enum { WAL_BYTES = 64 << 20, BUMP_MIN = 1000000000 };
 
@@ -201,21 +202,30 @@ int recovery_stage(struct recovery *r, struct err *e)
 
 /* ---- discarding staged data ---- */
 
+/* The host deletes only data that was never in use; see dir_swap_drop(). */
 static int drop(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct recovery *r = arg;
 	struct recovery_host *own = &r->of[h->number];
+	struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	int rc;
 
 	if (own->phase != RECOVERY_STAGED)
 		return 0;
 	own->phase = RECOVERY_NONE;
-	if (recovery_swap(r, h, "drop", r->id, NULL, e) == 0)
-		return 0;
-	reporter_warn(&r->session.events, h->node->address,
-	              "cannot remove the staged data, which stays until the "
-	              "next run: %s",
-	              e->text);
-	return -1;
+	rc = recovery_swap(r, h, "drop", r->id, &output, e);
+	if (rc < 0)
+		reporter_warn(&r->session.events, h->node->address,
+		              "cannot remove the staged data, which stays "
+		              "until the next run: %s", e->text);
+	else if (output.len > 0 && strstr(output.data, DIR_SWAP_KEPT) != NULL)
+		reporter_warn(&r->session.events, h->node->address,
+		              "the restored data and any writes to it are kept "
+		              "in '%s/" DIR_SWAP_AREA "/%s" DIR_SWAP_KEPT
+		              "/old' until 'lifeboat restore cleanup'",
+		              own->etcd.is.data, r->id);
+	buf_close(&output);
+	return rc;
 }
 
 void recovery_stage_drop(struct recovery *r)

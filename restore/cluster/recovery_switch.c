@@ -18,14 +18,28 @@ enum { STOP_S = 0 };
 
 /* ---- stopping ---- */
 
+/* The control plane is stopped before any swap. So once all hosts have swapped,
+ * a component that runs has seen only the new data. */
+static _Bool may_keep_running(const struct recovery *r,
+                              const struct fleet_host *h, const char *name)
+{
+	return r->task == RECOVERY_RESUME_REST ||
+	       (r->task == RECOVERY_RESUME && strcmp(name, "etcd") == 0 &&
+	        r->of[h->number].in_place);
+}
+
+/* A component that has exited is always stopped, which resets its restart
+ * delay. */
 static int stop(struct recovery *r, struct fleet_host *h, const char *name,
                 struct err *e)
 {
-	_Bool exists = 0;
+	_Bool exists = 0, stays = 0;
 
-	if (component_has(h, name, &exists, e) < 0)
+	if (component_has(h, name, &exists, e) < 0 ||
+	    (may_keep_running(r, h, name) &&
+	     component_runs(h, name, &stays, e) < 0))
 		return -1;
-	if (!exists)
+	if (!exists || stays)
 		return 0;
 	reporter_change(&r->session.events, h->node->address, name, "stopping");
 	return component_stop(h, name, STOP_S, e);
@@ -122,6 +136,8 @@ static int swap_in(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct recovery *r = arg;
 
+	if (r->task != RECOVERY_NEW && r->of[h->number].in_place)
+		return 0;
 	r->of[h->number].phase = RECOVERY_MOVED;
 	return swap(r, h, "forth", RECOVERY_MOVED, e);
 }
@@ -130,7 +146,7 @@ static int commit(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct recovery *r = arg;
 
-	return r->of[h->number].phase == RECOVERY_NONE ? 0
+	return r->of[h->number].phase != RECOVERY_MOVED ? 0
 	       : swap(r, h, "end", RECOVERY_ENDED, e);
 }
 
@@ -168,7 +184,8 @@ int recovery_switch(struct recovery *r, struct err *e)
 
 	/* Stop the kubelets before the outage begins.  Static pods also stop
 	 * faster without one. */
-	recovery_restart_stop_kubelets(r);
+	if (r->task != RECOVERY_RESUME_REST)
+		recovery_restart_stop_kubelets(r);
 	if (recovery_switch_stop_control(r, e) < 0 ||
 	    fleet_all(f, CONFIG_ETCD, stop_etcd, r, e) < 0 ||
 	    fleet_all(f, CONFIG_ETCD, swap_in, r, e) < 0 || start_all(r, e) < 0)
@@ -178,5 +195,6 @@ int recovery_switch(struct recovery *r, struct err *e)
 
 int recovery_switch_keep(struct recovery *r, struct err *e)
 {
+	fleet_clear_errors(&r->session.fleet);
 	return fleet_all(&r->session.fleet, CONFIG_ETCD, commit, r, e);
 }

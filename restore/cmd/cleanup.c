@@ -15,11 +15,15 @@ struct cleanup {
 	struct buf *output;               /* removed IDs, by host number */
 };
 
+/* The operator has asked for this deletion. An unfinished restore is exempt
+ * even on hosts that have committed it, or they would seem rolled back. */
 static int clean(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct cleanup *j = arg;
+	const char *except = j->r->id[0] != '\0' ? j->r->id : "-";
 
-	return recovery_swap(j->r, h, "clean", "-", &j->output[h->number], e);
+	return recovery_swap(j->r, h, "clean", except, &j->output[h->number],
+	                     e);
 }
 
 static int clean_all(struct recovery *r, struct err *e)
@@ -34,6 +38,9 @@ static int clean_all(struct recovery *r, struct err *e)
 		return err_nomem(e);
 	for (size_t i = 0; i < f->count; i++)
 		j.output[i].max = BUF_MAX_TEXT;
+	if (r->id[0] != '\0')
+		reporter_warn(&r->session.events, "restore", "'%s' is "
+		              "unfinished, so its data is kept", r->id);
 	failed = fleet_each(f, CONFIG_ETCD, clean, &j);
 	for (size_t i = 0; i < f->count; i++) {
 		char *next = j.output[i].data, *line;

@@ -28,6 +28,12 @@ static const char *snapshot_of(const struct settings *s)
 
 /* ---- rollback ---- */
 
+/* The end of a hint, which offers --abort only if it would be accepted. */
+static const char *or_abort(const struct recovery *r)
+{
+	return r->committed ? "" : ", or roll it back with --abort";
+}
+
 /* Move the old data back on every host, continuing past hosts that fail. */
 static int roll_back(struct recovery *r, struct err *e)
 {
@@ -40,8 +46,10 @@ static int roll_back(struct recovery *r, struct err *e)
 	recovery_switch_back(r);
 	rc = recovery_restart(r, e);
 	/* Drop the staged data last, because it shows a later run that the
-	 * rollback is unfinished. */
-	recovery_stage_drop(r);
+	 * rollback is unfinished. A quorum with the old data also shows it. */
+	if (2 * recovery_count(r, RECOVERY_MOVED) <
+	    fleet_count(&r->session.fleet, CONFIG_ETCD))
+		recovery_stage_drop(r);
 	return rc < 0 ? -1 : recovery_restart_nodes(r, e);
 }
 
@@ -57,11 +65,11 @@ static int check_rollback(const struct recovery *r, struct err *e)
 		                "stopped, run 'lifeboat cluster up' to start "
 		                "them");
 	}
-	if (recovery_count(r, RECOVERY_ENDED) == 0)
+	if (!r->committed)
 		return 0;
 	return err_set(e, ERR_REFUSED, "the data is restored, but the final "
-	               "steps have not run: run the command again without "
-	               "--abort");
+	               "steps have not run: run the command again with "
+	               "'latest' in place of --abort");
 }
 
 /* With --ssh, --abort also starts the components of a restore whose staged data
@@ -89,8 +97,8 @@ static int abort_restore(struct recovery *r, struct err *e)
 	                "remaining services");
 }
 
-/* Roll back a restore that failed with `e`. A signal that interrupted the
- * restore must not interrupt the rollback too. */
+/* Roll back a new restore that failed with `e` before it started an API server.
+ * A signal that interrupted the restore must not interrupt the rollback too. */
 static int roll_back_failed(struct recovery *r, struct err *e)
 {
 	struct err why = ERR_INIT;
@@ -102,8 +110,9 @@ static int roll_back_failed(struct recovery *r, struct err *e)
 	if (strcmp(why.text, e->text) != 0)
 		(void)err_wrap(e, "the rollback is incomplete (%.150s)",
 		               why.text);
-	return err_hint(e, "the other hosts were rolled back; when this host "
-	                "is reachable again, rerun the command with --abort");
+	return err_hint(e, "%sfix the cause, then rerun the command with "
+	                "--abort", recovery_count(r, RECOVERY_MOVED) > 1 ? ""
+	                : "the other hosts were rolled back; ");
 }
 
 /* ---- restoring ---- */
@@ -134,6 +143,7 @@ static int begin(struct recovery *r, const char *snapshot, struct err *e)
 	                       strstr(r->id, DRY_RUN_SUFFIX) == NULL;
 
 	recovery_stage_drop(r);         /* left by an interrupted run */
+	r->committed = 0;
 	if (fleet_failure(&r->session.fleet, CONFIG_ETCD, e) == 0 &&
 	    prepare(r, snapshot, e) == 0)
 		return 0;
@@ -162,14 +172,15 @@ static int resume(struct recovery *r, const char *snapshot, struct err *e)
 	if ((strcmp(snapshot, "latest") != 0 || pitr_is_asked(&r->target) ||
 	     r->target.timeline != NULL) &&
 	    recovery_source(r, snapshot, e) < 0)
-		return -1;
+		return err_hint(e, "the restore '%s' is unfinished; restoring "
+		                "'latest' completes it without a snapshot", id);
 	wanted = strstr(r->id, "-r");
 	data = strstr(id, "-r");
 	if (data == NULL || wanted == NULL || strcmp(wanted, data) != 0) {
 		(void)err_set(e, ERR_BUSY,
 		              "another restore, '%s', is unfinished", id);
-		return err_hint(e, "complete it by restoring 'latest', or roll "
-		                "it back with --abort");
+		return err_hint(e, "complete it by restoring 'latest'%s",
+		                or_abort(r));
 	}
 	r->revision = strtoull(data + 2, NULL, 10);
 	(void)snprintf(r->id, sizeof(r->id), "%s", id);
@@ -181,10 +192,53 @@ static int resume(struct recovery *r, const char *snapshot, struct err *e)
  * first. */
 static int unify_hosts(struct recovery *r, struct err *e)
 {
-	if (r->task == RECOVERY_KEEP_FIRST)
+	const _Bool keeps = r->task == RECOVERY_KEEP_FIRST;
+
+	reporter_warn(&r->session.events, "restore", "'%s' cannot be resumed, "
+	              "because some etcd hosts are not part of it; it is %s, "
+	              "and a new restore begins", r->id,
+	              keeps ? "committed" : "rolled back");
+	if (keeps)
 		return recovery_switch_keep(r, e);
 	recovery_switch_back(r);
 	return fleet_failure(&r->session.fleet, CONFIG_ETCD, e);
+}
+
+static int hint_at_resume(const struct recovery *r, struct err *e)
+{
+	return err_hint(e, "the restore is unfinished, and all data is kept: "
+	                "run the command again to resume it%s", or_abort(r));
+}
+
+/* The steps that other commands can also do. Their failure does not prevent the
+ * commit, or one broken worker would keep the restore unfinished. */
+static int run_last_steps(struct recovery *r, struct err *e)
+{
+	if (!r->session.c.unmanaged && recovery_restart_nodes(r, e) < 0)
+		return -1;
+	reporter_step(&r->session.events, "snapshots");
+	return recovery_snapshot(r, e);
+}
+
+/* The commit comes last, because the same command then starts a new restore. */
+static int finish(struct recovery *r, struct err *e)
+{
+	const int rc = run_last_steps(r, e);
+	struct err why = ERR_INIT;
+
+	if (rc < 0 && e->kind == ERR_STOPPED)
+		return hint_at_resume(r, e);
+	/* A host may have committed although its response was lost. */
+	if (recovery_switch_keep(r, rc == 0 ? e : &why) < 0)
+		return err_hint(e, "the data is restored; run the command "
+		                "again only if it reports an unfinished "
+		                "restore with --dry-run");
+	if (rc == 0)
+		return 0;
+	return err_hint(e, "the data is restored, and another restore would "
+	                "discard new writes; fix the cause, then %s",
+	                r->session.c.unmanaged ? "take a snapshot on that host"
+	                : "run 'lifeboat cluster up' and take a snapshot");
 }
 
 static int restore(struct recovery *r, const struct settings *s, struct err *e)
@@ -192,30 +246,26 @@ static int restore(struct recovery *r, const struct settings *s, struct err *e)
 	if (s->abort)
 		return abort_restore(r, e);
 	r->task = recovery_decide(r, 0);
-	if (r->task != RECOVERY_NEW && r->task != RECOVERY_RESUME) {
+	if (r->task == RECOVERY_KEEP_FIRST || r->task == RECOVERY_UNDO_FIRST) {
 		if (unify_hosts(r, e) < 0)
 			return -1;
 		r->task = RECOVERY_NEW;
 	}
-	if ((r->task == RECOVERY_RESUME ? resume(r, snapshot_of(s), e)
-	     : begin(r, snapshot_of(s), e)) < 0)
+	if ((r->task == RECOVERY_NEW ? begin(r, snapshot_of(s), e)
+	                             : resume(r, snapshot_of(s), e)) < 0)
 		return -1;
 	reporter_step(&r->session.events, "etcd");
+	/* Clients may have written to the data of an earlier run, so only the
+	 * operator may roll that back. */
 	if (recovery_switch(r, e) < 0)
-		return roll_back_failed(r, e);
+		return r->task == RECOVERY_NEW ? roll_back_failed(r, e)
+		                               : hint_at_resume(r, e);
 	reporter_step(&r->session.events, "control plane and nodes");
 	if (recovery_restart(r, e) < 0 ||
 	    recovery_restart_new_hosts(r, e) < 0 ||
-	    recovery_switch_keep(r, e) < 0)
-		return err_hint(e,
-		                "etcd has the restored data: run the command "
-		                "again to resume, or add --abort to roll back");
-	if ((r->session.c.unmanaged ? recovery_unmanaged_finish(r, e)
-	                            : recovery_restart_nodes(r, e)) < 0)
-		return err_hint(e, "the data is restored; only this last step "
-		                "failed");
-	reporter_step(&r->session.events, "snapshots");
-	return recovery_snapshot(r, e);
+	    (r->session.c.unmanaged && recovery_unmanaged_finish(r, e) < 0))
+		return hint_at_resume(r, e);
+	return finish(r, e);
 }
 
 /* ---- a dry run ---- */
@@ -228,8 +278,7 @@ static int check_nothing_pending(const struct recovery *r, struct err *e)
 	if (r->id[0] != '\0' && (strstr(r->id, DRY_RUN_SUFFIX) == NULL ||
 	                         recovery_decide(r, 0) != RECOVERY_NEW))
 		return err_set(e, ERR_BUSY, "the restore '%s' is unfinished: "
-		               "run it again, or roll it back with --abort",
-		               r->id);
+		               "run it again%s", r->id, or_abort(r));
 	for (size_t i = 0; i < r->session.c.count; i++)
 		if (r->of[i].half_replaced)
 			return err_set(e, ERR_BUSY, "%s: a member replacement "
@@ -264,8 +313,8 @@ static void print_result(const struct recovery *r, const struct settings *s)
 		             s->dry_run ? "would be" : "were");
 	else if (s->abort && s->dry_run)
 		(void)printf("nothing was changed; without --dry-run, the "
-		             "restore '%s' is rolled back and its data is "
-		             "deleted\n", r->id);
+		             "restore '%s' is rolled back, and any writes to "
+		             "its data are moved aside\n", r->id);
 	else if (s->abort)
 		(void)printf("the cluster was rolled back to its old data\n");
 	else if (s->dry_run)

@@ -9,6 +9,7 @@
 #include "util/files/dir_swap.h"
 
 #define OWN "d/" DIR_SWAP_AREA "/one/"
+#define KEPT "d/" DIR_SWAP_AREA "/one" DIR_SWAP_KEPT "/"
 
 static int make(const char *dir, const char *name)
 {
@@ -99,6 +100,10 @@ static const char *check_rollback(const char *dir, const struct torture_case *c)
 		return "the old content is lost";
 	if (c->rc == 0 && !torture_holds(dir, "d/member/db", "old"))
 		return "the old content is missing after a success";
+	if (!torture_holds(dir, "d/member/db", "new") &&
+	    !torture_holds(dir, OWN "new/member/db", "new") &&
+	    !torture_holds(dir, KEPT "old/member/db", "new"))
+		return "the content that was in use is lost";
 	return NULL;
 }
 

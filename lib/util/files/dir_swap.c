@@ -15,6 +15,8 @@
 #include "util/files/file.h"
 #include "util/files/fs_compat.h"
 
+#define UNUSED_MARK "unused"
+
 static const char *const phase_names[DIR_SWAP_PHASES] = {
 	"begun", "leaving", "entering", "swapped", "returning", "reentering",
 	"aside", "ended",
@@ -160,7 +162,36 @@ static int move_all(const char *from, const char *from_name, const char *to,
 	return rc;
 }
 
+static int has_entry(const struct dir_swap *s, const char *name, _Bool *out,
+                     struct err *e)
+{
+	char path[3500];
+	struct stat st;
+
+	(void)snprintf(path, sizeof(path), "%s/%s", s->own, name);
+	*out = lstat(path, &st) == 0;
+	if (!*out && errno != ENOENT)
+		return err_sys(e, "cannot access '%s'", path);
+	return 0;
+}
+
 /* ---- swapping ---- */
+
+/* The mark is on unused contents, rather than on used ones, because releases
+ * that write no mark leave both kinds in the phase "begun". */
+static int remove_unused_mark(const struct dir_swap *s, struct err *e)
+{
+	int dir = open_dir(s->own, "", e), rc;
+
+	if (dir < 0)
+		return -1;
+	if (unlinkat(dir, UNUSED_MARK, AT_REMOVEDIR) < 0 && errno != ENOENT)
+		rc = err_sys(e, "cannot remove '%s/" UNUSED_MARK "'", s->own);
+	else
+		rc = fs_compat_sync_dir(dir, UNUSED_MARK, e);
+	(void)close(dir);
+	return rc;
+}
 
 static int find_other(struct dir_swap *other, void *arg, struct err *e)
 {
@@ -195,7 +226,9 @@ int dir_swap_begin(struct dir_swap *s, struct err *e)
 		return -1;
 	if (read_phase(s, e) == 0)
 		return 0;
-	return e->kind != ERR_MISSING ? -1 : set_phase(s, DIR_SWAP_BEGUN, e);
+	if (e->kind != ERR_MISSING || create_dir(s->own, UNUSED_MARK, e) < 0)
+		return -1;
+	return set_phase(s, DIR_SWAP_BEGUN, e);
 }
 
 /* Without new data, etcd would start an empty cluster. */
@@ -233,6 +266,9 @@ int dir_swap_apply(struct dir_swap *s, struct err *e)
 		return -1;
 	if (s->phase == DIR_SWAP_ASIDE)
 		return refuse_aside(s, e);
+	if ((s->phase == DIR_SWAP_RETURNING ||
+	     s->phase == DIR_SWAP_REENTERING) && dir_swap_rollback(s, e) < 0)
+		return -1;
 	if (s->phase == DIR_SWAP_BEGUN &&
 	    (check_new(s, e) < 0 || set_phase(s, DIR_SWAP_LEAVING, e) < 0))
 		return -1;
@@ -241,11 +277,11 @@ int dir_swap_apply(struct dir_swap *s, struct err *e)
 	     set_phase(s, DIR_SWAP_ENTERING, e) < 0))
 		return -1;
 	if (s->phase == DIR_SWAP_ENTERING &&
-	    (move_all(s->own, "new", s->directory, "", e) < 0 ||
+	    (remove_unused_mark(s, e) < 0 ||
+	     move_all(s->own, "new", s->directory, "", e) < 0 ||
 	     set_phase(s, DIR_SWAP_DONE, e) < 0))
 		return -1;
-	return s->phase == DIR_SWAP_DONE || s->phase == DIR_SWAP_ENDED ? 0
-	       : err_set(e, ERR_REFUSED, "this restore is being rolled back");
+	return 0;
 }
 
 int dir_swap_aside(struct dir_swap *s, struct err *e)
@@ -283,8 +319,10 @@ int dir_swap_rollback(struct dir_swap *s, struct err *e)
 	if ((s->phase == DIR_SWAP_ENTERING || s->phase == DIR_SWAP_DONE) &&
 	    set_phase(s, DIR_SWAP_RETURNING, e) < 0)
 		return -1;
+	/* A release that ignores the mark may have applied this swap. */
 	if (s->phase == DIR_SWAP_RETURNING &&
-	    (move_all(s->directory, "", s->own, "new", e) < 0 ||
+	    (remove_unused_mark(s, e) < 0 ||
+	     move_all(s->directory, "", s->own, "new", e) < 0 ||
 	     set_phase(s, DIR_SWAP_REENTERING, e) < 0))
 		return -1;
 	if ((s->phase == DIR_SWAP_REENTERING || s->phase == DIR_SWAP_LEAVING) &&
@@ -312,17 +350,53 @@ static int remove_own(struct dir_swap *s, struct err *e)
 	return rc;
 }
 
+/* A single rename moves the contents, so a part of them is never left to be
+ * applied. */
+static int keep_new(const struct dir_swap *s, struct err *e)
+{
+	char id[sizeof(s->id) + sizeof(DIR_SWAP_KEPT)];
+	struct dir_swap kept;
+	int from, to, rc = -1;
+
+	(void)snprintf(id, sizeof(id), "%s" DIR_SWAP_KEPT, s->id);
+	if (dir_swap_set(&kept, s->directory, id, e) < 0 ||
+	    create_dir(kept.area, kept.id, e) < 0 ||
+	    set_phase(&kept, DIR_SWAP_ENDED, e) < 0)
+		return -1;
+	from = open_dir(s->own, "", e);
+	if (from < 0)
+		return -1;
+	to = open_dir(kept.own, "", e);
+	if (to >= 0 && fs_compat_rename_new(from, "new", to, "old", e) == 0 &&
+	    fs_compat_sync_dir(to, "old", e) == 0)
+		rc = fs_compat_sync_dir(from, "new", e);
+	if (to >= 0)
+		(void)close(to);
+	(void)close(from);
+	return rc;
+}
+
 int dir_swap_drop(struct dir_swap *s, struct err *e)
 {
+	_Bool has_new, unused;
+
 	if (read_phase(s, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
 	if (s->phase != DIR_SWAP_BEGUN)
 		return err_set(e, ERR_REFUSED,
 		               "cannot discard this restore (phase: %s)",
 		               phase_names[s->phase]);
+	if (has_entry(s, "new", &has_new, e) < 0 ||
+	    has_entry(s, UNUSED_MARK, &unused, e) < 0)
+		return -1;
+	s->kept = has_new && !unused;
+	if (s->kept && keep_new(s, e) < 0)
+		return -1;
+	/* In this phase `old` is empty, and `new` is now unused or gone. */
 	return remove_own(s, e);
 }
 
+/* The contents in use are outside the working directory of a committed swap. */
 int dir_swap_clean(struct dir_swap *s, struct err *e)
 {
 	if (read_phase(s, e) < 0)

@@ -445,6 +445,108 @@ static void includes_a_control_plane_node_without_etcd(void **state)
 	scenario_assert(is_restored);
 }
 
+/* ---- resuming a restore whose data is in use ---- */
+
+static struct world serving;
+
+static void fail_and_write(const char *call)
+{
+	scenario_options.fail_at = call;
+	scenario_expect(RESTORE, 1, "run the command again");
+	assert_true(world_write() != 0);
+	serving = world;
+}
+
+static const char *keeps_serving(void)
+{
+	for (int i = 0; i < 3; i++)
+		if (!checks_is_untouched(&serving, i, "etcd") ||
+		    !checks_is_untouched(&serving, i, "kube-apiserver"))
+			return "a component that served clients was stopped";
+	return keeps_old_data();
+}
+
+static void expect_resume(void)
+{
+	scenario_expect(RESTORE, 0, "the cluster is restored to revision 8");
+	scenario_assert(is_restored);
+	assert_int_equal(world_served_writes(), world.writes);
+}
+
+static void a_failed_resume_does_not_disturb_the_cluster(void **state)
+{
+	(void)state;
+	fail_and_write("/kube-scheduler/start");
+	world_put_object(LEASE, "{}");
+	scenario_options.invariant = keeps_serving;
+	scenario_options.fail_at = "/etcd/start";
+	scenario_expect(RESTORE, 1, "resume it, or roll it back with --abort");
+	scenario_options.fault = FAULT_INTERRUPT;
+	scenario_options.fail_at = "/etcd/start";
+	assert_int_not_equal(scenario_run(RESTORE), 0);
+	expect_resume();
+	assert_non_null(world_object(LEASE));
+}
+
+static void half_a_commit_resumes_even_after_a_cleanup(void **state)
+{
+	(void)state;
+	fail_and_write("\"end\"");
+	assert_non_null(checks_output_has("--abort"));
+	scenario_options.invariant = keeps_serving;
+	scenario_options.fail_at = "/etcd/start";
+	scenario_expect(RESTORE, 1, "again to resume it\n");
+	scenario_expect(RESTORE " --dry-run", EXIT_BUSY, "run it again\n");
+	scenario_expect(ABORT, EXIT_REFUSED, "'latest' in place of --abort");
+	scenario_expect("restore cleanup", 0, "so its data is kept");
+	expect_resume();
+}
+
+static void a_kill_during_the_last_steps_is_resumed(void **state)
+{
+	(void)state;
+	scenario_options.kill_after = "\"save\"";
+	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
+	assert_true(world_write() != 0);
+	expect_resume();
+}
+
+static void abort_keeps_new_writes_until_the_cleanup(void **state)
+{
+	(void)state;
+	fail_and_write("/kube-scheduler/start");
+	scenario_options.invariant = keeps_old_data;
+	scenario_expect(ABORT, 0, "-rolled-back/old' until");
+	scenario_assert(is_rolled_back);
+	scenario_expect(RESTORE, 0, "the cluster is restored");
+	scenario_options.invariant = NULL;
+	world.writes = 0;
+	scenario_expect("restore cleanup", 0, "-rolled-back removed");
+	assert_int_equal(world_stored_writes(), 0);
+}
+
+static void fail_on_two_hosts(struct host *h, const char *what)
+{
+	if (world_number(h) > 0 && strstr(what, "/etcd/stop") != NULL)
+		scenario_options.fail_at = "/etcd/stop";
+}
+
+static const char *keeps_quorum(void)
+{
+	return world_live_etcd() == NULL ? "etcd has lost quorum" : NULL;
+}
+
+static void resumes_after_a_rollback_of_a_minority(void **state)
+{
+	(void)state;
+	fail_and_write("/kube-scheduler/start");
+	scenario_options.invariant = keeps_quorum;
+	scenario_options.before_call = fail_on_two_hosts;
+	scenario_expect(ABORT, 1, "run the command again");
+	scenario_options.before_call = NULL;
+	expect_resume();
+}
+
 /* ---- lost hosts ---- */
 
 /* An API server that knew a lost member could read stale data from it. */
@@ -506,6 +608,11 @@ int main(void)
 		TEST(names_the_repair_for_a_worker_that_abort_left),
 		TEST(a_second_restore_creates_another_cluster),
 		TEST(includes_a_control_plane_node_without_etcd),
+		TEST(a_failed_resume_does_not_disturb_the_cluster),
+		TEST(half_a_commit_resumes_even_after_a_cleanup),
+		TEST(a_kill_during_the_last_steps_is_resumed),
+		TEST(abort_keeps_new_writes_until_the_cleanup),
+		TEST(resumes_after_a_rollback_of_a_minority),
 		TEST(restores_on_the_remaining_host),
 		TEST(rebuilds_only_on_empty_hosts),
 		TEST(survives_every_fault),

@@ -12,8 +12,8 @@
 enum { HOSTS = 5 };
 
 /* Each host is one letter: '-' is not part of a restore, 's' has staged data,
- * 'm' has swapped it in, 'e' has committed it, 'x' is like '-' but has no etcd
- * yet, and 'w' is a worker. */
+ * 'h' has half swapped it in, 'm' has swapped it in, 'e' has committed it, 'x'
+ * is like '-' but has no etcd yet, and 'w' is a worker. */
 struct cluster {
 	struct recovery r;
 	struct recovery_host of[HOSTS];
@@ -31,10 +31,12 @@ static void set_up(struct cluster *c, const char *hosts)
 		c->of[i].etcd.has_container = hosts[i] != 'x';
 		if (hosts[i] == 's')
 			c->of[i].phase = RECOVERY_STAGED;
-		else if (hosts[i] == 'm')
+		else if (hosts[i] == 'm' || hosts[i] == 'h')
 			c->of[i].phase = RECOVERY_MOVED;
 		else if (hosts[i] == 'e')
 			c->of[i].phase = RECOVERY_ENDED;
+		c->of[i].in_place = hosts[i] == 'm' || hosts[i] == 'e';
+		c->r.committed |= hosts[i] == 'e';
 		c->r.session.c.count++;
 	}
 }
@@ -52,11 +54,17 @@ static void the_phases_determine_the_task(void **state)
 		{ "sssw", 0, RECOVERY_NEW },
 		/* Killed after etcd had stopped. */
 		{ "mssw", 0, RECOVERY_RESUME },
-		{ "mmmw", 0, RECOVERY_RESUME },
-		{ "emmw", 0, RECOVERY_RESUME },
+		{ "mmhw", 0, RECOVERY_RESUME },
+		{ "mmmw", 0, RECOVERY_RESUME_REST },
+		{ "emmw", 0, RECOVERY_RESUME_REST },
+		/* An earlier release rolled back a part of a commit. */
+		{ "eesw", 0, RECOVERY_RESUME },
 		/* The others were rolled back, or are new in cluster.yml. */
 		{ "m--w", 0, RECOVERY_UNDO_FIRST },
-		{ "mmxw", 0, RECOVERY_UNDO_FIRST },
+		{ "mhxw", 0, RECOVERY_UNDO_FIRST },
+		/* Clients may have written to the new data. */
+		{ "mmxw", 0, RECOVERY_KEEP_FIRST },
+		{ "mmm-", 0, RECOVERY_KEEP_FIRST },
 		{ "emxw", 0, RECOVERY_KEEP_FIRST },
 
 		{ "mmmw", 1, RECOVERY_UNDO },
@@ -125,13 +133,16 @@ static void a_host_between_two_phases_has_moved_data(void **state)
 	static const struct {
 		const char *data, *log;
 		enum recovery_phase want;
+		_Bool in_place, committed;
 	} cases[] = {
-		{ "begun", "begun", RECOVERY_STAGED },
-		{ "swapped", "begun", RECOVERY_MOVED },
-		{ "begun", "returning", RECOVERY_MOVED },
-		{ "swapped", "swapped", RECOVERY_MOVED },
-		{ "ended", "swapped", RECOVERY_MOVED },
-		{ "ended", "ended", RECOVERY_ENDED },
+		{ "begun", "begun", RECOVERY_STAGED, 0, 0 },
+		{ "swapped", "begun", RECOVERY_MOVED, 0, 0 },
+		{ "swapped", "entering", RECOVERY_MOVED, 0, 0 },
+		{ "begun", "swapped", RECOVERY_MOVED, 0, 0 },
+		{ "begun", "returning", RECOVERY_MOVED, 0, 0 },
+		{ "swapped", "swapped", RECOVERY_MOVED, 1, 0 },
+		{ "ended", "swapped", RECOVERY_MOVED, 1, 1 },
+		{ "ended", "ended", RECOVERY_ENDED, 1, 1 },
 	};
 
 	(void)state;
@@ -143,6 +154,9 @@ static void a_host_between_two_phases_has_moved_data(void **state)
 		note(&c, 0, "one", cases[i].log);
 		assert_int_equal(c.of[0].trace_count, 1);
 		assert_int_equal(c.of[0].traces[0].phase, cases[i].want);
+		assert_int_equal(c.of[0].traces[0].in_place, cases[i].in_place);
+		assert_int_equal(c.of[0].traces[0].committed,
+		                 cases[i].committed);
 		free(c.of[0].traces);
 	}
 }

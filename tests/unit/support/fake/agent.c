@@ -150,7 +150,7 @@ static int swap_forth(struct program *p, struct swap *s)
 	if (s->phase == DIR_SWAP_BEGUN && s->new.cluster_id == 0)
 		return fail(p, ERR_REFUSED, "there is no new data");
 	if (s->phase == DIR_SWAP_REENTERING)
-		return fail(p, ERR_REFUSED, "the swap is being rolled back");
+		s->phase = DIR_SWAP_ENTERING;
 	if (s->phase == DIR_SWAP_BEGUN) {
 		move_data(p->host, &p->host->data, &s->old);
 		s->phase = DIR_SWAP_ENTERING;
@@ -158,6 +158,7 @@ static int swap_forth(struct program *p, struct swap *s)
 	if (s->phase == DIR_SWAP_ENTERING && !p->fails) {
 		move_data(p->host, &s->new, &p->host->data);
 		s->phase = DIR_SWAP_DONE;
+		s->used = 1;
 	}
 	return 0;
 }
@@ -189,6 +190,29 @@ static int swap_aside(struct program *p, const char *id)
 	return 0;
 }
 
+static void drop_swap(struct program *p, struct swap *s)
+{
+	const struct swap was = *s;
+
+	(void)memset(s, 0, sizeof(*s));
+	if (!was.used)
+		return;
+	s->id = world_text("%s" DIR_SWAP_KEPT, was.id);
+	s->phase = DIR_SWAP_ENDED;
+	s->old = was.new;
+	buf_printf(&p->output, "%s\n", s->id);
+}
+
+static int clean_swaps(struct program *p, const char *except)
+{
+	EACH(s, p->host->swaps)
+		if (s->phase == DIR_SWAP_ENDED && !is(s->id, except)) {
+			buf_printf(&p->output, "%s\n", s->id);
+			(void)memset(s, 0, sizeof(*s));
+		}
+	return 0;
+}
+
 static int swap(struct program *p)
 {
 	const char *verb = p->args[1], *id = p->args[2];
@@ -209,12 +233,14 @@ static int swap(struct program *p)
 		return 1;
 	if (is(verb, "begin"))
 		return begin_swap(p, id);
+	if (is(verb, "clean"))
+		return clean_swaps(p, id);
 	if (s == NULL && (is(verb, "back") || is(verb, "drop")))
 		return 0;
 	if (s == NULL)
 		return fail(p, ERR_MISSING, "there is no such swap");
 	if (is(verb, "drop") && s->phase == DIR_SWAP_BEGUN)
-		(void)memset(s, 0, sizeof(*s));
+		drop_swap(p, s);
 	else if (is(verb, "end") && (s->phase == DIR_SWAP_DONE ||
 	                             s->phase == DIR_SWAP_ENDED))
 		s->phase = DIR_SWAP_ENDED;

@@ -83,12 +83,19 @@ const char *checks_output_has(const char *text)
 	       : world_text("the output lacks '%s'", text);
 }
 
+/* Clients may have written to the data since. */
+static _Bool continues(struct etcd_data now, const struct etcd_data *was)
+{
+	now.writes &= was->writes;
+	return memcmp(&now, was, sizeof(now)) == 0;
+}
+
 _Bool checks_has_data(const struct host *h, const struct etcd_data *data)
 {
-	_Bool found = memcmp(&h->data, data, sizeof(*data)) == 0;
+	_Bool found = continues(h->data, data);
 
 	EACH(s, h->swaps)
-		found |= memcmp(&s->old, data, sizeof(*data)) == 0;
+		found |= continues(s->old, data);
 	return found;
 }
 

@@ -81,6 +81,45 @@ struct etcd *world_live_etcd(void)
 	return NULL;
 }
 
+/* ---- acknowledged writes ---- */
+
+uint64_t world_write(void)
+{
+	const struct etcd *c = world_live_etcd();
+	const uint64_t bit = world.writes + 1;
+
+	if (c == NULL)
+		return 0;
+	for (int i = 0; i < HOSTS; i++)
+		if (serves(c, i))
+			world.hosts[i].data.writes |= bit;
+	world.writes |= bit;
+	return bit;
+}
+
+uint64_t world_served_writes(void)
+{
+	const struct etcd *c = world_live_etcd();
+	uint64_t writes = 0;
+
+	for (int i = 0; c != NULL && i < HOSTS; i++)
+		if (world_votes(c, i))
+			writes |= world.hosts[i].data.writes;
+	return writes;
+}
+
+uint64_t world_stored_writes(void)
+{
+	uint64_t writes = 0;
+
+	EACH(h, world.hosts) {
+		writes |= h->data.writes;
+		EACH(s, h->swaps)
+			writes |= s->new.writes | s->old.writes;
+	}
+	return writes;
+}
+
 /* ---- starting and stopping ---- */
 
 /* Check whether a value of --initial-cluster has the host. */

@@ -281,7 +281,9 @@ _Bool scenario_end_call(void)
 	}
 	if (!run.numbered || !has_changed())
 		return 0;
-	if (scenario_options.invariant != NULL)
+	if ((world.writes & ~world_stored_writes()) != 0)
+		problem = "an acknowledged write is destroyed";
+	else if (scenario_options.invariant != NULL)
 		problem = scenario_options.invariant();
 	if (problem != NULL)
 		world_violate("%s, after node%d: %s", problem,

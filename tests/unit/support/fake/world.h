@@ -26,7 +26,7 @@
 #include "util/files/dir_swap.h"
 
 enum {
-	HOSTS = 6, CONTAINERS = 20, FILES = 128, SWAPS = 4, ETCDS = 6,
+	HOSTS = 6, CONTAINERS = 20, FILES = 128, SWAPS = 6, ETCDS = 8,
 	OBJECTS = 40,
 	KUBEADM_COMPONENTS = 5,
 	ETCD_QUOTA = 1 << 30,
@@ -66,12 +66,14 @@ struct file {
 struct etcd_data {
 	uint64_t cluster_id;            /* 0: the directory is empty */
 	uint64_t member_id, revision, keys, hash;
+	uint64_t writes;                /* one bit for each world_write() */
 };
 
 struct swap {
 	const char *id;                 /* NULL: unused */
 	enum dir_swap_phase phase;
 	struct etcd_data new, old;
+	_Bool used;                     /* `new` has been swapped in */
 };
 
 /* Problems that a test can give a host. */
@@ -146,6 +148,7 @@ struct world {
 	const char *cluster_yml, *state_file;   /* on the operator's machine */
 	const char *proxy;              /* overrides kube-proxy's DaemonSet */
 	unsigned lock_quorum;           /* hosts that a command must lock */
+	uint64_t writes;                /* all that etcd has acknowledged */
 	const char *violation;          /* the first broken invariant */
 };
 
@@ -213,5 +216,11 @@ struct etcd *world_live_etcd(void);
 /* Check whether the host runs a healthy voting member of `c`. */
 _Bool world_votes(const struct etcd *c, int host);
 unsigned world_count_members(const struct etcd *c);
+/* Let a client write to etcd, and return the bit of that write, or 0 without
+ * quorum.  A command that deletes its last copy fails the test. */
+uint64_t world_write(void);
+/* The writes that the voting members serve, and those that any host stores. */
+uint64_t world_served_writes(void);
+uint64_t world_stored_writes(void);
 
 #endif
