@@ -526,6 +526,7 @@ int recovery_rescue_open(struct recovery_rescue *x, const char *note,
 	    rescue_write(x->best->rescue, path, &hash, e) < 0)
 		return -1;
 	rc = file_open(path, out_fd, e);
+	/* rescue_write() has just created it, and never replaces a file. */
 	if (unlink(path) < 0)
 		return err_sys(e, "cannot remove '%s'", path);
 	return rc;

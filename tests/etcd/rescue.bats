@@ -34,6 +34,10 @@ trials() { # MODE COUNT LONG-COUNT
 	trials conflicts 1 1
 }
 
+@test "neither an added source nor another order makes a verdict false" {
+	trials sources 1 6
+}
+
 @test "bad input is refused, and no verdict about damaged files is false" {
 	trials damage 3 100
 }

@@ -19,6 +19,7 @@ crash_cluster() (
 		etcd_put_noise m1 "key$i" 3000
 		[ "$i" -ne 10 ] || "$bin/lifeboat" snapshot save ten \
 			--dir "$dir/snapshots" --endpoints "$(etcd_urls m1 m2 m3)"
+		[ "$i" -ne 17 ] || etcd_ctl_at m1 compact --physical 17
 	done
 	await has_all_keys m2
 	await has_all_keys m3
@@ -81,6 +82,22 @@ has_every_write() {
 	cp "$BATS_FILE_TMPDIR"/crashed/snapshots/ten.* "$MOCK_DIR/snapshots"
 	run -0 dry_run
 	[[ $output == *"not a quorum"*"at revision 21; the backups end at revision 11"* ]]
+	has_every_write
+}
+
+@test "a snapshot that no WAL continues does not hide lost keys" {
+	prepare
+	give_member "$h1" m1
+	grep -abo key5 "$MOCK_DIR/$h1/var/lib/etcd/member/snap/db" >offsets
+	while IFS=: read -r offset _; do
+		zero "$h1" snap/db $((offset / 4096)) 1
+	done <offsets
+	zero "$h1" 'wal/*.wal' 1 9
+	cp "$BATS_FILE_TMPDIR"/crashed/snapshots/ten.* "$MOCK_DIR/snapshots"
+	run -3 dry_run
+	[[ $output == *"ten.tar.zst was not used"*"verdict: keys missing"* ]]
+	give_member "$h2" m2
+	run -0 dry_run
 	has_every_write
 }
 

@@ -121,6 +121,10 @@ static int find_lost(struct merge *m, struct err *e)
 	}
 	m->floor = find_floor(d);
 	choose_below_floor(m);
+	/* Only rows that are used can make up for a loss. */
+	if (revision_set_add(&d->lost, revision_set_at(2),
+	                     revision_set_at(m->floor + 1), e) < 0)
+		return -1;
 	for (size_t i = 0; i < m->count; i++)
 		if (m->cursors[i].below_floor &&
 		    remove_covered(&d->lost, m->cursors[i].source, start,

@@ -81,14 +81,30 @@ static _Bool may_belong_to(const struct rescue_log *l,
 	       (l->is_unmatched && s->origin == 0);
 }
 
+/* Of several copies of a member's WAL, the newest counts.  None counts if one
+ * has a damaged end, because that one may have been the newest. */
+static _Bool represents_member(const struct rescue *r, size_t n)
+{
+	const struct raft_log *log = &r->logs[n].log;
+
+	for (size_t i = 0; i < r->log_count; i++) {
+		const struct raft_log *other = &r->logs[i].log;
+
+		if (r->logs[i].is_copy || other->member_id != log->member_id)
+			continue;
+		if (other->damaged_end || raft_log_is_newer(other, log) ||
+		    (i < n && !raft_log_is_newer(log, other)))
+			return 0;
+	}
+	return !r->logs[n].is_copy;
+}
+
 static _Bool is_intact_log(const struct rescue *r, size_t n)
 {
 	const struct raft_log *log = &r->logs[n].log;
 
-	for (size_t i = 0; i < n; i++)
-		if (!r->logs[i].is_copy &&
-		    r->logs[i].log.member_id == log->member_id)
-			return 0;
+	if (!represents_member(r, n))
+		return 0;
 	/* A member that starts with an empty data directory gets its old IDs
 	 * again, but has forgotten the writes that it acknowledged. */
 	if (log->last_term <= RAFT_LOG_INITIAL_TERM &&
@@ -99,8 +115,7 @@ static _Bool is_intact_log(const struct rescue *r, size_t n)
 		if (may_belong_to(&r->logs[n], r->sources[i]) &&
 		    r->sources[i]->own_index > log->last_index)
 			return 0;
-	return !r->logs[n].is_copy && !log->damaged_end &&
-	       log->known_index <= log->last_index;
+	return log->known_index <= log->last_index;
 }
 
 static void count_logs(struct rescue *r)

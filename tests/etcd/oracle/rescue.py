@@ -2,7 +2,7 @@
 
     rescue.py MODE TRIALS SEED LIFEBOAT ETCD_BIN DIR PORT...
 
-MODE is replay, damage, conflicts, learners or wal-dir.
+MODE is replay, damage, conflicts, sources, learners or wal-dir.
 """
 import collections
 import hashlib
@@ -1009,6 +1009,72 @@ def test_conflicts():
     test_other_histories(snapshot)
 
 
+# ---- additional sources
+
+def check_combinations(damaged, extras, truth, state):
+    """Require a true verdict with any of the `extras`, and the same one in any order."""
+    for count in range(len(extras) + 1):
+        for added in itertools.combinations(extras, count):
+            orders = list(itertools.permutations([damaged, *added]))
+            verdicts = set()
+            for sources in orders[0], orders[-1], *rng.choices(orders, k=int(TRIALS) - 1):
+                report = rescue(*sources)
+                if report['verdict'] in EXACT:
+                    require_hash([path.name for path in sources], report, truth)
+                else:
+                    check_lossy(report, state)
+                verdicts.add(report['verdict'])
+            if len(verdicts) > 1:
+                raise Failure(f'the order of {orders[0]} decides between {verdicts}')
+
+
+def test_added_sources():
+    """Older sources have a lost row, but only some show that it is still current."""
+    cluster = start(1)
+    member = cluster.members[0]
+    def write(prefix):
+        for n in range(20):
+            cluster.call('kv/put', {'key': encode(f'/{prefix}/{n}'),
+                                    'value': encode(f'{prefix}{n:02}' * 50)})
+        cluster.call('kv/deleterange', {'key': encode(f'/a/{ord(prefix) % 16}')})
+        return save(member, WORK / f'{prefix}.db')
+    def copy(name):
+        must_run('cp', '-r', '--sparse=always', member.data_dir, WORK / name)
+        path, = (WORK / name).glob('member/wal/*.wal')
+        write_records(path, read_records(path))         # without the preallocated zeros
+        return WORK / name
+    try:
+        extras = [write('a')]
+        write('b')
+        extras.append(copy('earlier'))
+        # No replay gets past this entry.
+        cluster.call('auth/role/add', {'name': 'reader'}, accept='already exists')
+        write('c')
+        extras.append(write('d'))
+        write('e')
+        cluster.call('kv/compaction', {'revision': live_hash(cluster)[0], 'physical': True},
+                     accept='has been compacted')
+        write('f')
+        truth, (_, state) = live_hash(cluster), cluster.read_all()
+        member.kill()
+        whole, purged, torn = map(copy, ['whole', 'purged', 'torn'])
+    finally:
+        cluster.destroy()
+    cut_wal(purged / 'member/wal', 0.45)
+    for directory in purged, whole:
+        path = directory / 'member/snap/db'
+        db = bytearray(path.read_bytes())
+        zero(db, [at // PAGE for at in range(0, len(db), PAGE) if b'a10a10' in db[at:at + PAGE]])
+        path.write_bytes(db)
+        check_combinations(directory, extras, truth, state)
+        require_hash('a snapshot that the WAL continues', rescue(directory, *extras), truth)
+    (torn / 'member/snap/db').unlink()
+    path, = torn.glob('member/wal/*.wal')
+    log = path.read_bytes()
+    path.write_bytes(log[:log.index(b'f10f10')].ljust(len(log), b'x'))
+    check_combinations(torn, extras, truth, state)
+
+
 # ---- the voters and their WALs
 
 def doctor(*arguments):
@@ -1149,6 +1215,8 @@ try:
         test_wal_dirs()
     elif MODE == 'damage':
         test_damage()
+    elif MODE == 'sources':
+        test_added_sources()
     elif MODE == 'conflicts':
         test_conflicts()
     else:
