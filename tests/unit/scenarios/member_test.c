@@ -133,7 +133,9 @@ static void split_off(int host, uint64_t revision)
 
 	other->id = 77;
 	other->members[host].id = 78;
-	world.hosts[host].data = (struct etcd_data){ 77, 78, revision, 0, 0 };
+	world.hosts[host].data = (struct etcd_data){
+		.cluster_id = 77, .member_id = 78, .revision = revision,
+	};
 }
 
 static void refuses_to_join_a_split_brain(void **state)
@@ -277,7 +279,9 @@ static void a_host_that_loses_the_role_keeps_its_data(void **state)
 static void stale_data_does_not_replace_the_members(void **state)
 {
 	(void)state;
-	world.hosts[4].data = (struct etcd_data){ 77, 78, 1, 0, 0 };
+	world.hosts[4].data = (struct etcd_data){
+		.cluster_id = 77, .member_id = 78, .revision = 1,
+	};
 	scenario_configure("c c c w e", "");
 	scenario_expect(UP, EXIT_REFUSED, "continuing would lose all of it");
 	assert_null(world_container(&world.hosts[4], "etcd"));
