@@ -7,6 +7,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/prctl.h>
@@ -26,6 +27,7 @@ enum { PROGRAM_STDOUT, PROGRAM_STDERR, CLIENT, SIGNALS, WATCHED };
 struct relay {
 	pid_t pid;                      /* 0 once the program has exited */
 	int status;
+	struct agent_cipher *cipher;
 	struct pollfd watched[WATCHED];
 	_Bool disconnected;
 };
@@ -44,11 +46,19 @@ static _Bool write_all(const void *data, size_t len)
 	return 1;
 }
 
-static void send_frame(struct relay *r, enum agent_wire_type type,
-                       const void *data, size_t len)
+/* This may encrypt `data` in place. */
+static void send_frame(struct relay *r, enum agent_wire_type type, void *data,
+                       size_t len)
 {
 	unsigned char header[AGENT_WIRE_HEADER] = { (unsigned char)type };
+	struct err e = ERR_INIT;
 
+	if (agent_wire_is_encrypted(type) &&
+	    agent_cipher_encrypt(r->cipher, data, len, &e) < 0) {
+		(void)fprintf(stderr, "%s\n", e.text);
+		r->disconnected = 1;
+		return;
+	}
 	bytes_put_le32(header + 1, (uint32_t)len);
 	if (!write_all(header, sizeof(header)) || !write_all(data, len))
 		r->disconnected = 1;
@@ -163,7 +173,7 @@ static void supervise(struct relay *r)
 		int n = poll(r->watched, WATCHED, KEEPALIVE_MS);
 
 		if (n == 0)
-			send_frame(r, AGENT_WIRE_KEEPALIVE, "", 0);
+			send_frame(r, AGENT_WIRE_KEEPALIVE, NULL, 0);
 		if (n < 0 && errno != EINTR)
 			r->disconnected = 1;
 		if (n <= 0)
@@ -203,13 +213,15 @@ static unsigned char exit_code(struct relay *r)
 
 /* ---- the session ---- */
 
-static int serve_call(const char *bundle, struct err *e)
+static int serve_call(const char *bundle, struct agent_cipher *cipher,
+                      struct err *e)
 {
 	struct serve_request q = SERVE_REQUEST_INIT;
-	struct relay r = { .pid = 0 };
+	struct relay r = { .cipher = cipher };
 	unsigned char code;
 
-	if (serve_request_read(&q, e) < 0 || start(&r, &q, bundle, e) < 0) {
+	if (serve_request_read(&q, cipher, e) < 0 ||
+	    start(&r, &q, bundle, e) < 0) {
 		serve_request_close(&q);
 		return -1;
 	}
@@ -224,12 +236,14 @@ static int serve_call(const char *bundle, struct err *e)
 	return 0;
 }
 
-/* Return false at the end of the input. */
-static _Bool await_request(void)
+/* Send the greeting.  Return false at the end of the input. */
+static _Bool await_request(const struct agent_cipher *cipher)
 {
 	struct pollfd p = { .fd = 0, .events = POLLIN };
 	int available = 0;
 
+	if (dprintf(1, "\n" AGENT_WIRE_GREETING "%s\n", cipher->public_key) < 0)
+		return 0;
 	while (poll(&p, 1, -1) < 0 && errno == EINTR)
 		;
 	return ioctl(0, FIONREAD, &available) == 0 && available > 0;
@@ -253,11 +267,33 @@ static int await_call(pid_t pid, struct err *e)
 
 /* Each call has its own process, which leads the group that a later run kills
  * (see call_record.h). */
-int cmd_serve_run(int argc, char **argv, struct err *e)
+static int serve_calls(const char *bundle, struct agent_cipher *cipher,
+                       struct err *e)
 {
-	static const char greeting[] = "\n" AGENT_WIRE_GREETING "\n";
 	const pid_t self = getpid();
 	pid_t pid;
+
+	while (agent_cipher_open(cipher, e) == 0) {
+		if (!await_request(cipher))
+			return 0;
+		pid = fork();
+		if (pid < 0 || (pid == 0 &&
+		                (prctl(PR_SET_PDEATHSIG, SIGTERM) < 0 ||
+		                 getppid() != self)))
+			return err_sys(e, "cannot start a call");
+		if (pid == 0)
+			return serve_call(bundle, cipher, e);
+		agent_cipher_close(cipher);
+		if (await_call(pid, e) < 0)
+			return -1;
+	}
+	return -1;
+}
+
+int cmd_serve_run(int argc, char **argv, struct err *e)
+{
+	struct agent_cipher cipher = AGENT_CIPHER_INIT;
+	int rc;
 
 	if (argc != 1)
 		return err_set(e, ERR_USAGE, "serve requires the directory of "
@@ -265,16 +301,10 @@ int cmd_serve_run(int argc, char **argv, struct err *e)
 	(void)umask(022);
 	if (signal(SIGPIPE, SIG_IGN) == SIG_ERR)
 		return err_sys(e, "cannot ignore SIGPIPE");
-	while (write_all(greeting, strlen(greeting)) && await_request()) {
-		pid = fork();
-		if (pid < 0 || (pid == 0 &&
-		                (prctl(PR_SET_PDEATHSIG, SIGTERM) < 0 ||
-		                 getppid() != self)))
-			return err_sys(e, "cannot start a call");
-		if (pid == 0)
-			return serve_call(argv[0], e);
-		if (await_call(pid, e) < 0)
-			return -1;
-	}
-	return 0;
+	/* The host's configuration is for its own OpenSSL, not the bundle's. */
+	if (setenv("OPENSSL_CONF", "/dev/null", 1) < 0)
+		return err_nomem(e);
+	rc = serve_calls(argv[0], &cipher, e);
+	agent_cipher_close(&cipher);
+	return rc;
 }

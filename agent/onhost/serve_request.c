@@ -88,9 +88,15 @@ static int copy_text(char *out, size_t size, const struct frame *f,
 	return 0;
 }
 
-static int apply(struct serve_request *r, const struct frame *f, struct err *e)
+static int apply(struct serve_request *r, struct agent_cipher *cipher,
+                 struct frame *f, struct err *e)
 {
+	if (agent_wire_is_encrypted(f->type) &&
+	    agent_cipher_decrypt(cipher, f->data, f->len, e) < 0)
+		return -1;
 	switch (f->type) {
+	case AGENT_WIRE_KEY:
+		return agent_cipher_agree(cipher, f->data, e);
 	case AGENT_WIRE_ARGUMENT:
 		strvec_add(&r->argv, "%s", f->data);
 		return strvec_check(&r->argv, e);
@@ -109,7 +115,8 @@ static int apply(struct serve_request *r, const struct frame *f, struct err *e)
 	}
 }
 
-int serve_request_read(struct serve_request *r, struct err *e)
+int serve_request_read(struct serve_request *r, struct agent_cipher *cipher,
+                       struct err *e)
 {
 	static struct frame f;
 	int rc = read_frame(&f, e);
@@ -122,7 +129,7 @@ int serve_request_read(struct serve_request *r, struct err *e)
 		                      f.type == AGENT_WIRE_EXCLUSIVE, e);
 	while (rc == 0 && (rc = read_frame(&f, e)) == 0 &&
 	       f.type != AGENT_WIRE_START)
-		rc = apply(r, &f, e);
+		rc = apply(r, cipher, &f, e);
 	explicit_bzero(&f, sizeof(f));
 	if (rc == 0 && r->argv.count == 0)
 		return err_set(e, ERR_USAGE, "the request names no program");

@@ -6,6 +6,7 @@
 #include <limits.h>
 
 #include "agent/onhost/call_record.h"
+#include "cluster/hosts/agent_cipher.h"
 #include "util/base/buf.h"
 #include "util/base/strvec.h"
 #include "util/pack/memtar.h"
@@ -21,9 +22,10 @@ struct serve_request {
 #define SERVE_REQUEST_INIT \
 	{ .record = CALL_RECORD_INIT, .files = MEMTAR_INIT, .file_fd = -1 }
 
-/* Read the whole request and register the call.  Call serve_request_close()
- * even on failure. */
-int serve_request_read(struct serve_request *r, struct err *e) MUST_USE;
+/* Read the whole request, register the call, and agree on the keys of `cipher`.
+ * Call serve_request_close() even on failure. */
+int serve_request_read(struct serve_request *r, struct agent_cipher *cipher,
+                       struct err *e) MUST_USE;
 void serve_request_close(struct serve_request *r);
 
 #endif

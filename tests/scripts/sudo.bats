@@ -140,6 +140,19 @@ agents_are_gone() { ! host 'pgrep -f "[l]ifeboat-onhost"' >/dev/null; }
 	run ! grep -F 'touch run' "$MOCK_DIR/commands"
 }
 
+@test "a recording of sudo's streams shows the commands, but no file contents" {
+	add_sudo 'shift 2; exec bash -c '\''exec "$@" < <(exec tee -a /tmp/input 2>&-) \
+		> >(exec tee -a /tmp/output)'\'' bash "$@"'
+	host 'mkdir -p /opt/rke/etcd-snapshots; cat >/opt/rke/etcd-snapshots/a.tar.zst' \
+		<"$archive"
+	run -0 lifeboat snapshot fetch --cluster cluster.yml a.tar.zst
+	cmp a.tar.zst "$archive"
+	host 'grep -q etcd-snapshots/a.tar.zst /tmp/input'
+	[ "$(host 'wc -c </tmp/output')" -gt "$(wc -c <"$archive")" ]
+	# The agent sends the file in a tar archive.
+	run -1 host 'grep -e ustar -e a.tar.zst /tmp/output'
+}
+
 @test "consecutive calls share one session, which ends with the command" {
 	host 'mkdir -p /opt/rke/etcd-snapshots; cat >/opt/rke/etcd-snapshots/a.tar.zst' \
 		<"$archive"
