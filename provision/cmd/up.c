@@ -60,11 +60,13 @@ static int check_hosts(const struct up *u, struct err *e)
 	    etcd > config_count(&u->session.c, CONFIG_ETCD) / 2)
 		return 0;
 	*e = why;
-	return err_hint(e, u->session.state.count == 0
-	                ? "all hosts must be reachable to create a cluster"
-	                : "'up' needs one control plane node and a quorum of "
-	                "etcd hosts; if they are permanently lost, see "
-	                "'lifeboat restore rebuild --help'");
+	if (u->session.state.count == 0)
+		return err_hint(e, "all hosts must be reachable to create a "
+		                "cluster");
+	return fleet_hint_lost(f, ~0U, "'up' needs one control plane node and "
+	                       "a quorum of etcd hosts; if they are "
+	                       "permanently lost, see 'lifeboat restore "
+	                       "rebuild --help'", e);
 }
 
 /* Record the host in `arg` if it has any cluster component. */

@@ -229,7 +229,10 @@ static int check_all_up(const struct session *session, struct err *e)
 			continue;
 		if ((h->node->roles & control_plane) != 0) {
 			*e = h->err;
-			return err_hint(e, CLUSTER_LOCK_LOST_HOST_HINT);
+			/* Another host's error may have to be fixed first. */
+			(void)!fleet_failure(&session->fleet, control_plane, e);
+			return fleet_hint_lost(&session->fleet, control_plane,
+			                       CLUSTER_LOCK_LOST_HOST_HINT, e);
 		}
 		reporter_warn(&session->events, h->node->address, "%.200s; its "
 		              "kubelet will not be restarted", h->err.text);

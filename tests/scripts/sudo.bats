@@ -171,8 +171,28 @@ agents_are_gone() { ! host 'pgrep -f "[l]ifeboat-onhost"' >/dev/null; }
 	sudo: a password is required|sudo requires a password
 	sudo: sorry, you must have a tty to run sudo|sudo requires a terminal
 	rke is not in the sudoers file.|sudo is not permitted
+	sudo-rs: I'm sorry rke. I'm afraid I can't do that|sudo is not permitted
 	END
 	host 'test ! -e /var/lib/lifeboat'
+}
+
+@test "leaving a host out is suggested only if it did not respond" {
+	suggestions() {
+		{
+			lifeboat restore cluster --ssh 192.0.2.2,192.0.2.1
+			lifeboat restore cluster latest
+			lifeboat cluster up
+		} >run.out 2>&1
+		grep -c 'permanently lost' run.out
+	}
+	echo 'No route to host' >"$MOCK_DIR/192.0.2.2.error"
+	add_sudo 'echo "an unknown refusal" >&2; exit 1'
+	[ "$(suggestions)" -eq 0 ]
+	[ "$(grep -c '192.0.2.1: an unknown refusal' run.out)" -eq 3 ]
+	echo 'Connection refused' >"$MOCK_DIR/192.0.2.1.error"
+	[ "$(suggestions)" -eq 0 ]
+	echo 'No route to host' >"$MOCK_DIR/192.0.2.1.error"
+	[ "$(suggestions)" -eq 3 ]
 }
 
 @test "a noexec or unprotected directory is refused" {

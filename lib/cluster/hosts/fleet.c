@@ -187,21 +187,47 @@ const char *fleet_reason(const struct fleet_host *h)
 	       ? text + n + 2 : text;
 }
 
-int fleet_failure(const struct fleet *f, unsigned roles, struct err *e)
+/* A failed step explains more than a failed login, and that explains more than
+ * an unreachable host. */
+static int progress_of(const struct fleet_host *h)
+{
+	return h->up + !h->ssh.unreachable;
+}
+
+static const struct fleet_host *find_failed(const struct fleet *f,
+                                            unsigned roles)
 {
 	const struct fleet_host *found = NULL;
 
-	/* Prefer the error of a connected host: a failed step explains more
-	 * than an unreachable host does. */
 	for (size_t i = 0; i < f->count; i++) {
 		const struct fleet_host *h = &f->hosts[i];
 
 		if (h->err.kind != ERR_NONE && (h->node->roles & roles) != 0 &&
-		    (found == NULL || (h->up && !found->up)))
+		    (found == NULL || progress_of(h) > progress_of(found)))
 			found = h;
 	}
-	if (found == NULL)
+	return found;
+}
+
+int fleet_failure(const struct fleet *f, unsigned roles, struct err *e)
+{
+	const struct fleet_host *h = find_failed(f, roles);
+
+	if (h == NULL)
 		return 0;
-	*e = found->err;
+	*e = h->err;
 	return -1;
+}
+
+int fleet_hint_lost(const struct fleet *f, unsigned roles, const char *hint,
+                    struct err *e)
+{
+	const struct fleet_host *h = find_failed(f, roles);
+
+	if (h != NULL && h->ssh.unreachable)
+		return err_hint(e, "%s", hint);
+	if (e->kind != ERR_REMOTE || strstr(e->text, "\nhint: ") != NULL)
+		return -1;
+	return err_hint(e, "the host may still be running and have the newest "
+	                "data; restore access to it, and try again");
 }

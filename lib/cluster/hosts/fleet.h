@@ -100,5 +100,10 @@ const char *fleet_reason(const struct fleet_host *h);
  * return 0 if there is none. */
 int fleet_failure(const struct fleet *f, unsigned roles,
                   struct err *e) MUST_USE;
+/* Add `hint`, which says how to continue without a lost host, to the error of
+ * fleet_failure(), but only if none of the failed hosts responded.  A host that
+ * responded may have the newest data, and may still serve it.  Returns -1. */
+int fleet_hint_lost(const struct fleet *f, unsigned roles, const char *hint,
+                    struct err *e);
 
 #endif

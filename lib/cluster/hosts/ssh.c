@@ -134,6 +134,8 @@ int ssh_poll(struct ssh *s, struct err *e)
 		proc_output(&s->proc, &output);
 		s->turned_away = output.data != NULL && !s->ready &&
 		                 ssh_errors_is_throttled(output.data);
+		s->unreachable = output.data != NULL && !s->ready &&
+		                 ssh_errors_is_unreachable(output.data);
 		(void)ssh_errors(output.data == NULL ? "" : output.data,
 		                 s->user, s->address, e);
 		buf_close(&output);

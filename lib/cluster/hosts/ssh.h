@@ -35,6 +35,7 @@ struct ssh {
 	char last[108];                 /* the socket that is created last */
 	_Bool ready;
 	_Bool turned_away;              /* sshd was busy; a retry may work */
+	_Bool unreachable;              /* nothing responded to the login */
 };
 #define SSH_INIT { .proc = PROC_INIT }
 

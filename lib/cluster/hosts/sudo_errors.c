@@ -21,6 +21,7 @@ static const struct {
 	{ "not in the sudoers", "sudo is not permitted", NOPASSWD },
 	{ "not allowed to execute", "sudo is not permitted", NOPASSWD },
 	{ "may not run sudo", "sudo is not permitted", NOPASSWD },
+	{ "I can't do that", "sudo is not permitted", NOPASSWD }, /* sudo-rs */
 	{ "'sudo': No such file", "sudo is not installed",
 	  "install sudo, or log in as root" },
 };

@@ -171,7 +171,7 @@ static int check_quorum(const struct session *session, unsigned role,
 	if (session->state.count == 0)
 		return err_hint(e,
 		                "all hosts of a new cluster must be reachable");
-	return err_hint(e, CLUSTER_LOCK_LOST_HOST_HINT);
+	return fleet_hint_lost(f, role, CLUSTER_LOCK_LOST_HOST_HINT, e);
 }
 
 int cluster_lock_take(struct session *session, struct err *e)

@@ -29,10 +29,12 @@ static int check_all_up(const struct fleet *f, struct err *e)
 {
 	if (fleet_failure(f, ~0U, e) == 0)
 		return 0;
+	/* A name that does not resolve is more likely to be mistyped. */
 	if (e->kind != ERR_REMOTE)
 		return -1;
-	return err_hint(e, "every host of --ssh must be reachable; move a "
-	                "permanently lost member from --ssh to --lost");
+	return fleet_hint_lost(f, ~0U, "every host of --ssh must be reachable; "
+	                       "move a permanently lost member from --ssh to "
+	                       "--lost", e);
 }
 
 static int survey(struct fleet_host *h, void *arg, struct err *e)

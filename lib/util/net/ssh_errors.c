@@ -12,6 +12,11 @@ struct reason {
 /* ssh prints this if sshd disconnects during the version exchange. */
 #define CLOSED "_exchange_identification: "
 
+static const char unresolved[] = "cannot resolve the host name";
+static const char unreachable[] = "the host is unreachable";
+static const char silent[] =
+	"no response; the host is down or behind a firewall";
+
 /* The first match wins, so causes are listed before their consequences. */
 static const struct reason reasons[] = {
 	{ "HOST IDENTIFICATION HAS CHANGED", ERR_REFUSED,
@@ -36,16 +41,16 @@ static const struct reason reasons[] = {
 	  "sshd rejected the keys offered for this user",
 	  "try 'ssh' with the same user and key; a key with a passphrase must "
 	  "be in the agent (ssh-add)" },
-	{ "Could not resolve hostname", ERR_USAGE,
-	  "cannot resolve the host name",
-	  NULL },
+	{ "Could not resolve hostname", ERR_USAGE, unresolved, NULL },
 	{ "Connection refused", ERR_REMOTE, "sshd is not listening", NULL },
-	{ "No route to host", ERR_REMOTE, "the host is unreachable", NULL },
-	{ "Network is unreachable", ERR_REMOTE, "the host is unreachable",
-	  NULL },
-	{ "timed out", ERR_REMOTE,
-	  "no response; the host is down or behind a firewall",
-	  NULL },
+	{ "No route to host", ERR_REMOTE, unreachable, NULL },
+	{ "Network is unreachable", ERR_REMOTE, unreachable, NULL },
+	/* With a jump host, ssh does not know whether the host accepted the
+	 * connection, and prints this in place of its address. */
+	{ "UNKNOWN port 65535 timed out", ERR_REMOTE, silent, NULL },
+	{ "timed out during banner exchange", ERR_REMOTE,
+	  "the connection was accepted, but sshd did not respond", NULL },
+	{ "timed out", ERR_REMOTE, silent, NULL },
 	{ "stdio forwarding failed", ERR_REFUSED,
 	  "the jump host cannot connect to this host",
 	  "the jump host must be able to reach this address, and needs "
@@ -119,6 +124,13 @@ int ssh_errors(const char *output, const char *user, const char *address,
 _Bool ssh_errors_is_throttled(const char *output)
 {
 	return strcmp(find(output)->output, CLOSED) == 0;
+}
+
+_Bool ssh_errors_is_unreachable(const char *output)
+{
+	const char *what = find(output)->what;
+
+	return what == unresolved || what == unreachable || what == silent;
 }
 
 _Bool ssh_errors_forward(const char *output, const char *user,

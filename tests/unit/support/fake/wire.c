@@ -21,9 +21,9 @@ FAKE(int, fsync, int fd)
 
 FAKE(int, ssh_start, struct ssh *s, const struct ssh_options *o, struct err *e)
 {
-	(void)s;
 	if ((world_host_at(o->to.address)->troubles & UNREACHABLE) == 0)
 		return 0;
+	s->unreachable = 1;
 	return err_set(e, ERR_REMOTE, "%s: no route to host", o->to.address);
 }
 

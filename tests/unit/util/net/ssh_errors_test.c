@@ -82,6 +82,30 @@ static void detects_retryable_disconnects(void **state)
 	assert_false(ssh_errors_is_throttled("Permission denied (publickey)."));
 }
 
+static void only_a_silent_host_is_unreachable(void **state)
+{
+#define BANNER "Connection timed out during banner exchange\r\nConnection to "
+	static const struct {
+		const char *output;
+		_Bool want;
+	} t[] = {
+		{ "ssh: connect to host h port 22: No route to host", 1 },
+		{ "ssh: connect to host h port 22: Connection timed out", 1 },
+		{ "ssh: Could not resolve hostname h", 1 },
+		{ BANNER "UNKNOWN port 65535 timed out", 1 },
+		{ BANNER "192.0.2.1 port 22 timed out", 0 },
+		{ "ssh: connect to host h port 22: Connection refused", 0 },
+		{ "Connection closed by 192.0.2.1 port 22", 0 },
+		{ "rke@h: Permission denied (publickey).", 0 },
+		{ "an unknown error", 0 },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(t) / sizeof(t[0]); i++)
+		if (ssh_errors_is_unreachable(t[i].output) != t[i].want)
+			fail_msg("%s", t[i].output);
+}
+
 static void explains_forwarding_failures(void **state)
 {
 	struct err e = ERR_INIT;
@@ -106,6 +130,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(explains_cause_and_remedy),
 		cmocka_unit_test(detects_retryable_disconnects),
+		cmocka_unit_test(only_a_silent_host_is_unreachable),
 		cmocka_unit_test(explains_forwarding_failures),
 	};
 
