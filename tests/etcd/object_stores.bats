@@ -35,26 +35,6 @@ teardown_file() {
 	etcd_teardown
 }
 
-# Start MinIO with one bucket. Sets $store to its URL and exports credentials.
-start_minio() { # [VARIABLE=VALUE...]
-	local bin port
-
-	bin=$("$etcd_root/scripts/object-store" --list) ||
-		skip "there is no object store; see scripts/object-store"
-	export AWS_ACCESS_KEY_ID=known AWS_SECRET_ACCESS_KEY=secretsecret
-	port=$(etcd_ports 1)
-	store=http://127.0.0.1:$port
-	mkdir -p "$D/store/bucket"
-	env MINIO_ROOT_USER=known MINIO_ROOT_PASSWORD=secretsecret \
-		MINIO_BROWSER=off "$@" "$bin/minio" server \
-		--config-dir "$D/minio" --address "127.0.0.1:$port" "$D/store" \
-		>"$D/minio.log" 2>&1 </dev/null 3>&- &
-	snap_register minio $!
-	disown $!
-	until_true curl -fs -o "$D/ready" "$store/minio/health/ready"
-	export AWS_ENDPOINT_URL=$store
-}
-
 # Put peer/store.py with SCENARIO in front of the store. Sets $peer to its URL.
 start_peer() { # SCENARIO
 	: >"$D/port"

@@ -94,6 +94,64 @@ keys_of() { # ARG...: the keys that `ls` prints, on one line
 	cmp new/cluster.lifeboat 6c1e28a/cluster.lifeboat
 }
 
+# ---- the files of three daemons
+
+unpack_deployment() {
+	lifeboat=${restore%-restore}
+	cd c4584d9a && tar -xf files.tar.xz
+}
+
+holds() { # "NAME..." LS-ARG...: it has exactly these ConfigMaps
+	run -0 --separate-stderr "$lifeboat" ls "${@:2}" --identity identity --json
+	[[ $stderr != *warning* ]]
+	[ "$(jq -r '.key | sub(".*/"; "")' <<<"$output" | sort -V | xargs)" = "$1" ]
+}
+
+opens_whole() { # LOCATION NODES
+	run -0 --separate-stderr "$lifeboat" snapshot list --destination "$1" --json
+	jq -e --argjson n "$2" 'map(select(.verdict == "verified")) |
+		group_by(.timeline) | map(length) == [$n, $n]' <<<"$output"
+	run -0 "$lifeboat" snapshot verify --destination "$1" --identity identity
+	[ "$(grep -c ' 30 later revisions intact' <<<"$output")" -eq "$2" ]
+	[ "$(grep -c ' 35 later revisions intact' <<<"$output")" -eq "$2" ]
+	holds "$(echo c{1..20} d{1..35})" "$1/latest"
+	holds "$(echo c{1..30})" "$1/latest" --timeline 1
+	holds "$(echo c{1..20} d{1..4})" "$1/latest" --timeline 2 --revision 25
+	run -0 --separate-stderr "$lifeboat" log "$1/latest" --identity identity --json
+	[ "$(jq -r .name <<<"$output" | xargs)" = "$(echo c{1..30} d{1..35})" ]
+}
+
+serves() { # KEYS SOURCE: a restored etcd has this many keys, and accepts a write
+	start_on restored "$2" --identity identity
+	[ "$(etcd_ctl_at restored get / --prefix -w json | jq .count)" -eq "$1" ]
+	etcd_ctl_at restored put next write
+}
+
+@test "a bucket that three daemons shared opens whole, with its segments" {
+	unpack_deployment
+	start_minio
+	find bucket -type f -printf "upload-file=%p\nurl=$store/bucket/prod/%P\n" |
+		curl -fsS --fail-early --retry 5 --config - \
+		--user known:secretsecret --aws-sigv4 aws:amz:us-east-1:s3 \
+		-H 'x-amz-content-sha256: UNSIGNED-PAYLOAD'
+	opens_whole s3://bucket/prod 3
+	serves 55 s3://bucket/prod/latest
+}
+
+@test "a shared directory and a killed daemon's own directory open whole" {
+	unpack_deployment
+	opens_whole "$PWD/nas" 3
+	opens_whole "$PWD/m1" 1
+	serves 55 nas/latest
+}
+
+@test "a rescued snapshot is intact, and etcd starts from it" {
+	unpack_deployment
+	"$lifeboat" snapshot verify ./rescued.tar.zst
+	holds "$(echo c{1..30})" ./rescued.tar.zst
+	serves 30 ./rescued.tar.zst
+}
+
 # ---- public names
 #
 # public-names.txt has one line per name: "json OUTPUT .PATH" or "metric NAME".

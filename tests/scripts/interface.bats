@@ -53,6 +53,21 @@ accepts() { # PROGRAM COMMAND OPTION
 	run ! accepts snapshotd pin --unknown
 }
 
+@test "lifeboat has every released command and option, and reads its configuration" {
+	local last=$root/tests/data/released/c4584d9a
+
+	[ "$(wc -l <"$last/options.txt")" -eq 667 ]
+	while read -r command; do
+		# shellcheck disable=SC2086  # one or two words
+		"$bin/lifeboat" $command --help |
+			sed -nE "s/^  (-., |    )(--[a-z0-9-]+).*/$command \\2/p"
+	done < <(sed 's/ --.*//' "$last/options.txt" | uniq) >options
+	run -1 grep -vxF -e 'help --help' -f options "$last/options.txt"
+	"$bin/lifeboat" daemon run --print-config \
+		--config "$last/print-config.yml" >printed
+	run ! grep '^<' <(diff "$last/print-config.yml" printed)
+}
+
 @test "released configurations are read, and print the same keys" {
 	"$bin/lifeboat-snapshotd" run --print-config \
 		--config "$released/snapshotd.yml" >printed
