@@ -173,7 +173,7 @@ Invalid read of size 1: read_it (x.c:7)" ]
 @test "the lint stages fail if git cannot list the files" {
 	cd "$root"
 	[ -e .git ] || skip "no git here"
-	for stage in style shellcheck tidy; do
+	for stage in style shellcheck pyflakes tidy; do
 		GIT_DIR=/nonexistent run ! scripts/check --stage $stage
 		[[ $output == *"error: no files like"* ]]
 	done
