@@ -53,15 +53,15 @@ def fetch(port, path, body=None, timeout_s=15):
         connection.close()
 
 
-def run_tool(*command):
+def run_tool(*command, **options):
     result = subprocess.run([str(word) for word in command], capture_output=True,
-                            timeout=DEADLINE_S, check=False)
+                            timeout=DEADLINE_S, check=False, **options)
     result.stderr = result.stderr.decode(errors='replace')
     return result
 
 
-def must_run(*command):
-    result = run_tool(*command)
+def must_run(*command, **options):
+    result = run_tool(*command, **options)
     if result.returncode != 0:
         raise Failure(f'{" ".join(result.args)}: exit code {result.returncode}\n'
                       f'{result.stderr}')
@@ -77,10 +77,10 @@ class Process:
         self.child = None
         self.paused = False
 
-    def start(self):
+    def start(self, *arguments, env=None):
         with open(self.log, 'ab') as log:
-            self.child = subprocess.Popen(self.command, stdout=log, stderr=log,
-                                          process_group=0)
+            self.child = subprocess.Popen([*self.command, *arguments], stdout=log,
+                                          stderr=log, env=env, process_group=0)
 
     def pause(self):
         os.killpg(self.child.pid, signal.SIGSTOP)
@@ -106,10 +106,10 @@ class Process:
 
 
 class Member(Process):
-    def __init__(self, etcd_bin, directory, name, ports, peers):
+    def __init__(self, etcd_bin, directory, name, ports, peers, data_dir=None):
         self.name, self.port = name, ports[0]
         self.url = f'http://127.0.0.1:{ports[0]}'
-        self.data_dir = directory / name
+        self.data_dir = data_dir or directory / name
         peer_url = f'http://127.0.0.1:{ports[1]}'
         # The options that etcd and all restore tools have in common.
         self.identity = ['--name', name, '--data-dir', self.data_dir,
