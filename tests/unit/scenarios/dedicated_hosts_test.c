@@ -236,7 +236,9 @@ static void finds_a_split_brain(void **state)
 	(void)state;
 	world.etcds[1].id = 77;
 	world.etcds[1].members[ETCD3].id = 78;
-	world.hosts[ETCD3].data = (struct etcd_data){ 77, 78, 1, 0, 0 };
+	world.hosts[ETCD3].data = (struct etcd_data){
+		.cluster_id = 77, .member_id = 78, .revision = 1,
+	};
 	scenario_expect_no_change(REPLACE, EXIT_REFUSED, "split brain");
 	scenario_expect(UP, EXIT_REFUSED, "belong to different clusters");
 }
