@@ -116,8 +116,10 @@ static const struct cli_opt opts[] = {
 	  "node, 'on' or 'off'; 'plaintext' is 'on', and also allows "
 	  "unencrypted copies in destinations" },
 	{ .name = "reserve", .type = CLI_SIZE, .offset = AT(reserve_bytes),
-	  .dflt = "64MiB", .arg = "SIZE", .yaml = "reserve", .cmds = TAKES,
-	  .help = "disk space that must remain free after a snapshot" },
+	  .dflt = "auto", .arg = "SIZE", .yaml = "reserve",
+	  .cmds = TAKES | DRILL | DEFRAG | INSTALL,
+	  .help = "disk space that snapshots, the change log and drills leave "
+	  "free; 'auto' protects an etcd or a kubelet on the same disk" },
 	{ .name = "low-priority", .alias = "gentle", .type = CLI_FLAG,
 	  .offset = AT(low_priority), .yaml = "low_priority", .cmds = TAKES,
 	  .yaml_alias = "gentle",

@@ -2,6 +2,7 @@
 #include "provision/cmd/commands.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "cluster/backups/snapshots_take.h"
 #include "cluster/members/defrag.h"
@@ -39,6 +40,26 @@ static int save(void *arg, struct err *e)
 	return err_hint(e, "--skip-snapshot continues without one");
 }
 
+static int free_space(void *arg, const struct defrag_member *m,
+                      uint64_t *out_bytes, struct err *e)
+{
+	struct session *session = arg;
+	struct member found;
+
+	for (size_t i = 0; i < session->fleet.count; i++) {
+		struct fleet_host *h = &session->fleet.hosts[i];
+
+		if (strcmp(h->node->address, m->name) != 0)
+			continue;
+		if (agent_bundle_send(h, &session->own, e) < 0 ||
+		    member_find(session, h, &found, e) < 0 ||
+		    member_free_space(h, &found, out_bytes, e) < 0)
+			return err_wrap(e, "cannot check the disk space");
+		return 1;
+	}
+	return 0;
+}
+
 static int add_members(struct defrag *d, const struct session *session,
                        struct err *e)
 {
@@ -69,6 +90,7 @@ int provision_cmd_defrag(void *config, int argc, char **argv)
 	struct defrag d = {
 		.events = &session.events, .dry_run = s->dry_run,
 		.snapshot = s->skip_snapshot ? NULL : save, .arg = &session,
+		.free_space = free_space,
 	};
 	struct err e = ERR_INIT;
 	int rc;

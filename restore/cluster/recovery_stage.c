@@ -5,13 +5,14 @@
 #include <string.h>
 
 #include "cluster/hosts/agent.h"
+#include "db/etcd/disk_space.h"
 #include "restore/cluster/recovery.h"
 #include "util/base/clock.h"
 #include "util/base/progress.h"
 #include "util/base/units.h"
 #include "util/files/dir_swap.h"
 
-enum { WAL_BYTES = 64 << 20, BUMP_MIN = 1000000000 };
+enum { BUMP_MIN = 1000000000 };
 
 struct staging {
 	struct recovery *r;
@@ -37,16 +38,10 @@ static uint64_t revision_bump(uint64_t revision)
 static int check_free_space(const struct recovery *r, struct fleet_host *h,
                             struct err *e)
 {
-	const char *args[] = { "look", AGENT_ROOT,
-	                       r->of[h->number].etcd.is.data, NULL };
-	const struct agent o = { .args = args };
-	struct json *j = NULL;
-	uint64_t left = 0, needed = r->image_bytes + 2 * WAL_BYTES;
+	uint64_t left = 0, needed = disk_space_for_repair(r->image_bytes);
 	char is[UNITS_TEXT], wanted[UNITS_TEXT];
-	int rc = agent_ask(h, &o, &j, e);
+	int rc = member_free_space(h, &r->of[h->number].etcd, &left, e);
 
-	if (rc == 0)
-		rc = json_get_u64(j, "disks[0].freeBytes", &left, e);
 	if (rc == 0 && left < needed) {
 		units_format_bytes(left, is);
 		units_format_bytes(needed, wanted);
@@ -56,7 +51,6 @@ static int check_free_space(const struct recovery *r, struct fleet_host *h,
 		             h->node->address, is,
 		             r->of[h->number].etcd.is.data, wanted);
 	}
-	json_free(j);
 	return rc;
 }
 

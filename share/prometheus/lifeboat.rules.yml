@@ -197,11 +197,14 @@ groups:
           description: "To restore a point in time before the last snapshot, use another host's change log. `lifeboat snapshot verify` shows the affected range."
 
       - alert: LifeboatFolderLow
-        # Free space is below 10%, or below three times the last snapshot.
+        # Free space is below 10%, or below 1.25 times the reserve plus three snapshots.
         expr: >-
           lifeboat_folder_free_bytes < 0.1 * lifeboat_folder_size_bytes
           or
           lifeboat_folder_free_bytes < 3 * lifeboat_snapshot_last_verified_size_bytes
+          or
+          lifeboat_folder_free_bytes < 1.25 * lifeboat_directory_reserve_bytes
+          + 3 * lifeboat_snapshot_last_verified_size_bytes
         for: 15m
         labels:
           severity: warning

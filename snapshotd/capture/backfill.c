@@ -3,7 +3,6 @@
 
 #include <inttypes.h>
 #include <string.h>
-#include <sys/statvfs.h>
 
 #include "backup/changelog/changelog_format.h"
 #include "backup/snapshot/archive_in.h"
@@ -30,14 +29,11 @@ static int on_size(void *arg, uint64_t bytes, struct err *e)
 {
 	struct download *d = arg;
 	struct backfill *b = d->backfill;
-	struct statvfs fs;
 
-	if (statvfs(b->dir, &fs) < 0)
-		return err_sys(e, "cannot get the free space of '%s'", b->dir);
-	if ((uint64_t)fs.f_bavail * fs.f_frsize < bytes + b->reserve_bytes)
-		return err_set(e, ERR_REFUSED, "not enough space in '%s' for a "
-		               "temporary snapshot of %" PRIu64 " bytes",
-		               b->dir, bytes);
+	b->space.db_bytes = bytes;
+	if (disk_space_check(&b->space, b->dir, bytes + b->snapshot_bytes,
+	                     e) < 0)
+		return err_wrap(e, "cannot store a temporary snapshot");
 	if (tempfile_open(&b->file, b->dir, e) < 0)
 		return -1;
 	return digest_init(&d->digest, e);

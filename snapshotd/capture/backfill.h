@@ -10,16 +10,18 @@
 
 #include "backup/changelog/changelog_writer.h"
 #include "db/bolt/tree.h"
+#include "db/etcd/disk_space.h"
 #include "db/etcd/etcd_client.h"
 #include "db/mvcc/keyspace.h"
 #include "util/files/tempfile.h"
 
 /* End with backfill_close(), after a failure as well. */
 struct backfill {
-	/* Set by the caller: the directory of the temporary file, and the bytes
+	/* Set by the caller: the directory of the temporary file, and the space
 	 * that must stay free there. */
 	const char *dir;
-	uint64_t reserve_bytes;
+	struct disk_space_rule space;
+	uint64_t snapshot_bytes;
 	struct tempfile file;
 	struct tree tree;
 	uint64_t revision;              /* the newest */

@@ -21,7 +21,8 @@ struct capture_state {
 	_Atomic uint64_t since;
 	_Atomic uint64_t cluster_id;
 	_Atomic uint32_t timeline;      /* the number of its timeline */
-	/* When it began (monotonic clock), and etcd's database size then. */
+	/* When it began (monotonic clock), and etcd's database size then or at
+	 * a later snapshot. */
 	_Atomic int64_t began_ms;
 	_Atomic uint64_t db_bytes;
 	_Atomic uint64_t revision;      /* the last revision on disk */
@@ -41,7 +42,8 @@ struct capture_state {
 struct capture_task {
 	const struct settings *settings;
 	size_t endpoint;                /* index, modulo the endpoint count */
-	uint64_t reserve_bytes;         /* disk space to keep free */
+	struct disk_space_rule space;
+	uint64_t snapshot_bytes;        /* also kept free, for the next one */
 	struct capture_state *state;
 	int event;                      /* eventfd, signalled after startup */
 };

@@ -202,7 +202,8 @@ static struct backfill new_backfill(const struct capture *f)
 
 	b.dir = f->recorder.o.recipients != NULL ? tempfile_dir()
 	                                         : f->task->settings->dir;
-	b.reserve_bytes = f->task->reserve_bytes;
+	b.space = f->task->space;
+	b.snapshot_bytes = f->task->snapshot_bytes;
 	return b;
 }
 

@@ -2,7 +2,6 @@
 #include "snapshotd/capture/recorder.h"
 
 #include <inttypes.h>
-#include <sys/statvfs.h>
 
 #include "snapshotd/capture/timeline_follow.h"
 #include "snapshotd/work/changelog_retention.h"
@@ -63,15 +62,18 @@ int recorder_resume(struct recorder *r,
 
 int recorder_check_space(const struct recorder *r, struct err *e)
 {
-	struct statvfs fs;
+	const struct capture_task *t = r->task;
+	struct disk_space_rule rule = t->space;
 
-	if (fstatvfs(r->o.dir, &fs) < 0)
-		return err_sys(e, "cannot get the free disk space");
-	if ((uint64_t)fs.f_bavail * fs.f_frsize >= r->task->reserve_bytes)
+	rule.db_bytes = t->state->db_bytes;
+	if (disk_space_check(&rule, t->settings->dir, t->snapshot_bytes,
+	                     e) == 0)
 		return 0;
-	return err_set(e, ERR_REFUSED, "the disk is too full: %" PRIu64 " "
-	               "bytes are reserved for snapshots",
-	               r->task->reserve_bytes);
+	if (!disk_space_was_short(e))
+		return -1;
+	/* A text without figures stays the same, so it is logged only once. */
+	return err_set(e, ERR_REFUSED, "the disk is too full: its remaining "
+	               "space is needed for the reserve and the next snapshot");
 }
 
 static _Bool reaches_checkpoint(const struct recorder *r)

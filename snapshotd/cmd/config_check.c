@@ -13,6 +13,7 @@
 #include "db/etcd/etcd_maintenance.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/conf/discovery.h"
+#include "snapshotd/conf/reserve.h"
 #include "snapshotd/daemon/maintenance_window.h"
 #include "snapshotd/monitor/ping.h"
 #include "snapshotd/work/repository.h"
@@ -344,6 +345,7 @@ static int probe_etcd(const struct settings *s, struct strvec *out,
 {
 	struct etcd_maintenance_status_result status[ETCD_CLIENT_ENDPOINTS_MAX];
 	struct etcd_client *c = settings_connect(s, e);
+	uint64_t db_bytes = 0;
 
 	if (c == NULL)
 		return -1;
@@ -354,6 +356,9 @@ static int probe_etcd(const struct settings *s, struct strvec *out,
 	for (size_t i = 0; i < etcd_client_count(c); i++)
 		if (status[i].rc < 0)
 			strvec_add(out, "%s", status[i].err.text);
+		else if (status[i].status.db_size > db_bytes)
+			db_bytes = status[i].status.db_size;
+	reserve_warn(s, db_bytes, out);
 	etcd_client_free(c);
 	return 0;
 }

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "backup/snapshot/consistency.h"
 #include "cluster/members/defrag.h"
@@ -17,6 +18,7 @@ struct local_defrag {
 	struct take_options take;
 	struct reporter events;
 	struct defrag defrag;
+	struct etcd_maintenance_status own;     /* of the discovered member */
 };
 
 static int save(void *arg, struct err *e)
@@ -43,6 +45,32 @@ static int save(void *arg, struct err *e)
 	return rc;
 }
 
+/* Only the disk of this host's own member can be measured. */
+static int free_space(void *arg, const struct defrag_member *m,
+                      uint64_t *out_bytes, struct err *e)
+{
+	const struct local_defrag *l = arg;
+	const struct disk_space_rule *rule = &l->take.space;
+	struct disk_space space;
+
+	if (rule->data_dir == NULL || access(rule->data_dir, F_OK) < 0 ||
+	    m->is.member_id != l->own.member_id)
+		return 0;
+	if (disk_space_read(rule, rule->data_dir, &space, e) < 0)
+		return -1;
+	*out_bytes = space.free_bytes;
+	return 1;
+}
+
+static int identify_own_member(struct local_defrag *l, struct err *e)
+{
+	struct etcd_client *c = etcd_client_new(&l->take.etcd, e);
+	int rc = c == NULL ? -1 : etcd_maintenance_status(c, 0, &l->own, e);
+
+	etcd_client_free(c);
+	return rc;
+}
+
 static int run(struct local_defrag *l, const char *password, struct err *e)
 {
 	struct settings *s = l->s;
@@ -58,7 +86,8 @@ static int run(struct local_defrag *l, const char *password, struct err *e)
 		return -1;
 	discovery_report(s);
 	settings_take(s, settings_node(s, node), password, &l->take);
-	if (defrag_discover(&l->defrag, &l->take.etcd, e) < 0)
+	if (defrag_discover(&l->defrag, &l->take.etcd, e) < 0 ||
+	    (s->discovery.found && identify_own_member(l, e) < 0))
 		return -1;
 	return defrag_run(&l->defrag, e);
 }
@@ -71,6 +100,7 @@ int snapshotd_cmd_defrag(void *config, int argc, char **argv)
 		.defrag = {
 			.events = &l.events, .dry_run = s->dry_run,
 			.snapshot = s->skip_snapshot ? NULL : save, .arg = &l,
+			.free_space = free_space,
 		},
 	};
 	struct buf password = BUF_INIT(BUF_MAX_LINE);

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "snapshotd/conf/discovery.h"
+#include "util/cli/cli_value.h"
 #include "util/files/file.h"
 
 volatile sig_atomic_t settings_stop;
@@ -91,6 +92,21 @@ enum settings_node_files settings_node_files(const struct settings *s)
 	return mode;
 }
 
+struct disk_space_rule settings_space_rule(const struct settings *s,
+                                           uint64_t db_bytes)
+{
+	const struct settings_discovery *d = &s->discovery;
+
+	return (struct disk_space_rule){
+		.automatic = s->reserve_bytes == CLI_VALUE_AUTO,
+		.bytes = s->reserve_bytes,
+		.host_root = distro_root(s->host_root),
+		.data_dir = d->found ? d->etcd.data_dir : NULL,
+		.wal_dir = d->found ? d->etcd.wal_dir : NULL,
+		.db_bytes = db_bytes,
+	};
+}
+
 /* Levels above 9 would take noticeable CPU time away from etcd. */
 static int zstd_level(int compression)
 {
@@ -117,7 +133,7 @@ void settings_take(const struct settings *s, const char *node,
 		.new_cluster = s->new_cluster || s->accept_reset,
 		.config_file = s->cluster_config,
 		.state_file = s->cluster_state,
-		.reserve_bytes = s->reserve_bytes,
+		.space = settings_space_rule(s, 0),
 		.one_thread = s->low_priority,
 	};
 	out->etcd.peer_ca_file = s->peer_cacert;

@@ -44,7 +44,7 @@ struct settings {
 	char *dir, *node, *name, *cluster_config, *cluster_state, *recipients;
 	char *node_files;
 	int format, compression;
-	uint64_t reserve_bytes;
+	uint64_t reserve_bytes;         /* use settings_space_rule() */
 	_Bool allow_lower_revision, new_cluster, without_leader, low_priority;
 	_Bool accept_reset;
 	int64_t wait_compare_ms;
@@ -82,6 +82,9 @@ extern volatile sig_atomic_t settings_stop;
 /* Return the configured node name, or the host name, which is put in `out`. */
 const char *settings_node(const struct settings *s, char out[256]);
 enum settings_node_files settings_node_files(const struct settings *s);
+/* Return the rule for the disk space to leave free, which borrows from `s`. */
+struct disk_space_rule settings_space_rule(const struct settings *s,
+                                           uint64_t db_bytes);
 /* Fill in the options for take_snapshot().  They borrow from the arguments. */
 void settings_take(const struct settings *s, const char *node,
                    const char *password, struct take_options *out);

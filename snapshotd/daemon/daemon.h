@@ -58,6 +58,12 @@ struct daemon {
 		unsigned deferred;      /* the last chain logged as deferred */
 	} snapshot;
 	struct {
+		/* Of a snapshot that waits for disk space, or 0. */
+		uint64_t needed_bytes;
+		int64_t check_ms, prune_ms;     /* when each is allowed again */
+		_Bool warned;
+	} space;
+	struct {
 		int event;              /* eventfd, signalled after startup */
 		size_t endpoint;        /* incremented to try another member */
 		int64_t first_ms;       /* when the daemon started */

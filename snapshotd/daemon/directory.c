@@ -95,6 +95,15 @@ static int prune(struct daemon *d, struct err *e)
 	return rc;
 }
 
+void directory_prune(struct daemon *d)
+{
+	struct err e = ERR_INIT;
+
+	if (prune(d, &e) < 0)
+		task_log_error(NULL, LOG_WARN_LINE, "prune-failed", &e);
+	directory_reread(d);
+}
+
 void directory_update(struct daemon *d, _Bool verified, _Bool changed)
 {
 	struct err e = ERR_INIT;

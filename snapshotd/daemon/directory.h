@@ -14,6 +14,8 @@ int directory_read(struct daemon *d, struct err *e) MUST_USE;
 void directory_reread(struct daemon *d);
 /* Reread the directory if another process may have changed the status. */
 void directory_refresh(struct daemon *d);
+/* Delete what has expired, without waiting for a new snapshot. */
+void directory_prune(struct daemon *d);
 /* React to the result of a task.  A newly `verified` snapshot triggers pruning
  * and a check of the change log.  A `changed` snapshot triggers uploads. */
 void directory_update(struct daemon *d, _Bool verified, _Bool changed);

@@ -31,6 +31,7 @@ struct task_snapshot_result {
 	struct err err;
 	enum verdict verdict;
 	uint64_t revision, file_bytes;
+	uint64_t db_bytes, needed_bytes;        /* as in struct take_result */
 	unsigned different;             /* members with different data */
 	char file[256];
 	char warnings[1024];            /* one per line */

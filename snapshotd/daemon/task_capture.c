@@ -23,8 +23,8 @@ static void run(const struct task *t, union task_result *out)
 	const struct daemon *d = t->daemon;
 	const struct capture_task task = {
 		.settings = d->settings, .endpoint = d->capture.endpoint,
-		.reserve_bytes = d->settings->reserve_bytes +
-		                 d->metrics.verified_bytes,
+		.space = d->metrics.space_rule,
+		.snapshot_bytes = d->metrics.verified_bytes,
 		.state = &d->shared->capture, .event = d->capture.event,
 	};
 

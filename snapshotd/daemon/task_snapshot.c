@@ -7,6 +7,7 @@
 
 #include "db/etcd/etcd_cluster.h"
 #include "snapshotd/daemon/directory.h"
+#include "snapshotd/daemon/free_space.h"
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/work/repository.h"
 #include "util/base/clock.h"
@@ -123,6 +124,15 @@ static int64_t until_due(struct task *t)
 	return ms < p.wait_s * 1000 ? ms : p.wait_s * 1000;
 }
 
+/* A snapshot that was refused for lack of space is taken once it fits. */
+static int64_t until_due_or_fits(struct task *t)
+{
+	const int64_t fits_ms = free_space_watch(t->daemon);
+	const int64_t due_ms = until_due(t);
+
+	return fits_ms < due_ms ? fits_ms : due_ms;
+}
+
 static void clear_requests(struct task *t)
 {
 	t->daemon->snapshot.requested = t->daemon->snapshot.full_compare = 0;
@@ -178,6 +188,8 @@ static void run(const struct task *t, union task_result *result)
 		if (repository_save(s, &o, &r, &out->err) == 0)
 			fill(out, &r);
 	}
+	out->db_bytes = r.db_bytes;
+	out->needed_bytes = r.needed_bytes;
 	file_wipe(&password);
 	take_clear(&r);
 }
@@ -246,6 +258,7 @@ static void finish(struct task *t, union task_result *result)
 	log_warnings(r->warnings);
 	log_result(r, ms);
 	update_metrics(&d->metrics, r, ms);
+	free_space_note(d, r);
 	state->attempt = metrics_update_now();
 	state->failures = r->ok ? 0 : state->failures + 1;
 	state->final = !r->ok && !err_is_transient(r->err.kind);
@@ -259,7 +272,7 @@ static void finish(struct task *t, union task_result *result)
 }
 
 const struct task_type task_snapshot = {
-	.priority = TASK_CONFIGURABLE,
-	.wait_ms = until_due, .run = run, .started = clear_requests,
+	.priority = TASK_CONFIGURABLE, .configure = free_space_configure,
+	.wait_ms = until_due_or_fits, .run = run, .started = clear_requests,
 	.finish = finish,
 };

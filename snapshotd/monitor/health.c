@@ -256,6 +256,8 @@ unsigned health_print_json(const struct metrics *m, struct buf *b)
 	jsonout_i64(&o, "next_run", m->next_at);
 	jsonout_u64(&o, "failures_consecutive", m->consecutive_failures);
 	jsonout_u64(&o, "failures_in_row", m->consecutive_failures);
+	if (m->space_warning[0] != '\0')
+		jsonout_str(&o, "space_warning", m->space_warning);
 	if (m->database.known)
 		print_database(&m->database, &o);
 	if (m->changes.on)

@@ -262,6 +262,7 @@ static void print_dir(const struct metrics *m, struct buf *b)
 	put(b, ARCHIVES_WAITING, m->waiting);
 	put(b, ARCHIVES_PRUNED, m->pruned);
 	put(b, DIRECTORY_FREE, m->free_bytes);
+	put(b, DIRECTORY_RESERVE, m->reserve_bytes);
 	put(b, DIRECTORY_SIZE, m->total_bytes);
 }
 

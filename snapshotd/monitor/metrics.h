@@ -12,6 +12,7 @@
 #include "backup/schedule/schedule.h"
 #include "backup/snapshot/catalog.h"
 #include "backup/snapshot/retention.h"
+#include "db/etcd/disk_space.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/monitor/database_status.h"
 #include "util/base/buf.h"
@@ -113,7 +114,9 @@ struct metrics {
 	unsigned members_diverged;
 	char diverged_note[CATALOG_NOTE_MAX];
 	/* the snapshot directory */
-	uint64_t free_bytes, total_bytes;
+	uint64_t free_bytes, total_bytes, reserve_bytes;
+	struct disk_space_rule space_rule;
+	char space_warning[DISK_SPACE_TEXT];    /* "": there is enough */
 	uint64_t archives[VERDICT_N];   /* by verdict */
 	uint64_t archive_bytes[VERDICT_N];
 	uint64_t archives_before;       /* from other clusters, or

@@ -93,6 +93,8 @@ METRIC(ARCHIVES_PRUNED, counter, "lifeboat_archives_pruned_total", "", "",
 METRIC(DIRECTORY_FREE, gauge, "lifeboat_directory_free_bytes", "",
        "lifeboat_folder_free_bytes",
        "Free space on the file system of the snapshot directory.")
+METRIC(DIRECTORY_RESERVE, gauge, "lifeboat_directory_reserve_bytes", "", "",
+       "Free space that backups leave on that file system.")
 METRIC(DIRECTORY_SIZE, gauge, "lifeboat_directory_size_bytes", "",
        "lifeboat_folder_size_bytes",
        "Size of the file system of the snapshot directory.")

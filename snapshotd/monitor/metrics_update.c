@@ -3,7 +3,6 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <time.h>
 
 #include "backup/snapshot/consistency_pending.h"
@@ -28,13 +27,16 @@ struct schedule_time metrics_update_now(void)
 
 void metrics_update_refresh(struct metrics *m)
 {
-	struct statvfs fs;
+	struct err ignored = ERR_INIT;  /* listing the directory reports it */
+	struct disk_space space;
 
 	m->now = metrics_update_now();
-	if (statvfs(m->dir, &fs) < 0)
+	if (disk_space_read(&m->space_rule, m->dir, &space, &ignored) < 0)
 		return;
-	m->free_bytes = (uint64_t)fs.f_bavail * fs.f_frsize;
-	m->total_bytes = (uint64_t)fs.f_blocks * fs.f_frsize;
+	m->free_bytes = space.free_bytes;
+	m->total_bytes = space.total_bytes;
+	m->reserve_bytes = space.reserve_bytes;
+	(void)disk_space_warns(&space, m->verified_bytes, m->space_warning);
 }
 
 /* Return true if `m` should keep its last verified snapshot: it is still
@@ -150,6 +152,7 @@ int metrics_update_read(struct metrics *m, const struct settings *s,
 	int rc;
 
 	m->dir = s->dir;
+	m->space_rule = settings_space_rule(s, 0);
 	m->node = settings_node(s, node);
 	m->started = metrics_update_now();
 	metrics_update_refresh(m);

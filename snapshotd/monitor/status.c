@@ -116,6 +116,8 @@ static void print_dir(const struct metrics *m, const struct lines *l)
 	     len > 0 ? counts : "no snapshots",
 	     units_format_bytes(sum, used),
 	     units_format_bytes(m->free_bytes, available));
+	if (m->space_warning[0] != '\0')
+		line(l, WARNING, "directory", "%s", m->space_warning);
 }
 
 static void print_copies(const struct metrics *m, const struct lines *l)

@@ -8,7 +8,6 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -266,6 +265,17 @@ static int start(struct drill *w, struct err *e)
 	return etcd_digest_compare(&w->actual, &w->expected, e);
 }
 
+/* The temporary etcd needs its WAL in addition to `copies` of the database. */
+static int check_space(const struct drill *w, const struct catalog_entry *en,
+                       unsigned copies, struct err *e)
+{
+	const uint64_t bytes = en->image_bytes > 0 ? en->image_bytes : en->size;
+	const struct disk_space_rule rule = settings_space_rule(w->s, bytes);
+
+	return disk_space_check(&rule, w->directory,
+	                        disk_space_for_repair(copies * bytes), e);
+}
+
 /* Drill one snapshot, replayed up to `revision` unless that is 0. */
 static int try_one(struct drill *w, const struct catalog_entry *en,
                    uint64_t revision, struct err *e)
@@ -284,6 +294,8 @@ static int try_one(struct drill *w, const struct catalog_entry *en,
 	               revision);
 	rc = home < 0 ? err_sys(e, "cannot open the working directory")
 	     : atomic_dir_open(&w->dir, path, e);
+	if (rc == 0)
+		rc = check_space(w, en, 1, e);
 	if (rc == 0 && fchdir(w->dir.dir) < 0)
 		rc = err_sys(e, "cannot enter '%s'", path);
 	/* The free space for a replay was checked on this file system. */
@@ -316,11 +328,9 @@ static int choose(const struct settings *s, const struct catalog *list,
 
 static _Bool has_space(const struct drill *w, const struct catalog_entry *en)
 {
-	struct statvfs fs;
+	struct err ignored = ERR_INIT;  /* the snapshot alone is tried next */
 
-	return statvfs(w->directory, &fs) == 0 &&
-	       (uint64_t)fs.f_bavail * fs.f_frsize >=
-	       COPIES * en->image_bytes + w->s->reserve_bytes;
+	return check_space(w, en, COPIES, &ignored) == 0;
 }
 
 /* Drill the snapshot together with its change log, and return true if etcd

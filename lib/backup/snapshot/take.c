@@ -189,7 +189,7 @@ static int run(struct take_run *t, struct take_result *out, struct err *e)
 
 	t->client = etcd_client_new(&o->etcd, e);
 	if (t->client == NULL || take_discover(t, e) < 0 ||
-	    take_discover_space(t, e) < 0 || open_file(t, e) < 0 ||
+	    take_space_check(t, e) < 0 || open_file(t, e) < 0 ||
 	    take_stream(t, e) < 0 || take_verify(t, e) < 0)
 		return -1;
 	if (t->outvoted == 0 && take_verify_is_outvoted(t))
@@ -229,6 +229,9 @@ static int attempt(const struct take_options *o, uint64_t *member,
 	int rc = run(&t, out, e);
 
 	*member = t.status.member_id;
+	out->db_bytes = t.status.db_size;
+	out->needed_bytes = t.needed_bytes;
+	/* This run wrote the rows, for a snapshot that does not exist. */
 	if (rc < 0 && out->pending)
 		consistency_pending_remove(o->dir, out->file);
 	snapshot_writer_free(t.sink);

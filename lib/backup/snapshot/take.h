@@ -15,6 +15,7 @@
 #include <stdint.h>
 
 #include "backup/snapshot/manifest.h"
+#include "db/etcd/disk_space.h"
 #include "db/etcd/etcd_client.h"
 #include "db/mvcc/row_index.h"
 
@@ -58,7 +59,7 @@ struct take_options {
 	const char *config_file, *state_file;
 	/* A tar file to add to the archive, unless it is empty. */
 	const struct buf *node_files;
-	uint64_t reserve_bytes;         /* disk space to leave free */
+	struct disk_space_rule space;   /* its `db_bytes` is ignored */
 	struct take_previous previous;
 	/* Called before the snapshot is taken if etcd was restored under the
 	 * same cluster ID after the existing snapshots. May be NULL. */
@@ -80,6 +81,9 @@ struct take_result {
 	/* The consistency check is deferred until etcd's next compaction
 	 * (consistency_pending.h). */
 	_Bool pending;
+	/* The size of etcd's database, and the space that the snapshot was
+	 * estimated to need.  They are also set if space was short. */
+	uint64_t db_bytes, needed_bytes;
 };
 #define TAKE_RESULT_INIT { .manifest = MANIFEST_INIT }
 

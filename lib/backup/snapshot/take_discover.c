@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/statvfs.h>
 
 #include "backup/snapshot/member_choice.h"
 #include "backup/snapshot/take_run.h"
@@ -220,39 +219,4 @@ int take_discover(struct take_run *t, struct err *e)
 	/* A linearizable member list requires quorum. */
 	return etcd_cluster_list(t->client, t->endpoint, !t->o->without_leader,
 	                         &t->members, e);
-}
-
-/* Estimate the maximum file size as 1.5 times the previous compression ratio,
- * or assume no compression. The .rows file of an unproven snapshot
- * (consistency_pending.h) adds 2 to 3% of the database size. */
-static uint64_t expected_bytes(const struct take_run *t)
-{
-	const struct take_previous *p = &t->o->previous;
-	double ratio = 1.0;
-
-	if (p->image_bytes > 0 && p->file_bytes < p->image_bytes)
-		ratio = 1.5 * (double)p->file_bytes / (double)p->image_bytes;
-	if (ratio > 1.0)
-		ratio = 1.0;
-	return (uint64_t)((ratio + 0.03) * (double)t->status.db_size) +
-	       (1 << 20);
-}
-
-int take_discover_space(const struct take_run *t, struct err *e)
-{
-	struct statvfs fs;
-	uint64_t need = expected_bytes(t) + t->o->reserve_bytes, have;
-
-	if (statvfs(t->o->dir, &fs) < 0)
-		return err_sys(e, "cannot determine the free space in '%s'",
-		               t->o->dir);
-	have = (uint64_t)fs.f_bavail * fs.f_frsize;
-	if (have >= need)
-		return 0;
-	(void)err_set(e, ERR_REFUSED, "not enough space in '%s': %" PRIu64
-	              " bytes are free, up to %" PRIu64 " are needed",
-	              t->o->dir, have, need);
-	return err_hint(e, "free some space or keep fewer snapshots; 'lifeboat "
-	                "snapshot prune --dry-run' shows what would be "
-	                "deleted");
 }

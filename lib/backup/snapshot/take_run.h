@@ -32,6 +32,8 @@ struct take_run {
 	struct db_check image;
 	struct digest digest;                   /* of the part `db` */
 	uint64_t received;
+	uint64_t needed_bytes;                  /* as in struct take_result */
+	uint64_t checked_bytes;         /* of the file at the last check */
 	int64_t started;                        /* seconds since 1970 */
 	char name[256];                         /* without suffix, or "" */
 };
@@ -48,7 +50,9 @@ _Static_assert((int)ETCD_DISCOVERY_MEMBERS == (int)MANIFEST_MEMBERS, "all fit");
  * `endpoint` and `members`. */
 int take_discover(struct take_run *t, struct err *e) MUST_USE;
 /* Check that the directory has enough free space for the snapshot. */
-int take_discover_space(const struct take_run *t, struct err *e) MUST_USE;
+int take_space_check(struct take_run *t, struct err *e) MUST_USE;
+/* Check now and then that the growing file has not reached the reserve. */
+int take_space_recheck(struct take_run *t, struct err *e) MUST_USE;
 /* Download, hash, check and write the database. Fills `image`. */
 int take_stream(struct take_run *t, struct err *e) MUST_USE;
 /* Request the hash at the snapshot's revision from each other voting member, at

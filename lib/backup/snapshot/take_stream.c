@@ -23,7 +23,8 @@ static int on_data(void *arg, const void *data, size_t len, struct err *e)
 
 	digest_update(&t->digest, data, len);
 	if (db_check_feed(&t->image, data, len, e) < 0 ||
-	    snapshot_writer_write(t->sink, data, len, e) < 0)
+	    snapshot_writer_write(t->sink, data, len, e) < 0 ||
+	    take_space_recheck(t, e) < 0)
 		return -1;
 	t->received += len;
 	if (t->o->progress != NULL)

@@ -279,7 +279,7 @@ static const struct {
 	  "backup_config:backup uid# gid# "
 	  /* Lifeboat extensions */
 	  "pitr_window changes drill recipients[] low_priority? gentle? "
-	  "own_ca?" },
+	  "own_ca? reserve" },
 	{ "backup",
 	  "enabled? interval_hours# retention# s3backupconfig:s3 "
 	  "safe_timestamp? timeout#" },

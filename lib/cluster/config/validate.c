@@ -131,6 +131,18 @@ static void check_duration(const struct validator *j, const char *key)
 		report(j, DIAG_ERROR, key, "%s", e.text);
 }
 
+static void check_reserve(const struct validator *j)
+{
+	static const char key[] = "services.etcd.reserve";
+	struct err e = ERR_INIT;
+	uint64_t bytes;
+
+	if (config_find(j->c, key) != NULL &&
+	    strcmp(config_text(j->c, key), "auto") != 0 &&
+	    units_parse_bytes(config_text(j->c, key), &bytes, &e) < 0)
+		report(j, DIAG_ERROR, key, "%s", e.text);
+}
+
 static void check_recipients(const struct validator *j)
 {
 	static const char key[] = "services.etcd.recipients";
@@ -179,6 +191,7 @@ static void check_snapshots(const struct validator *j)
 	check_duration(j, "services.etcd.retention");
 	check_duration(j, "services.etcd.drill");
 	check_duration(j, name_in_file(j, "services.etcd.pitr_window"));
+	check_reserve(j);
 	check_recipients(j);
 
 	if (!config_bool(j->c, "services.etcd.snapshot"))

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "backup/query/db_usage.h"
+#include "cluster/members/defrag_space.h"
 #include "db/etcd/etcd_kv.h"
 #include "db/etcd/etcd_quota.h"
 #include "util/base/clock.h"
@@ -449,6 +450,9 @@ int defrag_run(struct defrag *d, struct err *e)
 		return refuse_unhealthy(e);
 	if (read_quotas(d, e) < 0)
 		return -1;
+	for (size_t i = 0; i < d->count; i++)
+		if (defrag_space_check(d, &d->members[i], e) < 0)
+			return -1;
 	/* Choose a revision that every member has reached, so that the
 	 * snapshot holds all history that is discarded. */
 	revision = d->members[0].is.revision;
@@ -463,10 +467,14 @@ int defrag_run(struct defrag *d, struct err *e)
 			return err_wrap(e, "etcd was not changed");
 	}
 	reporter_step(d->events, "defragment");
-	for (; (m = next_member(d)) != NULL; m->done = 1)
+	for (; (m = next_member(d)) != NULL; m->done = 1) {
+		/* The snapshot may have been written to the same disk. */
+		if (d->snapshot != NULL && defrag_space_check(d, m, e) < 0)
+			return -1;
 		if (shrink(d, m, revision, e) < 0)
 			return err_hint(e, "check the member's log and free "
 			                "disk space, then run 'lifeboat "
 			                "defrag' again");
+	}
 	return finish(d, e);
 }

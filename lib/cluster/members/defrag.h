@@ -15,7 +15,7 @@ struct defrag_member {
 	struct etcd_client *client;     /* for this member only */
 	struct etcd_maintenance_status is;
 	uint64_t quota;                 /* 0: unknown */
-	_Bool done;
+	_Bool done, space_unknown;
 };
 
 struct defrag {
@@ -25,6 +25,10 @@ struct defrag {
 	/* Takes the snapshot, and fails if the members differ; NULL skips the
 	 * step.  It is called again after ERR_REMOTE or ERR_REFUSED. */
 	int (*snapshot)(void *arg, struct err *e);
+	/* Gets the free space on the disk of the member's data directory.
+	 * Returns 1, or 0 if that disk is out of reach, or -1. */
+	int (*free_space)(void *arg, const struct defrag_member *m,
+	                  uint64_t *out_bytes, struct err *e);
 	void *arg;
 	/* Private; must be zero at first. */
 	struct defrag_member members[ETCD_DISCOVERY_MEMBERS];
@@ -40,9 +44,9 @@ int defrag_add(struct defrag *d, const char *name, struct etcd_client *client,
 int defrag_discover(struct defrag *d, const struct etcd_client_options *o,
                     struct err *e) MUST_USE;
 /* Fails with ERR_REFUSED before any change unless all voting members have been
- * added and are healthy, and with ERR_CORRUPT if there is a CORRUPT alarm.  If
- * the current keys alone exceed the quota, the alarm stays and the error is
- * ERR_REFUSED. */
+ * added, are healthy and have disk space, and with ERR_CORRUPT if there is a
+ * CORRUPT alarm.  If the current keys alone exceed the quota, the alarm stays
+ * and the error is ERR_REFUSED. */
 int defrag_run(struct defrag *d, struct err *e) MUST_USE;
 void defrag_close(struct defrag *d);
 

@@ -125,3 +125,17 @@ int member_swap(struct fleet_host *h, const struct member *m, const char *what,
 	(void)snprintf(wal, sizeof(wal), AGENT_ROOT "%s", m->is.wal);
 	return agent_run(h, &o, output, e);
 }
+
+int member_free_space(struct fleet_host *h, const struct member *m,
+                      uint64_t *out_bytes, struct err *e)
+{
+	const char *args[] = { "look", AGENT_ROOT, m->is.data, NULL };
+	const struct agent o = { .args = args };
+	struct json *facts = NULL;
+	int rc = agent_ask(h, &o, &facts, e);
+
+	if (rc == 0)
+		rc = json_get_u64(facts, "disks[0].freeBytes", out_bytes, e);
+	json_free(facts);
+	return rc;
+}

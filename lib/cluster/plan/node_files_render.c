@@ -261,6 +261,9 @@ void node_files_render_snapshotd(const struct node_files_render *t,
 	if (config_find(t->c, "services.etcd.pitr_window") != NULL)
 		yamlout_line(out, "changes:\n  keep",
 		             config_text(t->c, "services.etcd.pitr_window"));
+	if (config_find(t->c, "services.etcd.reserve") != NULL)
+		yamlout_line(out, "reserve",
+		             config_text(t->c, "services.etcd.reserve"));
 	if (config_bool(t->c, "services.etcd.low_priority"))
 		buf_puts(out, "gentle: true\n");
 	/* The comment names the image, so that an etcd upgrade changes the file

@@ -112,11 +112,20 @@ static int set_count(const struct cli_opt *o, uint64_t *to, const char *text,
 	return 0;
 }
 
+static _Bool allows_auto(const struct cli_opt *o)
+{
+	return o->dflt != NULL && strcmp(o->dflt, "auto") == 0;
+}
+
 static int set_size(const struct cli_opt *o, uint64_t *to, const char *text,
                     struct err *e)
 {
 	uint64_t n;
 
+	if (allows_auto(o) && strcmp(text, "auto") == 0) {
+		*to = CLI_VALUE_AUTO;
+		return 0;
+	}
 	if (units_parse_bytes(text, &n, e) < 0 ||
 	    check_range(o, n, text, e) < 0)
 		return -1;
@@ -218,7 +227,10 @@ _Bool cli_value_print(const struct cli_opt *o, const void *config,
 		return 1;
 	case CLI_COUNT:
 	case CLI_SIZE:
-		buf_printf(b, "%" PRIu64, *(const uint64_t *)from);
+		if (allows_auto(o) && *(const uint64_t *)from == CLI_VALUE_AUTO)
+			buf_puts(b, "auto");
+		else
+			buf_printf(b, "%" PRIu64, *(const uint64_t *)from);
 		return 1;
 	case CLI_SPAN:
 		format_exact(*(const int64_t *)from, span);

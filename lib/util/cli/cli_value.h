@@ -5,6 +5,9 @@
 #include "util/base/buf.h"
 #include "util/cli/cli.h"
 
+/* The value of the word "auto", which a size accepts if it is the default. */
+#define CLI_VALUE_AUTO UINT64_MAX
+
 /* Is the option's field a char *? */
 _Bool cli_value_is_text(const struct cli_opt *o);
 /* Set the option's field from `text`, which is "true" or "false" for a flag.

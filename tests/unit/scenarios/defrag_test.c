@@ -63,6 +63,18 @@ static void refuses_while_a_member_is_down(void **state)
 	assert_false(world_live_etcd()->compacted);
 }
 
+static void refuses_while_a_disk_is_full(void **state)
+{
+	(void)state;
+	fill();
+	world.hosts[2].troubles |= DISK_FULL;
+	scenario_expect("defrag --skip-snapshot", EXIT_REFUSED,
+	                "not enough disk space to defragment 192.0.2.3");
+	assert_false(world_live_etcd()->compacted);
+	world.hosts[2].troubles = 0;
+	scenario_expect("defrag", 0, "etcd is defragmented");
+}
+
 static void crash_after_defragmenting(struct host *h, const char *what)
 {
 	(void)h;
@@ -128,6 +140,7 @@ int main(void)
 		SCENARIO(defrag_survives_every_fault),
 		SCENARIO(a_dry_run_changes_nothing),
 		SCENARIO(refuses_while_a_member_is_down),
+		SCENARIO(refuses_while_a_disk_is_full),
 		SCENARIO(stops_if_a_member_does_not_recover),
 		SCENARIO(repeats_a_failed_compaction),
 		SCENARIO(needs_one_snapshot),

@@ -270,7 +270,7 @@ static void never_replaces_a_snapshot(void **state)
 static void leaves_the_reserve_free(void **state)
 {
 	(void)state;
-	options.reserve_bytes = UINT64_C(1) << 60;
+	options.space.bytes = UINT64_C(1) << 60;
 	expect_failure(ERR_REFUSED, "not enough space");
 }
 

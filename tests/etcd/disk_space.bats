@@ -1,0 +1,130 @@
+#!/usr/bin/env bats
+# The disk space that backups, drills and `defrag` leave free.
+# shellcheck disable=SC2154,SC2034  # shared with run, lib.sh and snap.bash
+
+load one
+
+# Mount two disks in a namespace, in which $snapshotd and $lifeboat then run.
+# $folder is on the host's root disk, together with a discoverable etcd.
+setup() {
+	local program
+
+	one_setup
+	unshare -m true 2>/dev/null || skip "mount namespaces are not allowed"
+	cd "$D" || return 1
+	mkdir host other
+	unshare -m sh -c 'mount -t tmpfs -o size=1g,mode=755 none host &&
+		mount -t tmpfs -o size=100m,mode=755 none other &&
+		touch mounted && exec sleep 600' >/dev/null 2>&1 3>&- &
+	holder=$!
+	snap_register holder $holder
+	disown $holder
+	until_true test -e mounted
+	bin=${snapshotd%/*}
+	for program in lifeboat lifeboat-snapshotd; do
+		printf '#!/bin/sh\nexec nsenter -m -t %s %q "$@"\n' $holder \
+			"$bin/$program" >$program
+		chmod +x $program
+	done
+	lifeboat=$D/lifeboat snapshotd=$D/lifeboat-snapshotd
+	host=/proc/$holder/root$D/host folder=$D/host/snapshots to=()
+	mkdir -p "$host"/{snapshots,var/lib/etcd,etc/systemd/system}
+	printf '[Service]\nExecStart=/usr/bin/etcd %s %s\n' \
+		"--data-dir /var/lib/etcd --listen-client-urls $(etcd_url one)" \
+		"--advertise-client-urls $(etcd_url one)" \
+		>"$host/etc/systemd/system/etcd.service"
+	export LIFEBOAT_HOST_ROOT=$D/host
+}
+
+resize() { nsenter -m -t "$holder" mount -o "remount,size=$1" "$D/host"; }
+
+reserve_is() { # TEXT [DIRECTORY]
+	run -0 "$lifeboat" daemon check --dir "${2:-$folder}" --reserve 0
+	echo "$output"
+	[[ $output == *"'auto' keeps "$1* ]]
+}
+
+@test "the reserve depends on what shares the disk" {
+	resize 100g
+	mkdir "$host/var/lib/containerd"
+	reserve_is "51* MiB free for etcd"
+	mkdir -p "$host/var/lib/kubelet/pods"
+	reserve_is "15.[23] GiB free to avoid pod evictions"
+	rmdir "$host/var/lib/containerd"
+	reserve_is "10.[23] GiB"
+	mkdir -p "$host/var/lib/rancher/k3s/agent/containerd"
+	ETCDCTL_ENDPOINTS=$(etcd_url one) reserve_is "5.[23] GiB"
+	rm -r "$host/var/lib/rancher"
+	reserve_is "64.0 MiB" "$D/other"
+	"$lifeboat" snapshot save --dir "$D/other"
+	ETCDCTL_ENDPOINTS=$(etcd_url one) reserve_is "51* for etcd" "$D/other"
+}
+
+@test "the daemon warns, refuses, and resumes once there is space" {
+	resize 600m
+	run -0 "$lifeboat" daemon check --dir "$folder"
+	[[ $output == *"warning: disk space for backups is running low"* ]]
+	snap_run daemon --creation 1d --listen 127.0.0.1:0
+	until_true logged verdict=verified
+	logged 'running low'
+	curl -s "$(metrics_url)/healthz.json" | jq -e '.healthy and .space_warning'
+
+	resize 400m
+	etcd_ctl_at one put /late value
+	kill -USR1 "$daemon"
+	until_true logged 'snapshot-failed.*must stay free for etcd'
+	until_true logged 'follow-failed.*too full'
+	[[ $(curl -s "$(metrics_url)/healthz") == failing*"not enough space"* ]]
+	[[ $(curl -s "$(metrics_url)/status") == *"no disk space for backups"* ]]
+	run -4 "$lifeboat" snapshot drill --dir "$folder" --etcd "$etcd"
+	[[ $output == *"not enough space"* ]]
+
+	resize 1g
+	until_true curl -sf "$(metrics_url)/healthz"
+	[ "$("$lifeboat" get latest /late -o raw --dir "$folder")" = value ]
+}
+
+@test "defrag needs space for the current data, but not for the history" {
+	for _ in {1..7}; do etcd_put_noise one big 1000000; done
+	resize 129m
+	for option in --dry-run --skip-snapshot; do
+		run -4 "$lifeboat" defrag $option
+		[[ $output == *"not enough disk space to defragment one"* ]]
+	done
+	etcd_ctl_at one get --rev 2 none
+	run -0 "$lifeboat" defrag --dry-run --endpoints "$(etcd_url one)"
+	[[ $output == *"cannot check the free space"* ]]
+	resize 132m
+	run -0 "$lifeboat" defrag --skip-snapshot
+	etcd_ctl_at one put after defrag
+}
+
+@test "a shorter retention frees space for the snapshot that was refused" {
+	etcd_put_noise one big 1000000
+	for hours in 5 4 3 2; do
+		etcd_ctl_at one put round $hours
+		snapshotd=$bin/lifeboat snap_faketime -${hours}h \
+			"$lifeboat" snapshot save --dir "$folder"
+	done
+	resize $(($(du -sk "$host" | cut -f 1) + 1500))k
+	printf 'reserve: 0\nretention: {age: 1d}\n' >config.yml
+	snap_run daemon --config "$D/config.yml" --creation 1h --listen off \
+		--pitr-window 0
+	until_true logged snapshot-failed
+	run ! logged pruned
+	printf 'reserve: 0\nretention: {age: 1m, count: 1}\n' >config.yml
+	kill -HUP "$daemon"
+	until_true logged verdict=verified
+}
+
+@test "a snapshot that outgrows its estimate stops at the reserve" {
+	long
+	etcd_ctl_at one del big
+	"$lifeboat" defrag --skip-snapshot
+	"$lifeboat" snapshot save --dir "$folder"
+	for i in {1..9}; do etcd_put_noise one "noise$i" 1400000; done
+	resize 107m
+	run -4 "$lifeboat" snapshot save --dir "$folder" --reserve 100MiB
+	[[ $output == *"up to $((100 << 20)) are needed"* ]]
+	no_parts "$host/snapshots"
+}
