@@ -454,3 +454,13 @@ widen() { # FILE OUT
 		[ "$status" -eq 0 ]
 	done
 }
+
+@test "the units' system call filter allows a snapshot on an older systemd" {
+	filter=(python3 -B "$BATS_TEST_DIRNAME/old_filter.py")
+	"${filter[@]}" EPERM true || skip "cannot filter system calls"
+	for unit in share/systemd/lifeboat-snapshotd.service.in \
+		lib/cluster/hosts/service_unit.c; do
+		"${filter[@]}" "$(grep -Po 'SystemCallErrorNumber=\K\w+' "$etcd_root/$unit")" \
+			"$snapshotd" save --dir "$BATS_TEST_TMPDIR" "${to[@]}"
+	done
+}

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include <zstd.h>
+#include <zstd_errors.h>
 
 #include "util/files/file.h"
 
@@ -109,6 +110,13 @@ static int step(struct zstd_stream_out *f, ZSTD_inBuffer *in,
 	ZSTD_outBuffer o = { .dst = f->out, .size = sizeof(f->out) };
 	size_t rc = ZSTD_compressStream2(f->z, &o, in, how);
 
+	/* zstd has one error code for both causes. */
+	if (ZSTD_getErrorCode(rc) == ZSTD_error_memory_allocation) {
+		(void)err_set(e, ERR_SYS, "cannot compress: a thread could not "
+		              "be started, or memory could not be allocated");
+		return err_hint(e, "check the limits on tasks and memory, and "
+		                "any system call filter");
+	}
 	if (ZSTD_isError(rc))
 		return err_set(e, ERR_SYS, "cannot compress: %s",
 		               ZSTD_getErrorName(rc));

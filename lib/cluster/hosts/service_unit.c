@@ -153,13 +153,15 @@ static void print_limits(const struct service_spec *s, struct buf *out)
 		buf_puts(out, "Slice=" DESIRED_SLICE "\n");
 	if (!s->c.host_network)
 		buf_puts(out, "PrivateNetwork=yes\n");
+	/* Only ENOSYS makes the C library replace a call that is too new for
+	 * systemd's list, such as clone3. */
 	if (s->c.confined)
 		buf_puts(out, "OOMScoreAdjust=500\nLimitCORE=0\n"
 		         "CapabilityBoundingSet=CAP_DAC_OVERRIDE\n"
 		         "NoNewPrivileges=yes\nPrivateDevices=yes\n"
 		         "ProtectKernelTunables=yes\nProtectControlGroups=yes\n"
 		         "SystemCallFilter=@system-service\n"
-		         "SystemCallErrorNumber=EPERM\n");
+		         "SystemCallErrorNumber=ENOSYS\n");
 }
 
 int service_unit_print(const struct service_spec *s, struct buf *out,
