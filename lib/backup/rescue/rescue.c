@@ -423,6 +423,7 @@ static int run(struct rescue *r, struct err *e)
 	    rescue_align_ttls(r, &r->data, e) < 0)
 		return -1;
 	rescue_doubt_result(r, base);
+	rescue_v2_warn(r);
 	return rescue_report(r, e);
 }
 

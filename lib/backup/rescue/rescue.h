@@ -10,6 +10,7 @@
  *	rescue_replay.c    rebuild lost and newer revisions from the WAL
  *	rescue_auth.c      compare the users and roles of the sources
  *	rescue_doubt.c     find sources that cannot be trusted
+ *	rescue_v2.c        warn about keys of the v2 API
  *	rescue_report.c    reach a verdict, and name lost keys
  *	rescue_write.c     write the snapshot
  *

@@ -244,6 +244,8 @@ int rescue_auth_vote(struct rescue *r, struct rescue_source *base,
 void rescue_doubt_compactions(struct rescue *r);
 /* After the replay, doubt a result that relies on an untrustworthy source. */
 void rescue_doubt_result(struct rescue *r, const struct rescue_source *base);
+/* Warn if the WAL or the newest Raft snapshot has keys of the v2 API. */
+void rescue_v2_warn(struct rescue *r);
 int rescue_report(struct rescue *r, struct err *e) MUST_USE;
 
 #endif

@@ -189,6 +189,26 @@ static int detect_balancer(struct take_run *t, struct err *e)
 	return 0;
 }
 
+/* The v2 store is not in the database.  A failed request is the usual result,
+ * because the v2 API is off by default, and etcd 3.6 has removed it.  The start
+ * of an overlong listing is enough. */
+static void warn_v2_keys(struct take_run *t)
+{
+	struct buf root = BUF_INIT(BUF_MAX_TEXT);
+	struct err ignored = ERR_INIT;
+
+	(void)!etcd_client_get(t->client, t->endpoint, "/v2/keys/", &root,
+	                       &ignored);
+	if (root.len > 0 && strstr(root.data, "\"nodes\":") != NULL)
+		manifest_warn(t->m, "etcd has keys of the v2 API, which are "
+		              "not backed up; move their clients to the v3 "
+		              "API");
+	else if (root.len > 0 && strstr(root.data, "\"errorCode\":") != NULL)
+		manifest_warn(t->m, "etcd serves the v2 API, but refuses to "
+		              "list its keys; v2 keys are not backed up");
+	buf_close(&root);
+}
+
 int take_discover(struct take_run *t, struct err *e)
 {
 	size_t n = etcd_client_count(t->client);
@@ -216,6 +236,7 @@ int take_discover(struct take_run *t, struct err *e)
 		return -1;
 	for (size_t i = 0; i < n; i++)
 		manifest_add_endpoint(t->m, etcd_client_url(t->client, i));
+	warn_v2_keys(t);
 	/* A linearizable member list requires quorum. */
 	return etcd_cluster_list(t->client, t->endpoint, !t->o->without_leader,
 	                         &t->members, e);
