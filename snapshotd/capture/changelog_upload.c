@@ -176,6 +176,8 @@ static int send_rest(struct shipper *s, struct file *f, int fd, uint64_t size,
 
 		if (file_read_at(fd, s->bytes, b.len, b.at) != (ssize_t)b.len)
 			return err_sys(e, "cannot read the file");
+		/* This can overwrite only bytes of the same file, because
+		 * read_progress() has compared the headers. */
 		if (store_append(s->to, f->name, &b, e) < 0)
 			return -1;
 		f->sent += b.len;

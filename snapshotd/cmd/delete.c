@@ -8,8 +8,8 @@
 #include "backup/changelog/recovery_loss.h"
 #include "backup/snapshot/name.h"
 #include "snapshotd/conf/destinations.h"
+#include "snapshotd/work/prune_scope.h"
 #include "snapshotd/work/repository.h"
-#include "snapshotd/work/upload.h"
 #include "util/base/escape.h"
 #include "util/cli/cli.h"
 
@@ -17,7 +17,7 @@ struct deletion {
 	const struct settings *s;
 	const char *where;
 	struct repository repo;
-	struct catalog local;           /* only if `repo` is a destination */
+	struct prune_scope scope;
 	_Bool *chosen;                  /* for each entry of `repo` */
 	struct recovery_points_spans lost;
 };
@@ -56,12 +56,14 @@ static int check_unique(const struct catalog *list, const char *name,
 static int check_pin(const struct deletion *d, const struct catalog_entry *en,
                      struct err *e)
 {
-	const struct catalog_entry *own = catalog_find(&d->local, en->name);
+	const struct catalog_entry *own = catalog_find(&d->repo.originals,
+	                                               en->name);
+	const _Bool locally = own != NULL && own->pinned;
 
-	if (!en->pinned && (own == NULL || !own->pinned))
+	if (!en->pinned && !locally)
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "cannot delete '%s': it is pinned in "
-	              "'%s'", en->name, en->pinned ? d->where : d->s->dir);
+	              "'%s'", en->name, locally ? d->s->dir : d->where);
 	return err_hint(e, "run 'lifeboat snapshot unpin' first");
 }
 
@@ -94,17 +96,19 @@ static int choose(struct deletion *d, const char *name, struct err *e)
 	return 0;
 }
 
-/* Are all verified snapshots of a cluster chosen?  0 stands for any cluster. */
-static _Bool takes_last(const struct deletion *d, uint64_t history)
+/* Are all verified snapshots chosen, or all those of this timeline? */
+static _Bool takes_last(const struct deletion *d, _Bool own_only)
 {
 	const struct catalog_entry *en = NULL;
 	_Bool any = 0;
 
 	while ((en = catalog_newest(&d->repo.list, CATALOG_CONFIRMED,
 	                            en)) != NULL) {
-		if (history != 0 && en->history != history)
+		const size_t i = (size_t)(en - d->repo.list.entries);
+
+		if (own_only && prune_scope_exemption(&d->scope, i) != NULL)
 			continue;
-		if (!d->chosen[en - d->repo.list.entries])
+		if (!d->chosen[i])
 			return 0;
 		any = 1;
 	}
@@ -114,9 +118,7 @@ static _Bool takes_last(const struct deletion *d, uint64_t history)
 /* Snapshots of other clusters do not count as remaining backups. */
 static int check_remaining(const struct deletion *d, struct err *e)
 {
-	const uint64_t history = upload_history(d->s, &d->repo.list);
-
-	if (!takes_last(d, history) && !takes_last(d, 0))
+	if (!takes_last(d, 1) && !takes_last(d, 0))
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "no verified snapshot would remain in "
 	              "'%s' for this cluster", d->where);
@@ -139,7 +141,8 @@ static int find_loss(struct deletion *d, struct err *e)
 static int plan(struct deletion *d, int argc, char **argv, struct err *e)
 {
 	if (repository_open(&d->repo, d->s, e) < 0 ||
-	    (d->s->dest != NULL && upload_read_local(d->s, &d->local, e) < 0))
+	    repository_read_local(&d->repo, d->s, e) < 0 ||
+	    prune_scope_find(&d->scope, &d->repo.list, d->repo.local, e) < 0)
 		return -1;
 	d->chosen = calloc(d->repo.list.count + 1, sizeof(*d->chosen));
 	if (d->chosen == NULL)
@@ -162,6 +165,7 @@ static int remove_all(const struct deletion *d, struct err *e)
 
 		if (!d->chosen[i])
 			continue;
+		/* The operator named it, and plan() has checked the rest. */
 		if (store_remove(d->repo.store, name, e) < 0)
 			return err_wrap(e, "deleted %zu older snapshots, but "
 			                "not '%s'", done, name);
@@ -223,7 +227,7 @@ int snapshotd_cmd_delete(void *config, int argc, char **argv)
 	const struct settings *s = config;
 	struct deletion d = {
 		.s = s, .where = repository_name(s),
-		.repo = REPOSITORY_INIT, .local = CATALOG_INIT,
+		.repo = REPOSITORY_INIT, .scope = PRUNE_SCOPE_INIT,
 	};
 	struct err e = ERR_INIT;
 	int rc = 0;
@@ -236,7 +240,7 @@ int snapshotd_cmd_delete(void *config, int argc, char **argv)
 	if (rc == 0)
 		rc = run(&d, argc, argv, &e);
 	free(d.chosen);
-	catalog_clear(&d.local);
+	prune_scope_clear(&d.scope);
 	repository_close(&d.repo);
 	return rc == 0 ? 0 : cli_fail(&e);
 }

@@ -8,7 +8,8 @@
 #include "backup/changelog/recovery_points.h"
 #include "backup/snapshot/timeline_select.h"
 #include "snapshotd/conf/settings.h"
-#include "snapshotd/work/upload.h"
+#include "snapshotd/work/prune_plan.h"
+#include "snapshotd/work/repository.h"
 #include "util/base/clock.h"
 #include "util/base/colour.h"
 #include "util/base/escape.h"
@@ -22,23 +23,13 @@ static const char *state_of(const struct catalog_entry *en)
 	       : catalog_word(en->kind);
 }
 
-/* Return why retention exempts the snapshot, or NULL. In a shared destination
- * the local cluster may be unknown (`history` is 0); no snapshot is then
- * labelled as being from another cluster. */
-static const char *exemption(const struct settings *s,
-                             const struct catalog_entry *en, uint64_t history)
-{
-	return repository_exemption(s, en,
-	                            history != 0 ? history : en->history);
-}
-
 /* Return the wording that earlier releases used in the JSON field "spared",
  * which scripts may depend on. */
 static const char *legacy_exemption(const char *reason)
 {
-	if (reason != NULL && strcmp(reason, REPOSITORY_BEFORE_RESTORE) == 0)
+	if (reason != NULL && strcmp(reason, PRUNE_SCOPE_BEFORE_RESTORE) == 0)
 		return "of before a restore";
-	if (reason != NULL && strcmp(reason, REPOSITORY_OTHER_CLUSTER) == 0)
+	if (reason != NULL && strcmp(reason, PRUNE_SCOPE_OTHER_CLUSTER) == 0)
 		return "of another cluster";
 	return reason;
 }
@@ -63,23 +54,18 @@ static void print_timeline_json(const struct timelines_item *it,
 	jsonout_u64(o, "keys", it->keys);
 }
 
-static int print_json(const struct settings *s, const struct catalog *list,
+static int print_json(const struct settings *s, const struct prune_scope *scope,
                       struct err *e)
 {
-	struct timelines timelines = TIMELINES_INIT;
+	const struct catalog *list = scope->list;
 	struct buf text = BUF_INIT((size_t)64 << 20);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
-	uint64_t history = upload_history(s, list);
 	char time[CLOCK_TEXT];
 
-	if (catalog_timelines(list, &timelines, e) < 0) {
-		timelines_clear(&timelines);
-		return -1;
-	}
 	jsonout_list(&o, NULL);
 	for (size_t i = 0; i < list->count; i++) {
 		const struct catalog_entry *en = &list->entries[i];
-		const char *exempt = exemption(s, en, history);
+		const char *exempt = prune_plan_exemption(s, scope, i);
 
 		if (en->kind == CATALOG_HELPER)
 			continue;
@@ -97,7 +83,7 @@ static int print_json(const struct settings *s, const struct catalog *list,
 		jsonout_u64(&o, "hashKv", en->hash);
 		jsonout_hex(&o, "clusterId", en->cluster_id);
 		jsonout_bool(&o, "restoredSince", en->restored);
-		print_timeline_json(&timelines.items[i], &o);
+		print_timeline_json(&scope->timelines.items[i], &o);
 		jsonout_str(&o, "node", en->node);
 		jsonout_u64(&o, "bytes", en->size);
 		jsonout_bool(&o, "early", en->early);
@@ -110,7 +96,6 @@ static int print_json(const struct settings *s, const struct catalog *list,
 		jsonout_end(&o);
 	}
 	jsonout_end(&o);
-	timelines_clear(&timelines);
 	return cli_print(&text, e);
 }
 
@@ -248,11 +233,11 @@ static void print_timeline(const struct timelines_one *one)
 
 /* With several timelines, a heading precedes the snapshots of each. */
 static void print_rows(const struct settings *s,
+                       const struct prune_scope *scope,
                        const struct recovery_points *m, const struct table *t)
 {
 	const struct catalog *list = m->snapshots;
 	const struct timelines *all = &m->timelines;
-	uint64_t history = upload_history(s, list);
 	size_t groups = all->count > 1 ? all->count : 0;
 
 	for (size_t k = 0; k <= groups; k++) {
@@ -271,12 +256,13 @@ static void print_rows(const struct settings *s,
 			if (heading && one == NULL)
 				(void)printf("no timeline:\n");
 			heading = 0;
-			print_row(t, en, exemption(s, en, history));
+			print_row(t, en, prune_plan_exemption(s, scope, i));
 		}
 	}
 }
 
 static void print_table(const struct settings *s,
+                        const struct prune_scope *scope,
                         const struct recovery_points *m)
 {
 	const struct catalog *list = m->snapshots;
@@ -291,18 +277,18 @@ static void print_table(const struct settings *s,
 	measure(&t, list);
 	(void)printf("%-*s  %-*s  %16s  %9s\n", t.name, "NAME", t.state,
 	             "STATE", "TAKEN", "SIZE");
-	print_rows(s, m, &t);
+	print_rows(s, scope, m, &t);
 	print_summary(&t, list);
 }
 
 static int print_report(const struct settings *s, struct store *store,
-                        const struct catalog *list, struct err *e)
+                        const struct prune_scope *scope, struct err *e)
 {
 	struct recovery_points m = RECOVERY_POINTS_INIT;
-	int rc = recovery_points_read(&m, store, list, e);
+	int rc = recovery_points_read(&m, store, scope->list, e);
 
 	if (rc == 0) {
-		print_table(s, &m);
+		print_table(s, scope, &m);
 		print_windows(&m);
 		print_warnings(&m);
 	}
@@ -322,19 +308,25 @@ int snapshotd_cmd_list(void *config, int argc, char **argv)
 {
 	const struct settings *s = config;
 	struct repository repo = REPOSITORY_INIT;
-	struct err e = ERR_INIT;
+	struct prune_scope scope = PRUNE_SCOPE_INIT;
+	struct err e = ERR_INIT, ignored = ERR_INIT;
 	int rc;
 
 	(void)argc;
 	(void)argv;
 	rc = repository_open(&repo, s, &e);
+	/* The snapshot directory affects only the notes on exemptions. */
+	(void)!repository_read_local(&repo, s, &ignored);
+	if (rc == 0)
+		rc = prune_scope_find(&scope, &repo.list, repo.local, &e);
 	if (rc == 0 && s->json) {
-		rc = print_json(s, &repo.list, &e);
+		rc = print_json(s, &scope, &e);
 	} else if (rc == 0 && s->quiet) {
 		print_names(&repo.list);
 	} else if (rc == 0) {
-		rc = print_report(s, repo.store, &repo.list, &e);
+		rc = print_report(s, repo.store, &scope, &e);
 	}
+	prune_scope_clear(&scope);
 	repository_close(&repo);
 	return rc == 0 ? 0 : cli_fail(&e);
 }

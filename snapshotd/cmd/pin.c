@@ -2,12 +2,36 @@
  * pruning. */
 #include "snapshotd/cmd/commands.h"
 
+#include <err.h>
 #include <stdio.h>
 
-#include "snapshotd/conf/settings.h"
+#include "snapshotd/conf/destinations.h"
+#include "snapshotd/work/pin_copy.h"
 #include "snapshotd/work/repository.h"
 #include "util/base/escape.h"
 #include "util/cli/cli.h"
+
+/* A failure is only a warning, because the local snapshot is safe either way.
+ * The daemon pins a missing copy when it uploads it. */
+static void set_pin_of_copy(const struct destination *p, const char *name,
+                            _Bool pinned)
+{
+	struct store *store = NULL;
+	struct err e = ERR_INIT;
+	int rc = destination_open(&store, p, NULL, &settings_stop, &e);
+
+	if (rc == 0)
+		rc = pinned ? pin_copy_add(store, name, &e)
+		            : pin_copy_remove(store, name, &e);
+	if (rc == 0)
+		warnx("%s the copy in '%s'", pinned ? "pinned" : "unpinned",
+		      destination_name(p));
+	else if (store == NULL || e.kind != ERR_MISSING)
+		warnx("warning: cannot %s the copy in '%s'; repeat the command "
+		      "later: %s", pinned ? "pin" : "unpin",
+		      destination_name(p), e.text);
+	store_close(store);
+}
 
 static int set_pin(const struct settings *s, const char *name, _Bool pinned,
                    struct err *e)
@@ -30,9 +54,16 @@ static int set_pin(const struct settings *s, const char *name, _Bool pinned,
 	else
 		rc = pinned ? store_pin(repo.store, en->name, e)
 		            : store_unpin(repo.store, en->name, e);
-	if (rc == 0)
-		(void)printf("%s %s\n", pinned ? "pinned" : "unpinned",
-		             escape_name(en->name, shown));
+	if (rc == 0 && s->dest != NULL)
+		rc = pin_copy_detach(repo.store, en->name, e);
+	if (rc < 0)
+		goto out;
+	(void)printf("%s %s\n", pinned ? "pinned" : "unpinned",
+	             escape_name(en->name, shown));
+	/* An unreachable destination must not block the daemon. */
+	lock_drop(&repo.lock);
+	for (size_t i = 0; s->dest == NULL && i < s->dests.count; i++)
+		set_pin_of_copy(destinations_at(s, i), en->name, pinned);
 out:
 	repository_close(&repo);
 	return rc;

@@ -3,15 +3,15 @@
 
 #include <stdio.h>
 
-#include "snapshotd/conf/settings.h"
+#include "snapshotd/conf/destinations.h"
+#include "snapshotd/work/prune_plan.h"
 #include "snapshotd/work/repository.h"
-#include "snapshotd/work/upload.h"
 #include "util/base/escape.h"
 #include "util/base/units.h"
 #include "util/cli/cli.h"
 #include "util/formats/jsonout.h"
 
-static void print_table(const struct repository_plan *plan, _Bool dry_run)
+static void print_table(const struct prune_plan *plan, _Bool dry_run)
 {
 	char bytes[UNITS_TEXT], name[ESCAPE_MAX];
 	int width = 4;
@@ -34,7 +34,7 @@ static void print_table(const struct repository_plan *plan, _Bool dry_run)
 	             units_format_bytes(plan->sum.deleted_bytes, bytes));
 }
 
-static int print_json(const struct repository_plan *plan, struct err *e)
+static int print_json(const struct prune_plan *plan, struct err *e)
 {
 	struct buf text = BUF_INIT((size_t)64 << 20);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
@@ -52,39 +52,55 @@ static int print_json(const struct repository_plan *plan, struct err *e)
 	return cli_print(&text, e);
 }
 
-static int make_plan(const struct settings *s, const struct catalog *list,
-                     struct repository_plan *out, struct err *e)
+static int make_plan(const struct settings *s, struct repository *repo,
+                     struct prune_plan *out, struct err *e)
 {
+	struct prune_plan_input in = {
+		.settings = s, .rules = &s->keep, .list = &repo->list,
+	};
 	struct destination p;
 
 	if (s->dest == NULL)
-		return repository_plan(s, list, out, e);
+		return prune_plan_make(out, &in, e);
 	if (destinations_find(s, s->dest, &p, e) < 0)
 		return -1;
 	if (p.append_only && !s->dry_run)
 		return err_set(e, ERR_REFUSED, "cannot prune destination '%s': "
 		               "it is append_only", destination_name(&p));
-	return upload_plan(s, &p, list, out, e);
+	if (repository_read_local(repo, s, e) < 0)
+		return -1;
+	in.rules = destinations_keep(s, &p);
+	in.local = repo->local;
+	if (prune_plan_make(out, &in, e) < 0)
+		return -1;
+	if (out->scope.history != 0 || repo->list.count == 0)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "'%s' has snapshots of several clusters, "
+	              "and '%s' has none that identifies yours",
+	              destination_name(&p), s->dir);
+	return err_hint(e, "run this command on an etcd host of the cluster");
 }
 
 static int prune(const struct settings *s, struct err *e)
 {
 	struct repository repo = REPOSITORY_INIT;
-	struct repository_plan plan = { .count = 0 };
+	struct prune_plan plan = PRUNE_PLAN_INIT;
+	uint64_t removed = 0;
 	int rc = -1;
 
 	if (!s->dry_run && s->dest == NULL &&
 	    repository_lock(&repo.lock, s->dir, REPOSITORY_PRUNE, e) < 0)
 		return -1;
 	if (repository_open(&repo, s, e) == 0 &&
-	    make_plan(s, &repo.list, &plan, e) == 0 &&
-	    (s->dry_run || repository_prune(repo.store, &plan, e) == 0))
+	    make_plan(s, &repo, &plan, e) == 0 &&
+	    (s->dry_run ||
+	     prune_plan_apply(&plan, repo.store, &removed, e) == 0))
 		rc = 0;
 	if (rc == 0 && s->json)
 		rc = print_json(&plan, e);
 	else if (rc == 0)
 		print_table(&plan, s->dry_run);
-	repository_plan_clear(&plan);
+	prune_plan_clear(&plan);
 	repository_close(&repo);
 	return rc;
 }

@@ -65,9 +65,10 @@ void directory_refresh(struct daemon *d)
 static int prune(struct daemon *d, struct err *e)
 {
 	struct repository repo = REPOSITORY_INIT;
-	struct repository_plan plan = { .count = 0 };
-	struct changelog_retention old = {
-		.settings = d->settings, .list = &repo.list,
+	struct prune_plan plan = PRUNE_PLAN_INIT;
+	const struct prune_plan_input in = {
+		.settings = d->settings, .rules = &d->settings->keep,
+		.list = &repo.list,
 	};
 	uint64_t removed = 0;
 	int rc = -1;
@@ -75,22 +76,20 @@ static int prune(struct daemon *d, struct err *e)
 	if (lock_take(&repo.lock, d->settings->dir, REPOSITORY_PRUNE, e) < 0)
 		return -1;
 	if (repository_open(&repo, d->settings, e) == 0 &&
-	    repository_plan(d->settings, &repo.list, &plan, e) == 0)
-		rc = repository_prune(repo.store, &plan, e);
+	    prune_plan_make(&plan, &in, e) == 0)
+		rc = prune_plan_apply(&plan, repo.store, &d->metrics.pruned, e);
 	for (size_t i = 0; rc == 0 && i < plan.count; i++)
 		if (!plan.entries[i].keep)
 			log_say(LOG_INFO_LINE, "pruned",
 			        LOG_TEXT("name", plan.entries[i].name),
 			        LOG_TEXT("reason", plan.entries[i].reason));
-	if (rc == 0) {
-		d->metrics.pruned += plan.sum.deleted;
-		old.store = repo.store;
-		rc = changelog_retention_remove(&old, &plan, &removed, e);
-	}
+	if (rc == 0)
+		rc = changelog_retention_remove(d->settings, repo.store, &plan,
+		                                &removed, e);
 	if (removed > 0)
 		log_say(LOG_INFO_LINE, "changes-pruned",
 		        LOG_U64("files", removed));
-	repository_plan_clear(&plan);
+	prune_plan_clear(&plan);
 	repository_close(&repo);
 	return rc;
 }

@@ -2,11 +2,16 @@
  * that an unreachable one blocks neither the others nor new snapshots. */
 #include "snapshotd/daemon/daemon.h"
 
+#include <stdio.h>
+
 #include "snapshotd/monitor/metrics_update.h"
+#include "snapshotd/work/timeline_state.h"
 #include "util/base/clock.h"
 
 /* A destination may be unreachable for days. */
 enum { RETRY_MS = 60000, RETRY_MAX_MS = 3600000 };
+/* Another node may accept a loss of data. */
+enum { DATA_LOSS_POLL_MS = 300000 };
 
 static void configure(struct daemon *d)
 {
@@ -25,6 +30,44 @@ static void run(const struct task *t, union task_result *out)
 	upload_all(s, destinations_at(s, t->index), &out->upload);
 }
 
+/* A reinstalled node has no record of the lost cluster, so only the destination
+ * can show the loss. */
+static void note_data_loss(struct task *t, _Bool lost)
+{
+	struct metrics *all = &t->daemon->metrics;
+	struct metrics_destination *m = &all->dests[t->index];
+	const _Bool was_known = metrics_data_loss(all) != NULL;
+
+	m->data_loss[0] = '\0';
+	if (!lost)
+		return;
+	(void)snprintf(m->data_loss, sizeof(m->data_loss), "etcd lost its "
+	               "data: it restarted empty, and destination '%.100s' has "
+	               "the earlier backups; restore them, or confirm the "
+	               "reset with 'lifeboat snapshot save --accept-reset'",
+	               destination_name(destinations_at(t->daemon->settings,
+	                                                t->index)));
+	if (!was_known)
+		log_say(LOG_ERROR_LINE, "data-lost",
+		        LOG_TEXT("error", m->data_loss));
+	if (t->due_ms == TASK_NEVER)
+		t->due_ms = clock_monotonic_ms() + DATA_LOSS_POLL_MS;
+}
+
+/* `save --accept-reset` runs in another process and ends the alarm. */
+static void refresh(struct task *t)
+{
+	struct metrics_destination *m = &t->daemon->metrics.dests[t->index];
+	struct err ignored = ERR_INIT;  /* the alarm then stays */
+	struct timeline_state state;
+
+	if (m->data_loss[0] == '\0' ||
+	    timeline_state_read(t->daemon->settings->dir, &state, &ignored) < 0)
+		return;
+	if (state.origin == TIMELINE_ACCEPTED)
+		m->data_loss[0] = '\0';
+}
+
 static void finish(struct task *t, union task_result *result)
 {
 	const struct upload_result *r = &result->upload;
@@ -37,6 +80,8 @@ static void finish(struct task *t, union task_result *result)
 		m->verified = r->verified;
 		m->revision = r->revision;
 	}
+	if (r->listed)
+		note_data_loss(t, r->data_lost);
 	if (r->ok) {
 		t->failures = 0;
 		log_say(LOG_INFO_LINE, "copied", LOG_TEXT("place", m->name),
@@ -55,5 +100,5 @@ static void finish(struct task *t, union task_result *result)
 const struct task_type task_upload = {
 	.per_destination = 1, .priority = TASK_CONFIGURABLE,
 	.configure = configure, .wait_ms = task_until_due, .run = run,
-	.started = task_sleep, .finish = finish,
+	.started = task_sleep, .finish = finish, .refresh = refresh,
 };

@@ -157,8 +157,8 @@ void health_evaluate(const struct metrics *m, struct health *out)
 		fail(out, "snapshots are refused: %s", m->refused);
 	if (out->ok && m->drill.at != 0 && !m->drill.ok)
 		fail(out, "the restore drill failed: %s", m->drill.why);
-	if (m->data_loss[0] != '\0')
-		fail(out, "%s", m->data_loss);
+	if (metrics_data_loss(m) != NULL)
+		fail(out, "%s", metrics_data_loss(m));
 	n = strlen(out->why);
 	if (m->consecutive_failures > 0)
 		(void)snprintf(out->why + n, sizeof(out->why) - n,
@@ -242,7 +242,7 @@ unsigned health_print_json(const struct metrics *m, struct buf *b)
 	jsonout_bool(&o, "healthy", h.ok);
 	jsonout_str(&o, "reason", h.why);
 	jsonout_str(&o, "why", h.why);
-	jsonout_bool(&o, "data_lost", m->data_loss[0] != '\0');
+	jsonout_bool(&o, "data_lost", metrics_data_loss(m) != NULL);
 	jsonout_str(&o, "node", m->node);
 	if (h.age_s >= 0) {
 		jsonout_object(&o, "last_verified");

@@ -37,6 +37,16 @@ void metrics_count(struct metrics *m, enum err_kind cause,
 	m->duration_last_s = seconds;
 }
 
+const char *metrics_data_loss(const struct metrics *m)
+{
+	if (m->data_loss[0] != '\0')
+		return m->data_loss;
+	for (size_t i = 0; i < m->destination_count; i++)
+		if (m->dests[i].data_loss[0] != '\0')
+			return m->dests[i].data_loss;
+	return NULL;
+}
+
 int64_t metrics_max_age(const struct metrics *m)
 {
 	return m->max_age_s + (m->waiting > 0 ? COMPARED_S : 0);
@@ -258,7 +268,7 @@ static void print_dir(const struct metrics *m, struct buf *b)
 	put_all(b, ARCHIVES, counts, VERDICT_N);
 	put_all(b, ARCHIVES_SIZE, sizes, VERDICT_N);
 	put(b, ARCHIVES_OTHER, m->archives_before);
-	put(b, DATA_LOST, m->data_loss[0] != '\0');
+	put(b, DATA_LOST, metrics_data_loss(m) != NULL);
 	put(b, ARCHIVES_WAITING, m->waiting);
 	put(b, ARCHIVES_PRUNED, m->pruned);
 	put(b, DIRECTORY_FREE, m->free_bytes);

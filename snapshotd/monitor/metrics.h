@@ -47,6 +47,7 @@ struct metrics_destination {
 	/* Until this monotonic time, `verified` may be 0 only because the first
 	 * upload since the last reload has not finished. */
 	int64_t unknown_until_s;
+	char data_loss[400];    /* as in struct metrics, but found here */
 	struct metrics_shipped changes;
 };
 
@@ -140,6 +141,9 @@ void metrics_count(struct metrics *m, enum err_kind cause,
 /* Return the maximum healthy age of the last verified snapshot. It is extended
  * while a consistency check waits for etcd's next compactions. */
 int64_t metrics_max_age(const struct metrics *m);
+/* Describe the loss of etcd's data that the snapshot directory or a destination
+ * shows, or return NULL. */
+const char *metrics_data_loss(const struct metrics *m);
 /* Append all metrics in the Prometheus text format, version 0.0.4. */
 void metrics_print(const struct metrics *m, struct buf *b);
 

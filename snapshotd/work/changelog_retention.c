@@ -1,15 +1,43 @@
 /* changelog_retention.c - delete change log files that are no longer needed. */
 #include "snapshotd/work/changelog_retention.h"
 
+#include <stdlib.h>
+
 #include "backup/changelog/changelog_index.h"
-#include "backup/snapshot/timeline_select.h"
-#include "util/base/clock.h"
 
 /* Never delete a file that was modified this recently. The file being written
  * receives heartbeats, but its modification time may look a minute old. */
 enum { WRITTEN_S = 300 };
 
-int64_t changelog_retention_end(const struct repository_plan *plan, int64_t now,
+static _Bool is_base(const struct retention_entry *en)
+{
+	return en->keep && !en->foreign && en->verdict == VERDICT_VERIFIED;
+}
+
+/* Return the earliest time from `from` on at which a node took its last
+ * snapshot up to `until`. Any node's snapshot can then start the replay, which
+ * matters if one of them is damaged or has a wrong date. */
+static int64_t earliest_base(const struct prune_plan *plan, int64_t from,
+                             int64_t until)
+{
+	const struct retention_entry *all = plan->entries;
+	int64_t earliest = until;
+
+	for (size_t i = 0; i < plan->count; i++) {
+		_Bool is_last = is_base(&all[i]) && all[i].time >= from &&
+		                all[i].time < earliest;
+
+		for (size_t k = i + 1; is_last && k < plan->count; k++)
+			is_last = !is_base(&all[k]) || all[k].time > until ||
+			          !retention_is_same_node(all[i].node,
+			                                  all[k].node);
+		if (is_last)
+			earliest = all[i].time;
+	}
+	return earliest;
+}
+
+int64_t changelog_retention_end(const struct prune_plan *plan, int64_t now,
                                 int64_t keep_s, int64_t gap_s)
 {
 	int64_t since = keep_s > 0 ? now - keep_s : INT64_MIN;
@@ -18,110 +46,192 @@ int64_t changelog_retention_end(const struct repository_plan *plan, int64_t now,
 	for (size_t i = 0; i < plan->count; i++) {
 		const struct retention_entry *en = &plan->entries[i];
 
-		if (!en->keep || en->foreign || en->verdict != VERDICT_VERIFIED)
+		if (!is_base(en))
 			continue;
 		if (en->time > since && en->time < after)
 			after = en->time;
 		if (en->time <= since && en->time > before)
 			before = en->time;
 	}
-	/* Always keep the latest state recoverable. Without a snapshot, keep
-	 * everything. */
-	end = after == INT64_MAX ||
-	      (before != INT64_MIN && since - before <= gap_s) ? before : after;
+	/* Without a snapshot, keep everything. */
+	if (before == INT64_MIN && after == INT64_MAX)
+		return INT64_MIN;
+	end = after;
+	/* Always keep the latest state recoverable. */
+	if (before != INT64_MIN &&
+	    (after == INT64_MAX || since - before <= gap_s))
+		end = earliest_base(plan, before - gap_s, before);
 	return end < now - WRITTEN_S ? end : now - WRITTEN_S;
 }
 
-/* Return true if a remote change log belongs to this cluster, and its local
- * original is gone. Other clusters may share the destination. */
-static _Bool is_own_cluster(const struct changelog_retention *o,
-                            const struct catalog_entry *en)
+struct expiry {
+	const struct prune_plan *plan;
+	const struct prune_scope *scope;
+	struct store *store;
+	int64_t keep_s;
+	/* For each snapshot in the list, the time before which the change logs
+	 * of its timeline have expired. */
+	int64_t *ends;
+	int64_t own_end, latest_end;
+};
+
+/* `bases` has room for the plan's entries. */
+static void find_end(struct expiry *x, const struct timelines_one *one,
+                     struct retention_entry *bases)
 {
-	struct err ignored = ERR_INIT;
+	const struct prune_plan *plan = x->plan;
+	const struct timelines *t = &x->scope->timelines;
+	struct prune_plan part = { .entries = bases };
+	int64_t end;
+
+	/* The plan has the order of the list, and borrows its names. */
+	for (size_t i = 0, k = 0; i < t->item_count && k < plan->count; i++) {
+		if (plan->entries[k].name != t->items[i].name)
+			continue;
+		if (t->items[i].timeline == one && x->ends[i] != INT64_MIN)
+			bases[part.count++] = plan->entries[k];
+		k++;
+	}
+	end = changelog_retention_end(&part, plan->now, x->keep_s,
+	                              plan->pause_s > x->keep_s ? plan->pause_s
+	                                                        : x->keep_s);
+	for (size_t i = 0; i < t->item_count; i++)
+		if (t->items[i].timeline == one && end < x->ends[i])
+			x->ends[i] = end;
+	if (one == x->scope->own)
+		x->own_end = end;
+	if (end > x->latest_end)
+		x->latest_end = end;
+}
+
+static int find_ends(struct expiry *x, struct err *e)
+{
+	const struct timelines *t = &x->scope->timelines;
+	struct retention_entry *bases;
+
+	x->ends = calloc(t->item_count + 1, sizeof(*x->ends));
+	if (x->ends == NULL)
+		return err_nomem(e);
+	bases = calloc(x->plan->count + 1, sizeof(*bases));
+	if (bases == NULL)
+		return err_nomem(e);
+	for (size_t i = 0; i < t->item_count; i++)
+		x->ends[i] = prune_scope_owner(x->scope, i) == PRUNE_SCOPE_OTHER
+		             ? INT64_MIN : INT64_MAX;
+	for (size_t i = 0; i < t->count; i++)
+		find_end(x, t->list[i], bases);
+	free(bases);
+	return 0;
+}
+
+/* Return the end for a change log whose timeline ID is in no snapshot. It is
+ * kept as long as any timeline that it may belong to needs it. */
+static int64_t end_of_unmatched(const struct expiry *x,
+                                const struct changelog_format_head *head)
+{
+	const struct prune_scope *s = x->scope;
+	const _Bool is_own = head->cluster_id == s->anchor->cluster_id;
+	const int64_t began = s->list->entries[s->first].taken + WRITTEN_S;
+	const _Bool is_recent = is_own && head->time_ms / 1000 > began;
+	int64_t end = x->own_end;
+
+	if (!is_recent && prune_scope_is_lost(s))
+		return INT64_MIN;
+	if (!is_own && s->local != NULL &&
+	    !timeline_precedes(head->timeline, s->anchor->timeline))
+		return INT64_MIN;
+	for (size_t i = is_recent ? s->first : 0; i < s->list->count; i++)
+		if (s->list->entries[i].cluster_id == head->cluster_id &&
+		    x->ends[i] < end)
+			end = x->ends[i];
+	return end;
+}
+
+static int64_t end_of(const struct expiry *x,
+                      const struct changelog_format_head *head)
+{
+	const struct catalog *list = x->scope->list;
+
+	for (size_t i = 0; i < list->count; i++)
+		if (timeline_is_set(head->timeline) &&
+		    list->entries[i].cluster_id == head->cluster_id &&
+		    timeline_is_same(list->entries[i].timeline, head->timeline))
+			return x->ends[i];
+	return end_of_unmatched(x, head);
+}
+
+/* Return the latest time that the change log `en` can reach. In S3, the listed
+ * modification time may be that of the first upload of a growing file. So in a
+ * destination, also use the start time in the file's name. */
+static int64_t reach_of(const struct expiry *x, const struct catalog_entry *en,
+                        const struct name *n)
+{
+	const int64_t full = n->time + CHANGELOG_RETENTION_FILE_S + WRITTEN_S;
+
+	return x->scope->local != NULL && full > en->mtime ? full : en->mtime;
+}
+
+static _Bool has_expired(const struct expiry *x, const struct catalog_entry *en)
+{
+	const struct prune_scope *s = x->scope;
+	struct err why = ERR_INIT;
 	struct changelog_format_head head;
 	struct store_item it;
-
-	if (catalog_find(o->local, en->name) != NULL ||
-	    store_stat(o->store, en->name, &it, &ignored) < 0 ||
-	    changelog_index_head(o->store, &it, &head, &ignored) < 0)
-		return 0;
-	for (size_t i = 0; i < o->local->count; i++)
-		if (o->local->entries[i].cluster_id == head.cluster_id)
-			return 1;
-	return 0;
-}
-
-/* Return true if `en` is a change log that ended before `end` and may be
- * deleted. In S3, the listed modification time may be that of the first upload
- * of a growing file. So in a destination, also require that the start time in
- * the file's name, plus the longest time that a file covers, is before
- * `end`. */
-static _Bool is_old(const struct changelog_retention *o,
-                    const struct catalog_entry *en, int64_t end)
-{
 	struct name n;
 
-	if (!name_parse_changelog(en->name, &n) || en->mtime >= end)
+	if (!name_parse_changelog(en->name, &n) ||
+	    reach_of(x, en, &n) >= x->latest_end)
 		return 0;
-	return o->local == NULL ||
-	       (n.time + CHANGELOG_RETENTION_FILE_S + WRITTEN_S < end &&
-	        is_own_cluster(o, en));
+	/* A file that still exists locally would be uploaded again. */
+	if (s->local != NULL && catalog_find(s->local, en->name) != NULL)
+		return 0;
+	if (store_stat(x->store, en->name, &it, &why) == 0 &&
+	    changelog_index_head(x->store, &it, &head, &why) == 0)
+		return reach_of(x, en, &n) < end_of(x, &head);
+	/* Without its header, the file is kept unless it can have only one
+	 * owner. Listings and `verify` report the error. */
+	return why.kind == ERR_CORRUPT && s->local == NULL &&
+	       s->timelines.count == 1 && !prune_scope_is_lost(s);
 }
 
-static int find_end(const struct settings *s,
-                    const struct repository_plan *plan, int64_t *out,
-                    struct err *e)
-{
-	int64_t now = clock_wall_ns() / CLOCK_NS, keep_s = s->changes_ms / 1000;
-	struct schedule schedule;
-	int64_t gap_s;
-
-	if (settings_schedule(s, &schedule, e) < 0 ||
-	    schedule_allows_age(&schedule, now, &gap_s, e) < 0)
-		return -1;
-	*out = changelog_retention_end(plan, now, keep_s,
-	                               gap_s > keep_s ? gap_s : keep_s);
-	return 0;
-}
-
-/* If etcd has lost its data and has not been restored, the change logs from
- * before the loss hold the last state of the data, and must be kept. Set `*end`
- * to the time up to which files are protected, or to INT64_MIN. */
-static int find_loss(const struct catalog *list, int64_t *end, struct err *e)
-{
-	struct timelines t = TIMELINES_INIT;
-	int rc = catalog_timelines(list, &t, e);
-	const struct timelines_one *lost = timeline_select_lost(&t);
-
-	*end = INT64_MIN;
-	if (rc == 0 && lost != NULL)
-		*end = lost->from_ms / 1000 + WRITTEN_S;
-	timelines_clear(&t);
-	return rc;
-}
-
-int changelog_retention_remove(const struct changelog_retention *o,
-                               const struct repository_plan *plan,
-                               uint64_t *out_removed, struct err *e)
+static int remove_expired(const struct expiry *x, uint64_t *out_removed,
+                          struct err *e)
 {
 	struct err one = ERR_INIT;
-	int64_t end, lost;
 	int rc = 0;
 
-	if (find_end(o->settings, plan, &end, e) < 0 ||
-	    find_loss(o->local != NULL ? o->local : o->list, &lost, e) < 0)
-		return -1;
-	for (size_t i = 0; i < o->list->count; i++) {
-		const struct catalog_entry *en = &o->list->entries[i];
+	for (size_t i = 0; i < x->scope->list->count; i++) {
+		const struct catalog_entry *en = &x->scope->list->entries[i];
 
-		if (en->mtime <= lost || !is_old(o, en, end))
+		if (!has_expired(x, en))
 			continue;
-		if (store_remove(o->store, en->name, &one) == 0) {
+		/* The file ends before the snapshot from which its timeline's
+		 * recovery window is replayed. */
+		if (store_remove(x->store, en->name, &one) == 0) {
 			(*out_removed)++;
 		} else if (rc == 0 && one.kind != ERR_MISSING) {
 			*e = one;
 			rc = -1;
 		}
 	}
+	return rc;
+}
+
+int changelog_retention_remove(const struct settings *s, struct store *store,
+                               const struct prune_plan *plan,
+                               uint64_t *out_removed, struct err *e)
+{
+	struct expiry x = {
+		.plan = plan, .scope = &plan->scope, .store = store,
+		.keep_s = s->changes_ms / 1000, .latest_end = INT64_MIN,
+	};
+	int rc;
+
+	if (plan->scope.own == NULL)
+		return 0;
+	rc = find_ends(&x, e);
+	if (rc == 0)
+		rc = remove_expired(&x, out_removed, e);
+	free(x.ends);
 	return rc;
 }

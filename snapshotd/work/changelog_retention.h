@@ -4,7 +4,7 @@
 
 #include <stdint.h>
 
-#include "snapshotd/work/repository.h"
+#include "snapshotd/work/prune_plan.h"
 
 /* A change log file covers at most this time. */
 enum { CHANGELOG_RETENTION_FILE_S = 3600 };
@@ -14,22 +14,15 @@ enum { CHANGELOG_RETENTION_FILE_S = 3600 };
  * this depends on the snapshots that `plan` keeps. A snapshot more than `gap_s`
  * before the window is kept for another reason, and needs no change log. If
  * `keep_s` is 0, files are deleted together with their snapshots. */
-int64_t changelog_retention_end(const struct repository_plan *plan, int64_t now,
+int64_t changelog_retention_end(const struct prune_plan *plan, int64_t now,
                                 int64_t keep_s, int64_t gap_s);
 
-struct changelog_retention {
-	const struct settings *settings;
-	struct store *store;
-	const struct catalog *list;     /* the contents of `store` */
-	/* For a destination, the contents of the snapshot directory; otherwise
-	 * NULL. Only change logs of its clusters are deleted, and only after
-	 * the local file is gone. */
-	const struct catalog *local;
-};
-
-/* Delete the expired files. Continues after an error, and returns the first. */
-int changelog_retention_remove(const struct changelog_retention *o,
-                               const struct repository_plan *plan,
+/* Delete the expired change logs in the store that `plan` was made for. Each
+ * timeline keeps the logs after its last snapshot, and those of another cluster
+ * or of a lost one are never deleted. Continues after an error, and returns the
+ * first. */
+int changelog_retention_remove(const struct settings *s, struct store *store,
+                               const struct prune_plan *plan,
                                uint64_t *out_removed, struct err *e) MUST_USE;
 
 #endif

@@ -1,15 +1,13 @@
-/* repository.c - list, save and prune snapshots in the snapshot directory. */
+/* repository.c - list and save snapshots in the snapshot directory. */
 #include "snapshotd/work/repository.h"
 
 #include <err.h>
 #include <errno.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "backup/snapshot/consistency_pending.h"
-#include "backup/snapshot/name.h"
 #include "backup/store/local_store.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/work/node_backup.h"
@@ -67,8 +65,26 @@ int repository_open(struct repository *r, const struct settings *s,
 	return -1;
 }
 
+/* An operator's workstation has no snapshot directory. */
+int repository_read_local(struct repository *r, const struct settings *s,
+                          struct err *e)
+{
+	struct store *dir = NULL;
+	int rc;
+
+	if (s->dest == NULL)
+		return 0;
+	r->local = &r->originals;
+	if (local_store_open(&dir, s->dir, e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	rc = catalog_read(&r->originals, dir, e);
+	store_close(dir);
+	return rc;
+}
+
 void repository_close(struct repository *r)
 {
+	catalog_clear(&r->originals);
 	catalog_clear(&r->list);
 	store_close(r->store);
 	lock_drop(&r->lock);
@@ -117,6 +133,8 @@ static _Bool is_orphan(const struct catalog *list,
 	return file == NULL || strcmp(file->name, snapshot) != 0;
 }
 
+/* The caller holds the save lock, so no snapshot is being written, and a
+ * temporary file is not yet a backup. */
 static int clear_leftovers(struct store *store, const struct catalog *list,
                            struct err *e)
 {
@@ -286,82 +304,4 @@ int repository_record(const struct settings *s, struct store *store,
 		               : sidecar_clear_damage(store, name, e);
 	lock_drop(&lock);
 	return rc;
-}
-
-/* ---- retention ---- */
-
-const char *repository_exemption(const struct settings *s,
-                                 const struct catalog_entry *en,
-                                 uint64_t history)
-{
-	if (!en->ours)
-		return NULL;
-	if (en->history != 0 && en->history != history)
-		return en->restored ? REPOSITORY_BEFORE_RESTORE
-		                    : REPOSITORY_OTHER_CLUSTER;
-	return name_is_given(en->name) && !s->delete_named ? "named" : NULL;
-}
-
-_Bool repository_entry(const struct settings *s,
-                       const struct catalog_entry *en, uint64_t history,
-                       struct retention_entry *out)
-{
-	if (en->kind == CATALOG_HELPER || en->kind == CATALOG_LEFTOVER)
-		return 0;
-	*out = (struct retention_entry){
-		.name = en->name, .time = en->taken, .foreign = !en->ours,
-		.verdict = en->verdict, .pinned = en->pinned, .size = en->size,
-		.spared = repository_exemption(s, en, history),
-	};
-	return 1;
-}
-
-int repository_apply(const struct retention_rules *rules,
-                     struct retention_entry *entries, size_t n,
-                     struct repository_plan *out, struct err *e)
-{
-	*out = (struct repository_plan){ .entries = entries, .count = n };
-	return retention_plan(entries, n, rules, clock_wall_ns() / CLOCK_NS,
-	                      &out->sum, e);
-}
-
-int repository_plan(const struct settings *s, const struct catalog *list,
-                    struct repository_plan *out, struct err *e)
-{
-	struct retention_entry *all = calloc(list->count + 1, sizeof(*all));
-	uint64_t history = catalog_history(list);
-	size_t n = 0;
-
-	if (all == NULL)
-		return err_nomem(e);
-	for (size_t i = 0; i < list->count; i++)
-		n += repository_entry(s, &list->entries[i], history, &all[n]);
-	return repository_apply(&s->keep, all, n, out, e);
-}
-
-int repository_prune(struct store *store, const struct repository_plan *plan,
-                     struct err *e)
-{
-	struct err one = ERR_INIT;
-	int rc = 0;
-
-	/* One failure must not prevent the other deletions. */
-	for (size_t i = 0; i < plan->count; i++) {
-		const char *name = plan->entries[i].name;
-
-		if (plan->entries[i].keep ||
-		    store_remove(store, name, &one) == 0 ||
-		    one.kind == ERR_MISSING)
-			continue;
-		if (rc == 0)
-			*e = one;
-		rc = err_wrap(rc == 0 ? e : &one, "prune '%s'", name);
-	}
-	return rc;
-}
-
-void repository_plan_clear(struct repository_plan *plan)
-{
-	free(plan->entries);
-	*plan = (struct repository_plan){ .count = 0 };
 }

@@ -9,8 +9,7 @@
 #include "backup/store/local_store.h"
 #include "snapshotd/work/changelog_retention.h"
 #include "snapshotd/work/node_backup.h"
-#include "snapshotd/work/repository.h"
-#include "util/base/clock.h"
+#include "snapshotd/work/pin_copy.h"
 #include "util/base/wait.h"
 
 enum { TWIN_S = 300, ABANDONED_S = 24 * 3600 };
@@ -20,7 +19,8 @@ struct upload {
 	const struct destination *dest;
 	struct store *from, *to;
 	struct catalog local, remote;
-	struct repository_plan plan;    /* covers local and remote files */
+	struct catalog expected;        /* `remote` and what it lacks */
+	struct prune_plan plan;
 	struct upload_result *out;
 };
 
@@ -114,6 +114,8 @@ static int copy(struct upload *w, const struct catalog_entry *en, struct err *e)
 	w->out->copied++;
 	w->out->bytes += en->size;
 	note_verified(w, en);
+	if (en->pinned && pin_copy_add(w->to, en->name, e) < 0)
+		return err_wrap(e, "pin '%s'", en->name);
 	return copy_record(w, en, e);
 }
 
@@ -130,7 +132,8 @@ static void finish(struct upload *w, int rc, const struct err *e)
 	w->out->ok = rc == 0;
 	if (rc < 0)
 		w->out->err = *e;
-	repository_plan_clear(&w->plan);
+	prune_plan_clear(&w->plan);
+	catalog_clear(&w->expected);
 	catalog_clear(&w->local);
 	catalog_clear(&w->remote);
 	store_close(w->from);
@@ -168,28 +171,6 @@ static const struct catalog_entry *find(const struct catalog *list,
 	return NULL;
 }
 
-/* Fill `all` with the retention entries of the destination's files, and return
- * their number. A snapshot counts as pinned if its local or remote file is.
- * Snapshots outside `history` are exempt, because other clusters may share the
- * destination. */
-static size_t list_remote(const struct settings *s,
-                          const struct catalog *remote,
-                          const struct catalog *local, uint64_t history,
-                          struct retention_entry *all)
-{
-	size_t n = 0;
-
-	for (size_t i = 0; i < remote->count; i++) {
-		const struct catalog_entry *en = &remote->entries[i];
-		const struct catalog_entry *own = find(local, en->name);
-
-		if (!repository_entry(s, en, history, &all[n]))
-			continue;
-		all[n++].pinned |= own != NULL && own->pinned;
-	}
-	return n;
-}
-
 /* Return true if the snapshot is to be skipped without an error: it holds the
  * cluster's keys unencrypted, so it must not leave this host, and a newer local
  * snapshot exists. */
@@ -205,116 +186,56 @@ static _Bool stays_local(const struct upload *w, const struct catalog_entry *en)
 	return 0;
 }
 
-static int plan(struct upload *w, struct err *e)
+/* Merge the local snapshots that the destination lacks into its listing. */
+static int list_expected(struct upload *w, struct err *e)
 {
-	size_t capacity = w->local.count + w->remote.count + 1, n;
-	struct retention_entry *all = calloc(capacity, sizeof(*all));
-	uint64_t history = catalog_history(&w->local);
+	const uint64_t history = catalog_history(&w->local);
+	struct catalog *all = &w->expected;
+	size_t k = 0;
 
-	if (all == NULL)
+	all->entries = calloc(w->local.count + w->remote.count + 1,
+	                      sizeof(*all->entries));
+	if (all->entries == NULL)
 		return err_nomem(e);
-	n = list_remote(w->s, &w->remote, &w->local, history, all);
 	for (size_t i = 0; i < w->local.count; i++) {
 		const struct catalog_entry *en = &w->local.entries[i];
 
-		if (en->ours && catalog_is_snapshot(en) &&
-		    en->verdict != VERDICT_DAMAGED &&
-		    en->history == history &&
-		    find(&w->remote, en->name) == NULL && !stays_local(w, en) &&
-		    repository_entry(w->s, en, history, &all[n]))
-			n++;
+		if (!en->ours || !catalog_is_snapshot(en) ||
+		    en->verdict == VERDICT_DAMAGED || en->history != history ||
+		    find(&w->remote, en->name) != NULL || stays_local(w, en))
+			continue;
+		while (k < w->remote.count &&
+		       w->remote.entries[k].taken <= en->taken)
+			all->entries[all->count++] = w->remote.entries[k++];
+		all->entries[all->count++] = *en;
 	}
-	return repository_apply(destinations_keep(w->s, w->dest), all, n,
-	                        &w->plan, e);
-}
-
-/* Return the destination's history if it holds only one cluster, or else 0. */
-static uint64_t only_history(const struct catalog *remote)
-{
-	uint64_t only = 0;
-
-	for (size_t i = 0; i < remote->count; i++) {
-		const struct catalog_entry *en = &remote->entries[i];
-		uint64_t id = en->restored ? 0 : en->history;
-
-		if (only != 0 && id != 0 && id != only)
-			return 0;
-		only = id != 0 ? id : only;
-	}
-	return only;
-}
-
-/* An operator's workstation has no snapshot directory. */
-int upload_read_local(const struct settings *s, struct catalog *local,
-                      struct err *e)
-{
-	struct store *from = NULL;
-	int rc = local_store_open(&from, s->dir, e);
-
-	if (rc < 0)
-		return e->kind == ERR_MISSING ? 0 : -1;
-	rc = catalog_read(local, from, e);
-	store_close(from);
-	return rc;
-}
-
-static uint64_t choose_history(const struct catalog *local,
-                               const struct catalog *remote)
-{
-	uint64_t own = catalog_history(local);
-
-	return own != 0 ? own : only_history(remote);
-}
-
-uint64_t upload_history(const struct settings *s, const struct catalog *list)
-{
-	struct catalog local = CATALOG_INIT;
-	struct err ignored = ERR_INIT;
-	uint64_t id;
-
-	if (s->dest == NULL)
-		return catalog_history(list);
-	(void)!upload_read_local(s, &local, &ignored);
-	id = choose_history(&local, list);
-	catalog_clear(&local);
-	return id;
-}
-
-int upload_plan(const struct settings *s, const struct destination *p,
-                const struct catalog *remote, struct repository_plan *out,
-                struct err *e)
-{
-	struct retention_entry *all = calloc(remote->count + 1, sizeof(*all));
-	struct catalog local = CATALOG_INIT;
-	uint64_t history;
-	size_t n;
-	int rc = all == NULL ? err_nomem(e) : upload_read_local(s, &local, e);
-
-	history = choose_history(&local, remote);
-	if (rc == 0 && history == 0 && remote->count > 0) {
-		(void)err_set(e, ERR_REFUSED,
-		              "'%s' has snapshots of several clusters, and "
-		              "'%s' has none that identifies yours",
-		              destination_name(p), s->dir);
-		rc = err_hint(e, "run this command on an etcd host of the "
-		              "cluster");
-	}
-	if (rc == 0) {
-		n = list_remote(s, remote, &local, history, all);
-		rc = repository_apply(destinations_keep(s, p), all, n, out, e);
-	} else {
-		free(all);
-	}
-	catalog_clear(&local);
-	return rc;
-}
-
-static _Bool is_kept(const struct repository_plan *plan, const char *name)
-{
-	for (size_t i = 0; i < plan->count; i++)
-		if (strcmp(plan->entries[i].name, name) == 0)
-			return plan->entries[i].keep;
+	while (k < w->remote.count)
+		all->entries[all->count++] = w->remote.entries[k++];
 	return 0;
+}
+
+static int plan(struct upload *w, const struct catalog *list, struct err *e)
+{
+	const struct prune_plan_input in = {
+		.settings = w->s, .rules = destinations_keep(w->s, w->dest),
+		.list = list, .local = &w->local,
+	};
+
+	prune_plan_clear(&w->plan);
+	return prune_plan_make(&w->plan, &in, e);
+}
+
+/* Report what the destination holds for this node's timeline. */
+static void note_contents(struct upload *w)
+{
+	const struct prune_scope *scope = &w->plan.scope;
+
+	w->out->listed = 1;
+	w->out->data_lost = prune_scope_is_lost(scope);
+	for (size_t i = 0; i < scope->list->count; i++)
+		if (prune_scope_owner(scope, i) == PRUNE_SCOPE_OWN &&
+		    find(&w->remote, scope->list->entries[i].name) != NULL)
+			note_verified(w, &scope->list->entries[i]);
 }
 
 /* Copy the newest snapshot first, because a restore needs it most. Continue
@@ -328,7 +249,7 @@ static int copy_missing(struct upload *w, struct err *e)
 		const struct catalog_entry *en = &w->local.entries[i];
 
 		if (find(&w->remote, en->name) != NULL ||
-		    !is_kept(&w->plan, en->name))
+		    !prune_plan_keeps(&w->plan, en->name))
 			continue;
 		if (copy(w, en, &one) == 0)
 			continue;
@@ -381,17 +302,15 @@ static int copy_records(const struct upload *w, struct err *e)
 	return 0;
 }
 
-static int remove_old(struct upload *w, struct err *e)
+static int copy_pins(const struct upload *w, struct err *e)
 {
-	for (size_t i = 0; i < w->plan.count; i++) {
-		const struct retention_entry *r = &w->plan.entries[i];
+	for (size_t i = 0; i < w->remote.count; i++) {
+		const struct catalog_entry *en = &w->remote.entries[i];
+		const struct catalog_entry *own = find(&w->local, en->name);
 
-		if (r->keep || find(&w->remote, r->name) == NULL)
-			continue;
-		if (store_remove(w->to, r->name, e) == 0)
-			w->out->removed++;
-		else if (e->kind != ERR_MISSING)
-			return err_wrap(e, "delete '%s'", r->name);
+		if (own != NULL && own->pinned && !en->pinned &&
+		    pin_copy_add(w->to, en->name, e) < 0)
+			return err_wrap(e, "pin '%s'", en->name);
 	}
 	return 0;
 }
@@ -400,13 +319,11 @@ static int remove_old(struct upload *w, struct err *e)
  * writing a recent one. */
 static int remove_leftovers(const struct upload *w, struct err *e)
 {
-	int64_t now = clock_wall_ns() / CLOCK_NS;
-
 	for (size_t i = 0; i < w->remote.count; i++) {
 		const struct catalog_entry *en = &w->remote.entries[i];
 
 		if (en->kind == CATALOG_LEFTOVER &&
-		    now - en->mtime > ABANDONED_S &&
+		    w->plan.now - en->mtime > ABANDONED_S &&
 		    store_remove(w->to, en->name, e) < 0 &&
 		    e->kind != ERR_MISSING)
 			return err_wrap(e, "delete '%s'", en->name);
@@ -414,23 +331,36 @@ static int remove_leftovers(const struct upload *w, struct err *e)
 	return 0;
 }
 
-/* Consider only this cluster's snapshots, even in a shared destination. */
-static int remove_old_changes(struct upload *w, struct err *e)
+/* List the destination again, so that only the copies that it really holds can
+ * replace older ones. */
+static int prune(struct upload *w, struct err *e)
 {
-	const struct changelog_retention old = {
-		.settings = w->s, .store = w->to, .list = &w->remote,
-		.local = &w->local,
-	};
-	uint64_t history = catalog_history(&w->local), removed = 0;
+	uint64_t logs = 0;
 
-	for (size_t i = 0; i < w->plan.count; i++) {
-		struct retention_entry *r = &w->plan.entries[i];
-		const struct catalog_entry *en = find(&w->remote, r->name);
+	catalog_clear(&w->remote);
+	if (catalog_read_copies(&w->remote, w->to, &w->expected, e) < 0 ||
+	    plan(w, &w->remote, e) < 0 ||
+	    prune_plan_apply(&w->plan, w->to, &w->out->removed, e) < 0 ||
+	    remove_leftovers(w, e) < 0)
+		return -1;
+	return changelog_retention_remove(w->s, w->to, &w->plan, &logs, e);
+}
 
-		r->foreign |= en != NULL && en->history != history &&
-		              find(&w->local, r->name) == NULL;
-	}
-	return changelog_retention_remove(&old, &w->plan, &removed, e);
+static int synchronise(struct upload *w, struct err *e)
+{
+	if (open_both(w, e) < 0 ||
+	    catalog_read_copies(&w->remote, w->to, &w->local, e) < 0)
+		return -1;
+	/* Without a snapshot, this node cannot know which files are its own. */
+	if (catalog_history(&w->local) == 0)
+		return 0;
+	if (list_expected(w, e) < 0 || plan(w, &w->expected, e) < 0)
+		return -1;
+	note_contents(w);
+	if (copy_missing(w, e) < 0 || copy_pins(w, e) < 0 ||
+	    copy_records(w, e) < 0)
+		return -1;
+	return w->dest->append_only ? 0 : prune(w, e);
 }
 
 void upload_all(const struct settings *s, const struct destination *p,
@@ -441,22 +371,6 @@ void upload_all(const struct settings *s, const struct destination *p,
 		.remote = CATALOG_INIT, .out = out,
 	};
 	struct err e = ERR_INIT;
-	int rc = open_both(&w, &e);
 
-	if (rc == 0)
-		rc = catalog_read_copies(&w.remote, w.to, &w.local, &e);
-	if (rc == 0)
-		rc = plan(&w, &e);
-	for (size_t i = 0; rc == 0 && i < w.remote.count; i++)
-		note_verified(&w, &w.remote.entries[i]);
-	if (rc == 0)
-		rc = copy_missing(&w, &e);
-	if (rc == 0)
-		rc = copy_records(&w, &e);
-	/* Delete old copies only after the new ones are stored. */
-	if (rc == 0 && !p->append_only &&
-	    (remove_old(&w, &e) < 0 || remove_leftovers(&w, &e) < 0 ||
-	     remove_old_changes(&w, &e) < 0))
-		rc = -1;
-	finish(&w, rc, &e);
+	finish(&w, synchronise(&w, &e), &e);
 }

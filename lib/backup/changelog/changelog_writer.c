@@ -151,6 +151,7 @@ int changelog_writer_new(struct changelog_writer **out,
 	    create(c, o, after, now_ms, e) < 0)
 		goto fail;
 	if (write_head(c, o, &key, e) < 0) {
+		/* The file was created above, and holds no change. */
 		(void)unlinkat(o->dir, c->name, 0);
 		goto fail;
 	}

@@ -100,6 +100,7 @@ static void from_manifest(struct catalog_entry *en, enum catalog_kind kind,
 	en->timeline_differs = m->timeline_differs;
 	en->revision = m->revision;
 	en->revision_crc = m->revision_crc;
+	en->kube_uid_crc = m->kube_uid_crc;
 	en->raft_index = m->raft_index;
 	en->keys = m->live_keys;
 	if (m->hash_revision == m->revision) {
@@ -583,6 +584,7 @@ int catalog_add_timelines(const struct catalog *c, struct timelines *t,
 			.origin = en->origin, .differs = en->timeline_differs,
 			.usable = catalog_is_usable(en),
 			.restored = en->restored, .raft_index = en->raft_index,
+			.kube_uid_crc = en->kube_uid_crc,
 			.keys = en->keys, .hash = en->hash,
 			.hash_compact_revision = en->hash_compact_revision,
 		};

@@ -56,7 +56,7 @@ struct catalog_entry {
 	enum timeline_origin origin;
 	uint32_t timeline_differs;
 	uint64_t revision;              /* 0 when unknown */
-	uint32_t revision_crc;          /* as in the manifest */
+	uint32_t revision_crc, kube_uid_crc;    /* as in the manifest */
 	uint64_t raft_index, keys;
 	/* The HashKV at `revision`, or 0 when unknown. Snapshots with equal
 	 * hashes contain the same data. */

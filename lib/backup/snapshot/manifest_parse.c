@@ -281,6 +281,7 @@ static int parse_timeline(struct manifest *m, const struct json *j,
 	if (text(j, "timeline.id", &id, e) < 0 ||
 	    text(j, "timeline.origin", &origin, e) < 0 ||
 	    u32(j, "timeline.differs", &m->timeline_differs, e) < 0 ||
+	    u32(j, "timeline.kubeUidCrc", &m->kube_uid_crc, e) < 0 ||
 	    u32(j, "timeline.revisionCrc", &m->revision_crc, e) < 0)
 		return -1;
 	if (id != NULL && !timeline_parse(id, &m->timeline))

@@ -50,6 +50,8 @@ static void print_timeline(struct jsonout *o, const struct manifest *m)
 	jsonout_str(o, "origin", timeline_origin_word(m->origin));
 	if (m->timeline_differs != 0)
 		jsonout_u64(o, "differs", m->timeline_differs);
+	if (m->kube_uid_crc != 0)
+		jsonout_u64(o, "kubeUidCrc", m->kube_uid_crc);
 	jsonout_u64(o, "revisionCrc", m->revision_crc);
 	jsonout_end(o);
 }

@@ -9,10 +9,11 @@
 
 #include "backup/snapshot/recency.h"
 
-/* A verified snapshot that the rules count. Files from the same second are one
- * snapshot. */
+/* A verified snapshot that the rules count. */
 struct counted {
 	int64_t time;
+	const char *node;
+	size_t round;           /* 0 is the newest */
 	int64_t age;            /* with gaps capped; see retention.h */
 	char rule[64];          /* the rule that keeps it, or "" */
 };
@@ -35,6 +36,11 @@ _Bool retention_has_rules(const struct retention_rules *r)
 #define X(type, field, key, option, dflt, help, name) r->field != 0 ||
 	return RETENTION_RULES(X) 0;
 #undef X
+}
+
+_Bool retention_is_same_node(const char *a, const char *b)
+{
+	return a == NULL || b == NULL || strcmp(a, b) == 0;
 }
 
 /* Clamp the time to 1970, since the manifest is untrusted. */
@@ -73,12 +79,28 @@ static int64_t gap(const struct series *l, int64_t newer, int64_t older)
 	return newer - older < l->step ? newer - older : l->step;
 }
 
+/* Return the index after the round whose newest snapshot is at `first`. */
+static size_t round_end(const struct series *l, size_t first)
+{
+	size_t second = first;  /* the first file with the time of `i` */
+
+	for (size_t i = first; i < l->n; i++) {
+		if (l->v[i].time != l->v[second].time)
+			second = i;
+		if (l->v[first].time - l->v[i].time > RETENTION_ROUND_S)
+			return second;
+		for (size_t k = first; k < second; k++)
+			if (retention_is_same_node(l->v[k].node, l->v[i].node))
+				return second;
+	}
+	return l->n;
+}
+
 static int series_init(struct series *l, const struct retention_entry *v,
                        size_t n, const struct retention_rules *r, int64_t now,
                        struct err *e)
 {
 	int64_t newer = now, age = 0;
-	size_t k = 0;
 
 	*l = (struct series){
 		.rules = r, .now = now,
@@ -91,11 +113,13 @@ static int series_init(struct series *l, const struct retention_entry *v,
 		return err_nomem(e);
 	for (size_t i = 0; i < n; i++)
 		if (counts(&v[i], now))
-			l->v[k++].time = taken(&v[i]);
-	qsort(l->v, k, sizeof(*l->v), newest_first);
-	for (size_t i = 0; i < k; i++)
-		if (l->n == 0 || l->v[l->n - 1].time != l->v[i].time)
-			l->v[l->n++].time = l->v[i].time;
+			l->v[l->n++] = (struct counted){
+				.time = taken(&v[i]), .node = v[i].node,
+			};
+	qsort(l->v, l->n, sizeof(*l->v), newest_first);
+	for (size_t i = 0, round = 0; i < l->n; round++)
+		for (size_t end = round_end(l, i); i < end; i++)
+			l->v[i].round = round;
 	for (size_t i = 0; i < l->n; i++) {
 		age += gap(l, newer, l->v[i].time);
 		l->v[i].age = age;
@@ -117,6 +141,13 @@ static size_t newer_than(const struct series *l, int64_t t)
 			hi = mid;
 	}
 	return lo;
+}
+
+static size_t rounds_after(const struct series *l, int64_t t)
+{
+	size_t k = newer_than(l, t);
+
+	return k == 0 ? 0 : l->v[k - 1].round + 1;
 }
 
 static int64_t age_at(const struct series *l, int64_t t)
@@ -155,26 +186,32 @@ static const char *span(int64_t s, char out[24])
 RETENTION_RULES(X)
 #undef X
 
-/* Keep the newest snapshot in each of the last `many` periods. `period` formats
+/* Keep the newest round in each of the last `many` periods. `period` formats
  * the name of the period that contains a time. */
 static void keep_periods(struct series *l, uint64_t many,
                          size_t (*period)(const struct tm *tm, char *out,
                                           size_t max))
 {
 	char last[sizeof(l->v->rule)] = "", name[sizeof(l->v->rule)];
+	size_t end = 0;
 
 	l->by_period |= many > 0;
-	for (size_t i = 0; i < l->n && many > 0; i++) {
+	for (size_t i = 0; i < l->n; i++) {
 		time_t t = (time_t)l->v[i].time;
 		struct tm tm;
 
 		if (gmtime_r(&t, &tm) == NULL ||
-		    period(&tm, name, sizeof(name)) == 0 ||
-		    strcmp(name, last) == 0)
+		    period(&tm, name, sizeof(name)) == 0)
 			continue;
-		(void)strcpy(last, name);
-		(void)strcpy(l->v[i].rule, name);
-		many--;
+		if (strcmp(name, last) != 0) {
+			if (many == 0)
+				return;
+			many--;
+			(void)strcpy(last, name);
+			end = round_end(l, i);
+		}
+		if (i < end)
+			(void)strcpy(l->v[i].rule, name);
 	}
 }
 
@@ -194,10 +231,10 @@ static void apply_rules(struct series *l)
 	for (size_t i = 0; i < l->n; i++) {
 		struct counted *s = &l->v[i];
 
-		if (i < l->at_least)
+		if (s->round < l->at_least)
 			(void)snprintf(s->rule, sizeof(s->rule),
 			               "newest %u verified", l->at_least);
-		else if (i < r->count)
+		else if (s->round < r->count)
 			(void)snprintf(s->rule, sizeof(s->rule),
 			               "one of the %" PRIu64 " newest",
 			               r->count);
@@ -243,7 +280,7 @@ static void plan_unverified(const struct series *l, struct retention_entry *r)
 		age = t < l->now ? l->now - t : 0;
 	}
 	r->keep = 1;
-	if (newer_than(l, t) < l->at_least) {
+	if (rounds_after(l, t) < l->at_least) {
 		(void)snprintf(r->reason, sizeof(r->reason), "%s, but fewer "
 		               "than %u newer snapshots are verified",
 		               w, l->at_least);
@@ -285,11 +322,71 @@ static void plan_entry(const struct series *l, struct retention_entry *r)
 	}
 }
 
+/* ---- snapshots from a slow clock ---- */
+
+struct ranked {
+	struct retention_entry *entry;
+	_Bool is_kept;          /* by the rules alone */
+	/* A snapshot with a lower revision but a later date, or NULL. */
+	struct retention_entry *conflict;
+};
+
+static int by_revision(const void *a, const void *b)
+{
+	const struct retention_entry *x = ((const struct ranked *)a)->entry;
+	const struct retention_entry *y = ((const struct ranked *)b)->entry;
+
+	if (x->revision != y->revision)
+		return x->revision < y->revision ? -1 : 1;
+	return (x->time > y->time) - (x->time < y->time);
+}
+
+static void keep_disputed(struct retention_entry *r)
+{
+	if (!r->keep)
+		decide(r, 1, "its date and revision disagree with another "
+		       "snapshot; check the clocks");
+}
+
+/* Revisions show the true order. The conflicting snapshot is kept too, because
+ * the next plan needs it to reach the same result. `order` has room for `n`. */
+static void keep_misdated(struct retention_entry *v, size_t n, int64_t now,
+                          struct ranked *order)
+{
+	struct retention_entry *latest = NULL;
+	_Bool next_is_kept = 1;
+	size_t count = 0;
+
+	for (size_t i = 0; i < n; i++)
+		if (counts(&v[i], now) && v[i].revision != 0)
+			order[count++] = (struct ranked){
+				.entry = &v[i], .is_kept = v[i].keep,
+			};
+	qsort(order, count, sizeof(*order), by_revision);
+	for (size_t i = 0; i < count; i++) {
+		struct retention_entry *r = order[i].entry;
+
+		if (latest == NULL || taken(r) >= taken(latest))
+			latest = r;
+		else if (is_future(latest, taken(r)))
+			order[i].conflict = latest;
+	}
+	while (count-- > 0) {
+		if (order[count].conflict == NULL) {
+			next_is_kept = order[count].is_kept;
+		} else if (next_is_kept) {
+			keep_disputed(order[count].entry);
+			keep_disputed(order[count].conflict);
+		}
+	}
+}
+
 int retention_plan(struct retention_entry *v, size_t n,
                    const struct retention_rules *r, int64_t now,
                    struct retention_sum *out, struct err *e)
 {
 	struct retention_sum sum = { .kept = 0 };
+	struct ranked *order;
 	struct series l;
 
 	if (r->age_ms < 0)
@@ -301,9 +398,17 @@ int retention_plan(struct retention_entry *v, size_t n,
 		               "the system clock is set before 1970");
 	if (series_init(&l, v, n, r, now, e) < 0)
 		return -1;
+	order = calloc(n + 1, sizeof(*order));
+	if (order == NULL) {
+		free(l.v);
+		return err_nomem(e);
+	}
 	apply_rules(&l);
-	for (size_t i = 0; i < n; i++) {
+	for (size_t i = 0; i < n; i++)
 		plan_entry(&l, &v[i]);
+	keep_misdated(v, n, now, order);
+	free(order);
+	for (size_t i = 0; i < n; i++) {
 		sum.reported += v[i].report;
 		if (v[i].keep) {
 			sum.kept++;

@@ -6,11 +6,13 @@
  * - Without a count, age or periodic rule, nothing is deleted.
  * - Foreign and pinned files are kept. Exempt (`spared`) files are kept and
  *   are not counted.
- * - Only verified snapshots are counted. Files from the same second are one
- *   snapshot. The newest `at_least` are kept regardless of age.
- * - `count` keeps that many of the newest. Hourly, daily, weekly and monthly
- *   keep the newest snapshot of that many hours, days, ISO weeks and months
- *   (UTC), skipping periods without a snapshot.
+ * - Only verified snapshots are counted, and they are counted in rounds. A
+ *   round has one snapshot of each node, within RETENTION_ROUND_S. Files from
+ *   the same second are always in one round. The newest `at_least` rounds are
+ *   kept regardless of age.
+ * - `count` keeps that many of the newest rounds. Hourly, daily, weekly and
+ *   monthly keep the newest round of that many hours, days, ISO weeks and
+ *   months (UTC), skipping periods without a snapshot.
  * - For `age_ms`, the age is the sum of the intervals from now back through
  *   the verified snapshots, each capped at age_ms / at_least. A clock jump or
  *   a long outage therefore cannot expire all snapshots at once: each new
@@ -18,6 +20,8 @@
  *   exceeds the calendar age.
  * - A snapshot dated in the future (recency.h) is kept and reported, but not
  *   counted. Once its date has passed, the normal rules apply.
+ * - A snapshot that is dated before one with a lower revision may come from a
+ *   slow clock. Both are kept as long as the next higher revision is.
  * - Unproven and unchecked snapshots are kept while they are younger than
  *   age_ms, or fewer than `at_least` verified ones are newer.
  * - Diverged and damaged snapshots are reported and kept as evidence, for
@@ -32,7 +36,11 @@
 #include "backup/snapshot/verdict.h"
 #include "util/base/err.h"
 
-enum { RETENTION_SUSPECT_S = 7 * 86400 };
+enum {
+	RETENTION_SUSPECT_S = 7 * 86400,
+	/* The nodes spread their daily full comparison over one hour. */
+	RETENTION_ROUND_S = 70 * 60,
+};
 
 /* The rules, simplest first. Columns: type, field, key under `retention`,
  * option, default, help, and the strftime() format that names a period. */
@@ -64,6 +72,9 @@ struct retention_rules {
 struct retention_entry {
 	const char *name;
 	int64_t time;           /* when it was taken, unix seconds */
+	int64_t stored;         /* the file's modification time */
+	const char *node;       /* NULL: unknown */
+	uint64_t revision;      /* 0: unknown */
 	_Bool foreign;          /* Lifeboat did not write it */
 	enum verdict verdict;
 	_Bool pinned;
@@ -80,6 +91,8 @@ struct retention_sum {
 	uint64_t kept_bytes, deleted_bytes;
 };
 
+/* Compare two node names. An unknown node is the same as any other. */
+_Bool retention_is_same_node(const char *a, const char *b);
 /* Return true if any rule is set. */
 _Bool retention_has_rules(const struct retention_rules *r);
 /* Fill in the plan for `n` entries in any order, without reordering them. The

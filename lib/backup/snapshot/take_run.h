@@ -3,6 +3,7 @@
 #define SNAPSHOT_TAKE_RUN_H
 
 #include "backup/snapshot/consistency.h"
+#include "backup/snapshot/kube_identity.h"
 #include "backup/snapshot/snapshot_writer.h"
 #include "backup/snapshot/take.h"
 #include "db/etcd/etcd_cluster.h"
@@ -30,6 +31,7 @@ struct take_run {
 	struct snapshot_writer *sink;
 	struct age_keys to;                     /* recipients, if any */
 	struct db_check image;
+	struct kube_identity kubernetes;
 	struct digest digest;                   /* of the part `db` */
 	uint64_t received;
 	uint64_t needed_bytes;                  /* as in struct take_result */

@@ -14,6 +14,8 @@ static int on_size(void *arg, uint64_t image_bytes, struct err *e)
 
 	if (db_check_open(&t->image, image_bytes, 1, t->o->dir, e) < 0)
 		return -1;
+	t->image.on_row = kube_identity_see;
+	t->image.on_row_arg = &t->kubernetes;
 	return snapshot_writer_begin(t->sink, &part, e);
 }
 
@@ -104,5 +106,6 @@ int take_stream(struct take_run *t, struct err *e)
 	    check_digest(t, &got, e) < 0 ||
 	    finish_part(t, &got, e) < 0)
 		return -1;
+	t->m->kube_uid_crc = t->kubernetes.uid_crc;
 	return check_image(t, e);
 }

@@ -86,6 +86,10 @@ last_with_data(const struct timelines *t, const struct timelines_one *current)
 		if (one == current || one->newest == NULL ||
 		    one->origin == TIMELINE_RESET)
 			continue;
+		/* Another cluster may share the store. */
+		if (found != NULL && found->cluster_id == current->cluster_id &&
+		    one->cluster_id != current->cluster_id && !one->abandoned)
+			continue;
 		if (found == NULL || one->abandoned || !found->abandoned)
 			found = one;
 	}

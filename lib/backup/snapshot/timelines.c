@@ -158,12 +158,36 @@ static _Bool can_resume(const struct timelines *t,
 	return timeline_is_set(resumed) && has_id(t, one, resumed);
 }
 
+/* Do the files of `leader` and of `one` hold different Kubernetes clusters? One
+ * match is enough, because the UID also changes if all keys are deleted. */
+static _Bool is_other_kubernetes(const struct timelines *t,
+                                 const struct timelines_one *one,
+                                 const struct timelines_item *leader)
+{
+	const struct timelines_item *all = t->items;
+	_Bool differs = 0;
+
+	for (size_t i = 0; i < t->item_count; i++) {
+		if (all[i].kube_uid_crc == 0 || !goes_with(&all[i], leader))
+			continue;
+		for (size_t k = 0; k < t->item_count; k++) {
+			if (all[k].kube_uid_crc == 0 || all[k].timeline != one)
+				continue;
+			if (all[k].kube_uid_crc == all[i].kube_uid_crc)
+				return 0;
+			differs = 1;
+		}
+	}
+	return differs;
+}
+
 static _Bool fits(const struct timelines *t, const struct timelines_one *one,
                   const struct timelines_item *leader)
 {
 	const _Bool may_resume = can_resume(t, one, leader);
 
-	if (one->cluster_id != leader->cluster_id)
+	if (one->cluster_id != leader->cluster_id ||
+	    is_other_kubernetes(t, one, leader))
 		return 0;
 	for (size_t i = 0; i < t->item_count; i++) {
 		if (!goes_with(&t->items[i], leader))
@@ -407,6 +431,20 @@ static _Bool has_same_data(const struct timelines *t,
 	return 0;
 }
 
+static _Bool began_empty(const struct timelines *t,
+                         const struct timelines_one *one,
+                         const struct timelines_one *before)
+{
+	const struct timelines_item *first = one->oldest;
+
+	/* A new Kubernetes cluster may already be larger than the lost one. */
+	if (is_other_kubernetes(t, before, first))
+		return before->newest->from_ms <= first->from_ms;
+	return first->keys < before->newest->keys &&
+	       timeline_is_reset(first->last, first->keys, before->last,
+	                         before->newest->keys);
+}
+
 /* Infer from the snapshots whether a timeline began with a restore or a loss of
  * data. The daemon records this when it sees a timeline begin, but files from
  * older releases or from a new node lack that record. */
@@ -417,10 +455,12 @@ static void infer_origin(const struct timelines *t, size_t at)
 	const struct timelines_one *before = NULL;
 
 	/* Find the preceding timeline. Check the start times too, because a
-	 * resumed timeline is listed after one that began later. */
+	 * resumed timeline is listed after one that began later. A second empty
+	 * restart does not undo the first, so skip those that began empty. */
 	for (size_t i = 0; i < at; i++)
 		if (t->list[i]->cluster_id == one->cluster_id &&
 		    t->list[i]->from_ms <= one->from_ms &&
+		    t->list[i]->origin != TIMELINE_RESET &&
 		    t->list[i]->newest != NULL)
 			before = t->list[i];
 	if (one->origin != TIMELINE_UNKNOWN || first == NULL || before == NULL)
@@ -428,9 +468,7 @@ static void infer_origin(const struct timelines *t, size_t at)
 	if (timeline_is_seeded(position(first)) ||
 	    has_same_data(t, before, first))
 		one->origin = TIMELINE_RESTORE;
-	else if (first->keys < before->newest->keys &&
-	         timeline_is_reset(first->last, first->keys, before->last,
-	                           before->newest->keys))
+	else if (began_empty(t, one, before))
 		one->origin = TIMELINE_RESET;
 }
 

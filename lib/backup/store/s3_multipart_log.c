@@ -95,6 +95,8 @@ static void abort_if_stale(int dir, const char *name, const char *store,
 
 	if (fd < 0)
 		return;
+	/* A running upload holds the lock, and an unfinished one has created
+	 * no object. */
 	if (flock(fd, LOCK_EX | LOCK_NB) == 0 && read_marker(fd, text, &b) &&
 	    strcmp(b.store, store) == 0 && end(arg, &b))
 		(void)unlinkat(dir, name, 0);

@@ -243,6 +243,7 @@ static int join(struct store *s, const char *name, int fd, _Bool tidy,
 
 	if (put(s, name, fd, e) < 0)
 		return -1;
+	/* The whole file is now stored and verified as one object. */
 	return tidy ? s3_segments_remove(&p, e) : 0;
 }
 

@@ -312,7 +312,7 @@ static int put(struct store *s, const char *name, int fd, struct err *e)
 	rc = write_part(s, part, name, fd, e);
 	if (rc == 0)
 		sftp_sync(of(s)->sftp, of(s)->path);
-	else
+	else    /* Only the temporary file of this call is removed. */
 		(void)!sftp_remove(of(s)->sftp, part, &why);
 	if (rc == 0 || e->kind != ERR_REFUSED)
 		return rc;

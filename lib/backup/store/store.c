@@ -197,6 +197,8 @@ int store_join(struct store *s, const char *name, int fd, _Bool tidy,
 	return check(name, e) < 0 ? -1 : s->ops->join(s, name, fd, tidy, e);
 }
 
+/* The caller decides what is expendable. Each backend also checks the pin, and
+ * the record is removed only after the file that it describes. */
 int store_remove(struct store *s, const char *name, struct err *e)
 {
 	char sidecar[STORE_NAME_MAX + 1];

@@ -51,6 +51,7 @@ struct db_check_summary {
 };
 
 struct keyspace_subset;
+struct record;
 
 struct db_check {
 	struct scan scan;
@@ -67,6 +68,9 @@ struct db_check {
 	/* If set, it is offered every valid row, including those of pages that
 	 * turn out to be free. */
 	struct keyspace_subset *subset;
+	/* If set, it is called for the same rows. */
+	void (*on_row)(void *arg, const struct record *r);
+	void *on_row_arg;
 	int at;                         /* bucket being walked, or -1 */
 };
 #define DB_CHECK_INIT { .findings = CHECK_ERRORS_INIT, .rows = ROW_INDEX_INIT, \

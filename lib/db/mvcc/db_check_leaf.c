@@ -114,6 +114,8 @@ static int log_row(struct db_check *c, const struct page_item *it,
 	    keyspace_subset_offer(c->subset, c->rows.n_rows, &rev, &rec, it,
 	                          e) < 0)
 		return -1;
+	if (c->on_row != NULL && *fault == ROW_FINE)
+		c->on_row(c->on_row_arg, &rec);
 	row.main = rev.main;
 	row.sub = (uint32_t)rev.sub;
 	row.tombstone = rev.tombstone;

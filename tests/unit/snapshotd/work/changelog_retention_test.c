@@ -15,7 +15,7 @@ static struct retention_entry taken(int64_t ago, _Bool keep, enum verdict v)
 	                                 .verdict = v };
 }
 
-static int64_t end(const struct repository_plan *plan, int64_t keep_s,
+static int64_t end(const struct prune_plan *plan, int64_t keep_s,
                    int64_t gap_s)
 {
 	return changelog_retention_end(plan, NOW, keep_s, gap_s);
@@ -31,7 +31,7 @@ static void keeps_what_the_window_needs(void **state)
 		taken(20 * H, 1, VERDICT_VERIFIED),
 		taken(60, 1, VERDICT_VERIFIED),
 	};
-	const struct repository_plan plan = { .entries = all, .count = 6 };
+	const struct prune_plan plan = { .entries = all, .count = 6 };
 
 	(void)state;
 	/* Restoring to 24 hours ago needs the snapshot from 36 hours ago. */
@@ -52,7 +52,7 @@ static void exempt_snapshot_does_not_keep_change_log(void **state)
 		taken(200 * H, 1, VERDICT_VERIFIED),    /* a named snapshot */
 		taken(12 * H, 1, VERDICT_VERIFIED),
 	};
-	struct repository_plan plan = { .entries = all, .count = 2 };
+	struct prune_plan plan = { .entries = all, .count = 2 };
 
 	(void)state;
 	assert_int_equal(end(&plan, 24 * H, GAP), NOW - 12 * H);
@@ -67,7 +67,7 @@ static void exempt_snapshot_does_not_keep_change_log(void **state)
 static void keeps_all_without_a_snapshot(void **state)
 {
 	struct retention_entry all[] = { taken(H, 1, VERDICT_UNPROVEN) };
-	const struct repository_plan plan = { .entries = all, .count = 1 };
+	const struct prune_plan plan = { .entries = all, .count = 1 };
 
 	(void)state;
 	assert_true(end(&plan, H, GAP) == INT64_MIN);

@@ -1,0 +1,132 @@
+/* prune_plan.c - apply the retention rules to the catalog of a store. */
+#include "snapshotd/work/prune_plan.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "backup/snapshot/name.h"
+#include "backup/snapshot/recency.h"
+#include "backup/snapshot/retention_clock.h"
+#include "util/base/clock.h"
+
+const char *prune_plan_exemption(const struct settings *s,
+                                 const struct prune_scope *scope, size_t i)
+{
+	const struct catalog_entry *en = &scope->list->entries[i];
+	const char *reason = prune_scope_exemption(scope, i);
+
+	if (reason != NULL || !en->ours)
+		return reason;
+	if (name_is_given(en->name) && !s->delete_named)
+		return "named";
+	return prune_scope_marks_start(scope, i) ? "first of its timeline"
+	                                         : NULL;
+}
+
+static void add_entry(struct prune_plan *plan,
+                      const struct prune_plan_input *in, size_t i)
+{
+	const struct catalog_entry *en = &in->list->entries[i];
+	const struct catalog_entry *original =
+		in->local != NULL ? catalog_find(in->local, en->name) : NULL;
+	const char *spared = prune_plan_exemption(in->settings, &plan->scope,
+	                                          i);
+
+	if (spared == NULL && plan->scope.own == NULL)
+		spared = "this node has no intact snapshot of its current "
+		         "timeline here";
+	plan->entries[plan->count++] = (struct retention_entry){
+		.name = en->name, .time = en->taken, .stored = en->mtime,
+		.node = en->node, .revision = en->revision, .size = en->size,
+		.foreign = !en->ours, .verdict = en->verdict, .spared = spared,
+		.pinned = en->pinned || (original != NULL && original->pinned),
+	};
+}
+
+static int confirm_time(struct prune_plan *plan,
+                        const struct prune_plan_input *in, struct err *e)
+{
+	const struct catalog_entry *anchor = plan->scope.anchor;
+	struct retention_clock clock = {
+		.node = anchor != NULL ? anchor->node : NULL,
+		.now = in->now != 0 ? in->now : clock_wall_ns() / CLOCK_NS,
+	};
+	struct schedule schedule;
+
+	if (settings_schedule(in->settings, &schedule, e) < 0 ||
+	    schedule_allows_age(&schedule, clock.now, &clock.pause_s, e) < 0)
+		return -1;
+	plan->pause_s = clock.pause_s;
+	plan->now = retention_clock_confirm(&clock, plan->entries, plan->count);
+	for (size_t i = 0; i < plan->count; i++) {
+		struct retention_entry *r = &plan->entries[i];
+
+		if (r->spared == NULL &&
+		    recency_is_future(r->time, plan->now) &&
+		    !recency_is_future(r->time, clock.now))
+			r->spared = "not counted until other snapshots confirm "
+			            "its date";
+	}
+	return 0;
+}
+
+int prune_plan_make(struct prune_plan *out, const struct prune_plan_input *in,
+                    struct err *e)
+{
+	*out = (struct prune_plan)PRUNE_PLAN_INIT;
+	if (prune_scope_find(&out->scope, in->list, in->local, e) < 0)
+		return -1;
+	out->entries = calloc(in->list->count + 1, sizeof(*out->entries));
+	if (out->entries == NULL)
+		return err_nomem(e);
+	for (size_t i = 0; i < in->list->count; i++)
+		if (in->list->entries[i].kind != CATALOG_HELPER &&
+		    in->list->entries[i].kind != CATALOG_LEFTOVER)
+			add_entry(out, in, i);
+	if (confirm_time(out, in, e) < 0)
+		return -1;
+	return retention_plan(out->entries, out->count, in->rules, out->now,
+	                      &out->sum, e);
+}
+
+_Bool prune_plan_keeps(const struct prune_plan *plan, const char *name)
+{
+	for (size_t i = 0; i < plan->count; i++)
+		if (strcmp(plan->entries[i].name, name) == 0)
+			return plan->entries[i].keep;
+	return 0;
+}
+
+int prune_plan_apply(const struct prune_plan *plan, struct store *store,
+                     uint64_t *removed, struct err *e)
+{
+	struct err one = ERR_INIT;
+	int rc = 0;
+
+	for (size_t i = 0; i < plan->count; i++) {
+		const char *name = plan->entries[i].name;
+
+		if (plan->entries[i].keep)
+			continue;
+		/* This store has newer verified snapshots of the same timeline,
+		 * and it refuses if the file was pinned after the listing. */
+		if (store_remove(store, name, &one) == 0) {
+			(*removed)++;
+			continue;
+		}
+		if (rc == 0 && one.kind != ERR_MISSING) {
+			*e = one;
+			rc = err_wrap(e, "prune '%s'", name);
+		}
+		if (one.kind == ERR_REMOTE || one.kind == ERR_STOPPED)
+			break;
+	}
+	return rc;
+}
+
+void prune_plan_clear(struct prune_plan *plan)
+{
+	prune_scope_clear(&plan->scope);
+	free(plan->entries);
+	*plan = (struct prune_plan)PRUNE_PLAN_INIT;
+}

@@ -1,0 +1,46 @@
+/* prune_plan.h - decide which snapshots in a store have expired, and delete
+ * them.
+ *
+ * All automatic deletion of snapshots goes through this module. It applies the
+ * rules (retention.h) to this node's timeline (prune_scope.h), at a time that
+ * does not depend on one clock (retention_clock.h). */
+#ifndef SNAPSHOTD_PRUNE_PLAN_H
+#define SNAPSHOTD_PRUNE_PLAN_H
+
+#include "backup/snapshot/retention.h"
+#include "snapshotd/conf/settings.h"
+#include "snapshotd/work/prune_scope.h"
+
+struct prune_plan {
+	struct prune_scope scope;
+	struct retention_entry *entries;        /* oldest first */
+	size_t count;
+	struct retention_sum sum;
+	int64_t now;                            /* the confirmed time */
+	int64_t pause_s;                        /* see retention_clock */
+};
+#define PRUNE_PLAN_INIT { .scope = PRUNE_SCOPE_INIT }
+
+struct prune_plan_input {
+	const struct settings *settings;
+	const struct retention_rules *rules;
+	const struct catalog *list, *local;     /* as in prune_scope */
+	int64_t now;                            /* 0: read the clock */
+};
+
+/* Return why entry `i` of the scope's list is exempt from retention, or
+ * NULL. */
+const char *prune_plan_exemption(const struct settings *s,
+                                 const struct prune_scope *scope, size_t i);
+/* The plan borrows the catalogs. Call prune_plan_clear() even on failure. */
+int prune_plan_make(struct prune_plan *out, const struct prune_plan_input *in,
+                    struct err *e) MUST_USE;
+_Bool prune_plan_keeps(const struct prune_plan *plan, const char *name);
+/* Delete the snapshots that the plan does not keep, oldest first, and add their
+ * number to `*removed`. Continues after an error that concerns only one file,
+ * and returns the first. */
+int prune_plan_apply(const struct prune_plan *plan, struct store *store,
+                     uint64_t *removed, struct err *e) MUST_USE;
+void prune_plan_clear(struct prune_plan *plan);
+
+#endif

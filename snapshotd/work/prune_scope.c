@@ -1,0 +1,211 @@
+/* prune_scope.c - find this node's timeline among the files of a store. */
+#include "snapshotd/work/prune_scope.h"
+
+#include <string.h>
+
+#include "backup/snapshot/recency.h"
+#include "backup/snapshot/retention.h"
+
+#define INTACT (CATALOG_VERIFIED | 1U << VERDICT_UNPROVEN)
+
+/* Return the store's history if it holds only one cluster, or else 0. */
+static uint64_t only_history(const struct catalog *list)
+{
+	uint64_t only = 0;
+
+	for (size_t i = 0; i < list->count; i++) {
+		const struct catalog_entry *en = &list->entries[i];
+		uint64_t id = en->restored ? 0 : en->history;
+
+		if (only != 0 && id != 0 && id != only)
+			return 0;
+		only = id != 0 ? id : only;
+	}
+	return only;
+}
+
+/* Find the last snapshot with the timeline ID of the newest one in `source`. */
+static const struct catalog_entry *find_anchor(const struct prune_scope *s,
+                                               const struct catalog *source)
+{
+	const struct catalog_entry *own = catalog_newest(source, INTACT, NULL);
+
+	if (own == NULL || s->history == 0 || own->history != s->history)
+		return NULL;
+	for (size_t i = s->list->count; i-- > 0; ) {
+		const struct catalog_entry *en = &s->list->entries[i];
+
+		if (en->history == s->history &&
+		    timeline_is_same(en->timeline, own->timeline) &&
+		    (timeline_is_set(own->timeline) ||
+		     strcmp(en->name, own->name) == 0))
+			return en;
+	}
+	return NULL;
+}
+
+/* A diverged member can be at any revision. */
+static _Bool is_on_timeline(const struct prune_scope *s, size_t i)
+{
+	return s->timelines.items[i].timeline == s->own &&
+	       s->list->entries[i].verdict != VERDICT_DIVERGED;
+}
+
+/* Did any node follow the timeline both before entry `at` and from it on? */
+static _Bool is_bridged(const struct prune_scope *s, size_t at)
+{
+	const struct catalog_entry *all = s->list->entries;
+
+	for (size_t i = at; i-- > 0; )
+		for (size_t k = at; is_on_timeline(s, i) && k < s->list->count;
+		     k++)
+			if (is_on_timeline(s, k) &&
+			    timeline_is_same(all[i].timeline, all[k].timeline))
+				return 1;
+	return 0;
+}
+
+/* Grouping joins files unless they contradict each other, which is not enough
+ * for a deletion. Where all nodes were replaced at once, also end the range if
+ * the revision fell, or if a snapshot that might show this is unreadable. */
+static void find_range(struct prune_scope *s)
+{
+	uint64_t reached = 0;
+	_Bool unreadable = 0;
+
+	for (size_t i = 0; i < s->list->count; i++) {
+		const struct catalog_entry *en = &s->list->entries[i];
+
+		unreadable |= catalog_is_unknown(en) ||
+		              en->kind == CATALOG_DAMAGED ||
+		              en->kind == CATALOG_NO_INDEX;
+		if (!is_on_timeline(s, i))
+			continue;
+		if (reached == 0 || ((unreadable || en->revision < reached) &&
+		                     !is_bridged(s, i))) {
+			if (en > s->anchor) {
+				s->end = i;
+				return;
+			}
+			s->first = i;
+		}
+		reached = en->revision;
+		unreadable = 0;
+	}
+}
+
+static _Bool is_own(const struct prune_scope *s, size_t i)
+{
+	if (s->own == NULL || s->timelines.items[i].timeline != s->own)
+		return 0;
+	return !is_on_timeline(s, i) || (i >= s->first && i < s->end);
+}
+
+int prune_scope_find(struct prune_scope *out, const struct catalog *list,
+                     const struct catalog *local, struct err *e)
+{
+	const struct catalog *source = local != NULL ? local : list;
+
+	*out = (struct prune_scope){
+		.list = list, .local = local, .end = list->count,
+		.history = catalog_history(source),
+	};
+	if (catalog_timelines(list, &out->timelines, e) < 0)
+		return -1;
+	if (out->history == 0) {
+		out->history = only_history(list);
+		source = list;
+	}
+	out->anchor = find_anchor(out, source);
+	if (out->anchor == NULL)
+		return 0;
+	out->own = out->timelines.items[out->anchor - list->entries].timeline;
+	find_range(out);
+	for (size_t i = 0; i < list->count; i++)
+		out->shares_id |= list->entries[i].history == out->history &&
+		                  !is_own(out, i);
+	return 0;
+}
+
+void prune_scope_clear(struct prune_scope *s)
+{
+	timelines_clear(&s->timelines);
+	*s = (struct prune_scope)PRUNE_SCOPE_INIT;
+}
+
+_Bool prune_scope_is_lost(const struct prune_scope *s)
+{
+	return s->own != NULL && s->own->origin == TIMELINE_RESET;
+}
+
+/* Did this node move on from `one`, or was the same Kubernetes cluster restored
+ * onto new nodes? A timeline that has continued is someone else's. */
+static _Bool is_ancestor(const struct prune_scope *s,
+                         const struct timelines_one *one)
+{
+	const struct catalog_entry *own = s->anchor;
+	const _Bool is_restored = timeline_is_seeded(
+		(struct timeline_position){ own->revision, own->raft_index });
+
+	if (recency_is_future(one->until_ms / 1000, s->own->from_ms / 1000))
+		return 0;
+	for (size_t i = 0; i < s->timelines.item_count; i++) {
+		const struct timelines_item *it = &s->timelines.items[i];
+
+		if (it->timeline != one)
+			continue;
+		if (timeline_precedes(it->id, own->timeline) ||
+		    (is_restored && it->kube_uid_crc != 0 &&
+		     it->kube_uid_crc == own->kube_uid_crc))
+			return 1;
+	}
+	return 0;
+}
+
+enum prune_scope_owner prune_scope_owner(const struct prune_scope *s, size_t i)
+{
+	const struct timelines_one *one = s->timelines.items[i].timeline;
+
+	if (is_own(s, i))
+		return PRUNE_SCOPE_OWN;
+	if (s->own == NULL || one == NULL || one == s->own ||
+	    prune_scope_is_lost(s))
+		return PRUNE_SCOPE_OTHER;
+	return s->local == NULL || is_ancestor(s, one) ? PRUNE_SCOPE_ANCESTOR
+	                                               : PRUNE_SCOPE_OTHER;
+}
+
+const char *prune_scope_exemption(const struct prune_scope *s, size_t i)
+{
+	const struct catalog_entry *en = &s->list->entries[i];
+
+	if (!en->ours || s->history == 0)
+		return NULL;
+	if (en->history == 0)
+		return s->timelines.count > 1 || s->shares_id
+		       ? "its cluster is unknown" : NULL;
+	if (en->history == s->history && (s->own == NULL || is_own(s, i)))
+		return NULL;
+	return en->restored ? PRUNE_SCOPE_BEFORE_RESTORE
+	                    : PRUNE_SCOPE_OTHER_CLUSTER;
+}
+
+/* Keep the first snapshot of each node that was there at the start, so that one
+ * lost object does not remove the evidence, and the first one that records the
+ * acceptance of a loss. */
+_Bool prune_scope_marks_start(const struct prune_scope *s, size_t i)
+{
+	const struct catalog_entry *all = s->list->entries;
+	_Bool starts = all[i].taken - all[s->first].taken <= RETENTION_ROUND_S;
+	_Bool accepts = all[i].origin == TIMELINE_ACCEPTED;
+
+	if (!s->shares_id || !is_own(s, i))
+		return 0;
+	for (size_t k = s->first; k < i; k++) {
+		if (!is_own(s, k) || !catalog_is_usable(&all[k]))
+			continue;
+		starts &= strcmp(all[k].node, all[i].node) != 0;
+		accepts &= all[k].origin != TIMELINE_ACCEPTED;
+	}
+	return starts || accepts;
+}

@@ -1,0 +1,56 @@
+/* prune_scope.h - which files in a store belong to this node's etcd.
+ *
+ * A cluster ID does not answer that: nodes that are reinstalled with the same
+ * addresses get the ID of the cluster that was lost. The store's own catalog is
+ * therefore grouped into timelines, and the snapshot directory only selects one
+ * of them. A file is outside the scope whenever the evidence is in doubt. */
+#ifndef SNAPSHOTD_PRUNE_SCOPE_H
+#define SNAPSHOTD_PRUNE_SCOPE_H
+
+#include "backup/snapshot/catalog.h"
+
+/* Two of the results of prune_scope_exemption(). */
+#define PRUNE_SCOPE_BEFORE_RESTORE "from before a restore"
+#define PRUNE_SCOPE_OTHER_CLUSTER "from another cluster or timeline"
+
+enum prune_scope_owner {
+	PRUNE_SCOPE_OWN,                /* the timeline that etcd is on */
+	PRUNE_SCOPE_ANCESTOR,           /* the operator has replaced it */
+	PRUNE_SCOPE_OTHER,              /* another cluster, or a lost one */
+};
+
+struct prune_scope {
+	const struct catalog *list;     /* of the store */
+	const struct catalog *local;    /* NULL in the snapshot directory */
+	struct timelines timelines;     /* one item for each entry of `list` */
+	uint64_t history;               /* recency.h; 0: unknown */
+	/* This node's newest snapshot in `list` and its timeline, or NULL. */
+	const struct catalog_entry *anchor;
+	const struct timelines_one *own;
+	/* The range of entries in which `own` is certainly unbroken. */
+	size_t first, end;
+	/* Other snapshots have the same cluster ID and no restore marker. */
+	_Bool shares_id;
+};
+#define PRUNE_SCOPE_INIT { .timelines = TIMELINES_INIT }
+
+/* Both catalogs are borrowed. If `local` has no snapshot, as on a workstation,
+ * the scope is the newest timeline of the store's only cluster. Call
+ * prune_scope_clear() even on failure. */
+int prune_scope_find(struct prune_scope *out, const struct catalog *list,
+                     const struct catalog *local, struct err *e) MUST_USE;
+void prune_scope_clear(struct prune_scope *s);
+/* Return true if etcd has restarted empty, and has neither been restored nor
+ * had the loss accepted. */
+_Bool prune_scope_is_lost(const struct prune_scope *s);
+
+/* The following functions describe entry `i` of the list. */
+enum prune_scope_owner prune_scope_owner(const struct prune_scope *s, size_t i);
+/* Return why the snapshot is outside the scope, or NULL. */
+const char *prune_scope_exemption(const struct prune_scope *s, size_t i);
+/* Return true if the snapshot shows where or how this timeline began. Without
+ * it, a new cluster that has outgrown a lost one would look like its
+ * continuation. */
+_Bool prune_scope_marks_start(const struct prune_scope *s, size_t i);
+
+#endif

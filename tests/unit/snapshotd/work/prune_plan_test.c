@@ -1,0 +1,236 @@
+/* prune_plan_test.c - what the nodes that share a destination delete there. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "backup/snapshot/name.h"
+#include "snapshotd/work/prune_plan.h"
+
+#define HOUR INT64_C(3600)
+#define DAY (24 * HOUR)
+#define START INT64_C(1795132800)       /* midnight, UTC */
+
+enum { NODES = 3, FILES_MAX = 400 };
+
+struct cluster {
+	uint32_t series;                /* of the first node's directory */
+	uint32_t uid;
+	uint64_t revision;
+	enum timeline_origin origin;
+	int64_t skew_s[NODES];
+	_Bool is_down[NODES];
+};
+
+static struct catalog_entry files[FILES_MAX];
+static struct catalog bucket = { .entries = files };
+static struct retention_rules rules;
+static int64_t now;
+static _Bool is_lost;
+
+static int setup(void **state)
+{
+	(void)state;
+	bucket.count = 0;
+	now = START;
+	rules = (struct retention_rules){
+		.age_ms = 3 * DAY * 1000, .at_least = 3,
+	};
+	return 0;
+}
+
+static void prune(struct catalog_entry *own)
+{
+	const struct settings s = { .interval_hours = 12 };
+	const struct catalog local = { .entries = own, .count = 1 };
+	const struct prune_plan_input in = {
+		.settings = &s, .rules = &rules, .list = &bucket,
+		.local = &local, .now = own->taken,
+	};
+	struct prune_plan plan;
+	struct err e = ERR_INIT;
+
+	assert_int_equal(prune_plan_make(&plan, &in, &e), 0);
+	is_lost = prune_scope_is_lost(&plan.scope);
+	bucket.count = 0;
+	for (size_t i = 0; i < plan.count; i++)
+		if (plan.entries[i].keep)
+			memmove(&files[bucket.count++], &files[i],
+			        sizeof(files[0]));
+	prune_plan_clear(&plan);
+}
+
+/* All clusters have the same etcd cluster ID, and `mtime` is the true time. */
+static void take(struct cluster *c, unsigned node)
+{
+	const int64_t time = now + 20 * (int64_t)node;
+	struct catalog_entry en = {
+		.kind = CATALOG_ARCHIVE, .ours = 1, .verdict = VERDICT_VERIFIED,
+		.cluster_id = 7, .history = 7, .kube_uid_crc = c->uid,
+		.timeline = { c->series + node, 1 }, .origin = c->origin,
+		.taken = time + c->skew_s[node], .mtime = time,
+		.revision = c->revision, .raft_index = c->revision + 9,
+		.keys = c->revision,
+	};
+	size_t at = bucket.count++;
+
+	assert_true(at < FILES_MAX);
+	(void)snprintf(en.node, sizeof(en.node), "m%u", node);
+	name_make(en.name, en.taken, en.node, en.revision);
+	for (; at > 0 && files[at - 1].taken > en.taken; at--)
+		files[at] = files[at - 1];
+	files[at] = en;
+	c->revision += 10;
+	prune(&en);
+}
+
+static void run_rounds(struct cluster *c, unsigned rounds)
+{
+	while (rounds-- > 0) {
+		now += 12 * HOUR;
+		for (unsigned node = 0; node < NODES; node++)
+			if (!c->is_down[node])
+				take(c, node);
+	}
+}
+
+static size_t count_since(const struct cluster *c, int64_t since)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < bucket.count; i++)
+		n += files[i].timeline.series - c->series < NODES &&
+		     files[i].mtime > since;
+	return n;
+}
+
+static void rules_count_rounds(void **state)
+{
+	struct cluster c = { .series = 10, .revision = 100 };
+
+	(void)state;
+	rules = (struct retention_rules){ .count = 3 };
+	run_rounds(&c, 7);
+	assert_int_equal(bucket.count, 3 * NODES);
+	rules = (struct retention_rules){ .daily = 4 };
+	run_rounds(&c, 12);
+	assert_int_equal(bucket.count, 4 * NODES);
+}
+
+static void lost_cluster_is_kept_after_it_is_outgrown(void **state)
+{
+	/* Far behind, nearly level, and ahead but another Kubernetes. */
+	const struct cluster successors[] = {
+		{ .series = 20, .revision = 10 },
+		{ .series = 20, .revision = 180 },
+		{ .series = 20, .revision = 900, .uid = 2 },
+	};
+
+	for (size_t i = 0; i < 3; i++) {
+		struct cluster old = { 10, .revision = 100, .uid = 1 };
+		struct cluster new = successors[i];
+
+		(void)setup(state);
+		run_rounds(&old, 4);
+		run_rounds(&new, 40);
+		assert_int_equal(count_since(&old, 0), 4 * NODES);
+		assert_in_range(count_since(&new, 0), 7 * NODES, 8 * NODES);
+		assert_int_equal(is_lost, i != 1);
+	}
+}
+
+static void loss_is_reported_until_it_is_accepted(void **state)
+{
+	struct cluster old = { .series = 10, .revision = 9000 };
+	struct cluster new = { .series = 20, .revision = 10, .uid = 2 };
+
+	(void)state;
+	run_rounds(&old, 2);
+	run_rounds(&new, 1);
+	new = (struct cluster){ .series = 30, .revision = 40, .uid = 3 };
+	run_rounds(&new, 2);
+	assert_true(is_lost);
+	new.origin = TIMELINE_ACCEPTED;
+	run_rounds(&new, 1);
+	/* The nodes that recorded the acceptance are replaced. */
+	new.origin = TIMELINE_UNKNOWN;
+	new.series = 40;
+	run_rounds(&new, 20);
+	assert_false(is_lost);
+	assert_int_equal(count_since(&old, 0), 2 * NODES);
+}
+
+static void unreadable_start_does_not_join_timelines(void **state)
+{
+	struct cluster old = { .series = 10, .revision = 100 };
+	struct cluster new = { .series = 20, .revision = 10 };
+
+	(void)state;
+	run_rounds(&old, 1);
+	run_rounds(&new, 20);
+	for (size_t i = NODES; i < 2 * NODES; i++)
+		files[i] = (struct catalog_entry){
+			.name = "x.tar.zst", .kind = CATALOG_UNREADABLE,
+			.taken = files[i].taken,
+		};
+	run_rounds(&new, 2);
+	assert_int_equal(count_since(&old, 0), NODES);
+}
+
+static void one_wrong_clock_deletes_nothing(void **state)
+{
+	const int64_t skews[] = { 365 * DAY, 2 * DAY, 5 * HOUR,
+	                          -365 * DAY, -2 * DAY, -20 * HOUR };
+
+	for (size_t i = 0; i < 6 * NODES; i++) {
+		struct cluster c = { .series = 10, .revision = 90000 };
+
+		(void)setup(state);
+		run_rounds(&c, 8);
+		c.skew_s[i % NODES] = skews[i / NODES];
+		for (int round = 0; round < 30; round++) {
+			if (round == 15)
+				c.skew_s[i % NODES] = 0;
+			run_rounds(&c, 1);
+			assert_int_equal(count_since(&c, now - 71 * HOUR),
+			                 6 * NODES);
+		}
+		assert_int_equal(count_since(&c, START + 5 * DAY - 13 * HOUR),
+		                 bucket.count);
+	}
+}
+
+static void last_node_prunes_alone_but_not_after_a_jump(void **state)
+{
+	struct cluster c = { .series = 10, .revision = 100 };
+
+	(void)state;
+	run_rounds(&c, 8);
+	c.is_down[1] = c.is_down[2] = 1;
+	run_rounds(&c, 8);
+	assert_int_equal(bucket.count, 7);
+	c.skew_s[0] = 365 * DAY;
+	run_rounds(&c, 3);
+	assert_int_equal(bucket.count, 10);
+	run_rounds(&c, 5);
+	assert_int_equal(bucket.count, 7);
+}
+
+int main(void)
+{
+#define TEST(name) cmocka_unit_test_setup(name, setup)
+	const struct CMUnitTest tests[] = {
+		TEST(rules_count_rounds),
+		TEST(lost_cluster_is_kept_after_it_is_outgrown),
+		TEST(loss_is_reported_until_it_is_accepted),
+		TEST(unreadable_start_does_not_join_timelines),
+		TEST(one_wrong_clock_deletes_nothing),
+		TEST(last_node_prunes_alone_but_not_after_a_jump),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
