@@ -104,8 +104,8 @@ int take_stream(struct take_run *t, struct err *e)
 	    etcd_maintenance_snapshot(t->client, t->endpoint, &sink, &got,
 	                              e) < 0 ||
 	    check_digest(t, &got, e) < 0 ||
-	    finish_part(t, &got, e) < 0)
+	    finish_part(t, &got, e) < 0 || check_image(t, e) < 0)
 		return -1;
 	t->m->kube_uid_crc = t->kubernetes.uid_crc;
-	return check_image(t, e);
+	return 0;
 }
