@@ -178,7 +178,7 @@ static const struct frontend_command commands[] = {
 		.name = "snapshot export", .args = "SNAPSHOT FILE",
 		.min_args = 2, .max_args = 2,
 		.example = "lifeboat snapshot export latest etcd.db --at 14:30 "
-		"\\\n    --bump-revision 1000000000",
+		"\\\n    --safe-revision now",
 	  },
 	  .route = {
 		.backend = BACKEND_RESTORE, .command = "export",
@@ -383,7 +383,7 @@ static const struct frontend_command commands[] = {
 		.name = "restore data-dir", .args = "SNAPSHOT", .min_args = 1,
 		.max_args = 1,
 		.example = "lifeboat restore data-dir latest --data-dir "
-		"/var/lib/etcd-restored",
+		"/var/lib/etcd-restored \\\n    --safe-revision now",
 	  },
 	  .route = {
 		.backend = BACKEND_RESTORE, .command = "data-dir",

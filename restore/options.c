@@ -51,11 +51,16 @@ static const struct cli_opt opts[] = {
 	  .offset = AT(initial_advertise_peer_urls),
 	  .dflt = "http://localhost:2380", .arg = "URL,...", .cmds = DATA_DIR,
 	  .help = "peer URLs of this member, as given in --initial-cluster" },
+	{ .name = "safe-revision", .type = CLI_TEXT,
+	  .offset = AT(safe_revision), .arg = "TIME", .cmds = EXPORT | DATA_DIR,
+	  .help = "start above any revision that etcd can have reached by "
+	  "TIME, and make watchers list again; TIME is 'now' or, for several "
+	  "members, the same output of 'date +%s' on each" },
 	{ .name = "bump-revision", .type = CLI_COUNT,
 	  .offset = AT(bump_revision), .dflt = "0", .arg = "N",
 	  .cmds = EXPORT | DATA_DIR, .max = INT64_MAX / 2,
-	  .help = "increase the revision by N, so that it does not go "
-	  "backwards for clients; use 1000000000 for Kubernetes" },
+	  .help = "increase the revision by N, which may be too little after "
+	  "an earlier restore; prefer --safe-revision" },
 	{ .name = "mark-compacted", .type = CLI_FLAG,
 	  .offset = AT(mark_compacted), .cmds = EXPORT | DATA_DIR,
 	  .help = "mark the revisions before the bump as compacted, so that "
@@ -377,7 +382,8 @@ static const struct cli_cmd cmds[] = {
 	  "prints how to restore it with etcdutl, k3s, RKE2 or Talos, but "
 	  "does not stop or change them.\n\n"
 	  "These distributions do not bump the revision when they restore, "
-	  "so use --bump-revision. It implies --mark-compacted here." },
+	  "so use '--safe-revision now'. Here, --bump-revision implies "
+	  "--mark-compacted." },
 	{ .name = "doctor", .args = "[DIR...]", .max_args = -1, .bit = DOCTOR,
 	  .run = restore_cmd_doctor,
 	  .help = "find out why etcd does not work, and what to do next",

@@ -4,15 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/datadir/revision_bump.h"
 #include "cluster/hosts/agent.h"
 #include "db/etcd/disk_space.h"
 #include "restore/cluster/recovery.h"
-#include "util/base/clock.h"
 #include "util/base/progress.h"
 #include "util/base/units.h"
 #include "util/files/dir_swap.h"
-
-enum { BUMP_MIN = 1000000000 };
 
 struct staging {
 	struct recovery *r;
@@ -20,18 +18,6 @@ struct staging {
 	uint64_t bump;                 /* added to the snapshot's revision */
 	struct progress bar;            /* upload of the snapshot */
 };
-
-/* Clients must never see a revision twice, and after data loss the last served
- * revision may be unknown. So start at a revision that no etcd can have
- * reached: 100000 for each second since 2020. */
-static uint64_t revision_bump(uint64_t revision)
-{
-	const uint64_t since = 1577836800, per_second = 100000;
-	uint64_t now = (uint64_t)(clock_wall_ns() / 1000000000);
-	uint64_t to = now > since ? (now - since) * per_second : 0;
-
-	return to > revision + BUMP_MIN ? to - revision : BUMP_MIN;
-}
 
 /* ---- free space ---- */
 
@@ -173,9 +159,10 @@ int recovery_stage_new_hosts(struct recovery *r, struct err *e)
 
 int recovery_stage(struct recovery *r, struct err *e)
 {
+	const struct revision_bump safe = revision_bump_now();
 	struct staging j = {
 		.r = r, .members = BUF_INIT(BUF_MAX_TEXT),
-		.bump = revision_bump(r->revision),
+		.bump = revision_bump_amount(&safe, r->revision),
 	};
 	int rc;
 

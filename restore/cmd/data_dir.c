@@ -12,6 +12,7 @@
 
 #include "backup/datadir/data_dir.h"
 #include "restore/cmd/data_dir_report.h"
+#include "restore/cmd/data_dir_steps.h"
 #include "restore/conf/print_notice.h"
 #include "restore/conf/settings.h"
 #include "util/base/interrupt.h"
@@ -99,6 +100,7 @@ static int read_settings(const struct settings *s, const char *file,
 		.peer_urls = s->initial_advertise_peer_urls,
 		.server_version = s->server_version,
 		.bump_revision = s->bump_revision,
+		.safe_revision = s->safe_revision,
 		.quota_bytes = s->quota_backend_bytes,
 		.mark_compacted = s->mark_compacted,
 		.compact = s->compact,
@@ -137,6 +139,26 @@ static _Bool has_member(const char *dir)
 	return access(path, F_OK) == 0;
 }
 
+/* This hint is not part of the error, which might truncate its commands. */
+static void hint_move_aside(const struct settings *s)
+{
+	const char *const dirs[] = { s->data_dir, s->wal_dir, NULL };
+	struct buf b = BUF_INIT(BUF_MAX_TEXT);
+	char path[PATH_MAX];
+
+	buf_puts(&b, "hint: the directory contains etcd data: stop etcd, then "
+	         "move the data aside:");
+	for (size_t i = 0; dirs[i] != NULL; i++) {
+		if (realpath(dirs[i], path) == NULL)
+			continue;       /* there is nothing to move */
+		buf_puts(&b, "\n  ");
+		data_dir_steps_move_aside(path, &b);
+	}
+	if (!b.failed)
+		print_notice(b.data);
+	buf_close(&b);
+}
+
 int restore_cmd_data_dir(void *config, int argc, char **argv)
 {
 	const struct settings *s = config;
@@ -155,12 +177,9 @@ int restore_cmd_data_dir(void *config, int argc, char **argv)
 	if (rc == 0 && (s->json || !s->quiet))
 		rc = print(&o, &r, s->json, &e);
 	data_dir_report_close(&r);
-	if (rc < 0 && e.kind == ERR_REFUSED && has_member(s->data_dir))
-		(void)err_hint(&e,
-		               "the directory contains etcd data: stop etcd, "
-		               "then move the data aside: mv '%s' '%s.old'",
-		               s->data_dir, s->data_dir);
 	rc = rc == 0 ? 0 : restore_fail(&e);
+	if (rc != 0 && e.kind == ERR_REFUSED && has_member(s->data_dir))
+		hint_move_aside(s);
 	interrupt_end();
 	return rc;
 }

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "restore/cmd/data_dir_steps.h"
 #include "util/base/shell_quote.h"
 
 /* Print an option with its value quoted for the shell. */
@@ -57,6 +58,8 @@ void data_dir_report_text(const struct data_dir_options *o,
 	buf_printf(b, "time         %" PRIu64 ".%03" PRIu64 " s\n",
 	           r->time_ms / 1000, r->time_ms % 1000);
 	print_next(o, r, b);
+	buf_puts(b, "\nTo undo this restore after etcd has started:\n");
+	data_dir_steps_undo(o, b);
 }
 
 void data_dir_report_warnings(const struct buf *warnings)

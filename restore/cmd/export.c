@@ -125,12 +125,14 @@ static int run(struct export *x, char **argv, struct err *e)
 		.file = argv[0], .output = argv[1], .identity = s->identity,
 		.target = settings_pitr(s), .notice = print_notice,
 		.bump_revision = s->bump_revision, .compact = s->compact,
+		.safe_revision = s->safe_revision,
 		.clear_alarms = s->clear_alarms,
 		.skip_hash_check = s->skip_hash_check,
 		.check = check_token, .arg = x,
 	};
 
-	if (s->mark_compacted && s->bump_revision == 0)
+	if (s->mark_compacted && s->bump_revision == 0 &&
+	    s->safe_revision == NULL)
 		return err_set(e, ERR_USAGE,
 		               "--mark-compacted requires --bump-revision");
 	if (s->token_file != NULL &&

@@ -1,4 +1,4 @@
-/* export_steps.h - the commands with which etcd, k3s, RKE2 and Talos restore an
+/* export_steps.h - the commands with which each distribution restores an
  * exported snapshot.  Lifeboat prints them and never runs them. */
 #ifndef RESTORE_EXPORT_STEPS_H
 #define RESTORE_EXPORT_STEPS_H

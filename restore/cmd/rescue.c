@@ -3,11 +3,13 @@
 
 #include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "backup/rescue/rescue.h"
 #include "restore/cmd/data_dir_report.h"
+#include "restore/cmd/data_dir_steps.h"
 #include "restore/cmd/rescue_summary.h"
 #include "restore/conf/settings.h"
 #include "util/base/escape.h"
@@ -23,13 +25,20 @@ struct outcome {
 
 static void format_next_steps(const char *file, struct buf *b)
 {
+	char path[PATH_MAX + 2];
+
+	/* A bare name would be looked up among the snapshots. */
+	(void)snprintf(path, sizeof(path), "%s%s",
+	               strchr(file, '/') == NULL ? "./" : "", file);
 	buf_puts(b, "\nTo restore a cluster that has a cluster.yml:\n"
 	         "  lifeboat restore cluster ");
-	if (strchr(file, '/') == NULL)
-		buf_puts(b, "./");
-	shell_quote(b, file);
-	buf_puts(b, "\nFor any other etcd, run 'lifeboat restore data-dir' "
-	         "with --bump-revision.\n");
+	shell_quote(b, path);
+	buf_puts(b, "\nFor kubeadm or kubespray, add --ssh HOST1,HOST2,HOST3.\n"
+	         "For k3s, RKE2, Talos or OpenShift, this prints the steps:\n"
+	         "  lifeboat snapshot export ");
+	shell_quote(b, path);
+	buf_puts(b, " exported.db --safe-revision now\nFor any other etcd:\n");
+	data_dir_steps_restore(path, b);
 }
 
 static void format_text(const struct outcome *o, struct buf *b)

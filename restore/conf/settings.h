@@ -13,7 +13,7 @@ struct settings {
 	char *data_dir, *wal_dir;
 	char *name, *initial_cluster, *initial_cluster_token;
 	char *initial_advertise_peer_urls;
-	char *server_version, *owner;
+	char *server_version, *owner, *safe_revision;
 	uint64_t bump_revision, quota_backend_bytes, status_hash;
 	_Bool mark_compacted, compact, clear_alarms, skip_hash_check, json,
 		quiet;

@@ -68,7 +68,7 @@ restore_with_etcd() { # VERSION FILE
 
 		run -0 --separate-stderr lifeboat snapshot export latest "$v.db" \
 			--revision "$n" --json
-		[[ $stderr == *"the revision is not bumped"* ]]
+		[[ $stderr == *"the revision goes back to $n,"*"reached $((n + 1)),"* ]]
 		[ "$(jq -r '"hash=\(.hashKv) compact=\(.compactRevision) revision=\(.revision)"' \
 			<<<"$output")" = "$hash" ]
 		restore_with_etcd "$v" "$v.db"
@@ -77,8 +77,9 @@ restore_with_etcd() { # VERSION FILE
 
 		run -0 --separate-stderr lifeboat snapshot export latest "bumped-$v.db" \
 			--revision "$n" --bump-revision 1000 --json
-		[ "$(jq -c '[.sourceRevision, .revision, .keys, .warnings]' <<<"$output")" = \
-			"[$n,$((n + 1000)),2,[]]" ]
+		[ "$(jq -c '[.sourceRevision, .revision, .keys]' <<<"$output")" = \
+			"[$n,$((n + 1000)),2]" ]
+		[[ $(jq -r '.warnings[]' <<<"$output") == "revision "*"may be lower"* ]]
 		hash=$(jq .hashKv <<<"$output")
 		restore_with_etcd "$v" "bumped-$v.db"
 		[ "$(dump new)" = "$(jq -S '.at += 1000' <<<"$want")" ]
@@ -151,6 +152,8 @@ restore_with_etcd() { # VERSION FILE
 	put a 1
 	[ "$(origins)" = etcd ]
 	put /registry/namespaces/default '{}'
+	[ "$(origins)" = etcd ]
+	put /registry/minions/a k8s:enc:aescbc:v1:key:x
 	[ "$(origins)" = "etcd Talos" ]
 	put /registry/minions/a '{"status":{"nodeInfo":{"osImage":"Talos (v1.11.2)"}}}'
 	[ "$(origins)" = Talos ]
@@ -210,7 +213,7 @@ k3s_serve() {
 	printf '\xef\xbb\xbfs3cret:pw \r\n' >short
 	for file in token short; do
 		run -0 lifeboat snapshot export one.db "$file.db" --token-file $file \
-			--bump-revision 1000
+			--safe-revision now
 		[[ $output == *"$file matches"*"To restore k3s:"* && $output != *s3cret* ]]
 		[[ $output != *warning* && $output != *RKE2* ]]
 	done

@@ -23,7 +23,7 @@ teardown() { etcd_teardown; }
 	run -0 --separate-stderr "$restore" data-dir "$D/three.db" -d "$D/one"
 	[[ $stderr == *"warning: the snapshot's cluster had 3 members, and the new one has 1: permanently stop all old members before you start it"*"use 'lifeboat member replace' instead"* ]]
 	run -0 --separate-stderr "$restore" data-dir "$D/three.db" -d "$D/three" \
-		--initial-cluster "$two,c=http://c:1" --name a \
+		--initial-cluster "$two,c=http://c:1" --name a --safe-revision "$(date +%s)" \
 		--initial-cluster-token t --initial-advertise-peer-urls http://a:1
 	[ -z "$stderr" ]
 	# The warning does not apply to a drill.

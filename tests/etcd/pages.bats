@@ -63,6 +63,7 @@ restore_and_undo() { # WORK BIN
 	hosts_restore_etcd "${source%\'} --revision $revision'"
 	[ "$(host_etcdctl m3 get --prefix --keys-only /registry)" = \
 		/registry/configmaps/shop/early ]
+	revision=$(host_put ConfigMap configmaps/shop/between)
 	host_script m1 'lifeboat snapshot save --new-cluster'
 
 	host_script m1 "$(step 1 docs/undo-restore.md 'Undo a completed restore')"
@@ -71,8 +72,8 @@ restore_and_undo() { # WORK BIN
 	for host in m1 m2 m3; do on $host rm -r /var/lib/etcd.old /root/backup; done
 	hosts_stop_etcd
 	host_script m1 "$(step 1 docs/restore-etcd.md 'From a backup')"
-	hosts_restore_etcd "$(step 3 docs/undo-restore.md 'Undo a completed restore')" \
-		's/restored-1/restored-2/; s/1000000000/2000000000/'
+	hosts_restore_etcd "$(step 3 docs/undo-restore.md 'Undo a completed restore')"
+	[ "$(host_put ConfigMap configmaps/shop/next)" -gt "$revision" ]
 	[[ $(host_etcdctl m3 get /registry/configmaps/shop/late) == *ConfigMap* ]]
 }
 

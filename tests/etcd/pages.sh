@@ -130,6 +130,7 @@ host_stubs() { # WORK
 			>>/root/daemon.log 2>&1 &
 		echo $! >/root/daemon.pid ;;
 	'reload-or-restart lifeboat-snapshotd') kill -HUP "$(</root/daemon.pid)" ;;
+	'restart kubelet') ;;
 	'stop lifeboat-snapshotd')
 		kill "$(</root/daemon.pid)"
 		timeout 30 sh -c 'until grep -q " ended " /root/daemon.log; do sleep 0.1; done' ;;
@@ -269,18 +270,19 @@ hosts_stop_etcd() {
 }
 
 # Create the data directories from the data that SOURCE_LINE selects, and start etcd.
-hosts_restore_etcd() { # SOURCE_LINE [SED_SCRIPT]
-	local host script address
+hosts_restore_etcd() { # SOURCE_LINE
+	local host script address time
 
-	script=$(step 1 docs/restore-etcd.md '3. Create the data directories' | sed "${2-}")
+	time=$(host_script m1 "$(step 1 docs/restore-etcd.md '3. Create the data directories')")
+	script=$(step 2 docs/restore-etcd.md '3. Create the data directories')
 	for host in m1 m2 m3; do
 		address=10.0.0.1${host#m}
-		host_script $host "$1
+		host_script $host "$1; $time
 			${script/NAME=m1 ADDRESS=10.0.0.11/NAME=$host ADDRESS=$address}"
 	done
 	for host in m1 m2 m3; do
 		host_script $host \
-			"$(step 1 docs/restore-etcd.md '4. Start etcd and the API server')"
+			"$(page docs/restore-etcd.md '4. Start etcd and the API server' | tr -d '\0')"
 	done
 	hosts_wait_healthy m1 m2 m3
 }

@@ -529,7 +529,7 @@ refused() { # EXIT TEXT ARG...
 	[[ "$output" == *"/full' is not empty"* && "$output" != *hint* ]]
 	mkdir "$etcd_dir/full/member"
 	run -4 "$restore" data-dir "$f" --data-dir "$etcd_dir/full"
-	[[ "$output" == *"stop etcd, then move the data aside: mv '"* ]]
+	[[ "$output" == *"stop etcd, then move the data aside:"*"find "* ]]
 	rmdir "$etcd_dir/full/member"
 	[ "$(ls -A "$etcd_dir/full")" = x ]
 

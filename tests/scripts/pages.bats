@@ -115,7 +115,7 @@ is_accepted() { # ARGUMENT...
 	export LIFEBOAT_CONFIG=$PWD/snapshotd.yml
 	while read -r line; do
 		# shellcheck disable=SC2034  # the manual's commands use these variables
-		local P=/p NAME=m1 ADDRESS=10.0.0.11 SOURCE=latest before=10m
+		local P=/p NAME=m1 ADDRESS=10.0.0.11 SOURCE=latest RESTORE_TIME=1 before=10m
 		eval "words=($line)"
 		is_accepted "${words[@]:1}" || {
 			echo "$line: $result"

@@ -27,6 +27,7 @@ struct builder {
 	const struct initial_cluster_one *self;
 	struct database_extract in;
 	struct data_dir_layout to;
+	struct revision_bump bump;
 	struct database_rewrite db;
 };
 
@@ -71,14 +72,17 @@ static int plan(struct builder *j, struct err *e)
 	const struct data_dir_options *o = j->o;
 	struct data_dir_report *r = j->r;
 
-	if ((o->bump_revision > 0) != o->mark_compacted)
+	if (o->safe_revision == NULL &&
+	    (o->bump_revision > 0) != o->mark_compacted)
 		return err_set(e, ERR_USAGE, "--bump-revision and "
 		               "--mark-compacted must be used together");
 	if (choose_token(j, e) < 0 ||
 	    initial_cluster_parse(&j->members, o->initial_cluster, r->token,
 	                          e) < 0 ||
 	    initial_cluster_self(&j->members, o->name, o->peer_urls, &j->self,
-	                         e) < 0)
+	                         e) < 0 ||
+	    revision_bump_parse(&j->bump, o->bump_revision, o->safe_revision,
+	                        j->members.n, e) < 0)
 		return -1;
 	r->member_id = j->self->id;
 	r->members = j->members.n;
@@ -98,7 +102,6 @@ static int write_database(struct builder *j, struct err *e)
 	const struct membership_reset_options opts = {
 		.members = list, .n_members = j->members.n,
 		.index = bootstrap_index(&j->members), .term = BOOTSTRAP_TERM,
-		.bump_revision = j->o->bump_revision,
 		.clear_alarms = j->o->clear_alarms,
 	};
 	int rc = 0;
@@ -112,7 +115,7 @@ static int write_database(struct builder *j, struct err *e)
 		list[i].json = json[i].data;
 	}
 	j->db = (struct database_rewrite){
-		.in = &j->in, .fd = j->to.db, .name = "db",
+		.in = &j->in, .fd = j->to.db, .name = "db", .bump = j->bump,
 		.compact = j->o->compact, .reset = MEMBERSHIP_RESET_INIT,
 	};
 	if (rc == 0)
@@ -180,7 +183,7 @@ static int fill_report(struct builder *j, struct err *e)
 	               s->storage_version);
 	(void)snprintf(r->cluster_version, sizeof(r->cluster_version), "%s",
 	               s->cluster_version);
-	if (j->o->bump_revision > 0) {
+	if (revision_bump_is_set(&j->bump)) {
 		r->compact_revision = (int64_t)r->revision;
 		if (count_bump(j, &im->rows, e) < 0)
 			return -1;
@@ -243,6 +246,7 @@ static int build(struct builder *j, struct err *e)
 
 	j->in.identity = o->identity;
 	j->in.target = o->target;
+	j->in.target.out_highest = &j->bump.recorded;
 	j->in.notice = o->notice;
 	j->in.checks_status_hash = o->status_hash != 0;
 	j->in.status_hash = o->status_hash;

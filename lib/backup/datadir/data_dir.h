@@ -25,6 +25,7 @@ struct data_dir_options {
 	const char *peer_urls;          /* what this member advertises */
 	const char *server_version;     /* NULL: unknown */
 	uint64_t bump_revision;         /* 0: none */
+	const char *safe_revision;      /* see revision_bump_parse() */
 	uint64_t quota_bytes;           /* etcd's backend quota */
 	_Bool mark_compacted;           /* required with bump_revision */
 	_Bool compact;                  /* defragment the database */

@@ -86,7 +86,7 @@ static int make_file(const struct data_dir_layout *l, int at, const char *name,
 /* Remove the WAL file that a killed restore left. `note` is the content of its
  * WAL_NOTE file, with the WAL's device and inode. An empty file is removed too:
  * it is the placeholder that fs_compat_rename_new() creates on some file
- * systems. */
+ * systems. Neither can hold writes, because etcd cannot start without `db`. */
 static int drop_wal(const char *note, const char *wal_dir, struct err *e)
 {
 	char name[WAL_NAME_LEN + 1];
@@ -132,7 +132,8 @@ static int drop_noted_wal(int dir, const char *data_dir, const char *wal_dir,
 
 /* Reclaim a data directory left by a killed run, which is recognised by the
  * temporary name of its database. If etcd was started on it, etcd has exited
- * and left an empty `db`. */
+ * and left an empty `db`. Deleting it is safe, because it has never served
+ * clients and holds only a copy of a snapshot. */
 static int reclaim(const char *data_dir, const char *wal_dir, struct err *e)
 {
 	int dir = open(data_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -30,20 +30,36 @@ static int apply(struct database_rewrite *w, struct tree *t, struct err *e)
 	return rc;
 }
 
+/* The bump depends on the revision, which a plan without a bump provides. */
+static int plan(struct database_rewrite *w, struct tree *t,
+                const struct membership_reset_options *o, struct err *e)
+{
+	struct membership_reset_options bumped = *o;
+
+	if (membership_reset_plan(&w->reset, t, o, e) < 0)
+		return -1;
+	w->old_revision = w->reset.revision;
+	bumped.bump_revision = revision_bump_amount(&w->bump, w->old_revision);
+	if (bumped.bump_revision == 0)
+		return 0;
+	membership_reset_close(&w->reset);
+	return membership_reset_plan(&w->reset, t, &bumped, e);
+}
+
 /* Patch the database at `fd`, either in place or by writing a compacted copy.
  * The integrity check may still be running. */
 static int patch(struct database_rewrite *w,
                  const struct membership_reset_options *o, int fd,
                  struct err *e)
 {
-	const _Bool unchanged = o->keep_members && o->bump_revision == 0 &&
-	                        !o->clear_alarms && !w->compact;
+	const _Bool unchanged = o->keep_members && !o->clear_alarms &&
+	                        !revision_bump_is_set(&w->bump) && !w->compact;
 	struct tree t = TREE_INIT;
 	int rc = tree_open(&t, fd, e);
 
 	w->size_bytes = t.meta.pages * t.meta.page_size;
 	if (rc == 0)
-		rc = membership_reset_plan(&w->reset, &t, o, e);
+		rc = plan(w, &t, o, e);
 	if (rc == 0 && !unchanged)
 		rc = apply(w, &t, e);
 	tree_close(&t);
@@ -102,7 +118,7 @@ static int write_in_place(struct database_rewrite *w,
 	/* A database copied from a member has unused space at its end. */
 	if (ftruncate(w->fd, (off_t)(s->pages * s->page_size)) < 0)
 		return err_sys(e, "cannot truncate '%s'", w->name);
-	if (o->bump_revision > 0 && !o->keep_members)
+	if (revision_bump_is_set(&w->bump) && !o->keep_members)
 		return patch_without_history(w, o, e);
 	return patch(w, o, w->fd, e);
 }
@@ -159,11 +175,11 @@ int database_rewrite_run(struct database_rewrite *w,
 		return -1;
 	/* Cross-check two independent readers: the page scan and the tree
 	 * walk. */
-	if (s->revision + o->bump_revision != w->reset.revision)
+	if (s->revision != w->old_revision)
 		return err_set(e, ERR_CORRUPT, "inconsistent database: the "
 		               "page scan found revision %" PRIu64 ", but the "
 		               "tree has revision %" PRIu64, s->revision,
-		               w->reset.revision - o->bump_revision);
+		               w->old_revision);
 	return 0;
 }
 
@@ -175,6 +191,7 @@ void database_rewrite_warnings(const struct database_rewrite *w,
 		           "inside values cannot be detected; %s\n",
 		           w->in->member.wal_note);
 	database_extract_warnings(w->in, lines);
+	revision_bump_warn(&w->bump, w->old_revision, lines);
 	if (w->reset.nospace > 0 && !w->cleared_alarms)
 		buf_puts(lines, "the NOSPACE alarm is kept: etcd rejects "
 		         "writes until you disarm it or restore with "

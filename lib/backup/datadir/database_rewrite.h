@@ -7,6 +7,7 @@
 #define DATADIR_DATABASE_REWRITE_H
 
 #include "backup/datadir/database_extract.h"
+#include "backup/datadir/revision_bump.h"
 #include "db/mvcc/membership_reset.h"
 
 struct database_rewrite {
@@ -14,19 +15,21 @@ struct database_rewrite {
 	int fd;                         /* an empty file; borrowed */
 	const char *name;               /* of that file, for messages */
 	_Bool compact;                  /* defragment the database */
+	struct revision_bump bump;
 	/* The results. */
 	struct membership_reset reset;
-	uint64_t size_bytes;
+	uint64_t old_revision, size_bytes;
 	_Bool cleared_alarms;
 };
 
-/* Copy the database with the changes in `o`, and without its digest. Fails as
- * database_extract_judge() does. Afterwards, w->in->image describes the input.
- * Call database_rewrite_close() even on failure. */
+/* Copy the database with `w->bump` and the changes in `o`, which must have no
+ * bump, and without its digest. Fails as database_extract_judge() does.
+ * Afterwards, w->in->image describes the input. Call database_rewrite_close()
+ * even on failure. */
 int database_rewrite_run(struct database_rewrite *w,
                          const struct membership_reset_options *o,
                          struct err *e) MUST_USE;
-/* Append the warnings about the input and its alarms, one per line. */
+/* Append the warnings about the input, alarms and revision, one per line. */
 void database_rewrite_warnings(const struct database_rewrite *w,
                                struct buf *lines);
 void database_rewrite_close(struct database_rewrite *w);

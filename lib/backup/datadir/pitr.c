@@ -544,6 +544,16 @@ _Bool pitr_is_latest(const char *path)
 	       access(path, F_OK) < 0;
 }
 
+static uint64_t highest_revision(const struct timelines *t)
+{
+	uint64_t highest = 0;
+
+	for (size_t i = 0; i < t->count; i++)
+		if (t->list[i]->last > highest)
+			highest = t->list[i]->last;
+	return highest;
+}
+
 /* Reach the target. Unless that builds *out_fd or fills `j->d->subset`, the
  * snapshot to use is `j->plain`. */
 static int resolve(struct recovery *j, const char *path, const char *identity,
@@ -568,6 +578,8 @@ static int resolve(struct recovery *j, const char *path, const char *identity,
 		j->omitted_changes = 1;
 		rc = 0;
 	}
+	if (m->out_highest != NULL)
+		*m->out_highest = highest_revision(&j->points.timelines);
 	buf_close(&j->point.record);
 	recovery_points_clear(&j->points);
 	catalog_clear(&j->all);

@@ -29,6 +29,9 @@ struct pitr {
 	 * that store, and the result of recovery_points_is_trusted() for it. */
 	uint64_t chain;
 	_Bool trusted;
+	/* If set, and the store is listed to find the target, this receives the
+	 * highest revision of any timeline there. */
+	uint64_t *out_highest;
 	/* cancels a download, or NULL */
 	const volatile sig_atomic_t *stop;
 };

@@ -17,6 +17,7 @@ struct exporter {
 	const struct snapshot_export_options *o;
 	struct snapshot_export_report *r;
 	struct database_extract in;
+	struct revision_bump bump;
 	struct database_rewrite db;
 	struct atomic_file file;
 };
@@ -46,13 +47,13 @@ static int check_output(const char *path, struct err *e)
 static int write_database(struct exporter *x, struct err *e)
 {
 	const struct membership_reset_options changes = {
-		.keep_members = 1, .bump_revision = x->o->bump_revision,
-		.clear_alarms = x->o->clear_alarms,
+		.keep_members = 1, .clear_alarms = x->o->clear_alarms,
 	};
 
 	x->db = (struct database_rewrite){
 		.in = &x->in, .fd = x->file.fd, .name = x->o->output,
 		.compact = x->o->compact, .reset = MEMBERSHIP_RESET_INIT,
+		.bump = x->bump,
 	};
 	if (database_rewrite_run(&x->db, &changes, e) < 0 ||
 	    etcd_compat_check(x->in.image.sum.storage_version, "", NULL, NULL,
@@ -76,10 +77,6 @@ static int inspect_keys(struct exporter *x, struct err *e)
 	x->r->origin = cluster_origin_of(&v);
 	if (x->o->check != NULL && x->o->check(x->o->arg, &v, e) < 0)
 		goto out;
-	if (x->o->bump_revision == 0 && cluster_origin_is_kubernetes(&v))
-		buf_puts(&x->r->warnings, "the revision is not bumped, so "
-		         "Kubernetes clients may keep stale caches after the "
-		         "restore; use --bump-revision 1000000000\n");
 	rc = 0;
 out:
 	keyspace_close(&v);
@@ -163,8 +160,11 @@ static int run(struct exporter *x, struct err *e)
 
 	x->in.identity = o->identity;
 	x->in.target = o->target;
+	x->in.target.out_highest = &x->bump.recorded;
 	x->in.notice = o->notice;
-	if (check_output(o->output, e) < 0 ||
+	if (revision_bump_parse(&x->bump, o->bump_revision, o->safe_revision, 1,
+	                        e) < 0 ||
+	    check_output(o->output, e) < 0 ||
 	    atomic_file_open_path(&x->file, o->output, 0600, e) < 0 ||
 	    database_extract_open(&x->in, o->file, o->skip_hash_check,
 	                          x->file.dirfd, e) < 0 ||

@@ -18,6 +18,7 @@ struct snapshot_export_options {
 	notice_fn notice;               /* required; see pitr_open() */
 	const char *output;
 	uint64_t bump_revision;         /* implies compaction; 0: none */
+	const char *safe_revision;      /* see revision_bump_parse() */
 	_Bool compact;                  /* defragment the database */
 	_Bool clear_alarms;
 	_Bool skip_hash_check;          /* accept a database without a digest */

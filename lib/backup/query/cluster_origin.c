@@ -59,17 +59,14 @@ unsigned cluster_origin_of(const struct keyspace *v)
 
 	if (k3s_bootstrap_exists(v))
 		return k3s_or_rke2(v);
-	if (!cluster_origin_is_kubernetes(v))
+	if (nodes == 0 && has_keys(v, "/openshift.io/"))
+		return CLUSTER_ORIGIN_OPENSHIFT;
+	if (nodes == 0)
 		return CLUSTER_ORIGIN_ETCD;
-	if (nodes > 0 && talos == nodes)
+	if (talos == nodes)
 		return CLUSTER_ORIGIN_TALOS;
 	/* Encrypted Nodes do not show their operating system. */
 	if (talos > 0 || count_nodes(v, "k8s:enc:") == nodes)
 		return CLUSTER_ORIGIN_ETCD | CLUSTER_ORIGIN_TALOS;
 	return CLUSTER_ORIGIN_ETCD;
-}
-
-_Bool cluster_origin_is_kubernetes(const struct keyspace *v)
-{
-	return has_keys(v, "/registry/") || has_keys(v, "/kubernetes.io/");
 }

@@ -11,12 +11,11 @@ enum cluster_origin {
 	CLUSTER_ORIGIN_K3S = 2,
 	CLUSTER_ORIGIN_RKE2 = 4,
 	CLUSTER_ORIGIN_TALOS = 8,
+	CLUSTER_ORIGIN_OPENSHIFT = 16,
 };
 
 /* Return the set of distributions that may have written `v`, a sorted view of
  * all keys. The set is never empty. */
 unsigned cluster_origin_of(const struct keyspace *v);
-/* Does the view contain a Kubernetes cluster? */
-_Bool cluster_origin_is_kubernetes(const struct keyspace *v);
 
 #endif

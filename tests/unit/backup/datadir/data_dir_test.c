@@ -14,6 +14,7 @@
 
 #include "backup/datadir/data_dir.h"
 #include "backup/datadir/database.h"
+#include "backup/datadir/revision_bump.h"
 #include "backup/datadir/snapshot_export.h"
 #include "backup/snapshot/archive_out.h"
 #include "tests/unit/support/dbfile.h"
@@ -331,6 +332,80 @@ static void a_bump_must_be_marked_as_compacted(void **state)
 	assert_int_equal(exported.hash_kv, made.hash_kv);
 }
 
+static void members_get_the_same_safe_revision(void **state)
+{
+	static const char *const invalid[] = { "", "10m", "-1", "1000000000" };
+	const uint64_t day = UINT64_C(8640000000);
+	uint64_t cluster_id;
+
+	(void)state;
+	options.initial_cluster = THREE;
+	options.token = "t";
+	options.safe_revision = "now";
+	make("good.db", ERR_USAGE, "a different revision");
+	for (size_t i = 0; i < sizeof(invalid) / sizeof(*invalid); i++) {
+		options.safe_revision = invalid[i];
+		make("good.db", ERR_USAGE, "must be 'now' or");
+	}
+	options.safe_revision = "99999999999999999999999";
+	make("good.db", ERR_USAGE, "in the future");
+
+	options.safe_revision = export_options.safe_revision = "1577923200";
+	make("good.db", ERR_NONE, "may be lower");
+	assert_int_equal(made.revision, day);
+	assert_int_equal(made.compact_revision, day);
+	cluster_id = made.cluster_id;
+	export("good.db", ERR_NONE, "may be lower");
+	assert_int_equal(exported.revision, day);
+	assert_int_equal(exported.hash_kv, made.hash_kv);
+
+	options.name = "b";
+	options.peer_urls = "http://b:2380";
+	options.compact = 1;
+	make("good.db", ERR_NONE, "");
+	assert_int_equal(made.cluster_id, cluster_id);
+	options.safe_revision = "1577923201";
+	make("good.db", ERR_NONE, "");
+	assert_int_not_equal(made.cluster_id, cluster_id);
+	options.bump_revision = 1;
+	make("good.db", ERR_USAGE, "cannot be combined");
+}
+
+static void a_falling_revision_causes_a_warning(void **state)
+{
+	(void)state;
+	make("good.db", ERR_NONE, "the revision is not bumped");
+	options.target.revision = 20;
+	make("changes/latest", ERR_NONE, "goes back to 20");
+	options.bump_revision = options.mark_compacted = 1;
+	make("changes/latest", ERR_NONE, "had reached 32");
+	options.bump_revision = 0;
+	options.safe_revision = "now";
+	make("changes/latest", ERR_NONE, "");
+	assert_null(strstr(messages, "-revision"));
+}
+
+static void each_restore_starts_above_the_previous_one(void **state)
+{
+	struct revision_bump b = revision_bump_now();
+	uint64_t served = 0;
+
+	(void)state;
+	/* Alternate between the first timeline and the current one. */
+	for (int i = 0; i < 4; i++, b.time_s += 60) {
+		uint64_t revision = i % 2 == 0 ? REVISION : served - 10;
+
+		revision += revision_bump_amount(&b, revision);
+		assert_true(revision > served);
+		served = revision + 5000;
+	}
+	/* With a wrong clock, the data and the backups still set a minimum. */
+	b.time_s = 0;
+	assert_true(revision_bump_amount(&b, served) >= 1000000000);
+	b.recorded = served;
+	assert_true(revision_bump_amount(&b, REVISION) > served);
+}
+
 static void a_bump_leaves_no_history_to_compact(void **state)
 {
 	struct db_check_summary sum = summary_of("bare.db");
@@ -551,6 +626,9 @@ int main(void)
 		TEST(a_query_checks_its_database),
 		TEST(members_with_different_data_reject_each_other),
 		TEST(a_bump_must_be_marked_as_compacted),
+		TEST(members_get_the_same_safe_revision),
+		TEST(a_falling_revision_causes_a_warning),
+		TEST(each_restore_starts_above_the_previous_one),
 		TEST(a_bump_leaves_no_history_to_compact),
 		TEST(refuses_a_server_that_cannot_read_the_data),
 		TEST(warns_of_a_cluster_that_would_not_work),
