@@ -139,7 +139,8 @@ static int summarize(struct undelete *j, struct err *e)
 
 	if (j->out.count == 0 && j->out.failed == 0 && m->unknown.count == 0 &&
 	    m->unlisted.count == 0 && !m->now.undecrypted &&
-	    !j->manifest.omitted_volume && !j->uncertain)
+	    !j->manifest.omitted_volume && j->manifest.ended.count == 0 &&
+	    !j->uncertain)
 		(void)fprintf(stderr, "nothing is missing\n");
 	recreate_report(&j->manifest);
 	check_namespaces(j);

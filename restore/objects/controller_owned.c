@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "restore/objects/custom_resource.h"
+#include "restore/objects/one_time.h"
 #include "util/base/str.h"
 
 static const char *label(const struct json *j, const char *key)
@@ -231,27 +233,7 @@ int controller_owned_by_paused(struct deleted_objects *m,
 	return 0;
 }
 
-/* ---- finished objects ---- */
-
-static _Bool has_finished(const struct resource_key *n, const struct json *j)
-{
-	const struct json *all = json_find(j, "status.conditions");
-	const char *phase = json_text_at(j, "status.phase");
-
-	if (strcmp(n->resource, "pods") == 0)
-		return strcmp(phase, "Succeeded") == 0 ||
-		       strcmp(phase, "Failed") == 0;
-	for (size_t i = 0; strcmp(n->resource, "jobs") == 0 &&
-	     i < json_count(all); i++) {
-		const char *type = json_text_at(json_item(all, i), "type");
-
-		if ((strcmp(type, "Complete") == 0 ||
-		     strcmp(type, "Failed") == 0) &&
-		    json_is_text(json_item(all, i), "status", "True"))
-			return 1;
-	}
-	return 0;
-}
+/* ---- the decision ---- */
 
 int controller_owned_look(struct deleted_objects *m, const struct record *r,
                           const struct resource_key *n, const struct json *j,
@@ -269,9 +251,10 @@ int controller_owned_look(struct deleted_objects *m, const struct record *r,
 	    deleted_objects_returns(m, json_text_at(owner, "uid"), &returns,
 	                            e) < 0)
 		return -1;
-	if (returns || is_system_managed(m, r, n, j))
-		*out = CONTROLLER_OWNED_BY_CLUSTER;
-	else if (has_finished(n, j))
+	/* The owner of a finished custom resource does not recreate it. */
+	if ((!returns || custom_resource_is(n)) && one_time_has_run(n, j))
 		*out = CONTROLLER_OWNED_ENDED;
+	else if (returns || is_system_managed(m, r, n, j))
+		*out = CONTROLLER_OWNED_BY_CLUSTER;
 	return 0;
 }

@@ -7,6 +7,7 @@
 #include "restore/objects/controller_owned.h"
 #include "restore/objects/dependents.h"
 #include "restore/objects/export_pipeline.h"
+#include "restore/objects/one_time.h"
 #include "restore/objects/pod_spec.h"
 #include "restore/objects/token_references.h"
 #include "restore/objects/volumes.h"
@@ -245,10 +246,20 @@ static int take_object(void *arg, struct document *one, unsigned rank,
 {
 	struct recreate *j = arg;
 	enum controller_owned remade;
+	char title[ESCAPE_MAX];
 
 	if (controller_owned_look(j->m, &one->at, &one->names, one->json,
 	                          &remade, e) < 0)
 		return -1;
+	if (remade == CONTROLLER_OWNED_ENDED)
+		(void)fprintf(stderr, "note: %s is omitted, because it could "
+		              "run again\n",
+		              object_export_title(&one->at, title));
+	else if (j->m->pick.name != NULL &&
+	         one_time_has_run(&one->names, one->json))
+		(void)fprintf(stderr, "warning: %s has already run, and can "
+		              "run again when it is created\n",
+		              object_export_title(&one->at, title));
 	if (remade == CONTROLLER_OWNED_NOT)
 		return prepare(j, one, rank, e);
 	return tally_add(remade == CONTROLLER_OWNED_ENDED ? &j->ended
@@ -299,6 +310,9 @@ void recreate_report(struct recreate *j)
 	recreate_print_totals("omitted, because controllers recreate them",
 	                      &j->remade);
 	recreate_print_totals("omitted, because they had finished", &j->ended);
+	if (j->ended.count > 0)
+		(void)fprintf(stderr, "hint: to restore one of them anyway, "
+		              "select it as TYPE/NAME\n");
 	recreate_print_totals("note: restored without their owner references",
 	                      &j->ownerless);
 	recreate_print_totals("note: restored without their status, which "

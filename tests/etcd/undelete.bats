@@ -253,6 +253,25 @@ put_bytes() { # KEY FORMAT
 		Namespace/shop Job/over)" ]
 }
 
+@test "a finished database restore is named, and is restored only on request" {
+	put example.org/databases/shop/db example.org/v1 Database db \
+		"$here,"'"uid":"7"' '"status":{"phase":"Succeeded"}'
+	save without.db
+	put example.org/restores/shop/may example.org/v1 Restore may "$here" \
+		'"status":{"state":"ready"}'
+	put example.org/backups/shop/april example.org/v1 Backup april \
+		"$here,"'"ownerReferences":[{"uid":"7","controller":true}]' \
+		'"status":{"phase":"completed"}'
+	save a.db
+	[ "$(undelete a.db -n shop | xargs)" = "Namespace/shop Database/db" ]
+	grep 'restores.example.org/may in namespace shop is omitted' stderr
+	grep 'backups.example.org/april in namespace shop is omitted' stderr
+	[ -z "$(undelete a.db without.db -n shop)" ]
+	run ! grep 'nothing is missing' stderr
+	[ "$(undelete a.db without.db restores.example.org/may -n shop)" = Restore/may ]
+	grep 'warning: .* can run again' stderr
+}
+
 @test "custom resources come with their CRDs, and foreign keys are omitted" {
 	etcd_ctl_at s put /calico/ipam/v2/host/n1/ipv4/block/x '{"a":1}' >/dev/null
 	etcd_ctl_at s put /calico/resources/v3/projectcalico.org/pools/x \
