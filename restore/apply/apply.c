@@ -76,7 +76,7 @@ static void print_account_patch(const struct apply_step *s)
 static void print_failure(const struct apply_step *s)
 {
 	const char *reason = s->why.text;
-	char title[ESCAPE_MAX];
+	char title[ESCAPE_MAX], shown[ESCAPE_LINES_MAX];
 
 	if (s->state == APPLY_EXISTS)
 		reason = "an object of this name was created in the meantime, "
@@ -85,7 +85,8 @@ static void print_failure(const struct apply_step *s)
 		reason = "interrupted; the request may have succeeded";
 	else if (s->why.kind == ERR_NONE)
 		reason = "not attempted";
-	(void)printf("  %s: %s\n", object_export_title(&s->at, title), reason);
+	(void)printf("  %s: %s\n", object_export_title(&s->at, title),
+	             escape_lines(reason, shown));
 	if (s->state == APPLY_EXISTS &&
 	    strcmp(s->resource, "serviceaccounts") == 0 &&
 	    json_is_text(s->object, "metadata.name", "default"))

@@ -4,7 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/query/notice.h"
 #include "restore/apply/apply_order.h"
+#include "restore/conf/print_notice.h"
 #include "restore/objects/recreate.h"
 #include "util/base/interrupt.h"
 #include "util/base/wait.h"
@@ -160,7 +162,7 @@ static _Bool run_step(const struct apply_plan *p, struct live_cluster *c,
 	} else if (!is_temporary(p, &a, &why)) {
 		s->state = APPLY_FAILED;
 	} else if (s->why.kind != why.kind && why.kind != ERR_STOPPED) {
-		(void)fprintf(stderr, "retrying %s: %s\n", title, why.text);
+		notice_send(print_notice, "retrying %s: %s", title, why.text);
 	}
 	s->why = why;
 	(void)fflush(stdout);

@@ -7,7 +7,9 @@
 #include <string.h>
 
 #include "restore/cmd/data_dir_steps.h"
+#include "util/base/escape.h"
 #include "util/base/shell_quote.h"
+#include "util/base/str.h"
 
 /* Print an option with its value quoted for the shell. */
 static void print_option(struct buf *b, const char *option, const char *path)
@@ -65,9 +67,12 @@ void data_dir_report_text(const struct data_dir_options *o,
 void data_dir_report_warnings(const struct buf *warnings)
 {
 	const char *at = warnings->len > 0 ? warnings->data : "", *end;
+	char line[BUF_MAX_LINE], shown[ESCAPE_LINES_MAX];
 
-	for (; (end = strchr(at, '\n')) != NULL; at = end + 1)
-		warnx("warning: %.*s", (int)(end - at), at);
+	for (; (end = strchr(at, '\n')) != NULL; at = end + 1) {
+		str_copy_upto(line, sizeof(line), at, (size_t)(end - at));
+		warnx("warning: %s", escape_lines(line, shown));
+	}
 }
 
 void data_dir_report_warnings_json(struct jsonout *j,

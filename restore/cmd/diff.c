@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "backup/datadir/database.h"
+#include "backup/query/notice.h"
 #include "backup/query/selector_filter.h"
 #include "db/mvcc/keyspace_sort.h"
 #include "restore/conf/print_notice.h"
@@ -122,7 +123,7 @@ static void warn_undecrypted(const struct diff *j)
 	              "be decrypted, and may only have been re-encrypted; "
 	              "--encryption-config gives the keys", j->undecrypted);
 	secret_keys_hint(&j->keys, &note);
-	(void)fprintf(stderr, "note: %s\n", note.text);
+	notice_send(print_notice, "note: %s", note.text);
 }
 
 /* Merge the two views, which are sorted by key. */

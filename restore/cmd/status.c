@@ -148,16 +148,20 @@ static int count(struct info *j, struct err *e)
 static void print_totals(const char *title, const struct tally *t)
 {
 	int width = (int)strlen(title);
-	char size[UNITS_TEXT];
+	char size[UNITS_TEXT], name[ESCAPE_MAX];
 
-	for (size_t i = 0; i < t->count; i++)
-		if ((int)strlen(t->list[i].name) > width)
-			width = (int)strlen(t->list[i].name);
+	for (size_t i = 0; i < t->count; i++) {
+		(void)escape_name(t->list[i].name, name);
+		if ((int)escape_width(name) > width)
+			width = (int)escape_width(name);
+	}
 	(void)printf("\n%-*s  %8s  %10s\n", width, title, "COUNT", "SIZE");
 	for (size_t i = 0; i < t->count; i++) {
 		units_format_bytes(t->list[i].bytes, size);
-		(void)printf("%-*s  %8" PRIu64 "  %10s\n", width,
-		             t->list[i].name, t->list[i].count, size);
+		(void)escape_name(t->list[i].name, name);
+		(void)printf("%s%*s  %8" PRIu64 "  %10s\n", name,
+		             width - (int)escape_width(name), "",
+		             t->list[i].count, size);
 	}
 }
 
@@ -168,6 +172,7 @@ static void print_members(const struct db_check *im)
 	const struct json *m;
 	struct err ignored = ERR_INIT;
 	const char *between = "  members       ";
+	char shown[ESCAPE_MAX];
 	void *it = NULL;
 
 	buf_puts(&text, im->members.len == 0 ? "{" : im->members.data);
@@ -176,8 +181,8 @@ static void print_members(const struct db_check *im)
 		while (json_each(all, &it, &m) != NULL) {
 			const char *name = json_text(json_member(m, "name"));
 
-			(void)printf("%s%s", between,
-			             name == NULL ? "?" : name);
+			(void)printf("%s%s", between, name == NULL ? "?"
+			             : escape_name(name, shown));
 			between = ", ";
 		}
 	if (between[0] == ',')
@@ -224,7 +229,7 @@ static void print_text(const struct info *j)
 	const struct db_check_summary *s = &j->d.in.image.sum;
 	uint64_t size = s->pages * s->page_size;
 	char total[UNITS_TEXT], free_part[UNITS_TEXT], live[UNITS_TEXT];
-	char shown[ESCAPE_MAX], taken[CLOCK_TEXT];
+	char shown[ESCAPE_MAX], storage[ESCAPE_MAX], taken[CLOCK_TEXT];
 
 	units_format_bytes(size, total);
 	units_format_bytes(s->free_pages * s->page_size, free_part);
@@ -249,9 +254,10 @@ static void print_text(const struct info *j)
 	             free_part);
 	if (s->cluster_version[0] != '\0')
 		(void)printf("  etcd          cluster version %s (members may "
-		             "be newer)%s%s\n", s->cluster_version,
+		             "be newer)%s%s\n",
+		             escape_name(s->cluster_version, shown),
 		             s->storage_version[0] != '\0' ? ", storage " : "",
-		             s->storage_version);
+		             escape_name(s->storage_version, storage));
 	print_members(&j->d.in.image);
 	(void)printf("  leases        %" PRIu64 "\n", s->leases);
 	if (s->alarms > 0)

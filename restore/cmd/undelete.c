@@ -112,6 +112,8 @@ static void warn_overwrite(const struct undelete *j)
 
 static void warn_unknown(struct deleted_objects *m)
 {
+	char shown[ESCAPE_MAX];
+
 	if (m->now.undecrypted)
 		(void)fprintf(stderr, "warning: encrypted objects are assumed "
 		              "to be live, but may be Terminating; use "
@@ -122,7 +124,8 @@ static void warn_unknown(struct deleted_objects *m)
 		(void)fprintf(stderr, "warning: these namespaces are skipped, "
 		              "because the list has no objects in them:");
 		for (size_t i = 0; i < m->unlisted.count; i++)
-			(void)fprintf(stderr, " %s", m->unlisted.list[i].name);
+			(void)fprintf(stderr, " %s", escape_name(
+				m->unlisted.list[i].name, shown));
 		(void)fprintf(stderr, "\n");
 	}
 	if (m->unknown.count + m->unlisted.count > 0)

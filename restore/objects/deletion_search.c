@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/query/notice.h"
+#include "restore/conf/print_notice.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/str.h"
@@ -151,7 +153,7 @@ static int find_file(struct backups *b, uint64_t revision,
 		                          e) < 0) {
 			if (e->kind != ERR_CORRUPT)
 				return -1;
-			(void)fprintf(stderr, "warning: %s\n", e->text);
+			notice_send(print_notice, "warning: %s", e->text);
 			i = 0;
 			continue;
 		}
@@ -442,8 +444,8 @@ int deletion_search_run(struct deletion_search *s, struct database *newest,
 	if (e->kind == ERR_STOPPED)
 		return -1;
 	/* The state that was found does not depend on an earlier deletion. */
-	(void)fprintf(stderr, "warning: cannot search for an earlier deletion: "
-	              "%s\n", e->text);
+	notice_send(print_notice, "warning: cannot search for an earlier "
+	            "deletion: %s", e->text);
 	s->earlier.changed = 0;
 	return 0;
 }

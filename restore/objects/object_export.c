@@ -5,8 +5,10 @@
 #include <string.h>
 
 #include "backup/query/kube_minor.h"
+#include "backup/query/notice.h"
 #include "backup/query/selector.h"
 #include "db/objects/api_convert.h"
+#include "restore/conf/print_notice.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/formats/json_edit.h"
@@ -219,8 +221,8 @@ void object_export_fail(struct object_export *d, const struct record *r,
 {
 	char title[ESCAPE_MAX];
 
-	(void)fprintf(stderr, "warning: %s is omitted: %s\n",
-	              object_export_title(r, title), why->text);
+	notice_send(print_notice, "warning: %s is omitted: %s",
+	            object_export_title(r, title), why->text);
 	if (d->failed++ == 0)
 		d->why = why->kind;
 }

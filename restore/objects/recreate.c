@@ -295,13 +295,16 @@ void recreate_print_notes(const struct record *r, const struct buf *notes)
 
 void recreate_print_totals(const char *title, struct tally *t)
 {
+	char shown[ESCAPE_MAX];
+
 	if (t->count == 0)
 		return;
 	tally_sort(t);
 	(void)fprintf(stderr, "%s:", title);
 	for (size_t i = 0; i < t->count; i++)
 		(void)fprintf(stderr, "%s %zu %s", i > 0 ? "," : "",
-		              (size_t)t->list[i].count, t->list[i].name);
+		              (size_t)t->list[i].count,
+		              escape_name(t->list[i].name, shown));
 	(void)fprintf(stderr, "\n");
 }
 

@@ -5,8 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/query/notice.h"
 #include "db/distro/distro.h"
 #include "db/objects/object.h"
+#include "restore/conf/print_notice.h"
 #include "util/files/file.h"
 #include "util/files/rooted.h"
 
@@ -96,7 +98,7 @@ static int load_all(struct secret_keys *k, struct err *e)
 		return -1;
 	}
 	if (failed > 0)
-		(void)fprintf(stderr, "warning: %s\n", why.text);
+		notice_send(print_notice, "warning: %s", why.text);
 	return 0;
 }
 

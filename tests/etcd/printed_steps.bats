@@ -37,7 +37,7 @@ follow() { # NUMBER
 }
 
 @test "the steps of rescue and of the undo never lower the revision" {
-	export NAME=s PEER_URL=http://127.0.0.1:1 DATA_DIR=$etcd_dir/s/data
+	export NAME=s PEER_URL=http://127.0.0.1:1 DATA_DIR=$etcd_dir/s/s/data
 	export ALL_MEMBERS=s=$PEER_URL OLD_DATA_DIR=old
 	put key first
 	etcd_ctl_at s snapshot save first.db

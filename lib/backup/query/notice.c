@@ -4,13 +4,15 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "util/base/escape.h"
+
 void notice_send(notice_fn to, const char *fmt, ...)
 {
-	char line[4096];
+	char line[4096], shown[ESCAPE_LINES_MAX];
 	va_list ap;
 
 	va_start(ap, fmt);
 	(void)vsnprintf(line, sizeof(line), fmt, ap);
 	va_end(ap);
-	to(line);
+	to(escape_lines(line, shown));
 }

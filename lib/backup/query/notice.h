@@ -6,7 +6,8 @@
  * "warning: ".  The text is only valid during the call. */
 typedef void (*notice_fn)(const char *line);
 
-/* Format a line and pass it to `to`, which must not be NULL. */
+/* Format a line, escape its control characters, and pass it to `to`, which must
+ * not be NULL. */
 __attribute__((format(printf, 2, 3)))
 void notice_send(notice_fn to, const char *fmt, ...);
 

@@ -31,10 +31,11 @@ static void print_check(struct buf *out, const char *name,
 {
 	enum colour colour = r->result == MANIFEST_FAILED ? COLOUR_BAD
 	                 : COLOUR_NONE;
+	char shown[ESCAPE_LINES_MAX];
 
 	buf_printf(out, "  %-9s %s%-8s%s%s%s\n", name, colour_begin(colour),
 	           words[r->result], colour_end(colour),
-	           r->note[0] == '\0' ? "" : " ", r->note);
+	           r->note[0] == '\0' ? "" : " ", escape_lines(r->note, shown));
 }
 
 void verify_print(struct buf *out, const char *name,
@@ -42,7 +43,7 @@ void verify_print(struct buf *out, const char *name,
 {
 	const struct db_check_summary *s = &r->sum;
 	enum colour colour = verdict_colour(r->verdict);
-	char shown[ESCAPE_MAX], path[PATH_MAX];
+	char shown[ESCAPE_LINES_MAX], path[PATH_MAX];
 
 	buf_printf(out, "%s: %s, %s%s%s: %s\n", escape_name(name, shown),
 	           file_type_text(r->form), colour_begin(colour),
@@ -55,7 +56,7 @@ void verify_print(struct buf *out, const char *name,
 	if (r->findings.count > 1)
 		buf_printf(out, "  all findings (%llu):\n%s",
 		             (unsigned long long)r->findings.count,
-		             r->findings.text.data);
+		             escape_lines(r->findings.text.data, shown));
 	if (r->has_database && r->ok)
 		buf_printf(out, "  revision %llu, %llu live keys, hash %08x, "
 		             "hash_kv %u\n", (unsigned long long)s->revision,
@@ -63,7 +64,8 @@ void verify_print(struct buf *out, const char *name,
 		             s->status_hash, r->hash_kv);
 	if (r->manifest.rescue_verdict != NULL)
 		buf_printf(out, "  written by 'lifeboat rescue', with the "
-		           "verdict '%s'\n", r->manifest.rescue_verdict);
+		           "verdict '%s'\n",
+		           escape_name(r->manifest.rescue_verdict, shown));
 	if (r->form == FILE_TYPE_DB_BARE)
 		buf_printf(out, "  this is a member's own database file; to "
 		           "recover from it, see %s\n",

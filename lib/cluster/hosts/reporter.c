@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "util/base/escape.h"
 #include "util/base/progress.h"
 #include "util/formats/jsonout.h"
 
@@ -33,11 +34,13 @@ static void print_line(const char *type, const char *host, const char *what,
 __attribute__((format(printf, 1, 2)))
 static void print_text(const char *fmt, ...)
 {
+	char line[ESCAPE_LINES_MAX], shown[ESCAPE_LINES_MAX];
 	va_list ap;
 
 	va_start(ap, fmt);
 	progress_clear_line();
-	(void)vfprintf(stderr, fmt, ap);
+	(void)vsnprintf(line, sizeof(line), fmt, ap);
+	(void)fputs(escape_lines(line, shown), stderr);
 	progress_resume();
 	va_end(ap);
 }

@@ -6,16 +6,18 @@
 
 #include "util/base/utf8.h"
 
-const char *escape_name(const char *text, char out[ESCAPE_MAX])
+static const char *escape(const char *text, const char *kept, char *out,
+                          size_t size)
 {
 	size_t len = strlen(text), n = 0;
 
-	while (len > 0 && n + 5 < ESCAPE_MAX) {
+	while (len > 0 && n + 5 < size) {
 		uint32_t c = 0;
 		size_t k = utf8_decode(text, len, &c);
 		size_t step = k > 0 ? k : 1;
 
-		if (k > 0 && !utf8_is_control(c)) {
+		if (k > 0 &&
+		    (!utf8_is_control(c) || strchr(kept, text[0]) != NULL)) {
 			(void)memcpy(out + n, text, k);
 			n += k;
 		} else {
@@ -32,6 +34,16 @@ const char *escape_name(const char *text, char out[ESCAPE_MAX])
 	}
 	out[n] = '\0';
 	return out;
+}
+
+const char *escape_name(const char *text, char out[ESCAPE_MAX])
+{
+	return escape(text, "", out, ESCAPE_MAX);
+}
+
+const char *escape_lines(const char *text, char out[ESCAPE_LINES_MAX])
+{
+	return escape(text, "\n\t", out, ESCAPE_LINES_MAX);
 }
 
 size_t escape_width(const char *shown)

@@ -12,6 +12,9 @@ enum { ESCAPE_MAX = 1040 };             /* any file name fits, escaped */
 
 /* Write the escaped `text` to `out`, truncated if necessary. Returns `out`. */
 const char *escape_name(const char *text, char out[ESCAPE_MAX]);
+/* Like escape_name() for a message, whose line breaks and tabs are kept. */
+enum { ESCAPE_LINES_MAX = 16 << 10 };
+const char *escape_lines(const char *text, char out[ESCAPE_LINES_MAX]);
 /* Estimate the display width of escaped text, at one column per character. */
 size_t escape_width(const char *shown);
 

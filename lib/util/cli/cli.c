@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "util/base/env.h"
+#include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/str.h"
 #include "util/base/version.h"
@@ -226,11 +227,12 @@ int cli_fail(const struct err *e)
 {
 	/* Overwrite the "^C" that the terminal has echoed. */
 	_Bool overwrite = e->kind == ERR_STOPPED && isatty(STDERR_FILENO);
+	char shown[ESCAPE_LINES_MAX];
 
 	(void)fflush(stdout);
 	(void)fprintf(stderr, "%s%s: %s\n", overwrite ? "\r" : "",
 	              typed != NULL ? typed->program->name : "lifeboat",
-	              e->text);
+	              escape_lines(e->text, shown));
 	if (running != NULL && cli_timeouts_helps(running->program, e))
 		(void)fprintf(stderr, "hint: on slow machines, --" CLI_TIMEOUTS
 		              " N waits N times as long\n");
