@@ -17,6 +17,7 @@
 #include "cluster/unmanaged/url_list.h"
 #include "db/etcd/etcd_membership.h"
 #include "util/base/clock.h"
+#include "util/files/dir_swap.h"
 
 struct join {
 	struct session *session;
@@ -325,6 +326,34 @@ static void report_alarm(const void *arg)
 
 /* ---- the whole procedure ---- */
 
+/* The data cannot be moved aside during a restore. That must be known before
+ * the member is removed, or the restore could not be resumed either. */
+static int check_no_restore(const struct join *j, struct err *e)
+{
+	struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	struct json *all = NULL;
+	int rc = member_swap(j->h, &j->own, "list", "-", &output, e);
+
+	if (rc == 0)
+		rc = json_parse_buf(&all, &output, e);
+	for (size_t i = 0; rc == 0 && i < json_count(all); i++) {
+		const struct json *one = json_item(all, i);
+		const char *phase = json_text_at(one, "phase");
+
+		if (strcmp(phase, dir_swap_phase_word(DIR_SWAP_ENDED)) == 0 ||
+		    strcmp(phase, dir_swap_phase_word(DIR_SWAP_ASIDE)) == 0)
+			continue;
+		(void)err_set(e, ERR_BUSY, "%s: the restore '%.160s' is "
+		              "unfinished", j->h->node->address,
+		              json_text_at(one, "id"));
+		rc = err_hint(e, "first resume it, or roll it back with "
+		              "'lifeboat restore cluster --abort'");
+	}
+	json_free(all);
+	buf_close(&output);
+	return rc;
+}
+
 static int join(struct join *j, struct err *e)
 {
 	char now[CLOCK_TEXT], id[CLOCK_TEXT + 8];
@@ -333,7 +362,8 @@ static int join(struct join *j, struct err *e)
 	(void)snprintf(id, sizeof(id), "%s-member", now);
 	if (agent_bundle_send(j->h, &j->session->own, e) < 0 ||
 	    member_find(j->session, j->h, &j->own, e) < 0 ||
-	    check_others(j, e) < 0 || plan(j, e) < 0 || stop_own(j, e) < 0 ||
+	    check_others(j, e) < 0 || check_no_restore(j, e) < 0 ||
+	    plan(j, e) < 0 || stop_own(j, e) < 0 ||
 	    remove_all(j, blocks_join, e) < 0 ||
 	    member_swap(j->h, &j->own, "aside", id, NULL, e) < 0 ||
 	    add(j, e) < 0 || run_new(j, e) < 0)
