@@ -1,9 +1,12 @@
 /* cmd_swap.c - the "swap" command and its subcommands. */
 #include "agent/onhost/commands.h"
 
+#include <inttypes.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "db/raft/raft_log.h"
 #include "util/files/dir_swap.h"
 #include "util/formats/jsonout.h"
 
@@ -68,6 +71,25 @@ static int list(int n, char **directories, struct err *e)
 	return rc;
 }
 
+/* A second directory is a separate WAL directory. */
+static int identify(const char *id, int n, char **directories, struct err *e)
+{
+	struct raft_log log = RAFT_LOG_INIT;
+	struct err ignored = ERR_INIT;
+	char wal[PATH_MAX];
+	struct dir_swap s;
+
+	if (dir_swap_set(&s, directories[n - 1], id, e) < 0)
+		return -1;
+	(void)snprintf(wal, sizeof(wal), "%s/old%s", s.own,
+	               n > 1 ? "" : "/member/wal");
+	/* The old data is often damaged, which leaves the ID unknown. */
+	(void)!raft_log_read(&log, wal, ".wal", &ignored);
+	(void)printf("{\"clusterId\":\"%" PRIx64 "\"}\n", log.cluster_id);
+	raft_log_close(&log);
+	return 0;
+}
+
 static int run_one(int (*step)(struct dir_swap *s, struct err *e),
                    const char *directory, const char *id, struct err *e)
 {
@@ -95,6 +117,8 @@ int cmd_swap_run(int argc, char **argv, struct err *e)
 		               "ID and directories");
 	if (strcmp(argv[0], "list") == 0)
 		return list(argc - 2, argv + 2, e);
+	if (strcmp(argv[0], "identify") == 0)
+		return identify(argv[1], argc - 2, argv + 2, e);
 	for (size_t i = 0; i < sizeof(cmds) / sizeof(cmds[0]); i++) {
 		if (strcmp(argv[0], cmds[i].name) != 0)
 			continue;

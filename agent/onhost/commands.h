@@ -108,7 +108,8 @@ int cmd_serve_run(int argc, char **argv, struct err *e) MUST_USE;
  * "forth", "back", "end" and "drop" call the functions in dir_swap.h. "drop"
  * prints the ID of the data that it keeps, if any. "clean" deletes the old data
  * of all finished restores except the given one, and prints their IDs. "list"
- * prints all restores as JSON. These two also take the ID "-". */
+ * prints all restores as JSON. These two also take the ID "-". "identify"
+ * prints the cluster ID of a restore's old data as JSON, or 0 if unknown. */
 int cmd_swap_run(int argc, char **argv, struct err *e) MUST_USE;
 
 /* Control the components of a cluster that Lifeboat does not manage, without

@@ -8,6 +8,7 @@
  *	recovery_switch.c    stop etcd, swap the data, start and verify; or undo
  *	recovery_restart.c   restart the control plane and the nodes
  *	recovery_snapshot.c  take the first snapshots of the restored cluster
+ *	recovery_undo.c      report the command that undoes the restore
  *	recovery_unmanaged.c the steps that differ with --ssh */
 #ifndef RESTORE_RECOVERY_H
 #define RESTORE_RECOVERY_H
@@ -74,6 +75,7 @@ struct recovery_host {
 	                                 * while it moved the old data aside */
 	uint64_t revision, hash, keys;  /* of the staged data; 0 if another run
 	                                 * staged it */
+	uint64_t old_cluster_id;        /* of the replaced data; 0: unknown */
 	uint64_t served;                /* revision of a surviving member, or
 	                                 * 0 */
 };
@@ -210,6 +212,12 @@ int recovery_restart_new_hosts(struct recovery *r, struct err *e) MUST_USE;
 int recovery_restart_nodes(struct recovery *r, struct err *e) MUST_USE;
 /* Take the first snapshots of the restored cluster. */
 int recovery_snapshot(struct recovery *r, struct err *e) MUST_USE;
+
+struct settings;
+
+/* Report the command that restores the last backup of the replaced data, with
+ * the options of `s` that it needs, or warn that there is none. */
+void recovery_undo_report(struct recovery *r, const struct settings *s);
 
 /* ---- clusters without a cluster.yml ---- */
 

@@ -170,6 +170,11 @@ static int restart_old(struct recovery *r, struct err *e)
 	struct old_members m = { .r = r, .count = fleet_count(f, CONFIG_ETCD) };
 
 	(void)fleet_each(f, CONFIG_ETCD, await_member, &m);
+	if (r->task == RECOVERY_UNDO)
+		reporter_warn(&r->session.events, "nodes", "if the API has "
+		              "served the restored data, run 'systemctl "
+		              "restart kubelet' on any nodes that --ssh did "
+		              "not name, because the revision goes back");
 	if (quorum_has_leader(&r->session))
 		return recovery_restart(r, e);
 	reporter_warn(&r->session.events, "etcd", "it has no quorum with the "

@@ -221,13 +221,15 @@ static int run_last_steps(struct recovery *r, struct err *e)
 }
 
 /* The commit comes last, because the same command then starts a new restore. */
-static int finish(struct recovery *r, struct err *e)
+static int finish(struct recovery *r, const struct settings *s, struct err *e)
 {
 	const int rc = run_last_steps(r, e);
 	struct err why = ERR_INIT;
 
 	if (rc < 0 && e->kind == ERR_STOPPED)
 		return hint_at_resume(r, e);
+	if (!rebuilds(r))
+		recovery_undo_report(r, s);
 	/* A host may have committed although its response was lost. */
 	if (recovery_switch_keep(r, rc == 0 ? e : &why) < 0)
 		return err_hint(e, "the data is restored; run the command "
@@ -265,7 +267,7 @@ static int restore(struct recovery *r, const struct settings *s, struct err *e)
 	    recovery_restart_new_hosts(r, e) < 0 ||
 	    (r->session.c.unmanaged && recovery_unmanaged_finish(r, e) < 0))
 		return hint_at_resume(r, e);
-	return finish(r, e);
+	return finish(r, s, e);
 }
 
 /* ---- a dry run ---- */

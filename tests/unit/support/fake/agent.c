@@ -239,7 +239,10 @@ static int swap(struct program *p)
 		return 0;
 	if (s == NULL)
 		return fail(p, ERR_MISSING, "there is no such swap");
-	if (is(verb, "drop") && s->phase == DIR_SWAP_BEGUN)
+	if (is(verb, "identify"))
+		buf_printf(&p->output, "{\"clusterId\":\"%" PRIx64 "\"}",
+		           s->old.cluster_id);
+	else if (is(verb, "drop") && s->phase == DIR_SWAP_BEGUN)
 		drop_swap(p, s);
 	else if (is(verb, "end") && (s->phase == DIR_SWAP_DONE ||
 	                             s->phase == DIR_SWAP_ENDED))

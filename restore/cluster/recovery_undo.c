@@ -1,0 +1,142 @@
+/* recovery_undo.c - report the command that undoes a completed restore. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "restore/cluster/recovery.h"
+#include "restore/conf/settings.h"
+#include "util/base/shell_quote.h"
+#include "util/base/str.h"
+#include "util/files/dir_swap.h"
+
+/* ---- the timeline of the old data ---- */
+
+/* The backups alone cannot show which data was replaced: the newest ones may be
+ * those of a restore that was rolled back. */
+static int read_old_cluster(struct fleet_host *h, void *arg, struct err *e)
+{
+	struct recovery *r = arg;
+	struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	struct json *j = NULL;
+	int rc = recovery_swap(r, h, "identify", r->id, &output, e);
+
+	if (rc == 0)
+		rc = json_parse_buf(&j, &output, e);
+	if (rc == 0)
+		rc = json_opt_hex(j, "clusterId",
+		                  &r->of[h->number].old_cluster_id, e);
+	json_free(j);
+	buf_close(&output);
+	return rc;
+}
+
+static _Bool was_replaced(const struct recovery *r, uint64_t cluster_id)
+{
+	for (size_t i = 0; i < r->session.c.count; i++)
+		if (r->of[i].old_cluster_id == cluster_id)
+			return 1;
+	return 0;
+}
+
+/* Other tools keep the cluster ID in a restore, so its last timeline counts. */
+static const struct timelines_one *find_timeline(const struct recovery *r,
+                                                 const struct timelines *t,
+                                                 struct err *e)
+{
+	const struct timelines_one *found = NULL;
+
+	for (size_t i = 0; i < t->count; i++) {
+		const struct timelines_one *one = t->list[i];
+
+		if (!was_replaced(r, one->cluster_id))
+			continue;
+		if (found != NULL && found->cluster_id != one->cluster_id) {
+			(void)err_set(e, ERR_REFUSED, "the old members "
+			              "belonged to different clusters");
+			return NULL;
+		}
+		if (found == NULL || one->until_ms >= found->until_ms)
+			found = one;
+	}
+	if (found == NULL || found->newest == NULL)
+		(void)err_set(e, ERR_MISSING, "no snapshot on the hosts "
+		              "matches the old data");
+	else if (found->origin == TIMELINE_RESET)
+		(void)err_set(e, ERR_REFUSED, "the old etcd had lost its data");
+	else
+		return found;
+	return NULL;
+}
+
+/* ---- the command ---- */
+
+static void add_option(struct buf *out, const char *name, const char *value)
+{
+	if (value == NULL)
+		return;
+	buf_printf(out, " --%s ", name);
+	shell_quote(out, value);
+}
+
+static int report_command(const struct recovery *r, const struct settings *s,
+                          const struct snapshots *all,
+                          const struct timelines_one *old, struct err *e)
+{
+	const struct reporter *events = &r->session.events;
+	struct buf command = BUF_INIT(BUF_MAX_LINE);
+	const struct snapshots_one *base;
+	char id[TIMELINE_TEXT];
+	/* Without a recorded ID, only a file names the timeline reliably. */
+	const char *timeline = old->id.number > 0 ? timeline_format(old->id, id)
+	                                          : old->newest->name;
+	int rc;
+
+	if (snapshots_select(all, timeline, &base, e) < 0)
+		return -1;
+	buf_puts(&command, "lifeboat restore cluster");
+	if (s->ssh == NULL && strcmp(s->cluster_yml, "cluster.yml") != 0)
+		add_option(&command, "cluster", s->cluster_yml);
+	add_option(&command, "ssh", s->ssh);
+	add_option(&command, "lost", s->lost);
+	add_option(&command, "identity", s->identity);
+	if (s->timeout_factor > 1)
+		buf_printf(&command, " --timeout-factor %" PRIu64,
+		           s->timeout_factor);
+	add_option(&command, "timeline", timeline);
+	rc = buf_check(&command, e);
+	if (rc == 0) {
+		reporter_step(events, "to return to the last backup before "
+		              "this restore, and discard all later writes");
+		reporter_change(events, NULL, "undo:", command.data);
+		if (s->identity == NULL && str_has_suffix(base->name, ".age"))
+			reporter_warn(events, "undo", "that backup is "
+			              "encrypted, so add --identity FILE");
+	}
+	buf_close(&command);
+	return rc;
+}
+
+void recovery_undo_report(struct recovery *r, const struct settings *s)
+{
+	struct fleet *f = &r->session.fleet;
+	struct snapshots all = SNAPSHOTS_INIT;
+	struct timelines t = TIMELINES_INIT;
+	const struct timelines_one *old = NULL;
+	struct err why = ERR_INIT;
+
+	fleet_clear_errors(f);
+	if (fleet_all(f, CONFIG_ETCD, read_old_cluster, r, &why) == 0 &&
+	    snapshots_read(&all, &r->session, &why) == 0 &&
+	    fleet_failure(f, CONFIG_ETCD, &why) == 0 &&
+	    snapshots_timelines(&all, &t, &why) == 0)
+		old = find_timeline(r, &t, &why);
+	if (old == NULL || report_command(r, s, &all, old, &why) < 0) {
+		err_join_hints(&why);
+		reporter_warn(&r->session.events, "undo", "cannot name the "
+		              "command: %.150s; 'lifeboat rescue' can make a "
+		              "snapshot of '" DIR_SWAP_AREA "/%s/old' in "
+		              "etcd's data directory", why.text, r->id);
+	}
+	timelines_clear(&t);
+	snapshots_clear(&all);
+}
