@@ -30,6 +30,10 @@ TAKE_WRAPS := $(shell sed -n 's/^FAKE.[^,]*, \([a-z0-9_]*\),.*/-Wl,--wrap=\1/p' 
                 $(TAKE_TEST).c)
 $(BUILD)/$(TAKE_TEST): private ALL_LDFLAGS += $(TAKE_WRAPS)
 
+# transport_choice_test.c replaces the probe of a host.
+$(BUILD)/tests/unit/cluster/hosts/transport_choice_test: \
+	private ALL_LDFLAGS += -Wl,--wrap=host_probe_run
+
 # kubelet_test.c replaces the host of the on-host helper.
 KUBELET_TEST := $(BUILD)/tests/unit/agent/onhost/kubelet_test
 $(KUBELET_TEST): $(KUBELET_TEST).o $(BUILD)/agent/onhost/kubelet.o $(LIB)

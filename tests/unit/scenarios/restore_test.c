@@ -1,5 +1,7 @@
 /* restore_test.c - `restore cluster` never makes things worse, wherever it
  * fails or is killed. */
+#include <stdlib.h>
+
 #include "tests/unit/support/fake/checks.h"
 
 #define RESTORE "restore cluster ./sample.db"
@@ -129,12 +131,16 @@ static const char *is_rolled_back(void)
 static const char *resume_or_abort(void)
 {
 	static struct world interrupted;
+	const uint64_t writes = checks_restore_replaces_data() ? 0
+	                        : world_served_writes();
 	int exit_code;
 
 	interrupted = world;
 	scenario_options.invariant = keeps_old_data;
 	scenario_expect(RESTORE, 0, "the cluster is restored to revision 8");
 	scenario_assert(is_restored);
+	if ((writes & ~world_served_writes()) != 0)
+		return "the resume has discarded a write";
 
 	world = interrupted;
 	exit_code = scenario_run(ABORT);
@@ -165,6 +171,8 @@ static void explore_restore(unsigned call_stride, unsigned recovery_stride)
 {
 	scenario_explore(&(struct exploration){
 		.command = RESTORE, .succeeded = is_restored,
+		.replaces_data = checks_restore_replaces_data,
+		.is_complete = checks_restore_is_complete,
 		.recover = resume_or_abort,
 		.call_stride = call_stride, .recovery_stride = recovery_stride,
 	});
@@ -194,8 +202,10 @@ static void a_rollback_survives_faults(void **state)
 	(void)state;
 	scenario_options.kill_after = "/kube-apiserver/start";
 	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
+	assert_true(world_write() != 0);
 	scenario_explore(&(struct exploration){
 		.command = ABORT, .succeeded = is_rolled_back,
+		.replaces_data = checks_abort_replaces_data,
 		.recover = resume_or_abort,
 		.call_stride = 7, .recovery_stride = 13,
 	});
@@ -525,6 +535,16 @@ static void abort_keeps_new_writes_until_the_cleanup(void **state)
 	assert_int_equal(world_stored_writes(), 0);
 }
 
+static void no_member_is_replaced_during_a_restore(void **state)
+{
+	(void)state;
+	fail_and_write("/kube-scheduler/start");
+	scenario_expect_no_change("member replace node1", EXIT_BUSY,
+	                          "is unfinished");
+	expect_resume();
+	scenario_expect("member replace node1", 0, "has rejoined");
+}
+
 static void fail_on_two_hosts(struct host *h, const char *what)
 {
 	if (world_number(h) > 0 && strstr(what, "/etcd/stop") != NULL)
@@ -545,6 +565,36 @@ static void resumes_after_a_rollback_of_a_minority(void **state)
 	scenario_expect(ABORT, 1, "run the command again");
 	scenario_options.before_call = NULL;
 	expect_resume();
+}
+
+/* ---- undoing ---- */
+
+static void the_undo_command_restores_the_replaced_history(void **state)
+{
+	(void)state;
+	assert_int_equal(system(world_text("install -m 600 '%s' key",
+		scenario_source("tests/data/released/6c1e28a/identity"))), 0);
+	checks_give_own_backups("6c1e28a/sealed-changes");
+	before = world;
+	scenario_options.invariant = keeps_old_data;
+	scenario_expect(RESTORE, 0, "so add --identity FILE");
+
+	world = before;
+	fail_and_write("/kube-scheduler/start");
+	scenario_expect(RESTORE " --cluster ./cluster.yml -i key", 0,
+	                "--cluster ./cluster.yml");
+	before = world;
+	scenario_expect(checks_undo_command(), 0, "restored to revision 32;");
+	scenario_assert(is_restored);
+}
+
+static void backups_of_other_data_are_not_offered_as_an_undo(void **state)
+{
+	(void)state;
+	scenario_give_snapshots(&world.hosts[0], scenario_source(
+		"tests/data/released/6c1e28a/changes"));
+	scenario_expect(RESTORE, 0, "no snapshot on the hosts matches");
+	assert_non_null(checks_output_has("--timeline"));
 }
 
 /* ---- lost hosts ---- */
@@ -612,7 +662,10 @@ int main(void)
 		TEST(half_a_commit_resumes_even_after_a_cleanup),
 		TEST(a_kill_during_the_last_steps_is_resumed),
 		TEST(abort_keeps_new_writes_until_the_cleanup),
+		TEST(no_member_is_replaced_during_a_restore),
 		TEST(resumes_after_a_rollback_of_a_minority),
+		TEST(the_undo_command_restores_the_replaced_history),
+		TEST(backups_of_other_data_are_not_offered_as_an_undo),
 		TEST(restores_on_the_remaining_host),
 		TEST(rebuilds_only_on_empty_hosts),
 		TEST(survives_every_fault),

@@ -408,6 +408,8 @@ static void survives_every_fault(void **state)
 	cut_power(5, 5, 4);
 	scenario_explore(&(struct exploration){
 		.command = LATEST, .succeeded = has_every_write,
+		.replaces_data = checks_restore_replaces_data,
+		.is_complete = checks_restore_is_complete,
 		.recover = completes, .call_stride = 29, .recovery_stride = 13,
 	});
 }

@@ -71,11 +71,15 @@ static const char *is_rolled_back(void)
 static const char *resume_or_abort(void)
 {
 	static struct world interrupted;
+	const uint64_t writes = checks_restore_replaces_data() ? 0
+	                        : world_served_writes();
 	int exit_code;
 
 	interrupted = world;
 	scenario_expect(RESTORE, 0, "the cluster is restored to revision 8");
 	scenario_assert(is_restored);
+	if ((writes & ~world_served_writes()) != 0)
+		return "the resume has discarded a write";
 
 	world = interrupted;
 	exit_code = scenario_run(ABORT);
@@ -131,6 +135,8 @@ static void a_restore_survives_faults(void **state)
 	(void)state;
 	scenario_explore(&(struct exploration){
 		.command = RESTORE, .succeeded = is_restored,
+		.replaces_data = checks_restore_replaces_data,
+		.is_complete = checks_restore_is_complete,
 		.recover = resume_or_abort,
 		.call_stride = 11, .recovery_stride = 13,
 	});
@@ -140,8 +146,10 @@ static void a_rollback_survives_faults(void **state)
 {
 	(void)state;
 	kill_restore_after("\"start\",\"kube-apiserver\"");
+	assert_true(world_write() != 0);
 	scenario_explore(&(struct exploration){
 		.command = ABORT, .succeeded = is_rolled_back,
+		.replaces_data = checks_abort_replaces_data,
 		.recover = resume_or_abort,
 		.call_stride = 11, .recovery_stride = 13,
 	});
@@ -159,6 +167,65 @@ static void a_rollback_restarts_the_api_servers(void **state)
 		assert_false(checks_is_untouched(&interrupted, i,
 		                                 "kube-apiserver"));
 	scenario_expect_no_change(ABORT, EXIT_MISSING, "no interrupted");
+}
+
+static void forbid_control_plane_at_swap(struct host *h, const char *what)
+{
+	(void)h;
+	for (int i = 1; checks_control_plane[i] != NULL; i++)
+		if (strstr(what, "\"back\"") != NULL &&
+		    world_count_healthy(checks_control_plane[i]) > 0)
+			world_violate("%s runs during the rollback",
+			              checks_control_plane[i]);
+}
+
+static void a_rollback_stops_the_control_plane_first(void **state)
+{
+	(void)state;
+	kill_restore_after("\"start\",\"kube-scheduler\"");
+	scenario_options.before_call = forbid_control_plane_at_swap;
+	scenario_expect(ABORT, 0, "restart kubelet' on any nodes");
+	scenario_assert(is_rolled_back);
+}
+
+static void half_a_rollback_can_be_completed_or_reversed(void **state)
+{
+	static struct world interrupted;
+
+	(void)state;
+	kill_restore_after("\"start\",\"kube-scheduler\"");
+	assert_true(world_write() != 0);
+	scenario_options.fail_at = "\"back\"";
+	scenario_expect(ABORT, 1, "run the command again");
+	assert_null(world_running(&world.hosts[0], "etcd"));
+	assert_null(world_running(&world.hosts[0], "kube-apiserver"));
+
+	interrupted = world;
+	scenario_expect(ABORT, 0, "rolled back");
+	scenario_assert(is_rolled_back);
+	world = interrupted;
+	scenario_expect(RESTORE, 0, "is restored");
+	scenario_assert(is_restored);
+	assert_int_equal(world_served_writes(), world.writes);
+}
+
+static void crash_scheduler(struct host *h, const char *what)
+{
+	(void)what;
+	if (h->data.hash != SCENARIO_LIVE_HASH)
+		world_kubeadm(h, "kube-scheduler")->live.runs = 0;
+}
+
+static void resumes_after_a_scheduler_did_not_start(void **state)
+{
+	(void)state;
+	scenario_options.before_call = crash_scheduler;
+	scenario_expect(RESTORE, 1, "kube-scheduler has not started");
+	assert_true(world_write() != 0);
+	scenario_options.before_call = NULL;
+	scenario_expect(RESTORE, 0, "is restored");
+	scenario_assert(is_restored);
+	assert_int_equal(world_served_writes(), world.writes);
 }
 
 static void a_rollback_without_quorum_puts_all_manifests_back(void **state)
@@ -206,6 +273,42 @@ static void lost_members_must_be_named_and_down(void **state)
 	scenario_expect_no_change(RESTORE, 1, "from --ssh to --lost");
 	scenario_expect(ONE LOST, 0, "run 'kubeadm reset' there");
 	assert_int_equal(world_count_members(world_live_etcd()), 1);
+}
+
+static void the_undo_command_names_the_same_hosts(void **state)
+{
+	(void)state;
+	checks_give_own_backups("6c1e28a/changes");
+	before = world;
+	checks_power_off(&world.hosts[1]);
+	checks_power_off(&world.hosts[2]);
+	scenario_expect(ONE LOST, 0, "--ssh 192.0.2.1" LOST " --timeline");
+	/* These samples also have the members of another cluster. */
+	scenario_expect(world_text("%s --other-cluster", checks_undo_command()),
+	                0, "restored to revision 32;");
+}
+
+static void refuses_components_that_could_not_start_again(void **state)
+{
+	const int64_t now_ms = world_now_ms;
+
+	(void)state;
+	world.hosts[1].troubles = FORCES_NEW_CLUSTER;
+	scenario_expect_no_change(RESTORE, EXIT_REFUSED, "force-new-cluster");
+	world.hosts[1].troubles = 0;
+	world_now_ms += INT64_C(20) * 365 * 86400 * 1000;
+	scenario_expect_no_change(RESTORE, EXIT_REFUSED, "ca.crt' expired");
+	world_now_ms = now_ms;
+}
+
+static void refuses_to_leave_an_api_server_running(void **state)
+{
+	(void)state;
+	world.hosts[1].troubles = API_USES_REMOTE_ETCD;
+	world.hosts[4].troubles = API_USES_REMOTE_ETCD;
+	scenario_expect_no_change(RESTORE, EXIT_REFUSED,
+	                          "the API server at 192.0.2.5");
+	scenario_expect(RESTORE " --lost 192.0.2.5", 0, "is restored");
 }
 
 static void refuses_the_snapshot_of_another_cluster(void **state)
@@ -276,6 +379,12 @@ int main(void)
 		TEST(lost_members_must_be_named_and_down),
 		TEST(refuses_the_snapshot_of_another_cluster),
 		TEST(refuses_a_point_in_time_of_another_cluster),
+		TEST(refuses_components_that_could_not_start_again),
+		TEST(refuses_to_leave_an_api_server_running),
+		TEST(a_rollback_stops_the_control_plane_first),
+		TEST(half_a_rollback_can_be_completed_or_reversed),
+		TEST(resumes_after_a_scheduler_did_not_start),
+		TEST(the_undo_command_names_the_same_hosts),
 		TEST(refuses_contradicting_options),
 		TEST(a_restore_survives_faults),
 		TEST(a_rollback_survives_faults),

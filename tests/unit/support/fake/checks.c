@@ -1,6 +1,8 @@
 /* checks.c - the checks and preparations that several scenario tests share. */
 #include "checks.h"
 
+#include <stdlib.h>
+
 #include "servers.h"
 
 const char *const checks_control_plane[] = {
@@ -108,6 +110,33 @@ _Bool checks_is_untouched(struct world *before, int host, const char *name)
 	       was->config == is->config;
 }
 
+_Bool checks_abort_replaces_data(void)
+{
+	const struct etcd *etcd = world_live_etcd();
+
+	for (int i = 0; etcd != NULL && i < HOSTS; i++)
+		EACH(s, world.hosts[i].swaps)
+			if (s->phase == DIR_SWAP_DONE && world_votes(etcd, i))
+				return 1;
+	return 0;
+}
+
+_Bool checks_restore_replaces_data(void)
+{
+	return !checks_abort_replaces_data();
+}
+
+_Bool checks_restore_is_complete(void)
+{
+	unsigned committed = 0;
+
+	EACH(h, world.hosts)
+		EACH(s, h->swaps)
+			committed += s->phase == DIR_SWAP_ENDED &&
+			             s->old.hash == SCENARIO_LIVE_HASH;
+	return committed == 3;
+}
+
 _Bool checks_is_cordoned(int host)
 {
 	const char *node = world_object(
@@ -135,6 +164,38 @@ void checks_edit(const char **text, const char *from, const char *to)
 	assert_non_null(at);
 	*text = world_text("%.*s%s%s", (int)(at - *text), *text, to,
 	                   at + strlen(from));
+}
+
+/* Return the rest of the output's line after `text`. */
+static const char *output_after(const char *text)
+{
+	const char *at = strstr(scenario_output(), text);
+
+	if (at == NULL) {
+		fail_msg("no '%s' in:\n%s", text, scenario_output());
+		return "";
+	}
+	at += strlen(text);
+	return world_keep(at, strcspn(at, "\n"));
+}
+
+const char *checks_undo_command(void)
+{
+	return output_after("undo: lifeboat ");
+}
+
+void checks_give_own_backups(const char *sample)
+{
+	struct etcd *etcd = world_live_etcd();
+	const char *id;
+
+	scenario_give_snapshots(&world.hosts[0], scenario_source(
+		world_text("tests/data/released/%s", sample)));
+	id = output_after("\"clusterId\":");
+	etcd->id = strtoull(id + strspn(id, " \""), NULL, 16);
+	EACH(h, world.hosts)
+		if (h->data.cluster_id != 0)
+			h->data.cluster_id = etcd->id;
 }
 
 void checks_power_off(struct host *h)

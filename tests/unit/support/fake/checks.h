@@ -37,14 +37,25 @@ _Bool checks_has_data(const struct host *h, const struct etcd_data *data);
 /* Check whether a component has been running without a restart since
  * `before`. */
 _Bool checks_is_untouched(struct world *before, int host, const char *name);
+/* For `replaces_data` of an exploration: a restore does so unless it resumes
+ * with the data that etcd serves, and a rollback unless that is the old one. */
+_Bool checks_restore_replaces_data(void);
+_Bool checks_abort_replaces_data(void);
+/* Check whether the three members have committed a restore. */
+_Bool checks_restore_is_complete(void);
 _Bool checks_is_cordoned(int host);
 /* Count the hosts on which a component runs with this text in its command. */
 unsigned checks_count_with(const char *component, const char *text);
+/* The undo command in the last output, as an argument for scenario_run(). */
+const char *checks_undo_command(void);
 
 /* ---- preparations ---- */
 
 /* Replace the first `from` in a string of the world. */
 void checks_edit(const char **text, const char *from, const char *to);
+/* Give the first host a directory of released samples, and give the running
+ * etcd their cluster ID. */
+void checks_give_own_backups(const char *sample);
 void checks_power_off(struct host *h);
 /* Remove the helper containers that a killed command has left. */
 void checks_remove_helpers(void);

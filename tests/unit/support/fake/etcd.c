@@ -526,10 +526,23 @@ FAKE(int, etcd_kv_range, struct etcd_client *c,
      int (*on_pair)(void *arg, const struct etcd_kv_pair *pair, struct err *e),
      void *arg, struct etcd_kv_range_info *out, struct err *e)
 {
-	(void)on_pair;
-	(void)arg;
+	static const char leases[] = "/registry/masterleases/";
+
 	if (begin(c, "range", range->serializable ? ANY_MEMBER : QUORUM) &&
 	    out != NULL)
 		out->count = c->host->data.keys;
-	return end(c, e);
+	if (end(c, e) < 0)
+		return -1;
+	if (range->key.len != strlen(leases) ||
+	    memcmp(range->key.data, leases, range->key.len) != 0)
+		return 0;
+	for (int i = 0; i < HOSTS; i++) {
+		const char *key = world_text("%s192.0.2.%d", leases, i + 1);
+		const struct etcd_kv_pair pair = { .key = {key, strlen(key)} };
+
+		if ((world.hosts[i].troubles & API_USES_REMOTE_ETCD) != 0 &&
+		    on_pair(arg, &pair, e) < 0)
+			return -1;
+	}
+	return 0;
 }

@@ -38,8 +38,8 @@ struct outcome {
 static struct {
 	struct outcome plain;           /* of the run without a fault */
 	size_t calls, runs;
-	size_t count;
-	struct outcome faulty[4096];    /* distinct ones only */
+	size_t from, count;             /* those of the current exploration */
+	struct outcome faulty[8192];    /* distinct ones only */
 } *shared;
 
 /* The state of a child process. */
@@ -47,6 +47,7 @@ static struct {
 	_Bool explores;                 /* fork a faulty run at each call */
 	const char *fault;              /* the fault of this run, or NULL */
 	unsigned call_stride;           /* or only at every so many calls */
+	size_t call_offset;
 	struct host *lost_host;
 	struct world checked;           /* see has_changed() */
 
@@ -152,7 +153,7 @@ static void report(const char *fault, int exit_code)
 	o->exit_code = exit_code;
 	o->fault = fault;
 	shared->runs++;
-	for (size_t i = 0; fault != NULL && i < shared->count; i++)
+	for (size_t i = shared->from; fault != NULL && i < shared->count; i++)
 		if ((shared->faulty[i].exit_code == 0) == (exit_code == 0) &&
 		    is_same(&shared->faulty[i].world, &o->world))
 			return;
@@ -191,7 +192,7 @@ static _Bool fork_faulty_run(enum fault fault)
 
 	/* A copy of a download's thread could not continue the command. */
 	if (!run.explores || gettid() != getpid() ||
-	    shared->calls % run.call_stride != 0)
+	    (shared->calls + run.call_offset) % run.call_stride != 0)
 		return 0;
 	state = read_file(STATE_FILE);
 	(void)fflush(stdout);
@@ -419,11 +420,114 @@ static unsigned stride_of(unsigned usual)
 	return is_set("LIFEBOAT_LONG") ? 1 : usual;
 }
 
+/* ---- exploring ---- */
+
+enum { SECOND_RUNS = 12 };
+
+static void enter_faulty(const struct exploration *x, const struct outcome *o,
+                         const char *history)
+{
+	context = world_text("%s'%s' had %s, and exited with %d:\n%s", history,
+	                     x->command, o->fault, o->exit_code, o->output);
+	enter(o);
+	if (o->exit_code == 0)
+		scenario_assert(x->succeeded);
+}
+
+static void recover(const struct exploration *x)
+{
+	if (x->recover != NULL) {
+		scenario_assert(x->recover);
+		return;
+	}
+	scenario_expect(x->command, 0, "");
+	scenario_assert(x->succeeded);
+}
+
+static _Bool replaces_data(const struct exploration *x)
+{
+	return x->replaces_data != NULL && x->replaces_data();
+}
+
+static void assert_served(uint64_t writes)
+{
+	if (world_live_etcd() != NULL && (writes & ~world_served_writes()) != 0)
+		fail_test("etcd no longer serves an acknowledged write");
+}
+
+/* Explore the run that follows the current failed one.  Its results follow the
+ * first run's in shared->faulty. */
+static void explore_second_run(const struct exploration *x)
+{
+	const size_t recovery_stride = (size_t)SECOND_RUNS *
+	                               stride_of(x->recovery_stride);
+	const char *history = context;
+	uint64_t writes = world_write();
+
+	if (replaces_data(x))
+		writes = 0;
+	shared->from = shared->count;
+	/* A failure is for `recover` to judge: there may be nothing to do. */
+	if (start(x->command, 1) == 0)
+		scenario_assert(x->succeeded);
+	assert_served(writes);
+	for (size_t i = shared->from; i < shared->count; i++) {
+		enter_faulty(x, &shared->faulty[i], history);
+		assert_served(writes);
+		if ((i + run.call_offset) % recovery_stride != 0)
+			continue;
+		recover(x);
+		/* Such a command is also rolled back by `recover`. */
+		if (x->replaces_data == NULL)
+			assert_served(writes);
+	}
+	shared->count = shared->from;
+}
+
+/* Enter the next result of the first run that can be resumed, if any. */
+static _Bool enter_resumable(const struct exploration *x, size_t *next)
+{
+	while (*next < shared->count) {
+		const struct outcome *o = &shared->faulty[(*next)++];
+
+		enter_faulty(x, o, "");
+		if (o->exit_code != 0 &&
+		    (x->is_complete == NULL || !x->is_complete()))
+			return 1;
+	}
+	return 0;
+}
+
+/* The failed runs are evenly spaced, and a single one is a late one. */
+static void explore_second_runs(const struct exploration *x)
+{
+	const char *wanted = getenv("SCENARIO_SECOND_RUNS");
+	size_t n = is_set("LIFEBOAT_LONG") ? SECOND_RUNS : 1, next = 0;
+
+	run.call_stride += SECOND_RUNS - 1;
+	if (wanted != NULL) {
+		n = strtoul(wanted, NULL, 10);
+		run.call_stride = 1;
+	}
+	shared->runs = 0;
+	for (size_t k = 0; k < n; k++) {
+		const size_t at = (4 * k + 3) * shared->count / (4 * n);
+
+		if (next < at)
+			next = at;
+		run.call_offset = k;
+		if (enter_resumable(x, &next))
+			explore_second_run(x);
+	}
+	run.call_offset = 0;
+	print_message("%zu second runs\n", shared->runs);
+}
+
 void scenario_explore(const struct exploration *x)
 {
 	static struct outcome plain;
 
-	shared->count = shared->runs = 0;
+	shared->from = shared->count = shared->runs = 0;
 	run.call_stride = stride_of(x->call_stride);
 	if (start(x->command, 1) != 0)
 		fail_test("the command fails even without a fault");
@@ -432,23 +536,11 @@ void scenario_explore(const struct exploration *x)
 	print_message("%zu calls, %zu runs, %zu distinct results\n",
 	              shared->calls, shared->runs, shared->count);
 	for (size_t i = 0; i < shared->count; i++) {
-		const struct outcome *o = &shared->faulty[i];
-
-		context = world_text("'%s' had %s, and exited with %d:\n%s",
-		                     x->command, o->fault, o->exit_code,
-		                     o->output);
-		enter(o);
-		if (o->exit_code == 0)
-			scenario_assert(x->succeeded);
-		if (i % stride_of(x->recovery_stride) != 0)
-			continue;
-		if (x->recover != NULL) {
-			scenario_assert(x->recover);
-		} else {
-			scenario_expect(x->command, 0, "");
-			scenario_assert(x->succeeded);
-		}
+		enter_faulty(x, &shared->faulty[i], "");
+		if (i % stride_of(x->recovery_stride) == 0)
+			recover(x);
 	}
+	explore_second_runs(x);
 	context = NULL;
 	enter(&plain);
 }

@@ -95,12 +95,22 @@ struct exploration {
 	/* Unless LIFEBOAT_LONG is set, make only every so many calls fail, and
 	 * recover from only every so many distinct results; 0 means all. */
 	unsigned call_stride, recovery_stride;
+	/* For a command that replaces etcd's data, checks whether a run from
+	 * the current world would do so.  Otherwise, etcd must still serve all
+	 * its writes after a second and a third run. */
+	_Bool (*replaces_data)(void);
+	/* Checks whether a failed run has left nothing to resume; or NULL. */
+	_Bool (*is_complete)(void);
 };
 
 /* Run the command once for each call and each fault, always from the current
  * world.  Runs that leave the same world are checked once.  Ctrl-C and the loss
- * of a host are injected only with LIFEBOAT_LONG.  Afterwards, the world is
- * that of a run without faults. */
+ * of a host are injected only with LIFEBOAT_LONG.
+ *
+ * After one of the failed runs, a client then writes to etcd, and the second
+ * run gets a sample of the same faults.  LIFEBOAT_LONG takes 12 failed runs,
+ * which share the calls among them.  SCENARIO_SECOND_RUNS=N takes N, each with
+ * all calls.  Afterwards, the world is that of a run without faults. */
 void scenario_explore(const struct exploration *x);
 
 #endif

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cluster/backups/snapshots.h"
+#include "cluster/config/kubeadm.h"
 #include "servers.h"
 #include "util/formats/jsonout.h"
 
@@ -65,7 +66,18 @@ static void put_etcd(struct jsonout *o, struct host *h, const struct process *p)
 	jsonout_str(o, "initialCluster", world_flag(p, "--initial-cluster"));
 	jsonout_str(o, "members", members);
 	jsonout_hex(o, "clusterId", h->data.cluster_id);
+	jsonout_bool(o, "forceNewCluster", h->troubles & FORCES_NEW_CLUSTER);
 	put_credentials(o);
+	jsonout_end(o);
+}
+
+static void put_certificates(struct jsonout *o, struct host *h)
+{
+	const struct file *ca = world_file(h, KUBEADM_PKI "ca.crt");
+
+	jsonout_object(o, "certificates");
+	if (ca != NULL)
+		jsonout_str(o, ca->path, ca->data);
 	jsonout_end(o);
 }
 
@@ -88,8 +100,13 @@ static int print_survey(struct program *p)
 	if (etcd->name != NULL)
 		put_etcd(&o, h, etcd);
 	if (world_kubeadm(h, "kube-apiserver")->live.name != NULL) {
-		jsonout_raw(&o, "api",
-		            "{\"etcdServers\":\"https://127.0.0.1:2379\"}");
+		jsonout_object(&o, "api");
+		jsonout_fmt(&o, "address", "192.0.2.%d", world_number(h) + 1);
+		jsonout_fmt(&o, "etcdServers", "https://%s:2379",
+		            h->troubles & API_USES_REMOTE_ETCD ? "192.0.2.1"
+		                                               : "127.0.0.1");
+		jsonout_end(&o);
+		put_certificates(&o, h);
 		jsonout_object(&o, "admin");
 		put_credentials(&o);
 		jsonout_end(&o);

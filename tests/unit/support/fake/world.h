@@ -97,6 +97,8 @@ enum trouble {
 	API_DENIES_PODS = 1 << 16,
 	NAMESPACE_TERMINATES = 1 << 17, /* that of the host's pod */
 	ETCD_AWAITS_QUORUM = 1 << 18,   /* before it reports its status */
+	FORCES_NEW_CLUSTER = 1 << 19,   /* a flag of its etcd */
+	API_USES_REMOTE_ETCD = 1 << 20, /* and has a lease there */
 };
 
 struct host {
