@@ -121,12 +121,40 @@ keeps_digest() {
 	kube_ctl a -n kube-system get daemonset canal
 }
 
-@test "canal's manifest is applied with the cluster's settings and pinned by digest" {
+apply_addons() { # OBJECT...
+	printf -- '---\n%s\n' "$@" >own.yml
+	addons
+}
+
+deletes_only_removed_objects() {
+	local scaler='kind: HorizontalPodAutoscaler, metadata: {name: web}, spec:
+  {maxReplicas: 2, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}}'
+	local map='apiVersion: v1, kind: ConfigMap, metadata:'
+
+	echo 'addons_include: [own.yml]' >>cluster.yml
+	apply_addons "{apiVersion: autoscaling/v1, $scaler}" \
+		'{apiVersion: v1, kind: Namespace, metadata: {name: shop}}' \
+		"{$map {name: same}}" "{$map {name: moved}}"
+	[ "$status" -eq 0 ]
+	apply_addons "{apiVersion: autoscaling/v99, $scaler}"
+	[ "$status" -ne 0 ]
+	kube_ctl a get hpa/web configmap/{same,moved}
+	apply_addons "{apiVersion: autoscaling/v2, $scaler}" \
+		"{$map {name: same, namespace: default}}" \
+		"{$map {name: moved, namespace: shop}}"
+	[[ $status -eq 0 && $stderr == *"shop is no longer an addon, but is kept"* ]]
+	kube_ctl a get hpa/web configmap/same
+	run ! kube_ctl a get configmap/moved
+	kube_ctl a -n shop create configmap new
+}
+
+@test "canal's manifest is configured and pinned, and only removed addons are deleted" {
 	for version in $(kube_newest); do
 		cp "$kube_root/tests/lab/canal.yml" served
 		start_all "$version"
 		has_canal
 		keeps_digest
+		deletes_only_removed_objects
 		kill "$(<web.pid)" "$(<relay.pid)"
 		rm web.pid relay.pid "$etcd_dir/a/pki/3"
 		kube_stop a

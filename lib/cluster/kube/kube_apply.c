@@ -82,7 +82,8 @@ static int send(const struct session *session, const char *method,
 	return rc;
 }
 
-/* The server tracks which fields Lifeboat manages. */
+/* The server tracks which fields Lifeboat manages. Only the fields in the
+ * manifest are overwritten. */
 static int server_side_apply(const struct session *session,
                              const struct kube_object *o, struct buf *path,
                              struct err *e)
@@ -140,4 +141,24 @@ int kube_apply_delete(const struct session *session,
 		rc = send(session, "DELETE", path.data, NULL, NULL, e);
 	buf_close(&path);
 	return rc < 0 && e->kind != ERR_MISSING ? -1 : 0;
+}
+
+int kube_apply_uid(const struct session *session, const struct kube_object *o,
+                   char out[KUBE_APPLY_UID], struct err *e)
+{
+	struct buf path = BUF_INIT(BUF_MAX_LINE);
+	struct json *object = NULL;
+	const char *uid = "";
+	int rc = find_path(session, o, 0, &path, e);
+
+	if (rc == 0)
+		rc = kube_api_get(session, path.data, &object, e);
+	else if (e->kind == ERR_MISSING)
+		rc = 0;
+	if (object != NULL)
+		rc = json_get_str(object, "metadata.uid", &uid, e);
+	(void)snprintf(out, KUBE_APPLY_UID, "%s", rc == 0 ? uid : "");
+	json_free(object);
+	buf_close(&path);
+	return rc;
 }

@@ -14,5 +14,9 @@ int kube_apply(const struct session *session, const struct kube_object *o,
 /* Delete an object. A missing object is not an error. */
 int kube_apply_delete(const struct session *session,
                       const struct kube_object *o, struct err *e) MUST_USE;
+/* Get the UID of the object in the cluster, or "" if it does not exist. */
+enum { KUBE_APPLY_UID = 64 };
+int kube_apply_uid(const struct session *session, const struct kube_object *o,
+                   char out[KUBE_APPLY_UID], struct err *e) MUST_USE;
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "cluster/kube/kube_api.h"
 #include "cluster/kube/kube_apply.h"
+#include "util/base/str.h"
 #include "util/formats/jsonout.h"
 
 #define NAMESPACE "kube-system"
@@ -83,6 +84,10 @@ static int save_list(const struct apply_set *a, const char *digest,
 		kube_manifests_id(&a->text.objects.list[i], id);
 		buf_printf(&all, "%s\n", id);
 	}
+	/* The next run deletes what this one could not. */
+	for (size_t i = 0; a->failed > 0 && i < a->last.count; i++)
+		if (!kube_manifests_has(&a->text.objects, a->last.list[i]))
+			buf_printf(&all, "%s\n", a->last.list[i]);
 	print_list(a, digest, all.data == NULL ? "" : all.data, &body);
 	rc = buf_check(&all, e) < 0 ? -1 : buf_check(&body, e);
 	if (rc == 0) {
@@ -138,6 +143,51 @@ static void change_object(struct apply_set *a, const struct kube_object *o,
 		a->first = why;
 }
 
+/* Another API version, or an explicit default namespace, changes the ID of an
+ * object but not its UID. */
+static int is_still_listed(const struct apply_set *a,
+                           const struct kube_object *old, _Bool *out,
+                           struct err *e)
+{
+	const struct kube_manifests *m = &a->text.objects;
+	char old_uid[KUBE_APPLY_UID], uid[KUBE_APPLY_UID];
+
+	*out = 0;
+	for (size_t i = 0; !*out && i < m->count; i++) {
+		if (strcmp(m->list[i].kind, old->kind) != 0 ||
+		    strcmp(m->list[i].name, old->name) != 0)
+			continue;
+		if (kube_apply_uid(a->session, old, old_uid, e) < 0 ||
+		    kube_apply_uid(a->session, &m->list[i], uid, e) < 0)
+			return -1;
+		*out = old_uid[0] == '\0' || strcmp(old_uid, uid) == 0;
+	}
+	return 0;
+}
+
+/* This is safe because Lifeboat applied the object, the operator has removed it
+ * from the set, and its manifest can recreate it.  No manifest recreates the
+ * contents of a namespace or a volume, or the objects of a CRD. */
+static int prune(struct apply_set *a, const struct kube_object *old,
+                 struct err *e)
+{
+	_Bool listed;
+
+	if (is_still_listed(a, old, &listed, e) < 0)
+		return -1;
+	if (listed)
+		return 0;
+	if (str_list_has("Namespace,PersistentVolume,PersistentVolumeClaim,"
+	                 "CustomResourceDefinition", ",", old->kind))
+		reporter_warn(&a->session->events, old->kind, "%s%s%s is no "
+		              "longer an addon, but is kept because it may "
+		              "hold data", old->space,
+		              old->space[0] == '\0' ? "" : "/", old->name);
+	else
+		change_object(a, old, delete, "deleting");
+	return 0;
+}
+
 int apply_set_change(struct apply_set *a, struct err *e)
 {
 	const struct kube_manifests *m = &a->text.objects;
@@ -150,11 +200,12 @@ int apply_set_change(struct apply_set *a, struct err *e)
 	for (size_t i = 0; i < m->count; i++)
 		change_object(a, &m->list[i], apply, "applying");
 	/* Delete in reverse order, because later objects depend on earlier
-	 * ones. */
-	for (size_t i = a->last.count; i-- > 0;)
+	 * ones.  A rejected object may be the replacement of an old one. */
+	for (size_t i = a->failed == 0 ? a->last.count : 0; i-- > 0;)
 		if (!kube_manifests_has(m, a->last.list[i]) &&
-		    kube_manifests_parse_id(a->last.list[i], &old))
-			change_object(a, &old, delete, "deleting");
+		    kube_manifests_parse_id(a->last.list[i], &old) &&
+		    prune(a, &old, e) < 0)
+			return -1;
 	if (save_list(a, a->failed > 0 ? "" : a->digest, e) < 0)
 		return -1;
 	return a->failed == 0 ? 0

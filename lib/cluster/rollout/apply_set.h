@@ -28,7 +28,8 @@ struct apply_set {
  * on failure. */
 int apply_set_read(struct apply_set *a, struct err *e) MUST_USE;
 /* Apply all objects and delete the removed ones. A rejected object does not
- * block the others, and makes the next run try again. */
+ * block the others, but postpones the deletions, and makes the next run try
+ * again. */
 int apply_set_change(struct apply_set *a, struct err *e) MUST_USE;
 void apply_set_clear(struct apply_set *a);
 
