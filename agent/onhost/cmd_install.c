@@ -8,7 +8,10 @@
 #include <unistd.h>
 
 #include "agent/onhost/host_ns.h"
+#include "cluster/certs/encryption_rotate.h"
 #include "util/base/buf.h"
+#include "util/base/digest.h"
+#include "util/base/str.h"
 #include "util/files/atomic_file.h"
 #include "util/files/dir_walk.h"
 #include "util/files/file.h"
@@ -57,6 +60,33 @@ out:
 	return rc;
 }
 
+/* Older snapshots, and the data that a restore moves aside, may need a Secrets
+ * key that the new file lacks. */
+static int keep_dropped_keys(const char *path, const struct buf *text,
+                             struct err *e)
+{
+	struct buf old = BUF_INIT(BUF_MAX_STATE);
+	char digest[DIGEST_HEX + 1], copy[4096 + 32];
+	int rc;
+
+	if (!str_has_suffix(path, "/encryption.yaml") || !host_ns_has(path))
+		return 0;
+	rc = file_read(path, &old, e);
+	if (rc < 0 || !encryption_rotate_drops(&old, text))
+		goto out;
+	rc = digest_of_hex(old.data, old.len, digest, e);
+	if (rc < 0)
+		goto out;
+	/* A copy of this name has the same content. */
+	(void)snprintf(copy, sizeof(copy), "%s.replaced-%.16s", path, digest);
+	rc = atomic_file_save(copy, &old, 0600, 1, e);
+out:
+	file_wipe(&old);
+	return rc;
+}
+
+/* The replaced files are generated from cluster.yml and the state, and the
+ * caller has checked that the host belongs to that cluster. */
 static int install(const struct dir_walk_entry *t, void *arg, struct err *e)
 {
 	const char *directory = arg;
@@ -70,7 +100,9 @@ static int install(const struct dir_walk_entry *t, void *arg, struct err *e)
 	rc = file_read(t->path, &text, e);
 	(void)snprintf(path, sizeof(path), "%s", name);
 	if (rc == 0 && !is_current(path, t->st, &text)) {
-		rc = cmd_install_write(path, t->st, &text, 1, e);
+		rc = keep_dropped_keys(path, &text, e);
+		if (rc == 0)
+			rc = cmd_install_write(path, t->st, &text, 1, e);
 		if (rc == 0)
 			(void)printf("%s\n", name);
 	}

@@ -26,6 +26,7 @@
 #include "cluster/rollout/route_network.h"
 #include "cluster/session/custom_files.h"
 #include "cluster/session/ownership.h"
+#include "cluster/session/secrets_key_guard.h"
 #include "provision/cmd/commands.h"
 #include "provision/cmd/up_rotate.h"
 #include "provision/cmd/up_upgrade.h"
@@ -219,6 +220,8 @@ static int prepare_keys(struct up *u, struct err *e)
 		rc = custom_files_collect(session, &u->new_files, e);
 	if (rc == 0)
 		rc = begin_migration(u, e);
+	if (rc == 0)
+		rc = secrets_key_guard_check(session, e);
 	if (u->new_files)
 		u->path[0] = '\0';      /* session_settle() must write it */
 	if (rc == 0)

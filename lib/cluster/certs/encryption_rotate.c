@@ -144,9 +144,8 @@ void encryption_rotate_end(struct state *s)
 }
 
 /* A configuration that is absent or cannot be parsed provides no usable key. */
-static void usable_keys(const struct state *s, struct encryption_config *out)
+static void usable_keys(const struct buf *text, struct encryption_config *out)
 {
-	const struct buf *text = state_encryption(s);
 	struct err ignored = ERR_INIT;
 
 	if (text == NULL || text->len == 0 ||
@@ -166,18 +165,24 @@ static _Bool has_key(const struct encryption_config *x,
 	return 0;
 }
 
+_Bool encryption_rotate_drops(const struct buf *old, const struct buf *new)
+{
+	struct encryption_config old_keys = { .count = 0 };
+	struct encryption_config new_keys = { .count = 0 };
+	_Bool drops = 0;
+
+	usable_keys(old, &old_keys);
+	usable_keys(new, &new_keys);
+	for (size_t i = 0; i < old_keys.count; i++)
+		drops |= !has_key(&new_keys, &old_keys.keys[i]);
+	encryption_config_clear(&old_keys);
+	encryption_config_clear(&new_keys);
+	return drops;
+}
+
 _Bool encryption_rotate_lacks(const struct state *own,
                               const struct state *other)
 {
-	struct encryption_config own_keys = { .count = 0 };
-	struct encryption_config other_keys = { .count = 0 };
-	_Bool lacks = 0;
-
-	usable_keys(own, &own_keys);
-	usable_keys(other, &other_keys);
-	for (size_t i = 0; i < other_keys.count; i++)
-		lacks |= !has_key(&own_keys, &other_keys.keys[i]);
-	encryption_config_clear(&own_keys);
-	encryption_config_clear(&other_keys);
-	return lacks;
+	return encryption_rotate_drops(state_encryption(other),
+	                               state_encryption(own));
 }

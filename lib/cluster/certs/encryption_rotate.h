@@ -17,6 +17,8 @@ int encryption_rotate_begin(struct state *s, struct err *e) MUST_USE;
 int encryption_rotate_switch(struct state *s, struct err *e) MUST_USE;
 /* Record that all Secrets have been rewritten with the new key. */
 void encryption_rotate_end(struct state *s);
+/* Return true if the configuration `old` has a key that `new` lacks. */
+_Bool encryption_rotate_drops(const struct buf *old, const struct buf *new);
 /* Return true if `other` has a key that `own` lacks. */
 _Bool encryption_rotate_lacks(const struct state *own,
                               const struct state *other);

@@ -372,15 +372,17 @@ int file_sync_find_rkes(struct fleet_host *h, const struct session *session,
 #define CA_KEY DESIRED_SSL PKI_CA "-key.pem"
 
 /* RKE puts the CA key on every control plane node, although it is rarely needed
- * there. */
-static int find_ca_key(struct fleet_host *h, const struct node_files *files,
-                       _Bool *out, struct err *e)
+ * there. It may be deleted only if the state has it. */
+static int find_ca_key(struct fleet_host *h, const struct session *session,
+                       const struct node_files *files, _Bool *out,
+                       struct err *e)
 {
 	static const char *const key[] = { CA_KEY };
+	const struct cert_pair *ca = state_get(&session->state, PKI_CA);
 	_Bool kubelet = 0;
 	int found = -1;
 
-	if (!node_files_have(files, CA_KEY) &&
+	if (ca != NULL && ca->key.len > 0 && !node_files_have(files, CA_KEY) &&
 	    (h->services->has(h, "kubelet", &kubelet, e) < 0 ||
 	     (kubelet &&
 	      h->transport->find(h, "kubelet", key, 1, &found, e) < 0)))
@@ -394,12 +396,14 @@ int file_sync_has_ca_key(struct fleet_host *h, const struct session *session,
 {
 	struct node_files files = NODE_FILES_INIT;
 	int rc = plan(session, h, &files, e) < 0 ? -1
-	         : find_ca_key(h, &files, out, e);
+	         : find_ca_key(h, session, &files, out, e);
 
 	node_files_clear(&files);
 	return rc;
 }
 
+/* This deletes only files that Lifeboat can write again from the state and
+ * cluster.yml. */
 int file_sync_sweep(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct session *session = arg;
@@ -418,7 +422,7 @@ int file_sync_sweep(struct fleet_host *h, void *arg, struct err *e)
 		rc = find_unused(session, &files, node_files_stale, &tar, &args,
 		                 e);
 	if (rc == 0)
-		rc = find_ca_key(h, &files, &key, e);
+		rc = find_ca_key(h, session, &files, &key, e);
 	if (key)
 		strvec_add(&args, "%s" CA_KEY, config_prefix(&session->c));
 	if (rc == 0 && args.count > 0) {

@@ -411,6 +411,21 @@ static void a_removed_host_of_another_cluster_is_not_cleaned(void **state)
 	assert_non_null(world_running(h, "kubelet"));
 }
 
+static void an_outdated_state_does_not_replace_a_secrets_key(void **state)
+{
+	const char *outdated = world.state_file, *current;
+
+	(void)state;
+	scenario_configure(ROLES, "services: {kube-api: "
+	                   "{secrets_encryption_config: {enabled: true}}}\n");
+	scenario_expect(UP, 0, "the cluster is up");
+	current = world.state_file;
+	world.state_file = outdated;
+	scenario_expect_no_change(UP, EXIT_REFUSED, "the cluster state lacks");
+	world.state_file = current;
+	scenario_expect(UP, 0, "nothing was changed");
+}
+
 /* ---- hosts ---- */
 
 static void reports_an_unreachable_host(void **state)
@@ -519,6 +534,7 @@ int main(void)
 		SCENARIO(keeps_a_node_whose_pods_would_be_lost),
 		SCENARIO(a_renamed_node_keeps_its_host),
 		SCENARIO(a_removed_host_of_another_cluster_is_not_cleaned),
+		SCENARIO(an_outdated_state_does_not_replace_a_secrets_key),
 		SCENARIO(reports_an_unreachable_host),
 		SCENARIO(reports_a_host_whose_programs_cannot_be_checked),
 		SCENARIO(removes_the_keys_of_a_lost_role),
