@@ -8,11 +8,13 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "agent/onhost/host_ns.h"
 #include "cluster/hosts/host_paths.h"
 #include "util/base/str.h"
+#include "util/base/strvec.h"
 #include "util/files/dir_walk.h"
 
 /* ---- mounts ---- */
@@ -52,9 +54,18 @@ static int unmount_all(const char *directory, struct err *e)
 
 /* ---- files ---- */
 
+#define SPARE "--spare="
+
+enum { SPARED_MAX = 4 };
+
 struct keep {
 	_Bool top;                      /* keep the top directory */
 	const char *file;               /* a file to keep, or NULL */
+	/* Directories to keep with their contents, and the paths at which the
+	 * tree has them. */
+	struct stat spared[SPARED_MAX];
+	size_t spared_count;
+	struct strvec found;
 };
 
 /* Return true if `path` is `file` or one of its ancestors. */
@@ -66,12 +77,42 @@ static _Bool leads_to(const char *path, const char *file)
 	       (file[n] == '/' || file[n] == '\0');
 }
 
+/* A link or a bind mount can give a directory another path, so compare the
+ * inodes. */
+static int find_spared(const struct dir_walk_entry *t, void *arg, struct err *e)
+{
+	struct keep *keep = arg;
+
+	for (size_t i = 0; i < keep->spared_count; i++)
+		if (t->st->st_dev == keep->spared[i].st_dev &&
+		    t->st->st_ino == keep->spared[i].st_ino)
+			strvec_add(&keep->found, "%s", t->path);
+	return strvec_check(&keep->found, e);
+}
+
+static int add_spared(struct keep *keep, const char *path, struct err *e)
+{
+	if (keep->spared_count == SPARED_MAX)
+		return err_set(e, ERR_USAGE, "too many directories to keep");
+	if (stat(path, &keep->spared[keep->spared_count]) == 0)
+		keep->spared_count++;
+	else if (errno != ENOENT)
+		return err_sys(e, "cannot access '%s'", path);
+	return 0;
+}
+
+/* The walk follows no links, and the volumes of pods have been unmounted, so
+ * this deletes nothing outside the directories that the caller named. */
 static int remove_one(const struct dir_walk_entry *t, void *arg, struct err *e)
 {
 	const struct keep *keep = arg;
 
 	if ((t->top && keep->top) || leads_to(t->path, keep->file))
 		return 0;
+	for (size_t i = 0; i < keep->found.count; i++)
+		if (leads_to(t->path, keep->found.list[i]) ||
+		    leads_to(keep->found.list[i], t->path))
+			return 0;
 	/* A dedicated disk is emptied but stays mounted. */
 	if ((t->directory ? rmdir(t->path) : unlink(t->path)) == 0 ||
 	    errno == ENOENT || (errno == EBUSY && t->top))
@@ -83,10 +124,9 @@ static int remove_one(const struct dir_walk_entry *t, void *arg, struct err *e)
 
 /* Remove a directory. If `name` is a symbolic link, its target is only emptied,
  * so that the link keeps working. */
-static int remove_dir(const char *name, const char *file, struct err *e)
+static int remove_dir(const char *name, struct keep keep, struct err *e)
 {
 	char *path = realpath(name, NULL);
-	struct keep keep = { .file = file };
 	int rc;
 
 	if (path == NULL)
@@ -98,27 +138,35 @@ static int remove_dir(const char *name, const char *file, struct err *e)
 		             "refusing to remove the top-level directory '%s'",
 		             path);
 	else
-		rc = unmount_all(path, e) < 0 ? -1
-		     : dir_walk(path, remove_one, &keep, e);
+		rc = unmount_all(path, e);
+	if (rc == 0 && keep.spared_count > 0)
+		rc = dir_walk(path, find_spared, &keep, e);
+	if (rc == 0)
+		rc = dir_walk(path, remove_one, &keep, e);
+	strvec_clear(&keep.found);
 	free(path);
 	return rc;
 }
 
 int cmd_remove_run(int argc, char **argv, struct err *e)
 {
-	char *keep = NULL;
+	struct keep keep = { .file = NULL };
+	char *file = NULL;
 	/* The kubelet's mounts for pods are not visible from our container. */
 	int rc = host_ns_enter(e), i = 0;
 
 	if (rc == 0 && argc > 1 && strcmp(argv[0], "--keep") == 0) {
-		keep = realpath(argv[1], NULL);
-		if (keep == NULL && errno != ENOENT)
+		keep.file = file = realpath(argv[1], NULL);
+		if (file == NULL && errno != ENOENT)
 			rc = err_sys(e, "cannot resolve '%s'", argv[1]);
 		i = 2;
 	}
 	for (; rc == 0 && i < argc; i++)
-		rc = remove_dir(argv[i], keep, e);
-	free(keep);
+		if (str_has_prefix(argv[i], SPARE))
+			rc = add_spared(&keep, argv[i] + strlen(SPARE), e);
+		else
+			rc = remove_dir(argv[i], keep, e);
+	free(file);
 	return rc;
 }
 
@@ -130,17 +178,20 @@ static _Bool is_own_command(void)
 	       str_has_prefix(target, HOST_PATHS_CURRENT "/");
 }
 
+/* These paths hold only Lifeboat's programs and their working files. */
 int cmd_remove_uninstall(int argc, char **argv, struct err *e)
 {
+	const struct keep nothing = { .file = NULL };
+
 	(void)argc;
 	(void)argv;
 	if (host_ns_enter(e) < 0 ||
 	    (is_own_command() &&
 	     host_ns_remove_tree(HOST_PATHS_COMMAND, e) < 0) ||
 	    host_ns_remove_tree(HOST_PATHS_CURRENT, e) < 0 ||
-	    remove_dir(HOST_PATHS_SERVICES, NULL, e) < 0 ||
-	    remove_dir(HOST_PATHS_SCRATCH, NULL, e) < 0 ||
-	    remove_dir(HOST_PATHS_BUNDLES, NULL, e) < 0)
+	    remove_dir(HOST_PATHS_SERVICES, nothing, e) < 0 ||
+	    remove_dir(HOST_PATHS_SCRATCH, nothing, e) < 0 ||
+	    remove_dir(HOST_PATHS_BUNDLES, nothing, e) < 0)
 		return -1;
 	/* This fails if the directory has other files or is a mount point. */
 	(void)rmdir(HOST_PATHS_HOME);

@@ -89,10 +89,11 @@ static int list(struct removal *j, struct err *e)
 
 /* ---- removing ---- */
 
-/* Take a final snapshot. If that fails, the etcd data is kept. */
+/* Take a final snapshot. If that fails on any host, the etcd data is kept,
+ * because that member may hold writes that the others lack. */
 static void save_last(struct removal *j)
 {
-	size_t taken = 0;
+	size_t taken = 0, failed = 0;
 
 	if (!quorum_has_leader(&j->session)) {
 		reporter_warn(&j->session.events, "etcd",
@@ -109,12 +110,16 @@ static void save_last(struct removal *j)
 		if ((h->node->roles & CONFIG_ETCD) == 0)
 			continue;
 		taken += h->err.kind == ERR_NONE;
+		failed += h->up && h->err.kind != ERR_NONE;
 		if (h->err.kind != ERR_NONE)
 			reporter_warn(&j->session.events, h->node->address,
 			              "%.200s", h->err.text);
 	}
 	fleet_clear_errors(&j->session.fleet);
-	j->clear.keep_data = taken == 0;
+	j->clear.keep_data = taken == 0 || failed > 0;
+	if (j->clear.keep_data)
+		reporter_warn(&j->session.events, "etcd", "a final snapshot "
+		              "failed, so the etcd data is kept");
 }
 
 static int report(const struct removal *j, struct err *e)

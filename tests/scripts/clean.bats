@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# `lifeboat-onhost clean`, which removes a cluster's directories from a host.
-# Each test runs in its own mount and PID namespaces.
+# `lifeboat-onhost clean` and `install`, which delete and replace a host's files.
+# `clean` runs in its own mount and PID namespaces.
 
 setup() {
 	host=$BATS_TEST_TMPDIR/host
@@ -36,4 +36,28 @@ clean() { # SETUP DIR...: SETUP runs in the namespaces first
 	run clean "mount -t tmpfs none /mnt; touch /mnt/file" /mnt "$host/root"
 	[ "$status" -eq 2 ]
 	[[ $output == *"refusing to remove the top-level directory '/mnt'"* ]]
+}
+
+@test "a spared directory is kept, under whatever path the tree has it" {
+	ln -s kubelet/pods "$host/snapshots"
+	touch "$host"/{kubelet/pods-old,elsewhere/data}
+	clean "mount --bind $host/elsewhere/deep $host/disk" \
+		--spare="$host"/{snapshots,disk,missing} "$host"/{kubelet,linked}
+	[ -e "$host/snapshots/one/file" ]
+	[ -e "$host/elsewhere/deep/file" ]
+	[ "$(ls -A "$host/kubelet") $(ls -A "$host/elsewhere")" = "pods deep" ]
+}
+
+@test "a Secrets key that an installed file drops is kept in a copy" {
+	stage=$BATS_TEST_TMPDIR/stage
+	mkdir -p "$stage/ssl"
+	for names in a 'a b' b; do
+		echo 'resources: [{resources: [secrets], providers: [{aescbc: {keys: [' \
+			"$(for name in $names; do
+				printf '{name: %s, secret: %s},' "$name" "$(printf %32s "$name" | base64)"
+			done)" ']}}]}]' >"$stage/ssl/encryption.yaml"
+		build/lifeboat-onhost install "$stage" "$host"
+	done
+	cmp "$stage/ssl/encryption.yaml" "$host/ssl/encryption.yaml"
+	[ "$(grep -c 'name: a.*name: b' "$host"/ssl/encryption.yaml.replaced-*)" = 1 ]
 }

@@ -14,6 +14,7 @@
 #include "cluster/rollout/uninstall.h"
 #include "cluster/session/extra_host.h"
 #include "db/etcd/etcd_membership.h"
+#include "util/files/dir_swap.h"
 
 struct removal {
 	struct rollout *r;
@@ -183,6 +184,8 @@ static void transfer_leadership(const struct removal *j, struct etcd_client *c,
 		              "while it elects a leader: %.250s", why.text);
 }
 
+/* cluster.yml no longer lists the member, and check() has found a healthy
+ * quorum of the others, which have the same data. */
 static int remove_member(const struct removal *j, struct etcd_client *c,
                          const struct etcd_cluster_member *m, struct err *e)
 {
@@ -214,7 +217,7 @@ static int remove_members(const struct removal *j, struct err *e)
 static void warn_if_remains(const struct session *session, struct fleet_host *h,
                             const char *directory)
 {
-	char path[ETCD_PATHS_PATH + 8];
+	char path[ETCD_PATHS_PATH + 32];
 	const char *const paths[] = { path };
 	struct err why = ERR_INIT;
 	int found = -1;
@@ -272,8 +275,17 @@ static int clear(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct uninstall *c = arg;
 	struct err ignored = ERR_INIT;
+	char old[ETCD_PATHS_PATH + sizeof(DIR_SWAP_AREA)];
+	struct member m;
 
 	warn_if_remains(c->session, h, SNAPSHOTS_DIR);
+	if ((h->node->roles & CONFIG_ETCD) != 0) {
+		if (member_find(c->session, h, &m, e) < 0)
+			return -1;
+		(void)snprintf(old, sizeof(old), "%s/" DIR_SWAP_AREA,
+		               m.is.data);
+		warn_if_remains(c->session, h, old);
+	}
 	if ((h->node->roles & CONFIG_CONTROL) != 0)
 		(void)!component_stop(h, "kube-apiserver",
 		                      deploy_stop_s("kube-apiserver"),
@@ -285,7 +297,7 @@ static int clear(struct fleet_host *h, void *arg, struct err *e)
 static int uninstall_if_owned(const struct removal *j, struct fleet *f,
                               struct err *e)
 {
-	struct uninstall c = { .session = j->r->session };
+	struct uninstall c = { .session = j->r->session, .keep_old_data = 1 };
 
 	if (fleet_all(f, ~0U, uninstall_check, &c, e) == 0)
 		return fleet_all(f, ~0U, clear, &c, e);
@@ -315,7 +327,8 @@ static int free_host(const struct removal *j, struct err *e)
 }
 
 /* Delete the Node last: if this run is killed, the Node shows the next run that
- * the removal is unfinished. */
+ * the removal is unfinished. has_left() selects only nodes that cluster.yml
+ * once listed. */
 static int remove_node(const struct removal *j, struct err *e)
 {
 	reporter_change(events_of(j), j->node.address, j->node.name, "leaving");

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/backups/snapshots.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/network_plugin.h"
 #include "cluster/engine/component.h"
@@ -113,6 +114,9 @@ static void add_dirs(const struct uninstall *c, struct strvec *out)
 	 * kept. */
 	if (c->session->k.engine == ENGINE_RKE)
 		strvec_add(out, "/opt/cni");
+	if (c->keep_old_data)
+		strvec_add(out, "--spare=%s/var/lib/etcd/" DIR_SWAP_AREA,
+		           prefix);
 	if (!c->keep_data)
 		strvec_add(out, "%s/var/lib/etcd", prefix);
 	if (c->purge)
@@ -136,6 +140,10 @@ static int add_data(struct fleet_host *h, const struct uninstall *c,
 		return 0;
 	if (member_find(c->session, h, &m, e) < 0)
 		return -1;
+	if (c->keep_old_data)
+		strvec_add(out, "--spare=%s/" DIR_SWAP_AREA, m.is.data);
+	if (c->keep_old_data && m.is.wal[0] != '\0')
+		strvec_add(out, "--spare=%s/" DIR_SWAP_AREA, m.is.wal);
 	strvec_add(out, "%s/member", m.is.data);
 	strvec_add(out, "%s/" DIR_SWAP_AREA, m.is.data);
 	if (m.is.wal[0] != '\0')
@@ -151,6 +159,9 @@ static void begin_dirs(const struct uninstall *c, struct strvec *out)
 		           c->session->k.engine == ENGINE_KUBEADM
 		           ? KUBEADM_PKI "ca.crt" : OWNERSHIP_CA);
 	}
+	/* The snapshots may be stored on etcd's disk, below its directory. */
+	if (!c->purge)
+		strvec_add(out, "--spare=" SNAPSHOTS_DIR);
 }
 
 /* ---- images ---- */
@@ -229,6 +240,8 @@ static void warn_if_data_remains(struct fleet_host *h,
 		              files[found] + strlen(AGENT_ROOT));
 }
 
+/* The host trusts this cluster's CA. Its etcd data is also in the remaining
+ * members or in a final snapshot, unless the operator gave --purge. */
 static int wipe_host(struct fleet_host *h, const struct uninstall *c,
                      struct err *e)
 {
@@ -236,8 +249,8 @@ static int wipe_host(struct fleet_host *h, const struct uninstall *c,
 	int rc;
 
 	begin_dirs(c, &directories);
-	add_dirs(c, &directories);
 	rc = add_data(h, c, &directories, e);
+	add_dirs(c, &directories);
 	add_last(c, &directories);
 	if (rc == 0 && (remove_containers(h, e) < 0 ||
 	                clean_network(h, c, e) < 0 ||
@@ -294,6 +307,7 @@ static int check_balancer(struct fleet_host *h, const struct uninstall *c,
 	               h->node->address);
 }
 
+/* The files are generated from cluster.yml, and forward to this cluster. */
 int uninstall_balancer(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct uninstall *c = arg;

@@ -8,6 +8,7 @@ struct uninstall {
 	struct session *session;
 	_Bool purge;                    /* also remove snapshots and images */
 	_Bool keep_data;                /* keep the etcd data */
+	_Bool keep_old_data;            /* that a restore has moved aside */
 	/* Keep the CA certificate, so that a later run can identify the owner
 	 * of the remaining files. */
 	_Bool keep_owner;

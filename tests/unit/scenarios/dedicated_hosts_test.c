@@ -281,6 +281,15 @@ static void remove_keeps_the_data_without_a_last_snapshot(void **state)
 	assert_int_equal(count_with_old_data(), 3);
 }
 
+static void remove_keeps_the_data_if_one_snapshot_fails(void **state)
+{
+	(void)state;
+	world.lock_quorum = 0;
+	world.hosts[ETCD2].troubles = SNAPSHOT_FAILS;
+	scenario_expect("cluster remove --force", 0, "the etcd data is kept");
+	assert_int_equal(count_with_old_data(), 3);
+}
+
 /* ---- migrating ---- */
 
 static void a_migration_needs_a_snapshot_of_each_member(void **state)
@@ -390,6 +399,7 @@ int main(void)
 		SCENARIO(moves_a_member_to_a_former_worker),
 		SCENARIO(never_starts_an_empty_etcd),
 		SCENARIO(remove_deletes_the_data),
+		SCENARIO(remove_keeps_the_data_if_one_snapshot_fails),
 		SCENARIO(remove_keeps_the_data_without_a_last_snapshot),
 		SCENARIO(a_migration_needs_a_snapshot_of_each_member),
 		SCENARIO(a_migration_checks_each_role),
