@@ -195,7 +195,12 @@ uninstall:
 	    $(DESTDIR)$(MANDIR)/$(p).8 $(DESTDIR)$(COMPDIR)/$(p) \
 	    $(DESTDIR)$(ZSHDIR)/_$(p) $(DESTDIR)$(FISHDIR)/$(p).fish)
 	rm -f $(DESTDIR)$(UNITDIR)/lifeboat-snapshotd.service
-	rm -rf $(DESTDIR)$(DATADIR) $(DESTDIR)$(LIBDIR) $(DESTDIR)$(DOCDIR)
+	for d in "$(DATADIR)" "$(LIBDIR)" "$(DOCDIR)"; do \
+	    case $$d in \
+	    */lifeboat) rm -rf "$(DESTDIR)$$d" || exit ;; \
+	    *) echo "keeping $$d, which other programs may use" ;; \
+	    esac; \
+	done
 
 deb: all
 	+$(Q)scripts/deb $(BUILD)

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "cluster/config/service_settings.h"
 #include "cluster/config/yaml_json.h"
@@ -196,9 +197,13 @@ static int rewrite(const struct session *session, const struct strvec *by_node,
 	int rc = 0;
 
 	(void)snprintf(backup, sizeof(backup), "%.4000s.orig", session->file);
+	/* The original is saved first, and replaces no earlier copy. */
+	for (unsigned n = 2; access(backup, F_OK) == 0; n++)
+		(void)snprintf(backup, sizeof(backup), "%.4000s.orig.%u",
+		               session->file, n);
 	if (print(&session->c, by_node, &new, e) < 0 ||
 	    file_read(session->file, &old, e) < 0 ||
-	    atomic_file_save(backup, &old, 0600, 1, e) < 0 ||
+	    atomic_file_save(backup, &old, 0600, 0, e) < 0 ||
 	    atomic_file_save(session->file, &new, 0600, 1, e) < 0)
 		rc = -1;
 	else

@@ -96,3 +96,9 @@ keys() { # FILE: print its YAML keys as dotted paths
 	make -s uninstall DESTDIR="$other" PREFIX=/usr >&2
 	[ -z "$(find "$other" ! -type d)" ]
 }
+
+@test "uninstall keeps a directory that is not only Lifeboat's" {
+	install -D /dev/null "$BATS_TEST_TMPDIR/usr/lib/libother.so"
+	make -s uninstall DESTDIR="$BATS_TEST_TMPDIR" LIBDIR=/usr/lib >&2
+	[ -e "$BATS_TEST_TMPDIR/usr/lib/libother.so" ]
+}

@@ -42,6 +42,7 @@ static int failed(const struct move *m, struct err *e)
 	return err_sys(e, "cannot publish '%s'", m->to);
 }
 
+/* A directory can replace only an empty directory. */
 static int by_rename(const struct move *m, struct err *e)
 {
 	if (renameat(m->from_dir, m->from, m->to_dir, m->to) == 0)
@@ -73,7 +74,9 @@ static int by_reservation(const struct move *m, struct err *e)
 	if (renameat(m->from_dir, m->from, m->to_dir, m->to) == 0)
 		return 0;
 	(void)failed(m, e);
-	(void)unlinkat(m->to_dir, m->to, 0);
+	/* A server may have renamed the file although it reported an error. */
+	if (is_empty(m))
+		(void)unlinkat(m->to_dir, m->to, 0);
 	return -1;
 }
 
@@ -98,6 +101,7 @@ static int by_link(const struct move *m, struct err *e)
 		if (!is_linked(m))
 			return exists(m, e);
 	}
+	/* The file now also has its new name. */
 	(void)unlinkat(m->from_dir, m->from, 0);
 	return 0;
 }

@@ -171,11 +171,13 @@ static void adopt_keeps_the_flags_of_the_kubelets(void **state)
 	add_flag(3, "kubelet", "--rotate-server-certificates");
 	add_flag(3, "kubelet", "--resolv-conf=/srv/resolv.conf");
 	world.state_file = NULL;
+	assert_int_equal(symlink("/dev/null", "cluster.yml.orig"), 0);
 	scenario_expect("cluster adopt", 0, "adding the kubelets' flags");
 	assert_null(checks_output_has("/srv/resolv.conf, which snapshots"));
-	assert_int_equal(file_read("cluster.yml.orig", &file, &e), 0);
+	assert_int_equal(file_read("cluster.yml.orig.2", &file, &e), 0);
 	assert_string_equal(file.data, world.cluster_yml);
 	assert_int_equal(unlink("cluster.yml.orig"), 0);
+	assert_int_equal(unlink("cluster.yml.orig.2"), 0);
 	buf_clear(&file);
 	assert_int_equal(file_read("cluster.yml", &file, &e), 0);
 	world.cluster_yml = world_text("%s", file.data);
