@@ -76,7 +76,8 @@ int call_record_open(struct call_record *r, const char *run_id,
 	return make_scratch(r, e);
 }
 
-/* Whatever cannot be removed here is reported by the next sweep. */
+/* Whatever cannot be removed here is reported by the next sweep. The scratch
+ * directory has only copies that were sent for this call. */
 void call_record_close(struct call_record *r)
 {
 	struct err ignored = ERR_INIT;
@@ -160,6 +161,8 @@ static int remove_scratch(const char *path, const char *arg, struct err *e)
 	return lock_is_held(record) ? 0 : host_ns_remove_tree(path, e);
 }
 
+/* These files are Lifeboat's own, and a running call holds the lock on its
+ * record. */
 int call_record_sweep(struct err *e)
 {
 	if (for_each(HOST_PATHS_CALLS "/*", remove_unlocked, NULL, e) < 0 ||

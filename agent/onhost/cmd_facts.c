@@ -80,6 +80,7 @@ static uint64_t sync_us(const char *directory)
 	fd = mkstemp(path);
 	if (fd < 0)
 		return 0;
+	/* mkstemp() has just created it. */
 	(void)unlink(path);
 	for (; n < SYNCS; n++) {
 		int64_t begun = clock_wall_ns();

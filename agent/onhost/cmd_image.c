@@ -59,6 +59,7 @@ static int load(const char *runtime, struct err *e)
 	return rc;
 }
 
+/* Callers name only images that Lifeboat can load or pull again. */
 static int remove_image(const char *runtime, const char *image, struct err *e)
 {
 	struct cri c = CRI_INIT;

@@ -55,6 +55,7 @@ int cmd_lock_cluster(int argc, char **argv, struct err *e)
 	if (host_ns_enter(e) < 0 ||
 	    call_record_lock(HOST_PATHS_LOCK, 0, &fd, e) < 0)
 		return -1;
+	/* The lock is held, and the file only describes its previous holder. */
 	if (ftruncate(fd, 0) < 0 ||
 	    dprintf(fd, "%s %s\n", argv[0], argv[1]) < 0)
 		return err_sys(e, "cannot write '%s'", HOST_PATHS_LOCK);

@@ -161,7 +161,8 @@ static int create(const struct request *r, struct err *e)
 	return rc;
 }
 
-/* The service is stopped and disabled afterwards. */
+/* The service is stopped and disabled afterwards. claim() ensures that the new
+ * name replaces no service. */
 static int set_name(const struct request *r, struct err *e)
 {
 	const char *to = r->args[0];

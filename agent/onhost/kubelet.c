@@ -172,7 +172,7 @@ static int start_runtime(struct err *e)
 
 /* kubeadm writes this flag up to 1.34, and kubelet 1.35 exits on it. That
  * kubelet gets the old flags if its host reboots during an upgrade, or if the
- * upgrade is reverted. */
+ * upgrade is reverted. The rest of the file is kept. */
 static int drop_removed_flag(struct err *e)
 {
 	static const char *const argv[] = { "kubelet", "--version", NULL };
@@ -253,6 +253,7 @@ static int reload_and_start(struct err *e)
 	return SYSTEMCTL(e, "daemon-reload") < 0 ? -1 : kubelet_start(e);
 }
 
+/* The replaced files are copied first, for kubelet_undo(). */
 int kubelet_place(struct err *e)
 {
 	if (kubelet_stop(e) < 0 || keep_old(e) < 0 ||
@@ -282,11 +283,13 @@ static int remove_files(struct err *e)
 	return 0;
 }
 
+/* The removed files are copied first, for kubelet_undo(). */
 int kubelet_remove(struct err *e)
 {
 	return keep_old(e) < 0 ? -1 : remove_files(e);
 }
 
+/* This discards only the generated files of the failed change. */
 int kubelet_undo(struct err *e)
 {
 	if (!host_ns_has(files[FILES - 1].old))

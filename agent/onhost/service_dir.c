@@ -238,6 +238,7 @@ static int save(const char *name, const char *entry, struct buf *text,
 	int rc = buf_check(text, e);
 
 	if (rc == 0)
+		/* Only Lifeboat writes to a service's directory. */
 		rc = atomic_file_save(service_dir_entry(name, entry).text, text,
 		                      0600, 1, e);
 	buf_close(text);
@@ -338,6 +339,9 @@ static int remove_entry(const struct dir_walk_entry *t, void *arg,
 	return 0;
 }
 
+/* The directory has only the service's definition, programs and temporary
+ * files. Host directories are mounted only in the service's own namespace, and
+ * the walk stays on one file system. */
 int service_dir_remove(const char *runtime, const char *name, struct err *e)
 {
 	struct service_dir_path lease =

@@ -105,6 +105,7 @@ static int read_log(const struct service_spec *s, _Bool with_stderr,
 
 /* ---- starting ---- */
 
+/* The unit is Lifeboat's own, and is generated from the definition. */
 static int install(const struct service_spec *s, const struct unit *u,
                    struct err *e)
 {
@@ -243,6 +244,7 @@ static int uninstall(const char *name, struct err *e)
 		return 0;
 	/* This fails if systemd has already unloaded the unit. */
 	(void)!SYSTEMCTL(&ignored, "reset-failed", u.name);
+	/* install() can generate the file again. */
 	if (SYSTEMCTL(e, "disable", "--no-reload", u.name) < 0 ||
 	    host_ns_move(u.file, NULL, e) < 0)
 		return -1;

@@ -236,6 +236,7 @@ int static_pod_halt(const char *name, unsigned grace_s,
 	return rc;
 }
 
+/* A stopped manifest that this replaces is older than the live one. */
 int static_pod_stop(const char *name, unsigned grace_s, struct err *e)
 {
 	const struct paths p = paths_of(name);
@@ -285,7 +286,8 @@ int static_pod_start(const char *name, struct err *e)
 	return activate(host_ns_has(p.live) ? p.live : p.stopped, &p, e);
 }
 
-/* Delete any earlier backup first, so that `undo` cannot restore it. */
+/* Delete any earlier backup first, so that `undo` cannot restore it. The
+ * current manifest becomes the new backup. */
 int static_pod_remove(const char *name, struct err *e)
 {
 	const struct paths p = paths_of(name);
@@ -307,6 +309,7 @@ int static_pod_place(const char *name, struct err *e)
 	return static_pod_remove(name, e) < 0 ? -1 : activate(p.new, &p, e);
 }
 
+/* This discards only the generated manifest of the failed change. */
 int static_pod_undo(const char *name, struct err *e)
 {
 	const struct paths p = paths_of(name);
@@ -361,6 +364,7 @@ int static_pod_log(const char *name, struct buf *out, struct err *e)
 	return rc;
 }
 
+/* The manifest is generated from the service's definition. */
 int static_pod_write(const char *name, const struct buf *text, struct err *e)
 {
 	const struct paths p = paths_of(name);
@@ -404,6 +408,7 @@ int static_pod_wait(const char *name, struct err *e)
 	return rc;
 }
 
+/* static_pod_write() can generate the manifest again. */
 int static_pod_delete(const char *name, struct err *e)
 {
 	const struct paths p = paths_of(name);

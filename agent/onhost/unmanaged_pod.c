@@ -137,6 +137,9 @@ int unmanaged_pod_start_kubelet(struct err *e)
 	       : SYSTEMCTL(e, "restart", "kubelet");
 }
 
+/* If both manifests exist, check_one_copy() ensures that the live one is
+ * Lifeboat's temporary copy. No other is deleted here, or replaced at the
+ * start. */
 int unmanaged_pod_stop(const char *name, unsigned grace_s, struct err *e)
 {
 	const struct paths p = paths_of(name);

@@ -22,6 +22,7 @@ _Bool unmanaged_unit_is_stopped(void)
 	return host_ns_has(DROP_IN);
 }
 
+/* Only this drop-in is ever written or removed, and never the user's unit. */
 static int write_drop_in(const struct buf *text, struct err *e)
 {
 	if (buf_check(text, e) < 0 || host_ns_make_dir(DIRECTORY, e) < 0 ||

@@ -222,6 +222,7 @@ static int update(struct creation *j, _Bool make, struct err *e)
 	if (rc == 0 && make && j->changes.count > 0) {
 		rc = state_file_path(j->file, path, e);
 		if (rc == 0)
+			/* This is the locked file's own state, updated. */
 			rc = state_write(&s, path, 1, e);
 	}
 	state_clear(&s);

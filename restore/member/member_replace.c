@@ -278,6 +278,7 @@ static int remove_and_add(struct members *j, struct err *e)
 		return -1;
 	if (old != NULL) {
 		report(j, "removing the old member");
+		/* It is down, the others have quorum, and its files stay. */
 		if (etcd_membership_remove(j->c, old->id, e) < 0)
 			return -1;
 	}

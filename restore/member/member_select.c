@@ -124,6 +124,7 @@ static void set_path(uint64_t cluster_id, char out[PATH])
 	               tempfile_dir(), cluster_id);
 }
 
+/* The note is Lifeboat's own, and describes only the current replacement. */
 int member_select_note(const struct member_select *l, uint64_t cluster_id,
                        struct err *e)
 {
@@ -140,6 +141,7 @@ int member_select_note(const struct member_select *l, uint64_t cluster_id,
 	return rc;
 }
 
+/* The member list has everything that the note recorded. */
 void member_select_forget(uint64_t cluster_id)
 {
 	char path[PATH];

@@ -418,6 +418,8 @@ static int remove_file(const char *path, struct err *e)
 	return unlink(path) == 0 ? 0 : err_sys(e, "cannot remove '%s'", path);
 }
 
+/* A plan replaces or removes only what an earlier installation wrote, and only
+ * appends to a configuration without settings. */
 static int apply(const struct install_step *step, struct err *e)
 {
 	if (step->action == INSTALL_WRITE)
@@ -446,6 +448,7 @@ int install_plan_apply(struct install_plan *p, _Bool dry_run, struct err *e)
 	return 0;
 }
 
+/* This restores the former contents, and removes only what this run created. */
 int install_plan_roll_back(struct install_plan *p, struct err *e)
 {
 	int rc = 0;

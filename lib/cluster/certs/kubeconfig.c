@@ -133,6 +133,8 @@ int kubeconfig_issue(const struct config *c, const struct state *s,
 	return rc;
 }
 
+/* This file is generated from the state, and is not the user's own
+ * kubeconfig. */
 int kubeconfig_admin_write(const char *file, const struct config *c,
                            const struct state *s, struct err *e)
 {

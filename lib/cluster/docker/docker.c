@@ -192,6 +192,8 @@ static _Bool wait_until_removed(struct docker *d, const char *name)
 	return 0;
 }
 
+/* "v=1" deletes only anonymous volumes. etcd's data and the snapshots are in
+ * bind mounts, which Docker keeps. */
 static int remove_one(struct docker *d, const char *name,
                       enum docker_limit lasts, struct err *e)
 {

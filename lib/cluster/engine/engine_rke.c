@@ -140,6 +140,8 @@ static int take_back(struct engine_change c, struct err *e)
 	return component_report_revert(name, rc, &why, e);
 }
 
+/* The containers hold no data, and the old one is kept until its replacement is
+ * healthy. */
 static int apply(const struct engine_change *c, struct err *e)
 {
 	struct fleet_host *h = c->h;

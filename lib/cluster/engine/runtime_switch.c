@@ -42,6 +42,7 @@ static void leave(const struct engine_change *c, const char *old)
 	reporter_change(c->cluster.events, h->node->address, "pods",
 	                kubeadm_is_docker(old) ? "leaving Docker"
 	                : "leaving containerd");
+	/* The volumes stay, and the kubelet recreates the containers. */
 	if ((kubeadm_is_docker(old) ? component_remove_containers(h, 1, &why)
 	     : kubeadm_host_call(h, "empty", old, NULL, NULL, &why)) < 0)
 		reporter_warn(c->cluster.events, h->node->address,

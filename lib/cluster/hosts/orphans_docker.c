@@ -87,6 +87,7 @@ static int is_orphan(struct fleet_host *h, const struct json *all,
 	return 0;
 }
 
+/* An orphan is one of Lifeboat's helpers, whose command has exited. */
 static int remove_if_orphan(struct fleet_host *h, const struct json *all,
                             const struct json *container, struct err *e)
 {

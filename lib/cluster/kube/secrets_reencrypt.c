@@ -65,6 +65,7 @@ int secrets_reencrypt_rewrite(const struct session *session, struct err *e)
 		reporter_change(&session->events, NULL, what,
 		                "re-encrypting");
 	for (size_t i = 0; rc == 0 && i < all.count; i++)
+		/* An empty patch cannot overwrite a concurrent change. */
 		if (kube_api_send(session, "PATCH", all.list[i], "{}", e) < 0 &&
 		    e->kind != ERR_MISSING)
 			rc = err_wrap(e, "%s", all.list[i]);

@@ -340,8 +340,9 @@ static int show_plan(struct defrag *d, int64_t revision, struct err *e)
 }
 
 /* The first request compacts the whole cluster, but each member deletes its
- * rows in the background.  Repeating the request waits for that.  It goes
- * through Raft, so it fails during an election. */
+ * rows in the background. Repeating the request waits for that. It goes through
+ * Raft, so it fails during an election. Only history is deleted, and the
+ * snapshot has it unless the operator skipped that. */
 static int compact(struct defrag *d, struct defrag_member *m, int64_t revision,
                    struct err *e)
 {

@@ -158,6 +158,7 @@ int migrate_kubelets(struct migrate *h, struct rollout *r, struct err *e)
 
 /* ---- after a rollback ---- */
 
+/* RKE's containers run again, and the state has the keys in these files. */
 static int clean(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct strvec paths = STRVEC_INIT;

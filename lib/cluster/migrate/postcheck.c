@@ -148,6 +148,7 @@ struct attempt {
 	char why[300];
 };
 
+/* Only Lifeboat's own probe, which has no data, is deleted. */
 static int run_pod(const struct postcheck *p, const struct fleet_host *h,
                    struct attempt *a, struct err *e)
 {

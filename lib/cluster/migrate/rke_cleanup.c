@@ -114,6 +114,9 @@ static int unbind_nodes(struct cleanup *j, struct err *e)
 	return rc;
 }
 
+/* The migration is complete, and the operator has given up the rollback. Only
+ * RKE's fixed names are deleted, and its jobs do not own the addons that they
+ * applied. */
 int rke_cleanup_remove(struct session *session, _Bool dry, size_t *out_count,
                        struct err *e)
 {

@@ -254,6 +254,7 @@ static int find_files(const struct removal *j, const struct config *c,
 	return rc;
 }
 
+/* These files are generated, and no remaining component reads them. */
 static int clean(const struct removal *j, const struct node_files *f,
                  struct err *e)
 {

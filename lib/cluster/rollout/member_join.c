@@ -140,7 +140,8 @@ static _Bool blocks_join(const struct join *j,
 }
 
 /* Remove one member at a time, because each removal changes the quorum for the
- * next. If the leader was stopped, a new one is elected first. */
+ * next. If the leader was stopped, a new one is elected first. No data is lost:
+ * the others have quorum, and the files of a removed member are kept. */
 static int remove_all(struct join *j,
                       _Bool (*leaves)(const struct join *j,
                                     const struct etcd_cluster_member *m),

@@ -33,6 +33,7 @@ int rke_state_find(const struct session *session, _Bool *out, struct err *e)
 	return 0;
 }
 
+/* This runs last, when the cluster works with the keys of the saved state. */
 int rke_state_remove(struct rollout *r, struct err *e)
 {
 	for (int i = 0; i < PATHS; i++) {

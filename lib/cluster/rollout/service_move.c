@@ -59,6 +59,8 @@ static int take_over(const struct engine_change *c, struct fleet_host *docker,
 	return c->wait_healthy(c, e);
 }
 
+/* Neither form of the service holds data, and one is removed only after the
+ * other has started. */
 int service_move_apply(const struct engine_change *c, struct err *e)
 {
 	const char *name = c->want->name;

@@ -320,6 +320,7 @@ int session_settle(struct session *s, enum cert_key key,
 	       : -1;
 }
 
+/* The state was read from this file, whose lock excludes other writers. */
 int session_save(struct session *s, struct err *e)
 {
 	char path[STATE_FILE_PATH];

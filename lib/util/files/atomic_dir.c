@@ -67,6 +67,7 @@ static int remove_all(int dir, unsigned depth, dev_t dev, struct err *e)
 	return dir_iter_close(&all, rc, e);
 }
 
+/* This follows no links and enters no other file system. */
 int atomic_dir_empty(int dir, struct err *e)
 {
 	struct stat st;
@@ -241,6 +242,7 @@ int atomic_dir_open(struct atomic_dir *s, const char *path, struct err *e)
 		               s->inside ? "in" : "next to", s->path);
 	if (lock_part(s, e) < 0)
 		return -1;
+	/* The lock shows that the run that staged these files has exited. */
 	if (atomic_dir_empty(s->dir, e) < 0)
 		return err_wrap(e, "cannot clean up an earlier attempt at '%s'",
 		                s->path);
@@ -301,7 +303,9 @@ int atomic_dir_publish(struct atomic_dir *s, struct err *e)
 	return fs_compat_sync_dir(s->parent, s->path, e);
 }
 
-/* Move the contents of the target, `s->parent`, into the staging directory. */
+/* Move the contents of the target, `s->parent`, into the staging directory.
+ * They are deleted later, so the caller must know that they are from an
+ * unfinished restore. */
 static int reclaim(struct atomic_dir *s, struct err *e)
 {
 	struct dir_iter all;
@@ -345,6 +349,7 @@ void atomic_dir_close(struct atomic_dir *s)
 {
 	struct err ignored;
 
+	/* Nothing has used files that were never published. */
 	if (s->dir >= 0 && !s->published &&
 	    atomic_dir_empty(s->dir, &ignored) == 0)
 		(void)unlinkat(s->parent, s->part, AT_REMOVEDIR);

@@ -90,6 +90,7 @@ int atomic_file_publish(struct atomic_file *s, struct err *e)
 {
 	if (atomic_file_sync(s, e) < 0)
 		return -1;
+	/* The old file is replaced only by a complete and synced one. */
 	if (renameat(s->dirfd, s->part, s->dirfd, s->name) < 0)
 		return err_sys(e, "cannot publish '%s'", s->name);
 	s->part[0] = '\0';
@@ -109,6 +110,7 @@ int atomic_file_publish_as(struct atomic_file *s, const char *name,
 	return fs_compat_sync_dir(s->dirfd, name, e);
 }
 
+/* Only the temporary file that this writer created is removed. */
 void atomic_file_close(struct atomic_file *s)
 {
 	if (s->fd >= 0 && s->part[0] != '\0')

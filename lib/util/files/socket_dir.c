@@ -50,6 +50,7 @@ static int lock_dir(const char *path)
 	return -1;
 }
 
+/* The directory has our prefix and owner, and we hold its lock. */
 static void remove_dir(int fd, const char *path)
 {
 	struct err ignored = ERR_INIT;

@@ -35,6 +35,7 @@ static int open_named(struct tempfile *t, const char *dir, struct err *e)
 	if (t->fd < 0)
 		return err_sys(e, "cannot create a temporary file in '%s'",
 		               dir);
+	/* O_EXCL ensures that the file is our own. */
 	if (unlinkat(t->dir, t->name, 0) < 0)
 		return 0;
 	(void)close(t->dir);
