@@ -11,6 +11,7 @@
 
 #include "backup/changelog/changelog_index.h"
 #include "backup/store/store_url.h"
+#include "snapshotd/conf/reserve.h"
 #include "util/base/array.h"
 #include "util/base/clock.h"
 #include "util/base/log.h"
@@ -215,6 +216,9 @@ static int ship_open(struct shipper *s, struct file *f, int fd, _Bool grows,
 	if (!S_ISREG(st.st_mode) || size < CHANGELOG_FORMAT_HEAD)
 		return 0;
 	if (!f->known && read_progress(s, f, fd, size, e) < 0)
+		return -1;
+	if (size > f->sent &&
+	    reserve_check_copy(s->task->settings, s->to, size - f->sent, e) < 0)
 		return -1;
 	if (!grows && f->sent == 0) {
 		if (store_put(s->to, f->name, fd, e) < 0)

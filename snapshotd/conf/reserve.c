@@ -27,3 +27,24 @@ void reserve_warn(const struct settings *s, uint64_t db_bytes,
 		           units_format_bytes(advised.reserve_bytes, text),
 		           advised.purpose);
 }
+
+int reserve_check_copy(const struct settings *s, const struct store *to,
+                       uint64_t bytes, struct err *e)
+{
+	struct disk_space_rule rule = settings_space_rule(s, 0);
+	const _Bool is_configured = !rule.automatic;
+	struct disk_space space;
+
+	if (to->path == NULL)
+		return 0;
+	rule.automatic = 1;
+	if (disk_space_read(&rule, to->path, &space, e) < 0)
+		return -1;
+	/* Some FUSE file systems report no size. */
+	if (space.total_bytes == 0)
+		return 0;
+	/* A larger setting was chosen for the snapshot directory's disk. */
+	if (is_configured && rule.bytes < space.reserve_bytes)
+		rule.automatic = 0;
+	return disk_space_check(&rule, to->path, bytes, e);
+}

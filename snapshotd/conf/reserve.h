@@ -1,4 +1,4 @@
-/* reserve.h - the warnings of `lifeboat daemon check` about disk space. */
+/* reserve.h - the setting `reserve` in `daemon check` and for destinations. */
 #ifndef SNAPSHOTD_RESERVE_H
 #define SNAPSHOTD_RESERVE_H
 
@@ -9,5 +9,9 @@
  * `db_bytes`, and one if the configured reserve is below the automatic one. */
 void reserve_warn(const struct settings *s, uint64_t db_bytes,
                   struct strvec *out);
+/* Check that `bytes` fit in a destination, if it is a directory: it may be on
+ * etcd's disk, for example while its share is not mounted. */
+int reserve_check_copy(const struct settings *s, const struct store *to,
+                       uint64_t bytes, struct err *e) MUST_USE;
 
 #endif

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "backup/store/local_store.h"
+#include "snapshotd/conf/reserve.h"
 #include "snapshotd/work/changelog_retention.h"
 #include "snapshotd/work/node_backup.h"
 #include "snapshotd/work/pin_copy.h"
@@ -55,6 +56,8 @@ static int write_copy(const struct upload *w, const struct catalog_entry *en,
 {
 	struct wait end = wait_begin(WAIT_SAME_COPY);
 
+	if (reserve_check_copy(w->s, w->to, en->size, e) < 0)
+		return -1;
 	do {
 		if (store_put(w->to, en->name, fd, e) == 0)
 			return 0;

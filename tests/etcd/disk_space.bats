@@ -60,6 +60,13 @@ reserve_is() { # TEXT [DIRECTORY]
 	ETCDCTL_ENDPOINTS=$(etcd_url one) reserve_is "51* for etcd" "$D/other"
 }
 
+@test "a destination on etcd's disk leaves the reserve too" {
+	resize 400m
+	run -4 "$lifeboat" snapshot save --dir "$D/other" --to "$folder"
+	[[ $output == *"not enough space in '$folder'"* ]]
+	"$lifeboat" snapshot save --dir "$D/other" --to "$folder" --reserve 1MiB
+}
+
 @test "the daemon warns, refuses, and resumes once there is space" {
 	resize 600m
 	run -0 "$lifeboat" daemon check --dir "$folder"
@@ -112,7 +119,7 @@ reserve_is() { # TEXT [DIRECTORY]
 		--pitr-window 0
 	until_true logged snapshot-failed
 	run ! logged pruned
-	printf 'reserve: 0\nretention: {age: 1m, count: 1}\n' >config.yml
+	printf 'reserve: 0\nretention: {age: 1m, at_least: 1}\n' >config.yml
 	kill -HUP "$daemon"
 	until_true logged verdict=verified
 }

@@ -503,7 +503,8 @@ accepts_token() { # TOKEN
 	[ -z "$(has node m3)" ]
 	[[ $stderr == *"192.168.0.13 "*"/opt/rke/etcd-snapshots remains on the host and contains the cluster's Secrets"* ]]
 	leftovers m3
-	[ -z "$(leftovers m3)" ]
+	# What a restore or a rejoin has moved aside stays on a removed host.
+	[ "$(leftovers m3 | grep -vc /lifeboat-restore/)" -eq 0 ]
 	run -0 provision snapshot save --name three
 	[ "$(grep -c 'three *verified' <<<"$output")" -eq 3 ]
 	run -0 provision up

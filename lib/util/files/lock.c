@@ -64,7 +64,7 @@ static void write_holder(int fd)
 	clock_format_utc(clock_wall_ns(), now);
 	len = snprintf(text, sizeof(text), "%ld %s\n", (long)getpid(), now);
 	/* Truncate first, so that a concurrent reader never sees the previous
-	 * holder. The file only describes the lock's previous holder. */
+	 * holder. The file has no other content. */
 	if (ftruncate(fd, 0) == 0 && pwrite(fd, text, (size_t)len, 0) != len)
 		(void)!ftruncate(fd, 0);
 }
