@@ -208,6 +208,21 @@ int source_select_store(struct invocation *inv, struct err *e)
 	return 0;
 }
 
+static void warn_of_skipped(struct store *store, const char *name)
+{
+	struct err ignored = ERR_INIT;  /* the command itself reports it */
+	struct catalog all = CATALOG_INIT;
+	const struct catalog_entry *chosen;
+	char skipped[CATALOG_SKIPPED_MAX];
+
+	if (catalog_read(&all, store, &ignored) < 0)
+		return;
+	chosen = catalog_find(&all, name);
+	if (chosen != NULL && catalog_skipped(&all, chosen, skipped))
+		(void)fprintf(stderr, "lifeboat: warning: %s\n", skipped);
+	catalog_clear(&all);
+}
+
 void source_note_latest(const struct invocation *inv, const char *text)
 {
 	char name[STORE_NAME_MAX + 1], shown[ESCAPE_MAX] = "";
@@ -218,18 +233,22 @@ void source_note_latest(const struct invocation *inv, const char *text)
 	struct store *store = NULL;
 	int rc;
 
-	if (invocation_flag(inv, "quiet") || access(text, F_OK) == 0 ||
+	if (access(text, F_OK) == 0 ||
 	    (strcmp(text, CATALOG_LATEST) != 0 &&
 	     !str_has_suffix(text, "/" CATALOG_LATEST) &&
 	     !str_has_suffix(text, ":" CATALOG_LATEST)))
 		return;
 	if (!on_hosts) {
 		rc = locator_open(&store, text, name, NULL, &ignored);
+		if (rc == 0)
+			warn_of_skipped(store, name);
 		store_close(store);
 		if (rc < 0)
 			return;
 		(void)escape_name(name, shown);
 	}
+	if (invocation_flag(inv, "quiet"))
+		return;
 	(void)fprintf(stderr, "lifeboat: using the newest snapshot%s%s; later "
 	              "changes are not part of it\n", on_hosts ? "" : ", ",
 	              shown);

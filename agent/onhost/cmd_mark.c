@@ -1,32 +1,24 @@
 /* cmd_mark.c - the "remark" command: update a verification record. */
 #include "agent/onhost/commands.h"
 
-#include <stdio.h>
-
 #include "backup/snapshot/sidecar.h"
 #include "backup/store/local_store.h"
 #include "util/files/lock.h"
 
 int cmd_mark_run(int argc, char **argv, struct err *e)
 {
-	struct sidecar_finding f = {
-		.by = SIDECAR_BY_DRILL, .verdict = VERDICT_DAMAGED,
-	};
 	struct lock lock = LOCK_INIT;
 	struct store *s = NULL;
 	int rc;
 
-	if (argc != 2 && argc != 3)
-		return err_set(e, ERR_USAGE, "remark requires a directory, a "
-		               "name and an optional failure reason");
-	if (argc == 3)
-		(void)snprintf(f.text, sizeof(f.text), "%s", argv[2]);
+	if (argc != 2)
+		return err_set(e, ERR_USAGE, "remark requires a directory and "
+		               "a name");
 	rc = sidecar_lock(&lock, argv[0], NULL, e);
 	if (rc == 0)
 		rc = local_store_open(&s, argv[0], e);
 	if (rc == 0)
-		rc = argc == 3 ? sidecar_add(s, argv[1], &f, e)
-		               : sidecar_clear_damage(s, argv[1], e);
+		rc = sidecar_clear_damage(s, argv[1], e);
 	store_close(s);
 	lock_drop(&lock);
 	return rc;

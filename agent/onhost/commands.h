@@ -62,9 +62,8 @@ int cmd_lock_holder(int argc, char **argv, struct err *e) MUST_USE;
  * holders are then killed first. */
 int cmd_lock_orphans(int argc, char **argv, struct err *e) MUST_USE;
 
-/* Record the result of a drill for a snapshot on this host.
- * argv: the directory, the file name, and the reason why etcd failed to start
- * from the snapshot. Without a reason, the snapshot is recorded as intact. */
+/* Record that a snapshot on this host is intact.
+ * argv: the directory and the file name. */
 int cmd_mark_run(int argc, char **argv, struct err *e) MUST_USE;
 
 /* Test TCP connectivity between hosts.

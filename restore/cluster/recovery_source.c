@@ -8,7 +8,7 @@
 
 #include "backup/snapshot/locator.h"
 #include "backup/snapshot/snapshot_file.h"
-#include "backup/snapshot/verify.h"
+#include "backup/snapshot/verify_record.h"
 #include "cluster/backups/changelog_fetch.h"
 #include "cluster/backups/recovery_sources.h"
 #include "cluster/backups/snapshots_mark.h"
@@ -501,6 +501,20 @@ int recovery_source_fetch(struct recovery *r, const char *name, struct err *e)
 
 /* ---- verifying ---- */
 
+static int reject(struct recovery *r, const char *name,
+                  const struct verify_report *v, struct err *e)
+{
+	(void)err_set(e, ERR_CORRUPT, "'%s' is %s", name,
+	              verdict_word(v->verdict));
+	if (verify_record_damage(v, NULL) == NULL || r->name[0] == '\0')
+		return -1;
+	snapshots_mark(&r->session, r->from, r->name, e->text);
+	if (r->session.dry_run)
+		return -1;              /* it has marked nothing */
+	return err_hint(e, "run the command again: 'latest' skips snapshots "
+	                "that are known to be damaged");
+}
+
 static int verify(struct recovery *r, const char *name, struct err *e)
 {
 	struct verify_report v = VERIFY_REPORT_INIT;
@@ -515,8 +529,7 @@ static int verify(struct recovery *r, const char *name, struct err *e)
 		return -1;
 	rc = verify_file(fd, &o, &v, e);
 	if (rc == 0 && !v.ok)
-		rc = err_set(e, ERR_CORRUPT, "'%s' is %s", name,
-		             verdict_word(v.verdict));
+		rc = reject(r, name, &v, e);
 	if (rc == 0 && v.manifest.rescue_lost_data)
 		reporter_warn(&r->session.events, "snapshot", "'%.200s' is the "
 		              "result of a rescue that lost data", name);
@@ -629,16 +642,8 @@ int recovery_source(struct recovery *r, const char *name, struct err *e)
 {
 	if (r->path[0] == '\0' && recovery_source_fetch(r, name, e) < 0)
 		return -1;
-	if (verify(r, name, e) < 0) {
-		if (e->kind != ERR_CORRUPT || r->name[0] == '\0')
-			return -1;
-		snapshots_mark(&r->session, r->from, r->name, e->text);
-		if (r->session.dry_run)
-			return -1;      /* a dry run does not mark the snapshot,
-			                 * so the hint does not apply */
-		return err_hint(e, "run the command again: 'latest' skips "
-		                "snapshots that are known to be damaged");
-	}
+	if (verify(r, name, e) < 0)
+		return -1;
 	return r->own_data || r->session.c.unmanaged ? 0
 	       : check_keys(r, name, e);
 }

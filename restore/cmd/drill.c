@@ -41,11 +41,6 @@ struct drill {
 	uint64_t replayed;              /* revisions after the snapshot */
 	_Bool data_fault;               /* etcd exited because of its data */
 	unsigned failed;                /* newer snapshots that failed */
-	/* The snapshots on which the drill failed, for record_results().
-	 * recovery_source() itself records those that fail verification. */
-	struct drill_failure bad[TRIES];
-	size_t bad_from[TRIES];         /* numbers of their hosts or stores */
-	unsigned bad_count;
 };
 
 /* ---- the host ---- */
@@ -232,7 +227,7 @@ static int drill_one(struct drill *j, struct err *e)
 }
 
 /* Test the named snapshot. For "latest", try one after another until etcd
- * starts; a restore would use that snapshot. */
+ * starts. recovery_source() marks those that fail verification. */
 static int drill_newest(struct drill *j, const char *name, struct err *e)
 {
 	_Bool any = strcmp(name, "latest") == 0;
@@ -240,21 +235,15 @@ static int drill_newest(struct drill *j, const char *name, struct err *e)
 
 	for (;;) {
 		int rc = recovery_source(&j->r, name, &why);
-		_Bool chosen = rc == 0;
 
 		j->data_fault = 0;
-		if (chosen && (rc = drill_one(j, &why)) == 0)
+		if (rc == 0 && (rc = drill_one(j, &why)) == 0)
 			return 0;
 		if (j->failed == 0)
 			*e = why;
 		if (j->r.name[0] == '\0' ||
 		    !drill_failure_is_blamed(&why, j->data_fault))
 			return -1;
-		if (chosen) {
-			j->bad_from[j->bad_count] = j->r.from;
-			drill_failure_set(&j->bad[j->bad_count++], j->r.name,
-			                  &why);
-		}
 		if (!any || ++j->failed == TRIES)
 			return -1;
 		reporter_warn(&j->r.session.events, j->r.name,
@@ -280,19 +269,6 @@ static int drill_changes(struct drill *j, struct err *e)
 		return -1;
 	return err_wrap(e, "the snapshot passed, but replaying its change log "
 	                "failed");
-}
-
-/* Record the failed snapshots on their hosts. */
-static void record_results(struct drill *j, _Bool ok, const char *name)
-{
-	for (unsigned i = 0; i < j->bad_count; i++)
-		if (drill_failure_is_confirmed(&j->bad[i], ok))
-			snapshots_mark_drilled(&j->r.session, j->bad_from[i],
-			                       j->bad[i].name, j->bad[i].why);
-	/* The snapshot may have been marked as damaged before. */
-	if (ok && name != NULL && j->r.name[0] != '\0')
-		snapshots_mark_drilled(&j->r.session, j->r.from, j->r.name,
-		                       NULL);
 }
 
 static int print_result(const struct drill *j, _Bool json, struct err *e)
@@ -354,7 +330,9 @@ int restore_cmd_drill(void *config, int argc, char **argv)
 		rc = member_find(&j.r.session, j.h, &j.etcd, &e);
 	if (rc == 0)
 		rc = drill_newest(&j, name, &e);
-	record_results(&j, rc == 0, s->snapshot);
+	/* The snapshot may have been marked as damaged before. */
+	if (rc == 0 && s->snapshot != NULL && j.r.name[0] != '\0')
+		snapshots_mark_intact(&j.r.session, j.r.from, j.r.name);
 	if (rc == 0 && j.failed == 0 && strcmp(name, CATALOG_LATEST) == 0)
 		rc = drill_changes(&j, &e);
 	if (rc == 0 && (s->json || !s->quiet))

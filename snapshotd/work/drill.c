@@ -1,6 +1,7 @@
 /* drill.c - restore a snapshot into a temporary etcd and compare its keys. */
 #include "snapshotd/work/drill.h"
 
+#include <err.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -12,9 +13,12 @@
 #include <unistd.h>
 
 #include "backup/changelog/recovery_points.h"
+#include "backup/snapshot/snapshot_file.h"
+#include "backup/snapshot/verify_record.h"
 #include "db/etcd/etcd_digest.h"
 #include "db/etcd/etcd_exit.h"
 #include "snapshotd/work/repository.h"
+#include "util/age/age_key.h"
 #include "util/base/clock.h"
 #include "util/base/proc.h"
 #include "util/base/progress.h"
@@ -367,14 +371,18 @@ static _Bool try_newest(struct drill *w, struct store *store,
 static int try_all(struct drill *w, struct store *store,
                    const struct catalog *list, const char *name, struct err *e)
 {
+	const _Bool latest = name == NULL || strcmp(name, CATALOG_LATEST) == 0;
 	struct drill_result *out = w->out;
+	char skipped[CATALOG_SKIPPED_MAX];
 	const struct catalog_entry *en;
 	struct err why = ERR_INIT;
 
 	if (choose(w->s, list, name, &en, e) < 0)
 		return -1;
-	if ((name == NULL || strcmp(name, CATALOG_LATEST) == 0) && en->ours &&
-	    try_newest(w, store, list, en))
+	/* The daemon, which has no bar, reports verdicts in its status. */
+	if (latest && w->bar != NULL && catalog_skipped(list, en, skipped))
+		warnx("warning: %s", skipped);
+	if (latest && en->ours && try_newest(w, store, list, en))
 		return 0;
 	if (out->changes.kind == ERR_STOPPED) {
 		*e = out->changes;
@@ -392,7 +400,31 @@ static int try_all(struct drill *w, struct store *store,
 	return en != NULL ? 0 : -1;
 }
 
-/* Mark the failed snapshots as damaged. */
+/* A snapshot that cannot be verified is not known to be damaged. The drill has
+ * failed in any case. */
+static _Bool is_damaged(const struct drill *w, struct store *store,
+                        const char *name)
+{
+	const struct verify_options o = {
+		.spill_dir = w->directory, .stop = &settings_stop,
+	};
+	struct verify_report r = VERIFY_REPORT_INIT;
+	struct err e = ERR_INIT;
+	int fd, rc = -1;
+	_Bool damaged;
+
+	if (store_open(store, name, &fd, &e) < 0)
+		return 0;
+	if (setenv("TMPDIR", w->directory, 1) == 0 &&
+	    snapshot_file_decrypt(&fd, w->s->identity, &e) == 0)
+		rc = verify_file(fd, &o, &r, &e);
+	damaged = verify_record_damage(&r, rc < 0 ? &e : NULL) != NULL;
+	verify_clear(&r);
+	(void)close(fd);
+	return damaged;
+}
+
+/* Mark the failed snapshots whose files are damaged. */
 static void record_results(struct drill *w, struct store *store)
 {
 	struct sidecar_finding f = {
@@ -404,7 +436,7 @@ static void record_results(struct drill *w, struct store *store)
 		const struct drill_failure *bad = &w->out->bad[i];
 
 		(void)strcpy(f.text, bad->why);
-		if (drill_failure_is_confirmed(bad, w->out->ok) &&
+		if (is_damaged(w, store, bad->name) &&
 		    repository_record(w->s, store, bad->name, &f, &e) < 0)
 			(void)cli_fail(&e);
 	}
@@ -416,7 +448,9 @@ static void record_results(struct drill *w, struct store *store)
 
 static int find_files(struct drill *w, struct err *e)
 {
+	struct age_keys keys = AGE_KEYS_INIT;
 	char path[PATH_MAX];
+	int rc;
 
 	if (realpath(w->s->dir, w->directory) == NULL)
 		return err_sys(e, "cannot find '%s'", w->s->dir);
@@ -425,7 +459,9 @@ static int find_files(struct drill *w, struct err *e)
 	if (realpath(w->s->identity, path) == NULL)
 		return err_sys(e, "cannot find '%s'", w->s->identity);
 	(void)snprintf(w->identity, sizeof(w->identity), "--identity=%s", path);
-	return 0;
+	rc = age_key_read(&keys, w->s->identity, e);
+	age_key_clear(&keys);
+	return rc;
 }
 
 void drill_try(const struct settings *s, const char *name, struct progress *bar,

@@ -29,7 +29,7 @@ struct drill_result {
  * private Unix sockets, and compare all keys.
  *
  * If the newest snapshot fails, older ones are tried until one works, and the
- * failed ones are marked as damaged (sidecar.h). No other files are left
+ * failed ones are verified (verify_record.h). No other files are left
  * behind. `bar` counts the bytes written, and may be NULL. This function
  * changes the priority and the environment of the process. */
 void drill_try(const struct settings *s, const char *name, struct progress *bar,

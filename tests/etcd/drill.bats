@@ -77,7 +77,7 @@ etcd_failing_once() { # CODE
 	run "$snapshotd" drill --dir "$folder" --etcd "$BATS_TEST_TMPDIR/etcd"
 }
 
-@test "a snapshot is damaged only if etcd exits because of it" {
+@test "no failure of etcd marks an intact snapshot as damaged" {
 	save --name one
 	save --name two
 	# shellcheck disable=SC2016  # for the script
@@ -91,9 +91,47 @@ etcd_failing_once() { # CODE
 	done
 	etcd_failing_once 'echo "panic: invalid page type"; exit 2'
 	[ "$status" -eq 3 ]
-	run "$snapshotd" list --dir "$folder"
-	[[ $output == *damaged* ]]
+	run -0 "$snapshotd" list --dir "$folder"
+	[[ $output != *damaged* ]]
 	nothing_left
+}
+
+@test "an unusable key file marks nothing, and damage is still recorded" {
+	cd "$D"
+	umask 077
+	age-keygen -o key
+	age-keygen -y key >public
+	head -c -9 key >truncated
+	touch empty
+	save --name a --recipients "$(<public)"
+	for key in public truncated empty; do
+		run -2 "$snapshotd" drill --dir "$folder" --etcd "$etcd" --identity $key
+		run -2 "${snapshotd%-*}-restore" verify "$folder"/a.* --identity $key
+	done
+	"$snapshotd" drill --dir "$folder" --etcd "$etcd" --identity key
+	truncate -s -1 "$folder"/a.*
+	run -3 "$snapshotd" drill --dir "$folder" --etcd "$etcd" --identity key
+	run -6 "$snapshotd" drill --dir "$folder" --etcd "$etcd" --identity key
+	[[ $output == *"marked as damaged"* ]]
+}
+
+@test "latest names the newer snapshot that it skips" {
+	cd "$D"
+	save --name old
+	etcd_ctl_at one put extra 1
+	etcd_ctl_at one del extra
+	save --name new
+	printf xx | dd of="$folder/new.tar.zst" bs=1 seek=3000 conv=notrunc status=none
+	run -3 "$snapshotd" verify --dir "$folder"
+	for command in 'snapshot info latest' 'snapshot extract latest parts' \
+		'snapshot verify latest -q' 'restore data-dir latest -d data' \
+		"snapshot drill --etcd $etcd"; do
+		# shellcheck disable=SC2086  # several words
+		run -0 "${snapshotd%-*}" $command --dir "$folder"
+		[[ $output == *"skips the newer snapshot 'new.tar.zst', which is damaged"* ]]
+	done
+	run -0 "${snapshotd%-*}" snapshot info old --dir "$folder"
+	[[ $output != *skips* ]]
 }
 
 @test "the daemon drills the newest snapshot on a schedule" {

@@ -205,7 +205,7 @@ traces() {
 	done
 }
 
-@test "a drill marks an intact snapshot as damaged if etcd crashes on it" {
+@test "a drill does not mark an intact snapshot as damaged if etcd crashes on it" {
 	long "a third drill"
 	provision snapshot save --name tried
 	# A crash, as opposed to a kill.  etcd must have set its signal handlers.
@@ -219,8 +219,7 @@ traces() {
 	wait $!
 	[[ $stderr == *"tried.tar.zst "*"etcd cannot start from this snapshot: "* ]]
 	provision snapshot list --json | jq -e '[.[] |
-		select(.file == "tried.tar.zst" and .state == "damaged") |
-		.note | contains("(drill, 2")] == [true]'
+		select(.file == "tried.tar.zst") | .state] | unique == ["verified"]'
 	for host in m1 m2 m3; do
 		"$lab" ssh root@$host rm /opt/rke/etcd-snapshots/tried.tar.zst
 	done

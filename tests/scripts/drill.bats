@@ -15,10 +15,11 @@ drill_fails() { # ROUND ON MEMBERS
 	run restore drill
 }
 
-@test "an etcd that exits marks the snapshot as damaged" {
+@test "an etcd that exits fails the drill, but does not mark an intact snapshot" {
 	drill_fails 1 "start lifeboat-drill" 'exit: 2'
 	[ "$status" -eq 3 ]
-	requested 'start .* remark .*tar.zst .*exits right after starting'
+	[[ $output == *"exits right after starting"*"the newest usable one is"* ]]
+	run ! requested ' remark '
 }
 
 @test "Docker errors and a killed etcd do not mark the snapshot as damaged" {

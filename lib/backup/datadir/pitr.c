@@ -394,6 +394,7 @@ static void replace_latest(char out[PATH_MAX], const char *path,
 static int choose_latest(struct recovery *j, const char *path, struct err *e)
 {
 	const struct catalog_entry *plain, *base;
+	char skipped[CATALOG_SKIPPED_MAX];
 
 	if (find_route(j, e) < 0)
 		return -1;
@@ -408,6 +409,9 @@ static int choose_latest(struct recovery *j, const char *path, struct err *e)
 	if (j->is_plain)
 		j->route.chain = NULL;
 	base = j->route.chain != NULL ? j->route.base : plain;
+	if (recovery_points_wants_newest(&j->request) &&
+	    j->m->timeline == NULL && catalog_skipped(&j->all, base, skipped))
+		notice_send(j->notice, "warning: %s", skipped);
 	j->timeline = base->timeline;
 	replace_latest(j->path, path, base);
 	replace_latest(j->plain, path, plain);

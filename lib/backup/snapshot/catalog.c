@@ -16,6 +16,7 @@
 #include "backup/snapshot/sidecar.h"
 #include "backup/store/local_store.h"
 #include "util/base/clock.h"
+#include "util/base/escape.h"
 #include "util/base/str.h"
 #include "util/base/suggest.h"
 #include "util/files/atomic_file.h"
@@ -467,6 +468,10 @@ static int not_found(const struct catalog *c, const char *name,
 	else
 		(void)err_set(e, ERR_MISSING, "no snapshot '%s' in '%s'", name,
 		              where);
+	if (strcmp(name, CATALOG_LATEST) == 0 &&
+	    catalog_newest(c, 1U << VERDICT_DAMAGED, NULL) != NULL)
+		(void)err_hint(e, "'lifeboat snapshot verify' checks the "
+		               "snapshots that are marked as damaged again");
 	if (names != NULL)
 		suggest_hint(e, name, names, c->count);
 	free(names);
@@ -656,4 +661,29 @@ const struct catalog_entry *catalog_newest(const struct catalog *c,
 			found = en;
 	}
 	return found;
+}
+
+_Bool catalog_skipped(const struct catalog *c,
+                      const struct catalog_entry *chosen,
+                      char out[CATALOG_SKIPPED_MAX])
+{
+	char name[ESCAPE_MAX];
+
+	for (const struct catalog_entry *en = c->entries + c->count - 1;
+	     en > chosen; en--) {
+		/* Another node may have a snapshot of the same data. */
+		if (!may_be_ours(en) || en->restored ||
+		    (verdict_bits(en) & CATALOG_CONFIRMED) != 0 ||
+		    (en->taken == chosen->taken &&
+		     en->revision == chosen->revision))
+			continue;
+		(void)snprintf(out, CATALOG_SKIPPED_MAX, "'latest' skips the "
+		               "newer snapshot '%.300s', which is %s; %s",
+		               escape_name(en->name, name),
+		               verdict_word(en->verdict), catalog_is_usable(en)
+		               ? "name it to use it"
+		               : "'lifeboat snapshot verify' checks it");
+		return 1;
+	}
+	return 0;
 }

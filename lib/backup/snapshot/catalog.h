@@ -135,6 +135,12 @@ _Bool catalog_is_usable(const struct catalog_entry *en);
 int catalog_check_latest(const struct catalog *c,
                          const struct catalog_entry *found, const char *where,
                          struct err *e) MUST_USE;
+/* If "latest" has passed over a snapshot that is newer than `chosen`, describe
+ * the newest such snapshot and return true. */
+enum { CATALOG_SKIPPED_MAX = 600 };
+_Bool catalog_skipped(const struct catalog *c,
+                      const struct catalog_entry *chosen,
+                      char out[CATALOG_SKIPPED_MAX]);
 /* Return the current history (recency.h), as shown by the newest snapshot, or 0
  * if it is unknown. */
 uint64_t catalog_history(const struct catalog *c);

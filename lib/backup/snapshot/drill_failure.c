@@ -16,11 +16,4 @@ void drill_failure_set(struct drill_failure *f, const char *name,
 	(void)snprintf(f->name, sizeof(f->name), "%s", name);
 	(void)snprintf(f->why, sizeof(f->why), "%.*s",
 	               (int)strcspn(why->text, "\n"), why->text);
-	f->corrupt = why->kind == ERR_CORRUPT;
-}
-
-_Bool drill_failure_is_confirmed(const struct drill_failure *f,
-                                 _Bool other_passed)
-{
-	return other_passed || f->corrupt;
 }

@@ -1,8 +1,9 @@
 /* drill_failure.h - decides when a failed drill counts against its snapshot.
  *
  * Local drills and drills on a cluster's hosts both try the newest snapshot,
- * continue with an older one if the snapshot is to blame, and finally mark the
- * confirmed failures as damaged (sidecar.h). */
+ * continue with an older one if the snapshot is to blame, and report the
+ * failures. The etcd binary or its host may be the real cause, so only a
+ * verification marks a snapshot as damaged (verify_record.h). */
 #ifndef SNAPSHOT_DRILL_FAILURE_H
 #define SNAPSHOT_DRILL_FAILURE_H
 
@@ -12,8 +13,6 @@
 struct drill_failure {
 	char name[STORE_NAME_MAX + 1];
 	char why[SIDECAR_TEXT_MAX + 1];
-	/* Lifeboat's own check found corruption, so etcd is not the cause. */
-	_Bool corrupt;
 };
 
 /* Can the snapshot be the cause of `why`? A full disk, a timeout or a killed
@@ -22,9 +21,5 @@ struct drill_failure {
 _Bool drill_failure_is_blamed(const struct err *why, _Bool bad_data);
 void drill_failure_set(struct drill_failure *f, const char *name,
                        const struct err *why);
-/* Should the snapshot be marked as damaged? If etcd started from another
- * snapshot, etcd and its host were not the cause. */
-_Bool drill_failure_is_confirmed(const struct drill_failure *f,
-                                 _Bool other_passed);
 
 #endif

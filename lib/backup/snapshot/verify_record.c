@@ -1,7 +1,6 @@
 /* verify_record.c - store the result of a verification next to the snapshot. */
 #include "backup/snapshot/verify_record.h"
 
-#include <errno.h>
 #include <stdio.h>
 
 #include "backup/snapshot/locator.h"
@@ -30,14 +29,11 @@ void verify_record_close(struct verify_record *v)
 	v->store = NULL;
 }
 
-/* Describe the first damage that was found; NULL if there is none. */
-static const char *find_damage(const struct verify_report *r,
-                               const struct err *failure)
+const char *verify_record_damage(const struct verify_report *r,
+                                 const struct err *failure)
 {
 	if (failure != NULL)
-		return failure->kind == ERR_CORRUPT ||
-		       (failure->kind == ERR_SYS && failure->sys == EIO)
-		       ? failure->text : NULL;
+		return failure->kind == ERR_CORRUPT ? failure->text : NULL;
 	for (enum verify_check c = 0; c < VERIFY_N; c++)
 		if (r->verdict == VERDICT_DAMAGED &&
 		    r->checks[c].result == MANIFEST_FAILED)
@@ -50,7 +46,7 @@ int verify_record_entry(struct store *s, const struct catalog_entry *en,
                         const struct err *failure,
                         const volatile sig_atomic_t *stop, struct err *e)
 {
-	const char *damage = find_damage(r, failure);
+	const char *damage = verify_record_damage(r, failure);
 	struct sidecar_finding f = {
 		.by = SIDECAR_BY_VERIFY, .verdict = VERDICT_DAMAGED,
 	};
@@ -81,7 +77,7 @@ int verify_record_write(const struct verify_record *v,
                         const struct verify_report *r,
                         const struct err *failure, struct err *e)
 {
-	_Bool damaged = find_damage(r, failure) != NULL;
+	_Bool damaged = verify_record_damage(r, failure) != NULL;
 	struct catalog_entry en;
 
 	if (v->store == NULL || (!damaged && failure != NULL))

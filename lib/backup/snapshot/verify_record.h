@@ -29,6 +29,11 @@ int verify_record_write(const struct verify_record *v,
                         const struct err *failure, struct err *e) MUST_USE;
 void verify_record_close(struct verify_record *v);
 
+/* Describe the first damage that a verification found, or return NULL.
+ * Retention deletes damaged snapshots, so only wrong bytes in the file count.
+ * An I/O error does not: it may come from a share or from a temporary file. */
+const char *verify_record_damage(const struct verify_report *r,
+                                 const struct err *failure);
 /* Record damage, or withdraw recorded damage if the file is intact.  `failure`
  * is the error that ended the verification, or NULL if `r` is complete.  A
  * failure that says nothing about the file's content records nothing. */

@@ -231,6 +231,8 @@ int zstd_stream_in_fill(struct zstd_stream_in *f, void *to, size_t capacity,
 			return -1;
 		full = f->in.size > 0;
 		rc = ZSTD_decompressStream(f->z, &o, &f->in);
+		if (ZSTD_getErrorCode(rc) == ZSTD_error_memory_allocation)
+			return err_nomem(e);
 		if (ZSTD_isError(rc))
 			return err_set(e, ERR_CORRUPT,
 			               "compressed data is damaged: %s",

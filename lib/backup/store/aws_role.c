@@ -191,7 +191,10 @@ static int read_keys(struct buf *response, struct buf *out, struct err *e)
 	                json_get_str(j, "SecretAccessKey", &secret, e) < 0 ||
 	                json_get_str(j, "Token", &token, e) < 0))
 		rc = -1;
-	if (rc == 0)
+	/* Callers would take ERR_CORRUPT for damage to the requested file. */
+	if (rc < 0)
+		e->kind = ERR_REMOTE;
+	else
 		rc = write_keys(out, access, secret, token, e);
 	json_free(j);
 	return rc;

@@ -399,6 +399,22 @@ int snapshots_find(const struct snapshots *s, const char *name,
 	               "%s%s", name, or, s->address);
 }
 
+static void warn_of_skipped(const struct snapshots *s,
+                            const struct session *session,
+                            const struct snapshots_one *chosen)
+{
+	for (size_t i = s->count; i-- > 0; ) {
+		const struct snapshots_one *n = &s->list[i];
+
+		if (is_good(n) || n->restored || n->taken <= chosen->taken)
+			continue;
+		reporter_warn(&session->events, n->where, "'latest' skips the "
+		              "newer snapshot '%.200s', which is %.20s",
+		              n->name, n->state);
+		return;
+	}
+}
+
 int snapshots_search(struct snapshots *s, const struct session *session,
                      const char *name, const struct snapshots_one **out,
                      struct err *e)
@@ -416,7 +432,11 @@ int snapshots_search(struct snapshots *s, const struct session *session,
 		snapshots_add_store(s, session);
 	else if (read_store(s, session, e) < 0)
 		return err_wrap(e, "no reachable host has '%s'", name);
-	return snapshots_find(s, name, out, e);
+	if (snapshots_find(s, name, out, e) < 0)
+		return -1;
+	if (strcmp(name, "latest") == 0)
+		warn_of_skipped(s, session, *out);
+	return 0;
 }
 
 /* ---- timelines ---- */

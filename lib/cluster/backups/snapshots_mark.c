@@ -28,14 +28,15 @@ static int verify(struct fleet_host *h, const char *name, struct err *e)
 /* Record in the object store that the snapshot is damaged for the reason `why`,
  * or that it is intact if `why` is NULL. */
 static int record_in_store(const struct session *session, const char *name,
-                           const char *by, const char *why, struct err *e)
+                           const char *why, struct err *e)
 {
-	struct sidecar_finding f = { .verdict = VERDICT_DAMAGED };
+	struct sidecar_finding f = {
+		.by = SIDECAR_BY_VERIFY, .verdict = VERDICT_DAMAGED,
+	};
 	struct store *s = NULL;
 	int rc = node_files_s3_open(&s, &session->c,
 	                            session->fleet.options.stop, e);
 
-	(void)snprintf(f.by, sizeof(f.by), "%s", by);
 	(void)snprintf(f.text, sizeof(f.text), "%.*s", SIDECAR_TEXT_MAX,
 	               why == NULL ? "" : why);
 	if (rc == 0)
@@ -45,12 +46,9 @@ static int record_in_store(const struct session *session, const char *name,
 	return rc;
 }
 
-static int record_on_host(struct fleet_host *h, const char *name,
-                          const char *why, struct err *e)
+static int clear_on_host(struct fleet_host *h, const char *name, struct err *e)
 {
-	const char *const args[] = {
-		"remark", SNAPSHOTS_DIR, name, why, NULL,
-	};
+	const char *const args[] = { "remark", SNAPSHOTS_DIR, name, NULL };
 	const struct agent o = { .args = args, .directory = SNAPSHOTS_DIR };
 
 	return agent_run(h, &o, NULL, e);
@@ -78,17 +76,17 @@ void snapshots_mark(struct session *session, size_t host, const char *name,
 	}
 	if ((host < session->fleet.count
 	     ? verify(&session->fleet.hosts[host], name, &e)
-	     : record_in_store(session, name, SIDECAR_BY_VERIFY, why, &e)) < 0)
+	     : record_in_store(session, name, why, &e)) < 0)
 		warn(session, name, &e);
 }
 
-void snapshots_mark_drilled(struct session *session, size_t host,
-                            const char *name, const char *why)
+void snapshots_mark_intact(struct session *session, size_t host,
+                           const char *name)
 {
 	struct err e = ERR_INIT;
 
 	if ((host < session->fleet.count
-	     ? record_on_host(&session->fleet.hosts[host], name, why, &e)
-	     : record_in_store(session, name, SIDECAR_BY_DRILL, why, &e)) < 0)
+	     ? clear_on_host(&session->fleet.hosts[host], name, &e)
+	     : record_in_store(session, name, NULL, &e)) < 0)
 		warn(session, name, &e);
 }

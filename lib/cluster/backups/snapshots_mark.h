@@ -11,9 +11,8 @@
  * Failures are reported as warnings. */
 void snapshots_mark(struct session *session, size_t host, const char *name,
                     const char *why);
-/* Record the result of a drill: `why` is the reason that etcd did not start, or
- * NULL if it did. */
-void snapshots_mark_drilled(struct session *session, size_t host,
-                            const char *name, const char *why);
+/* Withdraw that record, because the snapshot has passed a drill. */
+void snapshots_mark_intact(struct session *session, size_t host,
+                           const char *name);
 
 #endif

@@ -154,7 +154,7 @@ static int parse_line(struct age_keys *k, const char *path, unsigned number,
 	if (to == NULL || decode(SECRET, line, len, to))
 		return to == NULL ? -1 : 0;
 	k->count--;
-	(void)err_set(e, ERR_CORRUPT, "'%s', line %u: not an age secret key",
+	(void)err_set(e, ERR_USAGE, "'%s', line %u: not an age secret key",
 	              path, number);
 	return err_hint(e, "a secret key starts with AGE-SECRET-KEY-1; decrypt "
 	                "a passphrase-protected key file with 'age -d'");
@@ -178,7 +178,7 @@ int age_key_read(struct age_keys *k, const char *path, struct err *e)
 	}
 	file_wipe(&text);
 	return rc < 0 || k->count > before ? rc
-	       : err_set(e, ERR_CORRUPT, "'%s' contains no secret key", path);
+	       : err_set(e, ERR_USAGE, "'%s' contains no secret key", path);
 }
 
 void age_key_clear(struct age_keys *k)

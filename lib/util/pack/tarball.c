@@ -47,6 +47,8 @@ static int failed(struct archive *a, const struct err *own, enum err_kind kind,
 		*e = *own;
 		return -1;
 	}
+	if (archive_errno(a) == ENOMEM)
+		kind = ERR_SYS;
 	return err_set(e, kind, "%s: %s", what, text ? text : "unknown reason");
 }
 

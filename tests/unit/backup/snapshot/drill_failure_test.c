@@ -20,25 +20,20 @@ static void only_damage_and_bad_data_are_blamed(void **state)
 	assert_false(drill_failure_is_blamed(&stopped, 1));
 }
 
-static void an_exit_counts_only_if_another_snapshot_passed(void **state)
+static void the_reason_omits_the_hint(void **state)
 {
 	struct drill_failure f;
 
 	(void)state;
 	drill_failure_set(&f, "a.tar.zst", &exited);
 	assert_string_equal(f.why, "exit");
-	assert_false(drill_failure_is_confirmed(&f, 0));
-	assert_true(drill_failure_is_confirmed(&f, 1));
-	drill_failure_set(&f, "a.tar.zst", &corrupt);
-	assert_true(drill_failure_is_confirmed(&f, 0));
 }
 
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_damage_and_bad_data_are_blamed),
-		cmocka_unit_test(
-			an_exit_counts_only_if_another_snapshot_passed),
+		cmocka_unit_test(the_reason_omits_the_hint),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
