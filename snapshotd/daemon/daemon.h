@@ -4,6 +4,7 @@
 
 #include "snapshotd/capture/capture.h"
 #include "snapshotd/capture/changelog_upload.h"
+#include "snapshotd/daemon/debounce.h"
 #include "snapshotd/daemon/maintenance_window.h"
 #include "snapshotd/daemon/task.h"
 #include "snapshotd/monitor/health.h"
@@ -45,12 +46,24 @@ struct daemon {
 		_Bool unfinished;
 	} usage;
 	struct {
+		struct debounce all, keys;
+		/* The checksum of the files that were last found in a
+		 * snapshot, and dir.newest at that time. */
+		char saved[DIGEST_HEX + 1], newest[STORE_NAME_MAX + 1];
+		/* Of the keys that are saved, or about to be. */
+		char handled_keys[DIGEST_HEX + 1];
+		int64_t unsaved_ms;     /* since when they differ, or 0 */
+		int64_t requested_ms, retry_ms;
+		_Bool had_api_server, warned;
+	} files;
+	struct {
 		struct schedule schedule;
 		struct schedule_state state;
 		struct schedule_plan plan;      /* as last logged */
 		_Bool planned;
 		struct maintenance_window window;
 		_Bool requested;        /* by SIGUSR1 */
+		_Bool files_changed;    /* requested by TASK_NODE_FILES */
 		/* Requested by the maintenance window. */
 		_Bool full_compare;
 		int64_t taken_ms;       /* the last success */

@@ -10,6 +10,7 @@
 #include "snapshotd/monitor/metrics.h"
 #include "snapshotd/work/consistency_wait.h"
 #include "snapshotd/work/drill.h"
+#include "snapshotd/work/node_changes.h"
 #include "snapshotd/work/upload.h"
 #include "util/base/log.h"
 #include "util/base/wait.h"
@@ -23,7 +24,7 @@
 enum task_id {
 	TASK_CAPTURE, TASK_SNAPSHOT, TASK_SHIP, TASK_UPLOAD, TASK_VERIFY_LOG,
 	TASK_DRILL, TASK_CONSISTENCY, TASK_QUOTA, TASK_USAGE, TASK_PING,
-	TASK_TYPES,
+	TASK_NODE_FILES, TASK_TYPES,
 };
 
 struct task_snapshot_result {
@@ -68,6 +69,12 @@ union task_result {
 		struct err err;
 		struct database_status_parts parts;
 	} usage;
+	struct {
+		_Bool ok;
+		struct err err;
+		struct node_changes now;
+		_Bool saved;            /* the newest snapshot has them */
+	} files;
 };
 
 struct task {
@@ -104,7 +111,7 @@ struct task_type {
 
 extern const struct task_type task_capture, task_snapshot, task_ship,
 	task_upload, task_verify_log, task_drill, task_consistency, task_quota,
-	task_usage, task_ping;
+	task_usage, task_ping, task_node_files;
 
 /* ---- for the event loop ---- */
 

@@ -119,6 +119,8 @@ static int64_t until_due(struct task *t)
 		return 0;
 	if (ms > 0)
 		return ms;
+	if (d->snapshot.files_changed)
+		return 0;
 	/* After a failure, only the schedule decides when to retry. */
 	ms = state->failures == 0 ? until_base_due(d) : TASK_NEVER;
 	return ms < p.wait_s * 1000 ? ms : p.wait_s * 1000;
@@ -136,6 +138,7 @@ static int64_t until_due_or_fits(struct task *t)
 static void clear_requests(struct task *t)
 {
 	t->daemon->snapshot.requested = t->daemon->snapshot.full_compare = 0;
+	t->daemon->snapshot.files_changed = 0;
 }
 
 /* ---- the child ---- */

@@ -1,19 +1,25 @@
 /* node_backup.c - collects the node files, and keeps them off destinations. */
 #include "snapshotd/work/node_backup.h"
 
+#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "backup/snapshot/archive_in.h"
 #include "backup/snapshot/manifest_parse.h"
 #include "cluster/plan/custom_files_scan.h"
 #include "snapshotd/conf/discovery.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/files/rooted.h"
 
-enum { WARNINGS_MAX = 5 };
+enum {
+	WARNINGS_MAX = 5,
+	/* Equal files must give an equal tar, whose checksum node_changes.c
+	 * compares.  This is the year 2000, because tar warns about 1970. */
+	MTIME = 946684800,
+};
 
 /* The keys come first, so that the size limit never excludes them. */
 static const char *const request[] = {
@@ -35,7 +41,7 @@ static int add_entry(struct memtar *out, const char *name, unsigned type,
 {
 	const struct tar_entry entry = {
 		.mode = type | access->mode, .uid = access->uid,
-		.gid = access->gid, .mtime = time(NULL),
+		.gid = access->gid, .mtime = MTIME,
 	};
 
 	return memtar_add(out, name, &entry, text->len > 0 ? text->data : "",
@@ -50,6 +56,8 @@ static int add_file(struct memtar *out, const struct state_file *f,
 {
 	size_t len = (size_t)(strrchr(f->path, '/') - f->path) + 1;
 	_Bool same = strlen(dir) == len && strncmp(dir, f->path, len) == 0;
+	const char *hidden = str_skip_prefix(f->path + len, DISTRO_STOPPED);
+	char name[2 * STATE_CUSTOM_FILES_PATH];
 
 	(void)memcpy(dir, f->path, len);
 	dir[len] = '\0';
@@ -57,7 +65,9 @@ static int add_file(struct memtar *out, const struct state_file *f,
 	    add_entry(out, dir + 1, S_IFDIR, &f->directory,
 	              &(struct buf){ .len = 0 }, e) < 0)
 		return -1;
-	return add_entry(out, f->path + 1, 0, &f->access, text, e);
+	(void)snprintf(name, sizeof(name), "%s%s", dir + 1,
+	               hidden != NULL ? hidden : f->path + len);
+	return add_entry(out, name, 0, &f->access, text, e);
 }
 
 static int add_all(const char *root, const struct custom_files_scan *found,

@@ -8,9 +8,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "cluster/config/kubeadm.h"
 #include "cluster/plan/kubeadm_patch.h"
+#include "db/distro/distro.h"
 #include "util/base/array.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
@@ -399,6 +401,48 @@ static int follow_pod(struct scanner *s, const struct reference *pod,
 	return strvec_check(&s->binds, e);
 }
 
+static const char *live_name(const struct dirent *d)
+{
+	const char *name = str_skip_prefix(d->d_name, DISTRO_STOPPED);
+
+	return name != NULL ? name : d->d_name;
+}
+
+static int by_live_name(const struct dirent **a, const struct dirent **b)
+{
+	return strcmp(live_name(*a), live_name(*b));
+}
+
+/* Also visit the manifests that a restore has hidden, in the same order as if
+ * they were in place. */
+static int visit_all_pods(struct scanner *s, struct reference r, struct err *e)
+{
+	char path[PATH_MAX], live[PATH_MAX];
+	struct dirent **names;
+	int count, rc = 0;
+
+	rooted_path(s->root, MANIFESTS, path);
+	count = scandir(path, &names, NULL, by_live_name);
+	if (count < 0)
+		return errno == ENOENT || errno == ENOTDIR ? 0
+		       : err_sys(e, "cannot list '" MANIFESTS "'");
+	r.path = path;
+	for (int i = 0; i < count; i++) {
+		const char *name = live_name(names[i]);
+
+		(void)snprintf(path, sizeof(path), MANIFESTS "/%s", name);
+		rooted_path(s->root, path, live);
+		if (access(live, F_OK) < 0)
+			(void)snprintf(path, sizeof(path), MANIFESTS "/%s",
+			               names[i]->d_name);
+		if (rc == 0 && name[0] != '.')
+			rc = visit(s, &r, e);
+		free(names[i]);
+	}
+	free(names);
+	return rc;
+}
+
 static int scan_pods(struct scanner *s, struct err *e)
 {
 	const struct reference r = {
@@ -411,6 +455,8 @@ static int scan_pods(struct scanner *s, struct err *e)
 		           desired_components[i]);
 	/* A former worker without Docker may still have its API proxy. */
 	strvec_add(&s->skip, MANIFESTS "/lifeboat-nginx-proxy.yaml");
+	if (s->all_pods)
+		return visit_all_pods(s, r, e);
 	return visit_directory(s, &r, 0, e);
 }
 

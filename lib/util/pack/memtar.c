@@ -45,3 +45,52 @@ int memtar_read(void *arg, void *to, size_t cap, size_t *out_len,
 	r->at += *out_len;
 	return 0;
 }
+
+static int pull_rest(void *arg, const void **out_data, size_t *out_len,
+                     struct err *e)
+{
+	struct buf *rest = arg;
+
+	(void)e;
+	*out_data = rest->data;
+	*out_len = rest->len;
+	rest->len = 0;
+	return 0;
+}
+
+static int read_file(struct tarball_in *t, struct buf *out, struct err *e)
+{
+	const void *data;
+	size_t len;
+
+	while (tarball_in_read(t, &data, &len, e) == 0) {
+		if (len == 0)
+			return 0;
+		buf_append(out, data, len);
+		if (buf_check(out, e) < 0)
+			break;
+	}
+	return -1;
+}
+
+int memtar_each(const struct buf *tar, memtar_file_fn take, void *arg,
+                struct err *e)
+{
+	struct tarball_in *t = NULL;
+	struct buf rest = *tar;
+	struct tar_entry entry;
+	_Bool found;
+	int rc = tarball_in_stream(&t, pull_rest, &rest, e);
+
+	while (rc == 0 && (rc = tarball_in_next(t, &entry, &found, e)) == 0 &&
+	       found) {
+		struct buf text = BUF_INIT(tar->len);
+
+		rc = read_file(t, &text, e);
+		if (rc == 0)
+			rc = take(arg, entry.name, &text, e);
+		file_wipe(&text);
+	}
+	tarball_in_free(t);
+	return rc;
+}

@@ -29,4 +29,11 @@ struct memtar_reader {
 int memtar_read(void *arg, void *to, size_t cap, size_t *out_len,
                 struct err *e);
 
+/* Pass each regular file of the untrusted archive `tar` to `take`.  Its
+ * contents are wiped afterwards. */
+typedef int (*memtar_file_fn)(void *arg, const char *name,
+                              const struct buf *text, struct err *e);
+int memtar_each(const struct buf *tar, memtar_file_fn take, void *arg,
+                struct err *e) MUST_USE;
+
 #endif
