@@ -1,18 +1,20 @@
 /* diagnosis_local.c - examines data directories, endpoints, or the etcd of this
  * host. */
+#include <err.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "db/distro/distro.h"
+#include "db/distro/local_member.h"
 #include "db/etcd/etcd_peer.h"
 #include "db/etcd/etcd_quota.h"
 #include "db/raft/raft_files.h"
 #include "restore/cluster/member_copy.h"
 #include "restore/doctor/diagnosis.h"
 #include "restore/member/member_replace.h"
+#include "util/base/env.h"
 #include "util/base/escape.h"
 #include "util/base/str.h"
 #include "util/files/lock.h"
@@ -24,24 +26,12 @@ static char *unless_empty(char *text)
 	return text[0] != '\0' ? text : NULL;
 }
 
-static int discover(struct diagnosis *d, struct distro_etcd *found,
-                    struct err *e)
+static int add_local_member(struct diagnosis *d, struct distro_etcd *found,
+                            struct err *e)
 {
-	const int rc = distro_find(NULL, found, e);
 	struct diagnosis_member *m;
 
-	if (rc == 0) {
-		(void)err_set(e, ERR_MISSING, "no etcd was found on this host");
-		return err_hint(e, "give a data directory, --endpoints, or a "
-		                "cluster.yml with --cluster");
-	}
-	if (rc < 0 || distro_check_access(found, e) < 0)
-		return -1;
 	d->distribution = found->distribution;
-	d->etcd.endpoints = found->endpoint;
-	d->etcd.cacert = unless_empty(found->cacert);
-	d->etcd.cert = unless_empty(found->cert);
-	d->etcd.key = unless_empty(found->key);
 	if (found->data_dir[0] == '\0')
 		return 0;
 	m = diagnosis_add_member(d, e);
@@ -51,6 +41,47 @@ static int discover(struct diagnosis *d, struct distro_etcd *found,
 	              strlen(found->name));
 	m->dir = found->data_dir;
 	m->wal_dir = unless_empty(found->wal_dir);
+	return 0;
+}
+
+static int discover(struct diagnosis *d, struct distro_etcd *found,
+                    struct err *e)
+{
+	const int rc = distro_find(NULL, found, e);
+
+	if (rc == 0) {
+		(void)err_set(e, ERR_MISSING, "no etcd was found on this host");
+		return err_hint(e, "give a data directory, --endpoints, or a "
+		                "cluster.yml with --cluster");
+	}
+	if (rc < 0 || distro_check_access(found, e) < 0)
+		return -1;
+	d->etcd.endpoints = found->endpoint;
+	d->etcd.cacert = unless_empty(found->cacert);
+	d->etcd.cert = unless_empty(found->cert);
+	d->etcd.key = unless_empty(found->key);
+	return add_local_member(d, found, e);
+}
+
+/* A shell profile often exports the variable, so it does not mean that only the
+ * endpoints are of interest.  Return 1 if it names the etcd of this host. */
+static int discover_named(struct diagnosis *d, struct distro_etcd *found,
+                          struct err *e)
+{
+	const char *variable = env_get("ETCDCTL_ENDPOINTS");
+	struct err why = ERR_INIT;
+	_Bool named;
+	int rc;
+
+	if (variable == NULL || strcmp(variable, d->etcd.endpoints) != 0)
+		return 0;
+	rc = local_member_find(NULL, variable, found, &named, &why);
+	if (named)
+		return add_local_member(d, found, e) < 0 ? -1 : 1;
+	if (rc != 0)
+		warnx("warning: this host's etcd files are not examined: %s",
+		      rc < 0 ? why.text : "ETCDCTL_ENDPOINTS names other "
+		      "addresses; unset it to examine them");
 	return 0;
 }
 
@@ -475,7 +506,7 @@ int diagnosis_local(struct diagnosis *d, const struct settings *s,
                     char *const *dirs, size_t count, struct distro_etcd *found,
                     struct err *e)
 {
-	const _Bool discovers = count == 0 && s->etcd.endpoints == NULL;
+	int discovers = count == 0 && s->etcd.endpoints == NULL;
 
 	d->etcd = s->etcd;
 	if (s->wal_dir != NULL && count != 1) {
@@ -485,6 +516,10 @@ int diagnosis_local(struct diagnosis *d, const struct settings *s,
 		                "directory directly after its data directory");
 	}
 	if (discovers && discover(d, found, e) < 0)
+		return -1;
+	if (!discovers && count == 0)
+		discovers = discover_named(d, found, e);
+	if (discovers < 0)
 		return -1;
 	for (size_t i = 0; i < count; i++)
 		if (add_directory(d, s, dirs[i], e) < 0)

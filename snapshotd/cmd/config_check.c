@@ -289,6 +289,18 @@ static const struct {
 	{ "cluster-state", CHECKS, check_cluster_state },
 };
 
+static _Bool is_connection_from_env(const struct cli *cli)
+{
+	const struct cli_opt *opts = cli->program->opts;
+
+	for (size_t i = 0; opts[i].name != NULL; i++)
+		if (cli_has_word("endpoints cacert cert key", opts[i].name) &&
+		    cli->origins[i].from != CLI_FROM_DEFAULT &&
+		    cli->origins[i].from != CLI_FROM_ENV)
+			return 0;
+	return 1;
+}
+
 void config_check_config(struct cli *cli, void *config)
 {
 	struct settings *s = config;
@@ -302,6 +314,7 @@ void config_check_config(struct cli *cli, void *config)
 	s->has_endpoints = cli_is_given(cli, "endpoints");
 	s->has_connection = s->has_endpoints || is_given(s->etcd.cacert) ||
 	                    is_given(s->etcd.cert) || is_given(s->etcd.key);
+	s->connection_from_env = is_connection_from_env(cli);
 	for (size_t i = 0; i < sizeof(checks) / sizeof(checks[0]); i++) {
 		struct err e = ERR_INIT;
 

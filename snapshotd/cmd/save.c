@@ -182,6 +182,7 @@ static int save(struct settings *s, const char *password, struct take_result *r,
 	if (discovery_apply(s, e) < 0)
 		return -1;
 	discovery_report(s);
+	discovery_report_node_files(s);
 	settings_take(s, settings_node(s, node), password, &o);
 	progress_start(&bar, 2, "save", 0, 0);
 	o.progress = progress_report;

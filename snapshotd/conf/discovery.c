@@ -6,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "db/distro/local_member.h"
 #include "db/etcd/etcd_endpoints.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "util/base/clock.h"
@@ -82,6 +83,58 @@ static int refuse_none(const char *root, struct err *e)
 	                "directory, or give --endpoints");
 }
 
+/* Commands for the default endpoint worked before discovery existed.  Their
+ * archives must not start to contain private keys. */
+static _Bool has_node_files(const struct settings *s)
+{
+	return s->format == 0 && !is_default(s->discovery.etcd.endpoint) &&
+	       cli_has_word("kubeadm kubespray",
+	                    s->discovery.etcd.distribution);
+}
+
+static _Bool copies_plaintext(const struct settings *s)
+{
+	_Bool copies = s->to != NULL ? s->to[0] != '\0' : s->dests.count > 0;
+
+	return copies && (s->recipients == NULL || s->recipients[0] == '\0');
+}
+
+#define OMITTED "snapshots lack this node's files, with the CA keys and the " \
+                "keys for Secrets, because "
+#define CHOOSE "; set 'node_files' to 'on' or 'off'"
+
+/* Decide about the node files although the connection is already set.  A
+ * managed cluster has its keys in the state. */
+static void choose_node_files(struct settings *s)
+{
+	struct settings_discovery *d = &s->discovery;
+	struct err ignored = ERR_INIT;  /* the connection works without it */
+	_Bool named;
+	int found;
+
+	if (settings_node_files(s) != SETTINGS_NODE_FILES_AUTO ||
+	    s->cluster_state != NULL)
+		return;
+	found = local_member_find(s->host_root, s->etcd.endpoints, &d->etcd,
+	                          &named, &ignored);
+	if (found < 0 && s->connection_from_env)
+		d->omission = OMITTED "ETCDCTL_ variables are set and "
+		              "discovery fails" CHOOSE;
+	if (found != 1 || !has_node_files(s))
+		return;
+	if (!s->connection_from_env)
+		d->omission = OMITTED "the connection to etcd is set "
+		              "explicitly" CHOOSE;
+	else if (!named)
+		d->omission = OMITTED "ETCDCTL_ENDPOINTS does not name this "
+		              "node's etcd" CHOOSE;
+	else if (copies_plaintext(s))
+		d->omission = OMITTED "copies are not encrypted; set "
+		              "'recipients', or set 'node_files' to 'off'";
+	else
+		d->named_node = 1;
+}
+
 static int discover(struct settings *s, struct err *e)
 {
 	struct settings_discovery *d = &s->discovery;
@@ -89,6 +142,8 @@ static int discover(struct settings *s, struct err *e)
 	struct err why = ERR_INIT, no_default = ERR_INIT;
 	int found;
 
+	if (s->has_connection && root != NULL)
+		choose_node_files(s);
 	if (s->has_connection || root == NULL)
 		return 0;
 	found = find(s, &d->etcd, &why);
@@ -119,20 +174,13 @@ _Bool discovery_wants_node_files(const struct settings *s)
 
 	if (mode != SETTINGS_NODE_FILES_AUTO)
 		return mode != SETTINGS_NODE_FILES_OFF;
-	/* Commands for the default endpoint worked before discovery existed.
-	 * Their archives must not start to contain private keys. */
-	return s->discovery.found && s->format == 0 &&
-	       !is_default(s->discovery.etcd.endpoint) &&
-	       cli_has_word("kubeadm kubespray",
-	                    s->discovery.etcd.distribution);
+	return s->discovery.named_node ||
+	       (s->discovery.found && has_node_files(s));
 }
 
 static int check_copies(const struct settings *s, struct err *e)
 {
-	_Bool copies = s->to != NULL ? s->to[0] != '\0' : s->dests.count > 0;
-
-	if (!copies || !discovery_wants_node_files(s) ||
-	    (s->recipients != NULL && s->recipients[0] != '\0') ||
+	if (!copies_plaintext(s) || !discovery_wants_node_files(s) ||
 	    settings_node_files(s) == SETTINGS_NODE_FILES_PLAINTEXT)
 		return 0;
 	(void)err_set(e, ERR_USAGE, "snapshots of this node contain the "
@@ -189,6 +237,14 @@ void discovery_report(const struct settings *s)
 		      discovery_wants_node_files(s) ? "; " HAS_KEYS : "");
 }
 
+void discovery_report_node_files(const struct settings *s)
+{
+	if (s->discovery.omission != NULL)
+		warnx("warning: %s", s->discovery.omission);
+	else if (s->discovery.named_node && !s->quiet)
+		warnx(HAS_KEYS);
+}
+
 void discovery_print(const struct settings *s, FILE *to)
 {
 	const struct distro_etcd *d = &s->discovery.etcd;
@@ -204,6 +260,7 @@ void discovery_print(const struct settings *s, FILE *to)
 	};
 
 	print_warning(s);
+	discovery_report_node_files(s);
 	if (!s->discovery.found)
 		return;
 	(void)fprintf(to, "found etcd (%s) in %s\n", d->distribution,
@@ -226,6 +283,9 @@ void discovery_log(const struct settings *s)
 		(void)err_wrap(&line, USING_DEFAULT, s->etcd.endpoints);
 		log_say(LOG_WARN_LINE, "warning", LOG_TEXT("text", line.text));
 	}
+	if (d->omission != NULL)
+		log_say(LOG_WARN_LINE, "warning",
+		        LOG_TEXT("text", d->omission));
 	if (d->found)
 		log_say(LOG_INFO_LINE, "discovered",
 		        LOG_TEXT("distribution", d->etcd.distribution),

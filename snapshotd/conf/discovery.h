@@ -20,6 +20,9 @@ int discovery_probe(const struct settings *s, struct err *e) MUST_USE;
 _Bool discovery_wants_node_files(const struct settings *s);
 /* Print the result to standard error in one line. */
 void discovery_report(const struct settings *s);
+/* If the connection was not discovered, say whether snapshots of a kubeadm or
+ * kubespray node include its files. */
+void discovery_report_node_files(const struct settings *s);
 /* Print every discovered setting. */
 void discovery_print(const struct settings *s, FILE *to);
 /* Write the result to the daemon's log. */

@@ -22,6 +22,10 @@ struct settings_discovery {
 	int64_t checked_ms;
 	struct distro_etcd etcd;
 	struct err warning;             /* why the default is used instead */
+	/* ETCDCTL_ variables name the etcd of this kubeadm or kubespray node,
+	 * and snapshots include its files. */
+	_Bool named_node;
+	const char *omission;           /* why they lack such files, or NULL */
 };
 
 enum settings_node_files {
@@ -74,6 +78,7 @@ struct settings {
 	_Bool skip_snapshot;            /* for defrag */
 	_Bool has_endpoints;            /* endpoints were set explicitly */
 	_Bool has_connection;           /* endpoints or a TLS file were set */
+	_Bool connection_from_env;      /* only by ETCDCTL_ variables */
 };
 
 /* Set by SIGTERM and SIGINT to cancel the running operation. */

@@ -198,6 +198,10 @@ static int add_options(const struct settings *s, const struct yaml_node *file,
 		                     strcmp(n->text, value.data) != 0))
 			rc = refuse_option(o, from, e);
 	}
+	/* In the file, the same connection no longer implies the node files. */
+	if (file == NULL && s->discovery.named_node &&
+	    !cli_is_given(s->cli, "node-files"))
+		yamlout_line(text, "node_files", "on");
 	buf_close(&value);
 	return rc;
 }

@@ -299,6 +299,42 @@ node_files() { # SNAPSHOT
 	run -0 node_files "$(discover snapshot save "${to[@]}" --node-files on)"
 }
 
+@test "ETCDCTL_ variables neither drop the node files nor hide the data from doctor" {
+	kubeadm_files
+	mkdir -p "$host/srv/etcd" "$host/far"
+	cd "$host"
+	export ETCDCTL_CACERT=$pki/ca.crt ETCDCTL_CERT=$pki/client.crt \
+		ETCDCTL_KEY=$pki/client.key ETCDCTL_ENDPOINTS=${url#*//} \
+		LIFEBOAT_HOST_ROOT=$host
+	node_files "$(discover snapshot save)"
+	run "$lifeboat" doctor
+	[[ $output == *"$host/srv/etcd"* ]]
+
+	run -0 discover snapshot save --to "$host/far"
+	[[ $output == *"lack this node's files"*"not encrypted"* ]]
+	run -2 node_files "$host"/far/*.zst
+	run -0 discover snapshot save --endpoints "$url"
+	[[ $output == *"lack this node's files"*"set explicitly"* ]]
+	run -0 discover snapshot save --endpoints "$url" --node-files off
+	[[ $output != *"lack this"* ]]
+
+	sed -i "s|$url|https://127.0.0.1:1|" etc/kubernetes/manifests/*
+	run -0 discover snapshot save
+	[[ $output == *"lack this node's files"*ETCDCTL_ENDPOINTS* ]]
+	run -0 "$lifeboat" doctor
+	[[ $output == *"not examined: ETCDCTL_ENDPOINTS"* ]]
+}
+
+@test "a snapshot during a restore has the same node files" {
+	local part='.parts[] | select(.name == "node-files.tar") | .sha256'
+
+	kubeadm_files
+	before=$(manifest "$(discover snapshot save)" "$part")
+	[ -n "$before" ]
+	mv "$host"/etc/kubernetes/manifests/{,.lifeboat-stopped-}kube-apiserver.yaml
+	[ "$(manifest "$(discover snapshot save)" "$part")" = "$before" ]
+}
+
 @test "the keys reach a destination only encrypted, or on request" {
 	local far=$BATS_TEST_TMPDIR/far config=$BATS_TEST_TMPDIR/c.yml
 

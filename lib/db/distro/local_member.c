@@ -1,0 +1,67 @@
+/* local_member.c - compares endpoints with the local etcd's client URLs. */
+#include "db/distro/local_member.h"
+
+#include <string.h>
+
+#include "db/etcd/etcd_endpoints.h"
+
+struct comparison {
+	const char *own_urls;
+	const char *endpoint;
+	_Bool equal;
+};
+
+static _Bool is_local(const char *url)
+{
+	return etcd_endpoints_is_loopback(url) ||
+	       strstr(url, "//0.0.0.0:") != NULL ||
+	       strstr(url, "//[::]:") != NULL;
+}
+
+/* The scheme is ignored, because etcdctl does not require one. */
+static int compare_url(void *arg, const char *own, struct err *e)
+{
+	struct comparison *c = arg;
+	const char *url = c->endpoint;
+
+	(void)e;
+	if (is_local(own) && is_local(url))
+		c->equal |= strcmp(strrchr(own, ':'), strrchr(url, ':')) == 0;
+	else
+		c->equal |= strcmp(strchr(own, ':'), strchr(url, ':')) == 0;
+	return 0;
+}
+
+static int compare_endpoint(void *arg, const char *url, struct err *e)
+{
+	struct comparison *c = arg;
+
+	c->endpoint = url;
+	return etcd_endpoints_parse(c->own_urls, 0, compare_url, c, e);
+}
+
+static _Bool overlap(const char *endpoints, const char *own_urls)
+{
+	struct comparison c = { .own_urls = own_urls };
+	struct err ignored = ERR_INIT;  /* an invalid URL matches nothing */
+
+	(void)!etcd_endpoints_parse(endpoints, 0, compare_endpoint, &c,
+	                            &ignored);
+	return c.equal;
+}
+
+int local_member_find(const char *root, const char *endpoints,
+                      struct distro_etcd *out, _Bool *out_named, struct err *e)
+{
+	struct launch l;
+	const int found = distro_find_launch(root, out, &l, e);
+
+	*out_named = 0;
+	if (found != 1)
+		return found;
+	*out_named = overlap(endpoints, out->endpoint) ||
+		overlap(endpoints, launch_setting(&l, "listen-client-urls")) ||
+		overlap(endpoints, launch_setting(&l, "advertise-client-urls"));
+	launch_clear(&l);
+	return 1;
+}
