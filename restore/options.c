@@ -237,6 +237,16 @@ static const struct cli_opt opts[] = {
 	  .cmds = LS | DIFF | GET | UNDELETE | LOG,
 	  .help = "decrypt Secrets with the keys in this file: the API "
 	  "server's EncryptionConfiguration, or the cluster state" },
+	{ .name = "encryption-config", .type = CLI_PATH,
+	  .offset = AT(encryption_config), .arg = "FILE",
+	  .cmds = DATA_DIR | EXPORT,
+	  .help = "fail unless the keys in this file decrypt the Secrets: the "
+	  "API server's EncryptionConfiguration, or the cluster state" },
+	{ .name = "accept-missing-keys", .type = CLI_FLAG,
+	  .offset = AT(accept_missing_keys),
+	  .cmds = CLUSTER | REBUILD | DATA_DIR | EXPORT,
+	  .help = "continue even if the API server cannot decrypt some "
+	  "objects" },
 	{ .name = "token-file", .type = CLI_PATH, .offset = AT(token_file),
 	  .arg = "FILE", .cmds = EXPORT | LS | GET | DIFF | UNDELETE | LOG,
 	  .help = "the server token of k3s or RKE2, which must match the "

@@ -201,6 +201,25 @@ static int put_etcd(struct jsonout *o, const struct unmanaged_etcd *etcd,
 
 /* ---- Kubernetes ---- */
 
+/* An unreadable file must not prevent a restore, so it is only reported. */
+static void put_encryption(struct jsonout *o, const struct launch *api)
+{
+	const char *named = launch_flag(api, "encryption-provider-config");
+	struct err why = ERR_INIT;
+	char path[PATH_MAX];
+
+	if (named == NULL || named[0] == '\0')
+		return;
+	if (!launch_host_path(api, named, path)) {
+		jsonout_fmt(o, "encryptionError", "'%.200s' is not mounted "
+		            "from the host", named);
+		return;
+	}
+	jsonout_str(o, "encryptionPath", path);
+	if (put_file(o, "encryption", path, 0, &why) < 0)
+		jsonout_str(o, "encryptionError", why.text);
+}
+
 static void put_api(struct jsonout *o, const struct launch *api)
 {
 	jsonout_object(o, "api");
@@ -208,6 +227,7 @@ static void put_api(struct jsonout *o, const struct launch *api)
 	jsonout_str(o, "port", launch_flag(api, "secure-port"));
 	jsonout_str(o, "address", launch_flag(api, "advertise-address"));
 	jsonout_str(o, "etcdServers", launch_flag(api, "etcd-servers"));
+	put_encryption(o, api);
 	jsonout_end(o);
 }
 

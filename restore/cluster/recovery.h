@@ -99,6 +99,7 @@ struct recovery {
 	                                 * snapshot */
 	_Bool accept_loss;              /* continue if the members' files are
 	                                 * damaged or unreadable */
+	_Bool accept_missing_keys;      /* or if Secrets cannot be decrypted */
 	char path[40];                  /* path of `stage` or `file`, or "" */
 	struct atomic_file stage;       /* downloaded from a host */
 	int file;                       /* decrypted or replayed data */
@@ -182,6 +183,15 @@ int recovery_survivor_check_idle(struct recovery *r, struct err *e) MUST_USE;
 /* If a member responds, report the changes since the snapshot, which the
  * restore discards. */
 void recovery_survivor_changes(const struct recovery *r);
+
+/* ---- recovery_keys.c ---- */
+
+/* Fail with ERR_REFUSED if an API server could not decrypt the data in the
+ * verified snapshot `fd`. Warn if that cannot be checked. */
+struct db_check_summary;
+int recovery_keys_check(const struct recovery *r, int fd,
+                        const struct db_check_summary *sum,
+                        struct err *e) MUST_USE;
 
 /* ---- the hosts ---- */
 

@@ -12,7 +12,6 @@
 #include "cluster/backups/changelog_fetch.h"
 #include "cluster/backups/recovery_sources.h"
 #include "cluster/backups/snapshots_mark.h"
-#include "cluster/certs/encryption_rotate.h"
 #include "cluster/certs/pki.h"
 #include "cluster/members/quorum.h"
 #include "restore/cluster/recovery.h"
@@ -21,8 +20,6 @@
 #include "util/base/clock.h"
 #include "util/files/file.h"
 #include "util/files/tempfile.h"
-
-#define OWN_KEYS "services.kube-api.secrets_encryption_config.custom_config"
 
 /* ---- downloading ---- */
 
@@ -501,6 +498,50 @@ int recovery_source_fetch(struct recovery *r, const char *name, struct err *e)
 
 /* ---- verifying ---- */
 
+/* Do both states have the same key under `name`? Returns `if_missing` if either
+ * lacks it. */
+static _Bool is_same(const struct state *a, const struct state *b,
+                     const char *name, _Bool if_missing)
+{
+	const struct cert_pair *x = state_get(a, name);
+	const struct cert_pair *y = state_get(b, name);
+
+	return x == NULL || y == NULL ? if_missing
+	       : cert_share_key(&x->cert, &y->cert);
+}
+
+/* Restoring another cluster's data would lock out all nodes. A cluster is
+ * identified by its CA or, if that was rotated, by its service account signing
+ * key. */
+static int check_cluster(const struct recovery *r, const char *name,
+                         struct err *e)
+{
+	const struct state *own = &r->session.state;
+	struct state saved = STATE_INIT;
+	int rc = state_recover(r->path, NULL, &saved, e);
+
+	if (rc < 0 && e->kind == ERR_MISSING) {
+		reporter_warn(&r->session.events, name,
+		              "the snapshot contains no cluster state, so it "
+		              "cannot be checked that it belongs to this "
+		              "cluster");
+		rc = 0;
+	} else if (rc == 0 && !r->other_cluster &&
+	           !is_same(own, &saved, PKI_CA, 1) &&
+	           !is_same(own, &saved, PKI_TOKENS, 0)) {
+		(void)err_set(e, ERR_REFUSED, "'%s' belongs to another "
+		              "cluster: its CA differs from that of '%s'", name,
+		              r->session.file);
+		rc = err_hint(e, "pass --other-cluster to restore it anyway");
+	} else if (rc == 0 && !is_same(own, &saved, PKI_TOKENS, 1))
+		reporter_warn(&r->session.events, name,
+		              "its service account tokens were signed with a "
+		              "different key: after the restore, delete the "
+		              "token Secrets and the pods that use them");
+	state_clear(&saved);
+	return rc;
+}
+
 static int reject(struct recovery *r, const char *name,
                   const struct verify_report *v, struct err *e)
 {
@@ -536,6 +577,10 @@ static int verify(struct recovery *r, const char *name, struct err *e)
 	if (rc == 0 && r->session.c.unmanaged && !r->own_data &&
 	    !r->other_cluster)
 		rc = recovery_unmanaged_check(r, name, fd, &v.manifest, e);
+	if (rc == 0 && !r->session.c.unmanaged && !r->own_data)
+		rc = check_cluster(r, name, e);
+	if (rc == 0)
+		rc = recovery_keys_check(r, fd, &v.sum, e);
 	if (rc == 0) {
 		r->revision = v.sum.revision;
 		r->image_bytes = v.image_bytes;
@@ -548,74 +593,6 @@ static int verify(struct recovery *r, const char *name, struct err *e)
 	}
 	verify_clear(&v);
 	(void)close(fd);
-	return rc;
-}
-
-/* Do both states have the same key under `name`? Returns `if_missing` if either
- * lacks it. */
-static _Bool is_same(const struct state *a, const struct state *b,
-                     const char *name, _Bool if_missing)
-{
-	const struct cert_pair *x = state_get(a, name);
-	const struct cert_pair *y = state_get(b, name);
-
-	return x == NULL || y == NULL ? if_missing
-	       : cert_share_key(&x->cert, &y->cert);
-}
-
-/* Explain how to get the snapshot's encryption key. Lifeboat never overwrites a
- * custom encryption configuration on a running host, so the operator must add
- * the key to that file. */
-static int hint_at_keys(const struct recovery *r, struct err *e)
-{
-	const struct state_file *f =
-		state_custom_files_encryption(&r->session.state.files);
-
-	if (f == NULL || r->command == RECOVERY_REBUILD)
-		return err_hint(e,
-		                "move that state file away, then run 'lifeboat "
-		                "cert recover' to use the snapshot's state");
-	return err_hint(e, "add the key to %s on each control plane node and "
-	                "run 'lifeboat cluster up'; 'lifeboat snapshot "
-	                "extract' extracts the snapshot's state", f->path);
-}
-
-/* Restoring another cluster's data would lock out all nodes. A cluster is
- * identified by its CA or, if that was rotated, by its service account signing
- * key. */
-static int check_keys(const struct recovery *r, const char *name, struct err *e)
-{
-	const struct state *own = &r->session.state;
-	struct state saved = STATE_INIT;
-	int rc = state_recover(r->path, NULL, &saved, e);
-
-	if (rc < 0 && e->kind == ERR_MISSING) {
-		reporter_warn(&r->session.events, name,
-		              "the snapshot contains no cluster state, so it "
-		              "cannot be checked that it belongs to this "
-		              "cluster");
-		rc = 0;
-	} else if (rc == 0 && !r->other_cluster &&
-	           !is_same(own, &saved, PKI_CA, 1) &&
-	           !is_same(own, &saved, PKI_TOKENS, 0)) {
-		(void)err_set(e, ERR_REFUSED, "'%s' belongs to another "
-		              "cluster: its CA differs from that of '%s'", name,
-		              r->session.file);
-		rc = err_hint(e, "pass --other-cluster to restore it anyway");
-	} else if (rc == 0 && !r->other_cluster &&
-	           config_find(&r->session.c, OWN_KEYS) == NULL &&
-	           encryption_rotate_lacks(own, &saved)) {
-		(void)err_set(e, ERR_REFUSED, "'%s' uses a Secrets encryption "
-		              "key that is missing from the state of '%s': the "
-		              "API servers could not decrypt its Secrets",
-		              name, r->session.file);
-		rc = hint_at_keys(r, e);
-	} else if (rc == 0 && !is_same(own, &saved, PKI_TOKENS, 1))
-		reporter_warn(&r->session.events, name,
-		              "its service account tokens were signed with a "
-		              "different key: after the restore, delete the "
-		              "token Secrets and the pods that use them");
-	state_clear(&saved);
 	return rc;
 }
 
@@ -642,10 +619,7 @@ int recovery_source(struct recovery *r, const char *name, struct err *e)
 {
 	if (r->path[0] == '\0' && recovery_source_fetch(r, name, e) < 0)
 		return -1;
-	if (verify(r, name, e) < 0)
-		return -1;
-	return r->own_data || r->session.c.unmanaged ? 0
-	       : check_keys(r, name, e);
+	return verify(r, name, e);
 }
 
 int recovery_source_newer(struct recovery *r, struct err *e)

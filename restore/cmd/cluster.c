@@ -425,6 +425,7 @@ static int run(const struct settings *s, enum recovery_command command)
 	r.target = settings_pitr(s);
 	r.other_cluster = s->other_cluster;
 	r.accept_loss = s->accept_loss;
+	r.accept_missing_keys = s->accept_missing_keys;
 	r.explicit_target = s->explicit_target;
 	r.command = command;
 	if (s->snapshot == NULL && !s->abort && !pitr_is_asked(&r.target) &&

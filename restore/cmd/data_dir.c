@@ -15,6 +15,7 @@
 #include "restore/cmd/data_dir_steps.h"
 #include "restore/conf/print_notice.h"
 #include "restore/conf/settings.h"
+#include "restore/objects/local_keys.h"
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"
 
@@ -84,6 +85,12 @@ static int read_owner(const char *text, struct data_dir_options *o,
 	return 0;
 }
 
+static int check_keys(const void *settings, const struct keyspace *v,
+                      struct buf *warnings, struct err *e)
+{
+	return local_keys_check(settings, NULL, v, warnings, e);
+}
+
 static int read_settings(const struct settings *s, const char *file,
                          struct data_dir_options *o, struct err *e)
 {
@@ -107,6 +114,10 @@ static int read_settings(const struct settings *s, const char *file,
 		.clear_alarms = s->clear_alarms,
 		.skip_hash_check = s->skip_hash_check,
 		.status_hash = (uint32_t)s->status_hash,
+		/* A cluster restore passes the hash, and checks the keys. */
+		.check = s->status_hash == 0 ? check_keys : NULL,
+		.arg = s,
+		.check_always = s->encryption_config != NULL,
 	};
 	if (s->data_dir == NULL)
 		return err_set(e, ERR_USAGE, "--data-dir is required");

@@ -12,6 +12,7 @@
 #include "restore/cmd/export_steps.h"
 #include "restore/conf/print_notice.h"
 #include "restore/conf/settings.h"
+#include "restore/objects/local_keys.h"
 #include "restore/objects/secret_keys.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
@@ -59,6 +60,15 @@ static int check_token(void *arg, const struct keyspace *v, struct err *e)
 		(void)err_hint(e, "to export without this check, set "
 		               DISTRO_ROOT_ENV "=off");
 	return rc;
+}
+
+static int check_keys(void *arg, const struct keyspace *v, struct err *e)
+{
+	struct export *x = arg;
+
+	if (check_token(x, v, e) < 0)
+		return -1;
+	return local_keys_check(x->s, &x->token, v, &x->r.warnings, e);
 }
 
 static void format_text(const struct snapshot_export_report *r,
@@ -128,7 +138,7 @@ static int run(struct export *x, char **argv, struct err *e)
 		.safe_revision = s->safe_revision,
 		.clear_alarms = s->clear_alarms,
 		.skip_hash_check = s->skip_hash_check,
-		.check = check_token, .arg = x,
+		.check = check_keys, .arg = x,
 	};
 
 	if (s->mark_compacted && s->bump_revision == 0 &&

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "backup/keys/key_verify.h"
 #include "backup/snapshot/snapshot_file.h"
 #include "backup/snapshot/verify_print.h"
 #include "backup/snapshot/verify_record.h"
@@ -41,6 +42,8 @@ static int check(const struct batch *b, const char *path,
 	verify_record_close(&file);
 	if (!opened)
 		return -1;
+	if (rc == 0 && r->ok)
+		rc = key_verify_run(fd, NULL, NULL, r, e);
 	(void)close(fd);
 	if (rc < 0 && e->kind != ERR_STOPPED)
 		return err_wrap(e, "'%s'", path);
@@ -58,11 +61,11 @@ static void check_one(struct batch *b, const char *path)
 		(void)restore_fail(&e);
 		kind = e.kind;
 	} else {
+		kind = verify_print_kind(&r);
 		if (b->s->json)
 			verify_print_json(b->out, path, &r);
-		else if (!r.ok || r.has_warning || !b->s->quiet)
+		else if (kind != ERR_NONE || r.has_warning || !b->s->quiet)
 			verify_print(&text, path, &r);
-		kind = verify_print_kind(&r);
 	}
 	if (text.data != NULL)
 		(void)fputs(text.data, stdout);

@@ -22,6 +22,7 @@ struct settings {
 	char *cluster_yml, *snapshot, *host;
 	char *ssh, *lost;               /* comma-separated */
 	_Bool dry_run, abort, other_cluster, accept_new_hosts;
+	_Bool accept_missing_keys;
 	_Bool explicit_target;          /* refuse a plain "latest" while etcd
 	                                 * has quorum */
 	char *space;                    /* namespace */

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "backup/changelog/changelog_verify.h"
+#include "backup/keys/key_verify.h"
 #include "backup/snapshot/snapshot_file.h"
 #include "backup/snapshot/verify_print.h"
 #include "backup/snapshot/verify_record.h"
@@ -132,6 +133,9 @@ static void check_one(struct batch *b, const char *name)
 		r.verdict = t.entry->compared;
 		rc = check_changes(b, t.entry, &rows, &r, &e);
 	}
+	if (rc == 0 && r.ok)
+		rc = key_verify_run(fd, &b->points, t.entry != NULL &&
+		                    t.entry->ours ? t.entry : NULL, &r, &e);
 	if (rc < 0) {
 		if (e.kind != ERR_STOPPED)
 			(void)err_wrap(&e, "verify '%s'", name);
@@ -140,12 +144,12 @@ static void check_one(struct batch *b, const char *name)
 	} else if (b->s->json) {
 		verify_print_json(b->out, name, &r);
 	} else if (!r.ok || r.changes.result == MANIFEST_FAILED ||
-	           !b->s->quiet) {
+	           r.keys.result == MANIFEST_FAILED || !b->s->quiet) {
 		verify_print(&text, name, &r);
 		(void)printf("%s", text.data == NULL ? "" : text.data);
 		buf_close(&text);
 	}
-	if (rc == 0 && !r.ok)
+	if (rc == 0)
 		note_error(b, verify_print_kind(&r));
 	verify_clear(&r);
 	row_index_close(&rows);

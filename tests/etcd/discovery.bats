@@ -307,7 +307,7 @@ node_files() { # SNAPSHOT
 		ETCDCTL_KEY=$pki/client.key ETCDCTL_ENDPOINTS=${url#*//} \
 		LIFEBOAT_HOST_ROOT=$host
 	node_files "$(discover snapshot save)"
-	run "$lifeboat" doctor
+	run "$lifeboat" doctor --json
 	[[ $output == *"$host/srv/etcd"* ]]
 
 	run -0 discover snapshot save --to "$host/far"

@@ -124,7 +124,7 @@ etcd_failing_once() { # CODE
 	printf xx | dd of="$folder/new.tar.zst" bs=1 seek=3000 conv=notrunc status=none
 	run -3 "$snapshotd" verify --dir "$folder"
 	for command in 'snapshot info latest' 'snapshot extract latest parts' \
-		'snapshot verify latest -q' 'restore data-dir latest -d data' \
+		'snapshot verify latest -q' 'restore data-dir latest --data-dir data' \
 		"snapshot drill --etcd $etcd"; do
 		# shellcheck disable=SC2086  # several words
 		run -0 "${snapshotd%-*}" $command --dir "$folder"

@@ -97,7 +97,7 @@ open=none\ 10251,none\ 10252,none\ 10257,none\ 10259
 	cp cluster.yml old.yml
 	run -4 restore cluster --config old.yml \
 		--snapshot new-key
-	[[ $output == *"uses a Secrets encryption key that is missing from the state of 'old.yml'"* ]]
+	[[ $output == *"the keys in the state of 'old.yml' cannot decrypt "*"is missing"* ]]
 	restore cluster --snapshot old-key
 	[ "$(kubectl get secret s7 -o 'jsonpath={.data.a}')" = Nw== ]
 }

@@ -240,6 +240,24 @@ static void warn_of_members(struct builder *j)
 
 /* ---- the whole restore ---- */
 
+static int run_check(struct builder *j, struct err *e)
+{
+	const struct data_dir_options *o = j->o;
+	struct keyspace v = KEYSPACE_INIT;
+	struct tree t = TREE_INIT;
+	int rc = -1;
+
+	if (o->check == NULL ||
+	    (!o->check_always && !j->in.image.sum.has_encrypted))
+		return 0;
+	if (tree_open(&t, j->to.db, e) == 0 &&
+	    keyspace_open(&v, &t, &(struct keyspace_options){ 0 }, e) == 0)
+		rc = o->check(o->arg, &v, &j->r->warnings, e);
+	keyspace_close(&v);
+	tree_close(&t);
+	return rc;
+}
+
 static int build(struct builder *j, struct err *e)
 {
 	const struct data_dir_options *o = j->o;
@@ -259,7 +277,8 @@ static int build(struct builder *j, struct err *e)
 	                          j->to.data.dir, e) < 0)
 		return -1;
 	if (write_database(j, e) < 0 || check_versions(j, e) < 0 ||
-	    write_raft(j, e) < 0 || fill_report(j, e) < 0)
+	    write_raft(j, e) < 0 || fill_report(j, e) < 0 ||
+	    run_check(j, e) < 0)
 		return -1;
 	warn_of_quota(j);
 	warn_of_members(j);

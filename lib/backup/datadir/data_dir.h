@@ -9,6 +9,7 @@
 #include <sys/types.h>
 
 #include "backup/datadir/pitr.h"
+#include "db/mvcc/keyspace.h"
 #include "util/base/buf.h"
 #include "util/base/err.h"
 
@@ -37,6 +38,12 @@ struct data_dir_options {
 	_Bool has_owner;
 	uid_t uid;
 	gid_t gid;
+	/* Optional.  It gets a sorted view of the data if a value is encrypted
+	 * or `check_always` is set.  Nothing is created if it fails. */
+	int (*check)(const void *arg, const struct keyspace *v,
+	             struct buf *warnings, struct err *e);
+	const void *arg;
+	_Bool check_always;
 };
 
 enum { DATA_DIR_TOKEN_MAX = 255, DATA_DIR_WARNINGS_MAX = 32 << 10 };

@@ -11,6 +11,7 @@
 #include "backup/snapshot/member_db.h"
 #include "util/base/digest.h"
 #include "util/base/digest_thread.h"
+#include "util/files/file.h"
 
 /* The size and checksum of an archive entry, kept until the manifest has been
  * read. */
@@ -48,6 +49,8 @@ void verify_clear(struct verify_report *r)
 {
 	manifest_clear(&r->manifest);
 	check_errors_close(&r->findings);
+	for (size_t i = 0; i < TAR_ENTRY_OTHER; i++)
+		file_wipe(&r->parts[i]);
 }
 
 __attribute__((format(printf, 4, 5)))
@@ -222,9 +225,10 @@ static int check_small(struct run *v, const struct tar_entry *p, struct seen *s,
 		else
 			rc = damage(v, VERIFY_MANIFEST, e);
 	}
-	if (text.data != NULL)
-		explicit_bzero(text.data, text.cap);
-	buf_close(&text);
+	if (p->role != TAR_ENTRY_OTHER && v->r->parts[p->role].data == NULL)
+		v->r->parts[p->role] = text;
+	else
+		file_wipe(&text);
 	return rc;
 }
 

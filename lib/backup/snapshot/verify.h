@@ -49,6 +49,11 @@ struct verify_report {
 	/* The result for the change log that follows the snapshot. The caller
 	 * sets it, and it does not affect the verdict. */
 	struct verify_result changes;
+	/* Likewise for the keys of Secrets (keys/key_verify.h). Its note is
+	 * empty if no value is encrypted. */
+	struct verify_result keys;
+	/* The entries other than the database, by role. They contain keys. */
+	struct buf parts[TAR_ENTRY_OTHER];
 	struct check_errors findings;   /* descriptions of database damage */
 	enum verdict verdict;           /* of all checks together */
 	_Bool ok;                       /* nothing failed, and there was a

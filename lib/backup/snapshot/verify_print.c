@@ -53,6 +53,8 @@ void verify_print(struct buf *out, const char *name,
 		print_check(out, verify_name(c), &r->checks[c]);
 	if (r->changes.result != MANIFEST_SKIPPED)
 		print_check(out, "changes", &r->changes);
+	if (r->keys.note[0] != '\0')
+		print_check(out, "keys", &r->keys);
 	if (r->findings.count > 1)
 		buf_printf(out, "  all findings (%llu):\n%s",
 		             (unsigned long long)r->findings.count,
@@ -96,6 +98,8 @@ void verify_print_json(struct jsonout *o, const char *name,
 	jsonout_end(o);
 	if (r->changes.result != MANIFEST_SKIPPED)
 		print_check_json(o, "changes", "changes", &r->changes);
+	if (r->keys.note[0] != '\0')
+		print_check_json(o, "keys", "keys", &r->keys);
 	jsonout_u64(o, "revision", r->sum.revision);
 	jsonout_u64(o, "liveKeys", r->sum.rows.live_keys);
 	jsonout_fmt(o, "hash", "%08x", r->sum.status_hash);
@@ -106,6 +110,8 @@ void verify_print_json(struct jsonout *o, const char *name,
 
 enum err_kind verify_print_kind(const struct verify_report *r)
 {
+	if (r->keys.result == MANIFEST_FAILED)
+		return ERR_REFUSED;
 	if (r->ok)
 		return ERR_NONE;
 	if (r->verdict == VERDICT_NOT_UNDERSTOOD)

@@ -7,6 +7,7 @@
 
 #include "cluster/certs/secret_decrypt.h"
 #include "cluster/certs/state.h"
+#include "db/objects/object.h"
 #include "util/base/base64.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
@@ -60,22 +61,63 @@ static int take_providers(struct encryption_config *x,
 	return 0;
 }
 
+static const struct yaml_node *first_of(const struct yaml_node *map,
+                                        const char *key)
+{
+	const struct yaml_node *list = yaml_get(map, key);
+
+	return list == NULL ? NULL : list->first;
+}
+
+static _Bool covers_secrets(const struct yaml_node *entry)
+{
+	for (const struct yaml_node *n = first_of(entry, "resources");
+	     n != NULL; n = n->next)
+		if (n->kind == YAML_SCALAR &&
+		    str_list_has("secrets *. *.*", " ", n->text))
+			return 1;
+	return 0;
+}
+
+static _Bool has_identity(const struct yaml_node *entry)
+{
+	for (const struct yaml_node *n = first_of(entry, "providers");
+	     n != NULL; n = n->next)
+		if (yaml_get(n, "identity") != NULL)
+			return 1;
+	return 0;
+}
+
+int encryption_config_load(struct encryption_config *x,
+                           const struct yaml_node *root, struct err *e)
+{
+	_Bool covered = 0, identity = 0;
+
+	x->count = 0;
+	for (const struct yaml_node *r = first_of(root, "resources"); r != NULL;
+	     r = r->next) {
+		if (r->kind != YAML_MAP)
+			continue;
+		if (take_providers(x, yaml_get(r, "providers"), e) < 0)
+			return -1;
+		covered |= covers_secrets(r);
+		identity |= covers_secrets(r) && has_identity(r);
+	}
+	x->rejects_plaintext = covered && !identity;
+	return 0;
+}
+
 int encryption_config_parse(struct encryption_config *x, const char *path,
                             const struct buf *text, struct err *e)
 {
 	const struct yaml_notes silent = { .report = NULL };
-	const struct yaml_node *all, *r;
 	struct yaml *c = NULL;
 	int rc = yaml_parse_loose(&c, path, text->data, text->len, &silent, e);
 
 	x->count = 0;
 	if (rc < 0)
 		return -1;
-	all = yaml_get(yaml_root(c), "resources");
-	for (r = all == NULL ? NULL : all->first; rc == 0 && r != NULL;
-	     r = r->next)
-		if (r->kind == YAML_MAP)
-			rc = take_providers(x, yaml_get(r, "providers"), e);
+	rc = encryption_config_load(x, yaml_root(c), e);
 	yaml_free(c);
 	return rc < 0 || x->count > 0 ? rc
 	       : err_set(e, ERR_MISSING,
@@ -109,6 +151,15 @@ void encryption_config_clear(struct encryption_config *x)
 
 /* ---- decryption ---- */
 
+/* aescbc has no authentication: one wrong key in 256 gives valid padding. */
+static _Bool is_object(const unsigned char *plain, size_t len)
+{
+	struct object o;
+
+	object_read(&o, plain, len);
+	return o.form != OBJECT_OTHER;
+}
+
 static _Bool try_key(const struct encryption_config_key *k,
                      const struct secret_decrypt *d, struct buf *out)
 {
@@ -123,7 +174,8 @@ static _Bool try_key(const struct encryption_config_key *k,
 	else if (strcmp(k->provider, "aesgcm") == 0)
 		ok = secret_decrypt_aes_gcm(d, k->key, k->len, dest, &n);
 	else
-		ok = secret_decrypt_aes_cbc(d, k->key, k->len, dest, &n);
+		ok = secret_decrypt_aes_cbc(d, k->key, k->len, dest, &n) &&
+		     is_object(dest, n);
 	if (!ok)
 		return 0;
 	out->len += n;
@@ -146,6 +198,33 @@ static size_t guess_name_len(const char *name, const char *end)
 	return len;
 }
 
+/* Find the first five colon-separated fields. */
+static _Bool split(const char *at, const char *end, const char *part[5])
+{
+	for (int i = 0; i < 5; i++) {
+		part[i] = at;
+		at = memchr(at, ':', (size_t)(end - at));
+		if (at == NULL)
+			return 0;
+		at++;
+	}
+	return 1;
+}
+
+void encryption_config_key_of(const void *value, size_t len,
+                              struct encryption_config_key *out)
+{
+	const char *part[5], *end = (const char *)value + len;
+
+	out->provider[0] = out->name[0] = '\0';
+	if (!split(value, end, part))
+		return;
+	str_copy_upto(out->provider, sizeof(out->provider), part[2],
+	              (size_t)(part[3] - part[2]) - 1);
+	str_copy_upto(out->name, sizeof(out->name), part[4],
+	              guess_name_len(part[4], end));
+}
+
 /* The value is "k8s:enc:PROVIDER:v1:NAME:" followed by the ciphertext.  Like
  * the API server, match each key's whole name: k3s and RKE2 put a timestamp
  * with colons into it. */
@@ -154,20 +233,14 @@ int encryption_config_decrypt(const struct encryption_config *x,
                               const void *value, size_t len, struct buf *out,
                               struct err *e)
 {
-	const char *part[5], *at = value, *end = at + len;
+	const char *part[5], *end = (const char *)value + len;
 	struct secret_decrypt c = { .aad = key, .aad_len = key_len };
-	char provider[sizeof(x->keys->provider)], name[sizeof(x->keys->name)];
-	const char *tried = NULL;
+	struct encryption_config_key wanted;
+	const char *provider = wanted.provider, *tried = NULL;
 
-	for (int i = 0; i < 5; i++) {
-		part[i] = at;
-		at = memchr(at, ':', (size_t)(end - at));
-		if (at++ == NULL)
-			return err_set(e, ERR_REFUSED,
-			               "unknown encryption format");
-	}
-	str_copy_upto(provider, sizeof(provider), part[2],
-	              (size_t)(part[3] - part[2]) - 1);
+	if (!split(value, end, part))
+		return err_set(e, ERR_REFUSED, "unknown encryption format");
+	encryption_config_key_of(value, len, &wanted);
 	if (strcmp(provider, "kms") == 0)
 		return err_set(e, ERR_REFUSED, "only the cluster's KMS "
 		               "provider can decrypt it");
@@ -191,9 +264,7 @@ int encryption_config_decrypt(const struct encryption_config *x,
 		return err_set(e, ERR_REFUSED, "the key '%s' of %s does not "
 		               "decrypt it: the secret differs, or the value "
 		               "is damaged", tried, provider);
-	str_copy_upto(name, sizeof(name), part[4],
-	              guess_name_len(part[4], end));
 	return err_set(e, ERR_REFUSED, "it is encrypted with the key '%s' of "
 	               "%s; use --encryption-config with a file that has this "
-	               "key", name, provider);
+	               "key", wanted.name, provider);
 }

@@ -179,10 +179,3 @@ _Bool encryption_rotate_drops(const struct buf *old, const struct buf *new)
 	encryption_config_clear(&new_keys);
 	return drops;
 }
-
-_Bool encryption_rotate_lacks(const struct state *own,
-                              const struct state *other)
-{
-	return encryption_rotate_drops(state_encryption(other),
-	                               state_encryption(own));
-}

@@ -19,8 +19,5 @@ int encryption_rotate_switch(struct state *s, struct err *e) MUST_USE;
 void encryption_rotate_end(struct state *s);
 /* Return true if the configuration `old` has a key that `new` lacks. */
 _Bool encryption_rotate_drops(const struct buf *old, const struct buf *new);
-/* Return true if `other` has a key that `own` lacks. */
-_Bool encryption_rotate_lacks(const struct state *own,
-                              const struct state *other);
 
 #endif

@@ -46,6 +46,8 @@ struct db_check_summary {
 	char storage_version[DB_CHECK_TEXT_MAX + 1];    /* "" below 3.6 */
 	char cluster_version[DB_CHECK_TEXT_MAX + 1];
 	uint64_t members, leases, alarms;
+	/* A row, possibly an obsolete one, is encrypted by Kubernetes. */
+	_Bool has_encrypted;
 	unsigned n_buckets;
 	struct db_check_bucket buckets[DB_CHECK_BUCKETS_MAX];
 };

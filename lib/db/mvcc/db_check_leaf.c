@@ -116,6 +116,7 @@ static int log_row(struct db_check *c, const struct page_item *it,
 		return -1;
 	if (c->on_row != NULL && *fault == ROW_FINE)
 		c->on_row(c->on_row_arg, &rec);
+	c->sum.has_encrypted |= *fault == ROW_FINE && record_is_encrypted(&rec);
 	row.main = rev.main;
 	row.sub = (uint32_t)rev.sub;
 	row.tombstone = rev.tombstone;

@@ -1,6 +1,8 @@
 /* record.c - zero-copy decoders for KeyValue and Lease messages. */
 #include "db/mvcc/record.h"
 
+#include <string.h>
+
 #include "util/formats/protobuf.h"
 
 static _Bool put_varint(const struct protobuf_field *f, int64_t *slot)
@@ -114,4 +116,9 @@ void record_format(const struct record *r, struct buf *out)
 	if (r->value_len > 0)
 		protobuf_put_bytes(out, 5, r->value, r->value_len);
 	format_number(out, 6, r->lease);
+}
+
+_Bool record_is_encrypted(const struct record *r)
+{
+	return r->value_len >= 8 && memcmp(r->value, "k8s:enc:", 8) == 0;
 }

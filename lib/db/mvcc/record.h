@@ -25,6 +25,8 @@ _Bool record_parse(struct record *r, const void *data, size_t len);
 _Bool record_key(const void *data, size_t len, const unsigned char **key,
                  size_t *key_len);
 _Bool record_parse_lease(struct record_lease *l, const void *data, size_t len);
+/* Has the Kubernetes API server encrypted the value? */
+_Bool record_is_encrypted(const struct record *r);
 /* Append `r` in etcd's encoding.  Errors are recorded in the buffer. */
 struct buf;
 void record_format(const struct record *r, struct buf *out);

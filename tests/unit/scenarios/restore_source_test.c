@@ -7,8 +7,8 @@
 #include "util/pack/tarball.h"
 
 #define RELEASED "tests/data/released/6c1e28a/"
-#define ENCRYPT \
-	"services: {kube-api: {secrets_encryption_config: {enabled: true}}}\n"
+#define ENCRYPT(more) "services: {kube-api: {secrets_encryption_config: " \
+	"{enabled: true" more "}}}\n"
 
 /* A snapshot at revision 1, and a change log up to revision 32. */
 #define SNAPSHOT "20261226T155256Z-m1-r000000000001"
@@ -91,16 +91,24 @@ static void refuses_a_snapshot_of_another_cluster(void **state)
 
 static void refuses_a_snapshot_whose_secrets_key_is_missing(void **state)
 {
-	const char *without_key = world.state_file;
-
 	(void)state;
-	scenario_configure("ce ce ce w", ENCRYPT);
+	scenario_write_secret();
+	scenario_expect_no_change("restore cluster secret.db", EXIT_REFUSED,
+	                          "key 'key1' is missing");
+	scenario_configure("ce ce ce w", ENCRYPT(""));
 	scenario_expect(UP, 0, "the cluster is up");
-	save_snapshot(world.state_file);
-	scenario_expect("restore cluster saved.zip --dry-run", 0, "ready to");
-	world.state_file = without_key;
-	scenario_expect_no_change("restore cluster saved.zip", EXIT_REFUSED,
-	                          "could not decrypt its Secrets");
+	scenario_expect_no_change("restore cluster secret.db", EXIT_REFUSED,
+	                          "key 'key1' is missing");
+	scenario_expect("restore cluster secret.db --accept-missing-keys", 0,
+	                "key 'key1' is missing");
+	scenario_configure("ce ce ce w",
+	                   ENCRYPT(", custom_config: " SCENARIO_KEYS("N")));
+	scenario_expect_no_change("restore cluster secret.db", EXIT_REFUSED,
+	                          "has a different secret");
+	scenario_configure("ce ce ce w",
+	                   ENCRYPT(", custom_config: " SCENARIO_KEYS("M")));
+	scenario_expect(UP, 0, "the cluster is up");
+	scenario_expect("restore cluster secret.db", 0, "is restored");
 }
 
 /* The key that signs service account tokens still identifies the cluster. */

@@ -311,6 +311,26 @@ static void refuses_to_leave_an_api_server_running(void **state)
 	scenario_expect(RESTORE " --lost 192.0.2.5", 0, "is restored");
 }
 
+static void every_api_server_needs_the_key_for_secrets(void **state)
+{
+#define SECRET "restore cluster ./secret.db --other-cluster" SSH
+	(void)state;
+	scenario_write_secret();
+	world.hosts[0].encryption = SCENARIO_KEYS("M");
+	world.hosts[1].encryption = SCENARIO_KEYS("M");
+	scenario_expect_no_change(SECRET, EXIT_REFUSED,
+	                          "on 192.0.2.3 cannot decrypt 1 value");
+	world.hosts[2].encryption = SCENARIO_KEYS("N");
+	scenario_expect_no_change(SECRET " --dry-run", EXIT_REFUSED,
+	                          "has a different secret");
+	scenario_expect(SECRET " --dry-run --accept-missing-keys", 0,
+	                "has a different secret");
+	world.hosts[2].encryption = "[";
+	scenario_expect(SECRET " --dry-run", 0, "were not checked");
+	world.hosts[2].encryption = SCENARIO_KEYS("M");
+	scenario_expect(SECRET, 0, "is restored");
+}
+
 static void refuses_the_snapshot_of_another_cluster(void **state)
 {
 	(void)state;
@@ -377,6 +397,7 @@ int main(void)
 		TEST(a_rollback_does_not_wait_for_an_impossible_quorum),
 		TEST(abort_starts_components_whose_restore_is_gone),
 		TEST(lost_members_must_be_named_and_down),
+		TEST(every_api_server_needs_the_key_for_secrets),
 		TEST(refuses_the_snapshot_of_another_cluster),
 		TEST(refuses_a_point_in_time_of_another_cluster),
 		TEST(refuses_components_that_could_not_start_again),

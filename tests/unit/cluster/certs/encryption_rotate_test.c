@@ -45,8 +45,10 @@ static void a_key_is_added_before_use(void **state)
 		assert_string_equal(x.keys[0].name, s.encryption_next);
 		assert_memory_equal(x.keys[1].key, old.keys[0].key, 32);
 	}
-	assert_false(encryption_rotate_lacks(&s, &before));
-	assert_true(encryption_rotate_lacks(&before, &s));
+	assert_false(encryption_rotate_drops(
+		state_encryption(&before), state_encryption(&s)));
+	assert_true(encryption_rotate_drops(
+		state_encryption(&s), state_encryption(&before)));
 	state_clear(&before);
 	state_clear(&s);
 }
@@ -92,8 +94,10 @@ static void a_state_without_usable_keys_lacks_those_of_a_snapshot(void **state)
 	(void)state;
 	assert_int_equal(encryption_rotate_first(&snapshot, &e), 0);
 	buf_puts(&own.encryption, "resources:\n- providers: [identity: {}]\n");
-	assert_true(encryption_rotate_lacks(&own, &snapshot));
-	assert_false(encryption_rotate_lacks(&snapshot, &own));
+	assert_true(encryption_rotate_drops(
+		state_encryption(&snapshot), state_encryption(&own)));
+	assert_false(encryption_rotate_drops(
+		state_encryption(&own), state_encryption(&snapshot)));
 	state_clear(&own);
 	state_clear(&snapshot);
 }

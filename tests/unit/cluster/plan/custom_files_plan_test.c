@@ -331,10 +331,12 @@ static void a_snapshot_with_a_retired_key_is_detected(void **state)
 	s = (struct state)STATE_INIT;
 	put(KEYS, WITH(NEW));
 	collect(M1);
-	assert_true(encryption_rotate_lacks(&s, &snapshot));
+	assert_true(encryption_rotate_drops(
+		state_encryption(&snapshot), state_encryption(&s)));
 	put(KEYS, WITH(NEW "," OLD));
 	collect(M1);
-	assert_false(encryption_rotate_lacks(&s, &snapshot));
+	assert_false(encryption_rotate_drops(
+		state_encryption(&snapshot), state_encryption(&s)));
 	state_clear(&snapshot);
 }
 

@@ -591,6 +591,12 @@ const char *scenario_database(void)
 	return read_file("sample.db");
 }
 
+void scenario_write_secret(void)
+{
+	assert_int_equal(system(world_text("zcat '%s' >secret.db",
+		scenario_source("tests/data/encrypted-secret.db.gz"))), 0);
+}
+
 void scenario_give_snapshots(struct host *h, const char *directory)
 {
 	(void)scenario_run(world_text("snapshot list --json --dir %s",

@@ -66,6 +66,11 @@ void scenario_configure(const char *roles, const char *more_yaml);
 const char *scenario_source(const char *path);
 /* The contents of a sample snapshot; see world_length(). */
 const char *scenario_database(void);
+/* Write secret.db, a snapshot with one Secret that SCENARIO_KEYS("M") decrypts.
+ * Another letter gives a key with the same name. */
+void scenario_write_secret(void);
+#define SCENARIO_KEYS(letter) "{resources: [providers: [aescbc: {keys: " \
+	"[{name: key1, secret: " letter "DEyMzQ1Njc4OWFiY2RlZg==}]}]]}"
 /* Give a host the snapshots and change logs of a local directory. */
 void scenario_give_snapshots(struct host *h, const char *directory);
 

@@ -101,6 +101,7 @@ static int print_survey(struct program *p)
 		put_etcd(&o, h, etcd);
 	if (world_kubeadm(h, "kube-apiserver")->live.name != NULL) {
 		jsonout_object(&o, "api");
+		jsonout_str(&o, "encryption", h->encryption);
 		jsonout_fmt(&o, "address", "192.0.2.%d", world_number(h) + 1);
 		jsonout_fmt(&o, "etcdServers", "https://%s:2379",
 		            h->troubles & API_USES_REMOTE_ETCD ? "192.0.2.1"

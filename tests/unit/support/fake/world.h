@@ -118,6 +118,7 @@ struct host {
 	uint64_t db_size;
 	_Bool db_is_full;               /* has no free pages */
 	struct swap swaps[SWAPS];
+	const char *encryption;         /* of an unmanaged API server */
 	const char *snapshot_dir;       /* a local directory, or NULL */
 	const char *snapshot_list;      /* its listing in JSON */
 	unsigned snapshots_taken, snapshots_verified;

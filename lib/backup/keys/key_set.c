@@ -1,0 +1,125 @@
+/* key_set.c - loads the API server's keys from their various sources. */
+#include "backup/keys/key_set.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "util/base/str.h"
+#include "util/formats/yaml.h"
+#include "util/pack/memtar.h"
+
+#define FLAG "encryption-provider-config"
+/* A parser's own message may quote a key. */
+#define INVALID "the encryption configuration is invalid or has too many keys"
+
+void key_set_init(struct key_set *k, const char *source_fmt, ...)
+{
+	va_list ap;
+
+	key_set_clear(k);
+	va_start(ap, source_fmt);
+	(void)vsnprintf(k->source, sizeof(k->source), source_fmt, ap);
+	va_end(ap);
+}
+
+void key_set_unknown(struct key_set *k, const char *why)
+{
+	str_copy_upto(k->unknown, sizeof(k->unknown), why, strcspn(why, "\n"));
+}
+
+void key_set_clear(struct key_set *k)
+{
+	explicit_bzero(k, sizeof(*k));
+}
+
+void key_set_from_text(struct key_set *k, const char *text, size_t len)
+{
+	const struct yaml_notes silent = { .report = NULL };
+	struct err why = ERR_INIT;
+	struct yaml *y = NULL;
+
+	if (yaml_parse_loose(&y, k->source, text, len, &silent, &why) < 0 ||
+	    encryption_config_load(&k->config, yaml_root(y), &why) < 0)
+		key_set_unknown(k, INVALID);
+	yaml_free(y);
+}
+
+void key_set_from_cluster(struct key_set *k, const struct state *state,
+                          const struct yaml_node *cluster_yml)
+{
+	const struct yaml_node *api =
+		yaml_get(yaml_get(cluster_yml, "services"), "kube-api");
+	const struct yaml_node *custom = yaml_get(
+		yaml_get(api, "secrets_encryption_config"), "custom_config");
+	const struct buf *text = state_encryption(state);
+	struct err why = ERR_INIT;
+
+	if (yaml_get(custom, "resources") != NULL &&
+	    state_custom_files_encryption(&state->files) == NULL) {
+		if (encryption_config_load(&k->config, custom, &why) < 0)
+			key_set_unknown(k, INVALID);
+	} else if (text != NULL) {
+		key_set_from_text(k, text->data, text->len);
+	} else if (cluster_yml == NULL ||
+	           yaml_get(yaml_get(api, "extra_args"), FLAG) != NULL) {
+		key_set_unknown(k, "the cluster state does not have the API "
+		                "servers' encryption configuration");
+	}
+}
+
+/* ---- node files ---- */
+
+struct search {
+	struct key_set *all;
+	_Bool has_api_server, has_invalid;
+};
+
+/* Operators keep old copies of the file, which repeat most keys. */
+static int add_key(struct encryption_config *all,
+                   const struct encryption_config_key *k, struct err *e)
+{
+	for (size_t i = 0; i < all->count; i++)
+		if (strcmp(all->keys[i].name, k->name) == 0 &&
+		    strcmp(all->keys[i].provider, k->provider) == 0 &&
+		    memcmp(all->keys[i].key, k->key, sizeof(k->key)) == 0)
+			return 0;
+	if (all->count == ENCRYPTION_CONFIG_KEYS)
+		return err_set(e, ERR_LIMIT, INVALID);
+	all->keys[all->count++] = *k;
+	return 0;
+}
+
+static int add_file(void *arg, const char *name, const struct buf *text,
+                    struct err *e)
+{
+	static const char kind[] = "EncryptionConfig";
+	struct search *s = arg;
+	struct key_set one;
+	int rc = 0;
+
+	s->has_api_server |= str_has_suffix(name, "/kube-apiserver.yaml");
+	if (text->len == 0 ||
+	    memmem(text->data, text->len, kind, strlen(kind)) == NULL)
+		return 0;
+	key_set_init(&one, "%s", name);
+	key_set_from_text(&one, text->data, text->len);
+	s->has_invalid |= one.unknown[0] != '\0';
+	for (size_t i = 0; rc == 0 && i < one.config.count; i++)
+		rc = add_key(&s->all->config, &one.config.keys[i], e);
+	key_set_clear(&one);
+	return rc;
+}
+
+void key_set_from_node_files(struct key_set *k, const struct buf *tar)
+{
+	struct search s = { .all = k };
+	struct err why = ERR_INIT;
+
+	if (memtar_each(tar, add_file, &s, &why) < 0)
+		key_set_unknown(k, why.text);
+	else if (k->config.count == 0 && s.has_invalid)
+		key_set_unknown(k, INVALID);
+	else if (k->config.count == 0 && !s.has_api_server)
+		key_set_unknown(k, "the node files have no API server");
+}

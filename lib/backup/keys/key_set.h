@@ -1,0 +1,30 @@
+/* key_set.h - the keys with which an API server would read restored data.
+ *
+ * Loading never fails.  If the source cannot be read, the keys are unknown,
+ * which is not the same as an API server that has none. */
+#ifndef KEYS_KEY_SET_H
+#define KEYS_KEY_SET_H
+
+#include "cluster/certs/encryption_config.h"
+#include "cluster/certs/state.h"
+
+struct key_set {
+	struct encryption_config config;
+	char source[200];               /* for messages */
+	char unknown[200];              /* why the keys are unknown, or "" */
+};
+
+/* Start with no keys.  Wipe the set with key_set_clear(). */
+__attribute__((format(printf, 2, 3)))
+void key_set_init(struct key_set *k, const char *source_fmt, ...);
+void key_set_unknown(struct key_set *k, const char *why);
+/* Load an EncryptionConfiguration. */
+void key_set_from_text(struct key_set *k, const char *text, size_t len);
+/* Load the keys of a managed cluster.  `cluster_yml` may be NULL. */
+void key_set_from_cluster(struct key_set *k, const struct state *state,
+                          const struct yaml_node *cluster_yml);
+/* Load the keys of every EncryptionConfiguration among the node files. */
+void key_set_from_node_files(struct key_set *k, const struct buf *tar);
+void key_set_clear(struct key_set *k);
+
+#endif

@@ -1,0 +1,165 @@
+/* key_verify.c - checks a snapshot and its change log against its own keys. */
+#include "backup/keys/key_verify.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "backup/keys/key_check.h"
+#include "util/formats/yaml.h"
+
+static void load_cluster(struct key_set *k, const struct verify_report *r)
+{
+	const struct buf *text = &r->parts[TAR_ENTRY_CONFIG];
+	const struct yaml_notes silent = { .report = NULL };
+	struct state state = STATE_INIT;
+	struct err why = ERR_INIT;      /* it may quote a key */
+	struct yaml *y = NULL;
+
+	if (state_parse(&state, &r->parts[TAR_ENTRY_STATE], &why) < 0 ||
+	    (text->len > 0 && yaml_parse_loose(&y, "cluster.yml", text->data,
+	                                       text->len, &silent, &why) < 0))
+		key_set_unknown(k, "the snapshot's cluster state or "
+		                "cluster.yml is invalid");
+	else
+		key_set_from_cluster(k, &state, y ? yaml_root(y) : NULL);
+	yaml_free(y);
+	state_clear(&state);
+}
+
+static void load_keys(struct key_set *k, const struct verify_report *r)
+{
+	key_set_init(k, "the snapshot");
+	if (r->parts[TAR_ENTRY_STATE].len > 0)
+		load_cluster(k, r);
+	else if (r->parts[TAR_ENTRY_NODE_FILES].len > 0)
+		key_set_from_node_files(k, &r->parts[TAR_ENTRY_NODE_FILES]);
+	else
+		key_set_unknown(k, "the snapshot has neither node files nor a "
+		                "cluster state");
+	/* Unencrypted Secrets need no key from the backup. */
+	k->config.rejects_plaintext = 0;
+}
+
+static int check_database(struct key_check *c, int fd, struct err *e)
+{
+	struct database d = DATABASE_INIT;
+	int rc = key_check_open(&d, fd, e);
+
+	if (rc == 0)
+		rc = key_check_view(c, &d.view, e);
+	database_close(&d);
+	return rc;
+}
+
+/* ---- the change log ---- */
+
+static int check_file(struct key_check *c, struct changelog_reader_input file,
+                      const struct age_keys *own, uint64_t after, struct err *e)
+{
+	struct changelog_reader *reader = NULL;
+	struct changelog_reader_item it;
+	struct record r;
+	int rc = changelog_reader_open(&reader, file, own, e);
+
+	while (rc == 0 && (rc = changelog_reader_next(reader, &it, e)) == 0 &&
+	       it.type != 0) {
+		if (it.type != CHANGELOG_FORMAT_ROW ||
+		    it.revision.main <= after)
+			continue;
+		rc = record_parse(&r, it.value, it.len)
+		     ? key_check_record(c, &r, e)
+		     : err_set(e, ERR_CORRUPT, "invalid record");
+	}
+	changelog_reader_free(reader);
+	return rc;
+}
+
+/* Return the longest chain that has no snapshot after `en`, or NULL. */
+static const struct changelog_index_chain *
+find_tail(const struct recovery_points *m, const struct catalog_entry *en)
+{
+	const struct catalog *all = m->snapshots;
+	const struct changelog_index_chain *tail = NULL;
+
+	for (size_t i = 0; i < m->changes.count; i++) {
+		const struct changelog_index_chain *c = &m->changes.chains[i];
+
+		if (recovery_points_is_base(m, en, c) &&
+		    c->last > (tail != NULL ? tail->last : en->revision))
+			tail = c;
+	}
+	while (tail != NULL && ++en < all->entries + all->count)
+		if (catalog_is_usable(en) &&
+		    m->timelines.items[en - all->entries].timeline ==
+		    recovery_points_timeline(m, tail))
+			return NULL;
+	return tail;
+}
+
+static int check_changes(struct key_check *c, struct recovery_points *m,
+                         const struct catalog_entry *en, struct err *e)
+{
+	const struct changelog_index_chain *tail = find_tail(m, en);
+	struct changelog_reader_input *files = NULL;
+	size_t count = 0;
+	int rc = 0;
+
+	if (tail != NULL)
+		rc = changelog_index_open(&m->changes, tail, en->revision,
+		                          tail->last, &files, &count, e);
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		rc = check_file(c, files[i], m->changes.own, en->revision, e);
+	free(files);
+	return rc;
+}
+
+/* ---- the result ---- */
+
+static void report(const struct key_check *c, const char *log_error,
+                   struct verify_result *out)
+{
+	char text[KEY_CHECK_TEXT];
+	const enum key_check_result result = key_check_describe(c, text);
+
+	if (result == KEY_CHECK_FAILED) {
+		out->result = MANIFEST_FAILED;
+		(void)snprintf(out->note, sizeof(out->note), "%s; take a "
+		               "snapshot on a node that has this key", text);
+	} else if (log_error != NULL) {
+		(void)snprintf(out->note, sizeof(out->note), "the keys for the "
+		               "change log were not checked: %.300s",
+		               log_error);
+	} else {
+		if (result == KEY_CHECK_PASSED)
+			out->result = MANIFEST_OK;
+		(void)snprintf(out->note, sizeof(out->note), "%s", text);
+	}
+}
+
+int key_verify_run(int fd, struct recovery_points *points,
+                   const struct catalog_entry *en, struct verify_report *r,
+                   struct err *e)
+{
+	struct key_set keys;
+	struct key_check c = { .keys = &keys };
+	const char *log_error = NULL;
+	int rc = 0;
+
+	if (!r->has_database) {
+		(void)snprintf(r->keys.note, sizeof(r->keys.note),
+		               "the snapshot is encrypted");
+		return 0;
+	}
+	load_keys(&keys, r);
+	if (key_check_is_needed(&keys, &r->sum))
+		rc = check_database(&c, fd, e);
+	if (rc == 0 && en != NULL && check_changes(&c, points, en, e) < 0) {
+		err_join_hints(e);
+		log_error = e->text;
+		rc = e->kind == ERR_STOPPED ? -1 : 0;
+	}
+	if (rc == 0)
+		report(&c, log_error, &r->keys);
+	key_set_clear(&keys);
+	return rc;
+}

@@ -1,0 +1,16 @@
+/* key_verify.h - checks that a backup contains the keys for its own data. */
+#ifndef KEYS_KEY_VERIFY_H
+#define KEYS_KEY_VERIFY_H
+
+#include "backup/changelog/recovery_points.h"
+#include "backup/snapshot/verify.h"
+
+/* Set r->keys for the snapshot `fd`, which verify_file() has found intact.
+ * `en` is its entry in `points`, or NULL for a file alone.  The change log is
+ * checked with the last snapshot before its end: the keys for earlier changes
+ * may be in the snapshot that follows them. */
+int key_verify_run(int fd, struct recovery_points *points,
+                   const struct catalog_entry *en, struct verify_report *r,
+                   struct err *e) MUST_USE;
+
+#endif

@@ -1,0 +1,105 @@
+/* local_keys.c - checks restored data against the keys that are at hand. */
+#include "restore/objects/local_keys.h"
+
+#include "backup/keys/key_check.h"
+#include "db/distro/distro.h"
+#include "util/files/file.h"
+
+/* The file is an EncryptionConfiguration or a cluster state. */
+static int load_file(struct key_set *k, const char *path, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_STATE);
+	struct state state = STATE_INIT;
+	struct err no_state = ERR_INIT;
+	int rc = file_read(path, &text, e);
+
+	key_set_init(k, "'%s'", path);
+	if (rc == 0 && state_parse(&state, &text, &no_state) == 0 &&
+	    state_encryption(&state) != NULL)
+		key_set_from_cluster(k, &state, NULL);
+	else if (rc == 0)
+		key_set_from_text(k, text.data, text.len);
+	state_clear(&state);
+	file_wipe(&text);
+	return rc;
+}
+
+/* k3s and RKE2 replace the host's keys with those in the restored data. */
+static void load_bootstrap(struct key_set *k, const struct keyspace *v,
+                           const struct k3s_bootstrap_token *token)
+{
+	struct buf plain = BUF_INIT(BUF_MAX_RPC), text = BUF_INIT(BUF_MAX_RPC);
+	struct err why = ERR_INIT;
+
+	key_set_init(k, "the bootstrap data");
+	if (token == NULL || token->path == NULL)
+		key_set_unknown(k, "only the server token unlocks them");
+	else if (k3s_bootstrap_open(v, token, &plain, &why) < 0 ||
+	         k3s_bootstrap_file(&plain, K3S_BOOTSTRAP_ENCRYPTION, &text,
+	                            &why) < 0)
+		key_set_unknown(k, why.text);
+	else if (text.len > 0)
+		key_set_from_text(k, text.data, text.len);
+	else
+		key_set_unknown(k, "they are not in the bootstrap data");
+	file_wipe(&plain);
+	file_wipe(&text);
+}
+
+static void load_host(struct key_set *k)
+{
+	struct err why = ERR_INIT;
+	struct distro_etcd d;
+
+	key_set_init(k, "this host");
+	if (distro_find(NULL, &d, &why) != 1 || d.encryption_config[0] == '\0')
+		key_set_unknown(k, "no encryption configuration was found on "
+		                "this host; give it with --encryption-config");
+	else if (load_file(k, d.encryption_config, &why) < 0)
+		key_set_unknown(k, why.text);
+}
+
+static int report(const struct settings *s, const struct key_check *c,
+                  struct buf *warnings, struct err *e)
+{
+	char text[KEY_CHECK_TEXT];
+	const enum key_check_result result = key_check_describe(c, text);
+
+	if (result == KEY_CHECK_UNKNOWN)
+		buf_printf(warnings, "%s\n", text);
+	if (result != KEY_CHECK_FAILED)
+		return 0;
+	if (s->encryption_config == NULL || s->accept_missing_keys) {
+		buf_printf(warnings, "%s; add it before you start the API "
+		           "server\n", text);
+		return 0;
+	}
+	(void)err_set(e, ERR_REFUSED, "%s", text);
+	return err_hint(e, "add it to that file; if the key is lost, pass "
+	                "--accept-missing-keys");
+}
+
+int local_keys_check(const struct settings *s,
+                     const struct k3s_bootstrap_token *token,
+                     const struct keyspace *v, struct buf *warnings,
+                     struct err *e)
+{
+	struct key_set keys;
+	struct key_check c = { .keys = &keys };
+	int rc = 0;
+
+	if (s->encryption_config != NULL)
+		rc = load_file(&keys, s->encryption_config, e);
+	else if (k3s_bootstrap_exists(v))
+		load_bootstrap(&keys, v, token);
+	else
+		load_host(&keys);
+	if (rc == 0 && s->encryption_config != NULL && keys.unknown[0] != '\0')
+		rc = err_set(e, ERR_USAGE, "%s: %s", keys.source, keys.unknown);
+	if (rc == 0)
+		rc = key_check_view(&c, v, e);
+	if (rc == 0)
+		rc = report(s, &c, warnings, e);
+	key_set_clear(&keys);
+	return rc;
+}

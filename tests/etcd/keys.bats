@@ -1,0 +1,143 @@
+#!/usr/bin/env bats
+# The keys for Secrets: the daemon saves them, and other commands check them.
+# shellcheck disable=SC2154,SC2030,SC2031
+
+load one
+
+setup() {
+	one_setup
+	cd "$D" || return 1
+	lifeboat=${snapshotd%-*} config=host/etc/kubernetes/keys.yaml
+	mkdir -p host/etc/kubernetes/manifests far
+	cat >host/etc/kubernetes/manifests/kube-apiserver.yaml <<-END
+	spec:
+	  containers:
+	  - command: [kube-apiserver, "--etcd-servers=$(etcd_url one)",
+	      --encryption-provider-config=/k/keys.yaml]
+	    volumeMounts: [{name: k, mountPath: /k}]
+	  volumes: [{name: k, hostPath: {path: /etc/kubernetes}}]
+	END
+	age-keygen -o age.key 2>/dev/null
+	to+=(--host-root "$D/host" --node-files on)
+	echo "{destinations: [{url: $D/far}], listen: off," \
+		"recipients: $(age-keygen -y age.key)}" >daemon.yml
+	etcd_ctl_at one del --prefix /registry/secrets/
+}
+
+# A key's secret is a number of 16 digits.
+configure() { # KEY-NAME SECRET
+	echo "{kind: EncryptionConfiguration, resources: [{resources: [secrets]," \
+		"providers: [aescbc: {keys: [{name: $1," \
+		"secret: $(printf %016d "$2" | base64)}]}]}]}" >"$config"
+}
+
+in_hex() { printf %016d "$1" | sed 's/./3&/g'; }
+
+write_secret() { # NAME KEY-NAME SECRET
+	{
+		printf 'k8s:enc:aescbc:v1:%s:%016d' "$2" 0
+		echo '{"apiVersion":"v1","kind":"Secret"}' |
+			openssl enc -aes-128-cbc -K "$(in_hex "$3")" -iv "$(in_hex 0)"
+	} | "${etcd}ctl" --endpoints "$(etcd_url one)" put "/registry/secrets/default/$1"
+}
+
+copies() { [ "$(compgen -G 'far/*.zst.age' | wc -l)" -eq "$1" ]; }
+
+verify_says() { # TEXT
+	run "$lifeboat" snapshot verify far/latest --identity age.key
+	[[ $output == *"$1"* ]]
+}
+
+stop_daemon() { kill "$daemon"; snap_wait; }
+
+@test "a key that the change log needs is reported, and saved when it appears" {
+	snap_run daemon --config daemon.yml
+	until_true copies 1
+	write_secret a first 1
+	until_true verify_says "key 'first' is missing"
+	[ "$status" -eq 4 ]
+	configure first 1
+	until_true copies 2
+	verify_says 'the snapshot decrypt 1 value'
+	"$lifeboat" snapshot verify --dir far --identity age.key
+
+	"$lifeboat" snapshot extract far/latest parts --identity age.key
+	tar -xf parts/node-files.tar
+	"$lifeboat" restore data-dir far/latest --identity age.key --data-dir data \
+		--encryption-config etc/kubernetes/keys.yaml
+}
+
+@test "a restarted daemon takes a snapshot only if the files have changed" {
+	long "waits for several comparisons"
+	configure first 1
+	snap_run daemon --config daemon.yml
+	until_true copies 1
+	stop_daemon
+	touch "$config"
+	snap_run daemon --config daemon.yml
+	sleep 4
+	mv host/etc/kubernetes/manifests/kube-apiserver.yaml .
+	echo x >host/etc/kubernetes/admin.conf
+	sleep 8
+	stop_daemon
+	run ! logged node-files-changed
+	mv kube-apiserver.yaml host/etc/kubernetes/manifests
+	rm host/etc/kubernetes/admin.conf
+	configure first 2
+	snap_run daemon --config daemon.yml
+	until_true copies 2
+	logged node-files-changed
+}
+
+@test "a changed cluster state is saved" {
+	long "the same mechanism as for node files"
+	snap_to one
+	echo one >state
+	snap_run daemon --config daemon.yml --cluster-state state
+	until_true copies 1
+	echo two >state
+	until_true copies 2
+	"$lifeboat" snapshot extract far/latest parts --identity age.key
+	cmp state parts/cluster.state
+}
+
+@test "a key with the right name and another secret is found, and is no damage" {
+	configure key 1
+	write_secret rewritten retired 3
+	write_secret rewritten key 1
+	write_secret other key 2
+	save
+	run -4 "$lifeboat" snapshot verify --dir "$folder" --json
+	jq -e '.[0] | .ok and (.keys.note | test("1 value.*different secret"))' <<<"$output"
+	run -4 "$lifeboat-restore" verify "$folder/latest"
+
+	for command in "snapshot export $folder/latest out" \
+		"restore data-dir $folder/latest --data-dir out"; do
+		read -ra words <<<"$command"
+		run -4 "$lifeboat" "${words[@]}" --encryption-config "$config"
+		[ ! -e out ]
+		run -0 "$lifeboat" "${words[@]}" --encryption-config "$config" \
+			--accept-missing-keys
+		[[ $output == *"different secret"* ]]
+		rm -r out
+		LIFEBOAT_HOST_ROOT=$D/host run -0 "$lifeboat" "${words[@]}"
+		[[ $output == *"different secret"* ]]
+		rm -r out
+		run -0 "$lifeboat" "${words[@]}"
+		[[ $output == *"2 encrypted values were not checked"* ]]
+		rm -r out
+	done
+}
+
+@test "KMS is reported as not checked, and plain Secrets need the identity provider" {
+	configure key 1
+	etcd_ctl_at one put /registry/secrets/default/a k8s:enc:kms:v2:vault:x
+	etcd_ctl_at one put /registry/secrets/default/b '{}'
+	save
+	run -0 "$lifeboat" snapshot verify --dir "$folder"
+	[[ $output == *"were not checked"*KMS* ]]
+	run -4 "$lifeboat" snapshot export "$folder/latest" out --encryption-config "$config"
+	[[ $output == *"'identity' provider"* ]]
+	sed -i 's/providers: \[/&identity: {}, /' "$config"
+	"$lifeboat" snapshot export "$folder/latest" out --encryption-config "$config"
+}
