@@ -351,6 +351,8 @@ static int prune(struct upload *w, struct err *e)
 
 static int synchronise(struct upload *w, struct err *e)
 {
+	_Bool is_full;
+
 	if (open_both(w, e) < 0 ||
 	    catalog_read_copies(&w->remote, w->to, &w->local, e) < 0)
 		return -1;
@@ -360,10 +362,20 @@ static int synchronise(struct upload *w, struct err *e)
 	if (list_expected(w, e) < 0 || plan(w, &w->expected, e) < 0)
 		return -1;
 	note_contents(w);
-	if (copy_missing(w, e) < 0 || copy_pins(w, e) < 0 ||
-	    copy_records(w, e) < 0)
+	is_full = copy_missing(w, e) < 0;
+	if (is_full && !disk_space_was_short(e))
 		return -1;
-	return w->dest->append_only ? 0 : prune(w, e);
+	if (copy_pins(w, e) < 0 || copy_records(w, e) < 0 ||
+	    (!w->dest->append_only && prune(w, e) < 0))
+		return -1;
+	if (!is_full)
+		return 0;
+	/* The expired copies may have freed enough space. */
+	catalog_clear(&w->remote);
+	if (catalog_read_copies(&w->remote, w->to, &w->local, e) < 0 ||
+	    plan(w, &w->expected, e) < 0)
+		return -1;
+	return copy_missing(w, e);
 }
 
 void upload_all(const struct settings *s, const struct destination *p,

@@ -124,6 +124,21 @@ reserve_is() { # TEXT [DIRECTORY]
 	until_true logged verdict=verified
 }
 
+@test "expired copies make room in a full destination" {
+	long
+	for hours in 4 3 2; do
+		etcd_ctl_at one put round $hours
+		snapshotd=$bin/lifeboat snap_faketime -${hours}h \
+			"$lifeboat" snapshot save --dir "$D/other" --to "$folder"
+	done
+	printf '%s\n' "reserve: 1MiB" "retention: {age: 1m, at_least: 1}" \
+		"destinations: [{url: $folder}]" >config.yml
+	resize $(($(du -sk "$host" | cut -f 1) + 1024))k
+	folder=$D/other snap_run daemon --config "$D/config.yml" --creation 1h \
+		--listen off --pitr-window 0
+	until_true logged ' copied .*snapshots=1'
+}
+
 @test "a snapshot that outgrows its estimate stops at the reserve" {
 	long
 	etcd_ctl_at one del big

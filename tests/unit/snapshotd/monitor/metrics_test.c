@@ -29,6 +29,7 @@ static struct metrics sample(void)
 		.next_at = NOW + 4 * H,
 		.hashkv_mismatches = 2,
 		.free_bytes = 1000, .total_bytes = 5000, .pruned = 7,
+		.reserve_bytes = 600,
 	};
 
 	m.archives[VERDICT_VERIFIED] = 12;
@@ -193,11 +194,12 @@ static void prints_what_monitoring_reads(void **state)
 	has(t, "lifeboat_archives_size_bytes{verdict=\"verified\"} 245760");
 	has(t, "lifeboat_archives_pruned_total 7");
 	has(t, "lifeboat_folder_free_bytes 1000");
+	has(t, "lifeboat_directory_reserve_bytes 600");
 	has(t, "lifeboat_folder_size_bytes 5000");
 	has(t, "process_start_time_seconds 1795122000");
 	has(t, "lifeboat_build_info{version=\"" LIFEBOAT_VERSION "\"} 1");
 	has(t, "# TYPE lifeboat_snapshots_total counter");
-	assert_int_equal(check_page(page(&m)), 29);
+	assert_int_equal(check_page(page(&m)), 30);
 }
 
 static void omits_unknown_values(void **state)
@@ -211,7 +213,7 @@ static void omits_unknown_values(void **state)
 	t = page(&m);
 	assert_null(strstr(t, "last_verified"));
 	assert_null(strstr(t, "next_run"));
-	assert_int_equal(check_page(page(&m)), 24);
+	assert_int_equal(check_page(page(&m)), 25);
 }
 
 static void counts_attempts(void **state)
@@ -350,7 +352,7 @@ static void health_covers_each_destination(void **state)
 	assert_null(strstr(t, "verified_timestamp_seconds{place=\"nas\"}"));
 	has(t, "lifeboat_place_copied_total{place=\"nas\"} 0");
 	has(t, "lifeboat_place_failures_in_row{place=\"nas\"} 2");
-	assert_int_equal(check_page(page(&m)), 37);
+	assert_int_equal(check_page(page(&m)), 38);
 
 	/* Nine hours after startup, a destination may still be empty. */
 	health(&m, 200,
@@ -377,7 +379,7 @@ static void failed_drill_is_unhealthy(void **state)
 	                                  .took_ms = 2500 };
 	has(page(&m), "lifeboat_drill_ok 1");
 	has(page(&m), "lifeboat_drill_duration_seconds 2");
-	assert_int_equal(check_page(page(&m)), 32);
+	assert_int_equal(check_page(page(&m)), 33);
 	health(&m, 200,
 	       "ok: the last verified snapshot is 2h old (limit 12h 36m)\n");
 	m.drill.ok = 0;
@@ -396,7 +398,7 @@ static void lagging_change_log_is_unhealthy(void **state)
 	has(page(&m), "lifeboat_changes_at_risk_seconds 59.999");
 	has(page(&m), "lifeboat_changes_revision 12");
 	has(page(&m), "lifeboat_changes_holes_total 2");
-	assert_int_equal(check_page(page(&m)), 33);
+	assert_int_equal(check_page(page(&m)), 34);
 	health(&m, 200,
 	       "ok: the last verified snapshot is 2h old (limit 12h 36m)\n");
 	m.changes.at_risk_ms = 60000;
