@@ -14,6 +14,23 @@ static _Bool is_base(const struct retention_entry *en)
 	return en->keep && !en->foreign && en->verdict == VERDICT_VERIFIED;
 }
 
+/* Return true if no snapshot after `before` has been pruned, or if unproven
+ * ones lead up to `since`. The distance to the window is then due to an outage,
+ * and only the change log covers it. */
+static _Bool precedes_outage(const struct prune_plan *plan, int64_t before,
+                             int64_t since)
+{
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct retention_entry *en = &plan->entries[i];
+
+		if (en->keep && en->time >= before && en->time <= since &&
+		    (en->is_recent || (en->verdict == VERDICT_UNPROVEN &&
+		                       since - en->time <= plan->pause_s)))
+			return 1;
+	}
+	return 0;
+}
+
 /* Return the earliest time from `from` on at which a node took its last
  * snapshot up to `until`. Any node's snapshot can then start the replay, which
  * matters if one of them is damaged or has a wrong date. */
@@ -59,7 +76,8 @@ int64_t changelog_retention_end(const struct prune_plan *plan, int64_t now,
 	end = after;
 	/* Always keep the latest state recoverable. */
 	if (before != INT64_MIN &&
-	    (after == INT64_MAX || since - before <= gap_s))
+	    (after == INT64_MAX || since - before <= gap_s ||
+	     precedes_outage(plan, before, since)))
 		end = earliest_base(plan, before - gap_s, before);
 	return end < now - WRITTEN_S ? end : now - WRITTEN_S;
 }
@@ -70,43 +88,83 @@ struct expiry {
 	struct store *store;
 	int64_t keep_s;
 	/* For each snapshot in the list, the time before which the change logs
-	 * of its timeline have expired. */
+	 * with its timeline ID have expired. */
 	int64_t *ends;
 	int64_t own_end, latest_end;
 };
 
-/* `bases` has room for the plan's entries. */
-static void find_end(struct expiry *x, const struct timelines_one *one,
-                     struct retention_entry *bases)
+/* Return the end for the snapshots on the timeline of `like`, or with
+ * `same_id` for those of its node alone. `bases` has room for the plan's
+ * entries. */
+static int64_t end_for(const struct expiry *x,
+                       const struct timelines_item *like, _Bool same_id,
+                       struct retention_entry *bases)
 {
 	const struct prune_plan *plan = x->plan;
 	const struct timelines *t = &x->scope->timelines;
-	struct prune_plan part = { .entries = bases };
-	int64_t end;
+	struct prune_plan part = { .entries = bases, .pause_s = plan->pause_s };
 
 	/* The plan has the order of the list, and borrows its names. */
 	for (size_t i = 0, k = 0; i < t->item_count && k < plan->count; i++) {
-		if (plan->entries[k].name != t->items[i].name)
+		const struct timelines_item *it = &t->items[i];
+
+		if (plan->entries[k].name != it->name)
 			continue;
-		if (t->items[i].timeline == one && x->ends[i] != INT64_MIN)
+		if (it->timeline == like->timeline && x->ends[i] != INT64_MIN &&
+		    (!same_id || timeline_is_same(it->id, like->id)))
 			bases[part.count++] = plan->entries[k];
 		k++;
 	}
-	end = changelog_retention_end(&part, plan->now, x->keep_s,
-	                              plan->pause_s > x->keep_s ? plan->pause_s
-	                                                        : x->keep_s);
-	for (size_t i = 0; i < t->item_count; i++)
-		if (t->items[i].timeline == one && end < x->ends[i])
-			x->ends[i] = end;
-	if (one == x->scope->own)
+	return changelog_retention_end(&part, plan->now, x->keep_s,
+	                               plan->pause_s > x->keep_s ? plan->pause_s
+	                                                         : x->keep_s);
+}
+
+/* A node's logs must also have expired by the dates of its own snapshots, if it
+ * has any, because another node's dates may be wrong. */
+static void find_end(struct expiry *x, const struct timelines_item *like,
+                     struct retention_entry *bases)
+{
+	const struct timelines *t = &x->scope->timelines;
+	const int64_t of_node = end_for(x, like, 1, bases);
+	int64_t end = end_for(x, like, 0, bases);
+
+	if (like->timeline == x->scope->own)
 		x->own_end = end;
 	if (end > x->latest_end)
 		x->latest_end = end;
+	if (of_node != INT64_MIN && of_node < end)
+		end = of_node;
+	for (size_t i = 0; i < t->item_count; i++)
+		if (t->items[i].timeline == like->timeline &&
+		    timeline_is_same(t->items[i].id, like->id) &&
+		    end < x->ends[i])
+			x->ends[i] = end;
+}
+
+/* Nothing confirms the date of a new timeline's first snapshot. Wait for
+ * another node, or for the next scheduled snapshot. */
+static _Bool is_established(const struct expiry *x)
+{
+	const struct prune_scope *s = x->scope;
+	const struct catalog_entry *first = &s->list->entries[s->first];
+
+	for (size_t i = s->first + 1; i < s->end; i++) {
+		const struct catalog_entry *en = &s->list->entries[i];
+		const int64_t later_s = en->taken - first->taken;
+
+		if (prune_scope_owner(s, i) == PRUNE_SCOPE_OWN &&
+		    (!retention_is_same_node(en->node, first->node) ||
+		     later_s >= x->keep_s || later_s >= x->plan->pause_s / 3))
+			return 1;
+	}
+	return 0;
 }
 
 static int find_ends(struct expiry *x, struct err *e)
 {
 	const struct timelines *t = &x->scope->timelines;
+	const _Bool prunes_ancestors = is_established(x);
 	struct retention_entry *bases;
 
 	x->ends = calloc(t->item_count + 1, sizeof(*x->ends));
@@ -115,11 +173,17 @@ static int find_ends(struct expiry *x, struct err *e)
 	bases = calloc(x->plan->count + 1, sizeof(*bases));
 	if (bases == NULL)
 		return err_nomem(e);
+	for (size_t i = 0; i < t->item_count; i++) {
+		enum prune_scope_owner owner = prune_scope_owner(x->scope, i);
+
+		x->ends[i] = INT64_MIN;
+		if (owner == PRUNE_SCOPE_OWN ||
+		    (owner == PRUNE_SCOPE_ANCESTOR && prunes_ancestors))
+			x->ends[i] = INT64_MAX;
+	}
 	for (size_t i = 0; i < t->item_count; i++)
-		x->ends[i] = prune_scope_owner(x->scope, i) == PRUNE_SCOPE_OTHER
-		             ? INT64_MIN : INT64_MAX;
-	for (size_t i = 0; i < t->count; i++)
-		find_end(x, t->list[i], bases);
+		if (x->ends[i] == INT64_MAX)
+			find_end(x, &t->items[i], bases);
 	free(bases);
 	return 0;
 }
@@ -142,6 +206,7 @@ static int64_t end_of_unmatched(const struct expiry *x,
 		return INT64_MIN;
 	for (size_t i = is_recent ? s->first : 0; i < s->list->count; i++)
 		if (s->list->entries[i].cluster_id == head->cluster_id &&
+		    prune_scope_owner(s, i) != PRUNE_SCOPE_OWN &&
 		    x->ends[i] < end)
 			end = x->ends[i];
 	return end;
@@ -223,7 +288,8 @@ int changelog_retention_remove(const struct settings *s, struct store *store,
 {
 	struct expiry x = {
 		.plan = plan, .scope = &plan->scope, .store = store,
-		.keep_s = s->changes_ms / 1000, .latest_end = INT64_MIN,
+		.keep_s = s->changes_ms / 1000,
+		.own_end = INT64_MIN, .latest_end = INT64_MIN,
 	};
 	int rc;
 

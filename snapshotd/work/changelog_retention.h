@@ -12,8 +12,9 @@ enum { CHANGELOG_RETENTION_FILE_S = 3600 };
 /* Return the Unix time before which change log files can be deleted while the
  * last `keep_s` seconds stay recoverable. A replay starts from a snapshot, so
  * this depends on the snapshots that `plan` keeps. A snapshot more than `gap_s`
- * before the window is kept for another reason, and needs no change log. If
- * `keep_s` is 0, files are deleted together with their snapshots. */
+ * before the window is kept for another reason, and needs no change log, unless
+ * an outage followed it. If `keep_s` is 0, files are deleted together with
+ * their snapshots. */
 int64_t changelog_retention_end(const struct prune_plan *plan, int64_t now,
                                 int64_t keep_s, int64_t gap_s);
 

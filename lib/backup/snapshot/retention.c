@@ -15,6 +15,7 @@ struct counted {
 	const char *node;
 	size_t round;           /* 0 is the newest */
 	int64_t age;            /* with gaps capped; see retention.h */
+	_Bool is_recent;
 	char rule[64];          /* the rule that keeps it, or "" */
 };
 
@@ -231,6 +232,7 @@ static void apply_rules(struct series *l)
 	for (size_t i = 0; i < l->n; i++) {
 		struct counted *s = &l->v[i];
 
+		s->is_recent = 1;
 		if (s->round < l->at_least)
 			(void)snprintf(s->rule, sizeof(s->rule),
 			               "newest %u verified", l->at_least);
@@ -241,6 +243,8 @@ static void apply_rules(struct series *l)
 		else if (l->age_s > 0 && s->age <= l->age_s)
 			(void)snprintf(s->rule, sizeof(s->rule),
 			               "not older than %s", span(l->age_s, t));
+		else
+			s->is_recent = 0;
 	}
 }
 
@@ -300,6 +304,8 @@ static void plan_entry(const struct series *l, struct retention_entry *r)
 {
 	const char *rule;
 
+	r->is_recent = counts(r, l->now) &&
+	               l->v[newer_than(l, taken(r))].is_recent;
 	r->report = !r->foreign && (is_suspect(r) || is_future(r, l->now));
 	if (r->foreign) {
 		decide(r, 1, "not created by Lifeboat");

@@ -64,6 +64,25 @@ static void exempt_snapshot_does_not_keep_change_log(void **state)
 	                 NOW - 200 * H);
 }
 
+static void outage_does_not_shorten_the_window(void **state)
+{
+	struct retention_entry all[] = {
+		taken(60 * H, 1, VERDICT_VERIFIED),
+		taken(0, 1, VERDICT_VERIFIED),
+		taken(36 * H, 1, VERDICT_UNPROVEN),
+	};
+	struct prune_plan plan = { .entries = all, .count = 3, .pause_s = GAP };
+	const struct retention_rules rules = { .count = 2 };
+	struct err e = ERR_INIT;
+
+	(void)state;
+	assert_int_equal(end(&plan, 24 * H, GAP), NOW - 60 * H);
+	/* No snapshot at all was taken in between. */
+	plan.count = 2;
+	assert_int_equal(retention_plan(all, 2, &rules, NOW, &plan.sum, &e), 0);
+	assert_int_equal(end(&plan, 24 * H, GAP), NOW - 60 * H);
+}
+
 static void keeps_all_without_a_snapshot(void **state)
 {
 	struct retention_entry all[] = { taken(H, 1, VERDICT_UNPROVEN) };
@@ -79,6 +98,7 @@ int main(void)
 		cmocka_unit_test(keeps_what_the_window_needs),
 		cmocka_unit_test(
 			exempt_snapshot_does_not_keep_change_log),
+		cmocka_unit_test(outage_does_not_shorten_the_window),
 		cmocka_unit_test(keeps_all_without_a_snapshot),
 	};
 
