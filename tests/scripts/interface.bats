@@ -68,13 +68,19 @@ accepts() { # PROGRAM COMMAND OPTION
 	run ! grep '^<' <(diff "$last/print-config.yml" printed)
 }
 
+# Only the default of `reserve` has changed: the earlier one could fill etcd's disk.
+released_settings() {
+	sed 's/^reserve: 67108864$/reserve: auto/' "$released/print-config.yml"
+}
+
 @test "released configurations are read, and print the same keys" {
 	"$bin/lifeboat-snapshotd" run --print-config \
 		--config "$released/snapshotd.yml" >printed
-	diff "$released/print-config.yml" printed
+	diff <(released_settings) printed
 	"$bin/lifeboat-snapshotd" run --print-config --config printed |
 		diff printed -
-	"$bin/lifeboat-snapshotd" run --print-config --config empty.yml >defaults
+	"$bin/lifeboat-snapshotd" run --print-config --config empty.yml \
+		--reserve 64MiB >defaults
 	"$bin/lifeboat-snapshotd" run --print-config \
 		--config "$released/every-key.yml" | diff defaults -
 	sed 's/^# \(- at\|  \)/\1/' "$released/every-key.yml" >places.yml
@@ -89,7 +95,7 @@ accepts() { # PROGRAM COMMAND OPTION
 		grep -q "^ *$key:" current.yml
 	done
 	"$bin/lifeboat-snapshotd" run --print-config --config current.yml |
-		diff "$released/print-config.yml" -
+		diff <(released_settings) -
 }
 
 configure() { # YAML [OPTION...]
