@@ -157,7 +157,8 @@ static _Bool is_object(const unsigned char *plain, size_t len)
 	struct object o;
 
 	object_read(&o, plain, len);
-	return o.form != OBJECT_OTHER;
+	return o.form != OBJECT_OTHER ||
+	       (len >= 2 && memcmp(plain, "{\"", 2) == 0);
 }
 
 static _Bool try_key(const struct encryption_config_key *k,
