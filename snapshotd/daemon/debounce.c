@@ -24,13 +24,15 @@ void debounce_see(struct debounce *b, const char *checksum, int64_t now_ms)
 
 _Bool debounce_fire(struct debounce *b, int64_t now_ms)
 {
-	const int64_t quiet_ms = b->count < BURST ? BURST_QUIET_MS
-	                         : (int64_t)QUIET_MS << (b->count - BURST);
+	const unsigned allowed = BURST + b->steady;
+	int64_t quiet_ms = b->count < BURST ? BURST_QUIET_MS : QUIET_MS;
 
+	if (b->count > allowed)
+		quiet_ms <<= b->count - allowed;
 	if (now_ms - b->since_ms < quiet_ms)
 		return 0;
 	b->since_ms = now_ms;
-	if (b->count < BURST + DOUBLINGS_MAX)
+	if (b->count < allowed + DOUBLINGS_MAX)
 		b->count++;
 	return 1;
 }

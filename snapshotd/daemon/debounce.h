@@ -13,6 +13,7 @@ struct debounce {
 	char seen[DIGEST_HEX + 1];      /* the checksum of the files */
 	int64_t since_ms;               /* the start of the quiet period */
 	unsigned count;                 /* snapshots since the last quiet day */
+	unsigned steady;                /* further ones before it doubles */
 };
 
 /* Record the current checksum. */

@@ -12,12 +12,14 @@ enum {
 	POLL_MS = 5000, CHANGED_POLL_MS = 2000,
 	UNSAVED_WARN_MS = 60000,
 	RETRY_MS = 30000, RETRY_MAX_MS = 600000,
+	KEY_CHANGES = 20,               /* several rotations in one day */
 };
 
 static void configure(struct daemon *d)
 {
 	task_reset(d, TASK_NODE_FILES);
 	d->files.saved[0] = '\0';
+	d->files.keys.steady = KEY_CHANGES;
 }
 
 /* The first snapshot, and one that is under way, have the current files. */

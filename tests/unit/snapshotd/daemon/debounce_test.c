@@ -48,6 +48,8 @@ static void each_step_of_each_rotation_is_saved(void **state)
 		assert_int_equal(change(&b, 3, 2 * POLL_MS), 3);
 		now_ms += DAY_MS;
 	}
+	b.steady = 20;
+	assert_int_equal(change(&b, 100, MINUTE_MS), 24);
 }
 
 int main(void)
