@@ -39,11 +39,13 @@ static void hint_at_keys(const struct recovery *r, struct err *e)
 }
 
 /* The members' own data is no less readable after the restore, and a resumed
- * restore was accepted when it began. */
+ * restore was accepted when it began. With a cluster.yml, --other-cluster
+ * accepts all keys that differ from those of the state. */
 static _Bool only_warns(const struct recovery *r)
 {
 	return r->accept_missing_keys || r->own_data ||
-	       r->task == RECOVERY_RESUME;
+	       (r->other_cluster && !r->session.c.unmanaged) ||
+	       r->task == RECOVERY_RESUME || r->task == RECOVERY_RESUME_REST;
 }
 
 static int check(struct inspection *x, struct err *e)

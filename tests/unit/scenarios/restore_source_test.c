@@ -99,6 +99,8 @@ static void refuses_a_snapshot_whose_secrets_key_is_missing(void **state)
 	scenario_expect(UP, 0, "the cluster is up");
 	scenario_expect_no_change("restore cluster secret.db", EXIT_REFUSED,
 	                          "key 'key1' is missing");
+	scenario_expect("restore cluster secret.db --other-cluster", 0,
+	                "key 'key1' is missing");
 	scenario_expect("restore cluster secret.db --accept-missing-keys", 0,
 	                "key 'key1' is missing");
 	scenario_configure("ce ce ce w",
