@@ -150,6 +150,22 @@ static int commit(struct fleet_host *h, void *arg, struct err *e)
 	       : swap(r, h, "end", RECOVERY_ENDED, e);
 }
 
+/* A later run may have dropped the staged data of the restore that stopped this
+ * member. With --ssh, the host itself records what was stopped. */
+static int start_unstaged(struct recovery *r, struct fleet_host *h,
+                          struct err *e)
+{
+	_Bool runs = 0;
+
+	if (!recovery_undoes(r) || r->session.c.unmanaged ||
+	    !r->of[h->number].etcd.has_container)
+		return 0;
+	if (component_runs(h, "etcd", &runs, e) < 0)
+		return -1;
+	/* An interrupted stop may have disabled its start at boot. */
+	return runs ? component_start(h, "etcd", e) : start_etcd(h, r, e);
+}
+
 /* Put the old data back. A member whose data is only staged need not be
  * stopped, but must still be started, because this restore may have stopped
  * it. */
@@ -159,7 +175,7 @@ static int roll_back(struct fleet_host *h, void *arg, struct err *e)
 	enum recovery_phase phase = r->of[h->number].phase;
 
 	if (phase == RECOVERY_NONE)
-		return 0;
+		return start_unstaged(r, h, e);
 	if (phase != RECOVERY_STAGED &&
 	    (stop_etcd(h, r, e) < 0 ||
 	     swap(r, h, "back", RECOVERY_STAGED, e) < 0))

@@ -197,9 +197,10 @@ int recovery_unmanaged_roll_back(struct recovery *r, struct err *e)
 	recovery_switch_back(r);
 	if (restart_old(r, rc == 0 ? e : &why) < 0)
 		rc = -1;
+	/* The staged data shows a later run that the rollback is unfinished.
+	 * Nothing else records a kubelet that is still stopped. */
 	if (recovery_unmanaged_release(r, rc == 0 ? e : &why) < 0)
-		rc = -1;
-	/* The staged data shows a later run that the rollback is unfinished. */
+		return -1;
 	if (recovery_count(r, RECOVERY_MOVED) == 0)
 		recovery_stage_drop(r);
 	return rc < 0 ? -1 : fleet_failure(&r->session.fleet, ~0U, e);

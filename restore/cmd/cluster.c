@@ -91,7 +91,9 @@ static int abort_restore(struct recovery *r, struct err *e)
 	if (roll_back(r, e) == 0)
 		return 0;
 	if (r->session.c.unmanaged)
-		return err_hint(e, "fix that host, and run the command again");
+		return err_hint(e, "fix that host, and run the command again; "
+		                "if it finds nothing to roll back, the "
+		                "rollback is complete");
 	return err_hint(e, "run the command again; if it finds nothing to roll "
 	                "back, run 'lifeboat cluster up' to start the "
 	                "remaining services");
@@ -137,9 +139,10 @@ static int prepare(struct recovery *r, const char *snapshot, struct err *e)
 
 static int begin(struct recovery *r, const char *snapshot, struct err *e)
 {
-	/* A restore that staged its data everywhere may have stopped services.
-	 * Once that data is dropped, --abort no longer starts them. */
-	_Bool may_be_stopped = recovery_count(r, RECOVERY_NONE) == 0 &&
+	/* An earlier restore may have stopped services, even if only one host
+	 * still has its data. Once that is dropped, --abort no longer starts
+	 * them. */
+	_Bool may_be_stopped = r->id[0] != '\0' &&
 	                       strstr(r->id, DRY_RUN_SUFFIX) == NULL;
 
 	recovery_stage_drop(r);         /* left by an interrupted run */

@@ -152,9 +152,11 @@ static const char *resume_or_abort(void)
 		       ? "--abort overlooks the restore" : NULL;
 	if (exit_code != 0 && exit_code != EXIT_MISSING)
 		return "--abort fails";
-	/* A rollback that failed only on the worker leaves that to `up`. */
+	/* A rollback that failed only on the worker leaves that to `up`, and
+	 * so does a second run that has dropped the first one's data. */
 	if (exit_code == EXIT_MISSING && checks_cluster_runs() != NULL &&
-	    strstr(checks_cluster_runs(), "node4") != NULL)
+	    (scenario_is_second_run() ||
+	     strstr(checks_cluster_runs(), "node4") != NULL))
 		scenario_expect(UP, 0, "the cluster is up");
 	return is_rolled_back();
 }
@@ -381,6 +383,22 @@ static void reports_what_an_earlier_run_may_have_stopped(void **state)
 	scenario_expect("restore cluster misspelled", EXIT_MISSING,
 	                "run 'lifeboat cluster up' to start");
 	scenario_expect(UP, 0, "the cluster is up");
+	scenario_assert(is_rolled_back);
+}
+
+static void a_second_run_does_not_hide_stopped_services(void **state)
+{
+	(void)state;
+	scenario_options.invariant = keeps_old_data;
+	scenario_options.kill_after = "/etcd/stop";
+	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
+	scenario_options.kill_after = "\"drop\"";
+	assert_int_equal(scenario_run(RESTORE), SCENARIO_KILLED);
+	before = world;
+	scenario_expect("restore cluster misspelled", EXIT_MISSING,
+	                "run 'lifeboat cluster up' to start");
+	world = before;
+	scenario_expect(ABORT, 0, "rolled back");
 	scenario_assert(is_rolled_back);
 }
 
@@ -652,6 +670,7 @@ int main(void)
 		TEST(lists_changes_without_overloading_etcd),
 		TEST(resumes_only_with_the_same_snapshot),
 		TEST(reports_what_an_earlier_run_may_have_stopped),
+		TEST(a_second_run_does_not_hide_stopped_services),
 		TEST(cannot_abort_what_is_absent_or_committed),
 		TEST(rolls_back_after_ctrl_c),
 		TEST(rolls_back_a_host_that_was_lost_during_a_stop),

@@ -209,6 +209,25 @@ static void half_a_rollback_can_be_completed_or_reversed(void **state)
 	assert_int_equal(world_served_writes(), world.writes);
 }
 
+static void lose_the_worker(struct host *h, const char *what)
+{
+	if (world_number(h) == 3 && strstr(what, "\"start\"") != NULL) {
+		scenario_options.fault = FAULT_HOST_LOST;
+		scenario_options.fail_at = "\"start\"";
+	}
+}
+
+static void a_rollback_that_fails_on_a_worker_can_be_repeated(void **state)
+{
+	(void)state;
+	kill_restore_after("\"forth\"");
+	scenario_options.before_call = lose_the_worker;
+	scenario_expect(ABORT, 1, "run the command again");
+	scenario_options.before_call = NULL;
+	scenario_expect(ABORT, 0, "rolled back");
+	scenario_assert(is_rolled_back);
+}
+
 static void crash_scheduler(struct host *h, const char *what)
 {
 	(void)what;
@@ -404,6 +423,7 @@ int main(void)
 		TEST(refuses_to_leave_an_api_server_running),
 		TEST(a_rollback_stops_the_control_plane_first),
 		TEST(half_a_rollback_can_be_completed_or_reversed),
+		TEST(a_rollback_that_fails_on_a_worker_can_be_repeated),
 		TEST(resumes_after_a_scheduler_did_not_start),
 		TEST(the_undo_command_names_the_same_hosts),
 		TEST(refuses_contradicting_options),

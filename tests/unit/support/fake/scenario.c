@@ -523,6 +523,11 @@ static void explore_second_runs(const struct exploration *x)
 	print_message("%zu second runs\n", shared->runs);
 }
 
+_Bool scenario_is_second_run(void)
+{
+	return shared->from > 0;
+}
+
 void scenario_explore(const struct exploration *x)
 {
 	static struct outcome plain;

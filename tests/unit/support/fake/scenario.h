@@ -117,5 +117,7 @@ struct exploration {
  * which share the calls among them.  SCENARIO_SECOND_RUNS=N takes N, each with
  * all calls.  Afterwards, the world is that of a run without faults. */
 void scenario_explore(const struct exploration *x);
+/* Tells `recover` whether two runs have failed. */
+_Bool scenario_is_second_run(void);
 
 #endif
