@@ -5,6 +5,7 @@
 
 #include "backup/snapshot/recency.h"
 #include "backup/snapshot/retention.h"
+#include "backup/snapshot/timeline_select.h"
 
 #define INTACT (CATALOG_VERIFIED | 1U << VERDICT_UNPROVEN)
 
@@ -101,6 +102,16 @@ static _Bool is_own(const struct prune_scope *s, size_t i)
 	return !is_on_timeline(s, i) || (i >= s->first && i < s->end);
 }
 
+/* Have other nodes found etcd empty since this node's last snapshot? */
+static _Bool has_missed_loss(const struct prune_scope *s)
+{
+	const struct timelines_one *empty = timeline_select_lost(&s->timelines);
+
+	return s->local != NULL && empty != NULL && !prune_scope_is_lost(s) &&
+	       empty->cluster_id == s->anchor->cluster_id &&
+	       empty->from_ms / 1000 > s->anchor->taken;
+}
+
 int prune_scope_find(struct prune_scope *out, const struct catalog *list,
                      const struct catalog *local, struct err *e)
 {
@@ -120,6 +131,11 @@ int prune_scope_find(struct prune_scope *out, const struct catalog *list,
 	if (out->anchor == NULL)
 		return 0;
 	out->own = out->timelines.items[out->anchor - list->entries].timeline;
+	if (has_missed_loss(out)) {
+		out->anchor = NULL;
+		out->own = NULL;
+		return 0;
+	}
 	find_range(out);
 	for (size_t i = 0; i < list->count; i++)
 		out->shares_id |= list->entries[i].history == out->history &&

@@ -143,6 +143,21 @@ static void lost_cluster_is_kept_after_it_is_outgrown(void **state)
 	}
 }
 
+static void node_that_missed_the_loss_deletes_nothing(void **state)
+{
+	struct cluster old = { .series = 10, .revision = 9000 };
+	struct cluster new = { .series = 20, .revision = 10 };
+	struct catalog_entry last;
+
+	(void)state;
+	run_rounds(&old, 4);
+	last = files[bucket.count - 1];
+	run_rounds(&new, 1);
+	rules = (struct retention_rules){ .count = 1 };
+	prune(&last);
+	assert_int_equal(count_since(&old, 0), 4 * NODES);
+}
+
 static void loss_is_reported_until_it_is_accepted(void **state)
 {
 	struct cluster old = { .series = 10, .revision = 9000 };
@@ -226,6 +241,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(rules_count_rounds),
 		TEST(lost_cluster_is_kept_after_it_is_outgrown),
+		TEST(node_that_missed_the_loss_deletes_nothing),
 		TEST(loss_is_reported_until_it_is_accepted),
 		TEST(unreadable_start_does_not_join_timelines),
 		TEST(one_wrong_clock_deletes_nothing),
