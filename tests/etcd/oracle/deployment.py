@@ -181,10 +181,11 @@ class Deployment:
             self.etcd.catch_up(node.member)
 
     def start_empty(self):
-        """Start etcd without data, and delete any that it had."""
+        """Delete any data that etcd has, and start as a new Kubernetes cluster."""
         self.etcd.destroy()
         self.prepare_members(self.nodes)
         self.start_members(self.nodes)
+        self.put(*kubeadm.kube_system())
 
     def restore(self, snapshot, *options):
         """Replace etcd's data and the cluster's keys with those in the destination."""

@@ -3,6 +3,7 @@ import base64
 import json
 import os
 import tarfile
+import uuid
 
 from servers import Failure, encode, must_run
 
@@ -73,6 +74,13 @@ def secret(name, password):
     return f'{SECRETS}shop/{name}', json.dumps({
         'apiVersion': 'v1', 'kind': 'Secret', 'metadata': {'name': name, 'namespace': 'shop'},
         'data': {'password': encode(password)}}).encode()
+
+
+def kube_system():
+    """Return the etcd key and the value of the namespace whose UID identifies a cluster."""
+    return '/registry/namespaces/kube-system', json.dumps({
+        'apiVersion': 'v1', 'kind': 'Namespace',
+        'metadata': {'name': 'kube-system', 'uid': str(uuid.uuid4())}}).encode()
 
 
 def static_pod(name, flags, directories):
