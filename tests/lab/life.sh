@@ -140,6 +140,21 @@ lab_cluster() {
 		"get nodes"
 }
 
+lab_reference() { # OPTION_OF_UP...
+	local program=$tree/build/lifeboat
+
+	[ -x "$program" ] || die 1 "$program not found (hint: make)"
+	# This also protects an admin.conf or backup.key of the user.
+	[ -z "$(ls -A)" ] || die 1 "the current directory must be empty"
+	"$here/lab" up --no-docker --masters 3 --workers 1 "$@"
+	have_images
+	"$here/reference" "$base" "$images" ||
+		die 1 "cannot build the reference deployment (hint: lab down)"
+	say "try: $here/lab run kubectl --kubeconfig admin.conf get nodes"
+	say "try: $here/lab run $program snapshot list --config snapshotd.yml" \
+		"--destination minio"
+}
+
 lab_down() { clear_all; }
 
 lab_ssh() { # [USER@]HOST [COMMAND...]

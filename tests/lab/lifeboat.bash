@@ -12,21 +12,30 @@ expect() { # CODE ARG...
 	[ "$status" -eq "$1" ]
 }
 
+# The limit allows for a component that the kubelet restarts with a back-off.
 await() { # COMMAND...
-	for _ in {1..60}; do
-		! "$@" || return 0
+	local deadline=$((SECONDS + 300))
+
+	until "$@"; do
+		[ $SECONDS -lt $deadline ] || return 1
 		sleep 2
 	done
-	return 1
 }
 
 # Start lifeboat, and kill it after it has printed so many lines, or a line that
-# matches.  Fail if it has finished by then.
-kill_after() { # LINES|PATTERN DELAY ARG...
-	local pid code=0
+# matches.  Fail if it has finished by then.  Its output is in killed.log.
+kill_after() { signal_after KILL 137 "$@"; } # LINES|PATTERN DELAY ARG...
 
+# Like kill_after, but with Ctrl-C.
+interrupt_after() { signal_after INT 1 "$1" 0 "${@:2}"; } # LINES|PATTERN ARG...
+
+signal_after() { # SIGNAL EXIT_CODE LINES|PATTERN DELAY ARG...
+	local signal=$1 expected=$2 pid code=0
+
+	shift 2
 	: >killed.log
-	"$lab" run "$root/build/lifeboat" "${@:3}" >killed.log 2>&1 3>&- &
+	"$lab" run env --default-signal=INT "$root/build/lifeboat" "${@:3}" \
+		>killed.log 2>&1 3>&- &
 	pid=$!
 	while kill -0 $pid 2>/dev/null; do
 		case $1 in
@@ -36,8 +45,8 @@ kill_after() { # LINES|PATTERN DELAY ARG...
 		sleep 0.05
 	done
 	sleep "$2"
-	kill -KILL $pid 2>/dev/null || true
+	kill -"$signal" $pid 2>/dev/null || true
 	wait $pid || code=$?
-	echo "killed with $code after: $(tail -n 1 killed.log)" >&2
-	[ $code -eq 137 ]
+	echo "killed with $code after: $(tail -n 3 killed.log)" >&2
+	[ $code -eq "$expected" ]
 }

@@ -206,7 +206,7 @@ unchanged() { diff before <(configuration); }
 
 # List the ConfigMaps that the tests have created.
 created() { # HOST
-	kubectl_at "$1" get configmap -l test -o name | sed 's|.*/||' | xargs
+	await kubectl_at "$1" get configmap -l test -o name | sed 's|.*/||' | xargs
 }
 
 # Check that the API servers of these hosts show exactly these ConfigMaps.

@@ -1,0 +1,133 @@
+#!/usr/bin/env bats
+# Accidents and recoveries in the reference deployment; see `lab reference`.
+# Each test continues with the cluster that the previous one has left.
+# shellcheck disable=SC2154,SC2016,SC2030,SC2031
+
+load reference
+
+setup_file() {
+	bats_require_minimum_version 1.5.0
+	setup
+	"$lab" reference --for $$ >&2
+}
+teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
+
+restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
+
+@test "three daemons copy backups to one prefix, which only the operator can read" {
+	deploy shop
+	runs shop
+	on m1 'cd /var/lib/etcd/member; grep -rq k8s:enc:aescbc:v1:key1 . &&
+		! grep -r password-of-shop .'
+	await prints 'm1 m2 m3' nodes_with_copy 1
+	await is_off_site shop
+	expect 4 ls latest secrets -n shop "${bucket[@]}"
+	[[ $output == *--identity* ]]
+}
+
+@test "a deleted namespace is recovered from the bucket" {
+	await api delete namespace shop --ignore-not-found --timeout 30s
+	deletion_is_off_site() {
+		lifeboat log latest namespaces "${bucket[@]}" "${identity[@]}" |
+			grep 'delete  *namespaces/shop'
+	}
+	await deletion_is_off_site
+	on m1 cat /etc/kubernetes/enc/enc.yaml >enc.yaml
+	expect 0 undelete -n shop "${bucket[@]}" "${identity[@]}" \
+		--encryption-config enc.yaml --apply --yes --kubeconfig admin.conf
+	runs shop
+}
+
+@test "a restore after quorum loss is interrupted twice, and no write is lost" {
+	on m1 'echo "Defaults log_input, log_output, !compress_io" >/etc/sudoers.d/log'
+	configuration >before
+	create a-before-the-outage
+	damage m2
+	damage m3
+
+	kill_after 'kube-scheduler starting' 0 "${restore_cluster[@]}"
+	create b-after-a-kill
+	interrupt_after '^etcd$' "${restore_cluster[@]}"
+	grep 'the restore is unfinished' killed.log
+	create c-after-a-failed-resume
+	expect 0 "${restore_cluster[@]}"
+	serve 'a-before-the-outage b-after-a-kill c-after-a-failed-resume' m1 m2 m3
+	unchanged
+}
+
+@test "sudo has logged the commands of the restore, but no keys and no data" {
+	# Only the agent's sessions count: the executable contains these strings.
+	on m1 sh -e <<-'END'
+	rm /etc/sudoers.d/log
+	grep -rl --include log 'onhost serve' /var/log/sudo-io | sed 's/log$/std*/' >logs
+	cat $(cat logs) >streams
+	grep -q survey streams
+	! grep -e 'PRIVATE KEY' -e /registry/ -e ustar -e age-encryption streams
+	END
+}
+
+@test "the restored cluster runs a new application, and backs it up" {
+	runs shop
+	deploy blog
+	runs blog
+	# The restore has raised the revision by more than this.
+	old=$(revision_of configmap/a-before-the-outage)
+	await prints 'm1 m2 m3' nodes_with_copy $((old + 1000000))
+	await is_off_site blog
+	for host in m1 m2 m3; do await on $host lifeboat status; done
+}
+
+@test "the command that a restore prints undoes it" {
+	long "two more restores"
+	on m1 lifeboat snapshot save earlier
+	deploy wiki
+	runs wiki
+	await is_off_site wiki
+	expect 0 "${restore_cluster[@]}" earlier
+	undo=$(grep -oP 'undo: +\Klifeboat .*' <<<"$output")
+	await prints '' api get namespace wiki --ignore-not-found
+	create d-undone
+	seen=$(revision_of configmap/d-undone)
+
+	eval "$undo"
+	runs wiki
+	deploy forum
+	runs forum
+	[ "$(revision_of namespace/forum)" -gt "$seen" ]
+	await is_off_site forum
+}
+
+# Succeed if the newest snapshot in the bucket has this key for Secrets.
+key_is_off_site() { # KEY
+	rm -rf extracted
+	lifeboat snapshot extract latest extracted "${bucket[@]}" "${identity[@]}" &&
+		grep -rqF "$1" extracted
+}
+
+@test "a new key for Secrets is backed up, and a restore checks for the old one" {
+	long "a restart of all API servers"
+	keys=/etc/kubernetes/enc/enc.yaml new=$(openssl rand -base64 32)
+	on m1 lifeboat snapshot save old-key
+	for host in m1 m2 m3; do
+		on $host "sed -i '/name: key1/i\\      - {name: key2, secret: \"$new\"}' $keys
+			kill -KILL \$(pgrep -x kube-apiserver)"
+	done
+	for host in m1 m2 m3; do await kubectl_at $host get --raw /readyz; done
+	await api -n shop annotate secret login --overwrite key=2
+	await key_is_off_site "$new"
+
+	on m2 "sed -i '/name: key1/d' $keys"
+	expect 4 "${restore_cluster[@]}" old-key
+	[[ $output == *key1*--accept-missing-keys* ]]
+	on m1 cat $keys | on m2 "cat >$keys"
+	expect 0 "${restore_cluster[@]}" old-key --dry-run
+	runs shop
+}
+
+@test "the API and the backups continue without the first node" {
+	long "a lost node"
+	"$lab" kill m1
+	deploy mail
+	runs mail
+	await is_off_site mail
+}
