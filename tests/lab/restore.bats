@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
-# Restores, drills and member replacement on a running cluster.
+# Restores, drills and member replacement on a running cluster with the RKE
+# engine.  Without --long, the cluster is created, loses two hosts and is restored.
 # shellcheck disable=SC2154
 
 # One API server is enough here, and starts faster than three. Kubelets clear
@@ -18,10 +19,12 @@ setup_file() {
 	add_bucket
 	provision up >&2
 	kubectl create configmap before
-	# Take a snapshot that does not contain the worker.
-	kubectl delete node w1
-	provision snapshot save --name older
-	provision up >&2
+	if [ -n "${LIFEBOAT_LONG-}" ]; then
+		# Take a snapshot that does not contain the worker.
+		kubectl delete node w1
+		provision snapshot save --name older
+		provision up >&2
+	fi
 	provision snapshot save --name one
 	kubectl create configmap after
 }
@@ -59,6 +62,13 @@ await_status() { # CODE TEXT [FILE]
 	return 1
 }
 
+@test "a new cluster is healthy and up to date, and its snapshot passes a drill" {
+	await_status 0 "no problems found"
+	run -0 provision up
+	[[ $output == *"nothing was changed"* ]]
+	run -0 drill --snapshot one
+}
+
 @test "all checks run before any service is stopped" {
 	long "tests/unit/scenarios covers the logic"
 	started=$("$lab" ssh root@m1 docker inspect -f '{{.State.StartedAt}}' etcd)
@@ -82,10 +92,9 @@ await_status() { # CODE TEXT [FILE]
 }
 
 @test "status and restore work without a known Kubernetes version" {
+	long "two more dry runs"
 	cp cluster.lifeboat bare.lifeboat
-	versions=('kubernetes_version: v1.99.0')
-	[ -z "${LIFEBOAT_LONG-}" ] || versions=('' "${versions[@]}")
-	for version in "${versions[@]}"; do
+	for version in '' 'kubernetes_version: v1.99.0'; do
 		sed '/^kubernetes_version/d; /^system_images/,/^  pod_infra/d' \
 			cluster.yml >bare.yml
 		echo "$version" >>bare.yml
@@ -126,7 +135,7 @@ await_status() { # CODE TEXT [FILE]
 }
 
 @test "a drill starts etcd from a snapshot and cleans up" {
-	long "the test of an encrypted snapshot also runs a drill"
+	long "two more drills"
 	volumes=$("$lab" ssh root@m2 docker volume ls -q)
 	# It also removes the container and the volume of a killed drill.
 	"$lab" run "$root/build/lifeboat-restore" drill --snapshot one --host m2 \
@@ -323,6 +332,7 @@ raise_alarm() { # MEMBER-ID
 }
 
 @test "the cluster is restored to just before a namespace was deleted" {
+	long "one more restore"
 	has_configmaps both || kubectl create configmap after
 	kubectl create namespace lost
 	kubectl -n lost create configmap prices --from-literal=tea=3
@@ -346,7 +356,6 @@ raise_alarm() { # MEMBER-ID
 	[ "$(kubectl get namespace lost -o 'jsonpath={.status.phase}')" = Active ]
 	run ! kubectl get configmap later
 	has_configmaps both
-	[ -n "${LIFEBOAT_LONG-}" ] || return 0
 	# The earlier timeline still has the state from before that restore.
 	run -0 --separate-stderr provision snapshot list --json
 	earlier=$(jq -r 'map(.timeline | values) | last as $now |
@@ -375,6 +384,7 @@ raise_alarm() { # MEMBER-ID
 }
 
 @test "a deleted namespace is recovered from an encrypted snapshot" {
+	long "reference.bats also recovers a namespace"
 	age-keygen -o admin.key 2>/dev/null
 	sed -i "s/snapshot: true/&, recipients: [$(age-keygen -y admin.key)]/" \
 		cluster.yml
@@ -463,6 +473,7 @@ raise_alarm() { # MEMBER-ID
 rebuild() { restore rebuild "$@"; }
 
 @test "the cluster is rebuilt on new hosts after all hosts are lost" {
+	long "one more cluster"
 	kubectl create deployment web --image=lifeboat-lab/pause:3.2
 	kubectl rollout status deployment web --timeout=60s
 	provision snapshot save --name last
