@@ -111,6 +111,7 @@ host_start() { # NAME
 host_kill() { # NAME
 	group_end "$1"
 	rm -f "${live:?}/$1"
+	unplug "$1"
 	forget "$1"
 	# The loop device must be released before the disk is mounted again.
 	within 10 disk_free "$1" || die 1 "the disk of $1 is still in use"

@@ -32,14 +32,19 @@ own_net() { # PID
 		[ "$ns" != "$(readlink /proc/self/ns/net)" ]
 }
 
+# Remove the link of a host, if it has one. The kernel keeps the network of a
+# killed host for a while, and would refuse connections like a running host.
+unplug() { # NAME
+	[ ! -e "$live/switch" ] || in_switch ip link del "v$1" 2>/dev/null || true
+}
+
 # Connect the network namespace of a process to the bridge. A host keeps its
 # MAC address, because the others cache it while the host is off.
 cable() { # NAME PID
 	local at
 
 	at=$(address "$1")
-	# The kernel removes the link of a killed host only after a delay.
-	in_switch ip link del "v$1" 2>/dev/null || true
+	unplug "$1"
 	in_switch ip link add "v$1" type veth peer name eth0 netns "$2"
 	in_switch ip link set "v$1" master lb0 up
 	nsenter --net="/proc/$2/ns/net" sh -ec "
