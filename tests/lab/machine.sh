@@ -59,7 +59,7 @@ machine_start() { # NAME
 	kernel=$built
 	have_keys
 	machine_disk "$1"
-	in_switch ip link del "v$1" 2>/dev/null || true
+	unplug "$1"
 	in_switch ip tuntap add "v$1" mode tap
 	# The guest's driver drops frames that are larger than the MTU.
 	in_switch ip link set "v$1" gso_max_segs 1 master lb0 up
