@@ -54,6 +54,21 @@ static int64_t earliest_base(const struct prune_plan *plan, int64_t from,
 	return earliest;
 }
 
+/* Without a verified snapshot, the window starts from an unproven one. Return
+ * the time of the oldest one from `from` on, if that is before `end`. */
+static int64_t earliest_unproven(const struct prune_plan *plan, int64_t from,
+                                 int64_t end)
+{
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct retention_entry *en = &plan->entries[i];
+
+		if (en->keep && !en->foreign && en->time >= from &&
+		    en->verdict == VERDICT_UNPROVEN && en->time < end)
+			end = en->time;
+	}
+	return end;
+}
+
 int64_t changelog_retention_end(const struct prune_plan *plan, int64_t now,
                                 int64_t keep_s, int64_t gap_s)
 {
@@ -79,6 +94,8 @@ int64_t changelog_retention_end(const struct prune_plan *plan, int64_t now,
 	    (after == INT64_MAX || since - before <= gap_s ||
 	     precedes_outage(plan, before, since)))
 		end = earliest_base(plan, before - gap_s, before);
+	else if (keep_s > 0)
+		end = earliest_unproven(plan, since - gap_s, end);
 	return end < now - WRITTEN_S ? end : now - WRITTEN_S;
 }
 
@@ -115,6 +132,10 @@ static int64_t end_for(const struct expiry *x,
 			bases[part.count++] = plan->entries[k];
 		k++;
 	}
+	/* A copy that was stored before its date is from a fast clock. */
+	for (size_t i = 0; x->scope->local != NULL && i < part.count; i++)
+		if (bases[i].stored > 0 && bases[i].stored < bases[i].time)
+			bases[i].time = bases[i].stored;
 	return changelog_retention_end(&part, plan->now, x->keep_s,
 	                               plan->pause_s > x->keep_s ? plan->pause_s
 	                                                         : x->keep_s);
@@ -161,6 +182,33 @@ static _Bool is_established(const struct expiry *x)
 	return 0;
 }
 
+/* Return true if the timeline has snapshots of more than one node. */
+static _Bool is_shared(const struct prune_scope *s,
+                       const struct timelines_one *one)
+{
+	const char *first = NULL;
+
+	for (size_t i = 0; i < s->list->count; i++) {
+		const char *node = s->list->entries[i].node;
+
+		if (s->timelines.items[i].timeline != one)
+			continue;
+		if (first == NULL)
+			first = node;
+		if (!retention_is_same_node(first, node))
+			return 1;
+	}
+	return 0;
+}
+
+/* A fast clock can put a node on a timeline of its own, which seems to have
+ * replaced the one that the other nodes are still on. */
+static _Bool is_outnumbered(const struct prune_scope *s, size_t i)
+{
+	return s->local != NULL && !is_shared(s, s->own) &&
+	       is_shared(s, s->timelines.items[i].timeline);
+}
+
 static int find_ends(struct expiry *x, struct err *e)
 {
 	const struct timelines *t = &x->scope->timelines;
@@ -178,7 +226,8 @@ static int find_ends(struct expiry *x, struct err *e)
 
 		x->ends[i] = INT64_MIN;
 		if (owner == PRUNE_SCOPE_OWN ||
-		    (owner == PRUNE_SCOPE_ANCESTOR && prunes_ancestors))
+		    (owner == PRUNE_SCOPE_ANCESTOR && prunes_ancestors &&
+		     !is_outnumbered(x->scope, i)))
 			x->ends[i] = INT64_MAX;
 	}
 	for (size_t i = 0; i < t->item_count; i++)

@@ -159,5 +159,8 @@ def may_stay(file):
     # do those of the other nodes, once the timeline has ended.
     last = {f.node: f.time for f in site.files.values()
             if f.verified and f.size and f.timeline is timeline}
-    return any(file.uploaded >= time for node, time in last.items()
+    # A daemon that starts sends the end of its previous log again.
+    resent = min((f.time for f in site.files.values()
+                  if f.node is file.node and f.time > file.time), default=0)
+    return any(max(file.uploaded, resent) >= time for node, time in last.items()
                if node is file.node or timeline.ended)
