@@ -43,8 +43,8 @@ static void note_data_loss(struct task *t, _Bool lost)
 		return;
 	(void)snprintf(m->data_loss, sizeof(m->data_loss), "etcd lost its "
 	               "data: it restarted empty, and destination '%.100s' has "
-	               "the earlier backups; restore them, or confirm the "
-	               "reset with 'lifeboat snapshot save --accept-reset'",
+	               "the earlier backups; restore from there, or confirm "
+	               "the reset with 'lifeboat snapshot save --accept-reset'",
 	               destination_name(destinations_at(t->daemon->settings,
 	                                                t->index)));
 	if (!was_known)

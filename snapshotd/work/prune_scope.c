@@ -206,6 +206,14 @@ const char *prune_scope_exemption(const struct prune_scope *s, size_t i)
 	                    : PRUNE_SCOPE_OTHER_CLUSTER;
 }
 
+/* Nodes on their first timeline did not see the loss themselves. */
+static _Bool loss_is_inferred(const struct prune_scope *s)
+{
+	return s->timelines.count > 1 && s->own->id.number <= 1 &&
+	       (s->own->origin == TIMELINE_RESET ||
+	        s->own->origin == TIMELINE_ACCEPTED);
+}
+
 /* Keep the first snapshot of each node that was there at the start, so that one
  * lost object does not remove the evidence, and the first one that records the
  * acceptance of a loss. */
@@ -215,7 +223,7 @@ _Bool prune_scope_marks_start(const struct prune_scope *s, size_t i)
 	_Bool starts = all[i].taken - all[s->first].taken <= RETENTION_ROUND_S;
 	_Bool accepts = all[i].origin == TIMELINE_ACCEPTED;
 
-	if (!s->shares_id || !is_own(s, i))
+	if (!is_own(s, i) || (!s->shares_id && !loss_is_inferred(s)))
 		return 0;
 	for (size_t k = s->first; k < i; k++) {
 		if (!is_own(s, k) || !catalog_is_usable(&all[k]))

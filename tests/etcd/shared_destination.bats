@@ -101,6 +101,21 @@ lose_cluster() {
 	[ ! -e "$early" ]
 	sha256sum -c last-state
 	curl -fs "$(metrics_url)/healthz"
+
+	# The restored cluster has another ID, and is lost too.
+	etcd_ctl_at kube put /last newer
+	next_snapshot
+	stop_node
+	etcd_stop kube
+	rm -r new "$(etcd_home kube)/data"
+	etcd_relaunch kube
+	etcd_wait kube
+	start_kubernetes third
+	start_node new
+	logged data-lost
+	run -4 lifeboat get nas:latest /last
+	timeline=$(grep -oP 'with --timeline \K\S+' <<<"$output")
+	[ "$(lifeboat get nas:latest /last -o raw --timeline "$timeline")" = newer ]
 }
 
 pinned_copies() {

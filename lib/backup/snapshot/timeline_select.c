@@ -75,35 +75,41 @@ static const struct timelines_one *find_current(const struct timelines *t)
 	return best;
 }
 
+/* Without `any`, skip the timelines that may be those of another cluster. */
 static const struct timelines_one *
-last_with_data(const struct timelines *t, const struct timelines_one *current)
+last_with_data(const struct timelines *t, const struct timelines_one *current,
+               _Bool any)
 {
-	const struct timelines_one *found = NULL;
-
-	for (size_t i = 0; i < t->count; i++) {
+	for (size_t i = t->count; i-- > 0; ) {
 		const struct timelines_one *one = t->list[i];
 
-		if (one == current || one->newest == NULL ||
-		    one->origin == TIMELINE_RESET)
-			continue;
-		/* Another cluster may share the store. */
-		if (found != NULL && found->cluster_id == current->cluster_id &&
-		    one->cluster_id != current->cluster_id && !one->abandoned)
-			continue;
-		if (found == NULL || one->abandoned || !found->abandoned)
-			found = one;
+		if (one != current && one->newest != NULL &&
+		    one->origin != TIMELINE_RESET &&
+		    (any || timelines_share_hosts(t, one, current) ||
+		     timelines_replaces(t, current, one)))
+			return one;
 	}
-	return found;
+	return NULL;
 }
 
 static void hint_earlier(const struct timelines *t,
                          const struct timelines_one *current, struct err *e)
 {
-	const struct timelines_one *before = last_with_data(t, current);
-	char id[TIMELINE_TEXT], until[CLOCK_TEXT];
+	const struct timelines_one *before = last_with_data(t, current, 0);
+	const struct timelines_one *last = last_with_data(t, current, 1);
+	char id[TIMELINE_TEXT], other[TIMELINE_TEXT], until[CLOCK_TEXT];
 
 	if (before == NULL)
 		return;
+	if (last != before) {
+		(void)err_hint(e, "this cluster had the timeline %s, but the "
+		               "later timeline %s may have restored it; "
+		               "compare them with 'lifeboat snapshot list', "
+		               "and select one with --timeline",
+		               timeline_format(before->id, id),
+		               timeline_format(last->id, other));
+		return;
+	}
 	clock_format_local_seconds(before->until_ms * CLOCK_MS, until);
 	(void)err_hint(e, "the last state before that is revision %" PRIu64
 	               " of %s (snapshot '%.100s', %" PRIu64 " keys); restore "

@@ -371,10 +371,9 @@ static _Bool was_left_for(const struct timelines *t,
 	return before;
 }
 
-/* Do the files themselves say that `later` has replaced `one`? */
-static _Bool replaces(const struct timelines *t,
-                      const struct timelines_one *later,
-                      const struct timelines_one *one)
+_Bool timelines_replaces(const struct timelines *t,
+                         const struct timelines_one *later,
+                         const struct timelines_one *one)
 {
 	/* If `later` has no usable snapshot and `one` continued long after it
 	 * began, `later` probably comes from a node that watched a damaged
@@ -407,12 +406,12 @@ static void sort(struct timelines *t)
 			swap(t, k, k - 1);
 	for (size_t i = 0; i < t->count; i++)
 		for (size_t k = i + 1; k < t->count; k++)
-			if (replaces(t, t->list[i], t->list[k]))
+			if (timelines_replaces(t, t->list[i], t->list[k]))
 				swap(t, i, k);
 	for (size_t i = 0; i < t->count; i++)
 		for (size_t k = i + 1; k < t->count; k++)
-			t->list[i]->abandoned |= replaces(t, t->list[k],
-			                                  t->list[i]);
+			t->list[i]->abandoned |=
+				timelines_replaces(t, t->list[k], t->list[i]);
 }
 
 /* ---- origin ---- */
@@ -428,6 +427,37 @@ static _Bool has_same_data(const struct timelines *t,
 		    it->hash == snapshot->hash)
 			return snapshot->keys > 0;
 	}
+	return 0;
+}
+
+static _Bool has_node(const struct timelines *t,
+                      const struct timelines_one *one, const char *node)
+{
+	for (size_t i = 0; node[0] != '\0' && i < t->item_count; i++)
+		if (t->items[i].timeline == one &&
+		    strcmp(t->items[i].node, node) == 0)
+			return 1;
+	return 0;
+}
+
+/* A restore changes the cluster ID, and so does running `kubeadm init` on
+ * another node. The node names then link the two timelines. */
+_Bool timelines_share_hosts(const struct timelines *t,
+                            const struct timelines_one *earlier,
+                            const struct timelines_one *later)
+{
+	if (earlier->cluster_id == later->cluster_id)
+		return 1;
+	if (earlier->newest == NULL || later->oldest == NULL ||
+	    earlier->newest->from_ms > later->oldest->from_ms)
+		return 0;
+	if (!began_with_restore(earlier) &&
+	    !is_other_kubernetes(t, earlier, later->oldest))
+		return 0;
+	for (size_t i = 0; i < t->item_count; i++)
+		if (t->items[i].timeline == later &&
+		    has_node(t, earlier, t->items[i].node))
+			return 1;
 	return 0;
 }
 
@@ -458,7 +488,7 @@ static void infer_origin(const struct timelines *t, size_t at)
 	 * resumed timeline is listed after one that began later. A second empty
 	 * restart does not undo the first, so skip those that began empty. */
 	for (size_t i = 0; i < at; i++)
-		if (t->list[i]->cluster_id == one->cluster_id &&
+		if (timelines_share_hosts(t, t->list[i], one) &&
 		    t->list[i]->from_ms <= one->from_ms &&
 		    t->list[i]->origin != TIMELINE_RESET &&
 		    t->list[i]->newest != NULL)

@@ -285,9 +285,36 @@ static int teardown(void **state)
 	return 0;
 }
 
+static void loss_of_a_restored_cluster_is_found(void **state)
+{
+	struct file files[] = {
+		{ "first", "m1", { 1, 1 }, 130, 140, 130, 9, 0 },
+		{ "restored", "m1", { 1, 2 }, 900035, 45, 165, 5, 0 },
+		{ "empty", "m1", { 2, 1 }, 1, 8, 0, 1, 0 },
+	};
+
+	(void)state;
+	/* With and without the timeline that has the same cluster ID. */
+	for (size_t skip = 0; skip < 2; skip++) {
+		add(files + skip, 3 - skip);
+		all.items[1 - skip].cluster_id = 10;
+		assert_int_equal(timelines_group(&all, NOW_MS, &e), 0);
+		assert_null(select_by(NULL, 0));
+		assert_non_null(strstr(e.text, "--timeline 2-00000001"));
+	}
+	/* On other nodes, it may also be a clone. */
+	files[1].node = "x1";
+	add(files, 3);
+	all.items[1].cluster_id = 10;
+	assert_int_equal(timelines_group(&all, NOW_MS, &e), 0);
+	assert_null(select_by(NULL, 0));
+	assert_non_null(strstr(e.text, "2-00000001 may have restored it"));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(loss_of_a_restored_cluster_is_found),
 		cmocka_unit_test(ids_are_parsed_strictly),
 		cmocka_unit_test(nodes_of_one_history_share_a_timeline),
 		cmocka_unit_test(a_later_timeline_wins_against_the_clock),
