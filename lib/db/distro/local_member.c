@@ -28,7 +28,8 @@ static int compare_url(void *arg, const char *own, struct err *e)
 	if (is_local(own) && is_local(url))
 		c->equal |= strcmp(strrchr(own, ':'), strrchr(url, ':')) == 0;
 	else
-		c->equal |= strcmp(strchr(own, ':'), strchr(url, ':')) == 0;
+		c->equal |= strcmp(own + strcspn(own, ":"),
+		                   url + strcspn(url, ":")) == 0;
 	return 0;
 }
 
