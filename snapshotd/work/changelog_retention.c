@@ -120,6 +120,9 @@ static int64_t end_for(const struct expiry *x,
 	const struct prune_plan *plan = x->plan;
 	const struct timelines *t = &x->scope->timelines;
 	struct prune_plan part = { .entries = bases, .pause_s = plan->pause_s };
+	const int64_t gap_s = plan->pause_s > x->keep_s ? plan->pause_s
+	                                                : x->keep_s;
+	int64_t by_nodes, by_store;
 
 	/* The plan has the order of the list, and borrows its names. */
 	for (size_t i = 0, k = 0; i < t->item_count && k < plan->count; i++) {
@@ -132,13 +135,13 @@ static int64_t end_for(const struct expiry *x,
 			bases[part.count++] = plan->entries[k];
 		k++;
 	}
+	by_nodes = changelog_retention_end(&part, plan->now, x->keep_s, gap_s);
 	/* A copy that was stored before its date is from a fast clock. */
 	for (size_t i = 0; x->scope->local != NULL && i < part.count; i++)
 		if (bases[i].stored > 0 && bases[i].stored < bases[i].time)
 			bases[i].time = bases[i].stored;
-	return changelog_retention_end(&part, plan->now, x->keep_s,
-	                               plan->pause_s > x->keep_s ? plan->pause_s
-	                                                         : x->keep_s);
+	by_store = changelog_retention_end(&part, plan->now, x->keep_s, gap_s);
+	return by_store < by_nodes ? by_store : by_nodes;
 }
 
 /* A node's logs must also have expired by the dates of its own snapshots, if it
