@@ -80,7 +80,8 @@ static int64_t gap(const struct series *l, int64_t newer, int64_t older)
 	return newer - older < l->step ? newer - older : l->step;
 }
 
-/* Return the index after the round whose newest snapshot is at `first`. */
+/* Return the index after the round whose newest snapshot is at `first`. That
+ * snapshot may be far ahead of the others, if its clock was wrong. */
 static size_t round_end(const struct series *l, size_t first)
 {
 	size_t second = first;  /* the first file with the time of `i` */
@@ -88,7 +89,8 @@ static size_t round_end(const struct series *l, size_t first)
 	for (size_t i = first; i < l->n; i++) {
 		if (l->v[i].time != l->v[second].time)
 			second = i;
-		if (l->v[first].time - l->v[i].time > RETENTION_ROUND_S)
+		if (i > first &&
+		    l->v[first + 1].time - l->v[i].time > RETENTION_ROUND_S)
 			return second;
 		for (size_t k = first; k < second; k++)
 			if (retention_is_same_node(l->v[k].node, l->v[i].node))
@@ -337,6 +339,12 @@ struct ranked {
 	struct retention_entry *conflict;
 };
 
+static _Bool is_ranked(const struct retention_entry *r, int64_t now)
+{
+	return !r->foreign && r->revision != 0 && r->spared == NULL &&
+	       !is_future(r, now) && !is_suspect(r);
+}
+
 static int by_revision(const void *a, const void *b)
 {
 	const struct retention_entry *x = ((const struct ranked *)a)->entry;
@@ -364,7 +372,7 @@ static void keep_misdated(struct retention_entry *v, size_t n, int64_t now,
 	size_t count = 0;
 
 	for (size_t i = 0; i < n; i++)
-		if (counts(&v[i], now) && v[i].revision != 0)
+		if (is_ranked(&v[i], now))
 			order[count++] = (struct ranked){
 				.entry = &v[i], .is_kept = v[i].keep,
 			};
@@ -379,7 +387,8 @@ static void keep_misdated(struct retention_entry *v, size_t n, int64_t now,
 	}
 	while (count-- > 0) {
 		if (order[count].conflict == NULL) {
-			next_is_kept = order[count].is_kept;
+			if (counts(order[count].entry, now))
+				next_is_kept = order[count].is_kept;
 		} else if (next_is_kept) {
 			keep_disputed(order[count].entry);
 			keep_disputed(order[count].conflict);

@@ -7,9 +7,9 @@
  * - Foreign and pinned files are kept. Exempt (`spared`) files are kept and
  *   are not counted.
  * - Only verified snapshots are counted, and they are counted in rounds. A
- *   round has one snapshot of each node, within RETENTION_ROUND_S. Files from
- *   the same second are always in one round. The newest `at_least` rounds are
- *   kept regardless of age.
+ *   round has one snapshot of each node, all but the newest within
+ *   RETENTION_ROUND_S. Files from the same second are always in one round. The
+ *   newest `at_least` rounds are kept regardless of age.
  * - `count` keeps that many of the newest rounds. Hourly, daily, weekly and
  *   monthly keep the newest round of that many hours, days, ISO weeks and
  *   months (UTC), skipping periods without a snapshot.

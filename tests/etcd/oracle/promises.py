@@ -143,10 +143,17 @@ def promise(file, now, site):
     return reasons[0] if reasons else None
 
 
+def is_disputed(file):
+    """Whether the order of its date and a stored wrong one contradicts their revisions."""
+    return file.is_snapshot and any(
+        (f.name < file.name) != (f.revision < file.revision) for f in file.site.files.values()
+        if f.misdated and f.is_snapshot and f.size and f.timeline is file.timeline)
+
+
 def may_stay(file):
     """Whether a file may stay indefinitely, although it is not promised."""
     timeline, site = file.timeline, file.site
-    if file.misdated:
+    if file.misdated or is_disputed(file):
         return True
     if file.is_snapshot:        # the first round distinguishes its timeline from the others
         return timeline is not site.timelines[0] and file.time == timeline.checkpoints[0].time

@@ -268,6 +268,21 @@ static void a_clock_jump_expires_nothing(void **state)
 	}
 }
 
+static void revision_outweighs_a_slow_clock(void **state)
+{
+	struct retention_entry v[] = {
+		good(9 * D), good(8 * D), doubtful(20 * D, VERDICT_UNPROVEN),
+		good(0),
+	};
+	const struct retention_rules p = { .count = 1 };
+
+	(void)state;
+	for (size_t i = 0; i < 4; i++)
+		v[i].revision = i + 1;
+	assert_int_equal(plan(v, 4, &p).deleted, 1);
+	assert_false(v[0].keep);
+}
+
 static void one_second_is_one_snapshot(void **state)
 {
 	struct retention_entry v[6];
@@ -402,6 +417,7 @@ static void random_plans_are_safe(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(revision_outweighs_a_slow_clock),
 		cmocka_unit_test(without_rules_all_stay),
 		cmocka_unit_test(counts_and_ages_apply_together),
 		cmocka_unit_test(generations_keep_the_newest_of_each),

@@ -119,6 +119,13 @@ static void rules_count_rounds(void **state)
 	rules = (struct retention_rules){ .daily = 4 };
 	run_rounds(&c, 12);
 	assert_int_equal(bucket.count, 4 * NODES);
+	/* One node's wrong dates do not form rounds of their own. */
+	c.skew_s[0] = 7 * HOUR;
+	run_rounds(&c, 12);
+	assert_true(bucket.count >= 4 * NODES);
+	rules = (struct retention_rules){ .count = 3 };
+	run_rounds(&c, 7);
+	assert_int_equal(count_since(&c, now - 25 * HOUR), 3 * NODES);
 }
 
 static void lost_cluster_is_kept_after_it_is_outgrown(void **state)
