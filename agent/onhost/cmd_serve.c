@@ -53,7 +53,7 @@ static void send_frame(struct relay *r, enum agent_wire_type type, void *data,
 	unsigned char header[AGENT_WIRE_HEADER] = { (unsigned char)type };
 	struct err e = ERR_INIT;
 
-	if (agent_wire_is_encrypted(type) &&
+	if (agent_wire_is_encrypted((int)type) &&
 	    agent_cipher_encrypt(r->cipher, data, len, &e) < 0) {
 		(void)fprintf(stderr, "%s\n", e.text);
 		r->disconnected = 1;

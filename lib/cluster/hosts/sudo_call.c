@@ -28,7 +28,7 @@ static int send_frame(struct channel *x, enum agent_wire_type type,
 	if (len > AGENT_WIRE_MAX)
 		return err_set(e, ERR_LIMIT, "an argument for the agent is "
 		               "longer than %d bytes", AGENT_WIRE_MAX);
-	if (agent_wire_is_encrypted(type)) {
+	if (agent_wire_is_encrypted((int)type)) {
 		data = memmove(x->piece, data, len);
 		if (agent_cipher_encrypt(&x->cipher, x->piece, len, e) < 0)
 			return -1;

@@ -89,6 +89,11 @@ static void refuses_a_snapshot_of_another_cluster(void **state)
 	                "signed with a different key");
 }
 
+static const char *with_keys(const char *keys)
+{
+	return world_text(ENCRYPT(", custom_config: %s"), keys);
+}
+
 static void refuses_a_snapshot_whose_secrets_key_is_missing(void **state)
 {
 	(void)state;
@@ -103,12 +108,10 @@ static void refuses_a_snapshot_whose_secrets_key_is_missing(void **state)
 	                "key 'key1' is missing");
 	scenario_expect("restore cluster secret.db --accept-missing-keys", 0,
 	                "key 'key1' is missing");
-	scenario_configure("ce ce ce w",
-	                   ENCRYPT(", custom_config: " SCENARIO_KEYS("N")));
+	scenario_configure("ce ce ce w", with_keys(SCENARIO_KEYS("N")));
 	scenario_expect_no_change("restore cluster secret.db", EXIT_REFUSED,
 	                          "has a different secret");
-	scenario_configure("ce ce ce w",
-	                   ENCRYPT(", custom_config: " SCENARIO_KEYS("M")));
+	scenario_configure("ce ce ce w", with_keys(SCENARIO_KEYS("M")));
 	scenario_expect(UP, 0, "the cluster is up");
 	scenario_expect("restore cluster secret.db", 0, "is restored");
 }
