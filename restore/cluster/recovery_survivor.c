@@ -170,7 +170,8 @@ int recovery_survivor_fetch(struct recovery *r, const struct fleet_host *h,
 /* ---- changes since the snapshot ---- */
 
 struct changes {
-	size_t count;
+	size_t count, listed;
+	_Bool has_user_objects;         /* outside kube-system */
 	char names[270];
 	_Bool cut;                      /* `names` is incomplete */
 	_Bool too_large;                /* the database was not queried */
@@ -196,6 +197,7 @@ static int on_pair(void *arg, const struct etcd_kv_pair *pair, struct err *e)
 	struct changes *l = arg;
 	size_t at = strlen(l->names);
 	char name[200];
+	_Bool is_system;
 
 	(void)e;
 	(void)snprintf(name, sizeof(name), "%.*s", (int)pair->key.len,
@@ -205,7 +207,15 @@ static int on_pair(void *arg, const struct etcd_kv_pair *pair, struct err *e)
 		              strlen(name + strlen(registry)) + 1);
 	if (is_transient(name))
 		return 0;
-	if (l->count++ >= LISTED_MAX ||
+	/* The control plane's own changes must not hide those of users. */
+	is_system = strstr(name, "/kube-system/") != NULL;
+	if (!is_system && !l->has_user_objects) {
+		l->has_user_objects = 1;
+		l->cut = l->count > 0;
+		l->listed = at = 0;
+	}
+	l->count++;
+	if ((is_system && l->has_user_objects) || l->listed++ >= LISTED_MAX ||
 	    at + strlen(name) + 3 > sizeof(l->names))
 		l->cut = 1;
 	else

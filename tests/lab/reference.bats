@@ -84,6 +84,7 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 	runs wiki
 	await is_off_site wiki
 	expect 0 "${restore_cluster[@]}" earlier
+	grep "in total): .*/wiki/" <<<"$output" | grep -v /kube-system/
 	undo=$(grep -oP 'undo: +\Klifeboat .*' <<<"$output")
 	await prints '' api get namespace wiki --ignore-not-found
 	create d-undone
