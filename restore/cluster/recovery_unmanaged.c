@@ -270,24 +270,57 @@ static int warn_of_other_nodes(const struct recovery *r, struct err *e)
 	return rc;
 }
 
-static void warn_of_lost_members(const struct recovery *r)
+static _Bool is_member(const struct etcd_cluster *all,
+                       const struct url_list_item *m)
+{
+	for (size_t i = 0; i < all->count; i++)
+		for (char **url = all->members[i].peer_urls; *url != NULL;
+		     url++)
+			if (url_list_has(*url, m->host, NULL))
+				return 1;
+	return 0;
+}
+
+/* A resumed restore keeps the members that it began with. */
+static int warn_of_lost_members(const struct recovery *r, struct err *e)
 {
 	const struct buf *omitted = &r->unmanaged.check.omitted;
-	const char *at = omitted->len > 0 ? omitted->data : "";
+	const char *at = omitted->data;
+	struct etcd_cluster all = ETCD_CLUSTER_INIT;
+	struct etcd_client *c;
 	struct url_list_item m;
 
+	if (omitted->len == 0)
+		return 0;
+	c = quorum_list(&r->session, NULL, &all, e);
+	if (c == NULL)
+		return -1;
 	while (url_list_next(&at, &m))
-		reporter_warn(&r->session.events, m.name, "this lost member is "
-		              "not part of the restored cluster: reinstall its "
-		              "host or run 'kubeadm reset' there before it "
-		              "reconnects, or it can serve the old data");
+		if (is_member(&all, &m))
+			reporter_warn(&r->session.events, m.name, "this member "
+			              "was lost during the restore, and still "
+			              "counts towards quorum: if its host "
+			              "returns, run 'lifeboat restore cluster' "
+			              "with all hosts in --ssh to finish "
+			              "there; otherwise replace the member");
+		else
+			reporter_warn(&r->session.events, m.name, "this lost "
+			              "member is not part of the restored "
+			              "cluster: reinstall its host or run "
+			              "'kubeadm reset' there before it "
+			              "reconnects, or it can serve the old "
+			              "data");
+	etcd_cluster_clear(&all);
+	etcd_client_free(c);
+	return 0;
 }
 
 int recovery_unmanaged_finish(struct recovery *r, struct err *e)
 {
 	struct fleet *f = &r->session.fleet;
 
-	warn_of_lost_members(r);
+	if (warn_of_lost_members(r, e) < 0)
+		return -1;
 	(void)fleet_each(f, CONFIG_CONTROL, await_controllers, NULL);
 	if (warn_of_other_nodes(r, e) < 0)
 		return -1;

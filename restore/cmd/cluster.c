@@ -182,8 +182,8 @@ static int resume(struct recovery *r, const char *snapshot, struct err *e)
 	if (data == NULL || wanted == NULL || strcmp(wanted, data) != 0) {
 		(void)err_set(e, ERR_BUSY,
 		              "another restore, '%s', is unfinished", id);
-		return err_hint(e, "complete it by restoring 'latest'%s",
-		                or_abort(r));
+		return err_hint(e, "complete it by restoring 'latest', which "
+		                "keeps that restore's target%s", or_abort(r));
 	}
 	r->revision = strtoull(data + 2, NULL, 10);
 	(void)snprintf(r->id, sizeof(r->id), "%s", id);

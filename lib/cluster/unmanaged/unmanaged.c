@@ -198,7 +198,8 @@ static int probe(struct fleet_host *h, const struct url_list_item *m,
 		              "'%.64s', but %.100s accepts connections",
 		              m->name, m->url);
 		rc = err_hint(e, "add its host to --ssh, or stop etcd there "
-		              "for good: it would keep serving the old data");
+		              "for good: it would keep serving the data that "
+		              "this restore replaces");
 	}
 	buf_close(&output);
 	return rc;

@@ -294,6 +294,21 @@ static void lost_members_must_be_named_and_down(void **state)
 	assert_int_equal(world_count_members(world_live_etcd()), 1);
 }
 
+static void a_host_lost_during_the_restore_stays_a_member(void **state)
+{
+	struct host third;
+
+	(void)state;
+	kill_restore_after("\"start\",\"kube-scheduler\"");
+	third = world.hosts[2];
+	checks_power_off(&world.hosts[2]);
+	scenario_expect(ONE ",192.0.2.2 --lost 192.0.2.3", 0,
+	                "still counts towards quorum");
+	world.hosts[2] = third;
+	scenario_expect("restore cluster" SSH, 0, "is restored");
+	scenario_assert(is_restored);
+}
+
 static void the_undo_command_names_the_same_hosts(void **state)
 {
 	(void)state;
@@ -416,6 +431,7 @@ int main(void)
 		TEST(a_rollback_does_not_wait_for_an_impossible_quorum),
 		TEST(abort_starts_components_whose_restore_is_gone),
 		TEST(lost_members_must_be_named_and_down),
+		TEST(a_host_lost_during_the_restore_stays_a_member),
 		TEST(every_api_server_needs_the_key_for_secrets),
 		TEST(refuses_the_snapshot_of_another_cluster),
 		TEST(refuses_a_point_in_time_of_another_cluster),
