@@ -1,5 +1,6 @@
 /* take_discover.c - choose the source member and run the checks that precede a
  * snapshot. */
+#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -192,13 +193,15 @@ static int detect_balancer(struct take_run *t, struct err *e)
 /* The v2 store is not in the database.  A failed request is the usual result,
  * because the v2 API is off by default, and etcd 3.6 has removed it.  The start
  * of an overlong listing is enough. */
-static void warn_v2_keys(struct take_run *t)
+static int warn_v2_keys(struct take_run *t, struct err *e)
 {
 	struct buf root = BUF_INIT(BUF_MAX_TEXT);
-	struct err ignored = ERR_INIT;
+	struct err why = ERR_INIT;
+	int rc = 0;
 
-	(void)!etcd_client_get(t->client, t->endpoint, "/v2/keys/", &root,
-	                       &ignored);
+	if (etcd_client_get(t->client, t->endpoint, "/v2/keys/", &root,
+	                    &why) < 0 && why.sys == ENOMEM)
+		rc = err_nomem(e);
 	if (root.len > 0 && strstr(root.data, "\"nodes\":") != NULL)
 		manifest_warn(t->m, "etcd has keys of the v2 API, which are "
 		              "not backed up; move their clients to the v3 "
@@ -207,6 +210,7 @@ static void warn_v2_keys(struct take_run *t)
 		manifest_warn(t->m, "etcd serves the v2 API, but refuses to "
 		              "list its keys; v2 keys are not backed up");
 	buf_close(&root);
+	return rc;
 }
 
 int take_discover(struct take_run *t, struct err *e)
@@ -236,7 +240,8 @@ int take_discover(struct take_run *t, struct err *e)
 		return -1;
 	for (size_t i = 0; i < n; i++)
 		manifest_add_endpoint(t->m, etcd_client_url(t->client, i));
-	warn_v2_keys(t);
+	if (warn_v2_keys(t, e) < 0)
+		return -1;
 	/* A linearizable member list requires quorum. */
 	return etcd_cluster_list(t->client, t->endpoint, !t->o->without_leader,
 	                         &t->members, e);
