@@ -57,6 +57,8 @@ static int make_plan(const struct settings *s, struct repository *repo,
 {
 	struct prune_plan_input in = {
 		.settings = s, .rules = &s->keep, .list = &repo->list,
+		/* The operator may need the space during an outage. */
+		.trusts_clock = s->dest == NULL,
 	};
 	struct destination p;
 

@@ -57,6 +57,9 @@ static int confirm_time(struct prune_plan *plan,
 	    schedule_allows_age(&schedule, clock.now, &clock.pause_s, e) < 0)
 		return -1;
 	plan->pause_s = clock.pause_s;
+	plan->now = clock.now;
+	if (in->trusts_clock)
+		return 0;
 	plan->now = retention_clock_confirm(&clock, plan->entries, plan->count);
 	for (size_t i = 0; i < plan->count; i++) {
 		struct retention_entry *r = &plan->entries[i];

@@ -26,6 +26,7 @@ struct prune_plan_input {
 	const struct retention_rules *rules;
 	const struct catalog *list, *local;     /* as in prune_scope */
 	int64_t now;                            /* 0: read the clock */
+	_Bool trusts_clock;                     /* it needs no confirmation */
 };
 
 /* Return why entry `i` of the scope's list is exempt from retention, or
