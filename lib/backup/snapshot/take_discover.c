@@ -1,6 +1,5 @@
 /* take_discover.c - choose the source member and run the checks that precede a
  * snapshot. */
-#include <errno.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -200,8 +199,10 @@ static int warn_v2_keys(struct take_run *t, struct err *e)
 	int rc = 0;
 
 	if (etcd_client_get(t->client, t->endpoint, "/v2/keys/", &root,
-	                    &why) < 0 && why.sys == ENOMEM)
-		rc = err_nomem(e);
+	                    &why) < 0 && why.kind == ERR_SYS) {
+		*e = why;
+		rc = -1;
+	}
 	if (root.len > 0 && strstr(root.data, "\"nodes\":") != NULL)
 		manifest_warn(t->m, "etcd has keys of the v2 API, which are "
 		              "not backed up; move their clients to the v3 "
