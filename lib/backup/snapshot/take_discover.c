@@ -199,7 +199,7 @@ static int warn_v2_keys(struct take_run *t, struct err *e)
 	int rc = 0;
 
 	if (etcd_client_get(t->client, t->endpoint, "/v2/keys/", &root,
-	                    &why) < 0 && why.kind == ERR_SYS) {
+	                    &why) < 0 && why.kind == ERR_SYS && !root.failed) {
 		*e = why;
 		rc = -1;
 	}
