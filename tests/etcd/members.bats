@@ -99,6 +99,7 @@ through_proxy() {
 	read -r port < <(etcd_ports 1)
 	"$(etcd_bin "$version")/etcd" grpc-proxy start --listen-addr \
 		"127.0.0.1:$port" --endpoints "127.0.0.1:$(port_of m1)" \
+		--advertise-client-url "127.0.0.1:$port" \
 		>"$BATS_TEST_TMPDIR/proxy.log" 2>&1 </dev/null 3>&- &
 	snap_register proxy $!
 	disown $!
