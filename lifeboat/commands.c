@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup/snapshot/locator.h"
+#include "backup/source/locator.h"
 #include "db/etcd/etcd_flags.h"
 #include "lifeboat/translate.h"
 #include "util/base/version.h"

@@ -7,9 +7,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "backup/snapshot/locator.h"
-#include "backup/snapshot/locator_download.h"
-#include "backup/snapshot/verify.h"
+#include "backup/source/locator.h"
+#include "backup/source/locator_download.h"
+#include "backup/verify/verify.h"
 #include "cluster/backups/changelog_hosts.h"
 #include "restore/cluster/recovery.h"
 #include "util/base/interrupt.h"

@@ -2,8 +2,8 @@
 #ifndef LIFEBOAT_FETCH_H
 #define LIFEBOAT_FETCH_H
 
+#include "backup/catalog/catalog.h"
 #include "backup/datadir/pitr.h"
-#include "backup/snapshot/catalog.h"
 #include "restore/objects/backups.h"
 
 struct fetch_request {

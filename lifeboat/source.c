@@ -6,9 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/snapshot/catalog.h"
-#include "backup/snapshot/locator.h"
-#include "backup/snapshot/locator_download.h"
+#include "backup/catalog/catalog.h"
+#include "backup/source/locator.h"
+#include "backup/source/locator_download.h"
 #include "backup/store/local_store.h"
 #include "backup/store/store_url.h"
 #include "lifeboat/fetch.h"

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "backup/snapshot/locator.h"
+#include "backup/source/locator.h"
 #include "cluster/certs/state_file.h"
 #include "db/objects/resource_key.h"
 #include "lifeboat/fetch.h"

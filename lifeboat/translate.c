@@ -7,9 +7,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/catalog/catalog.h"
 #include "backup/query/selector.h"
-#include "backup/snapshot/catalog.h"
-#include "backup/snapshot/locator.h"
+#include "backup/source/locator.h"
 #include "lifeboat/fetch.h"
 #include "lifeboat/frontend.h"
 #include "lifeboat/local_etcd.h"

@@ -1,7 +1,7 @@
 /* options.c - the options and commands of lifeboat-restore. */
 #include "restore/options.h"
 
-#include "backup/snapshot/locator.h"
+#include "backup/source/locator.h"
 #include "restore/cmd/commands.h"
 #include "restore/conf/settings.h"
 #include "util/cli/cli_timeouts.h"
@@ -363,7 +363,7 @@ static const struct cli_cmd cmds[] = {
 	  "every host. This command deletes that data for all restores that "
 	  "have succeeded." },
 	{ .name = "status", .args = "SNAPSHOT", .min_args = 1, .max_args = 1,
-	  .bit = STATUS, .run = restore_cmd_status,
+	  .bit = STATUS, .run = restore_cmd_info,
 	  .help = "show the size and contents of a snapshot",
 	  .example = "lifeboat-restore status latest",
 	  .text = "The output has the hash, revision, key count and size, "
@@ -376,7 +376,7 @@ static const struct cli_cmd cmds[] = {
 	  .text = "Every page, bucket and record is checked and compared "
 	  "with the manifest, and the result of each check is printed." },
 	{ .name = "unpack", .args = "SNAPSHOT DIR", .min_args = 2,
-	  .max_args = 2, .bit = UNPACK, .run = restore_cmd_unpack,
+	  .max_args = 2, .bit = UNPACK, .run = restore_cmd_extract,
 	  .help = "extract the files in a snapshot",
 	  .example = "lifeboat-restore unpack latest parts",
 	  .text = "The files are the database and, if the archive has them, "

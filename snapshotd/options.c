@@ -1,8 +1,8 @@
 /* options.c - the options and commands of lifeboat-snapshotd. */
 #include "snapshotd/options.h"
 
-#include "backup/snapshot/locator.h"
-#include "backup/snapshot/retention_options.h"
+#include "backup/retention/retention_options.h"
+#include "backup/source/locator.h"
 #include "snapshotd/cmd/commands.h"
 #include "snapshotd/cmd/config_check.h"
 #include "snapshotd/conf/settings.h"

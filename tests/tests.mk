@@ -25,7 +25,7 @@ check: $(UNIT)
 	$(Q)scripts/run-tests $(RUN) $^
 
 # take_test.c replaces the calls to etcd.
-TAKE_TEST  := tests/unit/backup/snapshot/take_test
+TAKE_TEST  := tests/unit/backup/take/take_test
 TAKE_WRAPS := $(shell sed -n 's/^FAKE.[^,]*, \([a-z0-9_]*\),.*/-Wl,--wrap=\1/p' \
                 $(TAKE_TEST).c)
 $(BUILD)/$(TAKE_TEST): private ALL_LDFLAGS += $(TAKE_WRAPS)

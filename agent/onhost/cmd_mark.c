@@ -1,7 +1,7 @@
 /* cmd_mark.c - the "remark" command: update a verification record. */
 #include "agent/onhost/commands.h"
 
-#include "backup/snapshot/sidecar.h"
+#include "backup/catalog/sidecar.h"
 #include "backup/store/local_store.h"
 #include "util/files/lock.h"
 

@@ -10,7 +10,7 @@
 #include "agent/onhost/host_ns.h"
 #include "agent/onhost/unmanaged_pod.h"
 #include "agent/onhost/unmanaged_unit.h"
-#include "backup/snapshot/locator.h"
+#include "backup/source/locator.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/kube/kubeconfig_in.h"
 #include "db/distro/launch_read.h"

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "backup/snapshot/timeline_select.h"
-#include "backup/snapshot/verify.h"
+#include "backup/catalog/timeline_select.h"
+#include "backup/verify/verify.h"
 #include "cluster/backups/snapshots.h"
 #include "cluster/backups/snapshots_take.h"
 #include "provision/conf/settings.h"

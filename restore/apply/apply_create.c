@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup/query/notice.h"
 #include "restore/apply/apply_order.h"
 #include "restore/conf/print_notice.h"
 #include "restore/objects/recreate.h"
 #include "util/base/interrupt.h"
+#include "util/base/notice.h"
 #include "util/base/wait.h"
 #include "util/files/file.h"
 #include "util/formats/jsonout.h"

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/snapshot/locator.h"
-#include "backup/snapshot/snapshot_file.h"
-#include "backup/snapshot/verify_record.h"
+#include "backup/archive/snapshot_file.h"
+#include "backup/source/locator.h"
+#include "backup/verify/verify_record.h"
 #include "cluster/backups/changelog_fetch.h"
 #include "cluster/backups/recovery_sources.h"
 #include "cluster/backups/snapshots_mark.h"

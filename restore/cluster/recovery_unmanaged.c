@@ -4,8 +4,8 @@
 #include <string.h>
 #include <strings.h>
 
+#include "backup/archive/manifest.h"
 #include "backup/datadir/database.h"
-#include "backup/snapshot/manifest.h"
 #include "cluster/engine/component.h"
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/members/quorum.h"

@@ -15,9 +15,9 @@ int restore_cmd_cleanup(void *config, int argc, char **argv);
 
 /* Commands that only work on files. */
 int restore_cmd_data_dir(void *config, int argc, char **argv);
-int restore_cmd_status(void *config, int argc, char **argv);
+int restore_cmd_info(void *config, int argc, char **argv);
 int restore_cmd_verify(void *config, int argc, char **argv);
-int restore_cmd_unpack(void *config, int argc, char **argv);
+int restore_cmd_extract(void *config, int argc, char **argv);
 int restore_cmd_export(void *config, int argc, char **argv);
 int restore_cmd_rescue(void *config, int argc, char **argv);
 int restore_cmd_ls(void *config, int argc, char **argv);

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "backup/datadir/database.h"
-#include "backup/query/notice.h"
 #include "backup/query/selector_filter.h"
 #include "db/mvcc/keyspace_sort.h"
 #include "restore/conf/print_notice.h"
@@ -13,6 +12,7 @@
 #include "restore/history/object_diff.h"
 #include "util/base/colour.h"
 #include "util/base/escape.h"
+#include "util/base/notice.h"
 #include "util/files/file.h"
 #include "util/formats/jsonout.h"
 

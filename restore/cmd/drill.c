@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup/snapshot/drill_failure.h"
+#include "backup/verify/drill_failure.h"
 #include "cluster/backups/snapshots_mark.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/rollout/component_health.h"

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "backup/query/selector_filter.h"
-#include "backup/snapshot/locator.h"
+#include "backup/source/locator.h"
 #include "restore/apply/apply.h"
 #include "restore/cmd/data_dir_report.h"
 #include "restore/cmd/rescue_summary.h"

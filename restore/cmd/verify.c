@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "backup/archive/snapshot_file.h"
 #include "backup/keys/key_verify.h"
-#include "backup/snapshot/snapshot_file.h"
-#include "backup/snapshot/verify_print.h"
-#include "backup/snapshot/verify_record.h"
+#include "backup/verify/verify_print.h"
+#include "backup/verify/verify_record.h"
 #include "restore/conf/settings.h"
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"

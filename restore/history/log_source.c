@@ -5,8 +5,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "backup/snapshot/locator.h"
-#include "backup/snapshot/name.h"
+#include "backup/archive/name.h"
+#include "backup/source/locator.h"
 #include "backup/store/local_store.h"
 #include "backup/store/store_url.h"
 #include "util/base/str.h"

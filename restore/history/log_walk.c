@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "backup/snapshot/timeline_select.h"
+#include "backup/catalog/timeline_select.h"
 #include "util/base/clock.h"
 #include "util/base/interrupt.h"
 

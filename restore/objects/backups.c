@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup/snapshot/locator.h"
-#include "backup/snapshot/timeline_select.h"
+#include "backup/catalog/timeline_select.h"
+#include "backup/source/locator.h"
 #include "restore/conf/print_notice.h"
 #include "util/base/str.h"
 

@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/query/notice.h"
 #include "restore/conf/print_notice.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
+#include "util/base/notice.h"
 #include "util/base/str.h"
 
 enum state { GONE, TERMINATING, LIVE };

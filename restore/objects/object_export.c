@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "backup/query/kube_minor.h"
-#include "backup/query/notice.h"
 #include "backup/query/selector.h"
 #include "db/objects/api_convert.h"
 #include "restore/conf/print_notice.h"
+#include "util/base/notice.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/formats/json_edit.h"

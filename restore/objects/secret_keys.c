@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup/query/notice.h"
 #include "db/distro/distro.h"
 #include "db/objects/object.h"
 #include "restore/conf/print_notice.h"
+#include "util/base/notice.h"
 #include "util/files/file.h"
 #include "util/files/rooted.h"
 

@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "backup/archive/archive_in.h"
 #include "backup/changelog/changelog_format.h"
-#include "backup/snapshot/archive_in.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "db/mvcc/buckets.h"
 #include "snapshotd/conf/settings.h"

@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/snapshot/name.h"
+#include "backup/archive/name.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "db/etcd/etcd_watch.h"
 #include "snapshotd/capture/backlog.h"

@@ -2,8 +2,8 @@
 #ifndef SNAPSHOTD_TIMELINE_FOLLOW_H
 #define SNAPSHOTD_TIMELINE_FOLLOW_H
 
+#include "backup/archive/timeline.h"
 #include "backup/changelog/changelog_reader.h"
-#include "backup/snapshot/timeline.h"
 #include "db/etcd/etcd_client.h"
 
 struct timeline_follow {

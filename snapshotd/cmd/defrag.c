@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/snapshot/consistency.h"
+#include "backup/catalog/consistency.h"
 #include "cluster/members/defrag.h"
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/work/repository.h"

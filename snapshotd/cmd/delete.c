@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/archive/name.h"
 #include "backup/changelog/recovery_loss.h"
-#include "backup/snapshot/name.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/work/prune_scope.h"
 #include "snapshotd/work/repository.h"

@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_points.h"
-#include "backup/snapshot/timeline_select.h"
 #include "snapshotd/work/drill.h"
 #include "snapshotd/work/repository.h"
 #include "util/base/progress.h"

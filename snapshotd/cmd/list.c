@@ -5,8 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_points.h"
-#include "backup/snapshot/timeline_select.h"
 #include "snapshotd/conf/settings.h"
 #include "snapshotd/work/prune_plan.h"
 #include "snapshotd/work/repository.h"

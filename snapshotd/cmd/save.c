@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/snapshot/consistency.h"
-#include "backup/snapshot/manifest_print.h"
+#include "backup/archive/manifest_print.h"
+#include "backup/catalog/consistency.h"
 #include "db/etcd/etcd_cluster.h"
 #include "snapshotd/cmd/compare.h"
 #include "snapshotd/conf/destinations.h"

@@ -8,11 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/archive/snapshot_file.h"
 #include "backup/changelog/changelog_verify.h"
 #include "backup/keys/key_verify.h"
-#include "backup/snapshot/snapshot_file.h"
-#include "backup/snapshot/verify_print.h"
-#include "backup/snapshot/verify_record.h"
+#include "backup/verify/verify_print.h"
+#include "backup/verify/verify_record.h"
 #include "snapshotd/conf/settings.h"
 #include "snapshotd/work/repository.h"
 #include "util/base/progress.h"

@@ -6,8 +6,8 @@
 #include <stdint.h>
 
 #include "backup/schedule/schedule.h"
-#include "backup/snapshot/destination.h"
-#include "backup/snapshot/take.h"
+#include "backup/source/destination.h"
+#include "backup/take/take.h"
 #include "db/distro/distro.h"
 #include "db/etcd/etcd_flags.h"
 #include "util/cli/cli.h"

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "backup/snapshot/verify.h"
+#include "backup/verify/verify.h"
 #include "snapshotd/work/repository.h"
 
 enum { POLL_MS = 1000 };        /* until the change log reaches the snapshot */

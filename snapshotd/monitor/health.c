@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup/snapshot/recency.h"
+#include "backup/catalog/recency.h"
 #include "util/base/units.h"
 #include "util/formats/jsonout.h"
 

@@ -8,10 +8,10 @@
 
 #include <stdint.h>
 
+#include "backup/catalog/catalog.h"
 #include "backup/changelog/recovery_points.h"
+#include "backup/retention/retention.h"
 #include "backup/schedule/schedule.h"
-#include "backup/snapshot/catalog.h"
-#include "backup/snapshot/retention.h"
 #include "db/etcd/disk_space.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/monitor/database_status.h"

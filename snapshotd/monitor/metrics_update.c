@@ -5,9 +5,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "backup/snapshot/consistency_pending.h"
-#include "backup/snapshot/recency.h"
-#include "backup/snapshot/timeline_select.h"
+#include "backup/catalog/consistency_pending.h"
+#include "backup/catalog/recency.h"
+#include "backup/catalog/timeline_select.h"
 #include "snapshotd/work/repository.h"
 #include "util/base/str.h"
 

@@ -2,7 +2,7 @@
 #ifndef SNAPSHOTD_METRICS_UPDATE_H
 #define SNAPSHOTD_METRICS_UPDATE_H
 
-#include "backup/snapshot/catalog.h"
+#include "backup/catalog/catalog.h"
 #include "snapshotd/conf/settings.h"
 #include "snapshotd/monitor/metrics.h"
 

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/snapshot/consistency_deferred.h"
-#include "backup/snapshot/consistency_pending.h"
+#include "backup/catalog/consistency_pending.h"
+#include "backup/verify/consistency_deferred.h"
 #include "snapshotd/work/repository.h"
 #include "util/base/clock.h"
 #include "util/base/wait.h"

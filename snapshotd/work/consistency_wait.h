@@ -5,7 +5,7 @@
 
 #include <stdint.h>
 
-#include "backup/snapshot/sidecar.h"
+#include "backup/catalog/sidecar.h"
 #include "snapshotd/conf/settings.h"
 
 struct consistency_wait_result {

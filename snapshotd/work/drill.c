@@ -12,9 +12,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "backup/archive/snapshot_file.h"
 #include "backup/changelog/recovery_points.h"
-#include "backup/snapshot/snapshot_file.h"
-#include "backup/snapshot/verify_record.h"
+#include "backup/verify/verify_record.h"
 #include "db/etcd/etcd_digest.h"
 #include "db/etcd/etcd_exit.h"
 #include "snapshotd/work/repository.h"

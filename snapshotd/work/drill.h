@@ -3,7 +3,7 @@
 #ifndef SNAPSHOTD_DRILL_H
 #define SNAPSHOTD_DRILL_H
 
-#include "backup/snapshot/drill_failure.h"
+#include "backup/verify/drill_failure.h"
 #include "snapshotd/conf/settings.h"
 #include "util/base/progress.h"
 

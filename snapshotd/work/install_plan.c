@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "backup/snapshot/locator.h"
+#include "backup/source/locator.h"
 #include "snapshotd/work/repository.h"
 #include "snapshotd/work/systemctl.h"
 #include "util/base/embed.h"

@@ -6,8 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "backup/snapshot/archive_in.h"
-#include "backup/snapshot/manifest_parse.h"
+#include "backup/archive/archive_in.h"
+#include "backup/archive/manifest_parse.h"
 #include "cluster/plan/custom_files_scan.h"
 #include "snapshotd/conf/discovery.h"
 #include "util/base/str.h"

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/snapshot/archive_in.h"
-#include "backup/snapshot/manifest_parse.h"
+#include "backup/archive/archive_in.h"
+#include "backup/archive/manifest_parse.h"
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/work/node_backup.h"
 #include "snapshotd/work/repository.h"

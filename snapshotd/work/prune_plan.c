@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/snapshot/name.h"
-#include "backup/snapshot/recency.h"
-#include "backup/snapshot/retention_clock.h"
+#include "backup/archive/name.h"
+#include "backup/catalog/recency.h"
+#include "backup/retention/retention_clock.h"
 #include "util/base/clock.h"
 
 const char *prune_plan_exemption(const struct settings *s,

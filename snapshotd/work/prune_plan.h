@@ -7,7 +7,7 @@
 #ifndef SNAPSHOTD_PRUNE_PLAN_H
 #define SNAPSHOTD_PRUNE_PLAN_H
 
-#include "backup/snapshot/retention.h"
+#include "backup/retention/retention.h"
 #include "snapshotd/conf/settings.h"
 #include "snapshotd/work/prune_scope.h"
 

@@ -3,9 +3,9 @@
 
 #include <string.h>
 
-#include "backup/snapshot/recency.h"
-#include "backup/snapshot/retention.h"
-#include "backup/snapshot/timeline_select.h"
+#include "backup/catalog/recency.h"
+#include "backup/catalog/timeline_select.h"
+#include "backup/retention/retention.h"
 
 #define INTACT (CATALOG_VERIFIED | 1U << VERDICT_UNPROVEN)
 

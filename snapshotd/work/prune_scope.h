@@ -7,7 +7,7 @@
 #ifndef SNAPSHOTD_PRUNE_SCOPE_H
 #define SNAPSHOTD_PRUNE_SCOPE_H
 
-#include "backup/snapshot/catalog.h"
+#include "backup/catalog/catalog.h"
 
 /* Two of the results of prune_scope_exemption(). */
 #define PRUNE_SCOPE_BEFORE_RESTORE "from before a restore"

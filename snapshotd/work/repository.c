@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/snapshot/consistency_pending.h"
+#include "backup/catalog/consistency_pending.h"
 #include "backup/store/local_store.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/work/node_backup.h"

@@ -3,8 +3,8 @@
 #ifndef SNAPSHOTD_REPOSITORY_H
 #define SNAPSHOTD_REPOSITORY_H
 
-#include "backup/snapshot/catalog.h"
-#include "backup/snapshot/sidecar.h"
+#include "backup/catalog/catalog.h"
+#include "backup/catalog/sidecar.h"
 #include "snapshotd/conf/settings.h"
 #include "util/files/lock.h"
 

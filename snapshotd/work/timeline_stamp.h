@@ -7,8 +7,8 @@
 #ifndef SNAPSHOTD_TIMELINE_STAMP_H
 #define SNAPSHOTD_TIMELINE_STAMP_H
 
-#include "backup/snapshot/catalog.h"
-#include "backup/snapshot/take.h"
+#include "backup/catalog/catalog.h"
+#include "backup/take/take.h"
 #include "snapshotd/work/timeline_state.h"
 
 struct timeline_stamp {

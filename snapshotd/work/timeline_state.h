@@ -7,7 +7,7 @@
 #ifndef SNAPSHOTD_TIMELINE_STATE_H
 #define SNAPSHOTD_TIMELINE_STATE_H
 
-#include "backup/snapshot/timeline.h"
+#include "backup/archive/timeline.h"
 #include "util/base/err.h"
 
 struct timeline_state {

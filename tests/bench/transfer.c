@@ -5,7 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/snapshot/locator.h"
+#include "backup/source/locator.h"
 #include "backup/store/store_url.h"
 #include "util/files/file.h"
 

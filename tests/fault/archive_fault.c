@@ -5,9 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/snapshot/archive_in.h"
-#include "backup/snapshot/archive_out.h"
-#include "backup/snapshot/rkezip_out.h"
+#include "backup/archive/archive_in.h"
+#include "backup/archive/archive_out.h"
+#include "backup/archive/rkezip_out.h"
 #include "torture.h"
 #include "util/files/file.h"
 

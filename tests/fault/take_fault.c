@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "backup/snapshot/verify.h"
+#include "backup/verify/verify.h"
 #include "db/etcd/rpc.pb-c.h"
 #include "snapshotd/work/repository.h"
 #include "torture.h"

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "backup/snapshot/encrypted.h"
+#include "backup/archive/encrypted.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -6,7 +6,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "backup/snapshot/archive_in.h"
+#include "backup/archive/archive_in.h"
 #include "util/base/buf.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/snapshot/manifest_parse.h"
-#include "backup/snapshot/manifest_print.h"
+#include "backup/archive/manifest_parse.h"
+#include "backup/archive/manifest_print.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -15,7 +15,7 @@ STRING = r'"(?:\\.|[^"\\\n])*"'
 JSON_SECTIONS = {
     "lib/backup/query/selector.c": "ls, diff and log",
     "lib/backup/rescue/*.c": "rescue",
-    "lib/backup/snapshot/verify_print.c": "snapshot verify",
+    "lib/backup/verify/verify_print.c": "snapshot verify",
     "lib/cluster/config/diag.c": "cluster check",
     "lib/cluster/hosts/reporter.c": "Progress events",
     "provision/cmd/cert.c": "cert list and cert create",
@@ -29,7 +29,7 @@ JSON_SECTIONS = {
     "restore/cmd/export*.c": "snapshot export",
     "restore/cmd/ls.c": "ls, diff and log",
     "restore/cmd/rescue.c": "rescue",
-    "restore/cmd/status.c": "snapshot info",
+    "restore/cmd/info.c": "snapshot info",
     "restore/doctor/*.c": "doctor",
     "restore/history/*.c": "ls, diff and log",
     "restore/member/member_start_hint.c": "Progress events",
@@ -45,8 +45,8 @@ JSON_SECTIONS = {
 
 # Files that write the stored formats, which formats.md describes.
 JSON_STORED = (
-    "lib/backup/snapshot/manifest_print.c",
-    "lib/backup/snapshot/sidecar.c",
+    "lib/backup/archive/manifest_print.c",
+    "lib/backup/catalog/sidecar.c",
     "snapshotd/work/timeline_state.c",
 )
 

@@ -13,7 +13,7 @@ setup() {
 		'int err_set(void) { return 0; }' 'static int helper;' \
 		'int *err_x(void);' 'int *err_x(void) { return &helper; }'
 	add lib/backup/store/store.h '#include "util/base/err.h"'
-	add lib/backup/snapshot/save.c '#include "backup/store/store.h"' \
+	add lib/backup/archive/save.c '#include "backup/store/store.h"' \
 		'#include <zstd.h>' 'int save_it; '
 	add restore/main.c '#include "util/base/err.h"' '#include "plan.h"' \
 		'int main(void) { return 0; }'
@@ -53,8 +53,8 @@ finds() {
 }
 
 @test "an include of a higher layer is reported" {
-	add lib/util/base/err.c '' '#include "backup/snapshot/save.h"'
-	finds 'lib/util/base/err.c:2: util/base includes the higher backup/snapshot: "backup/snapshot/save.h"'
+	add lib/util/base/err.c '' '#include "backup/archive/save.h"'
+	finds 'lib/util/base/err.c:2: util/base includes the higher backup/archive: "backup/archive/save.h"'
 }
 
 @test "an include of a sibling directory is reported" {
@@ -83,9 +83,9 @@ finds() {
 }
 
 @test "a third-party header in two modules or in a header is reported" {
-	add lib/backup/snapshot/load.c '' '#  include <zstd.h>'
-	finds 'lib/backup/snapshot/save.c:2: <zstd.h> is also named in lib/backup/snapshot/load.c:2'
-	rm lib/backup/snapshot/load.c
+	add lib/backup/archive/load.c '' '#  include <zstd.h>'
+	finds 'lib/backup/archive/save.c:2: <zstd.h> is also named in lib/backup/archive/load.c:2'
+	rm lib/backup/archive/load.c
 	add restore/plan.h '#include <openssl/evp.h>'
 	finds 'restore/plan.h:1: <openssl/evp.h> of a library is named in a header'
 }

@@ -37,8 +37,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "backup/snapshot/name.h"
-#include "backup/snapshot/timeline.h"
+#include "backup/archive/name.h"
+#include "backup/archive/timeline.h"
 #include "db/mvcc/revision.h"
 #include "util/base/err.h"
 

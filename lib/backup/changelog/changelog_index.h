@@ -9,8 +9,8 @@
 #ifndef CHANGELOG_CHANGELOG_INDEX_H
 #define CHANGELOG_CHANGELOG_INDEX_H
 
+#include "backup/catalog/timelines.h"
 #include "backup/changelog/changelog_reader.h"
-#include "backup/snapshot/timelines.h"
 #include "backup/store/store.h"
 
 struct changelog_index_file {

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "backup/archive/zstd_stream.h"
 #include "backup/changelog/changelog_key.h"
-#include "backup/snapshot/zstd_stream.h"
 #include "backup/store/store_window.h"
 #include "util/base/buf.h"
 #include "util/base/bytes.h"

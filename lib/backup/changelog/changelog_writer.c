@@ -8,10 +8,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "backup/archive/name.h"
+#include "backup/archive/zstd_stream.h"
 #include "backup/changelog/changelog_format.h"
 #include "backup/changelog/changelog_key.h"
-#include "backup/snapshot/name.h"
-#include "backup/snapshot/zstd_stream.h"
 #include "util/base/buf.h"
 #include "util/base/bytes.h"
 #include "util/base/crc32c.h"

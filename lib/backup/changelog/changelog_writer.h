@@ -8,7 +8,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "backup/snapshot/timeline.h"
+#include "backup/archive/timeline.h"
 #include "db/mvcc/revision.h"
 #include "util/base/err.h"
 

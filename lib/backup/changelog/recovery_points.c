@@ -5,7 +5,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "backup/snapshot/timeline_select.h"
+#include "backup/catalog/timeline_select.h"
 #include "util/base/clock.h"
 
 static int group(struct recovery_points *m, struct err *e)

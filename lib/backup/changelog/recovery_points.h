@@ -3,8 +3,8 @@
 #ifndef CHANGELOG_RECOVERY_POINTS_H
 #define CHANGELOG_RECOVERY_POINTS_H
 
+#include "backup/catalog/catalog.h"
 #include "backup/changelog/changelog_index.h"
-#include "backup/snapshot/catalog.h"
 #include "util/formats/json.h"
 #include "util/formats/jsonout.h"
 

@@ -8,8 +8,8 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include "backup/snapshot/manifest_parse.h"
-#include "backup/snapshot/snapshot_file.h"
+#include "backup/archive/manifest_parse.h"
+#include "backup/archive/snapshot_file.h"
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"
 

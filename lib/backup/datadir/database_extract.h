@@ -10,10 +10,10 @@
 
 #include <sys/stat.h>
 
+#include "backup/archive/archive_in.h"
+#include "backup/archive/archive_source.h"
 #include "backup/datadir/pitr.h"
-#include "backup/snapshot/archive_in.h"
-#include "backup/snapshot/archive_source.h"
-#include "backup/snapshot/member_db.h"
+#include "backup/verify/member_db.h"
 #include "db/mvcc/keyspace_subset.h"
 #include "util/base/digest_thread.h"
 #include "util/files/outfile.h"

@@ -8,14 +8,14 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/archive/snapshot_file.h"
 #include "backup/changelog/replay.h"
 #include "backup/datadir/database.h"
 #include "backup/datadir/database_rewrite.h"
 #include "backup/datadir/pitr_archive.h"
 #include "backup/datadir/time_parse.h"
 #include "backup/query/change_summary.h"
-#include "backup/snapshot/locator.h"
-#include "backup/snapshot/snapshot_file.h"
+#include "backup/source/locator.h"
 #include "db/distro/distro.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"

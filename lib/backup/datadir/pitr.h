@@ -11,7 +11,7 @@
 
 #include "backup/changelog/recovery_points.h"
 #include "backup/datadir/time_parse.h"
-#include "backup/query/notice.h"
+#include "util/base/notice.h"
 
 /* A recovery target. If nothing is set, a named snapshot is used as it is, and
  * "latest" means the newest recoverable state. */

@@ -3,7 +3,7 @@
 
 #include <sys/stat.h>
 
-#include "backup/snapshot/archive_in.h"
+#include "backup/archive/archive_in.h"
 #include "util/files/file.h"
 #include "util/files/outfile.h"
 #include "util/files/tempfile.h"

@@ -8,7 +8,7 @@
 #include "backup/datadir/database_rewrite.h"
 #include "backup/datadir/etcd_compat.h"
 #include "backup/query/cluster_origin.h"
-#include "backup/snapshot/verify.h"
+#include "backup/verify/verify.h"
 #include "util/base/interrupt.h"
 #include "util/base/str.h"
 #include "util/files/atomic_file.h"

@@ -3,7 +3,7 @@
 #define KEYS_KEY_VERIFY_H
 
 #include "backup/changelog/recovery_points.h"
-#include "backup/snapshot/verify.h"
+#include "backup/verify/verify.h"
 
 /* Set r->keys for the snapshot `fd`, which verify_file() has found intact.
  * `en` is its entry in `points`, or NULL for a file alone.  The change log is

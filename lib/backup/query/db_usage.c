@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/snapshot/archive_in.h"
+#include "backup/archive/archive_in.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "db/mvcc/db_check_leaf.h"
 #include "db/mvcc/record.h"

@@ -2,9 +2,9 @@
 #ifndef QUERY_SELECTOR_H
 #define QUERY_SELECTOR_H
 
-#include "backup/query/notice.h"
 #include "db/mvcc/keyspace.h"
 #include "db/objects/resource_key.h"
+#include "util/base/notice.h"
 #include "util/formats/jsonout.h"
 
 enum { SELECTOR_KINDS = 256 };

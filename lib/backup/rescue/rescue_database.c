@@ -5,9 +5,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/archive/manifest_parse.h"
 #include "backup/datadir/database.h"
 #include "backup/rescue/rescue_run.h"
-#include "backup/snapshot/manifest_parse.h"
 #include "util/base/bytes.h"
 #include "util/files/file.h"
 

@@ -9,10 +9,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/archive/archive_out.h"
+#include "backup/archive/manifest_database.h"
+#include "backup/archive/manifest_print.h"
 #include "backup/rescue/rescue_run.h"
-#include "backup/snapshot/archive_out.h"
-#include "backup/snapshot/manifest_database.h"
-#include "backup/snapshot/manifest_print.h"
 #include "db/bolt/bulk_load.h"
 #include "db/mvcc/buckets.h"
 #include "db/mvcc/db_check.h"

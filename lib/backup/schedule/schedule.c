@@ -6,7 +6,7 @@
 #include <strings.h>
 #include <time.h>
 
-#include "backup/snapshot/recency.h"
+#include "backup/catalog/recency.h"
 #include "util/base/units.h"
 
 #define DAY ((int64_t)86400)

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/snapshot/timeline_select.h"
+#include "backup/catalog/timeline_select.h"
 #include "cluster/hosts/agent.h"
 
 struct search {

@@ -8,9 +8,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/snapshot/name.h"
-#include "backup/snapshot/recency.h"
-#include "backup/snapshot/timeline_select.h"
+#include "backup/archive/name.h"
+#include "backup/catalog/recency.h"
+#include "backup/catalog/timeline_select.h"
 #include "cluster/backups/download.h"
 #include "cluster/hosts/agent.h"
 #include "util/base/clock.h"

@@ -6,7 +6,7 @@
 #ifndef BACKUPS_SNAPSHOTS_H
 #define BACKUPS_SNAPSHOTS_H
 
-#include "backup/snapshot/catalog.h"
+#include "backup/catalog/catalog.h"
 #include "cluster/plan/node_files_s3.h"
 #include "cluster/session/session.h"
 #include "util/files/atomic_file.h"

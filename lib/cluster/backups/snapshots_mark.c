@@ -5,7 +5,7 @@
 #include <limits.h>
 #include <stdio.h>
 
-#include "backup/snapshot/sidecar.h"
+#include "backup/catalog/sidecar.h"
 #include "cluster/backups/snapshots.h"
 #include "cluster/hosts/agent.h"
 

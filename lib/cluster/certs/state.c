@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/snapshot/archive_in.h"
-#include "backup/snapshot/snapshot_file.h"
+#include "backup/archive/archive_in.h"
+#include "backup/archive/snapshot_file.h"
 #include "cluster/certs/pki.h"
 #include "util/base/array.h"
 #include "util/files/atomic_file.h"

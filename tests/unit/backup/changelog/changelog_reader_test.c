@@ -10,9 +10,9 @@
 
 #include <cmocka.h>
 
+#include "backup/archive/zstd_stream.h"
 #include "backup/changelog/changelog_reader.h"
 #include "backup/changelog/changelog_writer.h"
-#include "backup/snapshot/zstd_stream.h"
 #include "backup/store/store_window.h"
 #include "tests/unit/support/tempdir.h"
 #include "util/base/crc32c.h"

@@ -11,8 +11,8 @@
 #include <cmocka.h>
 
 #include "backup/changelog/changelog_verify.h"
-#include "backup/snapshot/verify.h"
 #include "backup/store/local_store.h"
+#include "backup/verify/verify.h"
 
 /* Snapshots at the revisions 2 and 9 with a change log up to 10, and after a
  * restore a snapshot at revision 3 with a change log up to 8. */

@@ -12,11 +12,11 @@
 
 #include <cmocka.h>
 
+#include "backup/archive/archive_out.h"
 #include "backup/datadir/data_dir.h"
 #include "backup/datadir/database.h"
 #include "backup/datadir/revision_bump.h"
 #include "backup/datadir/snapshot_export.h"
-#include "backup/snapshot/archive_out.h"
 #include "tests/unit/support/dbfile.h"
 #include "tests/unit/support/tempdir.h"
 #include "util/files/file.h"

@@ -8,11 +8,11 @@
 
 #include <cmocka.h>
 
+#include "backup/archive/archive_out.h"
 #include "backup/changelog/changelog_format.h"
 #include "backup/changelog/changelog_writer.h"
 #include "backup/datadir/database.h"
 #include "backup/datadir/database_rewrite.h"
-#include "backup/snapshot/archive_out.h"
 #include "db/bolt/bulk_load.h"
 #include "db/mvcc/buckets.h"
 #include "tests/unit/support/dbfile.h"

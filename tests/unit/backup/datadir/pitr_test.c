@@ -11,10 +11,10 @@
 
 #include <cmocka.h>
 
-#include "backup/datadir/pitr_archive.h"
+#include "backup/archive/archive_in.h"
+#include "backup/archive/archive_out.h"
 #include "backup/datadir/pitr.h"
-#include "backup/snapshot/archive_in.h"
-#include "backup/snapshot/archive_out.h"
+#include "backup/datadir/pitr_archive.h"
 #include "tests/unit/support/tempdir.h"
 #include "util/base/clock.h"
 #include "util/files/file.h"

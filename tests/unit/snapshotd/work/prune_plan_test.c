@@ -8,7 +8,7 @@
 #include <string.h>
 #include <cmocka.h>
 
-#include "backup/snapshot/name.h"
+#include "backup/archive/name.h"
 #include "snapshotd/work/prune_plan.h"
 
 #define HOUR INT64_C(3600)

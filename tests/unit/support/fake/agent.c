@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "backup/changelog/recovery_points.h"
-#include "backup/snapshot/verify.h"
 #include "backup/store/local_store.h"
+#include "backup/verify/verify.h"
 #include "servers.h"
 #include "util/files/file.h"
 

@@ -1,0 +1,430 @@
+/* archive_in.c - read the entries of a snapshot archive, or a raw database. */
+#include "backup/archive/archive_in.h"
+
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "backup/archive/archive_index.h"
+#include "backup/archive/archive_part.h"
+#include "backup/archive/encrypted.h"
+#include "backup/archive/raw_db_in.h"
+#include "backup/archive/read_ahead.h"
+#include "util/base/digest_thread.h"
+#include "util/files/file.h"
+#include "util/pack/tarball.h"
+
+enum {
+	BLOCK = 256 << 10,
+	DRAIN_MAX = 1 << 20,            /* padding after the end of a tar */
+};
+
+struct archive_in {
+	enum file_type form;
+	int fd;
+	uint64_t at, size;              /* read offset and file size */
+	char *data;
+	size_t head_len;                /* unread tar bytes in `data` */
+	struct raw_db_in plain;         /* used for a raw database */
+	struct zstd_stream_in *f;
+	struct read_ahead *ahead;       /* decompresses `f` in a thread */
+	struct tarball_in *t;
+	struct tar_entry part;
+	_Bool primed;                   /* `part` was read when opening */
+	/* The first bytes of `part`, read to detect its type. */
+	const void *peek;
+	size_t peek_len;
+	unsigned parts, seen;           /* entry count; bitmask of roles */
+	size_t zeros;                   /* trailing zero bytes read so far */
+};
+
+enum file_type archive_in_form(const struct archive_in *a)
+{
+	return a->form;
+}
+
+/* Return the next block of the tar stream, decompressing it if necessary. */
+static int read_tar_block(void *arg, const void **data, size_t *len,
+                          struct err *e)
+{
+	struct archive_in *a = arg;
+	size_t n = 0;
+
+	if (a->head_len > 0) {
+		*data = a->data;
+		*len = a->head_len;
+		a->head_len = 0;
+	} else if (a->ahead != NULL) {
+		if (read_ahead_next(a->ahead, data, len, e) < 0)
+			return -1;
+	} else if (a->f != NULL) {
+		if (zstd_stream_in_read(a->f, data, len, e) < 0)
+			return -1;
+	} else {
+		ssize_t got = file_read_at(a->fd, a->data, BLOCK, a->at);
+
+		if (got < 0)
+			return err_sys(e, "cannot read the archive");
+		a->at += (uint64_t)got;
+		*data = a->data;
+		*len = (size_t)got;
+	}
+	/* Count trailing zeros, which form the tar end-of-archive marker. */
+	for (const char *p = *data; n < *len && p[*len - 1 - n] == 0; )
+		n++;
+	a->zeros = n < *len ? n : a->zeros + n;
+	return 0;
+}
+
+static int decompress(void *arg, void *to, size_t capacity, size_t *out_len,
+                      struct err *e)
+{
+	return zstd_stream_in_fill(arg, to, capacity, out_len, e);
+}
+
+/* ---- archive entries ---- */
+
+/* Find the size of a compressed database. It is not stored, so the whole file
+ * must be decompressed. */
+static int count_bytes(int fd, uint64_t *out, struct err *e)
+{
+	struct tarball_in *t;
+	struct tar_entry p;
+	const void *data;
+	size_t len = 0;
+	uint64_t sum = 0;
+	_Bool found;
+	int rc;
+
+	if (tarball_in_packed(&t, fd, e) < 0)
+		return -1;
+	rc = tarball_in_next(t, &p, &found, e);
+	while (rc == 0 && (rc = tarball_in_read(t, &data, &len, e)) == 0 &&
+	       len > 0)
+		sum += len;
+	tarball_in_free(t);
+	if (rc == 0)
+		*out = sum;
+	return rc;
+}
+
+/* Detect a database by its first bytes when the entry's name is unknown. */
+static int detect_role(struct archive_in *a, struct err *e)
+{
+	if (tarball_in_read(a->t, &a->peek, &a->peek_len, e) < 0)
+		return -1;
+	if (!file_type_is_database(a->peek, a->peek_len))
+		return 0;
+	a->part.role = TAR_ENTRY_DATABASE;
+	if (a->form == FILE_TYPE_RKE_ZIP)
+		a->form = FILE_TYPE_ZIP;
+	return 0;
+}
+
+/* Determine the role of the current entry and enforce the limits. */
+static int check_entry(struct archive_in *a, struct err *e)
+{
+	struct tar_entry *p = &a->part;
+
+	if (++a->parts > ARCHIVE_IN_PARTS)
+		return err_set(e, ERR_REFUSED, "the archive has more than %d "
+		               "members", ARCHIVE_IN_PARTS);
+	p->role = archive_part_role(p->name, a->form == FILE_TYPE_RKE_ZIP);
+	if (p->role == TAR_ENTRY_OTHER && p->size > 0 && detect_role(a, e) < 0)
+		return -1;
+	if (p->role != TAR_ENTRY_OTHER && (a->seen & 1U << p->role) != 0)
+		return err_set(e, ERR_REFUSED,
+		               "duplicate archive member '%.200s'",
+		               p->name);
+	a->seen |= 1U << p->role;
+	return p->size == TARBALL_SIZE_UNKNOWN
+	               ? 0
+	               : archive_part_check_size(p, e);
+}
+
+/* Read the next entry's header into `part`. */
+static int advance(struct archive_in *a, _Bool *found, struct err *e)
+{
+	a->peek = NULL;
+	if (tarball_in_next(a->t, &a->part, found, e) < 0)
+		return -1;
+	return *found ? check_entry(a, e) : 0;
+}
+
+/* ---- opening ---- */
+
+static int start_packed(struct archive_in *a, struct err *e)
+{
+	if (tarball_in_packed(&a->t, a->fd, e) < 0 ||
+	    advance(a, &a->primed, e) < 0)
+		return -1;
+	if (!a->primed || a->part.size != TARBALL_SIZE_UNKNOWN)
+		return 0;
+	if (a->part.role != TAR_ENTRY_DATABASE)
+		return err_set(e, ERR_FORM, "the compressed file contains "
+		               "neither an archive nor an etcd database");
+	a->form = FILE_TYPE_DB_PACKED;
+	return 0;
+}
+
+/* Start reading the tar archive in `a->f`. `a->t` remains NULL if the stream
+ * contains something else. */
+static int start_zstd(struct archive_in *a, struct err *e)
+{
+	if (zstd_stream_in_fill(a->f, a->data, TARBALL_BLOCK, &a->head_len,
+	                        e) < 0)
+		return -1;
+	if (!file_type_is_tar(a->data, a->head_len))
+		return 0;
+	if (read_ahead_new(&a->ahead, decompress, a->f, e) < 0)
+		return -1;
+	return tarball_in_stream(&a->t, read_tar_block, a, e);
+}
+
+static int start(struct archive_in *a, struct err *e)
+{
+	switch (a->form) {
+	case FILE_TYPE_TAR_ZSTD:
+		if (zstd_stream_in_new(&a->f, a->fd, 0, UINT64_MAX, e) < 0 ||
+		    start_zstd(a, e) < 0)
+			return -1;
+		return a->t != NULL ? 0 : start_packed(a, e);
+	case FILE_TYPE_TAR:
+		return tarball_in_stream(&a->t, read_tar_block, a, e);
+	case FILE_TYPE_TAR_GZIP:
+	case FILE_TYPE_TAR_PACKED:
+		return start_packed(a, e);
+	case FILE_TYPE_RKE_ZIP:
+		return tarball_in_zip(&a->t, a->fd, a->size, e);
+	case FILE_TYPE_ENCRYPTED:
+		(void)err_set(e, ERR_REFUSED, "the snapshot is encrypted");
+		return err_hint(e, "pass --identity FILE with the age secret "
+		                "key of one of its recipients");
+	default:
+		return 0;
+	}
+}
+
+static struct archive_in *in_new(int fd, uint64_t size, struct err *e)
+{
+	struct archive_in *a = calloc(1, sizeof(*a));
+
+	if (a == NULL || (a->data = malloc(BLOCK)) == NULL) {
+		free(a);
+		(void)err_nomem(e);
+		return NULL;
+	}
+	a->fd = fd;
+	a->size = size;
+	return a;
+}
+
+int archive_in_open(struct archive_in **out, int fd, struct err *e)
+{
+	struct archive_in *a;
+	struct stat st;
+
+	if (fstat(fd, &st) < 0)
+		return err_sys(e, "cannot stat the file");
+	if (!S_ISREG(st.st_mode))
+		return err_set(e, ERR_REFUSED, "not a regular file");
+	a = in_new(fd, (uint64_t)st.st_size, e);
+	if (a == NULL)
+		return -1;
+	if (file_type_recognise(fd, &a->form, e) < 0 || start(a, e) < 0) {
+		archive_in_close(a);
+		return -1;
+	}
+	*out = a;
+	return 0;
+}
+
+int archive_in_open_zstd(struct archive_in **out, zstd_stream_get get,
+                         void *arg, struct err *e)
+{
+	struct archive_in *a = in_new(-1, 0, e);
+	int rc;
+
+	if (a == NULL)
+		return -1;
+	a->form = FILE_TYPE_TAR_ZSTD;
+	rc = zstd_stream_in_from(&a->f, get, arg, e);
+	if (rc == 0)
+		rc = start_zstd(a, e);
+	*out = rc == 0 && a->t != NULL ? a : NULL;
+	if (*out == NULL)
+		archive_in_close(a);
+	return rc;
+}
+
+/* ---- reading ---- */
+
+/* Read past the last entry to verify the end marker and the final checksums. */
+static int drain(struct archive_in *a, struct err *e)
+{
+	const void *data;
+	size_t len, sum = 0;
+
+	if (a->form != FILE_TYPE_TAR_ZSTD && a->form != FILE_TYPE_TAR)
+		return 0;
+	do {
+		if (read_tar_block(a, &data, &len, e) < 0)
+			return -1;
+		sum += len;
+	} while (len > 0 && sum <= DRAIN_MAX);
+	if (sum > DRAIN_MAX)
+		return err_set(e, ERR_CORRUPT,
+		               "unexpected data after the end of the archive");
+	if (a->zeros < TARBALL_END)
+		return err_set(e, ERR_CORRUPT, "the archive is truncated: the "
+		               "end-of-archive marker is missing");
+	return 0;
+}
+
+static int next_member(struct archive_in *a, const struct tar_entry **out,
+                       struct err *e)
+{
+	_Bool found = a->primed;
+
+	if (!a->primed && advance(a, &found, e) < 0)
+		return -1;
+	a->primed = 0;
+	if (found && a->part.size == TARBALL_SIZE_UNKNOWN &&
+	    (count_bytes(a->fd, &a->part.size, e) < 0 ||
+	     archive_part_check_size(&a->part, e) < 0))
+		return -1;
+	if (!found && drain(a, e) < 0)
+		return -1;
+	if (!found && a->parts == 0)
+		return err_set(e, ERR_CORRUPT, "the archive is empty");
+	*out = found ? &a->part : NULL;
+	return 0;
+}
+
+int archive_in_next(struct archive_in *a, const struct tar_entry **out,
+                    struct err *e)
+{
+	struct stat st;
+
+	if (a->t != NULL)
+		return next_member(a, out, e);
+	if (a->parts++ > 0) {
+		*out = NULL;
+		return 0;
+	}
+	if (fstat(a->fd, &st) < 0)
+		return err_sys(e, "cannot stat the file");
+	a->part = (struct tar_entry){.role = TAR_ENTRY_DATABASE,
+	                             .size = a->size,
+	                             .name = TAR_ENTRY_NAME_DATABASE,
+	                             .mode = st.st_mode & 07777,
+	                             .mtime = st.st_mtime};
+	a->plain = (struct raw_db_in){ .fd = a->fd, .size = a->size };
+	*out = &a->part;
+	return 0;
+}
+
+void archive_in_hash(struct archive_in *a, struct digest_thread *h,
+                     const void *data, size_t len)
+{
+	if (a->ahead != NULL && !h->running)
+		read_ahead_hash(a->ahead, &h->digest, data, len);
+	else
+		digest_thread_update(h, data, len,
+		                     raw_db_in_stays(&a->plain, data));
+}
+
+void archive_in_hash_wait(struct archive_in *a)
+{
+	if (a->ahead != NULL)
+		read_ahead_hash_wait(a->ahead);
+}
+
+unsigned archive_in_threads(const struct archive_in *a)
+{
+	return a->ahead != NULL ? 2 : 1;
+}
+
+int archive_in_read(struct archive_in *a, const void **out_data,
+                    size_t *out_len, struct err *e)
+{
+	if (a->peek != NULL) {
+		*out_data = a->peek;
+		*out_len = a->peek_len;
+		a->peek = NULL;
+		return 0;
+	}
+	return a->t != NULL ? tarball_in_read(a->t, out_data, out_len, e)
+	                    : raw_db_in_read(&a->plain, out_data, out_len, e);
+}
+
+int archive_in_slurp(struct archive_in *a, struct buf *b, struct err *e)
+{
+	const void *data;
+	size_t len;
+
+	do {
+		if (archive_in_read(a, &data, &len, e) < 0)
+			return -1;
+		buf_append(b, data, len);
+		if (buf_check(b, e) < 0)
+			return err_wrap(e, "member '%.200s'", a->part.name);
+	} while (len > 0);
+	return 0;
+}
+
+void archive_in_close(struct archive_in *a)
+{
+	if (a == NULL)
+		return;
+	tarball_in_free(a->t);
+	read_ahead_free(a->ahead);
+	zstd_stream_in_free(a->f);
+	raw_db_in_close(&a->plain);
+	free(a->data);
+	free(a);
+}
+
+/* Skip to the manifest and append its content to `b`. */
+static int slurp_manifest(struct archive_in *a, struct buf *b, struct err *e)
+{
+	const struct tar_entry *p;
+
+	do
+		if (archive_in_next(a, &p, e) < 0)
+			return -1;
+	while (p != NULL && p->role != TAR_ENTRY_MANIFEST);
+	if (p == NULL)
+		return err_set(e, ERR_MISSING, "the archive has no manifest");
+	return archive_in_slurp(a, b, e);
+}
+
+int archive_in_manifest_fast(int fd, struct buf *b, struct err *e)
+{
+	struct archive_in *a;
+	struct archive_index t;
+	struct stat st;
+	struct err other = ERR_INIT;
+	enum file_type form;
+	int rc = -1;
+
+	if (fstat(fd, &st) < 0)
+		return err_sys(e, "cannot look at the file");
+	if (archive_index_read(fd, (uint64_t)st.st_size, &t, e) < 0) {
+		if (e->kind != ERR_MISSING ||
+		    file_type_recognise(fd, &form, &other) < 0 ||
+		    form != FILE_TYPE_ENCRYPTED)
+			return -1;
+		return encrypted_manifest(fd, b, e);
+	}
+	a = in_new(fd, (uint64_t)st.st_size, e);
+	if (a == NULL)
+		return -1;
+	a->form = FILE_TYPE_TAR_ZSTD;
+	if (zstd_stream_in_new(&a->f, fd, t.offset, t.length, e) == 0 &&
+	    tarball_in_stream(&a->t, read_tar_block, a, e) == 0)
+		rc = slurp_manifest(a, b, e);
+	archive_in_close(a);
+	return rc;
+}

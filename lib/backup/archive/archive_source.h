@@ -1,0 +1,27 @@
+/* archive_source.h - read a remote or encrypted archive in order, without a
+ * temporary file. */
+#ifndef ARCHIVE_ARCHIVE_SOURCE_H
+#define ARCHIVE_ARCHIVE_SOURCE_H
+
+#include <signal.h>
+#include <stddef.h>
+
+#include "util/base/err.h"
+
+struct archive_source;
+
+/* Open `path`, with the arguments and errors of snapshot_file_open(). *out is
+ * NULL unless the file is remote or encrypted, and compressed with zstd; use
+ * snapshot_file_open() for the others. */
+int archive_source_open(struct archive_source **out, const char *path,
+                        const char *identity, const volatile sig_atomic_t *stop,
+                        struct err *e) MUST_USE;
+/* Return the next plaintext, valid until the next call; length 0 at the end.
+ * Damage may be detected as late as that. `source` is the archive_source. Any
+ * one thread at a time may call this. */
+int archive_source_read(void *source, const void **out_data, size_t *out_len,
+                        struct err *e) MUST_USE;
+/* Free `s`, which may be NULL. */
+void archive_source_close(struct archive_source *s);
+
+#endif

@@ -1,0 +1,229 @@
+/* encrypted.c - write, check and decrypt age-encrypted archives. */
+#include "backup/archive/encrypted.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/base/interrupt.h"
+#include "util/files/file.h"
+#include "util/files/tempfile.h"
+
+#define NOTE "lifeboat-manifest"
+
+/* The manifest is stored in the header but is known only at the end, so space
+ * is reserved for it. The whole header must fit into the bytes that a listing
+ * fetches from a remote file. */
+enum { RESERVED = 40 << 10, CHUNK = 64 << 10 };
+
+/* ---- writing ---- */
+
+static int write_sealed(void *arg, const void *data, size_t len, struct err *e)
+{
+	struct encrypted *x = arg;
+	size_t head = 0;
+
+	/* The first call passes the whole header and some of the payload. */
+	if (x->head == 0)
+		head = x->head = age_header_length(data, len);
+	digest_update(&x->digest, (const char *)data + head, len - head);
+	return atomic_file_write(x->stage, data, len, e);
+}
+
+/* Pad the manifest with spaces to the reserved size. */
+static void pad(char space[RESERVED], const char *manifest, size_t len)
+{
+	(void)memset(space, ' ', RESERVED);
+	if (len > 0)
+		(void)memcpy(space, manifest, len);
+}
+
+int encrypted_begin(struct encrypted *x, const struct age_keys *to,
+                    struct atomic_file *st, struct err *e)
+{
+	char hex[DIGEST_HEX + 1], space[RESERVED];
+	const struct age_note placeholder = { NOTE, hex, space, RESERVED };
+
+	*x = (struct encrypted)ENCRYPTED_INIT;
+	x->stage = st;
+	(void)memset(hex, '0', DIGEST_HEX);
+	hex[DIGEST_HEX] = '\0';
+	pad(space, NULL, 0);
+	return digest_init(&x->digest, e) < 0 ? -1
+	       : age_file_write_to(&x->file, to, &placeholder, write_sealed, x,
+	                           e);
+}
+
+int encrypted_write(struct encrypted *x, const void *data, size_t len,
+                    struct err *e)
+{
+	return age_file_put(&x->file, data, len, e);
+}
+
+static int write_head(const struct encrypted *x, const struct buf *head,
+                      struct err *e)
+{
+	if (head->len != x->head)
+		return err_set(e, ERR_SYS, "the length of the encrypted "
+		               "archive's header changed");
+	return file_write_at(x->stage->fd, head->data, head->len, 0) == 0 ? 0
+	       : err_sys(e, "cannot write the header of the encrypted archive");
+}
+
+int encrypted_end(struct encrypted *x, const char *manifest, size_t len,
+                  struct err *e)
+{
+	char hex[DIGEST_HEX + 1], space[RESERVED];
+	const struct age_note note = { NOTE, hex, space, RESERVED };
+	const struct buf *to = &x->file.recipients;
+	struct buf head = BUF_INIT(AGE_HEADER_MAX);
+	int rc;
+
+	if (len > RESERVED)
+		return err_set(e, ERR_LIMIT, "the manifest has %zu bytes, but "
+		               "the limit for an encrypted archive is %d",
+		               len, RESERVED);
+	pad(space, manifest, len);
+	rc = age_file_finish(&x->file, e);
+	digest_update(&x->digest, to->data, to->len);
+	digest_update(&x->digest, space, RESERVED);
+	buf_append(&head, to->data, to->len);
+	if (rc == 0)
+		rc = digest_final_hex(&x->digest, hex, e);
+	if (rc == 0)
+		rc = age_header_end(&note, x->file.key, &head, e);
+	if (rc == 0)
+		rc = write_head(x, &head, e);
+	buf_close(&head);
+	return rc;
+}
+
+void encrypted_close(struct encrypted *x)
+{
+	age_file_close(&x->file);
+	digest_clear(&x->digest);
+	*x = (struct encrypted)ENCRYPTED_INIT;
+}
+
+/* ---- reading ---- */
+
+struct source {
+	int fd;
+	uint64_t at;
+};
+
+static int read_sealed(void *arg, void *to, size_t space, size_t *out_len,
+                       struct err *e)
+{
+	struct source *f = arg;
+	ssize_t n = file_read_at(f->fd, to, space, f->at);
+
+	if (n < 0)
+		return err_sys(e, "cannot read the encrypted file");
+	f->at += (uint64_t)n;
+	*out_len = (size_t)n;
+	return 0;
+}
+
+/* The parsed age header and the manifest stanza in it. */
+struct header {
+	struct buf head, manifest;
+	size_t len, note;               /* header length; offset of the
+	                                 * stanza */
+	char sha256[AGE_HEADER_WORD];
+};
+#define HEADER_INIT { .head = BUF_INIT(AGE_HEADER_MAX + CHUNK), \
+                    .manifest = BUF_INIT(BUF_MAX_TEXT) }
+
+static int read_header(struct header *s, int fd, struct err *e)
+{
+	struct source f = { .fd = fd };
+
+	if (age_header_fetch(&s->head, read_sealed, &f, &s->len, e) < 0)
+		return -1;
+	if (s->len == 0)
+		return err_set(e, ERR_CORRUPT,
+		               "the header of the encrypted file is truncated");
+	return age_header_note(s->head.data, s->len, NOTE, s->sha256,
+	                       &s->manifest, &s->note, e);
+}
+
+static void header_close(struct header *s)
+{
+	buf_close(&s->head);
+	buf_close(&s->manifest);
+}
+
+int encrypted_manifest(int fd, struct buf *out, struct err *e)
+{
+	struct header s = HEADER_INIT;
+	int rc = read_header(&s, fd, e);
+	size_t len = s.manifest.len;
+
+	while (len > 0 && s.manifest.data[len - 1] == ' ')
+		len--;
+	if (rc == 0) {
+		buf_append(out, s.manifest.data, len);
+		rc = buf_check(out, e);
+	}
+	header_close(&s);
+	return rc;
+}
+
+static int compute_digest(int fd, const struct header *s,
+                          char hex[DIGEST_HEX + 1], struct err *e)
+{
+	struct digest d = DIGEST_INIT;
+	struct source f = { .fd = fd, .at = s->len };
+	char *chunk = malloc(CHUNK);
+	size_t n = 1;
+	int rc = chunk == NULL ? err_nomem(e) : digest_init(&d, e);
+
+	while (rc == 0 && n > 0 &&
+	       (rc = read_sealed(&f, chunk, CHUNK, &n, e)) == 0)
+		digest_update(&d, chunk, n);
+	digest_update(&d, s->head.data, s->note);
+	digest_update(&d, s->manifest.data, s->manifest.len);
+	if (rc == 0)
+		rc = digest_final_hex(&d, hex, e);
+	digest_clear(&d);
+	free(chunk);
+	return rc;
+}
+
+int encrypted_check(int fd, struct err *e)
+{
+	struct header s = HEADER_INIT;
+	char hex[DIGEST_HEX + 1];
+	int rc = read_header(&s, fd, e);
+
+	if (rc == 0)
+		rc = compute_digest(fd, &s, hex, e);
+	if (rc == 0 && strcmp(hex, s.sha256) != 0)
+		rc = err_set(e, ERR_CORRUPT,
+		             "the encrypted archive is damaged or truncated: "
+		             "its checksum does not match the header");
+	header_close(&s);
+	return rc;
+}
+
+int encrypted_open(int fd, const struct age_keys *own, const char *dir,
+                   int *out_fd, struct err *e)
+{
+	struct age_file a = AGE_FILE_INIT;
+	struct tempfile t = TEMPFILE_INIT;
+	struct source f = { .fd = fd };
+	const unsigned char *data;
+	uint64_t at = 0;
+	size_t len = 1;
+	int rc = tempfile_open(&t, dir, e);
+
+	if (rc == 0)
+		rc = age_file_read_from(&a, own, read_sealed, &f, e);
+	while (rc == 0 && len > 0 && (rc = interrupt_check(e)) == 0 &&
+	       (rc = age_file_next(&a, &data, &len, e)) == 0) {
+		rc = tempfile_write(&t, at, data, len, e);
+		at += len;
+	}
+	age_file_close(&a);
+	return tempfile_keep(&t, rc, out_fd, e);
+}

@@ -1,0 +1,148 @@
+/* manifest.h - the metadata that is stored with a snapshot.
+ *
+ * The manifest owns its strings, which are set with manifest_set() and are NULL
+ * when unknown. Control characters are replaced with spaces. The setters do not
+ * return errors: running out of memory or exceeding a limit sets `failed`,
+ * which manifest_print() reports. */
+#ifndef ARCHIVE_MANIFEST_H
+#define ARCHIVE_MANIFEST_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "backup/archive/timeline.h"
+#include "backup/archive/verdict.h"
+#include "util/base/digest.h"
+#include "util/base/err.h"
+
+enum {
+	MANIFEST_SCHEMA = 1,
+	MANIFEST_MEMBERS = 64,
+	MANIFEST_ENDPOINTS = 64,
+	MANIFEST_BUCKETS = 64,
+	MANIFEST_PARTS = 8,
+	MANIFEST_CHECKS = 64,
+	MANIFEST_WARNINGS = 64,
+	MANIFEST_TEXT = 2048,           /* maximum length of a string */
+};
+
+/* The result of comparing a member's hash with the snapshot's. */
+#define MANIFEST_MATCHES(X) \
+	X(MANIFEST_NOT_COMPARED, "not_compared") \
+	X(MANIFEST_EQUAL, "equal") \
+	X(MANIFEST_DIFFERENT, "different")
+#define MANIFEST_RESULTS(X) \
+	X(MANIFEST_SKIPPED, "skipped") \
+	X(MANIFEST_OK, "ok") \
+	X(MANIFEST_FAILED, "failed")
+#define MANIFEST_TRIGGERS(X) \
+	X(MANIFEST_MANUAL, "manual") \
+	X(MANIFEST_SCHEDULED, "scheduled")
+
+#define X(name, word) name,
+enum manifest_match { MANIFEST_MATCHES(X) };
+enum manifest_result { MANIFEST_RESULTS(X) };
+enum manifest_trigger { MANIFEST_TRIGGERS(X) };
+#undef X
+
+struct manifest_member {
+	uint64_t id;
+	char *name, *endpoint, *reason; /* reason: why not equal */
+	enum manifest_match result;
+	uint32_t hash;                  /* HashKV; valid if compared */
+	int64_t compact_revision;
+};
+
+struct manifest_part {
+	char *name;
+	uint64_t size;
+	unsigned char sha256[DIGEST_LEN];
+};
+
+struct manifest_bucket {
+	char *name;
+	uint64_t keys;
+};
+
+struct manifest_check {
+	char *name, *note;
+	enum manifest_result result;
+};
+
+struct manifest {
+	char *name;                     /* snapshot name */
+	char *lifeboat;                 /* Lifeboat version */
+	char *host, *node;              /* where it was taken */
+	char *started, *finished;       /* RFC 3339 */
+	uint64_t duration_ms;
+	enum manifest_trigger trigger;
+
+	uint64_t cluster_id, member_id;
+	char *member_name;
+	char *server_version, *cluster_version, *storage_version;
+	char *endpoints[MANIFEST_ENDPOINTS];
+	size_t endpoint_count;
+
+	struct timeline_id timeline;
+	enum timeline_origin origin;    /* of the timeline */
+	uint32_t timeline_differs;      /* see timeline_differs_bit() */
+
+	uint64_t revision;
+	/* The result of row_index_revision_crc(); 0: unknown. */
+	uint32_t revision_crc;
+	uint32_t kube_uid_crc;          /* see kube_identity.h; 0: unknown */
+	int64_t compact_revision;       /* -1: never compacted */
+	uint64_t raft_index, raft_term;
+	uint64_t total_keys, live_keys;
+	uint64_t image_size;            /* excluding the trailing checksum */
+	uint32_t status_hash;
+	struct manifest_bucket buckets[MANIFEST_BUCKETS];
+	size_t bucket_count;
+
+	/* HashKV of the snapshot itself. */
+	uint64_t hash_revision;
+	int64_t hash_compact_revision;
+	uint32_t hash;
+	struct manifest_member members[MANIFEST_MEMBERS];
+	size_t member_count;
+
+	struct manifest_part parts[MANIFEST_PARTS];
+	size_t part_count;
+	enum verdict verdict;           /* unproven, verified or diverged */
+	struct manifest_check checks[MANIFEST_CHECKS];
+	size_t check_count;
+	char *warnings[MANIFEST_WARNINGS];
+	size_t warning_count;
+	/* Only if `lifeboat rescue` wrote the snapshot.  `rescue_json` is the
+	 * whole report; it is borrowed, and is printed but not parsed. */
+	char *rescue_verdict;
+	_Bool rescue_lost_data;
+	const char *rescue_json;
+	_Bool failed;                   /* a setter has failed */
+};
+#define MANIFEST_INIT { .compact_revision = -1, .hash_compact_revision = -1 }
+
+/* Free the contents and reset `m` to MANIFEST_INIT. */
+void manifest_clear(struct manifest *m);
+
+/* Return true if the snapshot is unproven only because its consistency check
+ * was deferred, since hashing large members would block clients. Deferred
+ * members have no `reason`. */
+_Bool manifest_is_deferred(const struct manifest *m);
+
+/* Copy `text` (NULL: unknown) into a field of `m`. */
+void manifest_set(struct manifest *m, char **field, const char *text);
+void manifest_add_endpoint(struct manifest *m, const char *url);
+void manifest_add_bucket(struct manifest *m, const char *name, uint64_t keys);
+void manifest_add_part(struct manifest *m, const char *name, uint64_t size,
+                       const unsigned char sha256[DIGEST_LEN]);
+/* Add a member, copying its strings. */
+void manifest_add_member(struct manifest *m, const struct manifest_member *in);
+void manifest_add_check(struct manifest *m, const char *name,
+                        enum manifest_result result, const char *note);
+__attribute__((format(printf, 2, 3)))
+void manifest_warn(struct manifest *m, const char *fmt, ...);
+
+const char *manifest_result_word(enum manifest_result r);
+
+#endif

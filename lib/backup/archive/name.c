@@ -1,0 +1,279 @@
+/* name.c - generate, parse and validate snapshot names. */
+#include "backup/archive/name.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "util/base/str.h"
+
+enum { REVISION_DIGITS = 12 };
+
+static _Bool is_node(char c)
+{
+	return isalnum((unsigned char)c) || c == '.' || c == '_' || c == '-';
+}
+
+void name_make(char out[NAME_MAX_LEN + 1], int64_t when, const char *node,
+               uint64_t revision)
+{
+	char clean[NAME_NODE_MAX + 1];
+	time_t t = (time_t)when;
+	struct tm tm = { 0 };
+	size_t n = 0;
+
+	for (; *node != '\0' && n < NAME_NODE_MAX; node++)
+		clean[n++] = is_node(*node) ? *node : '-';
+	clean[n] = '\0';
+	(void)gmtime_r(&t, &tm);
+	(void)snprintf(out, NAME_MAX_LEN + 1,
+	               "%04d%02d%02dT%02d%02d%02dZ-%s-r%0*" PRIu64,
+	               tm.tm_year + 1900, tm.tm_mon + 1, tm.tm_mday,
+	               tm.tm_hour, tm.tm_min, tm.tm_sec,
+	               n > 0 ? clean : "unknown", REVISION_DIGITS, revision);
+}
+
+/* Read exactly `n` digits. */
+static const char *number(const char *s, int n, int *out)
+{
+	int v = 0;
+
+	if (s == NULL)
+		return NULL;
+	for (; n > 0; n--, s++) {
+		if (*s < '0' || *s > '9')
+			return NULL;
+		v = v * 10 + (*s - '0');
+	}
+	*out = v;
+	return s;
+}
+
+static const char *expect(const char *s, const char *set)
+{
+	return s != NULL && *s != '\0' && strchr(set, *s) != NULL ? s + 1
+	                                                          : NULL;
+}
+
+/* Convert a UTC date to Unix time; return false if the date is invalid. */
+static _Bool to_seconds(struct tm tm, int64_t *out)
+{
+	struct tm back = tm;
+	time_t t;
+
+	if (tm.tm_sec == 60)            /* treat a leap second as second 59 */
+		back.tm_sec = tm.tm_sec = 59;
+	t = timegm(&back);
+	if (back.tm_mday != tm.tm_mday || back.tm_mon != tm.tm_mon ||
+	    back.tm_hour != tm.tm_hour || back.tm_min != tm.tm_min ||
+	    back.tm_sec != tm.tm_sec)
+		return 0;
+	*out = (int64_t)t;
+	return 1;
+}
+
+/* Parse a date and time, with '-' and ':' separators if `marks` is set. */
+static const char *calendar(const char *s, _Bool marks, int64_t *out)
+{
+	struct tm tm = { 0 };
+	int year = 0, month = 0;
+
+	s = number(s, 4, &year);
+	s = marks ? expect(s, "-") : s;
+	s = number(s, 2, &month);
+	s = marks ? expect(s, "-") : s;
+	s = number(s, 2, &tm.tm_mday);
+	s = expect(s, "Tt");
+	s = number(s, 2, &tm.tm_hour);
+	s = marks ? expect(s, ":") : s;
+	s = number(s, 2, &tm.tm_min);
+	s = marks ? expect(s, ":") : s;
+	s = number(s, 2, &tm.tm_sec);
+	tm.tm_year = year - 1900;
+	tm.tm_mon = month - 1;
+	return s != NULL && to_seconds(tm, out) ? s : NULL;
+}
+
+const char *name_time(const char *s, int64_t *out)
+{
+	int64_t t = 0;
+	int hours = 0, minutes = 0, sign;
+
+	s = calendar(s, 1, &t);
+	if (s != NULL && *s == '.' && isdigit((unsigned char)s[1]))
+		for (s++; isdigit((unsigned char)*s); s++)
+			;
+	if (s == NULL || *s == '\0')
+		return NULL;
+	if (*s != 'Z' && *s != 'z') {
+		sign = *s == '-' ? -1 : 1;
+		s = number(expect(s, "+-"), 2, &hours);
+		s = number(expect(s, ":"), 2, &minutes);
+		if (s == NULL || hours > 23 || minutes > 59)
+			return NULL;
+		t -= sign * (hours * 3600 + minutes * 60);
+	} else {
+		s++;
+	}
+	*out = t;
+	return s;
+}
+
+size_t name_stem(const char *file)
+{
+	static const char *const suffixes[] = {
+		".tar.zst.age", ".tar.zst", ".zip",
+	};
+
+	for (size_t i = 0; i < 3; i++)
+		if (str_has_suffix(file, suffixes[i]))
+			return strlen(file) - strlen(suffixes[i]);
+	return strlen(file);
+}
+
+static _Bool is_digits(const char *s)
+{
+	return s[strspn(s, "0123456789")] == '\0';
+}
+
+/* Parse the revision at the end of a Lifeboat name: "r" and digits. */
+static _Bool revision(const char *s, uint64_t *out)
+{
+	size_t n = strlen(s);
+
+	if (*s != 'r' || n < 1 + REVISION_DIGITS || n > 20 || !is_digits(s + 1))
+		return 0;
+	*out = strtoull(s + 1, NULL, 10);
+	return 1;
+}
+
+/* Parse the part of a Lifeboat name after the time: "-<node>-r<revision>". */
+static _Bool parse_node_revision(const char *s, struct name *n)
+{
+	const char *end = strrchr(s, '-');
+	size_t len;
+
+	if (*s != '-' || end == s || !revision(end + 1, &n->revision))
+		return 0;
+	len = (size_t)(end - s) - 1;
+	if (len == 0 || len > NAME_NODE_MAX)
+		return 0;
+	for (size_t i = 0; i < len; i++)
+		if (!is_node(s[1 + i]))
+			return 0;
+	(void)memcpy(n->node, s + 1, len);
+	n->form = NAME_OURS;
+	return 1;
+}
+
+/* Parse a ten-digit Unix time suffix, such as "-1766005200" (2001 or later). */
+static _Bool unix_time(const char *s, int64_t *out)
+{
+	const char *dash = strrchr(s, '-');
+
+	if (dash == NULL || dash == s || strlen(dash) != 11 ||
+	    !is_digits(dash + 1))
+		return 0;
+	*out = strtoll(dash + 1, NULL, 10);
+	return *out >= 1000000000;
+}
+
+/* Parse the time at the end of a name from another program. */
+static _Bool other_time(const char *s, int64_t *out)
+{
+	const char *at = strrchr(s, '_'), *end;
+	int64_t t;
+
+	if (unix_time(s, out))
+		return 1;
+	end = at == NULL || at == s ? NULL : name_time(at + 1, &t);
+	if (end == NULL || *end != '\0')
+		return 0;
+	*out = t;
+	return 1;
+}
+
+_Bool name_parse(const char *file, struct name *out)
+{
+	struct name n = { .form = NAME_RKE };
+	char text[NAME_MAX_LEN + 1];
+	size_t len = name_stem(file);
+	const char *s;
+
+	if (len > NAME_MAX_LEN)
+		return 0;
+	(void)memcpy(text, file, len);
+	text[len] = '\0';
+	s = calendar(text, 0, &n.time);
+	if (s != NULL && *s == 'Z' && parse_node_revision(s + 1, &n)) {
+		*out = n;
+		return 1;
+	}
+	s = name_time(text, &n.time);
+	if (s == NULL || strcmp(s, "_etcd") != 0) {
+		if (!other_time(text, &n.time))
+			return 0;
+		n.form = NAME_OTHER;
+	}
+	*out = n;
+	return 1;
+}
+
+_Bool name_parse_changelog(const char *file, struct name *out)
+{
+	char stem[NAME_MAX_LEN + 1];
+	size_t len = strlen(file);
+	struct name n;
+
+	if (!str_has_suffix(file, NAME_CHANGES))
+		return 0;
+	str_copy_upto(stem, sizeof(stem), file, len - strlen(NAME_CHANGES));
+	if (!name_parse(stem, &n) || n.form != NAME_OURS)
+		return 0;
+	*out = n;
+	return 1;
+}
+
+_Bool name_is_k3s(const char *file)
+{
+	char stem[NAME_MAX_LEN + 1];
+	int64_t unused;
+
+	str_copy_upto(stem, sizeof(stem), file, name_stem(file));
+	return file[0] != '.' && unix_time(stem, &unused) &&
+	       (strcmp(file, stem) == 0 || str_has_suffix(file, ".zip"));
+}
+
+_Bool name_is_given(const char *file)
+{
+	struct name n;
+
+	return !name_parse(file, &n) || n.form == NAME_OTHER;
+}
+
+int name_check(const char *text, char out[NAME_MAX_LEN + 1], struct err *e)
+{
+	size_t n = name_stem(text);
+
+	if (n == 0)
+		return err_set(e, ERR_USAGE, "the snapshot name is empty");
+	if (n > NAME_MAX_LEN)
+		return err_set(e, ERR_USAGE,
+		               "the snapshot name is longer than %d bytes",
+		               NAME_MAX_LEN);
+	for (size_t i = 0; i < n; i++)
+		if ((unsigned char)text[i] < 0x20 || text[i] == 0x7f)
+			return err_set(e, ERR_USAGE, "the snapshot name "
+			               "contains a control character");
+	if (strchr(text, '/') != NULL || text[0] == '.' || text[0] == '-')
+		return err_set(e, ERR_USAGE,
+		               "invalid snapshot name '%s'\nhint: a name must "
+		               "not contain '/' or start with '.' or '-'",
+		               text);
+	(void)memcpy(out, text, n);
+	out[n] = '\0';
+	return 0;
+}

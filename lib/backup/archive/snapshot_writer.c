@@ -1,0 +1,164 @@
+/* snapshot_writer.c - the format-independent part of writing a snapshot. */
+#include "backup/archive/snapshot_writer.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "util/base/crc32c.h"
+#include "util/files/file.h"
+
+enum { READ_SIZE = 256 << 10 };
+
+void snapshot_writer_init(struct snapshot_writer *s,
+                          const struct snapshot_writer_ops *ops,
+                          struct atomic_file *st)
+{
+	s->ops = ops;
+	s->stage = st;
+}
+
+int snapshot_writer_encrypt(struct snapshot_writer *s,
+                            const struct age_keys *to, struct err *e)
+{
+	struct encrypted *x = malloc(sizeof(*x));
+
+	if (x == NULL)
+		return err_nomem(e);
+	*x = (struct encrypted)ENCRYPTED_INIT;
+	s->encrypted = x;
+	return encrypted_begin(x, to, s->stage, e);
+}
+
+int snapshot_writer_put(void *sink, const void *data, size_t len, struct err *e)
+{
+	struct snapshot_writer *s = sink;
+
+	s->crc = crc32c_update(s->crc, data, len);
+	s->packed += len;
+	if (s->encrypted != NULL)
+		return encrypted_write(s->encrypted, data, len, e);
+	return atomic_file_write(s->stage, data, len, e);
+}
+
+_Bool snapshot_writer_takes(const struct snapshot_writer *s,
+                            enum tar_entry_role role)
+{
+	return s->ops->takes(role);
+}
+
+int snapshot_writer_begin(struct snapshot_writer *s, const struct tar_entry *p,
+                          struct err *e)
+{
+	assert(!s->open && !s->finished && s->ops->takes(p->role));
+	s->part = *p;
+	s->left = p->size;
+	s->open = 1;
+	return s->ops->begin(s, &s->part, e);
+}
+
+int snapshot_writer_write(struct snapshot_writer *s, const void *data,
+                          size_t len, struct err *e)
+{
+	assert(s->open);
+	if (len > s->left)
+		return err_set(e, ERR_CORRUPT, "received more than the "
+		               "announced %" PRIu64 " bytes", s->part.size);
+	s->left -= len;
+	s->raw += len;
+	return s->ops->write(s, data, len, e);
+}
+
+int snapshot_writer_end(struct snapshot_writer *s, struct err *e)
+{
+	assert(s->open);
+	if (s->left > 0)
+		return err_set(e, ERR_CORRUPT, "%" PRIu64 " of the announced %"
+		               PRIu64 " bytes are missing",
+		               s->left, s->part.size);
+	s->open = 0;
+	return s->ops->end(s, &s->part, e);
+}
+
+int snapshot_writer_whole(struct snapshot_writer *s, enum tar_entry_role role,
+                          int64_t mtime, const void *data, size_t len,
+                          struct err *e)
+{
+	struct tar_entry p = { .role = role, .size = len, .mode = 0600,
+	                       .mtime = mtime };
+
+	if (snapshot_writer_begin(s, &p, e) < 0 ||
+	    snapshot_writer_write(s, data, len, e) < 0)
+		return -1;
+	return snapshot_writer_end(s, e);
+}
+
+int snapshot_writer_finish(struct snapshot_writer *s, const char *manifest,
+                           size_t len, struct err *e)
+{
+	assert(!s->open && !s->finished);
+	if (s->ops->finish(s, manifest, len, e) < 0 ||
+	    (s->encrypted != NULL &&
+	     encrypted_end(s->encrypted, manifest, len, e) < 0))
+		return -1;
+	s->finished = 1;
+	return 0;
+}
+
+/* Compute the CRC of the file and check that it has `want` bytes. */
+static int sum_file(int fd, uint64_t want, uint32_t *crc, struct err *e)
+{
+	char *data = malloc(READ_SIZE);
+	uint64_t at = 0;
+	int rc = -1;
+
+	if (data == NULL)
+		return err_nomem(e);
+	for (;;) {
+		ssize_t n = file_read_at(fd, data, READ_SIZE, at);
+
+		if (n < 0) {
+			(void)err_sys(e, "cannot read the file back");
+			goto out;
+		}
+		if (n == 0)
+			break;
+		*crc = crc32c_update(*crc, data, (size_t)n);
+		at += (uint64_t)n;
+	}
+	if (at == want)
+		rc = 0;
+	else
+		(void)err_set(e, ERR_CORRUPT, "the file has %" PRIu64 " bytes, "
+		              "but %" PRIu64 " were written", at, want);
+out:
+	free(data);
+	return rc;
+}
+
+int snapshot_writer_readback(struct snapshot_writer *s, struct err *e)
+{
+	uint32_t crc = 0;
+
+	assert(s->finished);
+	if (s->encrypted != NULL)
+		return encrypted_check(s->stage->fd, e);
+	if (sum_file(s->stage->fd, s->packed, &crc, e) < 0)
+		return -1;
+	if (crc != s->crc)
+		return err_set(e, ERR_CORRUPT, "the data read back differs "
+		               "from what was written");
+	return 0;
+}
+
+void snapshot_writer_free(struct snapshot_writer *s)
+{
+	if (s == NULL)
+		return;
+	if (s->encrypted != NULL)
+		encrypted_close(s->encrypted);
+	free(s->encrypted);
+	s->ops->free(s);
+}

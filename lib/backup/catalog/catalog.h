@@ -1,0 +1,157 @@
+/* catalog.h - list the snapshots in a store without reading them in full.
+ *
+ * Only the end of an archive, the directory and manifest of a zip, and the
+ * first bytes of other files are read, so thousands of large files list
+ * quickly. Listing fails only if the store does. A file that is unreadable or
+ * unrecognised gets an entry that says so. */
+#ifndef CATALOG_CATALOG_H
+#define CATALOG_CATALOG_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "backup/archive/manifest.h"
+#include "backup/catalog/timelines.h"
+#include "backup/store/store.h"
+#include "util/base/err.h"
+
+/* Columns: kind, name in output, and whether it can be restored. */
+#define CATALOG_KINDS(X) \
+	X(CATALOG_ARCHIVE, "archive", 1)        /* Lifeboat archive */ \
+	X(CATALOG_RKE_ZIP, "rke", 1)            /* RKE zip format */ \
+	X(CATALOG_DATABASE, "database", 1)      /* hashed or compressed */ \
+	X(CATALOG_BARE, "bare-database", 1)     /* no checksum */ \
+	X(CATALOG_NO_INDEX, "no-index", 1)      /* truncated, repacked */ \
+	X(CATALOG_DAMAGED, "damaged", 0) \
+	X(CATALOG_UNREADABLE, "unreadable", 0)  /* no permission, I/O error */ \
+	X(CATALOG_LEFTOVER, "leftover", 0)      /* from a killed run */ \
+	X(CATALOG_HELPER, "helper", 0)          /* lock, pin or record */ \
+	X(CATALOG_FOREIGN, "foreign", 0)
+
+enum catalog_kind {
+#define X(kind, word, usable) kind,
+	CATALOG_KINDS(X)
+#undef X
+};
+
+/* The source of a snapshot's timestamp. */
+enum catalog_source { CATALOG_BY_MANIFEST, CATALOG_BY_NAME, CATALOG_BY_MTIME };
+
+enum { CATALOG_NOTE_MAX = 240 };
+#define CATALOG_LATEST "latest"
+
+struct catalog_entry {
+	char name[STORE_NAME_MAX + 1];  /* file name */
+	enum catalog_kind kind;
+	uint64_t size;
+	int64_t mtime;
+	int64_t taken;                  /* seconds since 1970 */
+	enum catalog_source taken_by;
+	char node[64];                  /* "" when unknown */
+	uint64_t cluster_id;            /* 0 when unknown */
+	/* etcd was restored after this snapshot, and kept its cluster ID. */
+	_Bool restored;
+	uint64_t history;               /* recency_history(); 0 when unknown */
+	struct timeline_id timeline;    /* as recorded in the file */
+	enum timeline_origin origin;
+	uint32_t timeline_differs;
+	uint64_t revision;              /* 0 when unknown */
+	uint32_t revision_crc, kube_uid_crc;    /* as in the manifest */
+	uint64_t raft_index, keys;
+	/* The HashKV at `revision`, or 0 when unknown. Snapshots with equal
+	 * hashes contain the same data. */
+	uint32_t hash;
+	int64_t hash_compact_revision;
+	uint64_t image_bytes;           /* of the database; 0 when unknown */
+	/* The content shows that Lifeboat wrote the file. Retention neither
+	 * counts nor removes other files. */
+	_Bool ours;
+	/* The manifest's verdict, updated by the verification record
+	 * (sidecar.h). Without a manifest it is not-checked. */
+	enum verdict verdict;
+	/* The verdict without any damage that is recorded for this file. */
+	enum verdict compared;
+	uint64_t sidecar_size;          /* 0: no verification record */
+	_Bool early;                    /* the consistency check is deferred */
+	_Bool quorum;                   /* a quorum of members confirms it */
+	unsigned different;             /* members that held different data */
+	_Bool pinned;
+	char note[CATALOG_NOTE_MAX];    /* reason for the kind or verdict */
+};
+
+struct catalog {
+	struct catalog_entry *entries;  /* oldest first */
+	size_t count;
+};
+#define CATALOG_INIT { .entries = NULL }
+
+/* List `s`. On success, call catalog_clear(). */
+int catalog_read(struct catalog *out, struct store *s,
+                 struct err *e) MUST_USE;
+/* Like catalog_read(), for a destination. A file with the same name and size as
+ * an entry of the local catalog `known` reuses that entry and is not read. */
+int catalog_read_copies(struct catalog *out, struct store *s,
+                        const struct catalog *known, struct err *e) MUST_USE;
+/* Inspect a single file. Fails with ERR_MISSING if it does not exist. */
+int catalog_read_one(struct catalog_entry *out, struct store *s,
+                     const char *name, struct err *e) MUST_USE;
+void catalog_clear(struct catalog *c);
+/* Return true if the entry is of a kind that can be restored. */
+_Bool catalog_is_snapshot(const struct catalog_entry *en);
+/* Return true unless the entry is a foreign, leftover or auxiliary file. */
+_Bool catalog_has_verdict(const struct catalog_entry *en);
+/* Return true if the entry is named like a snapshot but could not be read. Its
+ * verdict is then unknown, and it must not be skipped silently. */
+_Bool catalog_is_unknown(const struct catalog_entry *en);
+/* Return the name of a kind, as used in JSON and tables. */
+const char *catalog_word(enum catalog_kind kind);
+/* Find a snapshot by file name, with or without suffix, or return NULL. */
+const struct catalog_entry *catalog_find(const struct catalog *c,
+                                         const char *name);
+/* Resolve a name given by the user: "latest" (the newest verified snapshot), a
+ * file name with or without suffix, or a unique prefix. Fails with ERR_MISSING,
+ * or with ERR_USAGE for an ambiguous prefix; the message names `where`. */
+int catalog_choose(const struct catalog *c, const char *name, const char *where,
+                   const struct catalog_entry **out, struct err *e) MUST_USE;
+/* In a store of k3s or RKE2, which has no Lifeboat snapshots, return the newest
+ * of their snapshots by name, even if it is damaged.  Otherwise return NULL. */
+const struct catalog_entry *catalog_newest_k3s(const struct catalog *c);
+/* Like catalog_choose(), for commands that write nothing to the store: "latest"
+ * may also be the result of catalog_newest_k3s(). */
+int catalog_choose_to_read(const struct catalog *c, const char *name,
+                           const char *where, const struct catalog_entry **out,
+                           struct err *e) MUST_USE;
+/* Add one item for each entry to the empty `t`, in the same order.  `c` must
+ * outlive `t`. */
+int catalog_add_timelines(const struct catalog *c, struct timelines *t,
+                          struct err *e) MUST_USE;
+/* Add the items and group them. Call timelines_clear() even on failure. */
+int catalog_timelines(const struct catalog *c, struct timelines *out,
+                      struct err *e) MUST_USE;
+/* Return true if the snapshot is verified, or intact but not yet compared. */
+_Bool catalog_is_usable(const struct catalog_entry *en);
+/* Fail if an unreadable snapshot may be newer than `found`, which may be
+ * NULL. */
+int catalog_check_latest(const struct catalog *c,
+                         const struct catalog_entry *found, const char *where,
+                         struct err *e) MUST_USE;
+/* If "latest" has passed over a snapshot that is newer than `chosen`, describe
+ * the newest such snapshot and return true. */
+enum { CATALOG_SKIPPED_MAX = 600 };
+_Bool catalog_skipped(const struct catalog *c,
+                      const struct catalog_entry *chosen,
+                      char out[CATALOG_SKIPPED_MAX]);
+/* Return the current history (recency.h), as shown by the newest snapshot, or 0
+ * if it is unknown. */
+uint64_t catalog_history(const struct catalog *c);
+/* Return the newest Lifeboat snapshot (recency.h) with one of these verdicts,
+ * or the next one after `after`. Returns NULL if there is none. */
+#define CATALOG_VERIFIED (1U << VERDICT_VERIFIED)
+/* Unproven because a member was unavailable, but confirmed by a quorum. */
+#define CATALOG_QUORUM (1U << VERDICT_N)
+#define CATALOG_CONFIRMED (CATALOG_VERIFIED | CATALOG_QUORUM)
+const struct catalog_entry *catalog_newest(const struct catalog *c,
+                                           unsigned verdicts,
+                                           const struct catalog_entry *after);
+
+#endif

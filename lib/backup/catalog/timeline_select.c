@@ -1,0 +1,326 @@
+/* timeline_select.c - select a timeline and explain the choice. */
+#include "backup/catalog/timeline_select.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "backup/catalog/recency.h"
+#include "util/base/clock.h"
+
+enum { HINTS_MAX = 3 };                 /* as many as fit into an error */
+
+const char *timeline_select_describe(const struct timelines_one *one,
+                                     char out[TIMELINE_SELECT_TEXT])
+{
+	static const char *const origins[] = {
+		[TIMELINE_UNKNOWN] = "",
+		[TIMELINE_RESTORE] = ", began with a restore",
+		[TIMELINE_RESET] = ", began EMPTY (data loss)",
+		[TIMELINE_ACCEPTED] = ", reset accepted",
+	};
+	char id[TIMELINE_TEXT], from[CLOCK_TEXT], until[CLOCK_TEXT];
+
+	clock_format_local_seconds(one->from_ms * CLOCK_MS, from);
+	clock_format_local_seconds(one->until_ms * CLOCK_MS, until);
+	(void)snprintf(out, TIMELINE_SELECT_TEXT, "timeline %s: revisions "
+	               "%" PRIu64 " to %" PRIu64 ", %s to %s%s",
+	               timeline_format(one->id, id), one->first, one->last,
+	               from, until, origins[one->origin]);
+	return out;
+}
+
+static void hint_timeline(const struct timelines_one *one, struct err *e)
+{
+	char text[TIMELINE_SELECT_TEXT];
+
+	(void)err_hint(e, "%s", timeline_select_describe(one, text));
+}
+
+/* ---- the current timeline ---- */
+
+static _Bool is_newer(const struct timelines *t, int64_t a_ms, int64_t b_ms)
+{
+	return recency_is_newer(a_ms / 1000, b_ms / 1000, t->now_ms / 1000);
+}
+
+/* Can `one` be the current timeline? If it has change logs but no usable
+ * snapshot, it may belong to another cluster that shares the store, so it
+ * qualifies only if it has replaced an earlier timeline. */
+static _Bool is_candidate(const struct timelines *t,
+                          const struct timelines_one *one)
+{
+	if (one->abandoned)
+		return 0;
+	if (one->newest != NULL)
+		return 1;
+	for (size_t i = 0; i < t->item_count; i++)
+		if (timeline_precedes(t->items[i].id, one->id) &&
+		    t->items[i].timeline != NULL &&
+		    t->items[i].timeline->abandoned)
+			return 1;
+	return 0;
+}
+
+/* The timeline that etcd was last seen on, or NULL. */
+static const struct timelines_one *find_current(const struct timelines *t)
+{
+	const struct timelines_one *best = NULL;
+
+	for (size_t i = 0; i < t->count; i++)
+		if (is_candidate(t, t->list[i]) &&
+		    (best == NULL ||
+		     !is_newer(t, best->until_ms, t->list[i]->until_ms)))
+			best = t->list[i];
+	return best;
+}
+
+/* Without `any`, skip the timelines that may be those of another cluster. */
+static const struct timelines_one *
+last_with_data(const struct timelines *t, const struct timelines_one *current,
+               _Bool any)
+{
+	for (size_t i = t->count; i-- > 0; ) {
+		const struct timelines_one *one = t->list[i];
+
+		if (one != current && one->newest != NULL &&
+		    one->origin != TIMELINE_RESET &&
+		    (any || timelines_share_hosts(t, one, current) ||
+		     timelines_replaces(t, current, one)))
+			return one;
+	}
+	return NULL;
+}
+
+static void hint_earlier(const struct timelines *t,
+                         const struct timelines_one *current, struct err *e)
+{
+	const struct timelines_one *before = last_with_data(t, current, 0);
+	const struct timelines_one *last = last_with_data(t, current, 1);
+	char id[TIMELINE_TEXT], other[TIMELINE_TEXT], until[CLOCK_TEXT];
+
+	if (before == NULL)
+		return;
+	if (last != before) {
+		(void)err_hint(e, "this cluster had the timeline %s, but the "
+		               "later timeline %s may have restored it; "
+		               "compare them with 'lifeboat snapshot list', "
+		               "and select one with --timeline",
+		               timeline_format(before->id, id),
+		               timeline_format(last->id, other));
+		return;
+	}
+	clock_format_local_seconds(before->until_ms * CLOCK_MS, until);
+	(void)err_hint(e, "the last state before that is revision %" PRIu64
+	               " of %s (snapshot '%.100s', %" PRIu64 " keys); restore "
+	               "it with --timeline %s", before->last, until,
+	               before->newest->name, before->newest->keys,
+	               timeline_format(before->id, id));
+}
+
+const struct timelines_one *timeline_select_lost(const struct timelines *t)
+{
+	const struct timelines_one *one = find_current(t);
+	size_t i = t->count;
+
+	/* Go back from the current timeline to the last one with a snapshot,
+	 * because only a snapshot can show that lost data has been restored. */
+	while (i > 0 && t->list[i - 1] != one)
+		i--;
+	while (i > 0 && t->list[i - 1]->newest == NULL)
+		i--;
+	if (i == 0 || t->list[i - 1]->origin != TIMELINE_RESET)
+		return NULL;
+	return t->list[i - 1];
+}
+
+int timeline_select_check_loss(const struct timelines *t, struct err *e)
+{
+	const struct timelines_one *one = timeline_select_lost(t);
+	char id[TIMELINE_TEXT], from[CLOCK_TEXT];
+
+	if (one == NULL)
+		return 0;
+	clock_format_local_seconds(one->from_ms * CLOCK_MS, from);
+	(void)err_set(e, ERR_REFUSED, "etcd lost its data: it had restarted "
+	              "empty by %s (timeline %s)", from,
+	              timeline_format(one->id, id));
+	hint_earlier(t, one, e);
+	return err_hint(e, "if the reset was intended, save a snapshot with "
+	                "--accept-reset");
+}
+
+static _Bool has_moved_on(const struct timelines *t, struct timeline_id id)
+{
+	for (size_t i = 0; i < t->item_count; i++)
+		if (timeline_precedes(id, t->items[i].id))
+			return 1;
+	return 0;
+}
+
+/* Find a file that a node wrote on an abandoned timeline long after the end of
+ * the current one.  The nodes then disagree about which history is live. */
+static const struct timelines_item *
+find_dissent(const struct timelines *t, const struct timelines_one *current)
+{
+	int64_t limit_ms = current->until_ms + RECENCY_SLACK * INT64_C(1000);
+
+	for (size_t i = 0; i < t->item_count; i++) {
+		const struct timelines_item *it = &t->items[i];
+
+		if (it->timeline != NULL && it->timeline->abandoned &&
+		    timeline_is_set(it->id) &&
+		    is_newer(t, it->until_ms, limit_ms) &&
+		    !has_moved_on(t, it->id))
+			return it;
+	}
+	return NULL;
+}
+
+static int check_current(const struct timelines *t,
+                         const struct timelines_one *one, struct err *e)
+{
+	const struct timelines_item *dissent = find_dissent(t, one);
+	char id[TIMELINE_TEXT];
+
+	if (timeline_select_check_loss(t, e) < 0)
+		return -1;
+	if (one->newest == NULL) {
+		(void)err_set(e, ERR_REFUSED, "etcd was restored or lost its "
+		              "data, and its new timeline %s has no usable "
+		              "snapshot yet", timeline_format(one->id, id));
+		hint_earlier(t, one, e);
+		return -1;
+	}
+	if (dissent == NULL)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "the nodes disagree about the current "
+	              "timeline: %s has continued an earlier one; select one "
+	              "with --timeline", dissent->node);
+	hint_timeline(dissent->timeline, e);
+	hint_timeline(one, e);
+	return -1;
+}
+
+/* ---- by name, revision or time ---- */
+
+static _Bool is_id(struct timeline_id id, const char *name)
+{
+	char text[TIMELINE_TEXT];
+
+	return strcmp(timeline_format(id, text), name) == 0;
+}
+
+static _Bool is_named(const struct timelines *t,
+                      const struct timelines_one *one, const char *name)
+{
+	char number[TIMELINE_TEXT];
+
+	(void)snprintf(number, sizeof(number), "%" PRIu32, one->id.number);
+	if (is_id(one->id, name) || strcmp(number, name) == 0)
+		return 1;
+	for (size_t i = 0; i < t->item_count; i++) {
+		const struct timelines_item *it = &t->items[i];
+
+		if (it->timeline == one &&
+		    (strcmp(it->name, name) == 0 ||
+		     (timeline_is_set(it->id) && is_id(it->id, name))))
+			return 1;
+	}
+	return 0;
+}
+
+/* A snapshot is dated to the second, so only change logs cover a time. */
+static _Bool covers_time(const struct timelines *t,
+                         const struct timelines_one *one, int64_t at_ms)
+{
+	for (size_t i = 0; i < t->item_count; i++) {
+		const struct timelines_item *it = &t->items[i];
+
+		if (it->timeline == one && it->is_log &&
+		    it->from_ms <= at_ms && at_ms <= it->until_ms)
+			return 1;
+	}
+	return 0;
+}
+
+/* etcd may have run for a while before the timeline's first file was written.
+ * Its oldest snapshot then holds earlier revisions, up to a compaction. */
+static _Bool covers_revision(const struct timelines_one *one, uint64_t revision)
+{
+	const struct timelines_item *it = one->oldest;
+
+	if (revision >= one->first)
+		return revision <= one->last;
+	return it != NULL && (int64_t)revision >= it->hash_compact_revision &&
+	       revision >= timeline_earliest_start((struct timeline_position){
+	               it->last, it->raft_index });
+}
+
+static _Bool matches(const struct timelines *t, const struct timelines_one *one,
+                     const struct timeline_select_request *r)
+{
+	if (r->name != NULL)
+		return is_named(t, one, r->name);
+	if (r->cluster_id != 0 && r->cluster_id != one->cluster_id)
+		return 0;
+	if (r->revision != 0)
+		return covers_revision(one, r->revision);
+	return r->at_ms != 0 && covers_time(t, one, r->at_ms);
+}
+
+static int refuse_ambiguous(const struct timelines *t,
+                            const struct timeline_select_request *r, size_t n,
+                            struct err *e)
+{
+	char what[80] = "the requested time";
+	size_t shown = 0;
+
+	if (r->name != NULL)
+		(void)snprintf(what, sizeof(what), "'%.60s'", r->name);
+	else if (r->revision != 0)
+		(void)snprintf(what, sizeof(what), "revision %" PRIu64,
+		               r->revision);
+	(void)err_set(e, ERR_REFUSED, "%s is ambiguous: it matches %zu "
+	              "timelines; select one with --timeline ID", what, n);
+	for (size_t i = t->count; i-- > 0 && shown < HINTS_MAX; )
+		if (matches(t, t->list[i], r)) {
+			hint_timeline(t->list[i], e);
+			shown++;
+		}
+	return -1;
+}
+
+static int refuse_unknown(const struct timelines *t, const char *name,
+                          struct err *e)
+{
+	(void)err_set(e, ERR_MISSING, "there is no timeline '%.60s'", name);
+	for (size_t i = 0; i < t->count && i < HINTS_MAX; i++)
+		hint_timeline(t->list[t->count - 1 - i], e);
+	return -1;
+}
+
+int timeline_select(const struct timelines *t,
+                    const struct timeline_select_request *r,
+                    const struct timelines_one **out, struct err *e)
+{
+	const struct timelines_one *found = NULL;
+	size_t n = 0;
+
+	for (size_t i = 0; i < t->count; i++)
+		if (matches(t, t->list[i], r)) {
+			found = t->list[i];
+			n++;
+		}
+	if (n > 1)
+		return refuse_ambiguous(t, r, n, e);
+	if (n == 0 && r->name != NULL)
+		return refuse_unknown(t, r->name, e);
+	if (n == 0)
+		found = find_current(t);
+	if (n == 0 && found != NULL && r->revision == 0 && r->at_ms == 0 &&
+	    check_current(t, found, e) < 0)
+		return -1;
+	*out = found;
+	return 0;
+}

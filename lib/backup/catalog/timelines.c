@@ -1,0 +1,523 @@
+/* timelines.c - group snapshots and change logs into timelines. */
+#include "backup/catalog/timelines.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "backup/catalog/recency.h"
+#include "util/base/array.h"
+#include "util/base/crc32c.h"
+
+int timelines_add(struct timelines *t, const struct timelines_item *item,
+                  struct err *e)
+{
+	struct timelines_item *items = array_grow(
+		t->items, t->item_count, &t->item_room, sizeof(*items));
+
+	if (items == NULL)
+		return err_nomem(e);
+	t->items = items;
+	items[t->item_count] = *item;
+	items[t->item_count++].timeline = NULL;
+	return 0;
+}
+
+void timelines_clear(struct timelines *t)
+{
+	for (size_t i = 0; i < t->count; i++)
+		free(t->list[i]);
+	free(t->list);
+	free(t->items);
+	*t = (struct timelines)TIMELINES_INIT;
+}
+
+/* ---- evidence that two files are from different histories ---- */
+
+static struct timeline_position position(const struct timelines_item *it)
+{
+	return (struct timeline_position){ it->last, it->raft_index };
+}
+
+static _Bool has_comparable_hash(const struct timelines_item *a,
+                                 const struct timelines_item *b)
+{
+	return a->hash != 0 && b->hash != 0 && a->last == b->last &&
+	       a->hash_compact_revision == b->hash_compact_revision;
+}
+
+/* Return true if the later snapshot has less than half the Raft index of the
+ * earlier one, which indicates a restore. A node added after the restore has no
+ * record of the old timeline, so only the time distinguishes its first snapshot
+ * from an early one of that timeline. A wrong clock would have to be off by
+ * half the cluster's age, and could only separate files, never combine them. */
+static _Bool log_restarted(const struct timelines_item *earlier,
+                           const struct timelines_item *later)
+{
+	return earlier->from_ms < later->from_ms && later->raft_index != 0 &&
+	       later->raft_index < earlier->raft_index / 2;
+}
+
+static _Bool snapshots_conflict(const struct timelines_item *a,
+                                const struct timelines_item *b)
+{
+	if (a->restored != b->restored && strcmp(a->node, b->node) == 0)
+		return 1;
+	/* A diverged member differs without being on another timeline. */
+	if (!a->usable || !b->usable)
+		return 0;
+	return timeline_contradicts(position(a), position(b)) ||
+	       log_restarted(a, b) || log_restarted(b, a) ||
+	       (has_comparable_hash(a, b) && a->hash != b->hash);
+}
+
+/* A node can leave a timeline and come back to it: a restore is rolled back, or
+ * a wiped member rejoins.  Its Raft log then continues where it had been.  The
+ * log of a restored etcd can reach that index too, but its rows differ. */
+static _Bool resumes(const struct timelines_item *earlier,
+                     const struct timelines_item *later)
+{
+	if (later->id.number - earlier->id.number < 2 ||
+	    later->first < earlier->last ||
+	    (later->differs & timeline_differs_bit(earlier->id, later->id)))
+		return 0;
+	if (!earlier->usable || !later->usable)
+		return 1;
+	return (earlier->origin == TIMELINE_RESET) ==
+	       (later->origin == TIMELINE_RESET) &&
+	       later->raft_index >= earlier->raft_index +
+	                            (later->last - earlier->last);
+}
+
+static _Bool conflict(const struct timelines_item *a,
+                      const struct timelines_item *b, _Bool may_resume)
+{
+	if (timeline_precedes(a->id, b->id))
+		return !may_resume || !resumes(a, b);
+	if (timeline_precedes(b->id, a->id))
+		return !may_resume || !resumes(b, a);
+	if (timeline_is_set(a->id) && timeline_is_same(a->id, b->id))
+		return 0;
+	if (a->is_log != b->is_log)
+		return 0;
+	if (!a->is_log)
+		return snapshots_conflict(a, b);
+	/* A node logs each revision of a timeline only once, so its change logs
+	 * are from different timelines if their revisions overlap. */
+	return a->first < b->last && b->first < a->last &&
+	       strcmp(a->node, b->node) == 0;
+}
+
+/* ---- grouping ---- */
+
+/* Files with the same timeline ID are assigned to a timeline as a group.
+ * `leader` is the file that represents the group. */
+static _Bool goes_with(const struct timelines_item *it,
+                       const struct timelines_item *leader)
+{
+	return it == leader || (timeline_is_set(leader->id) &&
+	                        timeline_is_same(it->id, leader->id) &&
+	                        it->cluster_id == leader->cluster_id);
+}
+
+static _Bool has_id(const struct timelines *t, const struct timelines_one *one,
+                    struct timeline_id id)
+{
+	for (size_t i = 0; i < t->item_count; i++)
+		if (t->items[i].timeline == one &&
+		    timeline_is_same(t->items[i].id, id))
+			return 1;
+	return 0;
+}
+
+static _Bool began_with_restore(const struct timelines_one *one)
+{
+	return one->origin == TIMELINE_RESTORE ||
+	       (one->oldest != NULL &&
+	        timeline_is_seeded(position(one->oldest)));
+}
+
+/* May the files of `leader`, which have a newer timeline ID, rejoin the earlier
+ * timeline `one`? Only a Raft index can show that etcd returned to it. A usable
+ * snapshot records that index. A change log instead records the daemon's
+ * conclusion in `resumed`, because a shared destination may lack that node's
+ * snapshots.
+ *
+ * If `one` began with a restore, the index is not enough: a second restore to
+ * an earlier revision reaches the same revisions with a higher index. The files
+ * of another node must then show that `one` continued. */
+static _Bool can_resume(const struct timelines *t,
+                        const struct timelines_one *one,
+                        const struct timelines_item *leader)
+{
+	const struct timeline_id resumed = {
+		leader->id.series, leader->resumed,
+	};
+
+	if (leader->usable)
+		return !began_with_restore(one) || one->last >= leader->last;
+	return timeline_is_set(resumed) && has_id(t, one, resumed);
+}
+
+/* Do the files of `leader` and of `one` hold different Kubernetes clusters? One
+ * match is enough, because the UID also changes if all keys are deleted. */
+static _Bool is_other_kubernetes(const struct timelines *t,
+                                 const struct timelines_one *one,
+                                 const struct timelines_item *leader)
+{
+	const struct timelines_item *all = t->items;
+	_Bool differs = 0;
+
+	for (size_t i = 0; i < t->item_count; i++) {
+		if (all[i].kube_uid_crc == 0 || !goes_with(&all[i], leader))
+			continue;
+		for (size_t k = 0; k < t->item_count; k++) {
+			if (all[k].kube_uid_crc == 0 || all[k].timeline != one)
+				continue;
+			if (all[k].kube_uid_crc == all[i].kube_uid_crc)
+				return 0;
+			differs = 1;
+		}
+	}
+	return differs;
+}
+
+static _Bool fits(const struct timelines *t, const struct timelines_one *one,
+                  const struct timelines_item *leader)
+{
+	const _Bool may_resume = can_resume(t, one, leader);
+
+	if (one->cluster_id != leader->cluster_id ||
+	    is_other_kubernetes(t, one, leader))
+		return 0;
+	for (size_t i = 0; i < t->item_count; i++) {
+		if (!goes_with(&t->items[i], leader))
+			continue;
+		for (size_t k = 0; k < t->item_count; k++)
+			if (t->items[k].timeline == one &&
+			    conflict(&t->items[i], &t->items[k], may_resume))
+				return 0;
+	}
+	return 1;
+}
+
+/* Count the snapshots of `one` that were taken while `log` was written.  The
+ * clock only ranks the candidates here; the rows decide during a replay. */
+static size_t count_within(const struct timelines *t,
+                           const struct timelines_one *one,
+                           const struct timelines_item *log)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < t->item_count; i++) {
+		const struct timelines_item *it = &t->items[i];
+
+		n += it->timeline == one && !it->is_log &&
+		     it->last >= log->first && it->last <= log->last &&
+		     it->from_ms + 999 >= log->from_ms &&
+		     it->from_ms <= log->until_ms;
+	}
+	return n;
+}
+
+static struct timelines_one *find_timeline(const struct timelines *t,
+                                           const struct timelines_item *leader)
+{
+	struct timelines_one *best = NULL;
+	size_t best_score = 0;
+
+	for (size_t i = 0; i < t->count; i++) {
+		struct timelines_one *one = t->list[i];
+		size_t score = 0;
+
+		if (!fits(t, one, leader))
+			continue;
+		if (leader->is_log)
+			score = 2 * count_within(t, one, leader) +
+			        (one->from_ms <= leader->until_ms);
+		if (score >= best_score) {
+			best = one;
+			best_score = score;
+		}
+	}
+	return best;
+}
+
+/* Start a timeline. Until a file with an ID joins it, its ID is derived from
+ * the name of its first file. */
+static struct timelines_one *begin(struct timelines *t,
+                                   const struct timelines_item *leader)
+{
+	struct timelines_one *one, **list = array_grow(
+		t->list, t->count, &t->room, sizeof(struct timelines_one *));
+
+	if (list == NULL)
+		return NULL;
+	t->list = list;
+	one = malloc(sizeof(*one));
+	if (one == NULL)
+		return NULL;
+	*one = (struct timelines_one){
+		.id.series = crc32c_update(0, leader->name,
+		                           strlen(leader->name)),
+		.cluster_id = leader->cluster_id,
+		.first = leader->first, .last = leader->last,
+		.from_ms = leader->from_ms, .until_ms = leader->until_ms,
+	};
+	list[t->count++] = one;
+	return one;
+}
+
+static void join(struct timelines_one *one, struct timelines_item *it)
+{
+	const _Bool has_data = it->usable || it->is_log;
+
+	it->timeline = one;
+	if (!timeline_is_set(one->id) && timeline_is_set(it->id))
+		one->id = it->id;
+	/* A diverged member can be at any revision. */
+	if (has_data && it->first < one->first)
+		one->first = it->first;
+	if (has_data && it->last > one->last)
+		one->last = it->last;
+	if (it->from_ms < one->from_ms)
+		one->from_ms = it->from_ms;
+	if (it->until_ms > one->until_ms)
+		one->until_ms = it->until_ms;
+	/* A node that returns to a timeline does not change how it began. */
+	if (it->origin > one->origin && (it->origin != TIMELINE_RESTORE ||
+	                                 !timeline_precedes(one->id, it->id)))
+		one->origin = it->origin;
+	if (!it->usable)
+		return;
+	if (one->oldest == NULL || it->last < one->oldest->last)
+		one->oldest = it;
+	if (one->newest == NULL || it->last >= one->newest->last)
+		one->newest = it;
+}
+
+static int assign(struct timelines *t, const struct timelines_item *leader,
+                  struct err *e)
+{
+	struct timelines_one *one = find_timeline(t, leader);
+
+	if (one == NULL)
+		one = begin(t, leader);
+	if (one == NULL)
+		return err_nomem(e);
+	for (size_t i = 0; i < t->item_count; i++)
+		if (goes_with(&t->items[i], leader))
+			join(one, &t->items[i]);
+	return 0;
+}
+
+/* Snapshots come first, because they hold more evidence than change logs. */
+static int by_kind_and_time(const void *a, const void *b)
+{
+	const struct timelines_item *x = *(struct timelines_item *const *)a;
+	const struct timelines_item *y = *(struct timelines_item *const *)b;
+
+	if (x->is_log != y->is_log)
+		return x->is_log - y->is_log;
+	if (x->from_ms != y->from_ms)
+		return x->from_ms < y->from_ms ? -1 : 1;
+	return (x > y) - (x < y);
+}
+
+static int assign_all(struct timelines *t, struct err *e)
+{
+	const size_t size = sizeof(struct timelines_item *);
+	struct timelines_item **order = calloc(t->item_count + 1, size);
+	int rc = 0;
+
+	if (order == NULL)
+		return err_nomem(e);
+	for (size_t i = 0; i < t->item_count; i++)
+		order[i] = &t->items[i];
+	qsort(order, t->item_count, size, by_kind_and_time);
+	for (size_t i = 0; rc == 0 && i < t->item_count; i++)
+		if (order[i]->cluster_id != 0 && order[i]->timeline == NULL)
+			rc = assign(t, order[i], e);
+	free(order);
+	return rc;
+}
+
+/* ---- order ---- */
+
+static _Bool is_all_restored(const struct timelines *t,
+                             const struct timelines_one *one)
+{
+	for (size_t i = 0; i < t->item_count; i++)
+		if (t->items[i].timeline == one && !t->items[i].is_log &&
+		    !t->items[i].restored)
+			return 0;
+	return one->newest != NULL;
+}
+
+/* Return true if the snapshot directory that issued `id` was on the timeline
+ * `one` before that, and never returned to it. */
+static _Bool was_left_for(const struct timelines *t,
+                          const struct timelines_one *one,
+                          struct timeline_id id)
+{
+	_Bool before = 0;
+
+	for (size_t i = 0; i < t->item_count; i++) {
+		if (t->items[i].timeline != one)
+			continue;
+		if (timeline_precedes(id, t->items[i].id))
+			return 0;
+		before |= timeline_precedes(t->items[i].id, id);
+	}
+	return before;
+}
+
+_Bool timelines_replaces(const struct timelines *t,
+                         const struct timelines_one *later,
+                         const struct timelines_one *one)
+{
+	/* If `later` has no usable snapshot and `one` continued long after it
+	 * began, `later` probably comes from a node that watched a damaged
+	 * member. */
+	if (later->newest == NULL &&
+	    one->until_ms > later->from_ms + RECENCY_SLACK * INT64_C(1000))
+		return 0;
+	for (size_t i = 0; i < t->item_count; i++)
+		if (t->items[i].timeline == later &&
+		    was_left_for(t, one, t->items[i].id))
+			return 1;
+	return later->cluster_id == one->cluster_id && later->newest != NULL &&
+	       is_all_restored(t, one) && !is_all_restored(t, later);
+}
+
+static void swap(struct timelines *t, size_t i, size_t k)
+{
+	struct timelines_one *one = t->list[i];
+
+	t->list[i] = t->list[k];
+	t->list[k] = one;
+}
+
+/* Sort by time, and then correct the order wherever a clock was wrong. */
+static void sort(struct timelines *t)
+{
+	for (size_t i = 1; i < t->count; i++)
+		for (size_t k = i; k > 0 &&
+		     t->list[k]->from_ms < t->list[k - 1]->from_ms; k--)
+			swap(t, k, k - 1);
+	for (size_t i = 0; i < t->count; i++)
+		for (size_t k = i + 1; k < t->count; k++)
+			if (timelines_replaces(t, t->list[i], t->list[k]))
+				swap(t, i, k);
+	for (size_t i = 0; i < t->count; i++)
+		for (size_t k = i + 1; k < t->count; k++)
+			t->list[i]->abandoned |=
+				timelines_replaces(t, t->list[k], t->list[i]);
+}
+
+/* ---- origin ---- */
+
+static _Bool has_same_data(const struct timelines *t,
+                           const struct timelines_one *one,
+                           const struct timelines_item *snapshot)
+{
+	for (size_t i = 0; i < t->item_count; i++) {
+		const struct timelines_item *it = &t->items[i];
+
+		if (it->timeline == one && has_comparable_hash(it, snapshot) &&
+		    it->hash == snapshot->hash)
+			return snapshot->keys > 0;
+	}
+	return 0;
+}
+
+static _Bool has_node(const struct timelines *t,
+                      const struct timelines_one *one, const char *node)
+{
+	for (size_t i = 0; node[0] != '\0' && i < t->item_count; i++)
+		if (t->items[i].timeline == one &&
+		    strcmp(t->items[i].node, node) == 0)
+			return 1;
+	return 0;
+}
+
+/* A restore changes the cluster ID, and so does running `kubeadm init` on
+ * another node. The node names then link the two timelines. */
+_Bool timelines_share_hosts(const struct timelines *t,
+                            const struct timelines_one *earlier,
+                            const struct timelines_one *later)
+{
+	if (earlier->cluster_id == later->cluster_id)
+		return 1;
+	if (earlier->newest == NULL || later->oldest == NULL ||
+	    earlier->newest->from_ms > later->oldest->from_ms)
+		return 0;
+	if (!began_with_restore(earlier) &&
+	    !is_other_kubernetes(t, earlier, later->oldest))
+		return 0;
+	for (size_t i = 0; i < t->item_count; i++)
+		if (t->items[i].timeline == later &&
+		    has_node(t, earlier, t->items[i].node))
+			return 1;
+	return 0;
+}
+
+static _Bool began_empty(const struct timelines *t,
+                         const struct timelines_one *one,
+                         const struct timelines_one *before)
+{
+	const struct timelines_item *first = one->oldest;
+
+	/* A new Kubernetes cluster may already be larger than the lost one. */
+	if (is_other_kubernetes(t, before, first))
+		return before->newest->from_ms <= first->from_ms;
+	return first->keys < before->newest->keys &&
+	       timeline_is_reset(first->last, first->keys, before->last,
+	                         before->newest->keys);
+}
+
+/* Infer from the snapshots whether a timeline began with a restore or a loss of
+ * data. The daemon records this when it sees a timeline begin, but files from
+ * older releases or from a new node lack that record. */
+static void infer_origin(const struct timelines *t, size_t at)
+{
+	struct timelines_one *one = t->list[at];
+	const struct timelines_item *first = one->oldest;
+	const struct timelines_one *before = NULL;
+
+	/* Find the preceding timeline. Check the start times too, because a
+	 * resumed timeline is listed after one that began later. A second empty
+	 * restart does not undo the first, so skip those that began empty. */
+	for (size_t i = 0; i < at; i++)
+		if (timelines_share_hosts(t, t->list[i], one) &&
+		    t->list[i]->from_ms <= one->from_ms &&
+		    t->list[i]->origin != TIMELINE_RESET &&
+		    t->list[i]->newest != NULL)
+			before = t->list[i];
+	if (one->origin != TIMELINE_UNKNOWN || first == NULL || before == NULL)
+		return;
+	if (timeline_is_seeded(position(first)) ||
+	    has_same_data(t, before, first))
+		one->origin = TIMELINE_RESTORE;
+	else if (began_empty(t, one, before))
+		one->origin = TIMELINE_RESET;
+}
+
+int timelines_group(struct timelines *t, int64_t now_ms, struct err *e)
+{
+	t->now_ms = now_ms;
+	if (assign_all(t, e) < 0)
+		return -1;
+	sort(t);
+	for (size_t i = 0; i < t->count; i++)
+		infer_origin(t, i);
+	return 0;
+}
+
+size_t timelines_in_cluster(const struct timelines *t, uint64_t cluster_id)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < t->count; i++)
+		n += t->list[i]->cluster_id == cluster_id;
+	return n;
+}

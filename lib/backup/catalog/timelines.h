@@ -1,0 +1,90 @@
+/* timelines.h - group the snapshots and change logs of a store into timelines.
+ *
+ * Files with the same timeline ID (timeline.h) always belong together. Each
+ * node has its own IDs, and old files have none; such files share a timeline
+ * unless their revisions, Raft indexes or hashes contradict each other. That
+ * grouping is a heuristic: a caller that combines a snapshot and a change log
+ * with different IDs must compare their rows (replay.h).
+ *
+ * Call timelines_add() for every file, then timelines_group() once. Always call
+ * timelines_clear(). */
+#ifndef CATALOG_TIMELINES_H
+#define CATALOG_TIMELINES_H
+
+#include <stddef.h>
+#include <stdint.h>
+
+#include "backup/archive/timeline.h"
+#include "util/base/err.h"
+
+struct timelines_one;
+
+/* A snapshot, or a chain of change logs.  The texts are borrowed. */
+struct timelines_item {
+	const char *name, *node;
+	uint64_t cluster_id;            /* 0: it belongs to no timeline */
+	struct timeline_id id;
+	uint64_t first, last;           /* revisions; equal in a snapshot */
+	int64_t from_ms, until_ms;
+	_Bool is_log;
+
+	/* Change logs only. If the daemon saw etcd return to an earlier
+	 * timeline, as after a rolled-back restore, the number of that
+	 * timeline; otherwise 0. */
+	uint32_t resumed;
+
+	/* Snapshots only. */
+	enum timeline_origin origin;
+	uint32_t differs;               /* see timeline_differs_bit() */
+	_Bool usable;                   /* neither damaged nor diverged */
+	_Bool restored;                 /* etcd was restored after it */
+	uint64_t raft_index, keys;
+	uint32_t kube_uid_crc;          /* see kube_identity.h; 0: unknown */
+	uint32_t hash;                  /* 0: unknown */
+	int64_t hash_compact_revision;
+
+	/* Set by timelines_group(); NULL without a cluster ID. */
+	struct timelines_one *timeline;
+};
+
+struct timelines_one {
+	/* The ID that is shown.  Its number is 0 when no file has an ID. */
+	struct timeline_id id;
+	uint64_t cluster_id;
+	uint64_t first, last;           /* revisions */
+	int64_t from_ms, until_ms;
+	/* The usable snapshots with the lowest and the highest revision, or
+	 * NULL. */
+	const struct timelines_item *oldest, *newest;
+	enum timeline_origin origin;
+	_Bool abandoned;                /* a later timeline has replaced it */
+};
+
+struct timelines {
+	struct timelines_item *items;   /* in the order of timelines_add() */
+	size_t item_count, item_room;
+	struct timelines_one **list;    /* oldest first */
+	size_t count, room;
+	int64_t now_ms;
+};
+#define TIMELINES_INIT { .items = NULL }
+
+int timelines_add(struct timelines *t, const struct timelines_item *item,
+                  struct err *e) MUST_USE;
+int timelines_group(struct timelines *t, int64_t now_ms,
+                    struct err *e) MUST_USE;
+void timelines_clear(struct timelines *t);
+
+/* Do the files themselves say that `later` has replaced `one`? */
+_Bool timelines_replaces(const struct timelines *t,
+                         const struct timelines_one *later,
+                         const struct timelines_one *one);
+/* Did `later` take the place of `earlier` on the same hosts, as far as their
+ * cluster IDs and node names show? */
+_Bool timelines_share_hosts(const struct timelines *t,
+                            const struct timelines_one *earlier,
+                            const struct timelines_one *later);
+/* How many timelines have that cluster ID? */
+size_t timelines_in_cluster(const struct timelines *t, uint64_t cluster_id);
+
+#endif

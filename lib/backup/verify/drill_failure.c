@@ -1,0 +1,19 @@
+/* drill_failure.c - the policy for snapshots that fail a drill. */
+#include "backup/verify/drill_failure.h"
+
+#include <stdio.h>
+#include <string.h>
+
+_Bool drill_failure_is_blamed(const struct err *why, _Bool bad_data)
+{
+	return why->kind == ERR_CORRUPT ||
+	       (bad_data && why->kind != ERR_STOPPED);
+}
+
+void drill_failure_set(struct drill_failure *f, const char *name,
+                       const struct err *why)
+{
+	(void)snprintf(f->name, sizeof(f->name), "%s", name);
+	(void)snprintf(f->why, sizeof(f->why), "%.*s",
+	               (int)strcspn(why->text, "\n"), why->text);
+}

@@ -1,0 +1,253 @@
+/* member_db.c - detect data loss in a member's own database file. */
+#include "backup/verify/member_db.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "db/mvcc/request.h"
+#include "db/raft/raft_files.h"
+#include "db/raft/wal_tail.h"
+#include "util/base/array.h"
+#include "util/files/lock.h"
+
+#define SNAP_DIR "/snap"
+
+/* The entries of the WAL that the database has not applied. */
+struct unapplied {
+	int fd;                         /* of the database; borrowed */
+	struct tree tree;
+	struct keyspace keys;           /* opened for the first such entry */
+	_Bool has_keys;
+	uint64_t *writes;               /* their indexes, in rising order */
+	size_t count, room;
+};
+
+static void add_warning(struct member_db *db, const char *text)
+{
+	size_t at = strlen(db->warning);
+
+	(void)snprintf(db->warning + at, sizeof(db->warning) - at, "%s%s",
+	               at > 0 ? "; " : "", text);
+}
+
+/* ---- the files next to the database ---- */
+
+/* Find the path of the file, or return false if it is not in a data directory.
+ * *out_dir_len is the length of the directory "member" in that path. */
+static _Bool find_in_data_dir(int fd, char path[PATH_MAX], int *out_dir_len)
+{
+	const size_t snap_len = strlen(SNAP_DIR);
+	char link[32];
+	const char *slash;
+	ssize_t n;
+
+	(void)snprintf(link, sizeof(link), "/proc/self/fd/%d", fd);
+	n = readlink(link, path, PATH_MAX - 1);
+	if (n < 0)
+		return 0;               /* reported as "not compared" */
+	path[n] = '\0';
+	slash = strrchr(path, '/');
+	if (slash == NULL || (size_t)(slash - path) < snap_len ||
+	    strncmp(slash - snap_len, SNAP_DIR, snap_len) != 0)
+		return 0;
+	*out_dir_len = (int)(slash - snap_len - path);
+	return 1;
+}
+
+static int newest_raft_snapshot(const char *snap_dir, uint64_t *out_index,
+                                struct err *e)
+{
+	struct raft_file *list;
+	size_t count;
+
+	if (raft_files_list(snap_dir, ".snap", &list, &count, e) < 0)
+		return -1;
+	*out_index = count > 0 ? list[count - 1].index : 0;
+	free(list);
+	return 0;
+}
+
+/* ---- the WAL ---- */
+
+static int open_keys(struct unapplied *u, struct err *e)
+{
+	const struct keyspace_options newest = { .revision = 0 };
+
+	if (u->has_keys)
+		return 0;
+	u->has_keys = 1;
+	if (tree_open(&u->tree, u->fd, e) < 0)
+		return -1;
+	return keyspace_open(&u->keys, &u->tree, &newest, e);
+}
+
+/* Record a WAL entry that the database has not applied, if it changes data.
+ * Until the first such write, the database shows whether a request would have
+ * any effect. After it that state is unknown, so every possible write
+ * counts. */
+static int note_entry(void *arg, const struct wal_tail_entry *entry,
+                      struct err *e)
+{
+	struct unapplied *u = arg;
+	uint64_t *writes;
+
+	while (u->count > 0 && u->writes[u->count - 1] >= entry->index)
+		u->count--;
+	if (!request_changes_data(entry->request, entry->len, NULL))
+		return 0;
+	if (u->count == 0) {
+		if (open_keys(u, e) < 0)
+			return -1;
+		if (!request_changes_data(entry->request, entry->len, &u->keys))
+			return 0;
+	}
+	writes = array_grow(u->writes, u->count, &u->room, sizeof(*writes));
+	if (writes == NULL)
+		return err_nomem(e);
+	u->writes = writes;
+	u->writes[u->count++] = entry->index;
+	return 0;
+}
+
+static void report_writes(struct member_db *db, const struct wal_tail *t,
+                          const struct unapplied *u)
+{
+	char uncommitted[80] = "";
+	size_t n = 0;
+
+	for (size_t i = 0; i < u->count; i++)
+		n += u->writes[i] > t->commit_index;
+	if (n > 0)
+		(void)snprintf(uncommitted, sizeof(uncommitted), ", %zu of "
+		               "them not recorded as committed", n);
+	check_errors_add(&db->losses,
+	                 "the database is behind its WAL (Raft index %" PRIu64
+	                 " of %" PRIu64 "): it lacks up to %zu write%s%s",
+	                 t->after, t->last_index, u->count,
+	                 u->count == 1 ? "" : "s", uncommitted);
+}
+
+static void report_wal(struct member_db *db, const struct wal_tail *t,
+                       const struct unapplied *u, uint64_t snapshot_index)
+{
+	/* etcd may discard WAL entries that precede a Raft snapshot, so also
+	 * compare the database with the newest snapshot's index. */
+	if (t->snapshot_index > snapshot_index)
+		snapshot_index = t->snapshot_index;
+	if (u->count > 0)
+		report_writes(db, t, u);
+	if (snapshot_index > t->after)
+		check_errors_add(&db->losses,
+		                 "the database is behind the member's "
+		                 "Raft snapshot (index %" PRIu64 " of %" PRIu64
+		                 ")",
+		                 t->after, snapshot_index);
+	if (t->has_gap || t->damaged_end)
+		check_errors_add(&db->losses,
+		                 "the WAL is damaged or incomplete "
+		                 "after the database's Raft index %" PRIu64
+		                 ", so "
+		                 "the database may lack writes",
+		                 t->after);
+	if (t->segments == 0)
+		return;
+	db->wal_note = "it has every write that is in its WAL";
+	if (t->last_index < t->after)
+		add_warning(db, "the WAL ends before the database does, so it "
+		            "cannot show whether later writes are missing");
+}
+
+static int compare_with_wal(struct member_db *db, int fd, uint64_t applied,
+                            struct err *e)
+{
+	struct unapplied u = {
+		.fd = fd, .tree = TREE_INIT, .keys = KEYSPACE_INIT};
+	struct wal_tail t = {
+		.after = applied, .entry = note_entry, .arg = &u,
+	};
+	char path[PATH_MAX], dir[PATH_MAX + sizeof(SNAP_DIR)];
+	uint64_t snapshot_index = 0;
+	int len, rc;
+
+	if (!find_in_data_dir(fd, path, &len))
+		return 0;
+	/* A running etcd locks the file, and is always ahead in its WAL. */
+	if (lock_is_held(path)) {
+		db->wal_note = "it was not compared with its WAL, because etcd "
+		               "is running";
+		return 0;
+	}
+	(void)snprintf(dir, sizeof(dir), "%.*s" SNAP_DIR, len, path);
+	rc = newest_raft_snapshot(dir, &snapshot_index, e);
+	(void)snprintf(dir, sizeof(dir), "%.*s/wal", len, path);
+	if (rc == 0)
+		rc = wal_tail_read(&t, dir, e);
+	if (rc == 0)
+		report_wal(db, &t, &u, snapshot_index);
+	free(u.writes);
+	keyspace_close(&u.keys);
+	tree_close(&u.tree);
+	return rc;
+}
+
+/* ---- the result ---- */
+
+/* A lost disk write can leave an older version of a page, which is valid but
+ * lacks the rows that were appended to it. */
+static void report_gap(struct member_db *db, const struct db_check_summary *sum)
+{
+	const uint64_t gap = sum->rows.last_gap;
+
+	if (gap > 0 && (int64_t)gap > db_check_effective_compaction(sum))
+		check_errors_add(&db->losses, "revision %" PRIu64 " is missing "
+		                 "or incomplete although it was not compacted, "
+		                 "so a page is stale", gap);
+}
+
+int member_db_check(struct member_db *db, int fd, enum file_type form,
+                    const struct db_check *im, struct err *e)
+{
+	db->wal_note = "no WAL was found next to it, so it may lack the last "
+	               "writes";
+	if (im->scan.torn_meta >= 0)
+		add_warning(db, "one of the two meta pages is invalid; like "
+		            "etcd, Lifeboat uses the other, which may be one "
+		            "transaction older");
+	if (form == FILE_TYPE_DB_BARE &&
+	    compare_with_wal(db, fd, im->sum.consistent_index, e) < 0) {
+		if (e->kind == ERR_STOPPED)
+			return -1;
+		check_errors_add(&db->losses, "the database cannot be compared "
+		                 "with its WAL, and may lack writes: %.*s",
+		                 (int)strcspn(e->text, "\n"), e->text);
+	}
+	report_gap(db, &im->sum);
+	check_errors_merge(&db->losses, &im->zeroed);
+	if (db->losses.count > 0)
+		db->wal_note = "it has lost data";
+	return buf_check(&db->losses.text, e);
+}
+
+void member_db_list_losses(const struct member_db *db, const char *prefix,
+                           struct buf *lines)
+{
+	const char *at = db->losses.text.data, *end;
+
+	for (; at != NULL && (end = strchr(at, '\n')) != NULL; at = end + 1)
+		buf_printf(lines, "%s%.*s\n", prefix, (int)(end - at), at);
+	if (db->losses.count > CHECK_ERRORS_KEPT)
+		buf_printf(lines, "%sand %" PRIu64 " more\n", prefix,
+		           db->losses.count - CHECK_ERRORS_KEPT);
+}
+
+void member_db_close(struct member_db *db)
+{
+	check_errors_close(&db->losses);
+	*db = (struct member_db)MEMBER_DB_INIT;
+}

@@ -1,0 +1,93 @@
+/* verify_record.c - store the result of a verification next to the snapshot. */
+#include "backup/verify/verify_record.h"
+
+#include <stdio.h>
+
+#include "backup/archive/name.h"
+#include "backup/catalog/sidecar.h"
+#include "backup/source/locator.h"
+
+int verify_record_open(struct verify_record *v, const char *path,
+                       const volatile sig_atomic_t *stop, int *out_fd,
+                       struct err *e)
+{
+	*v = (struct verify_record){ .stop = stop };
+	if (locator_open(&v->store, path, v->name, stop, e) == 0 &&
+	    store_open(v->store, v->name, out_fd, e) == 0)
+		return 0;
+	if (e->kind != ERR_MISSING && locator_is_elsewhere(path))
+		return -1;
+	/* This also reads from a directory that cannot be listed, and suggests
+	 * a similar name for a missing file. */
+	verify_record_close(v);
+	return locator_read(path, stop, out_fd, e);
+}
+
+void verify_record_close(struct verify_record *v)
+{
+	store_close(v->store);
+	v->store = NULL;
+}
+
+const char *verify_record_damage(const struct verify_report *r,
+                                 const struct err *failure)
+{
+	if (failure != NULL)
+		return failure->kind == ERR_CORRUPT ? failure->text : NULL;
+	for (enum verify_check c = 0; c < VERIFY_N; c++)
+		if (r->verdict == VERDICT_DAMAGED &&
+		    r->checks[c].result == MANIFEST_FAILED)
+			return r->checks[c].note;
+	return NULL;
+}
+
+int verify_record_entry(struct store *s, const struct catalog_entry *en,
+                        const struct verify_report *r,
+                        const struct err *failure,
+                        const volatile sig_atomic_t *stop, struct err *e)
+{
+	const char *damage = verify_record_damage(r, failure);
+	struct sidecar_finding f = {
+		.by = SIDECAR_BY_VERIFY, .verdict = VERDICT_DAMAGED,
+	};
+	struct lock lock = LOCK_INIT;
+	int rc;
+
+	/* k3s and RKE2 take every file in their directory for a snapshot. */
+	if (!en->ours && name_is_k3s(en->name))
+		return 0;
+	if (damage == NULL && (failure != NULL || !r->ok ||
+	                       en->sidecar_size == 0))
+		return 0;
+	/* Remote stores have no locks. */
+	if (s->path != NULL && sidecar_lock(&lock, s->path, stop, e) < 0)
+		return -1;
+	if (damage != NULL) {
+		(void)snprintf(f.text, sizeof(f.text), "%.*s", SIDECAR_TEXT_MAX,
+		               damage);
+		rc = sidecar_add(s, en->name, &f, e);
+	} else {
+		rc = sidecar_clear_damage(s, en->name, e);
+	}
+	lock_drop(&lock);
+	return rc;
+}
+
+int verify_record_write(const struct verify_record *v,
+                        const struct verify_report *r,
+                        const struct err *failure, struct err *e)
+{
+	_Bool damaged = verify_record_damage(r, failure) != NULL;
+	struct catalog_entry en;
+
+	if (v->store == NULL || (!damaged && failure != NULL))
+		return 0;
+	if (catalog_read_one(&en, v->store, v->name, e) < 0)
+		return -1;
+	if (en.kind == CATALOG_UNREADABLE)
+		return err_set(e, ERR_SYS, "%s", en.note);
+	/* A listing already has the right verdict. */
+	if (!en.ours || damaged == (en.verdict == VERDICT_DAMAGED))
+		return 0;
+	return verify_record_entry(v->store, &en, r, failure, v->stop, e);
+}

@@ -1,0 +1,111 @@
+/* extract.c - `snapshot extract`: extract the files of a snapshot archive. */
+#include "restore/cmd/commands.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "backup/archive/archive_in.h"
+#include "backup/archive/snapshot_file.h"
+#include "restore/conf/settings.h"
+#include "util/base/escape.h"
+#include "util/base/interrupt.h"
+#include "util/base/progress.h"
+#include "util/base/units.h"
+#include "util/files/atomic_file.h"
+
+/* Known entries get their standard names. Other entries get their base name,
+ * because a path could escape the target directory. */
+static const char *name_of(const struct tar_entry *p)
+{
+	const char *slash = strrchr(p->name, '/');
+	const char *name = slash == NULL ? p->name : slash + 1;
+
+	if (tar_entry_name(p->role) != NULL)
+		return tar_entry_name(p->role);
+	return name[0] == '.' ? "" : name;
+}
+
+/* The files get mode 0600: they hold keys and Secrets. */
+static int unpack_one(struct archive_in *a, const struct tar_entry *p,
+                      const char *dir, struct err *e)
+{
+	const char *name = name_of(p);
+	struct atomic_file s = ATOMIC_FILE_INIT;
+	struct progress bar;
+	char size[UNITS_TEXT], shown[ESCAPE_MAX];
+	const void *data;
+	size_t len = 1;
+	int rc;
+
+	if (name[0] == '\0')
+		return 0;
+	progress_start_brief(&bar, STDERR_FILENO, name, p->size, 0);
+	rc = atomic_file_open(&s, dir, name, 0600, e);
+	while (rc == 0 && len > 0) {
+		rc = archive_in_read(a, &data, &len, e);
+		if (rc == 0)
+			rc = interrupt_check(e);
+		if (rc == 0 && len > 0)
+			rc = atomic_file_write(&s, data, len, e);
+		progress_add(&bar, len);
+	}
+	progress_end(&bar);
+	if (rc == 0)
+		rc = atomic_file_publish_as(&s, name, e);
+	atomic_file_close(&s);
+	if (rc < 0 && e->kind == ERR_REFUSED)
+		return err_set(e, ERR_REFUSED, "'%s/%s' already exists", dir,
+		               name);
+	if (rc < 0)
+		return e->kind == ERR_STOPPED ? -1 : err_wrap(e, "'%s'", dir);
+	units_format_bytes(p->size, size);
+	(void)printf("%s/%s  %s\n", dir, escape_name(name, shown), size);
+	return 0;
+}
+
+static int unpack(const struct settings *s, const char *file, const char *dir,
+                  struct err *e)
+{
+	struct archive_in *a = NULL;
+	const struct tar_entry *p = NULL;
+	_Bool created = 0;
+	int fd = -1, rc = snapshot_file_open(file, s->identity,
+	                                     interrupt_flag(), &fd, e);
+
+	if (rc < 0)
+		return -1;
+	if (archive_in_open(&a, fd, e) < 0)
+		rc = -1;
+	if (rc == 0) {
+		created = mkdir(dir, 0700) == 0;
+		if (!created && errno != EEXIST)
+			rc = err_sys(e, "cannot create directory '%s'", dir);
+	}
+	do {
+		if (rc == 0)
+			rc = archive_in_next(a, &p, e);
+		if (rc == 0 && p != NULL)
+			rc = unpack_one(a, p, dir, e);
+	} while (rc == 0 && p != NULL);
+	archive_in_close(a);
+	(void)close(fd);
+	if (rc < 0 && created)
+		(void)rmdir(dir);       /* fails if files were extracted */
+	return rc == 0 || e->kind == ERR_REFUSED || e->kind == ERR_STOPPED ? rc
+	       : err_wrap(e, "'%s'", file);
+}
+
+int restore_cmd_extract(void *config, int argc, char **argv)
+{
+	struct err e = ERR_INIT;
+	int rc;
+
+	(void)argc;
+	(void)interrupt_by_signal();
+	rc = unpack(config, argv[0], argv[1], &e) == 0 ? 0 : restore_fail(&e);
+	interrupt_end();
+	return rc;
+}

@@ -1,0 +1,409 @@
+/* info.c - `snapshot info`: summarize the contents of a snapshot. */
+#include "restore/cmd/commands.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "backup/catalog/catalog.h"
+#include "backup/datadir/database.h"
+#include "backup/query/kube_minor.h"
+#include "backup/query/selector.h"
+#include "backup/query/tally.h"
+#include "backup/source/locator.h"
+#include "db/objects/object.h"
+#include "db/objects/resource_key.h"
+#include "restore/conf/print_notice.h"
+#include "restore/conf/settings.h"
+#include "util/base/clock.h"
+#include "util/base/doc_hint.h"
+#include "util/base/escape.h"
+#include "util/base/units.h"
+#include "util/formats/json.h"
+#include "util/formats/jsonout.h"
+
+enum { BIGGEST = 5 };
+
+struct info {
+	const struct settings *s;
+	struct database d;
+	struct tally kinds, spaces;
+	unsigned minor;                 /* of --for-version, or 0 */
+	struct tally unknown;           /* kinds that this version cannot
+	                                 * read */
+	struct record biggest[BIGGEST]; /* the largest first */
+	uint64_t bytes;                 /* of all live keys and values */
+	struct catalog_entry file;      /* as in `snapshot list` */
+};
+
+static _Bool has_losses(const struct info *j)
+{
+	return j->d.in.member.losses.count > 0;
+}
+
+/* ---- the catalog entry ---- */
+
+/* Read the snapshot's time and verdict, as `lifeboat snapshot list` does. */
+static int read_entry(struct info *j, struct err *e)
+{
+	char name[STORE_NAME_MAX + 1];
+	struct store *s = NULL;
+	int rc = locator_open(&s, j->d.in.path, name, NULL, e);
+
+	if (rc == 0)
+		rc = catalog_read_one(&j->file, s, name, e);
+	store_close(s);
+	if (has_losses(j))
+		j->file.verdict = VERDICT_DAMAGED;
+	return rc;
+}
+
+/* ---- counting ---- */
+
+static void keep_big(struct info *j, const struct record *r)
+{
+	size_t at = BIGGEST;
+
+	while (at > 0 && r->value_len > j->biggest[at - 1].value_len)
+		at--;
+	if (at == BIGGEST)
+		return;
+	(void)memmove(&j->biggest[at + 1], &j->biggest[at],
+	              (BIGGEST - at - 1) * sizeof(*r));
+	j->biggest[at] = *r;
+}
+
+/* Is the version of --for-version unable to read the object? */
+static _Bool is_unknown(const struct info *j, const struct record *r,
+                        struct object *o)
+{
+	unsigned since;
+
+	if (j->minor == 0)
+		return 0;
+	object_read(o, r->value, r->value_len);
+	since = o->form == OBJECT_PROTOBUF
+	        ? proto_schema_dropped_in(o->api_version, o->kind) : 0;
+	return since != 0 && since <= j->minor;
+}
+
+/* Of the other values, only the size is needed, and whether they are objects.
+ * Plain keys are marked. */
+static enum keyspace_keep keep_needed(const void *arg, const struct record *r)
+{
+	struct object o;
+
+	if (is_unknown(arg, r, &o))
+		return KEYSPACE_ROW;
+	return selector_is_plain_key(r) ? KEYSPACE_MARKED_KEY : KEYSPACE_KEY;
+}
+
+static int count_unknown(struct info *j, const struct record *r, struct err *e)
+{
+	struct object o;
+	char name[sizeof(o.api_version) + sizeof(o.kind)];
+
+	if (!is_unknown(j, r, &o))
+		return 0;
+	(void)snprintf(name, sizeof(name), "%s %s", o.api_version, o.kind);
+	return tally_add(&j->unknown, name, r->key_len + r->value_len, e);
+}
+
+static int count(struct info *j, struct err *e)
+{
+	for (size_t i = 0; i < j->d.view.count; i++) {
+		const struct keyspace_item *it = &j->d.view.items[i];
+		struct record r;
+		struct resource_key n;
+		uint64_t bytes;
+
+		keyspace_get(&j->d.view, i, &r);
+		if (count_unknown(j, &r, e) < 0)
+			return -1;
+		if (it->omitted > 0 ? it->marked : selector_is_plain_key(&r))
+			resource_key_clear(&n);
+		else
+			(void)resource_key_parse(&n, r.key, r.key_len);
+		/* From here on, the value is not read. */
+		r.value_len += it->omitted;
+		bytes = r.key_len + r.value_len;
+		j->bytes += bytes;
+		keep_big(j, &r);
+		if (tally_add(&j->kinds,
+		              n.resource[0] != '\0' ? n.resource
+		                                    : "(other keys)",
+		              bytes, e) < 0 ||
+		    (n.space[0] != '\0' &&
+		     tally_add(&j->spaces, n.space, bytes, e) < 0))
+			return -1;
+	}
+	tally_sort(&j->kinds);
+	tally_sort(&j->spaces);
+	return 0;
+}
+
+/* ---- as text ---- */
+
+static void print_totals(const char *title, const struct tally *t)
+{
+	int width = (int)strlen(title);
+	char size[UNITS_TEXT], name[ESCAPE_MAX];
+
+	for (size_t i = 0; i < t->count; i++) {
+		(void)escape_name(t->list[i].name, name);
+		if ((int)escape_width(name) > width)
+			width = (int)escape_width(name);
+	}
+	(void)printf("\n%-*s  %8s  %10s\n", width, title, "COUNT", "SIZE");
+	for (size_t i = 0; i < t->count; i++) {
+		units_format_bytes(t->list[i].bytes, size);
+		(void)escape_name(t->list[i].name, name);
+		(void)printf("%s%*s  %8" PRIu64 "  %10s\n", name,
+		             width - (int)escape_width(name), "",
+		             t->list[i].count, size);
+	}
+}
+
+static void print_members(const struct db_check *im)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct json *all = NULL;
+	const struct json *m;
+	struct err ignored = ERR_INIT;
+	const char *between = "  members       ";
+	char shown[ESCAPE_MAX];
+	void *it = NULL;
+
+	buf_puts(&text, im->members.len == 0 ? "{" : im->members.data);
+	buf_puts(&text, "}");
+	if (json_parse_buf(&all, &text, &ignored) == 0)
+		while (json_each(all, &it, &m) != NULL) {
+			const char *name = json_text(json_member(m, "name"));
+
+			(void)printf("%s%s", between, name == NULL ? "?"
+			             : escape_name(name, shown));
+			between = ", ";
+		}
+	if (between[0] == ',')
+		(void)printf("\n");
+	json_free(all);
+	buf_close(&text);
+}
+
+static void print_unknown(const struct info *j)
+{
+	char title[40];
+
+	(void)snprintf(title, sizeof(title), "UNKNOWN TO 1.%u", j->minor);
+	if (j->unknown.count > 0)
+		print_totals(title, &j->unknown);
+	else if (j->minor != 0)
+		(void)printf("\nKubernetes 1.%u can read all stored objects\n",
+		             j->minor);
+}
+
+static const char *condition_of(const struct info *j)
+{
+	if (j->file.ours || has_losses(j))
+		return verdict_word(j->file.verdict);
+	return "intact, but not compared with any member";
+}
+
+/* Print the data loss or WAL status. This applies only to a database without a
+ * snapshot's checksum, such as a member's own file. */
+static void print_losses(const struct info *j)
+{
+	struct buf lines = BUF_INIT(BUF_MAX_TEXT);
+
+	member_db_list_losses(&j->d.in.member, "  data loss     ", &lines);
+	if (lines.len > 0)
+		(void)fputs(lines.data, stdout);
+	else if (!j->d.in.has_digest)
+		(void)printf("  WAL           %s\n", j->d.in.member.wal_note);
+	buf_close(&lines);
+}
+
+static void print_text(const struct info *j)
+{
+	const struct db_check_summary *s = &j->d.in.image.sum;
+	uint64_t size = s->pages * s->page_size;
+	char total[UNITS_TEXT], free_part[UNITS_TEXT], live[UNITS_TEXT];
+	char shown[ESCAPE_MAX], storage[ESCAPE_MAX], taken[CLOCK_TEXT];
+
+	units_format_bytes(size, total);
+	units_format_bytes(s->free_pages * s->page_size, free_part);
+	units_format_bytes(j->bytes, live);
+	clock_format_utc(j->file.taken * CLOCK_NS, taken);
+	(void)printf("%s: %s\n", escape_name(j->d.in.path, shown),
+	             file_type_text(j->d.in.form));
+	(void)printf("  taken         %s%s; %s\n", taken,
+	             j->file.taken_by == CATALOG_BY_MTIME
+	             ? " (file modification time)" : "", condition_of(j));
+	print_losses(j);
+	(void)printf("  hash          %08x\n", s->status_hash);
+	(void)printf("  revision      %" PRIu64, s->revision);
+	if (s->compact_revision >= 0)
+		(void)printf(", compacted at %" PRId64, s->compact_revision);
+	(void)printf("\n");
+	(void)printf("  keys          %" PRIu64 " live (%s); %" PRIu64 " rows, "
+	             "including %" PRIu64 " tombstones; %" PRIu64 " in all "
+	             "buckets\n", s->rows.live_keys, live, s->rows.rows,
+	             s->rows.tombstones, s->entries);
+	(void)printf("  size          %s, including %s of free pages\n", total,
+	             free_part);
+	if (s->cluster_version[0] != '\0')
+		(void)printf("  etcd          cluster version %s (members may "
+		             "be newer)%s%s\n",
+		             escape_name(s->cluster_version, shown),
+		             s->storage_version[0] != '\0' ? ", storage " : "",
+		             escape_name(s->storage_version, storage));
+	print_members(&j->d.in.image);
+	(void)printf("  leases        %" PRIu64 "\n", s->leases);
+	if (s->alarms > 0)
+		(void)printf("  alarms        %" PRIu64 "\n", s->alarms);
+	(void)printf("\n%-15s  %8s  %10s\n", "BUCKET", "ENTRIES", "SIZE");
+	for (unsigned i = 0; i < s->n_buckets; i++) {
+		units_format_bytes(s->buckets[i].bytes, total);
+		(void)printf("%-15s  %8" PRIu64 "  %10s\n",
+		             escape_name(s->buckets[i].name, shown),
+		             s->buckets[i].entries, total);
+	}
+	print_totals("RESOURCE", &j->kinds);
+	print_totals("NAMESPACE", &j->spaces);
+	(void)printf("\nBIGGEST\n");
+	for (int i = 0; i < BIGGEST && j->biggest[i].key_len > 0; i++) {
+		char key[1024];
+
+		(void)snprintf(key, sizeof(key), "%.*s",
+		               (int)j->biggest[i].key_len,
+		               (const char *)j->biggest[i].key);
+		units_format_bytes(j->biggest[i].value_len, total);
+		(void)printf("%10s  %s\n", total, escape_name(key, shown));
+	}
+	print_unknown(j);
+}
+
+/* ---- as JSON ---- */
+
+static void write_count(struct jsonout *o, const char *name, uint64_t count,
+                        uint64_t bytes)
+{
+	jsonout_object(o, NULL);
+	jsonout_str(o, "name", name);
+	jsonout_u64(o, "count", count);
+	jsonout_u64(o, "bytes", bytes);
+	jsonout_end(o);
+}
+
+static void write_totals(struct jsonout *o, const char *key,
+                         const struct tally *t)
+{
+	jsonout_list(o, key);
+	for (size_t i = 0; i < t->count; i++)
+		write_count(o, t->list[i].name, t->list[i].count,
+		            t->list[i].bytes);
+	jsonout_end(o);
+}
+
+static void write_rest(struct jsonout *o, const struct info *j)
+{
+	const struct db_check_summary *s = &j->d.in.image.sum;
+
+	jsonout_list(o, "buckets");
+	for (unsigned i = 0; i < s->n_buckets; i++)
+		write_count(o, s->buckets[i].name, s->buckets[i].entries,
+		            s->buckets[i].bytes);
+	jsonout_end(o);
+	write_totals(o, "resources", &j->kinds);
+	write_totals(o, "namespaces", &j->spaces);
+	if (j->minor != 0)
+		write_totals(o, "unknown", &j->unknown);
+	jsonout_list(o, "biggest");
+	for (int i = 0; i < BIGGEST && j->biggest[i].key_len > 0; i++) {
+		jsonout_object(o, NULL);
+		jsonout_text(o, "key", j->biggest[i].key,
+		             j->biggest[i].key_len);
+		jsonout_u64(o, "bytes", j->biggest[i].value_len);
+		jsonout_end(o);
+	}
+	jsonout_end(o);
+}
+
+/* The first four keys match `etcdutl snapshot status` up to etcd 3.5. */
+static int print_json(const struct info *j, struct err *e)
+{
+	const struct db_check_summary *s = &j->d.in.image.sum;
+	struct buf text = BUF_INIT((size_t)64 << 20);
+	struct jsonout o = JSONOUT_INIT(&text, 1);
+	char taken[CLOCK_TEXT];
+
+	jsonout_object(&o, NULL);
+	jsonout_u64(&o, "hash", s->status_hash);
+	jsonout_u64(&o, "revision", s->revision);
+	jsonout_u64(&o, "totalKey", s->entries);
+	jsonout_u64(&o, "totalSize", s->pages * s->page_size);
+	jsonout_u64(&o, "liveKeys", s->rows.live_keys);
+	jsonout_u64(&o, "liveBytes", j->bytes);
+	jsonout_u64(&o, "rows", s->rows.rows);
+	jsonout_u64(&o, "tombstones", s->rows.tombstones);
+	jsonout_i64(&o, "compactRevision", s->compact_revision);
+	jsonout_u64(&o, "freePages", s->free_pages);
+	jsonout_u64(&o, "pageSize", s->page_size);
+	jsonout_str(&o, "form", file_type_text(j->d.in.form));
+	jsonout_str(&o, "clusterVersion", s->cluster_version);
+	jsonout_str(&o, "storageVersion", s->storage_version);
+	jsonout_u64(&o, "members", s->members);
+	jsonout_u64(&o, "leases", s->leases);
+	jsonout_u64(&o, "alarms", s->alarms);
+	clock_format_utc(j->file.taken * CLOCK_NS, taken);
+	jsonout_str(&o, "taken", taken);
+	jsonout_str(&o, "verdict", verdict_word(j->file.verdict));
+	write_rest(&o, j);
+	jsonout_end(&o);
+	return cli_print(&text, e);
+}
+
+int restore_cmd_info(void *config, int argc, char **argv)
+{
+	struct info j = {
+		.s = config, .d = DATABASE_INIT, .kinds = TALLY_INIT,
+		.spaces = TALLY_INIT, .unknown = TALLY_INIT,
+	};
+	const struct keyspace_options o = {
+		.unsorted = 1, .filter = { keep_needed, &j },
+	};
+	struct err e = ERR_INIT;
+	char path[PATH_MAX];
+	int rc;
+
+	(void)argc;
+	j.d.in.identity = j.s->identity;
+	j.d.in.target = settings_pitr(j.s);
+	j.d.in.reports_losses = 1;
+	j.d.needs_summary = 1;
+	rc = kube_minor_wanted(j.s->for_version, &j.minor, &e);
+	if (rc == 0)
+		rc = database_open(&j.d, argv[0], &o, print_notice, &e);
+	if (rc == 0)
+		rc = count(&j, &e);
+	if (rc == 0)
+		rc = database_check(&j.d, &e);
+	if (rc == 0)
+		rc = read_entry(&j, &e);
+	if (rc == 0 && j.s->json)
+		rc = print_json(&j, &e);
+	else if (rc == 0)
+		print_text(&j);
+	if (rc == 0 && !j.s->json && j.d.in.form == FILE_TYPE_DB_BARE)
+		(void)printf("\nto recover etcd from a member's database file, "
+		             "see %s\n", doc_hint_path(path));
+	(void)fflush(stdout);
+	if (rc == 0 && check_errors_check(&j.d.in.member.losses, &e) < 0)
+		rc = err_wrap(&e, "'%s'", j.d.in.path);
+	tally_clear(&j.kinds);
+	tally_clear(&j.spaces);
+	tally_clear(&j.unknown);
+	database_close(&j.d);
+	return rc == 0 ? 0 : restore_fail(&e);
+}

@@ -1,0 +1,160 @@
+/* member_choice_test.c - tests for choosing the source member. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "backup/take/member_choice.h"
+
+static struct member_choice three[3];
+
+static void reset(void)
+{
+	static const char *const urls[] = { "a", "b", "c" };
+
+	for (unsigned i = 0; i < 3; i++)
+		three[i] = (struct member_choice){
+			.endpoint = urls[i], .responded = 1, .cluster_id = 7,
+			.member_id = i + 1, .leader = 1, .applied_index = 100,
+			.revision = 50,
+		};
+}
+
+static int choose(const struct member_choice_policy *p, size_t *at,
+                  struct buf *w, struct err *e)
+{
+	buf_clear(w);
+	return member_choice_choose(three, 3, p, at, w, e);
+}
+
+static void takes_the_freshest_follower(void **state)
+{
+	const struct member_choice_policy any = { 0 };
+	struct buf w = BUF_INIT(BUF_MAX_LINE);
+	struct err e = ERR_INIT;
+	size_t at = 9;
+
+	(void)state;
+	reset();
+	assert_int_equal(choose(&any, &at, &w, &e), 0);
+	assert_int_equal(at, 1);        /* not the leader, a */
+	three[2].applied_index = 101;
+	assert_int_equal(choose(&any, &at, &w, &e), 0);
+	assert_int_equal(at, 2);
+	three[0].applied_index = 102;
+	assert_int_equal(choose(&any, &at, &w, &e), 0);
+	assert_int_equal(at, 0);        /* a higher index wins */
+	three[0].leader = 0;
+	three[2].learner = 1;
+	assert_int_equal(choose(&any, &at, &w, &e), 0);
+	assert_int_equal(at, 1);
+	assert_string_equal(w.data, "a has no leader\n"
+	                            "c is a learner, which may lag behind\n");
+	buf_close(&w);
+}
+
+static void refuses(const struct member_choice_policy *p, enum err_kind kind,
+                    const char *text)
+{
+	struct buf w = BUF_INIT(BUF_MAX_LINE);
+	struct err e = ERR_INIT;
+	size_t at = 9;
+
+	assert_int_equal(choose(p, &at, &w, &e), -1);
+	assert_int_equal(e.kind, kind);
+	assert_string_equal(e.text, text);
+	assert_int_equal(at, 9);
+	buf_close(&w);
+}
+
+static void refuses_what_cannot_be_trusted(void **state)
+{
+	struct member_choice_policy p = { 0 };
+
+	(void)state;
+	reset();
+	three[1].corrupt = 1;
+	refuses(&p, ERR_REFUSED,
+	        "the cluster has a CORRUPT alarm (reported by b)\nhint: the "
+	        "members have different data; determine which is correct "
+	        "before taking snapshots");
+	reset();
+	three[2].cluster_id = 8;
+	refuses(&p, ERR_REFUSED,
+	        "a belongs to cluster 7 and c to cluster 8");
+	reset();
+	p.cluster_id = 9;
+	refuses(&p, ERR_REFUSED,
+	        "a belongs to cluster 7, but the existing snapshots are from "
+	        "cluster 9\nhint: a restore changes the cluster ID; run "
+	        "'lifeboat snapshot save --new-cluster' once, or use another "
+	        "directory");
+	p.cluster_id = 7;
+	for (int i = 0; i < 3; i++) {
+		three[i].responded = 0;
+		three[i].why = "x: connection refused";
+	}
+	refuses(&p, ERR_REMOTE, "no member to take a snapshot from: x: "
+	        "connection refused; x: connection refused; x: connection "
+	        "refused\nhint: if etcd is down, see runbook.md in the "
+	        "Lifeboat manual");
+	three[1].why = "y: no TLS\nhint: write http://y";
+	three[2].why = "z: no TLS\nhint: write http://z";
+	refuses(&p, ERR_REMOTE, "no member to take a snapshot from: "
+	        "x: connection refused; y: no TLS; z: no TLS\n"
+	        "hint: write http://y");
+}
+
+static void a_member_without_a_leader_is_taken_on_request(void **state)
+{
+	struct member_choice_policy p = { 0 };
+	struct buf w = BUF_INIT(BUF_MAX_LINE);
+	struct err e = ERR_INIT;
+	size_t at = 9;
+
+	(void)state;
+	reset();
+	for (int i = 0; i < 3; i++) {
+		three[i].responded = i == 2;
+		three[i].leader = 0;
+		three[i].why = "x: refused";
+	}
+	refuses(&p, ERR_REFUSED,
+	        "no member to take a snapshot from: x: refused; x: refused; c "
+	        "has no leader\nhint: if quorum is permanently lost, 'lifeboat "
+	        "snapshot save --without-leader' saves this member's data");
+	p.without_leader = 1;
+	assert_int_equal(choose(&p, &at, &w, &e), 0);
+	assert_int_equal(at, 2);
+	buf_close(&w);
+}
+
+static void warns_of_a_full_cluster(void **state)
+{
+	const struct member_choice_policy any = { 0 };
+	struct buf w = BUF_INIT(BUF_MAX_LINE);
+	struct err e = ERR_INIT;
+	size_t at;
+
+	(void)state;
+	reset();
+	three[0].no_space = 1;
+	assert_int_equal(choose(&any, &at, &w, &e), 0);
+	assert_string_equal(w.data, "the cluster has a NOSPACE alarm and "
+	                    "rejects writes\n");
+	buf_close(&w);
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(takes_the_freshest_follower),
+		cmocka_unit_test(refuses_what_cannot_be_trusted),
+		cmocka_unit_test(a_member_without_a_leader_is_taken_on_request),
+		cmocka_unit_test(warns_of_a_full_cluster),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}

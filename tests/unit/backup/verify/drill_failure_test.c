@@ -1,0 +1,40 @@
+/* drill_failure_test.c - tests the policy for snapshots that fail a drill. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <cmocka.h>
+
+#include "backup/verify/drill_failure.h"
+
+static const struct err corrupt = { .kind = ERR_CORRUPT, .text = "bad page" };
+static const struct err exited = { .kind = ERR_SYS, .text = "exit\nhint: x" };
+static const struct err stopped = { .kind = ERR_STOPPED };
+
+static void only_damage_and_bad_data_are_blamed(void **state)
+{
+	(void)state;
+	assert_true(drill_failure_is_blamed(&corrupt, 0));
+	assert_true(drill_failure_is_blamed(&exited, 1));
+	assert_false(drill_failure_is_blamed(&exited, 0));
+	assert_false(drill_failure_is_blamed(&stopped, 1));
+}
+
+static void the_reason_omits_the_hint(void **state)
+{
+	struct drill_failure f;
+
+	(void)state;
+	drill_failure_set(&f, "a.tar.zst", &exited);
+	assert_string_equal(f.why, "exit");
+}
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(only_damage_and_bad_data_are_blamed),
+		cmocka_unit_test(the_reason_omits_the_hint),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
