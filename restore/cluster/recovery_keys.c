@@ -123,7 +123,9 @@ int recovery_keys_check(const struct recovery *r, int fd,
 		rc = check_hosts(&x, e);
 	} else {
 		key_set_init(&x.keys, "the state of '%s'", s->file);
-		key_set_from_cluster(&x.keys, &s->state, yaml_root(s->c.file));
+		key_set_from_cluster(&x.keys, state_encryption(&s->state),
+			state_custom_files_encryption(&s->state.files) != NULL,
+			yaml_root(s->c.file));
 		rc = check(&x, e);
 	}
 	key_set_clear(&x.keys);

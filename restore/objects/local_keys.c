@@ -3,23 +3,18 @@
 
 #include "backup/keys/key_check.h"
 #include "db/distro/distro.h"
+#include "db/secrets/state_keys.h"
 #include "util/files/file.h"
 
 /* The file is an EncryptionConfiguration or a cluster state. */
 static int load_file(struct key_set *k, const char *path, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_STATE);
-	struct state state = STATE_INIT;
-	struct err no_state = ERR_INIT;
-	int rc = file_read(path, &text, e);
+	int rc = state_keys_read(path, &text, e);
 
 	key_set_init(k, "'%s'", path);
-	if (rc == 0 && state_parse(&state, &text, &no_state) == 0 &&
-	    state_encryption(&state) != NULL)
-		key_set_from_cluster(k, &state, NULL);
-	else if (rc == 0)
+	if (rc == 0)
 		key_set_from_text(k, text.data, text.len);
-	state_clear(&state);
 	file_wipe(&text);
 	return rc;
 }

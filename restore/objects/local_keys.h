@@ -2,7 +2,7 @@
 #ifndef RESTORE_LOCAL_KEYS_H
 #define RESTORE_LOCAL_KEYS_H
 
-#include "cluster/certs/k3s_bootstrap.h"
+#include "db/secrets/k3s_bootstrap.h"
 #include "restore/conf/settings.h"
 
 /* Check the sorted view `v` against --encryption-config, or else the keys that

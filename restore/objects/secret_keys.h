@@ -11,8 +11,8 @@
 
 #include "backup/datadir/database.h"
 #include "backup/query/selector.h"
-#include "cluster/certs/encryption_config.h"
-#include "cluster/certs/k3s_bootstrap.h"
+#include "db/secrets/encryption_config.h"
+#include "db/secrets/k3s_bootstrap.h"
 
 enum { SECRET_KEYS_SNAPSHOTS = 2 };
 

@@ -57,6 +57,11 @@ finds() {
 	finds 'lib/util/base/err.c:2: util/base includes the higher backup/archive: "backup/archive/save.h"'
 }
 
+@test "backup code may not include cluster code, even from a lower layer" {
+	add lib/backup/keys/set.c '#include "cluster/certs/state.h"'
+	finds 'lib/backup/keys/set.c:1: backup/keys includes cluster code: "cluster/certs/state.h"'
+}
+
 @test "an include of a sibling directory is reported" {
 	add lib/db/raft/log.c '#include "backup/store/store.h"'
 	finds 'lib/db/raft/log.c:1: db/raft includes its neighbour backup/store: "backup/store/store.h"'

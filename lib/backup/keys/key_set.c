@@ -45,21 +45,19 @@ void key_set_from_text(struct key_set *k, const char *text, size_t len)
 	yaml_free(y);
 }
 
-void key_set_from_cluster(struct key_set *k, const struct state *state,
-                          const struct yaml_node *cluster_yml)
+void key_set_from_cluster(struct key_set *k, const struct buf *text,
+                          _Bool is_custom, const struct yaml_node *cluster_yml)
 {
 	const struct yaml_node *api =
 		yaml_get(yaml_get(cluster_yml, "services"), "kube-api");
 	const struct yaml_node *custom = yaml_get(
 		yaml_get(api, "secrets_encryption_config"), "custom_config");
-	const struct buf *text = state_encryption(state);
 	struct err why = ERR_INIT;
 
-	if (yaml_get(custom, "resources") != NULL &&
-	    state_custom_files_encryption(&state->files) == NULL) {
+	if (yaml_get(custom, "resources") != NULL && !is_custom) {
 		if (encryption_config_load(&k->config, custom, &why) < 0)
 			key_set_unknown(k, INVALID);
-	} else if (text != NULL) {
+	} else if (text != NULL && text->len > 0) {
 		key_set_from_text(k, text->data, text->len);
 	} else if (cluster_yml == NULL ||
 	           yaml_get(yaml_get(api, "extra_args"), FLAG) != NULL) {

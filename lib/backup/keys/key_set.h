@@ -5,8 +5,7 @@
 #ifndef KEYS_KEY_SET_H
 #define KEYS_KEY_SET_H
 
-#include "cluster/certs/encryption_config.h"
-#include "cluster/certs/state.h"
+#include "db/secrets/encryption_config.h"
 
 struct key_set {
 	struct encryption_config config;
@@ -20,9 +19,10 @@ void key_set_init(struct key_set *k, const char *source_fmt, ...);
 void key_set_unknown(struct key_set *k, const char *why);
 /* Load an EncryptionConfiguration. */
 void key_set_from_text(struct key_set *k, const char *text, size_t len);
-/* Load the keys of a managed cluster.  `cluster_yml` may be NULL. */
-void key_set_from_cluster(struct key_set *k, const struct state *state,
-                          const struct yaml_node *cluster_yml);
+/* Load the keys of a managed cluster.  `text` and `is_custom` are from its
+ * state (state_keys.h).  `text` and `cluster_yml` may be NULL. */
+void key_set_from_cluster(struct key_set *k, const struct buf *text,
+                          _Bool is_custom, const struct yaml_node *cluster_yml);
 /* Load the keys of every EncryptionConfiguration among the node files. */
 void key_set_from_node_files(struct key_set *k, const struct buf *tar);
 void key_set_clear(struct key_set *k);

@@ -5,25 +5,30 @@
 #include <stdlib.h>
 
 #include "backup/keys/key_check.h"
+#include "db/secrets/state_keys.h"
+#include "util/files/file.h"
 #include "util/formats/yaml.h"
 
 static void load_cluster(struct key_set *k, const struct verify_report *r)
 {
 	const struct buf *text = &r->parts[TAR_ENTRY_CONFIG];
 	const struct yaml_notes silent = { .report = NULL };
-	struct state state = STATE_INIT;
+	struct buf own = BUF_INIT(BUF_MAX_STATE);
 	struct err why = ERR_INIT;      /* it may quote a key */
 	struct yaml *y = NULL;
+	_Bool is_custom;
 
-	if (state_parse(&state, &r->parts[TAR_ENTRY_STATE], &why) < 0 ||
+	if (state_keys_find(&r->parts[TAR_ENTRY_STATE], &own, &is_custom,
+	                    &why) < 0 ||
 	    (text->len > 0 && yaml_parse_loose(&y, "cluster.yml", text->data,
 	                                       text->len, &silent, &why) < 0))
 		key_set_unknown(k, "the snapshot's cluster state or "
 		                "cluster.yml is invalid");
 	else
-		key_set_from_cluster(k, &state, y ? yaml_root(y) : NULL);
+		key_set_from_cluster(k, &own, is_custom,
+		                     y ? yaml_root(y) : NULL);
 	yaml_free(y);
-	state_clear(&state);
+	file_wipe(&own);
 }
 
 static void load_keys(struct key_set *k, const struct verify_report *r)

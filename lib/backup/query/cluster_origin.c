@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "cluster/certs/k3s_bootstrap.h"
+#include "db/secrets/k3s_bootstrap.h"
 
 #define NODES "/registry/minions/"
 

@@ -3,7 +3,7 @@
 
 #include <string.h>
 
-#include "cluster/certs/k3s_bootstrap.h"
+#include "db/secrets/k3s_bootstrap.h"
 #include "util/base/str.h"
 #include "util/base/suggest.h"
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/certs/encryption_config.h"
+#include "db/secrets/encryption_config.h"
 #include "util/base/base64.h"
 #include "util/base/digest.h"
 #include "util/files/file.h"

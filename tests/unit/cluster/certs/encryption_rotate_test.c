@@ -7,8 +7,8 @@
 
 #include <string.h>
 
-#include "cluster/certs/encryption_config.h"
 #include "cluster/certs/encryption_rotate.h"
+#include "db/secrets/encryption_config.h"
 
 static struct err e;
 

@@ -1,11 +1,11 @@
 /* k3s_bootstrap.c - the server token and the bootstrap data of k3s and RKE2. */
-#include "cluster/certs/k3s_bootstrap.h"
+#include "db/secrets/k3s_bootstrap.h"
 
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/certs/secret_decrypt.h"
+#include "db/secrets/secret_decrypt.h"
 #include "util/base/base64.h"
 #include "util/base/digest.h"
 #include "util/base/utf8.h"

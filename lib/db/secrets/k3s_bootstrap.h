@@ -10,8 +10,8 @@
  * The cipher is AES-256-GCM, with a key from PBKDF2-HMAC-SHA1.  The plain text
  * is a JSON object with one member for each file.  See pkg/cluster/encrypt.go
  * and storage.go in k3s. */
-#ifndef CERTS_K3S_BOOTSTRAP_H
-#define CERTS_K3S_BOOTSTRAP_H
+#ifndef SECRETS_K3S_BOOTSTRAP_H
+#define SECRETS_K3S_BOOTSTRAP_H
 
 #include "db/mvcc/keyspace.h"
 #include "util/base/buf.h"

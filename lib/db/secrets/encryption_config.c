@@ -1,13 +1,13 @@
 /* encryption_config.c - parse an EncryptionConfiguration and decrypt etcd
  * values with its keys. */
-#include "cluster/certs/encryption_config.h"
+#include "db/secrets/encryption_config.h"
 
 #include <ctype.h>
 #include <string.h>
 
-#include "cluster/certs/secret_decrypt.h"
-#include "cluster/certs/state.h"
 #include "db/objects/object.h"
+#include "db/secrets/secret_decrypt.h"
+#include "db/secrets/state_keys.h"
 #include "util/base/base64.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
@@ -129,17 +129,11 @@ int encryption_config_read(struct encryption_config *x, const char *path,
                            struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_STATE);
-	struct state s = STATE_INIT;
-	struct err ignored = ERR_INIT;
-	int rc = file_read(path, &text, e);
+	int rc = state_keys_read(path, &text, e);
 
 	x->count = 0;
-	if (rc == 0 && state_parse(&s, &text, &ignored) == 0 &&
-	    state_encryption(&s) != NULL)
-		rc = encryption_config_parse(x, path, state_encryption(&s), e);
-	else if (rc == 0)
+	if (rc == 0)
 		rc = encryption_config_parse(x, path, &text, e);
-	state_clear(&s);
 	file_wipe(&text);
 	return rc;
 }

@@ -1,7 +1,7 @@
 /* encryption_config.h - the EncryptionConfiguration, which holds the keys that
  * the API server uses to encrypt Secrets at rest. */
-#ifndef CERTS_ENCRYPTION_CONFIG_H
-#define CERTS_ENCRYPTION_CONFIG_H
+#ifndef SECRETS_ENCRYPTION_CONFIG_H
+#define SECRETS_ENCRYPTION_CONFIG_H
 
 #include "util/base/buf.h"
 #include "util/base/err.h"

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/certs/secret_decrypt.h"
+#include "db/secrets/secret_decrypt.h"
 
 static const unsigned char key[] = "0123456789abcdef0123456789abcdef";
 static const char text[] = "k8s and what it holds";

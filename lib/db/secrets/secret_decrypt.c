@@ -1,6 +1,6 @@
 /* secret_decrypt.c - the ciphers of the secretbox, aescbc and aesgcm encryption
  * providers. */
-#include "cluster/certs/secret_decrypt.h"
+#include "db/secrets/secret_decrypt.h"
 
 #include <limits.h>
 #include <openssl/cmac.h>

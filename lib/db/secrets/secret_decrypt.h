@@ -4,8 +4,8 @@
  * The functions return false if the key is wrong or the data was modified.
  * `out` must be SECRET_DECRYPT_MORE bytes larger than the data. Treat its
  * contents as secret even on failure. */
-#ifndef CERTS_SECRET_DECRYPT_H
-#define CERTS_SECRET_DECRYPT_H
+#ifndef SECRETS_SECRET_DECRYPT_H
+#define SECRETS_SECRET_DECRYPT_H
 
 #include <stddef.h>
 
