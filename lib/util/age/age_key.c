@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/age/age_identity.h"
 #include "util/base/array.h"
 #include "util/files/file.h"
 
@@ -157,15 +158,16 @@ static int parse_line(struct age_keys *k, const char *path, unsigned number,
 	(void)err_set(e, ERR_USAGE, "'%s', line %u: not an age secret key",
 	              path, number);
 	return err_hint(e, "a secret key starts with AGE-SECRET-KEY-1; decrypt "
-	                "a passphrase-protected key file with 'age -d'");
+	                "a passphrase-protected key file with 'age -d', and "
+	                "pipe it to '--identity -'");
 }
 
-int age_key_read(struct age_keys *k, const char *path, struct err *e)
+static int read_file(struct age_keys *k, const char *path, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	size_t before = k->count;
 	unsigned number = 0;
-	int rc = file_read_secret(path, &text, e);
+	int rc = age_identity_read(path, &text, e);
 	const char *line = text.data == NULL ? "" : text.data;
 
 	while (rc == 0 && *line != '\0') {
@@ -179,6 +181,16 @@ int age_key_read(struct age_keys *k, const char *path, struct err *e)
 	file_wipe(&text);
 	return rc < 0 || k->count > before ? rc
 	       : err_set(e, ERR_USAGE, "'%s' contains no secret key", path);
+}
+
+int age_key_read(struct age_keys *k, const char *identity, struct err *e)
+{
+	char path[PATH_MAX];
+
+	while (age_identity_next(&identity, path))
+		if (read_file(k, path, e) < 0)
+			return -1;
+	return 0;
 }
 
 void age_key_clear(struct age_keys *k)

@@ -16,9 +16,10 @@ int age_key_add(struct age_keys *k, const char *text, struct err *e) MUST_USE;
 /* Add all public keys in a comma-separated list. */
 int age_key_add_all(struct age_keys *k, const char *list,
                     struct err *e) MUST_USE;
-/* Add the secret keys from a file written by `age-keygen`. The file must be
- * accessible only by its owner. */
-int age_key_read(struct age_keys *k, const char *path, struct err *e) MUST_USE;
+/* Add the secret keys from the files of `identity` (age_identity.h), which
+ * `age-keygen` has written. */
+int age_key_read(struct age_keys *k, const char *identity,
+                 struct err *e) MUST_USE;
 void age_key_clear(struct age_keys *k);
 
 #endif

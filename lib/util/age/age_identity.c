@@ -1,0 +1,157 @@
+/* age_identity.c - reads identity files, and remembers those that are pipes. */
+#include "util/age/age_identity.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <pthread.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "util/base/str.h"
+#include "util/files/file.h"
+
+enum { BLOCK = 4096 };
+
+struct stream {
+	struct stream *next;
+	struct buf text;
+	struct err error;
+	char path[];
+};
+
+static struct stream *streams;
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+
+__attribute__((destructor))
+static void wipe_streams(void)
+{
+	while (streams != NULL) {
+		struct stream *s = streams;
+
+		streams = s->next;
+		file_wipe(&s->text);
+		free(s);
+	}
+}
+
+_Bool age_identity_next(const char **identity, char path[PATH_MAX])
+{
+	const char *at = *identity;
+	size_t len;
+
+	if (at == NULL)
+		return 0;
+	len = strcspn(at, "\n");
+	str_copy_upto(path, PATH_MAX, at, len);
+	*identity = at[len] != '\0' ? at + len + 1 : NULL;
+	return 1;
+}
+
+/* After sudo, /dev/stdin may belong to another user, so it is not opened. */
+static _Bool is_stdin(const char *path)
+{
+	return strcmp(path, "-") == 0 || strcmp(path, "/dev/stdin") == 0;
+}
+
+static struct stream *find_stream(const char *path)
+{
+	struct stream *s = streams;
+
+	while (s != NULL && strcmp(s->path, path) != 0)
+		s = s->next;
+	return s;
+}
+
+_Bool age_identity_is_stream(const char *path)
+{
+	struct stat st;
+	_Bool known;
+
+	/* The writer may have removed a named pipe since it was read. */
+	(void)pthread_mutex_lock(&lock);
+	known = find_stream(path) != NULL;
+	(void)pthread_mutex_unlock(&lock);
+	return known || is_stdin(path) ||
+	       (stat(path, &st) == 0 && S_ISFIFO(st.st_mode));
+}
+
+/* poll() waits for a named pipe's writer, and returns after any signal. */
+static int drain(int fd, struct stream *s, struct err *e)
+{
+	struct pollfd ready = { .fd = fd, .events = POLLIN };
+	ssize_t n;
+
+	do {
+		void *to = buf_reserve(&s->text, BLOCK);
+
+		if (to == NULL && buf_check(&s->text, e) < 0)
+			return err_wrap(e, "'%s'", s->path);
+		n = poll(&ready, 1, -1) < 0 ? -1 : read(fd, to, BLOCK);
+		if (n < 0 && errno == EINTR)
+			return err_set(e, ERR_STOPPED, "stopped by a signal");
+		if (n < 0)
+			return err_sys(e, "cannot read '%s'", s->path);
+		s->text.len += (size_t)n;
+	} while (n > 0);
+	return 0;
+}
+
+/* Returns NULL without memory.  Any other error is stored in the result. */
+static struct stream *add_stream(const char *path)
+{
+	struct stream *s = calloc(1, sizeof(*s) + strlen(path) + 1);
+	int fd;
+
+	if (s == NULL)
+		return NULL;
+	(void)memcpy(s->path, path, strlen(path));
+	s->text = (struct buf)BUF_INIT(BUF_MAX_TEXT);
+	if (is_stdin(path)) {
+		(void)drain(STDIN_FILENO, s, &s->error);
+	} else if (file_open(path, &fd, &s->error) == 0) {
+		(void)drain(fd, s, &s->error);
+		(void)close(fd);
+	}
+	s->next = streams;
+	streams = s;
+	return s;
+}
+
+int age_identity_read(const char *path, struct buf *text, struct err *e)
+{
+	const struct stream *s;
+
+	if (!age_identity_is_stream(path))
+		return file_read_secret(path, text, e);
+	(void)pthread_mutex_lock(&lock);
+	s = find_stream(path);
+	if (s == NULL)
+		s = add_stream(path);
+	(void)pthread_mutex_unlock(&lock);
+	if (s == NULL)
+		return err_nomem(e);
+	if (s->error.kind != ERR_NONE) {
+		*e = s->error;
+		return -1;
+	}
+	return buf_collect(text, s->text.data, s->text.len, e);
+}
+
+int age_identity_share(const char *identity, struct memfile *out, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	char path[PATH_MAX];
+	int rc = 0;
+
+	while (rc == 0 && age_identity_next(&identity, path)) {
+		rc = age_identity_read(path, &text, e);
+		if (rc == 0)
+			rc = buf_collect(&text, "\n", 1, e);
+	}
+	if (rc == 0)
+		rc = memfile_open(out, text.data, text.len, e);
+	file_wipe(&text);
+	return rc;
+}

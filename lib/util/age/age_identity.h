@@ -1,0 +1,27 @@
+/* age_identity.h - reads identity files, which may be pipes.
+ *
+ * An `identity` is a list of paths, separated by newlines.  The path "-" means
+ * standard input.  Such a stream can be read only once, so its text stays in
+ * memory until the process exits.  Read it before fork(). */
+#ifndef AGE_AGE_IDENTITY_H
+#define AGE_AGE_IDENTITY_H
+
+#include <limits.h>
+
+#include "util/base/buf.h"
+#include "util/files/memfile.h"
+
+/* Copy the first path of `*identity` and advance it.  Returns false if it is
+ * NULL, as it is after the last path. */
+_Bool age_identity_next(const char **identity, char path[PATH_MAX]);
+_Bool age_identity_is_stream(const char *path);
+/* Append the text of one path.  A regular file must be accessible only by its
+ * owner.  Blocks until a stream ends.  Wipe `text` with file_wipe(). */
+int age_identity_read(const char *path, struct buf *text,
+                      struct err *e) MUST_USE;
+/* Join all files into one that a subprocess can open.  Initialise `out`, and
+ * call memfile_close() even on failure. */
+int age_identity_share(const char *identity, struct memfile *out,
+                       struct err *e) MUST_USE;
+
+#endif
