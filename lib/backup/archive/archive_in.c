@@ -17,6 +17,7 @@
 
 enum {
 	BLOCK = 256 << 10,
+	PAGE = 4096,                    /* bbolt's smallest usual page */
 	DRAIN_MAX = 1 << 20,            /* padding after the end of a tar */
 };
 
@@ -36,6 +37,7 @@ struct archive_in {
 	const void *peek;
 	size_t peek_len;
 	unsigned parts, seen;           /* entry count; bitmask of roles */
+	_Bool has_own_layout;           /* the database has its usual name */
 	size_t zeros;                   /* trailing zero bytes read so far */
 };
 
@@ -109,17 +111,57 @@ static int count_bytes(int fd, uint64_t *out, struct err *e)
 	return rc;
 }
 
-/* Detect a database by its first bytes when the entry's name is unknown. */
+/* Other programs also use the names backup/ and manifest.json. */
+static _Bool is_name_decisive(const struct archive_in *a)
+{
+	const struct tar_entry *p = &a->part;
+
+	if (p->role == TAR_ENTRY_MANIFEST)
+		return a->has_own_layout;
+	/* The size identifies a snapshot whose first pages are damaged. */
+	if (p->role == TAR_ENTRY_DATABASE &&
+	    archive_part_role(p->name, 0) != p->role)
+		return p->name[0] == '/' ||
+		       (p->size > PAGE && p->size % PAGE == FILE_TYPE_DIGEST);
+	return p->role != TAR_ENTRY_OTHER;
+}
+
+/* Anything that could be a damaged manifest is left to the parser. */
+static _Bool is_foreign_json(const char *text, size_t len, uint64_t size)
+{
+	return len > 0 && (len == size || len >= TARBALL_BLOCK) &&
+	       (text[0] == '{' || text[0] == '[') &&
+	       memmem(text, len, "\"schema\"", 8) == NULL &&
+	       memmem(text, len, "\"parts\"", 7) == NULL;
+}
+
+/* Correct the role of an entry by its first bytes. */
 static int detect_role(struct archive_in *a, struct err *e)
 {
-	if (tarball_in_read(a->t, &a->peek, &a->peek_len, e) < 0)
+	struct tar_entry *p = &a->part;
+
+	a->peek_len = 0;
+	if (p->size > 0 && tarball_in_read(a->t, &a->peek, &a->peek_len, e) < 0)
 		return -1;
-	if (!file_type_is_database(a->peek, a->peek_len))
-		return 0;
-	a->part.role = TAR_ENTRY_DATABASE;
-	if (a->form == FILE_TYPE_RKE_ZIP)
-		a->form = FILE_TYPE_ZIP;
+	if (p->role == TAR_ENTRY_MANIFEST) {
+		if (is_foreign_json(a->peek, a->peek_len, p->size))
+			p->role = TAR_ENTRY_OTHER;
+	} else if (!file_type_is_database(a->peek, a->peek_len)) {
+		p->role = TAR_ENTRY_OTHER;
+	} else if (p->role == TAR_ENTRY_OTHER) {
+		p->role = TAR_ENTRY_DATABASE;
+		if (a->form == FILE_TYPE_RKE_ZIP)
+			a->form = FILE_TYPE_ZIP;
+	}
 	return 0;
+}
+
+static int refuse_duplicate(const struct tar_entry *p, struct err *e)
+{
+	(void)err_set(e, ERR_REFUSED, "the archive has more than one %s; the "
+	              "second is '%.200s'", p->role == TAR_ENTRY_DATABASE
+	              ? "database" : tar_entry_name(p->role), p->name);
+	return err_hint(e, "unpack it, and name the snapshot that you want");
 }
 
 /* Determine the role of the current entry and enforce the limits. */
@@ -131,12 +173,13 @@ static int check_entry(struct archive_in *a, struct err *e)
 		return err_set(e, ERR_REFUSED, "the archive has more than %d "
 		               "members", ARCHIVE_IN_PARTS);
 	p->role = archive_part_role(p->name, a->form == FILE_TYPE_RKE_ZIP);
-	if (p->role == TAR_ENTRY_OTHER && p->size > 0 && detect_role(a, e) < 0)
+	a->has_own_layout |= p->role == TAR_ENTRY_DATABASE &&
+	                     (a->form != FILE_TYPE_RKE_ZIP ||
+	                      p->name[0] == '/');
+	if (!is_name_decisive(a) && detect_role(a, e) < 0)
 		return -1;
 	if (p->role != TAR_ENTRY_OTHER && (a->seen & 1U << p->role) != 0)
-		return err_set(e, ERR_REFUSED,
-		               "duplicate archive member '%.200s'",
-		               p->name);
+		return refuse_duplicate(p, e);
 	a->seen |= 1U << p->role;
 	return p->size == TARBALL_SIZE_UNKNOWN
 	               ? 0
@@ -422,6 +465,7 @@ int archive_in_manifest_fast(int fd, struct buf *b, struct err *e)
 	if (a == NULL)
 		return -1;
 	a->form = FILE_TYPE_TAR_ZSTD;
+	a->has_own_layout = 1;
 	if (zstd_stream_in_new(&a->f, fd, t.offset, t.length, e) == 0 &&
 	    tarball_in_stream(&a->t, read_tar_block, a, e) == 0)
 		rc = slurp_manifest(a, b, e);

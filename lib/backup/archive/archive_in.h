@@ -23,7 +23,7 @@
 #include "util/base/err.h"
 #include "util/pack/tar_entry.h"
 
-enum { ARCHIVE_IN_PARTS = 64 };
+enum { ARCHIVE_IN_PARTS = 1 << 16 };
 
 struct archive_in;
 struct digest_thread;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/age/age_armor.h"
 #include "util/base/interrupt.h"
 #include "util/files/file.h"
 #include "util/files/tempfile.h"
@@ -140,6 +141,9 @@ static int read_header(struct header *s, int fd, struct err *e)
 
 	if (age_header_fetch(&s->head, read_sealed, &f, &s->len, e) < 0)
 		return -1;
+	if (s->head.len > 0 && s->head.data[0] == AGE_ARMOR_BEGIN[0])
+		return err_set(e, ERR_MISSING, "an armored age file can be "
+		               "checked only with --identity");
 	if (s->len == 0)
 		return err_set(e, ERR_CORRUPT,
 		               "the header of the encrypted file is truncated");

@@ -5,6 +5,7 @@
 #include <sys/stat.h>
 
 #include "backup/archive/archive_index.h"
+#include "util/age/age_armor.h"
 #include "util/files/file.h"
 
 enum {
@@ -23,6 +24,7 @@ static const struct {
 	{ FILE_TYPE_TAR_PACKED, 3, "BZh" },
 	{ FILE_TYPE_TAR_PACKED, 4, "\x04\x22\x4d\x18" }, /* lz4 */
 	{ FILE_TYPE_ENCRYPTED, 22, "age-encryption.org/v1\n" },
+	{ FILE_TYPE_ENCRYPTED, sizeof(AGE_ARMOR_BEGIN) - 1, AGE_ARMOR_BEGIN },
 	{ FILE_TYPE_RKE_ZIP, 4, "PK\3\4" },
 	{ FILE_TYPE_RKE_ZIP, 4, "PK\5\6" },             /* empty zip */
 };

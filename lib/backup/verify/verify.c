@@ -16,7 +16,7 @@
 /* The size and checksum of an archive entry, kept until the manifest has been
  * read. */
 struct seen {
-	enum tar_entry_role role;
+	_Bool exists;
 	uint64_t size;
 	unsigned char sha256[DIGEST_LEN];
 };
@@ -28,8 +28,7 @@ struct run {
 	struct archive_in *in;
 	struct db_check image;
 	struct digest_thread hasher;    /* hashes the database */
-	struct seen seen[ARCHIVE_IN_PARTS];
-	size_t n_seen;
+	struct seen seen[TAR_ENTRY_OTHER + 1];  /* the last of each role */
 	uint64_t done;                  /* bytes of the database */
 	_Bool hash_differs;             /* HashKV differs from the manifest */
 };
@@ -225,27 +224,44 @@ static int check_small(struct run *v, const struct tar_entry *p, struct seen *s,
 		else
 			rc = damage(v, VERIFY_MANIFEST, e);
 	}
-	if (p->role != TAR_ENTRY_OTHER && v->r->parts[p->role].data == NULL)
-		v->r->parts[p->role] = text;
-	else
-		file_wipe(&text);
+	file_wipe(&v->r->parts[p->role]);
+	v->r->parts[p->role] = text;
+	return rc;
+}
+
+/* An unknown file can have any size.  A newer manifest may list it. */
+static int check_other(struct run *v, struct seen *s, struct err *e)
+{
+	struct digest d = DIGEST_INIT;
+	const void *data;
+	size_t len;
+	int rc = digest_init(&d, e);
+
+	while (rc == 0 && (rc = archive_in_read(v->in, &data, &len, e)) == 0 &&
+	       len > 0) {
+		digest_update(&d, data, len);
+		rc = stopped(v, e);
+	}
+	if (rc == 0)
+		rc = digest_final(&d, s->sha256, e);
+	digest_clear(&d);
 	return rc;
 }
 
 static int check_part(struct run *v, const struct tar_entry *p, struct err *e)
 {
-	struct seen *s;
+	struct seen *s = &v->seen[p->role];
+	int rc;
 
-	if (v->n_seen == ARCHIVE_IN_PARTS)
-		return err_set(e, ERR_CORRUPT, "too many archive members");
-	s = &v->seen[v->n_seen];
-	s->role = p->role;
+	if (p->role == TAR_ENTRY_DATABASE)
+		rc = check_database(v, p, s, e);
+	else if (p->role == TAR_ENTRY_OTHER)
+		rc = check_other(v, s, e);
+	else
+		rc = check_small(v, p, s, e);
 	s->size = p->size;
-	if (p->role == TAR_ENTRY_DATABASE ? check_database(v, p, s, e) < 0
-	                                  : check_small(v, p, s, e) < 0)
-		return -1;
-	v->n_seen++;
-	return 0;
+	s->exists = rc == 0;
+	return rc;
 }
 
 static int read_all(struct run *v, struct err *e)
@@ -271,12 +287,9 @@ static void compare_parts(struct run *v)
 	pass(v, VERIFY_PARTS);
 	for (size_t i = 0; i < m->part_count; i++) {
 		const struct manifest_part *p = &m->parts[i];
-		const struct seen *s = NULL;
+		const struct seen *s = &v->seen[tar_entry_role(p->name)];
 
-		for (size_t k = 0; k < v->n_seen; k++)
-			if (v->seen[k].role == tar_entry_role(p->name))
-				s = &v->seen[k];
-		if (s == NULL)
+		if (!s->exists)
 			set(v, VERIFY_PARTS, MANIFEST_FAILED,
 			    "archive member '%s' is missing", p->name);
 		else if (s->size != p->size ||

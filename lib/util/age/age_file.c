@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/age/age_armor.h"
 #include "util/base/digest.h"
 
 enum { SEALED = AGE_FILE_CHUNK + AGE_CRYPT_TAG, SALT = 16 };
@@ -121,7 +122,8 @@ static int fill(struct age_file *f, size_t want, struct err *e)
 	size_t n = 1;
 
 	while (f->have < want && n > 0) {
-		if (f->read(f->arg, f->in + f->have, want - f->have, &n, e) < 0)
+		if (age_armor_read(f->input, f->in + f->have, want - f->have,
+		                   &n, e) < 0)
 			return -1;
 		f->have += n;
 	}
@@ -138,11 +140,14 @@ int age_file_read_from(struct age_file *f, const struct age_keys *own,
 	size_t len = 0;
 	int rc;
 
-	*f = (struct age_file){ .read = read, .arg = arg };
+	*f = (struct age_file){ .input = malloc(sizeof(*f->input)) };
+	if (f->input == NULL)
+		return err_nomem(e);
+	*f->input = (struct age_armor){ .read = read, .arg = arg };
 	buf_puts(&head, "");
 	rc = alloc_buffers(f, e);
 	if (rc == 0)
-		rc = age_header_fetch(&head, read, arg, &len, e);
+		rc = age_header_fetch(&head, age_armor_read, f->input, &len, e);
 	if (rc == 0)
 		rc = age_header_read(head.data, len, own, key, e);
 	if (rc == 0) {
@@ -203,6 +208,7 @@ void age_file_close(struct age_file *f)
 		explicit_bzero(f->in, SEALED + 1);
 	if (f->out != NULL)
 		explicit_bzero(f->out, SEALED);
+	free(f->input);
 	free(f->in);
 	free(f->out);
 	*f = (struct age_file)AGE_FILE_INIT;

@@ -26,9 +26,8 @@ struct age_file {
 	size_t have;                    /* bytes buffered in `in` */
 	_Bool ended;
 	int (*write)(void *arg, const void *data, size_t len, struct err *e);
-	int (*read)(void *arg, void *to, size_t size, size_t *out_len,
-	            struct err *e);
 	void *arg;
+	struct age_armor *input;        /* for readers */
 };
 #define AGE_FILE_INIT { .crypt = AGE_CRYPT_INIT, \
                         .recipients = BUF_INIT(AGE_HEADER_MAX) }
@@ -44,7 +43,7 @@ int age_file_put(struct age_file *f, const void *data, size_t len,
 int age_file_finish(struct age_file *f, struct err *e) MUST_USE;
 
 /* Start decrypting with the identities `own`. `read` returns 0 bytes at the end
- * of the file. Fails like age_header_read(). */
+ * of the file, which may be armored. Fails like age_header_read(). */
 int age_file_read_from(struct age_file *f, const struct age_keys *own,
                        int (*read)(void *arg, void *to, size_t size,
                                    size_t *out_len, struct err *e), void *arg,

@@ -96,7 +96,7 @@ static int make_dir(void **state)
 /* Read a whole file; return a letter for each member's role, or the error. */
 static const char *scan(const char *name, enum file_type *form)
 {
-	static char out[600];
+	static char out[ARCHIVE_IN_PARTS + 1];
 	static const char letter[] = "DCSMNO";
 	struct archive_in *a = NULL;
 	struct err e = ERR_INIT;
@@ -217,6 +217,18 @@ static void any_ordinary_packing_is_read(void **state)
 	}
 }
 
+static void other_files_get_no_role(void **state)
+{
+	(void)state;
+	assert_int_equal(sh("mkdir backup && cp db backup/b && : >backup/c && "
+	                    "echo sum >backup/a && "
+	                    "echo '[{}]' >backup/manifest.json && "
+	                    "zip -q mixed.zip backup/* && "
+	                    "tar -cf mixed.tar backup/m* backup/?"), 0);
+	assert_string_equal(why("mixed.zip"), "ODOO");
+	assert_string_equal(why("mixed.tar"), "OODO");
+}
+
 static void truncation_is_damage(void **state)
 {
 	struct stat st;
@@ -296,11 +308,14 @@ static void hostile_members_are_refused(void **state)
 	assert_string_equal(why("up.tar"), "D");
 	assert_string_equal(why("abs.tar"), "D");
 	assert_string_equal(why("twice.tar"),
-	                    "refused: duplicate archive member 'x/db'");
-	assert_int_equal(sh("mkdir m && for i in $(seq 65); do echo > m/$i; "
-	                    "done; tar -cf many.tar -C m ."), 0);
-	assert_string_equal(why("many.tar"),
-	                    "refused: the archive has more than 64 members");
+	                    "refused: the archive has more than one database; "
+	                    "the second is 'x/db'\nhint: unpack it, and name "
+	                    "the snapshot that you want");
+	assert_int_equal(sh(": >0 && tar -cf - 0 | head -c 512 >0.tar && "
+	                    "for i in $(seq 16); do cat 0.tar 0.tar >many.tar; "
+	                    "mv many.tar 0.tar; done; cat b.tar >>0.tar"), 0);
+	assert_string_equal(why("0.tar"),
+	                    "refused: the archive has more than 65536 members");
 	assert_int_equal(sh("truncate -s 2M manifest.json && "
 	                    "tar --zstd -cf big.tar.zst manifest.json"), 0);
 	assert_string_equal(why("big.tar.zst"), "refused: member "
@@ -396,6 +411,7 @@ int main(void)
 		cmocka_unit_test(reads_every_file_type),
 		cmocka_unit_test(foreign_files_are_rejected),
 		cmocka_unit_test(any_ordinary_packing_is_read),
+		cmocka_unit_test(other_files_get_no_role),
 		cmocka_unit_test(truncation_is_damage),
 		cmocka_unit_test(flipped_bytes_are_damaged),
 		cmocka_unit_test(hostile_members_are_refused),

@@ -15,6 +15,7 @@
 
 #include "tests/unit/support/tempdir.h"
 #include "util/age/age_file.h"
+#include "util/base/base64.h"
 #include "util/base/buf.h"
 #include "util/base/digest.h"
 #include "util/files/file.h"
@@ -259,6 +260,55 @@ static void note_is_public_and_authenticated(void **state)
 	age_key_clear(&own);
 }
 
+static void armor(const struct buf *file, const char *newline, struct buf *out)
+{
+	buf_printf(out, "-----BEGIN AGE ENCRYPTED FILE-----%s", newline);
+	for (size_t at = 0; at < file->len; at += 48) {
+		base64_encode(out, file->data + at,
+		              file->len - at < 48 ? file->len - at : 48, 0);
+		buf_puts(out, newline);
+	}
+	buf_puts(out, "-----END AGE ENCRYPTED FILE-----");
+}
+
+static _Bool opens(const struct buf *file, size_t cut,
+                   const struct age_keys *own)
+{
+	struct memory m = { file->data, file->len - cut, 0 };
+	char hex[DIGEST_HEX + 1];
+
+	return strcmp(decrypt(&m, own, hex), "success") == 0;
+}
+
+static void armor_is_read_only_if_complete(void **state)
+{
+	static const char data[9000];
+	struct age_keys to = AGE_KEYS_INIT, own = to;
+	struct err e = ERR_INIT;
+
+	(void)state;
+	read_key(&own, SECRET);
+	assert_int_equal(age_key_add(&to, PUBLIC, &e), 0);
+	/* Try every length of the last line. */
+	for (size_t i = 1; i <= 48; i++) {
+		struct buf file = BUF_INIT(BUF_MAX_RPC), text = file;
+
+		encrypt(&to, NULL, data, sizeof(data) - i, &file);
+		armor(&file, i % 2 == 0 ? "\n" : "\r\n", &text);
+		assert_true(opens(&text, 0, &own));
+		assert_false(opens(&text, i, &own));
+		buf_puts(&text, "\n \nx");
+		assert_true(opens(&text, 1, &own));
+		assert_false(opens(&text, 0, &own));
+		text.data[i * 200] ^= 1;
+		assert_false(opens(&text, 1, &own));
+		buf_close(&file);
+		buf_close(&text);
+	}
+	age_key_clear(&to);
+	age_key_clear(&own);
+}
+
 static void explains_unsupported_keys(void **state)
 {
 	static const struct { const char *text, *why; } all[] = {
@@ -292,6 +342,7 @@ int main(void)
 		cmocka_unit_test(passes_the_age_test_vectors),
 		cmocka_unit_test(every_recipient_can_decrypt),
 		cmocka_unit_test(note_is_public_and_authenticated),
+		cmocka_unit_test(armor_is_read_only_if_complete),
 		cmocka_unit_test(explains_unsupported_keys),
 	};
 
