@@ -9,6 +9,20 @@ root=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 
 long() { [ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long: $1"; }
 
+# Retry a command once a second, and print only the last attempt.
+eventually() { # COMMAND...
+	local tries=${eventually_tries:-120} answer
+
+	while ((tries-- > 0)); do
+		if answer=$("$@" 2>&1); then
+			echo "$answer"
+			return 0
+		fi
+		sleep 1
+	done
+	"$@"
+}
+
 provision() { "$lab" run "$root/build/lifeboat-provision" "$@"; }
 restore() { "$lab" run "$root/build/lifeboat-restore" "$@"; }
 

@@ -34,13 +34,8 @@ setup() {
 lifeboat() { "$lab" run "$PWD/bin/lifeboat" "$@"; }
 rke() { "$lab" run "$PWD/bin/rke" "$@"; }
 
-eventually() { # COMMAND...
-	for _ in {1..60}; do
-		! "$@" &>/dev/null || break
-		sleep 1
-	done
-	"$@"
-}
+# shellcheck disable=SC2034  # for eventually()
+eventually_tries=60
 
 price() { kubectl -n shop get configmap prices -o 'jsonpath={.data.tea}'; }
 

@@ -39,14 +39,8 @@ as_admin() { "$lab" run env KUBECONFIG=admin.conf bash -eux -c "$1"; } # SCRIPT
 in_pod() { kubectl -n lifeboat exec daemonset/lifeboat -- /usr/bin/lifeboat "$@"; }
 status_shows() { in_pod status | grep -e "$1"; }
 
-eventually() { # COMMAND...
-	local end=$((SECONDS + 300))
-
-	until "$@" &>/dev/null; do
-		[ $SECONDS -lt $end ] || { "$@"; return; }
-		sleep 2
-	done
-}
+# shellcheck disable=SC2034  # for eventually()
+eventually_tries=300
 
 @test "the DaemonSet finds etcd and takes a verified snapshot" {
 	"$lab" ssh root@m1 ctr -n k8s.io images import - <"$LAB_IMAGE"

@@ -3,6 +3,8 @@
 # LAB_KERNEL names the host that has cgroup v2.
 # shellcheck disable=SC2154,SC2016,SC2030,SC2031
 
+load no_docker
+
 setup_file() {
 	bats_require_minimum_version 1.5.0
 	[ -n "${LIFEBOAT_LONG-}" ] || return 0
@@ -13,15 +15,6 @@ setup_file() {
 	ln -s "$("$lab" images | grep /pause-)" pause.tar
 }
 teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
-
-setup() {
-	load cluster
-	load watch
-	load kubeadm
-	load lifeboat
-	long "another cluster"
-	cd "$BATS_FILE_TMPDIR" || return 1
-}
 
 # Print the PIDs of the components and daemons on all hosts.  The daemon's own
 # child processes come and go.
@@ -36,8 +29,7 @@ processes() {
 
 # w1 is managed as root, the others through sudo.
 describe_hosts() {
-	describe 1.34.3 | sed '/hyperkube/d; /^load_balancer/d
-		/: w1}/s/user: rke/user: root/'
+	describe_without_docker 1.34.3 | sed '/: w1}/s/user: rke/user: root/'
 	echo 'images: [rke-tools.tar, pause.tar]'
 }
 

@@ -3,26 +3,19 @@
 # containerd 2 and no Docker.
 # shellcheck disable=SC2154,SC2016,SC2030,SC2031
 
+load no_docker
+
 setup_file() {
 	bats_require_minimum_version 1.5.0
 	[ -n "${LIFEBOAT_LONG-}" ] || return 0
 	setup
 	LAB_CONTAINERD=sid "$lab" up --for $$ --no-docker --masters 3 --workers 1 >&2
 	"$lab" install 1.33.4 "${nodes[@]}"
-	describe 1.33.4 | sed '/hyperkube/d; /^load_balancer/d' >cluster.yml
+	describe_without_docker 1.33.4 >cluster.yml
 	echo "images: [$("$lab" images | grep -E '/(rke-tools|pause)-' | paste -sd,)]" \
 		>>cluster.yml
 }
 teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
-
-setup() {
-	load cluster
-	load watch
-	load kubeadm
-	load lifeboat
-	long "another cluster"
-	cd "$BATS_FILE_TMPDIR" || return 1
-}
 
 has_recovered() {
 	await lifeboat cluster status

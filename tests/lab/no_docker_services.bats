@@ -25,14 +25,6 @@ manifest=/etc/kubernetes/manifests/lifeboat-nginx-proxy.yaml
 
 property() { on m1 systemctl show --value -p "$2" "$1"; } # UNIT NAME
 
-eventually() { # COMMAND...
-	for _ in {1..120}; do
-		! "$@" &>/dev/null || return 0
-		sleep 1
-	done
-	"$@"
-}
-
 unchanged() {
 	run -0 --separate-stderr provision up
 	[ "$output" = "the cluster is up to date; nothing was changed" ]

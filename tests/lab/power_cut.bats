@@ -21,14 +21,6 @@ setup() {
 
 lifeboat() { "$lab" run "$root/build/lifeboat" "$@"; }
 
-eventually() { # COMMAND...
-	for _ in {1..120}; do
-		! "$@" &>/dev/null || break
-		sleep 1
-	done
-	"$@"
-}
-
 # Create ConfigMaps through one API server until the file "cut" exists, and
 # print the name and resourceVersion of each one that it acknowledged.
 write_objects() { # ADDRESS
