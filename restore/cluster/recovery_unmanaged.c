@@ -221,7 +221,7 @@ static int await_component(struct fleet_host *h, const char *name,
 		if (!wait_more(&w))
 			return err_set(e, ERR_REMOTE, "%s: %s has not started",
 			               h->node->address, name);
-		kubeadm_host_forget(h);
+		fleet_forget_look(h);
 	}
 	return -1;
 }

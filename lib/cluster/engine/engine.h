@@ -36,7 +36,12 @@ struct engine_change {
 enum engine_presence { ENGINE_ABSENT, ENGINE_STOPPED, ENGINE_ACTIVE };
 
 struct engine {
-	enum engine_id id;
+	_Bool has_static_pods;          /* for etcd and the control plane */
+	/* Hosts get the agent on connecting, and use their own tools and CNI
+	 * plugins instead of those in an image. */
+	_Bool is_native;
+	unsigned poll_ms;               /* between two checks for a crash */
+	const char *takeover;           /* reports a change to this engine */
 	/* A component is active if it runs or will be restarted. */
 	MUST_USE int (*find)(struct fleet_host *h, const char *name,
 	                     enum engine_presence *out, struct err *e);
@@ -67,5 +72,10 @@ struct engine {
 };
 
 extern const struct engine engine_rke, engine_kubeadm;
+
+static inline const struct engine *engine_of(enum engine_id id)
+{
+	return id == ENGINE_KUBEADM ? &engine_kubeadm : &engine_rke;
+}
 
 #endif

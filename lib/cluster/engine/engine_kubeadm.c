@@ -9,26 +9,21 @@
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/engine/runtime_switch.h"
 
-static const struct json *component_in(const struct json *look,
-                                       const char *name)
-{
-	const struct json *all = json_member(look, "components");
-
-	for (size_t i = 0; i < json_count(all); i++)
-		if (json_is_text(json_item(all, i), "name", name))
-			return json_item(all, i);
-	return NULL;
-}
-
-/* Get the agent's description of a component; *out is NULL if there is none. */
-static int describe(struct fleet_host *h, const char *name,
+/* Get the agent's description of a component; *out is NULL if there is none.
+ * Unless `fresh` is set, its state may be outdated. */
+static int describe(struct fleet_host *h, const char *name, _Bool fresh,
                     const struct json **out, struct err *e)
 {
-	const struct json *look = NULL;
-	int rc = desired_is_component(name) ? kubeadm_host_look(h, &look, e)
-	                                    : 0;
+	const struct json *look = NULL, *all;
+	int rc = 0;
 
-	*out = component_in(look, name);
+	if (desired_is_component(name))
+		rc = fresh ? kubeadm_host_look(h, &look, e)
+		           : kubeadm_host_look_cached(h, &look, e);
+	all = json_member(look, "components");
+	for (size_t i = 0; (*out = json_item(all, i)) != NULL; i++)
+		if (json_is_text(*out, "name", name))
+			break;
 	return rc;
 }
 
@@ -36,7 +31,7 @@ static int find(struct fleet_host *h, const char *name,
                 enum engine_presence *out, struct err *e)
 {
 	const struct json *j;
-	int rc = describe(h, name, &j, e);
+	int rc = describe(h, name, 1, &j, e);
 
 	*out = j == NULL ? ENGINE_ABSENT : ENGINE_STOPPED;
 	if (json_is_text(j, "state", "running"))
@@ -47,11 +42,10 @@ static int find(struct fleet_host *h, const char *name,
 static int has(struct fleet_host *h, const char *name, _Bool *out,
                struct err *e)
 {
-	const struct json *look = NULL;
-	int rc = desired_is_component(name)
-	         ? kubeadm_host_look_cached(h, &look, e) : 0;
+	const struct json *j;
+	int rc = describe(h, name, 0, &j, e);
 
-	*out = component_in(look, name) != NULL;
+	*out = j != NULL;
 	return rc;
 }
 
@@ -60,7 +54,7 @@ static int read_component(struct fleet_host *h, const char *name,
 {
 	const struct json *j;
 
-	if (describe(h, name, &j, e) < 0)
+	if (describe(h, name, 1, &j, e) < 0)
 		return -1;
 	if (j == NULL)
 		return err_set(e, ERR_MISSING, "%s: kubeadm does not run %s",
@@ -142,7 +136,9 @@ static int apply(const struct engine_change *c, struct err *e)
 }
 
 const struct engine engine_kubeadm = {
-	.id = ENGINE_KUBEADM, .find = find, .has = has, .stage = stage,
+	.has_static_pods = 1, .is_native = 1, .takeover = "handing over",
+	.poll_ms = 4000,                /* each check is an agent call */
+	.find = find, .has = has, .stage = stage,
 	.apply = apply, .undo = undo, .read = read_component,
 	.crash_log = crash_log, .start = start, .stop = stop,
 	.pause = pause_component, .remove = remove_component,

@@ -151,7 +151,7 @@ static int apply(const struct engine_change *c, struct err *e)
 	_Bool has_old = 1;
 	int rc;
 
-	if (c->from->id != ENGINE_RKE)
+	if (c->from != &engine_rke)
 		return take_back(*c, e);
 	old_name_of(name, old);
 	/* Even if nothing is replaced now, an interrupted run may have left an
@@ -175,7 +175,8 @@ static int apply(const struct engine_change *c, struct err *e)
 }
 
 const struct engine engine_rke = {
-	.id = ENGINE_RKE, .find = find, .has = has, .apply = apply,
+	.poll_ms = 1000, .takeover = "taking back",
+	.find = find, .has = has, .apply = apply,
 	.undo = undo, .read = read_container, .crash_log = crash_log,
 	.start = start, .stop = stop, .pause = pause_container,
 	.remove = remove_container,

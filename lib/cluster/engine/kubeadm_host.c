@@ -27,13 +27,6 @@ static int query(struct fleet_host *h, const char *verb, struct json **out,
 	return agent_ask(h, &o, out, e);
 }
 
-void kubeadm_host_forget(struct fleet_host *h)
-{
-	json_free(h->look);
-	h->look = NULL;
-	h->look_is_stale = 0;
-}
-
 int kubeadm_host_look_cached(struct fleet_host *h, const struct json **out,
                              struct err *e)
 {
@@ -48,7 +41,7 @@ int kubeadm_host_look(struct fleet_host *h, const struct json **out,
                       struct err *e)
 {
 	if (h->look_is_stale)
-		kubeadm_host_forget(h);
+		fleet_forget_look(h);
 	return kubeadm_host_look_cached(h, out, e);
 }
 
@@ -67,7 +60,7 @@ int kubeadm_host_call(struct fleet_host *h, const char *verb, const char *word,
 	if (str_list_has("start stop pause", " ", verb))
 		h->look_is_stale = 1;
 	else if (strcmp(verb, "why") != 0)
-		kubeadm_host_forget(h);
+		fleet_forget_look(h);
 	return agent_run(h, &o, output, e);
 }
 
@@ -191,8 +184,8 @@ int kubeadm_host_phase(struct fleet_host *h, const struct buf *config,
 /* ---- images ---- */
 
 int kubeadm_host_lacks(struct fleet_host *h, const char *runtime,
-                       const struct strvec *images, struct buf *out,
-                       struct err *e)
+                       const struct strvec *images, const char *extra,
+                       struct buf *out, struct err *e)
 {
 	struct strvec args = STRVEC_INIT;
 	struct agent o = { .host_pid = 1 };
@@ -201,6 +194,8 @@ int kubeadm_host_lacks(struct fleet_host *h, const char *runtime,
 	strvec_add(&args, "kubeadm");
 	strvec_add(&args, "lacks");
 	strvec_add(&args, "%s", runtime);
+	if (extra != NULL)
+		strvec_add(&args, "%s", extra);
 	for (size_t i = 0; i < images->count; i++)
 		strvec_add(&args, "%s", images->list[i]);
 	o.args = (const char *const *)args.list;

@@ -15,8 +15,6 @@ int kubeadm_host_look(struct fleet_host *h, const struct json **out,
  * it only to find which components exist. */
 int kubeadm_host_look_cached(struct fleet_host *h, const struct json **out,
                              struct err *e) MUST_USE;
-/* Discard the cache. */
-void kubeadm_host_forget(struct fleet_host *h);
 /* Get the output of `programs`; free it with json_free(). */
 int kubeadm_host_programs(struct fleet_host *h, struct json **out,
                           struct err *e) MUST_USE;
@@ -36,9 +34,9 @@ int kubeadm_host_phase(struct fleet_host *h, const struct buf *config,
                        const char *phase, const char *part,
                        struct err *e) MUST_USE;
 
-/* Append one line for each of `images` that containerd does not have. */
+/* Append one line for each image that containerd lacks; `extra` may be NULL. */
 int kubeadm_host_lacks(struct fleet_host *h, const char *runtime,
-                       const struct strvec *images, struct buf *out,
-                       struct err *e) MUST_USE;
+                       const struct strvec *images, const char *extra,
+                       struct buf *out, struct err *e) MUST_USE;
 
 #endif

@@ -67,6 +67,13 @@ int fleet_open(struct fleet *f, const struct config *c,
 	return 0;
 }
 
+void fleet_forget_look(struct fleet_host *h)
+{
+	json_free(h->look);
+	h->look = NULL;
+	h->look_is_stale = 0;
+}
+
 void fleet_close(struct fleet *f)
 {
 	for (size_t i = 0; f->hosts != NULL && i < f->count; i++) {

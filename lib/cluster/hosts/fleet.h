@@ -77,6 +77,8 @@ struct fleet {
 int fleet_open(struct fleet *f, const struct config *c,
                const struct fleet_options *o, struct err *e) MUST_USE;
 void fleet_close(struct fleet *f);
+/* Discard h->look, after a change to the host. */
+void fleet_forget_look(struct fleet_host *h);
 
 /* Run `step` in parallel on each host that is up and has one of `roles`, and
  * return the number of failures. A host that fails keeps the error in `err` and

@@ -256,16 +256,10 @@ static int enable(struct fleet_host *h, const char *name, _Bool enabled,
 	return change(h, enabled ? "enable" : "disable", name, NULL, e);
 }
 
-/* Starting or stopping a static pod can start the kubelet. */
-static void forget_kubelet_state(struct fleet_host *h)
-{
-	json_free(h->look);
-	h->look = NULL;
-}
-
+/* Starting a static pod can start the kubelet. */
 static int start(struct fleet_host *h, const char *name, struct err *e)
 {
-	forget_kubelet_state(h);
+	fleet_forget_look(h);
 	return change(h, "start", name, NULL, e);
 }
 

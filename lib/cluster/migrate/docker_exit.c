@@ -118,7 +118,7 @@ static int share_image(struct move *m, struct fleet_host *h, struct err *e)
 	if (rc == 0)
 		rc = images_for_pods(docker, &m->images,
 		                     kubeadm_runtime(h->config, h->node),
-		                     &image, &sent, e);
+		                     &image, NULL, &sent, e);
 	strvec_clear(&image);
 	return rc;
 }

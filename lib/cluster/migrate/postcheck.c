@@ -195,7 +195,7 @@ static int send_image(const struct postcheck *p, struct fleet_host *h,
 	int rc;
 
 	strvec_add(&own, DESIRED_PROBE_IMAGE);
-	rc = images_for_pods(h, &im, runtime, &own, &sent, e);
+	rc = images_for_pods(h, &im, runtime, &own, NULL, &sent, e);
 	strvec_clear(&own);
 	return rc;
 }

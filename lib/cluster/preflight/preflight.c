@@ -351,7 +351,8 @@ static void check_tools(const struct preflight *j, size_t host,
 	const struct transport_facts *d = &j->of[host].system;
 	char text[PREFLIGHT_TEXT];
 
-	if (j->k->engine == ENGINE_RKE && preflight_old_tools(d, j->k, text))
+	if (!engine_of(j->k->engine)->is_native &&
+	    preflight_old_tools(d, j->k, text))
 		note(j, host, level, "%s", text);
 	/* Kubelets up to 1.18 use Docker's newest API version. Since Docker 25,
 	 * its image descriptions lack a field that they need. */

@@ -10,10 +10,6 @@
 #include "util/base/clock.h"
 #include "util/base/wait.h"
 
-/* Checking a kubeadm component is slower, because it needs a helper
- * container. */
-enum { STATE_MS = 1000, STATE_KUBEADM_MS = 4000 };
-
 struct component {
 	const char *port;               /* as it appears in the health URL */
 	enum fleet_tunnel way;
@@ -129,7 +125,7 @@ int component_health_wait(struct fleet_host *h,
                           const struct desired_container *c, struct err *e)
 {
 	const struct component *is = find_component(c->health);
-	int64_t every = h->engine == ENGINE_RKE ? STATE_MS : STATE_KUBEADM_MS;
+	int64_t every = engine_of(h->engine)->poll_ms;
 	int64_t next_check = clock_monotonic_ms() + every;
 	struct err why = ERR_INIT;
 	struct wait w;

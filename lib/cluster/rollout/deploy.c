@@ -190,8 +190,7 @@ int deploy_one(struct fleet_host *h, struct deploy *p,
 		[DRIFT_MISSING] = "creating", [DRIFT_STOPPED] = "starting",
 		[DRIFT_DIFFERENT] = "replacing",
 	};
-	const struct engine *to = desired_engine(want) == ENGINE_RKE
-	                          ? &engine_rke : &engine_kubeadm;
+	const struct engine *to = engine_of(desired_engine(want));
 	struct engine_change c = {
 		.cluster = session_for_engine(p->session), .h = h, .want = want,
 		.digest = digest, .wait_healthy = wait_healthy, .arg = p,
@@ -220,8 +219,7 @@ int deploy_one(struct fleet_host *h, struct deploy *p,
 		return service_move_apply(&c, e);
 	}
 	if (c.verdict == DRIFT_DIFFERENT && to != c.from)
-		report(p, h, want->name, to->id == ENGINE_KUBEADM
-		       ? "handing over" : "taking back");
+		report(p, h, want->name, to->takeover);
 	else if (c.verdict != DRIFT_SAME)
 		report(p, h, want->name, doing[c.verdict]);
 	return to->apply(&c, e);

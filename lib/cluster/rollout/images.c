@@ -173,14 +173,22 @@ int images_one(struct fleet_host *h, struct images *im, const char *image,
 
 int images_for_pods(struct fleet_host *h, struct images *im,
                     const char *runtime, const struct strvec *all,
-                    _Bool *out_sent, struct err *e)
+                    const char *pause, _Bool *out_sent, struct err *e)
 {
 	struct buf missing = BUF_INIT(BUF_MAX_TEXT);
 	_Bool docker = kubeadm_is_docker(runtime);
 	int rc = strvec_check(all, e);
 
 	if (rc == 0 && !docker && all->count > 0)
-		rc = kubeadm_host_lacks(h, runtime, all, &missing, e);
+		rc = kubeadm_host_lacks(h, runtime, all, pause, &missing, e);
+	if (rc == 0 && pause != NULL && missing.data != NULL &&
+	    str_list_has(missing.data, "\n", pause))
+		reporter_warn(im->events, h->node->address,
+		              "no pod starts until containerd has pulled "
+		              "'%.200s'; if that registry is unreachable, add "
+		              "the image to an archive in 'images', or name "
+		              "your copy in /etc/containerd/config.toml",
+		              pause);
 	for (size_t i = 0; rc == 0 && i < all->count; i++) {
 		const char *image = all->list[i];
 
@@ -213,34 +221,10 @@ static void add_pause_images(const struct images *im, struct strvec *out)
 		}
 }
 
-static int warn_if_missing(struct fleet_host *h, const struct images *im,
-                           const char *image, struct err *e)
-{
-	struct buf missing = BUF_INIT(BUF_MAX_TEXT);
-	struct strvec one = STRVEC_INIT;
-	int rc;
-
-	strvec_add(&one, "%s", image);
-	rc = strvec_check(&one, e) < 0 ? -1
-	     : kubeadm_host_lacks(h, kubeadm_runtime(im->c, h->node), &one,
-	                          &missing, e);
-	if (rc == 0 && missing.data != NULL &&
-	    str_list_has(missing.data, "\n", image))
-		reporter_warn(im->events, h->node->address,
-		              "no pod starts until containerd has pulled "
-		              "'%.200s'; if that registry is unreachable, add "
-		              "the image to an archive in 'images', or name "
-		              "your copy in /etc/containerd/config.toml",
-		              image);
-	strvec_clear(&one);
-	buf_close(&missing);
-	return rc;
-}
-
 /* Archives or a default registry suggest that the host cannot reach public
  * registries. */
-static int check_pause_image(struct fleet_host *h, const struct images *im,
-                             struct err *e)
+static int find_pause_image(struct fleet_host *h, const struct images *im,
+                            const char **out, struct err *e)
 {
 	const struct json *look;
 	const char *image;
@@ -252,25 +236,25 @@ static int check_pause_image(struct fleet_host *h, const struct images *im,
 	if (kubeadm_host_look(h, &look, e) < 0)
 		return -1;
 	image = json_text(json_find(look, "containerd.pause"));
-	if (image == NULL || find_archive(im, image) != NULL ||
-	    (registry[0] != '\0' && str_has_prefix(image, registry)))
-		return 0;
-	return warn_if_missing(h, im, image, e);
+	if (image != NULL && find_archive(im, image) == NULL &&
+	    (registry[0] == '\0' || !str_has_prefix(image, registry)))
+		*out = image;
+	return 0;
 }
 
 static int send_kubeadm_images(struct fleet_host *h, struct images *im,
                                struct strvec *pod_images, _Bool *out_sent,
                                struct err *e)
 {
-	const char *runtime = kubeadm_runtime(im->c, h->node);
+	const char *runtime = kubeadm_runtime(im->c, h->node), *pause = NULL;
 
 	if (pod_images->count > 0) {
 		add_pause_images(im, pod_images);
 		if (!kubeadm_is_docker(runtime) &&
-		    check_pause_image(h, im, e) < 0)
+		    find_pause_image(h, im, &pause, e) < 0)
 			return -1;
 	}
-	return images_for_pods(h, im, runtime, pod_images, out_sent, e);
+	return images_for_pods(h, im, runtime, pod_images, pause, out_sent, e);
 }
 
 /* ---- all images of a host ---- */
@@ -294,7 +278,7 @@ int images_host(struct fleet_host *h, void *arg, struct err *e)
 			rc = images_one(h, im, one->image, &sent, e);
 	}
 	/* RKE's kubelets need their own pause image to start pods. */
-	if (rc == 0 && im->k->engine == ENGINE_KUBEADM)
+	if (rc == 0 && engine_of(im->k->engine)->has_static_pods)
 		rc = send_kubeadm_images(h, im, &pod_images, &sent, e);
 	else if (rc == 0)
 		rc = images_one(h, im, im->k->images[K8S_RELEASE_PAUSE], &sent,

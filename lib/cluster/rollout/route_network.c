@@ -118,7 +118,7 @@ static void describe(const struct setup *setup, struct desired_container *d)
 	*d = (struct desired_container){
 		.name = NAME, .host_network = 1, .privileged = 1, .runs = 1,
 	};
-	if (setup->r->session->k.engine == ENGINE_KUBEADM) {
+	if (engine_of(setup->r->session->k.engine)->is_native) {
 		/* The kubeadm images lack the required tools, so use the
 		 * host's. */
 		(void)snprintf(d->image, sizeof(d->image), DESIRED_OWN_IMAGE);
