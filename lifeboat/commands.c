@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup/source/locator.h"
+#include "backup/source/location.h"
 #include "db/etcd/etcd_flags.h"
 #include "lifeboat/translate.h"
 #include "util/base/version.h"
@@ -12,7 +12,7 @@
 
 /* The options that say where a snapshot is; see source.h. */
 #define LOCATION "config dir destination"
-#define LOCATION_OR_CLUSTER LOCATION " cluster accept-new-hosts"
+#define LOCATION_OR_CLUSTER LOCATION " cluster ssh accept-new-hosts"
 /* Every command of the snapshotd backend accepts these options. They are
  * hidden, through `without`, from the commands that do not contact etcd. */
 #define ETCD_OPTIONS "endpoints cacert cert key"
@@ -155,7 +155,7 @@ static const struct frontend_command commands[] = {
 		.action = "list",
 		.without = "name accept-reset output",
 	  },
-	  .own = "cluster", .run = translate_list },
+	  .own = "cluster ssh", .run = translate_list },
 	{ .cmd = {
 		.name = "snapshot info", .args = "SNAPSHOT", .min_args = 1,
 		.max_args = 1,
@@ -173,7 +173,7 @@ static const struct frontend_command commands[] = {
 	  .route = {
 		.backend = BACKEND_RESTORE, .command = "unpack",
 	  },
-	  .own = LOCATION_OR_CLUSTER, .run = translate_extract },
+	  .own = LOCATION_OR_CLUSTER, .run = translate_read },
 	{ .cmd = {
 		.name = "snapshot export", .args = "SNAPSHOT FILE",
 		.min_args = 2, .max_args = 2,
@@ -214,7 +214,7 @@ static const struct frontend_command commands[] = {
 	  .cluster_route = {
 		.backend = BACKEND_RESTORE, .command = "verify",
 	  },
-	  .own = "cluster accept-new-hosts", .run = translate_verify },
+	  .own = "cluster ssh accept-new-hosts", .run = translate_in_store },
 	{ .cmd = {
 		.name = "snapshot compare", .args = "[SNAPSHOT]", .max_args = 1,
 		.example = "lifeboat snapshot compare --wait-compare 15m",
@@ -274,7 +274,7 @@ static const struct frontend_command commands[] = {
 		.backend = BACKEND_SNAPSHOTD, .command = "pin",
 		.without = ETCD_OPTIONS,
 	  },
-	  .run = translate_pin },
+	  .run = translate_in_store },
 	{ .cmd = {
 		.name = "snapshot unpin", .args = "SNAPSHOT...", .min_args = 1,
 		.max_args = -1,
@@ -284,7 +284,7 @@ static const struct frontend_command commands[] = {
 		.backend = BACKEND_SNAPSHOTD, .command = "unpin",
 		.without = ETCD_OPTIONS,
 	  },
-	  .run = translate_pin },
+	  .run = translate_in_store },
 	{ .cmd = {
 		.name = "ls", .args = "[SNAPSHOT] [KIND[/NAME]|/KEY]",
 		.max_args = 3,
@@ -293,7 +293,7 @@ static const struct frontend_command commands[] = {
 	  .route = {
 		.backend = BACKEND_RESTORE, .command = "ls",
 	  },
-	  .own = LOCATION_OR_CLUSTER, .run = translate_ls },
+	  .own = LOCATION_OR_CLUSTER, .run = translate_read },
 	{ .cmd = {
 		.name = "get", .args = "[SNAPSHOT] KIND/NAME|/KEY",
 		.min_args = 1, .max_args = 3,
@@ -302,7 +302,7 @@ static const struct frontend_command commands[] = {
 	  .route = {
 		.backend = BACKEND_RESTORE, .command = "get",
 	  },
-	  .own = LOCATION_OR_CLUSTER, .run = translate_get },
+	  .own = LOCATION_OR_CLUSTER, .run = translate_read },
 	{ .cmd = {
 		.name = "diff", .args = "[A [B]] [KIND[/NAME]|/KEY]",
 		.max_args = 4,
@@ -311,7 +311,7 @@ static const struct frontend_command commands[] = {
 	  .route = {
 		.backend = BACKEND_RESTORE, .command = "diff",
 	  },
-	  .own = LOCATION_OR_CLUSTER, .run = translate_diff },
+	  .own = LOCATION_OR_CLUSTER, .run = translate_read },
 	{ .cmd = {
 		.name = "log", .args = "[SNAPSHOT|DIR] [KIND[/NAME]|/KEY]",
 		.max_args = 3,
@@ -320,7 +320,7 @@ static const struct frontend_command commands[] = {
 	  .route = {
 		.backend = BACKEND_RESTORE, .command = "log",
 	  },
-	  .own = LOCATION_OR_CLUSTER, .run = translate_log },
+	  .own = LOCATION_OR_CLUSTER, .run = translate_read },
 	{ .cmd = {
 		.name = "undelete", .args = "[A [B]] [KIND[/NAME]]",
 		.max_args = 4,
@@ -342,7 +342,7 @@ static const struct frontend_command commands[] = {
 	  .route = {
 		.backend = BACKEND_RESTORE, .command = "undelete",
 	  },
-	  .own = LOCATION_OR_CLUSTER, .run = translate_undelete },
+	  .own = LOCATION_OR_CLUSTER, .run = translate_read },
 	{ .cmd = {
 		.name = "restore cluster", .args = "[SNAPSHOT]", .max_args = 1,
 		.example = "lifeboat restore cluster latest --dry-run\n"
@@ -739,8 +739,8 @@ const struct frontend commands_frontend = {
 		"cluster. It can also create and manage a cluster from a "
 		"cluster.yml. It does not back up the contents of persistent "
 		"volumes.",
-		.man_section = 8, .sections = sections, .names = LOCATOR_DIR,
-		.config_file = LOCATOR_CONFIG,
+		.man_section = 8, .sections = sections, .names = LOCATION_DIR,
+		.config_file = LOCATION_CONFIG,
 	},
 	.commands = commands, .opts = opts, .prepare = translate_prepare,
 };

@@ -8,14 +8,10 @@
 #include <unistd.h>
 
 #include "backup/catalog/catalog.h"
-#include "backup/query/selector.h"
-#include "backup/source/locator.h"
-#include "lifeboat/fetch.h"
+#include "backup/source/location.h"
+#include "cluster/backups/backup_flags.h"
 #include "lifeboat/frontend.h"
 #include "lifeboat/local_etcd.h"
-#include "lifeboat/source.h"
-#include "lifeboat/source_default.h"
-#include "restore/cmd/commands.h"
 #include "util/base/env.h"
 #include "util/base/str.h"
 #include "util/cli/cli_timeouts.h"
@@ -41,21 +37,17 @@ static int run_either(const struct invocation *inv)
 	return has(inv, "cluster") ? run_on_cluster(inv) : run_route(inv);
 }
 
-/* Withhold the options that only the front end and the locator interpret. */
-static void take_location(struct invocation *inv)
+static void pass(struct invocation *inv, const char *option, const char *as)
 {
-	(void)invocation_take(inv, "config");
-	(void)invocation_take(inv, "dir");
-	(void)invocation_take(inv, "destination");
+	if (has(inv, option))
+		invocation_set(inv, as, invocation_take(inv, option));
 }
 
-/* Like take_location(). With --cluster, also withhold --accept-new-hosts,
- * because the front end connects to the hosts, not the backend. */
-static void take_source_options(struct invocation *inv)
+static void take_location(struct invocation *inv)
 {
-	take_location(inv);
-	if (has(inv, "cluster"))
-		(void)invocation_take(inv, "accept-new-hosts");
+	pass(inv, "config", "backups-config");
+	pass(inv, "dir", "backups-dir");
+	pass(inv, "destination", "backups-destination");
 }
 
 /* ---- options of all commands ---- */
@@ -92,12 +84,12 @@ int translate_prepare(struct invocation *inv)
 		return cli_fail(&e);
 	if (config == NULL && !has(inv, "cluster") &&
 	    inv->command->route.backend == BACKEND_SNAPSHOTD) {
-		if (locator_config_from_env(&config, &e) < 0)
+		if (location_config_from_env(&config, &e) < 0)
 			return cli_fail(&e);
 		if (config != NULL)
 			invocation_set(inv, "config", config);
 	}
-	locator_configure(config, invocation_get(inv, "dir"));
+	invocation_set(inv, "backups-legacy", "false");
 	return 0;
 }
 
@@ -116,7 +108,7 @@ int translate_local_or_cluster(struct invocation *inv)
 			local = 1;
 	if (has(inv, "cluster"))
 		return run_on_cluster(inv);
-	if (local || access(SOURCE_CLUSTER, F_OK) < 0)
+	if (local || access(BACKUP_FLAGS_CLUSTER, F_OK) < 0)
 		return run_route(inv);
 	(void)invocation_take(inv, "config");
 	return run_on_cluster(inv);
@@ -178,6 +170,7 @@ int translate_list(struct invocation *inv)
 	char *where = inv->argv[0];
 	struct stat st;
 
+	pass(inv, "ssh", "backups-ssh");
 	if (inv->argc == 0)
 		return run_either(inv);
 	if (has(inv, "cluster") || has(inv, "dir") || has(inv, "destination"))
@@ -195,353 +188,34 @@ int translate_list(struct invocation *inv)
 	return run_route(inv);
 }
 
-int translate_fetch(struct invocation *inv)
+int translate_in_store(struct invocation *inv)
 {
-	const char *output = inv->argc > 1 ? inv->argv[1] : NULL;
-	struct source source = SOURCE_INIT;
-	struct err e = ERR_INIT;
-
-	if (!source_is_on_hosts(inv, inv->argv[0])) {
-		if (has(inv, "cluster"))
-			return invocation_refuse("--cluster cannot be combined "
-			                         "with a path, a URL, --dir or "
-			                         "--destination");
-		/* The backend's options, such as those for S3, apply only when
-		 * fetching by name from a cluster, so refuse them here. */
-		for (size_t i = 0; i < inv->count; i++)
-			if (backend_option(&inv->command->route,
-			                   inv->options[i].name) != NULL)
-				return invocation_refuse("--%s applies only to "
-				                         "a snapshot name in a "
-				                         "cluster",
-				                         inv->options[i].name);
-		if (source_locate(&source, inv, inv->argv[0], &e) < 0)
-			return cli_fail_usage(&e);
-		source_note_latest(inv, source.text);
-		if (fetch_snapshot(source.text, output, &e) < 0)
-			return cli_fail(&e);
-		return 0;
-	}
-	source_note_latest(inv, inv->argv[0]);
-	if (output != NULL)
-		invocation_set(inv, "output", output);
-	inv->argc = 1;
-	take_location(inv);
+	pass(inv, "cluster", "backups-cluster");
+	pass(inv, "ssh", "backups-ssh");
+	pass(inv, "accept-new-hosts", "backups-accept_new_hosts");
 	return run_route(inv);
-}
-
-/* Run a command of the restore backend.  Its first `count` arguments, at most
- * two, are snapshots. */
-static int read_snapshots(struct invocation *inv, const struct backend_route *r,
-                          int count, enum source_need need)
-{
-	struct source sources[2] = { SOURCE_INIT, SOURCE_INIT };
-	struct err e = ERR_INIT;
-	int rc = 0, code;
-
-	/* --at applies to the first snapshot, and --until to the second. */
-	for (int i = 0; rc == 0 && i < count; i++) {
-		rc = source_open(&sources[i], inv, inv->argv[i], need, &e);
-		inv->argv[i] = sources[i].text;
-		if (need == SOURCE_AT_TIME)
-			need = SOURCE_TO_TIME;
-	}
-	take_source_options(inv);
-	code = rc < 0 ? cli_fail(&e) : invocation_run(inv, r);
-	source_close(&sources[0]);
-	source_close(&sources[1]);
-	return code;
 }
 
 int translate_read(struct invocation *inv)
 {
-	return read_snapshots(inv, &inv->command->route, 1, SOURCE_AT_TIME);
+	take_location(inv);
+	return translate_in_store(inv);
 }
 
-/* An absolute path in a snapshot argument is read as a file name, unless it
- * is below /registry.  Could the user have meant an etcd key? */
-static _Bool may_be_key(const char *arg)
+int translate_fetch(struct invocation *inv)
 {
-	struct stat st;
-
-	return arg[0] == '/' && strchr(strrchr(arg, '/'), '.') == NULL &&
-	       !str_has_suffix(arg, "/latest") && stat(arg, &st) < 0;
-}
-
-/* Run a query that accepts a /KEY after its `count` snapshots. */
-static int run_query(struct invocation *inv, int count)
-{
-	const char *key = NULL;
-	int code;
-
-	for (int i = 0; inv->argc == count && i < count; i++)
-		if (may_be_key(inv->argv[i]))
-			key = inv->argv[i];
-	code = read_snapshots(inv, &inv->command->route, count, SOURCE_AT_TIME);
-	if (code == err_exit_code(ERR_MISSING) && key != NULL)
-		(void)fprintf(stderr, "hint: if '%s' is an etcd key, give %s "
-		              "before it, such as 'latest'\n", key,
-		              count == 1 ? "a snapshot" : "two snapshots");
-	return code;
-}
-
-int translate_ls(struct invocation *inv)
-{
-	(void)source_default_apply(inv, 1);
-	return run_query(inv, 1);
-}
-
-int translate_get(struct invocation *inv)
-{
-	(void)source_default_apply(inv, 1);
-	if (inv->argc < 2 && may_be_key(inv->argv[0]))
-		return invocation_refuse("'get' needs a snapshot before the "
-		                         "key: 'lifeboat get latest %s'",
-		                         inv->argv[0]);
-	if (inv->argc < 2)
-		return invocation_refuse("'get' needs an object: KIND/NAME or "
-		                         "/KEY");
-	return translate_read(inv);
-}
-
-static _Bool has_point_in_time(const struct invocation *inv)
-{
-	return has(inv, "at") || has(inv, "revision") || has(inv, "timeline");
-}
-
-int translate_diff(struct invocation *inv)
-{
-	if (source_default_apply(inv, 2) == 2 && !has_point_in_time(inv) &&
-	    !has(inv, "until") && !has(inv, "to-revision"))
-		return invocation_refuse("'diff' needs a snapshot, --at TIME "
-		                         "or --revision N");
-	return run_query(inv, 2);
-}
-
-struct second_snapshot {
-	struct invocation *inv;
-	struct source source;
-};
-
-static int open_second(void *arg, const char **name, struct err *e)
-{
-	struct second_snapshot *b = arg;
-
-	if (source_open(&b->source, b->inv, *name, SOURCE_NEWEST, e) < 0)
-		return -1;
-	*name = b->source.text;
-	return 0;
-}
-
-static int run_search(void *arg, const struct backups_hosts *hosts)
-{
-	restore_cmd_undelete_search(hosts);
-	return run_route(arg);
-}
-
-static int search_deletion(struct invocation *inv)
-{
-	const struct fetch_request request = {
-		.cluster = invocation_get(inv, "cluster"), .name = inv->argv[0],
-		.identity = invocation_get(inv, "identity"),
-		.accept_new_hosts = invocation_flag(inv, "accept-new-hosts"),
-	};
-	const char *kind = inv->argc > 1 ? inv->argv[1] : "";
-	const char *slash = strchr(kind, '/');
-	struct err e = ERR_INIT;
-	int code;
-
-	if (kind[0] == '/' ||
-	    (inv->argc < 3 && (slash == NULL || slash[1] == '\0') &&
-	     (!has(inv, "namespace") ||
-	      invocation_flag(inv, "all-namespaces"))))
-		return invocation_refuse("'undelete' needs -n NAMESPACE, "
-		                         "KIND/NAME, --at TIME or a snapshot");
-	if (request.cluster == NULL || !source_is_on_hosts(inv, request.name)) {
-		restore_cmd_undelete_search(NULL);
-		return translate_read(inv);
-	}
-	take_source_options(inv);
-	code = fetch_backups(&request, run_search, inv, &e);
-	return code < 0 ? cli_fail(&e) : code;
-}
-
-/* Check the arguments after the snapshot, and rewrite ns/NAME to -n NAME,
- * because a Namespace is of no use without its contents. */
-static int prepare_selector(struct invocation *inv, struct err *e)
-{
-	struct selector p;
-
-	if (selector_parse(&p, inv->argc - 1, inv->argv + 1, NULL, e) < 0)
-		return -1;
-	if (p.name == NULL || p.name[0] == '\0' || p.n_kinds != 1 ||
-	    p.kinds[0].custom || !resource_key_matches(p.word, "namespaces"))
-		return 0;
-	(void)invocation_take(inv, "namespace");
-	(void)invocation_take(inv, "all-namespaces");
-	invocation_set(inv, "namespace", p.name);
-	invocation_set(inv, "all-namespaces", "false");
+	if (inv->argc > 1)
+		invocation_set(inv, "output", inv->argv[1]);
 	inv->argc = 1;
-	return 0;
-}
-
-/* Return the only argument if it could be a namespace that lacks its -n. */
-static const char *possible_namespace(const struct invocation *inv)
-{
-	const char *arg = inv->argv[0];
-
-	if (inv->argc != 1 || has(inv, "namespace") || has_point_in_time(inv) ||
-	    strcmp(arg, "latest") == 0 || strpbrk(arg, "/:._") != NULL)
-		return NULL;
-	return arg;
-}
-
-int translate_undelete(struct invocation *inv)
-{
-	struct second_snapshot b = { .inv = inv, .source = SOURCE_INIT };
-	struct err e = ERR_INIT;
-	const int inserted = source_default_apply(inv, 1);
-	const char *name = possible_namespace(inv);
-	int code;
-
-	source_default_kubeconfig(inv);
-	if (inserted == 1) {
-		if (prepare_selector(inv, &e) < 0)
-			return cli_fail(&e);
-		if (!has_point_in_time(inv))
-			return search_deletion(inv);
-		/* --apply compares with the live cluster instead. */
-		if (!invocation_flag(inv, "apply"))
-			source_default_insert(inv, 1);
-	}
-	restore_cmd_undelete_resolve_with(open_second, &b);
-	code = translate_read(inv);
-	restore_cmd_undelete_resolve_with(NULL, NULL);
-	source_close(&b.source);
-	if (code == err_exit_code(ERR_MISSING) && name != NULL)
-		(void)fprintf(stderr, "hint: if '%s' is a namespace, run "
-		              "'lifeboat undelete -n %s'\n", name, name);
-	return code;
-}
-
-int translate_extract(struct invocation *inv)
-{
-	return read_snapshots(inv, &inv->command->route, 1, SOURCE_FILE);
-}
-
-static int run_log(void *arg, const struct backups_hosts *hosts)
-{
-	int code;
-
-	restore_cmd_log_read_from(hosts);
-	code = run_route(arg);
-	restore_cmd_log_read_from(NULL);
-	return code;
-}
-
-static int log_on_hosts(struct invocation *inv)
-{
-	const struct fetch_request request = {
-		.cluster = invocation_get(inv, "cluster"), .name = inv->argv[0],
-		.identity = invocation_get(inv, "identity"),
-		.accept_new_hosts = invocation_flag(inv, "accept-new-hosts"),
-	};
-	struct err e = ERR_INIT;
-	char label[PATH_MAX];
-	int code;
-
-	(void)snprintf(label, sizeof(label), "%s", request.cluster);
-	inv->argv[0] = label;
-	take_source_options(inv);
-	code = fetch_backups(&request, run_log, inv, &e);
-	inv->argv[0] = NULL;
-	return code < 0 ? cli_fail(&e) : code;
-}
-
-int translate_log(struct invocation *inv)
-{
-	int code;
-
-	restore_cmd_log_merge_deletions();
-	(void)source_default_apply(inv, 1);
-	if (has(inv, "cluster") && source_is_on_hosts(inv, inv->argv[0]) &&
-	    !str_has_suffix(inv->argv[0], ":"))
-		code = log_on_hosts(inv);
-	else
-		code = run_query(inv, 1);
-	return code;
-}
-
-static void note_latest(const struct invocation *inv)
-{
-	for (int i = 0; i < inv->argc; i++) {
-		struct source source = SOURCE_INIT;
-		struct err ignored = ERR_INIT;  /* the caller reports it */
-
-		if (source_locate(&source, inv, inv->argv[i], &ignored) == 0)
-			source_note_latest(inv, source.text);
-	}
-}
-
-/* Run a command of the snapshotd backend, which accepts only bare snapshot
- * names, all in the same directory or destination. */
-static int run_in_store(struct invocation *inv)
-{
-	struct err e = ERR_INIT;
-
-	if (source_select_store(inv, &e) < 0)
-		return cli_fail_usage(&e);
-	if (has(inv, "destination") &&
-	    backend_option(&inv->command->route, "destination") == NULL)
-		return invocation_refuse("'%s' needs a local snapshot\nhint: "
-		                         "'lifeboat snapshot fetch' downloads "
-		                         "one from a destination",
-		                         inv->command->cmd.name);
-	return run_route(inv);
-}
-
-int translate_verify(struct invocation *inv)
-{
-	_Bool plain = 1;
-
-	if (has(inv, "cluster") && inv->argc != 1)
-		return invocation_refuse("with --cluster, name exactly one "
-		                         "snapshot");
-	if (has(inv, "cluster"))
-		return read_snapshots(inv, &inv->command->cluster_route, 1,
-		                      SOURCE_FILE);
-	note_latest(inv);
-	/* The backend resolves names and paths itself, in any mixture. */
-	for (int i = 0; i < inv->argc; i++)
-		if (locator_is_elsewhere(inv->argv[i]) ||
-		    str_has_suffix(inv->argv[i], "/" CATALOG_LATEST))
-			plain = 0;
-	return plain ? run_route(inv) : run_in_store(inv);
-}
-
-int translate_pin(struct invocation *inv)
-{
-	note_latest(inv);
-	return run_in_store(inv);
-}
-
-int translate_in_store(struct invocation *inv)
-{
-	return run_in_store(inv);
+	return translate_read(inv);
 }
 
 /* Pass the argument, if any, as the backend's --snapshot option. */
 static int run_with_snapshot(struct invocation *inv,
                              const struct backend_route *r)
 {
-	struct source source = SOURCE_INIT;
-	struct err e = ERR_INIT;
-	const char *name = inv->argc > 0 ? inv->argv[0] : CATALOG_LATEST;
-
-	if (source_locate(&source, inv, name, &e) < 0)
-		return cli_fail(&e);
-	if (inv->argc > 0 || strcmp(source.text, name) != 0)
-		invocation_set(inv, "snapshot", source.text);
+	if (inv->argc > 0)
+		invocation_set(inv, "snapshot", inv->argv[0]);
 	inv->argc = 0;
 	take_location(inv);
 	return invocation_run(inv, r);
@@ -551,7 +225,7 @@ int translate_drill(struct invocation *inv)
 {
 	if (has(inv, "cluster"))
 		return run_with_snapshot(inv, &inv->command->cluster_route);
-	return run_in_store(inv);
+	return run_route(inv);
 }
 
 /* ---- restores and members ---- */
@@ -585,9 +259,8 @@ int translate_restore(struct invocation *inv)
 	if (code != 0)
 		return code;
 	/* This default is safe, because it is refused while etcd has quorum. */
-	if (inv->argc == 0 && has(inv, "ssh"))
-		source_default_insert(inv, 0);
-	if (inv->argc == 0 && !has(inv, "at") && !has(inv, "revision") &&
+	if (inv->argc == 0 && !has(inv, "ssh") &&
+	    !has(inv, "at") && !has(inv, "revision") &&
 	    !has(inv, "timeline") && !invocation_flag(inv, "abort"))
 		return invocation_refuse("'%s' needs a target: a snapshot, "
 		                         "'latest', --at TIME or --revision N",
@@ -610,7 +283,7 @@ static int choose_members(struct invocation *inv, _Bool changes_members,
 	int found;
 
 	*use_cluster = has(inv, "cluster") || (!has(inv, "endpoints") &&
-	                                       access(SOURCE_CLUSTER,
+	                                       access(BACKUP_FLAGS_CLUSTER,
 	                                              F_OK) == 0);
 	if (has(inv, "cluster") && has(inv, "endpoints"))
 		return invocation_refuse("--endpoints cannot be combined with "

@@ -15,18 +15,10 @@ int translate_local_or_cluster(struct invocation *inv);
 int translate_save(struct invocation *inv);
 int translate_list(struct invocation *inv);
 int translate_fetch(struct invocation *inv);
-int translate_verify(struct invocation *inv);
 int translate_drill(struct invocation *inv);
 int translate_in_store(struct invocation *inv);
-int translate_pin(struct invocation *inv);
 /* Commands that read the database of their first argument. */
 int translate_read(struct invocation *inv);
-int translate_ls(struct invocation *inv);
-int translate_get(struct invocation *inv);
-int translate_diff(struct invocation *inv);
-int translate_undelete(struct invocation *inv);
-int translate_extract(struct invocation *inv);
-int translate_log(struct invocation *inv);
 int translate_restore(struct invocation *inv);
 int translate_cleanup(struct invocation *inv);
 int translate_doctor(struct invocation *inv);

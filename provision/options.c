@@ -150,6 +150,7 @@ static const struct cli_opt opts[] = {
 	  .arg = "TIME", .cmds = LB, .min = 1000, .max = 86400000,
 	  .help = "close a connection that has been idle this long (default "
 	  "10m)" },
+	BACKUP_FLAGS(AT(backups)),
 	{ .name = NULL },
 };
 

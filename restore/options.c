@@ -1,7 +1,7 @@
 /* options.c - the options and commands of lifeboat-restore. */
 #include "restore/options.h"
 
-#include "backup/source/locator.h"
+#include "backup/source/location.h"
 #include "restore/cmd/commands.h"
 #include "restore/conf/settings.h"
 #include "util/cli/cli_timeouts.h"
@@ -289,11 +289,12 @@ static const struct cli_opt opts[] = {
 	  .cmds = EXPORT | DATA_DIR | DRILL | VERIFY,
 	  .help = "print only warnings and errors" },
 	S3_FLAGS(AT(store), CLUSTER | REBUILD | DRILL),
+	BACKUP_FLAGS(AT(backups)),
 	{ .name = NULL },
 };
 
 static const struct cli_cmd cmds[] = {
-	{ .name = "data-dir", .args = "SNAPSHOT", .min_args = 1, .max_args = 1,
+	{ .name = "data-dir", .args = "SNAPSHOT", .min_args = 0, .max_args = 1,
 	  .bit = DATA_DIR, .run = restore_cmd_data_dir,
 	  .help = "create an etcd data directory from a snapshot",
 	  .example = "lifeboat-restore data-dir latest --data-dir "
@@ -362,7 +363,7 @@ static const struct cli_cmd cmds[] = {
 	  .text = "A cluster restore keeps the data that it replaced on "
 	  "every host. This command deletes that data for all restores that "
 	  "have succeeded." },
-	{ .name = "status", .args = "SNAPSHOT", .min_args = 1, .max_args = 1,
+	{ .name = "status", .args = "SNAPSHOT", .min_args = 0, .max_args = 1,
 	  .bit = STATUS, .run = restore_cmd_info,
 	  .help = "show the size and contents of a snapshot",
 	  .example = "lifeboat-restore status latest",
@@ -421,7 +422,7 @@ static const struct cli_cmd cmds[] = {
 	  "The verdict is 'confirmed', 'complete', 'keys missing' or "
 	  "'uncertain'. With the last two, the exit code is 3, and the "
 	  "snapshot is written only with --accept-loss." },
-	{ .name = "ls", .args = "SNAPSHOT [KIND[/NAME]|/KEY]", .min_args = 1,
+	{ .name = "ls", .args = "SNAPSHOT [KIND[/NAME]|/KEY]", .min_args = 0,
 	  .max_args = 3, .bit = LS, .run = restore_cmd_ls,
 	  .help = "list the objects in a snapshot",
 	  .example = "lifeboat-restore ls latest deploy,svc -n shop",
@@ -429,14 +430,14 @@ static const struct cli_cmd cmds[] = {
 	  "boats.example.org, or the short name of a custom resource. /KEY "
 	  "is a prefix of etcd keys. With --json, each line is one JSON "
 	  "object." },
-	{ .name = "get", .args = "SNAPSHOT KIND/NAME|/KEY", .min_args = 2,
+	{ .name = "get", .args = "SNAPSHOT KIND/NAME|/KEY", .min_args = 0,
 	  .max_args = 3, .bit = GET, .run = restore_cmd_get,
 	  .help = "print objects from a snapshot",
 	  .example = "lifeboat-restore get latest configmap/settings -n shop",
 	  .text = "Objects are printed as YAML without uid and "
 	  "managedFields, so that 'kubectl apply' accepts them even if the "
 	  "object has been recreated. '-o json' prints all fields." },
-	{ .name = "diff", .args = "A B [KIND[/NAME]|/KEY]", .min_args = 2,
+	{ .name = "diff", .args = "A B [KIND[/NAME]|/KEY]", .min_args = 0,
 	  .max_args = 4, .bit = DIFF, .run = restore_cmd_diff,
 	  .help = "compare two snapshots or points in time",
 	  .example = "lifeboat-restore diff before-upgrade latest -n shop",
@@ -444,7 +445,7 @@ static const struct cli_cmd cmds[] = {
 	  "in A with -, and changed ones with ~, followed by the fields that "
 	  "differ. --at and --revision select a point in time for A; "
 	  "--until and --to-revision select one for B." },
-	{ .name = "undelete", .args = "A [B] [KIND[/NAME]]", .min_args = 1,
+	{ .name = "undelete", .args = "A [B] [KIND[/NAME]]", .min_args = 0,
 	  .max_args = 4, .bit = UNDELETE, .run = restore_cmd_undelete,
 	  .help = "print a manifest that recreates deleted objects",
 	  .example = "lifeboat-restore undelete latest -n shop >shop.yml\n"
@@ -458,7 +459,7 @@ static const struct cli_cmd cmds[] = {
 	  "Deployment, are omitted. Any remaining manual steps are printed "
 	  "to standard error." },
 	{ .name = "log", .args = "DIR|SNAPSHOT [KIND[/NAME]|/KEY]",
-	  .min_args = 1, .max_args = 3, .bit = LOG, .run = restore_cmd_log,
+	  .min_args = 0, .max_args = 3, .bit = LOG, .run = restore_cmd_log,
 	  .help = "show what changed in etcd, and when",
 	  .example = "lifeboat-restore log latest namespaces --since 14:00",
 	  .text = "The first argument selects the change log: a snapshot "
@@ -492,5 +493,5 @@ const struct cli_program restore_program = {
 	.opts = opts, .cmds = cmds, .sections = sections,
 	.env = etcd_flags_env,
 	.config_size = sizeof(struct settings),
-	.config_offset = AT(config), .names = LOCATOR_DIR,
+	.config_offset = AT(config), .names = LOCATION_DIR,
 };

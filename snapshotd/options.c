@@ -2,7 +2,7 @@
 #include "snapshotd/options.h"
 
 #include "backup/retention/retention_options.h"
-#include "backup/source/locator.h"
+#include "backup/source/location.h"
 #include "snapshotd/cmd/commands.h"
 #include "snapshotd/cmd/config_check.h"
 #include "snapshotd/conf/settings.h"
@@ -36,7 +36,7 @@ static const struct cli_opt opts[] = {
 	  "/etc/lifeboat/snapshotd.yml)" },
 	{ .name = "dir", .similar = "directory path snapshot_dir",
 	  .letter = 'd', .type = CLI_PATH, .offset = AT(dir),
-	  .dflt = LOCATOR_DIR, .arg = "DIR", .yaml = "dir", .cmds = ALL,
+	  .dflt = LOCATION_DIR, .arg = "DIR", .yaml = "dir", .cmds = ALL,
 	  .help = "snapshot directory" },
 
 	ETCD_FLAGS(AT(etcd), "127.0.0.1:2379", "etcd members to query; without "
@@ -272,6 +272,7 @@ static const struct cli_opt opts[] = {
 	{ .name = "skip-snapshot", .type = CLI_FLAG,
 	  .offset = AT(skip_snapshot), .cmds = DEFRAG,
 	  .help = "do not take a snapshot first" },
+	BACKUP_FLAGS(AT(backups)),
 	{ .name = NULL },
 };
 
@@ -416,8 +417,8 @@ const struct cli_program snapshotd_program = {
 	.opts = opts, .tables = tables, .cmds = cmds, .sections = sections,
 	.config_size = sizeof(struct settings),
 	.config_offset = AT(config),
-	.config_env = LOCATOR_CONFIG_ENV, .config_file = SETTINGS_FILE,
-	.names = LOCATOR_DIR,
+	.config_env = LOCATION_CONFIG_ENV, .config_file = SETTINGS_FILE,
+	.names = LOCATION_DIR,
 	.env = etcd_flags_env,
 	.validate = config_check_config,
 };

@@ -10,7 +10,7 @@
 #include "agent/onhost/host_ns.h"
 #include "agent/onhost/unmanaged_pod.h"
 #include "agent/onhost/unmanaged_unit.h"
-#include "backup/source/locator.h"
+#include "backup/source/location.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/kube/kubeconfig_in.h"
 #include "db/distro/launch_read.h"
@@ -258,7 +258,7 @@ int unmanaged_survey_daemon(char program[PATH_MAX], char config[PATH_MAX],
 	if (found == 1)
 		(void)snprintf(program, PATH_MAX, "%s", l.args.list[0]);
 	(void)snprintf(config, PATH_MAX, "%s",
-	               named != NULL ? named : LOCATOR_CONFIG);
+	               named != NULL ? named : LOCATION_CONFIG);
 	launch_clear(&l);
 	return found;
 }
@@ -266,7 +266,7 @@ int unmanaged_survey_daemon(char program[PATH_MAX], char config[PATH_MAX],
 static int put_snapshot_dir(struct jsonout *o, struct err *e)
 {
 	char program[PATH_MAX], config[PATH_MAX], real[PATH_MAX];
-	const char *dir = LOCATOR_DIR;
+	const char *dir = LOCATION_DIR;
 	struct yaml *settings = NULL;
 	int found = unmanaged_survey_daemon(program, config, e), rc = 0;
 

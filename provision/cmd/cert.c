@@ -331,8 +331,10 @@ static int check_lost(const char *file, const char *own_path, struct err *e)
 
 static int recover(const struct settings *s, const char *file, struct err *e)
 {
+	struct locator l = backup_flags_locator(&s->backups, 0, cli_notice);
 	struct state state = STATE_INIT;
 	struct lock lock = LOCK_INIT;
+	struct snapshot_file from;
 	char path[STATE_FILE_PATH];
 	int rc;
 
@@ -343,7 +345,10 @@ static int recover(const struct settings *s, const char *file, struct err *e)
 		return -1;
 	rc = check_lost(file, path, e);
 	if (rc == 0)
-		rc = state_recover(s->snapshot, s->identity, &state, e);
+		rc = locator_find_file(&l, s->snapshot, &from, e);
+	if (rc == 0)
+		rc = state_recover(&from, s->identity, &state, e);
+	locator_close(&l);
 	if (rc == 0)
 		rc = state_write(&state, path, 0, e);
 	if (rc == 0)

@@ -13,6 +13,7 @@ int provision_cmd_kubeconfig(void *config, int argc, char **argv);
 int provision_cmd_lb(void *config, int argc, char **argv);
 int provision_cmd_plan(void *config, int argc, char **argv);
 int provision_cmd_remove(void *config, int argc, char **argv);
+int provision_cmd_fetch(void *config, int argc, char **argv);
 int provision_cmd_snapshot(void *config, int argc, char **argv);
 int provision_cmd_status(void *config, int argc, char **argv);
 int provision_cmd_up(void *config, int argc, char **argv);

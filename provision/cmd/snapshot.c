@@ -341,73 +341,6 @@ static int list(const struct settings *s, struct session *session,
 	return rc;
 }
 
-/* ---- snapshot fetch ---- */
-
-/* Verify the download, so that a damaged snapshot is never published. */
-static int verify(const struct atomic_file *file, const char *host,
-                  const volatile sig_atomic_t *stop, struct err *e)
-{
-	struct verify_report r = VERIFY_REPORT_INIT;
-	const struct verify_options o = {
-		.spill_dir = tempfile_dir(), .stop = stop,
-	};
-	int rc = verify_file(file->fd, &o, &r, e);
-
-	if (rc == 0 && !r.ok)
-		rc = err_set(e, ERR_CORRUPT, "the snapshot is %s; the file "
-		             "stays on %s", verdict_word(r.verdict), host);
-	verify_clear(&r);
-	return rc;
-}
-
-/* `output` is a file or a directory, or NULL for the current directory. */
-static void find_path(const char *output, const char *name, char out[4096])
-{
-	struct stat st;
-	_Bool directory = output != NULL && stat(output, &st) == 0 &&
-	                  S_ISDIR(st.st_mode);
-
-	(void)snprintf(out, 4096, "%s%s%s", output == NULL ? "" : output,
-	               directory ? "/" : "",
-	               output == NULL || directory ? name : "");
-}
-
-static int fetch(const struct settings *s, struct session *session,
-                 const char *name, struct err *e)
-{
-	struct snapshots all = SNAPSHOTS_INIT;
-	struct atomic_file to = ATOMIC_FILE_INIT;
-	const struct snapshots_one *from = NULL;
-	char path[4096], size[UNITS_TEXT];
-	int rc = snapshots_read(&all, session, e);
-
-	if (rc == 0)
-		rc = snapshots_search(&all, session, name, &from, e);
-	if (rc == 0 && strcmp(name, CATALOG_LATEST) == 0)
-		rc = snapshots_check_loss(&all, e);
-	print_host_errors(session);
-	if (rc == 0) {
-		find_path(s->output, from->name, path);
-		rc = atomic_file_open_path(&to, path, 0600, e);
-		if (rc == 0)
-			rc = snapshots_fetch(&all, session, from, &to, e);
-		if (rc == 0)
-			rc = atomic_file_sync(&to, e);
-		if (rc == 0)
-			rc = verify(&to, from->where,
-			            session->fleet.options.stop, e);
-		if (rc == 0)
-			rc = atomic_file_publish_as(&to, to.name, e);
-	}
-	if (rc == 0)
-		(void)printf("%s: %s from %s, %s\n", path,
-		             units_format_bytes(from->bytes, size), from->where,
-		             from->state);
-	atomic_file_close(&to);
-	snapshots_clear(&all);
-	return rc;
-}
-
 /* ---- dispatch ---- */
 
 struct action {
@@ -418,7 +351,7 @@ struct action {
 };
 
 static const struct action actions[] = {
-	{ "save", save, 0 }, { "list", list, 0 }, { "fetch", fetch, 1 },
+	{ "save", save, 0 }, { "list", list, 0 }, { "fetch", NULL, 1 },
 };
 
 static int choose(const struct settings *s, int argc, char **argv,
@@ -449,7 +382,7 @@ static int choose(const struct settings *s, int argc, char **argv,
 	if (s->accept_reset && a->run != save)
 		return err_set(e, ERR_USAGE, "--accept-reset only applies to "
 		               "'snapshot save'");
-	if (s->output != NULL && a->run != fetch)
+	if (s->output != NULL && a->run != NULL)
 		return err_set(e, ERR_USAGE,
 		               "--output only applies to 'snapshot fetch'");
 	*out = a;
@@ -469,6 +402,15 @@ int provision_cmd_snapshot(void *config, int argc, char **argv)
 	struct err e = ERR_INIT;
 	int rc = choose(s, argc, argv, &a, &e);
 
+	if (rc == 0 && a->run == NULL) {
+		static char here[] = BACKUP_FLAGS_CLUSTER;
+		struct settings own = *s;
+
+		if (s->backups.legacy)
+			own.backups.cluster = argc > 2 ? argv[2] : here;
+		own.backups.accept_new_hosts |= s->accept_new_hosts;
+		return provision_cmd_fetch(&own, 1, argv + 1);
+	}
 	session.store = &s->store;
 	if (rc == 0)
 		rc = session_open(&session,

@@ -2,10 +2,12 @@
 #ifndef PROVISION_SETTINGS_H
 #define PROVISION_SETTINGS_H
 
+#include "cluster/backups/backup_flags.h"
 #include "cluster/plan/s3_flags.h"
 
 struct settings {
 	char *config;                   /* always NULL: no configuration file */
+	struct backup_flags backups;
 	_Bool json, hosts, accept_new_hosts;
 	char *node_size, *running;
 	_Bool dry_run, force, purge, rotate_ca, drop_old_ca,

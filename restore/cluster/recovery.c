@@ -289,6 +289,7 @@ int recovery_inspect(struct recovery *r, struct err *e)
 
 void recovery_clear(struct recovery *r)
 {
+	locator_close(&r->locator);
 	for (size_t i = 0; r->of != NULL && i < r->session.fleet.count; i++)
 		free(r->of[i].traces);
 	free(r->of);

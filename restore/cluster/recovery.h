@@ -14,6 +14,7 @@
 #define RESTORE_RECOVERY_H
 
 #include "backup/datadir/pitr.h"
+#include "backup/source/locator.h"
 #include "cluster/backups/snapshots.h"
 #include "cluster/kube/nodes.h"
 #include "cluster/members/member.h"
@@ -94,7 +95,7 @@ struct recovery {
 	                                 * time */
 	_Bool explicit_target;          /* refuse a plain "latest" while etcd
 	                                 * has quorum */
-	_Bool hosts_only;               /* a name never means a local file */
+	struct locator locator;
 	_Bool other_cluster;            /* allow a different cluster's
 	                                 * snapshot */
 	_Bool accept_loss;              /* continue if the members' files are

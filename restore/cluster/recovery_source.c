@@ -85,15 +85,18 @@ static int download(struct recovery *r, const struct snapshots *all,
 	return 0;
 }
 
-static int open_file(struct recovery *r, const char *name, struct err *e)
+static int open_file(struct recovery *r, const struct backup_ref *ref,
+                     struct err *e)
 {
+	struct snapshot_file used;
 	struct pitr m = r->target;
 
 	m.whole = 1;
-	m.stop = r->session.fleet.options.stop;
-	if (locator_is_elsewhere(name))
-		reporter_change(&r->session.events, NULL, name, "fetching");
-	if (pitr_open(&m, name, r->identity, print_notice, &r->file, e) < 0)
+	if (ref->set != NULL && !ref->set->is_directory)
+		reporter_change(&r->session.events, NULL, ref->text,
+		                "fetching");
+	if (pitr_open(&m, ref, r->identity, print_notice, &used, &r->file,
+	              e) < 0)
 		return -1;
 	set_path(r, r->file);
 	return 0;
@@ -106,6 +109,7 @@ static int replay(struct recovery *r, const struct snapshots *all,
                   const struct recovery_sources_one *source, struct err *e)
 {
 	struct pitr m = r->target;
+	struct snapshot_file used;
 	struct store *fetched = NULL;
 	int fd, rc = 0;
 
@@ -119,11 +123,11 @@ static int replay(struct recovery *r, const struct snapshots *all,
 	m.chain = source->chain;
 	m.trusted = source->trusted;
 	m.whole = 1;
-	m.stop = r->session.fleet.options.stop;
 	if (!pitr_is_asked(&m))
 		m.revision = source->revision;
 	if (rc == 0)
-		rc = pitr_open(&m, r->path, r->identity, print_notice, &fd, e);
+		rc = pitr_open(&m, &BACKUP_REF_FILE(r->path, r->name),
+		               r->identity, print_notice, &used, &fd, e);
 	store_close(fetched);
 	close_source(r);
 	if (rc < 0)
@@ -428,11 +432,15 @@ static int refuse_latest(const struct snapshots_one *newest, struct err *e)
  * is also refused while etcd has quorum; see refuse_latest(). */
 static int open_target(struct recovery *r, const char *name, struct err *e)
 {
+	struct backup_ref ref;
+
+	if (locator_find(&r->locator, name, &ref, e) < 0)
+		return -1;
 	if (r->explicit_target && r->task == RECOVERY_NEW &&
-	    pitr_is_latest(name) && !pitr_is_asked(&r->target) &&
+	    ref.kind == BACKUP_NEWEST && !pitr_is_asked(&r->target) &&
 	    r->target.timeline == NULL && quorum_has_leader(&r->session))
 		return refuse_latest(NULL, e);
-	return open_file(r, name, e);
+	return open_file(r, &ref, e);
 }
 
 static int fetch_from(struct recovery *r, struct snapshots *all,
@@ -484,8 +492,9 @@ int recovery_source_fetch(struct recovery *r, const char *name, struct err *e)
 
 	if (pitr_fix_time(&r->target, r->at, e) < 0)
 		return -1;
-	if ((!r->hosts_only && access(name, F_OK) == 0) ||
-	    strchr(name, '/') != NULL || locator_is_elsewhere(name))
+	if (!r->locator.is_implicit || access(name, F_OK) == 0 ||
+	    strchr(name, '/') != NULL ||
+	    locator_is_elsewhere(&r->locator, name))
 		return open_target(r, name, e);
 	rc = snapshots_read(&all, &r->session, e);
 	if (rc == 0 && r->command != RECOVERY_DRILL)
@@ -518,7 +527,9 @@ static int check_cluster(const struct recovery *r, const char *name,
 {
 	const struct state *own = &r->session.state;
 	struct state saved = STATE_INIT;
-	int rc = state_recover(r->path, NULL, &saved, e);
+	int rc = state_recover(&(struct snapshot_file){
+		.path = r->path, .label = "the snapshot",
+	}, NULL, &saved, e);
 
 	if (rc < 0 && e->kind == ERR_MISSING) {
 		reporter_warn(&r->session.events, name,

@@ -29,7 +29,8 @@ static int read_members(const struct recovery *r, int fd, struct buf *out,
 	if (stored_members_read(fd, out, e) == 0)
 		return 0;
 	buf_clear(out);
-	rc = database_load(&d, r->path, print_notice, e);
+	rc = database_load(&d, &BACKUP_REF_FILE(r->path, "the snapshot"),
+	                   print_notice, e);
 	if (rc == 0)
 		rc = stored_members_read(d.copy.fd >= 0 ? d.copy.fd : fd, out,
 		                         e);

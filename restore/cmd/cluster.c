@@ -346,7 +346,9 @@ static int read_keys(struct recovery *r, const struct settings *s,
 	path[0] = '\0';
 	if (rebuilds(r) && why.kind == ERR_MISSING)
 		return recovery_source_fetch(r, snapshot_of(s), e) < 0 ? -1
-		       : state_recover(r->path, NULL, &r->session.state, e);
+		       : state_recover(&(struct snapshot_file){
+		.path = r->path, .label = "the snapshot",
+	}, NULL, &r->session.state, e);
 	*e = why;
 	return -1;
 }
@@ -425,6 +427,7 @@ static int run(const struct settings *s, enum recovery_command command)
 	r.session.dry_run = s->dry_run;
 	r.rollout.session = &r.session;
 	r.identity = s->identity;
+	r.locator = settings_locator(s);
 	r.target = settings_pitr(s);
 	r.other_cluster = s->other_cluster;
 	r.accept_loss = s->accept_loss;

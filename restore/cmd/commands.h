@@ -26,25 +26,4 @@ int restore_cmd_diff(void *config, int argc, char **argv);
 int restore_cmd_undelete(void *config, int argc, char **argv);
 int restore_cmd_log(void *config, int argc, char **argv);
 
-/* Translates the name of a snapshot into an argument for the locator.  The
- * result must stay valid until the command returns. */
-struct err;
-typedef int (*restore_cmd_resolver)(void *arg, const char **name,
-                                    struct err *e);
-/* Only `undelete` can decide whether its second argument is a snapshot.  If it
- * is, it is passed to `resolve`, unless that is NULL. */
-void restore_cmd_undelete_resolve_with(restore_cmd_resolver resolve, void *arg);
-
-/* Make the next `undelete` search for the deletion.  Its first argument is a
- * form of "latest", which is ignored unless `hosts` is NULL. */
-struct backups_hosts;
-void restore_cmd_undelete_search(const struct backups_hosts *hosts);
-
-/* Make `log` read these hosts, unless that is NULL.  Its first argument is then
- * only a label for messages.  The value is borrowed. */
-void restore_cmd_log_read_from(const struct backups_hosts *hosts);
-/* Make `log` show a mass deletion as one line.  `lifeboat-restore log` does not
- * call this, because existing scripts expect one line for each object. */
-void restore_cmd_log_merge_deletions(void);
-
 #endif

@@ -91,11 +91,10 @@ static int check_keys(const void *settings, const struct keyspace *v,
 	return local_keys_check(settings, NULL, v, warnings, e);
 }
 
-static int read_settings(const struct settings *s, const char *file,
-                         struct data_dir_options *o, struct err *e)
+static int read_settings(const struct settings *s, struct data_dir_options *o,
+                         struct err *e)
 {
 	*o = (struct data_dir_options){
-		.file = file,
 		.identity = s->identity,
 		.target = settings_pitr(s),
 		.notice = print_notice,
@@ -176,14 +175,17 @@ int restore_cmd_data_dir(void *config, int argc, char **argv)
 	struct data_dir_options o;
 	struct data_dir_report r = DATA_DIR_REPORT_INIT;
 	struct err e = ERR_INIT;
-	int rc = read_settings(s, argv[0], &o, &e);
+	struct locator l = settings_locator(s);
+	int rc = read_settings(s, &o, &e);
 
-	(void)argc;
 	(void)interrupt_by_signal();
 	if (s->quiet)
 		progress_disable();
 	if (rc == 0)
+		rc = locator_find(&l, argc > 0 ? argv[0] : NULL, &o.backup, &e);
+	if (rc == 0)
 		rc = data_dir_make(&o, &r, &e);
+	locator_close(&l);
 	data_dir_report_warnings(&r.warnings);
 	if (rc == 0 && (s->json || !s->quiet))
 		rc = print(&o, &r, s->json, &e);

@@ -7,9 +7,8 @@
 #include "backup/datadir/database.h"
 #include "backup/query/selector_filter.h"
 #include "db/mvcc/keyspace_sort.h"
-#include "restore/conf/print_notice.h"
-#include "restore/conf/settings.h"
 #include "restore/history/object_diff.h"
+#include "restore/objects/query_args.h"
 #include "util/base/colour.h"
 #include "util/base/escape.h"
 #include "util/base/notice.h"
@@ -168,8 +167,14 @@ static struct pitr second_target(const struct settings *s)
 	return target;
 }
 
-static int check_options(const struct settings *s, struct err *e)
+static int check_options(const struct query_args *q, struct err *e)
 {
+	const struct settings *s = &q->s;
+
+	if (q->given == 0 && !settings_has_pitr(s) && s->until == NULL &&
+	    s->to_revision == 0)
+		return err_set(e, ERR_USAGE, "'diff' needs a snapshot, --at "
+		               "TIME or --revision N");
 	if (s->patch && s->name_only)
 		return err_set(e, ERR_USAGE,
 		               "--patch and --name-only cannot be combined");
@@ -195,7 +200,8 @@ static int set_targets(struct diff *j, struct err *e)
 	return pitr_fix_time(b, j->at[1], e);
 }
 
-static int open_both(struct diff *j, char **files, struct err *e)
+static int open_both(struct diff *j, const struct backup_ref *refs,
+                     struct err *e)
 {
 	const struct keyspace_options o = {
 		.prefix = j->pick.prefix, .unsorted = 1,
@@ -206,7 +212,7 @@ static int open_both(struct diff *j, char **files, struct err *e)
 	/* Check the files one at a time to limit memory use. */
 	for (int i = 0; i < 2; i++) {
 		j->d[i].in.identity = j->s->identity;
-		if (database_open(&j->d[i], files[i], &o, print_notice,
+		if (database_open(&j->d[i], &refs[i], &o, print_notice,
 		                  e) < 0 ||
 		    database_check(&j->d[i], e) < 0)
 			return -1;
@@ -231,25 +237,29 @@ static int open_both(struct diff *j, char **files, struct err *e)
 
 int restore_cmd_diff(void *config, int argc, char **argv)
 {
+	struct query_args q;
 	struct diff j = {
-		.s = config, .d = { DATABASE_INIT, DATABASE_INIT },
+		.s = &q.s, .d = { DATABASE_INIT, DATABASE_INIT },
 		.plain = { BUF_INIT(BUF_MAX_RPC), BUF_INIT(BUF_MAX_RPC) },
 	};
 	struct err e = ERR_INIT;
-	int rc = selector_parse(&j.pick, argc - 2, argv + 2,
-	                        settings_namespace(j.s), &e);
+	int rc;
 
+	query_args_split(&q, config, 2, argc, argv);
+	rc = query_args_select(&q, &j.pick, &e);
+	if (rc == 0)
+		rc = check_options(&q, &e);
+	if (rc == 0)
+		rc = query_args_locate(&q, &e);
 	j.fields.keys = &j.keys;
 	j.fields.show_secrets = j.s->show_secrets;
-	if (rc == 0)
-		rc = check_options(j.s, &e);
 	if (rc == 0)
 		rc = set_targets(&j, &e);
 	if (rc == 0)
 		rc = secret_keys_open(&j.keys, j.s->encryption_config,
 		                      j.s->token_file, &e);
 	if (rc == 0)
-		rc = open_both(&j, argv, &e);
+		rc = open_both(&j, q.refs, &e);
 	if (rc == 0)
 		rc = compare(&j, &e);
 	warn_undecrypted(&j);
@@ -265,5 +275,5 @@ int restore_cmd_diff(void *config, int argc, char **argv)
 		(void)printf("%zu added, %zu removed, %zu changed\n",
 		             j.count[ADDED], j.count[REMOVED],
 		             j.count[CHANGED]);
-	return rc == 0 ? 0 : restore_fail(&e);
+	return query_args_finish(&q, rc, &e);
 }

@@ -319,6 +319,7 @@ int restore_cmd_drill(void *config, int argc, char **argv)
 	if (s->quiet)
 		progress_disable();
 	j.r.identity = s->identity;
+	j.r.locator = settings_locator(s);
 	j.r.command = RECOVERY_DRILL;
 	j.r.session.store = &s->store;
 	rc = session_open(&j.r.session, s->cluster_yml, &o, &e);

@@ -22,6 +22,7 @@
 struct export {
 	const struct settings *s;
 	struct k3s_bootstrap_token token;       /* `path` is NULL if unset */
+	struct locator locator;
 	char host_token[PATH_MAX];
 	struct snapshot_export_report r;
 };
@@ -131,8 +132,8 @@ static int print(const struct export *x, const char *output, struct err *e)
 static int run(struct export *x, char **argv, struct err *e)
 {
 	const struct settings *s = x->s;
-	const struct snapshot_export_options o = {
-		.file = argv[0], .output = argv[1], .identity = s->identity,
+	struct snapshot_export_options o = {
+		.output = argv[1], .identity = s->identity,
 		.target = settings_pitr(s), .notice = print_notice,
 		.bump_revision = s->bump_revision, .compact = s->compact,
 		.safe_revision = s->safe_revision,
@@ -148,7 +149,8 @@ static int run(struct export *x, char **argv, struct err *e)
 	if (s->token_file != NULL &&
 	    k3s_bootstrap_read_token(&x->token, s->token_file, e) < 0)
 		return -1;
-	if (snapshot_export_write(&o, &x->r, e) < 0)
+	if (locator_find(&x->locator, argv[0], &o.backup, e) < 0 ||
+	    snapshot_export_write(&o, &x->r, e) < 0)
 		return -1;
 	data_dir_report_warnings(&x->r.warnings);
 	return s->quiet && !s->json ? 0 : print(x, o.output, e);
@@ -164,7 +166,9 @@ int restore_cmd_export(void *config, int argc, char **argv)
 	(void)interrupt_by_signal();
 	if (x.s->quiet)
 		progress_disable();
+	x.locator = settings_locator(x.s);
 	code = run(&x, argv, &e) == 0 ? 0 : restore_fail(&e);
+	locator_close(&x.locator);
 	k3s_bootstrap_clear_token(&x.token);
 	buf_close(&x.r.warnings);
 	interrupt_end();

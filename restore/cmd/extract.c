@@ -66,14 +66,13 @@ static int unpack_one(struct archive_in *a, const struct tar_entry *p,
 	return 0;
 }
 
-static int unpack(const struct settings *s, const char *file, const char *dir,
-                  struct err *e)
+static int unpack(const struct settings *s, const struct snapshot_file *file,
+                  const char *dir, struct err *e)
 {
 	struct archive_in *a = NULL;
 	const struct tar_entry *p = NULL;
 	_Bool created = 0;
-	int fd = -1, rc = snapshot_file_open(file, s->identity,
-	                                     interrupt_flag(), &fd, e);
+	int fd = -1, rc = snapshot_file_open(file, s->identity, &fd, e);
 
 	if (rc < 0)
 		return -1;
@@ -95,17 +94,22 @@ static int unpack(const struct settings *s, const char *file, const char *dir,
 	if (rc < 0 && created)
 		(void)rmdir(dir);       /* fails if files were extracted */
 	return rc == 0 || e->kind == ERR_REFUSED || e->kind == ERR_STOPPED ? rc
-	       : err_wrap(e, "'%s'", file);
+	       : err_wrap(e, "'%s'", file->label);
 }
 
 int restore_cmd_extract(void *config, int argc, char **argv)
 {
+	struct locator l = settings_locator(config);
+	struct snapshot_file file;
 	struct err e = ERR_INIT;
-	int rc;
+	int rc = 0;
 
 	(void)argc;
 	(void)interrupt_by_signal();
-	rc = unpack(config, argv[0], argv[1], &e) == 0 ? 0 : restore_fail(&e);
+	if (locator_find_file(&l, argv[0], &file, &e) < 0 ||
+	    unpack(config, &file, argv[1], &e) < 0)
+		rc = restore_fail(&e);
+	locator_close(&l);
 	interrupt_end();
 	return rc;
 }

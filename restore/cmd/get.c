@@ -7,9 +7,8 @@
 
 #include "backup/datadir/database.h"
 #include "backup/query/selector_filter.h"
-#include "restore/conf/print_notice.h"
-#include "restore/conf/settings.h"
 #include "restore/objects/object_export.h"
+#include "restore/objects/query_args.h"
 #include "util/files/file.h"
 
 struct query {
@@ -130,17 +129,37 @@ static int print_all(struct query *j, struct err *e)
 	return 0;
 }
 
+static int check_object(const struct query_args *q, struct err *e)
+{
+	const char *key = query_args_possible_key(q);
+
+	if (q->argc > 0)
+		return 0;
+	if (key != NULL)
+		return err_set(e, ERR_USAGE, "'get' needs a snapshot before "
+		               "the key: 'lifeboat get latest %s'", key);
+	return err_set(e, ERR_USAGE, "'get' needs an object: KIND/NAME or "
+	               "/KEY");
+}
+
 int restore_cmd_get(void *config, int argc, char **argv)
 {
-	const struct settings *s = config;
+	struct query_args q;
+	const struct settings *s = &q.s;
 	struct query j = {
 		.s = s, .d = DATABASE_INIT, .out = OBJECT_EXPORT_INIT,
 	};
-	struct keyspace_options o = { .revision = s->revision };
+	struct keyspace_options o = { .prefix = NULL };
 	struct err e = ERR_INIT;
-	int rc = selector_parse(&j.pick, argc - 1, argv + 1,
-	                        settings_namespace(s), &e);
+	int rc;
 
+	query_args_split(&q, config, 1, argc, argv);
+	rc = query_args_select(&q, &j.pick, &e);
+	if (rc == 0)
+		rc = check_object(&q, &e);
+	if (rc == 0)
+		rc = query_args_locate(&q, &e);
+	o.revision = s->revision;
 	/* For YAML, other keys are needed to detect the Kubernetes version. */
 	o.filter = selector_filter_for(&j.pick, SELECTOR_FILTER_VERSION);
 	if (s->output != SETTINGS_YAML || s->for_version != NULL) {
@@ -157,7 +176,7 @@ int restore_cmd_get(void *config, int argc, char **argv)
 			.token_file = s->token_file,
 		}, &e);
 	if (rc == 0)
-		rc = database_open(&j.d, argv[0], &o, print_notice, &e);
+		rc = database_open(&j.d, q.refs, &o, print_notice, &e);
 	if (rc == 0)
 		rc = database_check(&j.d, &e);
 	if (rc == 0)
@@ -170,11 +189,11 @@ int restore_cmd_get(void *config, int argc, char **argv)
 	if (rc == 0)
 		rc = database_done(&j.d, &e);
 	if (rc == 0 && j.printed == 0)
-		rc = selector_none(&j.pick, &j.d.view, argv[0], &e);
+		rc = selector_none(&j.pick, &j.d.view, q.refs[0].text, &e);
 	if (rc == 0)
 		rc = object_export_check(&j.out, &e);
 	object_export_warn(&j.out);
 	database_close(&j.d);
 	object_export_close(&j.out);
-	return rc == 0 ? 0 : restore_fail(&e);
+	return query_args_finish(&q, rc, &e);
 }

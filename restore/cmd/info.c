@@ -47,16 +47,21 @@ static _Bool has_losses(const struct info *j)
 /* Read the snapshot's time and verdict, as `lifeboat snapshot list` does. */
 static int read_entry(struct info *j, struct err *e)
 {
-	char name[STORE_NAME_MAX + 1];
-	struct store *s = NULL;
-	int rc = locator_open(&s, j->d.in.path, name, NULL, e);
+	const struct snapshot_file *f = &j->d.in.file;
+	const struct backup_set *set = j->d.in.set;
+	const struct catalog_entry *en;
 
-	if (rc == 0)
-		rc = catalog_read_one(&j->file, s, name, e);
-	store_close(s);
+	if (set == NULL)
+		return err_set(e, ERR_SYS, "cannot open the directory of '%s'",
+		               f->label);
+	en = backup_set_entry(set, f);
+	if (en != NULL)
+		j->file = *en;
+	else if (catalog_read_one(&j->file, f->store, f->name, e) < 0)
+		return -1;
 	if (has_losses(j))
 		j->file.verdict = VERDICT_DAMAGED;
-	return rc;
+	return 0;
 }
 
 /* ---- counting ---- */
@@ -373,18 +378,21 @@ int restore_cmd_info(void *config, int argc, char **argv)
 	const struct keyspace_options o = {
 		.unsorted = 1, .filter = { keep_needed, &j },
 	};
+	struct locator l = settings_locator(j.s);
 	struct err e = ERR_INIT;
+	struct backup_ref ref;
 	char path[PATH_MAX];
 	int rc;
 
-	(void)argc;
 	j.d.in.identity = j.s->identity;
 	j.d.in.target = settings_pitr(j.s);
 	j.d.in.reports_losses = 1;
 	j.d.needs_summary = 1;
 	rc = kube_minor_wanted(j.s->for_version, &j.minor, &e);
 	if (rc == 0)
-		rc = database_open(&j.d, argv[0], &o, print_notice, &e);
+		rc = locator_find(&l, argc > 0 ? argv[0] : NULL, &ref, &e);
+	if (rc == 0)
+		rc = database_open(&j.d, &ref, &o, print_notice, &e);
 	if (rc == 0)
 		rc = count(&j, &e);
 	if (rc == 0)
@@ -405,5 +413,6 @@ int restore_cmd_info(void *config, int argc, char **argv)
 	tally_clear(&j.spaces);
 	tally_clear(&j.unknown);
 	database_close(&j.d);
+	locator_close(&l);
 	return rc == 0 ? 0 : restore_fail(&e);
 }

@@ -5,10 +5,9 @@
 #include <stdio.h>
 
 #include "backup/query/selector_filter.h"
-#include "restore/conf/print_notice.h"
-#include "restore/conf/settings.h"
 #include "restore/history/log_top.h"
 #include "restore/history/previous.h"
+#include "restore/objects/query_args.h"
 #include "util/base/clock.h"
 #include "util/base/interrupt.h"
 #include "util/files/file.h"
@@ -26,7 +25,6 @@ struct query {
 	struct age_keys own;            /* decrypt the change log */
 	struct secret_keys keys;        /* decrypt objects */
 	struct buf plain;               /* the last decrypted value */
-	struct log_source source;
 	struct log_walk walk;
 	struct previous previous;
 	struct field_manager_list managers;     /* of the current row */
@@ -206,8 +204,8 @@ static int summarize(struct query *j, struct err *e)
 /* Returns only on failure or interruption. */
 static int follow(struct query *j, struct err *e)
 {
-	const int64_t interval_ms = j->source.store->remote ? FOLLOW_REMOTE_MS
-	                                                    : FOLLOW_LOCAL_MS;
+	const int64_t interval_ms = backup_set_is_remote(j->walk.set)
+	                            ? FOLLOW_REMOTE_MS : FOLLOW_LOCAL_MS;
 	int64_t busy_ms = 0;
 
 	while (!ferror(stdout)) {
@@ -243,19 +241,6 @@ static int run(struct query *j, struct err *e)
 
 /* ---- the command ---- */
 
-static const struct backups_hosts *given_hosts;
-static _Bool merges_deletions;
-
-void restore_cmd_log_merge_deletions(void)
-{
-	merges_deletions = 1;
-}
-
-void restore_cmd_log_read_from(const struct backups_hosts *hosts)
-{
-	given_hosts = hosts;
-}
-
 static int check_options(const struct settings *s, struct err *e)
 {
 	if (s->to_revision != 0 && s->from_revision > s->to_revision)
@@ -271,15 +256,31 @@ static int check_options(const struct settings *s, struct err *e)
 	return 0;
 }
 
-static int prepare(struct query *j, int argc, char **argv, struct err *e)
+/* A snapshot only stands for its location, but it has to exist. */
+static int find_log(struct query *j, const struct backup_ref *ref,
+                    struct err *e)
 {
-	const struct settings *s = j->s;
+	struct snapshot_file file;
+
+	j->walk.set = ref->set;
+	if (ref->set == NULL)
+		return err_set(e, ERR_MISSING, "cannot open '%s' or its "
+		               "directory", ref->text);
+	if (ref->set->announces && ref->kind == BACKUP_NEWEST)
+		notice_send(print_notice, "using the change logs in %s",
+		            ref->set->label);
+	return ref->kind == BACKUP_NAME ? backup_ref_file(ref, &file, e) : 0;
+}
+
+static int prepare(struct query *j, struct query_args *q, struct err *e)
+{
+	const struct settings *s = &q->s;
 
 	if (check_options(s, e) < 0 ||
-	    selector_parse(&j->pick, argc - 1, argv + 1, settings_namespace(s),
-	                   e) < 0 ||
+	    query_args_select(q, &j->pick, e) < 0 ||
 	    time_parse_range(s->since, s->until, clock_wall_ns() / CLOCK_MS,
 	                     &j->walk.range, e) < 0 ||
+	    query_args_locate(q, e) < 0 ||
 	    secret_keys_open(&j->keys, s->encryption_config, s->token_file,
 	                     e) < 0)
 		return -1;
@@ -288,16 +289,17 @@ static int prepare(struct query *j, int argc, char **argv, struct err *e)
 	j->previous.keys.prefix = j->pick.prefix;
 	j->previous.keys.filter =
 		selector_filter_for(&j->pick, SELECTOR_FILTER_MATCHES);
-	return log_source_open(&j->source, argv[0], given_hosts, e);
+	return find_log(j, q->refs, e);
 }
 
 int restore_cmd_log(void *config, int argc, char **argv)
 {
 	const struct settings *s = config;
+	struct query_args q;
 	struct query j = {
 		.s = s, .own = AGE_KEYS_INIT, .plain = BUF_INIT(BUF_MAX_RPC),
 		.walk = {
-			.source = &j.source, .keys = &j.own,
+			.keys = &j.own,
 			.timeline = s->timeline, .from = s->from_revision,
 			.to = s->to_revision, .points = RECOVERY_POINTS_INIT,
 		},
@@ -308,15 +310,18 @@ int restore_cmd_log(void *config, int argc, char **argv)
 		.diff = { .keys = &j.keys, .show_secrets = s->show_secrets },
 		.out = {
 			.json = s->json,
-			.expand = s->expand || !merges_deletions,
+			/* Old scripts expect one line for each object. */
+			.expand = s->expand || s->backups.legacy,
 			.diff = s->patch ? &j.diff : NULL,
 			.text = BUF_INIT(BUF_MAX_STATE),
 			.others = BUF_INIT(BUF_MAX_STATE),
 		},
 	};
 	struct err e = ERR_INIT;
-	int rc = prepare(&j, argc, argv, &e);
+	int rc;
 
+	query_args_split(&q, s, 1, argc, argv);
+	rc = prepare(&j, &q, &e);
 	if (rc == 0)
 		rc = run(&j, &e);
 	log_print_flush(&j.out);
@@ -325,9 +330,8 @@ int restore_cmd_log(void *config, int argc, char **argv)
 	object_diff_close(&j.diff);
 	previous_clear(&j.previous);
 	log_walk_close(&j.walk);
-	log_source_close(&j.source);
 	secret_keys_clear(&j.keys);
 	age_key_clear(&j.own);
 	file_wipe(&j.plain);
-	return rc == 0 ? 0 : restore_fail(&e);
+	return query_args_finish(&q, rc, &e);
 }

@@ -4,16 +4,14 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "backup/datadir/database.h"
 #include "backup/query/ls_table.h"
 #include "backup/query/selector_filter.h"
 #include "db/mvcc/keyspace_sort.h"
 #include "db/objects/object.h"
-#include "restore/conf/print_notice.h"
-#include "restore/conf/settings.h"
 #include "restore/history/object_diff.h"
+#include "restore/objects/query_args.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/base/units.h"
@@ -162,22 +160,6 @@ static int each(struct listing *j,
 	return 0;
 }
 
-/* Users of etcdctl and k3s expect `ls` to list snapshots. */
-static int open_snapshot(struct listing *j, const char *path,
-                         const struct keyspace_options *o, struct err *e)
-{
-	struct stat st;
-
-	if (database_open(&j->d, path, o, print_notice, e) == 0)
-		return 0;
-	if (stat(path, &st) < 0 || !S_ISDIR(st.st_mode))
-		return -1;
-	(void)err_set(e, e->kind, "'%.100s' is a directory; 'ls' lists the "
-	              "objects in one snapshot", path);
-	return err_hint(e, "to list the snapshots, run 'lifeboat snapshot list "
-	                "--dir %.200s'", path);
-}
-
 static int fail_empty(struct listing *j, const char *path, struct err *e)
 {
 	keyspace_sort(j->d.view.items, j->d.view.count);
@@ -185,25 +167,30 @@ static int fail_empty(struct listing *j, const char *path, struct err *e)
 	if (j->pick.space == NULL || j->pick.word[0] != '\0')
 		return -1;
 	return err_hint(e, "if the namespace was deleted, 'lifeboat undelete "
-	                "-n %.63s' recovers it", j->pick.space);
+	                "-n %.63s' recovers it from the same location",
+	                j->pick.space);
 }
 
 int restore_cmd_ls(void *config, int argc, char **argv)
 {
-	const struct settings *s = config;
+	struct query_args q;
+	const struct settings *s = &q.s;
 	struct listing j = {
 		.d = DATABASE_INIT, .line = BUF_INIT(BUF_MAX_TEXT),
 		.now = clock_wall_ns() / CLOCK_NS, .table = LS_TABLE_INIT,
 		.plain = BUF_INIT(BUF_MAX_RPC),
 		.space = (int)strlen("NAMESPACE"), .name = (int)strlen("NAME"),
 	};
-	struct keyspace_options o = {
-		.revision = s->revision, .unsorted = !s->json,
-	};
+	struct keyspace_options o = { .prefix = NULL };
 	struct err e = ERR_INIT;
-	int rc = selector_parse(&j.pick, argc - 1, argv + 1,
-	                        settings_namespace(s), &e);
+	int rc;
 
+	query_args_split(&q, config, 1, argc, argv);
+	rc = query_args_select(&q, &j.pick, &e);
+	if (rc == 0)
+		rc = query_args_locate(&q, &e);
+	o.revision = s->revision;
+	o.unsorted = !s->json;
 	o.prefix = j.pick.prefix;
 	o.filter = selector_filter_for(&j.pick, SELECTOR_FILTER_MATCHES);
 	j.d.in.identity = s->identity;
@@ -212,7 +199,7 @@ int restore_cmd_ls(void *config, int argc, char **argv)
 		rc = secret_keys_open(&j.keys, s->encryption_config,
 		                      s->token_file, &e);
 	if (rc == 0)
-		rc = open_snapshot(&j, argv[0], &o, &e);
+		rc = database_open(&j.d, q.refs, &o, print_notice, &e);
 	if (rc == 0)
 		rc = secret_keys_load(&j.keys, &j.d, NULL, &e);
 	if (rc == 0 && !s->json)
@@ -227,11 +214,11 @@ int restore_cmd_ls(void *config, int argc, char **argv)
 	if (rc == 0)
 		rc = database_done(&j.d, &e);
 	if (rc == 0 && j.found == 0)
-		rc = fail_empty(&j, argv[0], &e);
+		rc = fail_empty(&j, q.refs[0].text, &e);
 	buf_close(&j.line);
 	file_wipe(&j.plain);
 	secret_keys_clear(&j.keys);
 	ls_table_close(&j.table);
 	database_close(&j.d);
-	return rc == 0 ? 0 : restore_fail(&e);
+	return query_args_finish(&q, rc, &e);
 }

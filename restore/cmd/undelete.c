@@ -10,21 +10,21 @@
 #include <unistd.h>
 
 #include "backup/query/selector_filter.h"
-#include "backup/source/locator.h"
 #include "restore/apply/apply.h"
 #include "restore/cmd/data_dir_report.h"
 #include "restore/cmd/rescue_summary.h"
-#include "restore/conf/print_notice.h"
-#include "restore/conf/settings.h"
 #include "restore/objects/deleted_objects.h"
 #include "restore/objects/deleted_state.h"
 #include "restore/objects/object_export.h"
+#include "restore/objects/query_args.h"
 #include "restore/objects/recreate.h"
 #include "restore/objects/undelete_hints.h"
 #include "util/base/escape.h"
 
 struct undelete {
+	struct query_args q;
 	const struct settings *s;
+	_Bool searches;                 /* for the deletion */
 	struct deleted_state state;     /* if no snapshot is given */
 	struct deleted_objects m;
 	struct object_export out;
@@ -157,12 +157,13 @@ static int summarize(struct undelete *j, struct err *e)
 
 /* An empty selection must not read as "there is no backup" if the namespace
  * was merely deleted before the selected revision. */
-static int fail_empty(struct undelete *j, const char *path, struct err *e)
+static int fail_empty(struct undelete *j, struct err *e)
 {
+	const char *path = j->q.refs[0].text;
 	const char *space = j->m.pick.space;
 
 	if (space == NULL || j->m.pick.prefix != NULL ||
-	    !deleted_state_explain(&j->m, e)) {
+	    !deleted_state_explain(&j->m, j->q.refs, e)) {
 		check_namespaces(j);
 		(void)!selector_none(&j->m.pick, &j->m.d.view, path, e);
 	}
@@ -177,28 +178,6 @@ static int fail_empty(struct undelete *j, const char *path, struct err *e)
 
 /* ---- arguments: A [B] [KIND[/NAME] | KIND NAME | /KEY] ---- */
 
-static struct {
-	restore_cmd_resolver resolve;
-	void *arg;
-} resolver;
-
-void restore_cmd_undelete_resolve_with(restore_cmd_resolver resolve, void *arg)
-{
-	resolver.resolve = resolve;
-	resolver.arg = arg;
-}
-
-static struct {
-	_Bool enabled;
-	const struct backups_hosts *hosts;
-} search;
-
-void restore_cmd_undelete_search(const struct backups_hosts *hosts)
-{
-	search.enabled = 1;
-	search.hosts = hosts;
-}
-
 static _Bool is_file(const char *path)
 {
 	struct stat st;
@@ -208,15 +187,20 @@ static _Bool is_file(const char *path)
 
 /* Open B, the snapshot or kubectl output that shows which objects still exist.
  * An existing file is not resolved as a snapshot name, because it may be
- * kubectl output. */
+ * kubectl output.  Without a name, B is the newest state next to A. */
 static int open_b(struct undelete *j, const char *name, struct err *e)
 {
-	if (resolver.resolve != NULL && !is_file(name) &&
-	    resolver.resolve(resolver.arg, &name, e) < 0)
+	struct backup_ref *b = &j->q.refs[1];
+
+	if (name == NULL)
+		*b = j->q.refs[0];
+	else if (backup_ref_name(name) != NULL && is_file(name))
+		*b = BACKUP_REF_FILE(name, name);
+	else if (locator_find(&j->q.locator, name, b, e) < 0)
 		return -1;
 	j->m.now.filter = selector_filter_for(&j->m.pick,
 	                                      SELECTOR_FILTER_RELATED);
-	if (live_objects_open(&j->m.now, name, e) < 0)
+	if (live_objects_open(&j->m.now, b, e) < 0)
 		return -1;
 	if (j->s->apply)
 		return err_set(e, ERR_REFUSED, "--apply compares with the live "
@@ -224,34 +208,96 @@ static int open_b(struct undelete *j, const char *name, struct err *e)
 	return 0;
 }
 
-/* Is the second argument certainly B, the current state, and not a kind? */
-static _Bool is_clearly_b(int argc, char **argv)
+/* Is the argument after A certainly B, the current state, and not a kind? */
+static _Bool is_clearly_b(const struct query_args *q)
 {
-	if (argc < 2 || search.enabled)
+	const char *arg = q->argv[0];
+
+	if (q->given == 0 || q->argc == 0)
 		return 0;
-	return argc == 4 || strcmp(argv[1], CATALOG_LATEST) == 0 ||
-	       (argc == 3 && strchr(argv[1], '/') != NULL) ||
-	       is_file(argv[1]) || locator_is_elsewhere(argv[1]);
+	return q->argc == 3 || backup_ref_name(arg) == NULL ||
+	       (q->argc == 2 && strchr(arg, '/') != NULL) || is_file(arg) ||
+	       locator_is_elsewhere(&q->locator, arg);
 }
 
-static int parse_selector(struct undelete *j, int argc, char **argv,
-                          struct err *e)
+static void take_b(struct undelete *j)
 {
-	const int first = j->m.compared ? 2 : 1;
+	j->m.compared = 1;
+	j->q.given++;
+	j->q.argc--;
+	j->q.argv++;
+}
 
-	return selector_parse(&j->m.pick, argc - first, argv + first,
-	                      settings_namespace(j->s), e);
+/* No snapshot is named, so search for the deletion unless a time is given. */
+static int choose_states(struct undelete *j, struct err *e)
+{
+	struct selector *p = &j->m.pick;
+
+	/* A Namespace is of no use without its contents. */
+	if (p->name != NULL && p->name[0] != '\0' && p->n_kinds == 1 &&
+	    !p->kinds[0].custom &&
+	    resource_key_matches(p->word, "namespaces") &&
+	    selector_parse(p, 0, NULL, p->name, e) < 0)
+		return -1;
+	j->searches = !settings_has_pitr(j->s);
+	/* --apply compares with the live cluster instead. */
+	j->m.compared = !j->searches && !j->s->apply;
+	if (j->searches && (p->prefix != NULL ||
+	                    ((p->name == NULL || p->name[0] == '\0') &&
+	                     p->space == NULL)))
+		return err_set(e, ERR_USAGE, "'undelete' needs -n NAMESPACE, "
+		               "KIND/NAME, --at TIME or a snapshot");
+	return 0;
+}
+
+static int read_args(struct undelete *j, struct err *e)
+{
+	struct query_args *q = &j->q;
+
+	if (is_clearly_b(q))
+		take_b(j);
+	if (query_args_select(q, &j->m.pick, e) < 0 ||
+	    (q->given == 0 && choose_states(j, e) < 0))
+		return -1;
+	if (j->s->salvage) {
+		if (q->given == 0 || j->s->at != NULL ||
+		    backup_ref_name(basename(q->backups[0])) == NULL ||
+		    j->s->timeline != NULL)
+			return err_set(e, ERR_USAGE, "--salvage needs the path "
+			               "of a database or data directory, and "
+			               "cannot be combined with --at or "
+			               "--timeline");
+		q->refs[0] = BACKUP_REF_FILE(q->backups[0], q->backups[0]);
+		q->count = 0;
+	}
+	if (query_args_locate(q, e) < 0)
+		return -1;
+	if (q->given == 1 && q->refs[0].is_location)
+		return choose_states(j, e);
+	return 0;
+}
+
+/* The only argument may be a namespace that lacks its -n. */
+static void hint_namespace(const struct query_args *q, struct err *e)
+{
+	const char *arg = q->backups[0];
+
+	if (e->kind == ERR_MISSING && q->given == 1 && q->argc == 0 &&
+	    q->s.space == NULL && !settings_has_pitr(&q->s) &&
+	    backup_ref_name(arg) != NULL && strpbrk(arg, "/:._") == NULL)
+		(void)err_hint(e, "if '%s' is a namespace, run 'lifeboat "
+		               "undelete -n %s'", arg, arg);
 }
 
 /* The second argument is not a kind in the snapshot A, so try it as the
  * snapshot B. If that fails too, it is a misspelt kind or snapshot name. */
-static int retry_as_b(struct undelete *j, int argc, char **argv, struct err *e)
+static int retry_as_b(struct undelete *j, struct err *e)
 {
 	struct err why = ERR_INIT;
 
-	if (open_b(j, argv[1], &why) == 0) {
-		j->m.compared = 1;
-		if (parse_selector(j, argc, argv, e) < 0)
+	if (open_b(j, j->q.argv[0], &why) == 0) {
+		take_b(j);
+		if (query_args_select(&j->q, &j->m.pick, e) < 0)
 			return -1;
 		return secret_keys_learn(&j->out.keys, &j->m.pick, &j->m.d.view,
 		                         e);
@@ -261,7 +307,7 @@ static int retry_as_b(struct undelete *j, int argc, char **argv, struct err *e)
 		*e = why;
 		return -1;
 	}
-	if (selector_none(&j->m.pick, &j->m.d.view, argv[0], e) < 0)
+	if (selector_none(&j->m.pick, &j->m.d.view, j->q.refs[0].text, e) < 0)
 		(void)err_hint(e, "it is not a snapshot or list to compare "
 		               "with either: %s", why.text);
 	return -1;
@@ -318,25 +364,26 @@ static int open_salvaged(struct undelete *j, char *path,
 	(void)snprintf(copy, sizeof(copy), "/proc/self/fd/%d", fd);
 	/* The copy has no change log, so --revision reads its own history. */
 	j->m.d.in.target.revision = 0;
-	rc = database_open(&j->m.d, copy, o, print_notice, e);
+	rc = database_open(&j->m.d, &BACKUP_REF_FILE(copy, path), o,
+	                   print_notice, e);
 	if (rc == 0)
 		rc = database_check(&j->m.d, e);
-	j->m.d.in.path = path;
 	(void)close(fd);
 	return rc;
 }
 
-static int open_a(struct undelete *j, char *path,
-                  const struct keyspace_options *o, struct err *e)
+static int open_a(struct undelete *j, const struct keyspace_options *o,
+                  struct err *e)
 {
+	const struct backup_ref *a = &j->q.refs[0];
 	struct stat st;
 
 	if (j->s->salvage)
-		return open_salvaged(j, path, o, e);
-	if (database_open(&j->m.d, path, o, print_notice, e) == 0 &&
+		return open_salvaged(j, j->q.backups[0], o, e);
+	if (database_open(&j->m.d, a, o, print_notice, e) == 0 &&
 	    database_check(&j->m.d, e) == 0)
 		return 0;
-	if (stat(path, &st) == 0)
+	if (a->kind == BACKUP_FILE && stat(a->path, &st) == 0)
 		j->suggests_salvage = S_ISDIR(st.st_mode) ||
 		                      (e->kind == ERR_CORRUPT &&
 		                       database_extract_is_plain(&j->m.d.in));
@@ -353,7 +400,7 @@ static int fail_uncertain(struct err *e)
 
 /* ---- the command ---- */
 
-static int open_inputs(struct undelete *j, int argc, char **argv, struct err *e)
+static int open_inputs(struct undelete *j, struct err *e)
 {
 	struct deleted_objects *m = &j->m;
 	const struct keyspace_options o = {
@@ -363,28 +410,23 @@ static int open_inputs(struct undelete *j, int argc, char **argv, struct err *e)
 	};
 
 	m->now.filter = o.filter;
-	if (j->s->salvage && (search.enabled || pitr_is_latest(argv[0]) ||
-	                      j->s->at != NULL || j->s->timeline != NULL))
-		return err_set(e, ERR_USAGE, "--salvage needs the path of a "
-		               "database or data directory, and cannot be "
-		               "combined with --at or --timeline");
-	if (search.enabled) {
+	if (j->searches) {
 		j->state.backups = (struct backups){
-			.latest = argv[0], .hosts = search.hosts,
+			.set = j->q.refs[0].set,
 			.identity = j->s->identity, .filter = o.filter,
 		};
 		j->state.live = j->s->apply;
-		search.enabled = 0;
 		return deleted_state_open(&j->state, m, e);
 	}
 	/* Check the files one at a time to limit memory use. */
-	if (open_a(j, argv[0], &o, e) < 0 ||
+	if (open_a(j, &o, e) < 0 ||
 	    secret_keys_learn(&j->out.keys, &m->pick, &m->d.view, e) < 0)
 		return -1;
 	if (m->compared)
-		return open_b(j, argv[1], e);
-	if (argc > 1 && !selector_is_recognized(&m->pick, &m->d.view))
-		return retry_as_b(j, argc, argv, e);
+		return open_b(j, j->q.given > 1 ? j->q.backups[1] : NULL, e);
+	if (j->q.given > 0 && j->q.argc > 0 &&
+	    !selector_is_recognized(&m->pick, &m->d.view))
+		return retry_as_b(j, e);
 	return 0;
 }
 
@@ -413,10 +455,43 @@ static int apply_objects(struct undelete *j, struct err *e)
 	return apply_run(&j->cluster, &j->m, &j->state, j->s, e);
 }
 
+static int run(struct undelete *j, struct err *e)
+{
+	const struct settings *s = j->s;
+	struct deleted_objects *m = &j->m;
+
+	m->reader = m->now.reader = &j->out;
+	m->d.in.identity = m->now.d.in.identity = s->identity;
+	m->d.in.target = settings_pitr(s);
+	m->now.all_kinds = s->all_kinds;
+	if (read_args(j, e) < 0 ||
+	    object_export_open(&j->out, &(struct object_export_options){
+		    .secrets = 1, .omits_managed_fields = 1,
+		    .version = s->for_version, .token_file = s->token_file,
+		    .encryption_config = s->encryption_config,
+	    }, e) < 0 ||
+	    apply_connect(&j->cluster, s, e) < 0 || open_inputs(j, e) < 0 ||
+	    load_keys(j, e) < 0)
+		return -1;
+	if (j->out.minor == 0)
+		j->out.minor = m->now.minor;
+	object_export_for(&j->out, m->compared && !m->now.is_list
+	                  ? &m->now.d.view : &m->d.view);
+	if (deleted_objects_choose(m, e) < 0)
+		return -1;
+	/* Print no manifest for an empty selection: it may be piped into
+	 * kubectl. */
+	if (m->picked == 0)
+		return fail_empty(j, e);
+	if ((s->apply ? apply_objects(j, e) : print_objects(j, e)) < 0)
+		return -1;
+	return j->uncertain ? fail_uncertain(e) : 0;
+}
+
 int restore_cmd_undelete(void *config, int argc, char **argv)
 {
 	struct undelete j = {
-		.s = config,
+		.s = &j.q.s,
 		.m = DELETED_OBJECTS_INIT,
 		.out = OBJECT_EXPORT_INIT,
 		.manifest = { .m = &j.m, .todo = &j.todo },
@@ -425,46 +500,16 @@ int restore_cmd_undelete(void *config, int argc, char **argv)
 	int rc;
 
 	undelete_hints_init(&j.todo);
-	j.m.compared = is_clearly_b(argc, argv);
-	j.m.reader = j.m.now.reader = &j.out;
-	j.m.d.in.identity = j.m.now.d.in.identity = j.s->identity;
-	j.m.d.in.target = settings_pitr(j.s);
-	j.m.now.all_kinds = j.s->all_kinds;
-	rc = parse_selector(&j, argc, argv, &e);
-	if (rc == 0)
-		rc = object_export_open(&j.out, &(struct object_export_options){
-			.secrets = 1, .omits_managed_fields = 1,
-			.version = j.s->for_version,
-			.encryption_config = j.s->encryption_config,
-			.token_file = j.s->token_file,
-		}, &e);
-	if (rc == 0)
-		rc = apply_connect(&j.cluster, j.s, &e);
-	if (rc == 0)
-		rc = open_inputs(&j, argc, argv, &e);
-	if (rc == 0)
-		rc = load_keys(&j, &e);
-	if (j.out.minor == 0)
-		j.out.minor = j.m.now.minor;
-	object_export_for(&j.out, j.m.compared && !j.m.now.is_list
-	                  ? &j.m.now.d.view : &j.m.d.view);
-	if (rc == 0)
-		rc = deleted_objects_choose(&j.m, &e);
-	/* Print no manifest for an empty selection: it may be piped into
-	 * kubectl. */
-	if (rc == 0 && j.m.picked == 0)
-		rc = fail_empty(&j, argv[0], &e);
-	if (rc == 0)
-		rc = j.s->apply ? apply_objects(&j, &e) : print_objects(&j, &e);
-	if (rc == 0 && j.uncertain)
-		rc = fail_uncertain(&e);
+	query_args_split(&j.q, config, 1, argc, argv);
+	rc = run(&j, &e);
 	live_cluster_close(&j.cluster);
 	recreate_clear(&j.manifest);
 	undelete_hints_close(&j.todo);
 	deleted_objects_close(&j.m);
 	object_export_close(&j.out);
 	if (rc < 0)
-		rc = restore_fail(&e);
+		hint_namespace(&j.q, &e);
+	rc = query_args_finish(&j.q, rc, &e);
 	/* This hint is printed separately, because `e` may have no room. */
 	if (j.suggests_salvage)
 		(void)fprintf(stderr, "hint: --salvage reads the intact "

@@ -27,19 +27,19 @@ static int check(const struct batch *b, const char *path,
 	const struct verify_options o = {
 		.spill_dir = tempfile_dir(), .stop = b->stop,
 	};
-	struct verify_record file;
+	struct locator l = settings_locator(b->s);
+	struct snapshot_file file = { .store = NULL };
 	struct err why = ERR_INIT;
-	int fd = -1, rc = verify_record_open(&file, path, b->stop, &fd, e);
-	_Bool opened = rc == 0;
+	int fd = -1, rc = -1;
+	_Bool opened = locator_find_file(&l, path, &file, e) == 0 &&
+	               snapshot_file_open(&file, NULL, &fd, e) == 0;
 
-	if (rc == 0)
-		rc = snapshot_file_decrypt(&fd, b->s->identity, e);
-	if (rc == 0)
+	if (opened && snapshot_file_decrypt(&fd, b->s->identity, e) == 0)
 		rc = verify_print_progress(fd, &o, r, e);
-	if (verify_record_write(&file, r, rc < 0 ? e : NULL, &why) < 0)
+	if (verify_record_write(&file, r, rc < 0 ? e : NULL, b->stop, &why) < 0)
 		warnx("warning: cannot record the result for '%s': %s", path,
 		      why.text);
-	verify_record_close(&file);
+	locator_close(&l);
 	if (!opened)
 		return -1;
 	if (rc == 0 && r->ok)

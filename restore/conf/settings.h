@@ -5,11 +5,14 @@
 #include <stdint.h>
 
 #include "backup/datadir/pitr.h"
+#include "cluster/backups/backup_flags.h"
 #include "cluster/plan/s3_flags.h"
 #include "db/etcd/etcd_flags.h"
+#include "restore/conf/print_notice.h"
 
 struct settings {
 	char *config;                   /* always NULL: no configuration file */
+	struct backup_flags backups;
 	char *data_dir, *wal_dir;
 	char *name, *initial_cluster, *initial_cluster_token;
 	char *initial_advertise_peer_urls;
@@ -59,6 +62,17 @@ static inline struct pitr settings_pitr(const struct settings *s)
 	return (struct pitr){
 		.at = s->at, .revision = s->revision, .timeline = s->timeline,
 	};
+}
+
+/* Return the locator for the options.  Call locator_close() afterwards. */
+static inline struct locator settings_locator(const struct settings *s)
+{
+	return backup_flags_locator(&s->backups, s->quiet, print_notice);
+}
+
+static inline _Bool settings_has_pitr(const struct settings *s)
+{
+	return s->at != NULL || s->revision != 0 || s->timeline != NULL;
 }
 
 /* Fail with ERR_USAGE if --lost is given without --ssh. */

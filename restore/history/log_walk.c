@@ -327,9 +327,9 @@ static int fail_no_log(const struct log_walk *w, struct err *e)
 	if (w->points.changes.count > 0)
 		return err_set(e, ERR_MISSING,
 		               "'%s' has no change log for timeline %s",
-		               w->source->label, w->timeline);
+		               w->set->label, w->timeline);
 	(void)err_set(e, ERR_MISSING, "'%s' has no change log",
-	              w->source->label);
+	              w->set->label);
 	return err_hint(e, "'lifeboat daemon run' records one next to its "
 	                "snapshots");
 }
@@ -395,8 +395,7 @@ static int report_damage(struct log_walk *w, struct err *e)
 static int read_index(struct log_walk *w, struct err *e)
 {
 	w->points = (struct recovery_points)RECOVERY_POINTS_INIT;
-	if (recovery_points_read(&w->points, w->source->store,
-	                         w->source->snapshots, e) < 0)
+	if (backup_set_read_points(w->set, &w->points, e) < 0)
 		return -1;
 	w->points.changes.own = w->keys;
 	return w->points.changes.count > 0 ? 0 : fail_no_log(w, e);
@@ -457,7 +456,8 @@ int log_walk_resume(struct log_walk *w, struct err *e)
 
 	log_walk_close(w);
 	w->at.timeline = NULL;
-	if (log_source_refresh(w->source, e) < 0 || read_index(w, e) < 0)
+	backup_set_forget(w->set);
+	if (read_index(w, e) < 0)
 		return -1;
 	sort_chains(l);
 	for (size_t i = 0; i < l->count; i++)

@@ -10,7 +10,7 @@
 
 #include "backup/changelog/recovery_points.h"
 #include "backup/datadir/time_parse.h"
-#include "restore/history/log_source.h"
+#include "backup/source/backup_set.h"
 
 struct log_walk_row {
 	const struct changelog_reader_item *item;
@@ -44,7 +44,7 @@ struct log_walk_position {
 };
 
 struct log_walk {
-	struct log_source *source;
+	struct backup_set *set;
 	const struct age_keys *keys;    /* decrypt the change log */
 	const char *timeline;           /* as in timeline_select.h, or NULL */
 	struct time_parse_range range;

@@ -131,20 +131,11 @@ static const struct catalog_entry *choose_snapshot(
 static int open_state(struct previous *p, const char *name, uint64_t revision,
                       struct err *e)
 {
-	const struct log_source *source = p->walk->source;
-	const struct backups_hosts *hosts = source->hosts;
-	const struct pitr target = { .revision = revision };
-	const char *path = p->path;
+	const struct backup_ref ref = backup_ref_in(p->walk->set, name);
 
 	p->snapshot.in.identity = p->identity;
-	if (hosts == NULL) {
-		(void)snprintf(p->path, sizeof(p->path), "%s%s",
-		               source->location, name);
-		p->snapshot.in.target = target;
-	} else if (hosts->download(hosts->arg, name, &target, &path, e) < 0) {
-		return -1;
-	}
-	if (database_open(&p->snapshot, path, &p->keys, print_warning, e) < 0)
+	p->snapshot.in.target.revision = revision;
+	if (database_open(&p->snapshot, &ref, &p->keys, print_warning, e) < 0)
 		return -1;
 	return database_check(&p->snapshot, e);
 }
@@ -153,7 +144,7 @@ int previous_load_keys(struct previous *p, struct secret_keys *keys,
                        struct err *e)
 {
 	const struct catalog_entry *en = catalog_newest(
-		p->walk->source->snapshots, ~(1U << VERDICT_DAMAGED), NULL);
+		&p->walk->set->snapshots, ~(1U << VERDICT_DAMAGED), NULL);
 	int rc;
 
 	if (en == NULL)
@@ -172,12 +163,10 @@ int previous_load_keys(struct previous *p, struct secret_keys *keys,
 static int open_snapshot(struct previous *p, const struct log_walk_row *row,
                          struct err *e)
 {
-	const struct log_source *source = p->walk->source;
 	const struct catalog_entry *en = choose_snapshot(p, row);
 	struct err why = ERR_INIT;
 
-	if (en == NULL ||
-	    (source->hosts == NULL && source->location[0] == '\0'))
+	if (en == NULL)
 		return 0;
 	p->is_open = open_state(p, en->name, en->revision < row->known_after
 	                        ? row->known_after : 0, &why) == 0;

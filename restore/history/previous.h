@@ -28,7 +28,6 @@ struct previous {
 	void *versions;                 /* a tsearch() tree */
 	size_t bytes;                   /* of the values in it */
 	struct database snapshot;
-	char path[PATH_MAX + STORE_NAME_MAX];   /* of the snapshot */
 	_Bool is_open, has_failed;      /* the snapshot */
 };
 

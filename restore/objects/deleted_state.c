@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "util/base/escape.h"
-#include "util/base/str.h"
 
 #define LATEST_HINT "give 'latest' as the first argument"
 
@@ -97,7 +96,7 @@ static int fail_not_found(const struct deletion_search *s, struct err *e)
 		(void)err_hint(e, "check the spelling; the backups end at %s",
 		               end);
 	}
-	if (s->backups->points.timelines.count > 1)
+	if (s->backups->set->points.timelines.count > 1)
 		(void)err_hint(e, "only the current timeline was searched; "
 		               "select another with --timeline");
 	return -1;
@@ -137,8 +136,8 @@ static void warn_unreadable(const struct catalog *all)
 			              escape_name(all->entries[i].name, shown));
 }
 
-static int search(struct deleted_state *t, struct deleted_objects *m,
-                  struct err *e)
+int deleted_state_open(struct deleted_state *t, struct deleted_objects *m,
+                       struct err *e)
 {
 	struct secret_keys *keys = &m->reader->keys;
 	struct deletion_search *s = &t->search;
@@ -150,7 +149,7 @@ static int search(struct deleted_state *t, struct deleted_objects *m,
 	    secret_keys_load(keys, &m->now.d, NULL, e) < 0 ||
 	    secret_keys_learn(keys, &m->pick, &m->now.d.view, e) < 0)
 		return -1;
-	warn_unreadable(t->backups.points.snapshots);
+	warn_unreadable(t->backups.set->points.snapshots);
 	if (deletion_search_run(s, &m->now.d, &m->d, e) < 0)
 		return -1;
 	if (!s->found)
@@ -162,37 +161,28 @@ static int search(struct deleted_state *t, struct deleted_objects *m,
 	return secret_keys_learn(keys, &m->pick, &m->d.view, e);
 }
 
-int deleted_state_open(struct deleted_state *t, struct deleted_objects *m,
-                       struct err *e)
-{
-	const int rc = search(t, m, e);
-
-	backups_close(&t->backups);
-	return rc;
-}
-
 static int search_within(struct deleted_state *t, struct deleted_objects *m,
                          struct err *e)
 {
 	struct backups *b = &t->backups;
-	int rc;
 
-	b->latest = m->d.in.path;
 	b->identity = m->d.in.identity;
 	/* With several timelines, `m->d` need not be on the current one. */
-	if (str_has_suffix(b->latest, CATALOG_LATEST) &&
-	    backups_list(b, e) == 0 && b->points.timelines.count == 1)
+	if (b->set != NULL && backups_list(b, e) == 0 &&
+	    b->set->points.timelines.count == 1)
 		t->search.backups = b;
-	rc = choose_namespace(t, m->pick.space, e);
-	if (rc == 0)
-		rc = deletion_search_within(&t->search, &m->d, e);
-	backups_close(b);
-	return rc;
+	if (choose_namespace(t, m->pick.space, e) < 0)
+		return -1;
+	return deletion_search_within(&t->search, &m->d, e);
 }
 
-_Bool deleted_state_explain(struct deleted_objects *m, struct err *e)
+_Bool deleted_state_explain(struct deleted_objects *m,
+                            const struct backup_ref *ref, struct err *e)
 {
-	struct deleted_state t = { .search.reader = m->reader };
+	struct deleted_state t = {
+		.search.reader = m->reader,
+		.backups.set = ref->kind == BACKUP_NEWEST ? ref->set : NULL,
+	};
 	const struct deletion_search *s = &t.search;
 	struct err unused = ERR_INIT;   /* the caller has a general message */
 	char title[TITLE];

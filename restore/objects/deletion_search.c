@@ -132,7 +132,7 @@ static _Bool is_current(const struct backups *b,
                         const struct changelog_index_chain *c)
 {
 	return b->timeline != NULL &&
-	       recovery_points_timeline(&b->points, c) == b->timeline;
+	       recovery_points_timeline(&b->set->points, c) == b->timeline;
 }
 
 /* Find an intact file with the changes of `revision`.  Returns 0 if there is
@@ -140,7 +140,7 @@ static _Bool is_current(const struct backups *b,
 static int find_file(struct backups *b, uint64_t revision,
                      struct changelog_reader_input *out, struct err *e)
 {
-	struct changelog_index *l = &b->points.changes;
+	struct changelog_index *l = &b->set->points.changes;
 
 	for (size_t i = 0; i < l->count; ) {
 		const struct changelog_index_chain *c = &l->chains[i++];
@@ -171,7 +171,7 @@ static int scan_file(struct row_scan *c, struct changelog_reader_input file,
 {
 	struct changelog_reader_item it;
 	struct changelog_reader *in = NULL;
-	int rc = changelog_reader_open(&in, file, &c->s->backups->keys, e);
+	int rc = changelog_reader_open(&in, file, &c->s->backups->set->keys, e);
 
 	while (rc == 0 && (rc = changelog_reader_next(in, &it, e)) == 0 &&
 	       it.type != 0)
@@ -264,7 +264,7 @@ static int scan_history(struct row_scan *c, struct database *d, struct err *e)
 static int search_history(struct deletion_search *s, struct database *open,
                           struct database *d, struct err *e)
 {
-	const struct catalog *all = s->backups->points.snapshots;
+	const struct catalog *all = s->backups->set->points.snapshots;
 	struct row_scan c = { .s = s, .until = s->gone.revision };
 	const struct catalog_entry *first = NULL;
 
@@ -299,7 +299,7 @@ static int search_history(struct deletion_search *s, struct database *open,
 static const struct catalog_entry *previous_snapshot(struct deletion_search *s,
                                                      uint64_t revision)
 {
-	const struct catalog *all = s->backups->points.snapshots;
+	const struct catalog *all = s->backups->set->points.snapshots;
 	const struct catalog_entry *best = NULL;
 
 	while (s->backups->timeline == NULL && s->next_entry > 0)
@@ -322,7 +322,7 @@ static const struct catalog_entry *previous_snapshot(struct deletion_search *s,
 static const struct changelog_index_chain *
 previous_chain(const struct backups *b, uint64_t revision)
 {
-	const struct recovery_points *m = &b->points;
+	const struct recovery_points *m = &b->set->points;
 	const struct changelog_index_chain *best = NULL;
 
 	for (size_t i = 0; i < m->changes.count; i++) {
@@ -339,16 +339,6 @@ previous_chain(const struct backups *b, uint64_t revision)
 	return best;
 }
 
-/* If the chain is damaged, split it at the damage and return true. */
-static _Bool split_if_damaged(struct backups *b,
-                              const struct changelog_index_chain *c)
-{
-	struct err why = ERR_INIT;
-
-	return changelog_index_check(&b->points.changes, c, c->after, c->last,
-	                             &why) < 0 && why.kind == ERR_CORRUPT;
-}
-
 /* Open the last state before a gap.  Returns 0 if there is none. */
 static int open_previous(struct deletion_search *s, struct database *d,
                          struct err *e)
@@ -356,6 +346,8 @@ static int open_previous(struct deletion_search *s, struct database *d,
 	const uint64_t revision = s->gone.revision;
 	const struct changelog_index_chain *c =
 		previous_chain(s->backups, revision);
+	const uint64_t last = c != NULL ? c->last : 0;
+	const int64_t until_ms = c != NULL ? c->until_ms : 0;
 	const struct catalog_entry *en;
 
 	while ((en = previous_snapshot(s, revision)) != NULL &&
@@ -368,12 +360,13 @@ static int open_previous(struct deletion_search *s, struct database *d,
 	}
 	if (c == NULL)
 		return 0;
-	if (open_state(s, CATALOG_LATEST, c->last, d, e) == 0) {
-		s->state_ms = c->until_ms;
+	if (open_state(s, NULL, last, d, e) == 0) {
+		s->state_ms = until_ms;
 		return 1;
 	}
-	/* The index learns of damage only when a chain is checked. */
-	if (e->kind == ERR_STOPPED || !split_if_damaged(s->backups, c))
+	/* If the attempt found damage, it has split the chain there. */
+	c = previous_chain(s->backups, revision);
+	if (e->kind == ERR_STOPPED || (c != NULL && c->last == last))
 		return -1;
 	return open_previous(s, d, e);
 }
@@ -390,7 +383,7 @@ static int step_back(struct deletion_search *s, struct database *open,
 	if (in_log < 0 || (in_log == 0 && search_history(s, open, d, e) < 0))
 		return -1;
 	if (s->gone.changed) {
-		if (open_state(s, in_log ? CATALOG_LATEST : s->snapshot,
+		if (open_state(s, in_log ? NULL : s->snapshot,
 		               s->gone.revision - 1, d, e) == 0)
 			return 1;
 		/* The revision is compacted, or outside the recovery window. */
@@ -422,9 +415,9 @@ int deletion_search_run(struct deletion_search *s, struct database *newest,
 	struct record r = { .key = NULL };
 	enum state state;
 
-	s->snapshot = CATALOG_LATEST;
+	s->snapshot = NULL;
 	s->state_ms = timeline != NULL ? timeline->until_ms : 0;
-	s->next_entry = s->backups->points.snapshots->count;
+	s->next_entry = s->backups->set->points.snapshots->count;
 	if (look_up(s, newest, &state, &r, e) < 0)
 		return -1;
 	s->exists = state == LIVE;

@@ -33,7 +33,7 @@ struct deletion_search {
 	struct deletion_search_point gone;
 	struct deletion_search_point earlier;   /* a previous deletion, if
 	                                         * `changed` is set */
-	const char *snapshot;           /* the last state opened, or "latest" */
+	const char *snapshot;           /* the last one opened; NULL: newest */
 	int64_t state_ms;               /* its time; 0: unknown */
 	size_t next_entry;              /* for snapshots without a revision */
 };

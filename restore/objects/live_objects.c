@@ -370,20 +370,21 @@ static int read_output(struct live_objects *p, const char *path, struct err *e)
 
 /* ---- lookup ---- */
 
-int live_objects_open(struct live_objects *p, const char *path, struct err *e)
+int live_objects_open(struct live_objects *p, const struct backup_ref *ref,
+                      struct err *e)
 {
 	const struct keyspace_options o = { .filter = p->filter };
 	struct err why = ERR_INIT;
 
-	if (database_open(&p->d, path, &o, print_notice, &why) == 0)
+	if (database_open(&p->d, ref, &o, print_notice, &why) == 0)
 		return database_check(&p->d, e);
-	if (why.kind != ERR_FORM) {
+	if (why.kind != ERR_FORM || ref->kind != BACKUP_FILE) {
 		*e = why;
 		return -1;
 	}
-	return read_output(p, path, e) == 0 ? 0
+	return read_output(p, ref->path, e) == 0 ? 0
 	       : err_wrap(e, "'%s' is neither a snapshot nor the output of "
-	                  "'kubectl get'", path);
+	                  "'kubectl get'", ref->text);
 }
 
 /* The kind of an encrypted object can only be derived from its key. */

@@ -80,8 +80,8 @@ struct live_objects {
 
 /* Open a snapshot in any format, or the YAML or JSON output of `kubectl get`.
  * Call live_objects_close() even on failure. */
-int live_objects_open(struct live_objects *p, const char *path, struct err *e)
-	MUST_USE;
+int live_objects_open(struct live_objects *p, const struct backup_ref *ref,
+                      struct err *e) MUST_USE;
 /* Return the current state of the snapshot's record `r`, whose parsed key is
  * `n`. */
 enum live_objects_state live_objects_look(struct live_objects *p,

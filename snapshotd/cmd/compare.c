@@ -6,6 +6,7 @@
 
 #include "snapshotd/cmd/commands.h"
 #include "snapshotd/conf/discovery.h"
+#include "snapshotd/work/selection.h"
 #include "util/cli/cli.h"
 
 enum { DEFAULT_WAIT_MS = 20 * 60000 };
@@ -30,20 +31,33 @@ static int check_result(const struct consistency_wait_result *r, struct err *e)
 	return 0;
 }
 
-int snapshotd_cmd_compare(void *config, int argc, char **argv)
+static int compare(const struct settings *s, const char *name, struct err *e)
 {
-	struct settings *s = config;
 	int64_t wait_ms = s->wait_compare_ms > 0 ? s->wait_compare_ms
 	                                         : DEFAULT_WAIT_MS;
 	struct consistency_wait_result r;
-	struct err e = ERR_INIT;
 
-	if (discovery_apply(s, &e) < 0)
+	if (s->dest != NULL)
+		return err_set(e, ERR_USAGE, "'snapshot compare' needs a "
+		               "snapshot in a local snapshot directory");
+	consistency_wait_pending(s, name, wait_ms, compare_print, &r);
+	*e = r.err;
+	return r.ok ? check_result(&r, e) : -1;
+}
+
+int snapshotd_cmd_compare(void *config, int argc, char **argv)
+{
+	struct err e = ERR_INIT;
+	struct selection sel;
+	int rc;
+
+	if (discovery_apply(config, &e) < 0)
 		return cli_fail(&e);
-	discovery_report(s);
-	consistency_wait_pending(s, argc > 0 ? argv[0] : NULL, wait_ms,
-	                         compare_print, &r);
-	if (!r.ok || check_result(&r, &r.err) < 0)
-		return cli_fail(&r.err);
-	return 0;
+	discovery_report(config);
+	selection_init(&sel, config);
+	rc = selection_find(&sel, argc > 0 ? argv[0] : NULL, &e);
+	if (rc == 0)
+		rc = compare(&sel.s, sel.ref.name, &e);
+	selection_close(&sel);
+	return rc == 0 ? 0 : cli_fail(&e);
 }

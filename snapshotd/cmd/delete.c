@@ -10,10 +10,12 @@
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/work/prune_scope.h"
 #include "snapshotd/work/repository.h"
+#include "snapshotd/work/selection.h"
 #include "util/base/escape.h"
 #include "util/cli/cli.h"
 
 struct deletion {
+	struct selection sel;
 	const struct settings *s;
 	const char *where;
 	struct repository repo;
@@ -69,10 +71,20 @@ static int check_pin(const struct deletion *d, const struct catalog_entry *en,
 
 /* "latest" and a prefix may select another file by the time the command is
  * repeated without --dry-run, so only a whole name is accepted. */
-static int choose(struct deletion *d, const char *name, struct err *e)
+static int choose(struct deletion *d, const char *arg, struct err *e)
 {
-	const struct catalog_entry *en = catalog_find(&d->repo.list, name);
+	const struct backup_set *set = d->sel.ref.set;
+	const struct catalog_entry *en;
+	const char *name;
 
+	if (selection_find_snapshot(&d->sel, arg, e) < 0)
+		return -1;
+	if (d->sel.ref.set != set)
+		return err_set(e, ERR_USAGE, "the snapshots are in different "
+		               "locations; run the command once for each "
+		               "location");
+	name = d->sel.ref.name;
+	en = name != NULL ? catalog_find(&d->repo.list, name) : NULL;
 	if (en == NULL) {
 		if (catalog_choose(&d->repo.list, name, d->where, &en, e) < 0)
 			return -1;
@@ -224,17 +236,20 @@ static int run(struct deletion *d, int argc, char **argv, struct err *e)
 
 int snapshotd_cmd_delete(void *config, int argc, char **argv)
 {
-	const struct settings *s = config;
 	struct deletion d = {
-		.s = s, .where = repository_name(s),
-		.repo = REPOSITORY_INIT, .scope = PRUNE_SCOPE_INIT,
+		.s = &d.sel.s, .repo = REPOSITORY_INIT,
+		.scope = PRUNE_SCOPE_INIT,
 	};
+	const struct settings *s = d.s;
 	struct err e = ERR_INIT;
-	int rc = 0;
+	int rc;
 
-	if (s->dest != NULL)
+	selection_init(&d.sel, config);
+	rc = selection_find_snapshot(&d.sel, argv[0], &e);
+	d.where = repository_name(s);
+	if (rc == 0 && s->dest != NULL)
 		rc = check_destination(s, &e);
-	else if (!s->dry_run)
+	else if (rc == 0 && !s->dry_run)
 		rc = repository_lock(&d.repo.lock, s->dir, REPOSITORY_PRUNE,
 		                     &e);
 	if (rc == 0)
@@ -242,5 +257,6 @@ int snapshotd_cmd_delete(void *config, int argc, char **argv)
 	free(d.chosen);
 	prune_scope_clear(&d.scope);
 	repository_close(&d.repo);
+	selection_close(&d.sel);
 	return rc == 0 ? 0 : cli_fail(&e);
 }

@@ -3,12 +3,8 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "backup/catalog/timeline_select.h"
-#include "backup/changelog/recovery_points.h"
 #include "snapshotd/work/drill.h"
-#include "snapshotd/work/repository.h"
 #include "util/base/progress.h"
 #include "util/cli/cli.h"
 #include "util/formats/jsonout.h"
@@ -57,48 +53,14 @@ static void print(const struct drill_result *r)
 	             (double)r->start_ms / 1000);
 }
 
-/* A path selects another snapshot directory, and the drill runs there. */
-static const char *split_path(char *path, struct settings *s)
-{
-	static char root[] = "/";
-	char *slash = strrchr(path, '/');
-
-	if (slash == NULL)
-		return path;
-	s->dir = slash == path ? root : path;
-	*slash = '\0';
-	return slash + 1;
-}
-
-/* Fail if etcd has lost its data. Its newest snapshot is then empty, but would
- * still pass the drill. */
-static int check_data_loss(const struct settings *s, struct err *e)
-{
-	struct recovery_points m = RECOVERY_POINTS_INIT;
-	struct repository repo = REPOSITORY_INIT;
-	int rc = repository_open(&repo, s, e);
-
-	if (rc == 0)
-		rc = recovery_points_read(&m, repo.store, &repo.list, e);
-	if (rc == 0)
-		rc = timeline_select_check_loss(&m.timelines, e);
-	recovery_points_clear(&m);
-	repository_close(&repo);
-	return rc;
-}
-
 int snapshotd_cmd_drill(void *config, int argc, char **argv)
 {
-	struct settings own = *(const struct settings *)config;
-	const struct settings *s = &own;
+	const struct settings *s = config;
 	struct drill_result r = { .err = ERR_INIT };
-	const char *name = argc > 0 ? split_path(argv[0], &own) : NULL;
+	const char *name = argc > 0 ? argv[0] : NULL;
 	struct progress bar;
 	struct err e = ERR_INIT;
 
-	if ((name == NULL || strcmp(name, CATALOG_LATEST) == 0) &&
-	    check_data_loss(s, &e) < 0)
-		return cli_fail(&e);
 	if (s->quiet)
 		progress_disable();
 	progress_start_brief(&bar, 2, "drill", 0, 0);

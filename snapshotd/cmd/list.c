@@ -4,15 +4,18 @@
 #include <err.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_points.h"
 #include "snapshotd/conf/settings.h"
 #include "snapshotd/work/prune_plan.h"
 #include "snapshotd/work/repository.h"
+#include "snapshotd/work/selection.h"
 #include "util/base/clock.h"
 #include "util/base/colour.h"
 #include "util/base/escape.h"
+#include "util/base/str.h"
 #include "util/base/units.h"
 #include "util/cli/cli.h"
 #include "util/formats/jsonout.h"
@@ -281,19 +284,15 @@ static void print_table(const struct settings *s,
 	print_summary(&t, list);
 }
 
-static int print_report(const struct settings *s, struct store *store,
+static int print_report(const struct settings *s, struct backup_set *set,
                         const struct prune_scope *scope, struct err *e)
 {
-	struct recovery_points m = RECOVERY_POINTS_INIT;
-	int rc = recovery_points_read(&m, store, scope->list, e);
-
-	if (rc == 0) {
-		print_table(s, scope, &m);
-		print_windows(&m);
-		print_warnings(&m);
-	}
-	recovery_points_clear(&m);
-	return rc;
+	if (backup_set_index(set, NULL, e) < 0)
+		return -1;
+	print_table(s, scope, &set->points);
+	print_windows(&set->points);
+	print_warnings(&set->points);
+	return 0;
 }
 
 /* For scripts: print the names that `verify`, `pin` and others accept. */
@@ -304,29 +303,59 @@ static void print_names(const struct catalog *list)
 			(void)printf("%s\n", list->entries[i].name);
 }
 
-int snapshotd_cmd_list(void *config, int argc, char **argv)
+static int list(const struct settings *s, struct backup_set *set, struct err *e)
 {
-	const struct settings *s = config;
 	struct repository repo = REPOSITORY_INIT;
 	struct prune_scope scope = PRUNE_SCOPE_INIT;
-	struct err e = ERR_INIT, ignored = ERR_INIT;
-	int rc;
+	struct err ignored = ERR_INIT;
+	int rc = backup_set_list(set, e);
 
-	(void)argc;
-	(void)argv;
-	rc = repository_open(&repo, s, &e);
 	/* The snapshot directory affects only the notes on exemptions. */
 	(void)!repository_read_local(&repo, s, &ignored);
 	if (rc == 0)
-		rc = prune_scope_find(&scope, &repo.list, repo.local, &e);
-	if (rc == 0 && s->json) {
-		rc = print_json(s, &scope, &e);
-	} else if (rc == 0 && s->quiet) {
-		print_names(&repo.list);
-	} else if (rc == 0) {
-		rc = print_report(s, repo.store, &scope, &e);
-	}
+		rc = prune_scope_find(&scope, &set->snapshots, repo.local, e);
+	if (rc == 0 && s->json)
+		rc = print_json(s, &scope, e);
+	else if (rc == 0 && s->quiet)
+		print_names(&set->snapshots);
+	else if (rc == 0)
+		rc = print_report(s, set, &scope, e);
 	prune_scope_clear(&scope);
 	repository_close(&repo);
+	if (rc < 0 || set->unknown == 0)
+		return rc;
+	return err_set(e, ERR_REMOTE, "the list is incomplete: %zu of %zu "
+	               "hosts could not be queried", set->unknown, set->count);
+}
+
+/* The argument is always a location, even if it is empty or missing. */
+static void set_location(struct settings *s, char *where)
+{
+	struct stat st;
+
+	if (str_has_suffix(where, ":")) {
+		where[strlen(where) - 1] = '\0';
+		s->dest = where;
+	} else if (stat(where, &st) == 0 && S_ISDIR(st.st_mode)) {
+		s->dir = where;
+	} else {
+		s->dest = where;
+	}
+}
+
+int snapshotd_cmd_list(void *config, int argc, char **argv)
+{
+	struct settings s = *(const struct settings *)config;
+	struct err e = ERR_INIT;
+	struct selection sel;
+	int rc;
+
+	if (argc > 0)
+		set_location(&s, argv[0]);
+	selection_init(&sel, &s);
+	rc = selection_find(&sel, NULL, &e);
+	if (rc == 0)
+		rc = list(&sel.s, sel.ref.set, &e);
+	selection_close(&sel);
 	return rc == 0 ? 0 : cli_fail(&e);
 }

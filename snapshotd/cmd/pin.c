@@ -8,6 +8,7 @@
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/work/pin_copy.h"
 #include "snapshotd/work/repository.h"
+#include "snapshotd/work/selection.h"
 #include "util/base/escape.h"
 #include "util/cli/cli.h"
 
@@ -33,39 +34,44 @@ static void set_pin_of_copy(const struct destination *p, const char *name,
 	store_close(store);
 }
 
-static int set_pin(const struct settings *s, const char *name, _Bool pinned,
-                   struct err *e)
+static int set_pin(const struct selection *sel, _Bool pinned, struct err *e)
 {
-	struct repository repo = REPOSITORY_INIT;
+	const struct settings *s = &sel->s;
+	struct backup_set *set = sel->ref.set;
 	const struct catalog_entry *en;
+	struct lock lock = LOCK_INIT;
+	struct snapshot_file file;
 	char shown[ESCAPE_MAX];
 	int rc = -1;
 
 	if (s->dest == NULL &&
-	    repository_lock(&repo.lock, s->dir, REPOSITORY_PRUNE, e) < 0)
+	    repository_lock(&lock, s->dir, REPOSITORY_PRUNE, e) < 0)
 		return -1;
-	if (repository_open(&repo, s, e) < 0)
+	backup_set_forget(set);         /* it may predate the lock */
+	/* Unlike a read, a pin never selects the snapshots of other tools. */
+	if (backup_set_list(set, e) < 0 ||
+	    catalog_choose(&set->snapshots, sel->ref.name, set->label, &en,
+	                   e) < 0 || backup_ref_file(&sel->ref, &file, e) < 0)
 		goto out;
-	if (catalog_choose(&repo.list, name, repository_name(s), &en, e) < 0)
-		goto out;
+	en = backup_set_entry(set, &file);
 	if (pinned && !catalog_is_snapshot(en))
 		(void)err_set(e, ERR_REFUSED, "cannot pin '%s': it is not a "
 		              "snapshot, and is never pruned", en->name);
 	else
-		rc = pinned ? store_pin(repo.store, en->name, e)
-		            : store_unpin(repo.store, en->name, e);
+		rc = pinned ? store_pin(en->store, en->name, e)
+		            : store_unpin(en->store, en->name, e);
 	if (rc == 0 && s->dest != NULL)
-		rc = pin_copy_detach(repo.store, en->name, e);
+		rc = pin_copy_detach(en->store, en->name, e);
 	if (rc < 0)
 		goto out;
 	(void)printf("%s %s\n", pinned ? "pinned" : "unpinned",
 	             escape_name(en->name, shown));
 	/* An unreachable destination must not block the daemon. */
-	lock_drop(&repo.lock);
+	lock_drop(&lock);
 	for (size_t i = 0; s->dest == NULL && i < s->dests.count; i++)
 		set_pin_of_copy(destinations_at(s, i), en->name, pinned);
 out:
-	repository_close(&repo);
+	lock_drop(&lock);
 	return rc;
 }
 
@@ -73,11 +79,16 @@ static int set_pins(const struct settings *s, int argc, char **argv,
                     _Bool pinned)
 {
 	struct err e = ERR_INIT;
+	struct selection sel;
+	int code = 0;
 
-	for (int i = 0; i < argc; i++)
-		if (set_pin(s, argv[i], pinned, &e) < 0)
-			return cli_fail(&e);
-	return 0;
+	selection_init(&sel, s);
+	for (int i = 0; code == 0 && i < argc; i++)
+		if (selection_find_snapshot(&sel, argv[i], &e) < 0 ||
+		    set_pin(&sel, pinned, &e) < 0)
+			code = cli_fail(&e);
+	selection_close(&sel);
+	return code;
 }
 
 int snapshotd_cmd_pin(void *config, int argc, char **argv)

@@ -3,9 +3,7 @@
 #include "snapshotd/cmd/commands.h"
 
 #include <err.h>
-#include <errno.h>
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "backup/archive/snapshot_file.h"
@@ -13,18 +11,14 @@
 #include "backup/keys/key_verify.h"
 #include "backup/verify/verify_print.h"
 #include "backup/verify/verify_record.h"
-#include "snapshotd/conf/settings.h"
-#include "snapshotd/work/repository.h"
+#include "snapshotd/work/selection.h"
 #include "util/base/progress.h"
 #include "util/cli/cli.h"
 #include "util/files/tempfile.h"
 
 struct batch {
 	const struct settings *s;
-	struct repository repo;
-	struct err unlisted;            /* why `repo` is not open */
-	struct age_keys identities;            /* of --identity */
-	struct recovery_points points;  /* read on first use */
+	struct selection sel;
 	struct jsonout *out;
 	enum err_kind worst;
 };
@@ -39,47 +33,18 @@ static void note_error(struct batch *b, enum err_kind kind)
 /* A snapshot is an entry of the listing, or a file given by its path. */
 struct target {
 	const struct catalog_entry *entry;
-	struct verify_record file;
+	struct snapshot_file file;
 };
-
-/* Try a file in the listing, then a path, then `latest` or a name prefix. */
-static int open_target(const struct batch *b, const char *name,
-                       struct target *t, int *out_fd, struct err *e)
-{
-	const struct settings *s = b->s;
-
-	t->entry = catalog_find(&b->repo.list, name);
-	/* Accept a local path only without --destination: verifying a local
-	 * file would say nothing about the one in the destination. */
-	if (t->entry == NULL && s->dest == NULL &&
-	    (access(name, F_OK) == 0 || errno == EACCES))
-		return verify_record_open(&t->file, name, &settings_stop,
-		                          out_fd, e);
-	if (b->repo.store == NULL) {
-		if (b->unlisted.kind == ERR_MISSING ||
-		    strchr(name, '/') != NULL)
-			return err_set(e, ERR_MISSING,
-			               "snapshot '%s' not found",
-			               name);
-		*e = b->unlisted;
-		return -1;
-	}
-	if (t->entry == NULL &&
-	    catalog_choose_to_read(&b->repo.list, name, repository_name(s),
-	                           &t->entry, e) < 0)
-		return -1;
-	return store_open(b->repo.store, t->entry->name, out_fd, e);
-}
 
 /* Store the result in the snapshot's verification record. A failure to write it
  * is only a warning, so that users with read-only access can still verify. */
-static void record(const struct batch *b, const struct target *t,
-                   const struct verify_report *r, const struct err *failure)
+static void record(const struct target *t, const struct verify_report *r,
+                   const struct err *failure)
 {
 	struct err e = ERR_INIT;
 	int rc = t->entry == NULL
-	         ? verify_record_write(&t->file, r, failure, &e)
-	         : verify_record_entry(b->repo.store, t->entry, r, failure,
+	         ? verify_record_write(&t->file, r, failure, &settings_stop, &e)
+	         : verify_record_entry(t->entry->store, t->entry, r, failure,
 	                               &settings_stop, &e);
 
 	if (rc < 0)
@@ -92,15 +57,13 @@ static int check_changes(struct batch *b, const struct catalog_entry *en,
                          const struct row_index *rows, struct verify_report *r,
                          struct err *e)
 {
+	struct backup_set *set = b->sel.ref.set;
 	struct changelog_verify p;
 
-	if (b->points.snapshots == NULL &&
-	    recovery_points_read(&b->points, b->repo.store, &b->repo.list,
-	                         e) < 0)
+	if (backup_set_index(set, b->s->identity, e) < 0)
 		return -1;
-	b->points.changes.own = &b->identities;
-	if (changelog_verify_run(&b->points, en, r->has_database ? rows : NULL,
-	                         &p, e) < 0)
+	if (changelog_verify_run(&set->points, en,
+	                         r->has_database ? rows : NULL, &p, e) < 0)
 		return err_wrap(e, "the change log after the snapshot");
 	r->changes.result = p.result;
 	(void)snprintf(r->changes.note, sizeof(r->changes.note), "%s", p.note);
@@ -109,9 +72,18 @@ static int check_changes(struct batch *b, const struct catalog_entry *en,
 	return 0;
 }
 
-static void check_one(struct batch *b, const char *name)
+static void fail(struct batch *b, const char *name, struct err *e)
 {
-	struct target t = { .entry = NULL };
+	if (e->kind != ERR_STOPPED && name != NULL)
+		(void)err_wrap(e, "verify '%s'", name);
+	(void)cli_fail(e);
+	note_error(b, e->kind);
+}
+
+static void check_one(struct batch *b, const char *name, const struct target *t)
+{
+	const struct catalog_entry *ours =
+		t->entry != NULL && t->entry->ours ? t->entry : NULL;
 	struct verify_report r = VERIFY_REPORT_INIT;
 	struct row_index rows = ROW_INDEX_INIT;
 	const struct verify_options o = {
@@ -122,29 +94,26 @@ static void check_one(struct batch *b, const char *name)
 	struct err e = ERR_INIT;
 	int fd = -1, rc = -1;
 
-	if (open_target(b, name, &t, &fd, &e) == 0 &&
+	if (snapshot_file_open(&t->file, NULL, &fd, &e) == 0 &&
 	    snapshot_file_decrypt(&fd, b->s->identity, &e) == 0)
 		rc = verify_print_progress(fd, &o, &r, &e);
-	record(b, &t, &r, rc < 0 ? &e : NULL);
-	verify_record_close(&t.file);
+	record(t, &r, rc < 0 ? &e : NULL);
 	/* Use the catalog's verdict, which includes any consistency check that
 	 * finished after the manifest was written. */
-	if (rc == 0 && r.ok && t.entry != NULL && t.entry->ours) {
-		r.verdict = t.entry->compared;
-		rc = check_changes(b, t.entry, &rows, &r, &e);
+	if (rc == 0 && r.ok && ours != NULL) {
+		r.verdict = ours->compared;
+		rc = check_changes(b, ours, &rows, &r, &e);
 	}
 	if (rc == 0 && r.ok)
-		rc = key_verify_run(fd, &b->points, t.entry != NULL &&
-		                    t.entry->ours ? t.entry : NULL, &r, &e);
+		rc = key_verify_run(fd, ours != NULL ? &b->sel.ref.set->points
+		                                     : NULL, ours, &r, &e);
 	if (rc < 0) {
-		if (e.kind != ERR_STOPPED)
-			(void)err_wrap(&e, "verify '%s'", name);
-		(void)cli_fail(&e);
-		note_error(b, e.kind);
+		fail(b, name, &e);
 	} else if (b->s->json) {
 		verify_print_json(b->out, name, &r);
 	} else if (!r.ok || r.changes.result == MANIFEST_FAILED ||
-	           r.keys.result == MANIFEST_FAILED || !b->s->quiet) {
+	           r.keys.result == MANIFEST_FAILED || r.has_warning ||
+	           !b->s->quiet) {
 		verify_print(&text, name, &r);
 		(void)printf("%s", text.data == NULL ? "" : text.data);
 		buf_close(&text);
@@ -157,49 +126,77 @@ static void check_one(struct batch *b, const char *name)
 		(void)close(fd);
 }
 
-/* Without arguments, verify every snapshot in the directory. */
-static void check_all(struct batch *b)
+static void check_all(struct batch *b, const struct backup_set *set)
 {
-	for (size_t i = 0; i < b->repo.list.count && settings_stop == 0; i++)
-		if (catalog_is_snapshot(&b->repo.list.entries[i]) ||
-		    catalog_is_unknown(&b->repo.list.entries[i]) ||
-		    b->repo.list.entries[i].kind == CATALOG_DAMAGED)
-			check_one(b, b->repo.list.entries[i].name);
+	for (size_t i = 0; i < set->snapshots.count && !settings_stop; i++) {
+		const struct catalog_entry *en = &set->snapshots.entries[i];
+		struct target t = { .entry = en };
+
+		backup_set_file(set, en->store, en->name, &t.file);
+		if (catalog_is_snapshot(en) || catalog_is_unknown(en) ||
+		    en->kind == CATALOG_DAMAGED)
+			check_one(b, set->count > 1 ? t.file.label : en->name,
+			          &t);
+	}
+	if (set->unknown > 0)
+		note_error(b, ERR_REMOTE);
+}
+
+/* A location, or no argument, stands for all of its snapshots. */
+static int check_argument(struct batch *b, const char *arg, struct err *e)
+{
+	const struct backup_ref *ref = &b->sel.ref;
+	struct locator *l = &b->sel.locator;
+	struct target t = { .entry = NULL };
+
+	/* A stored snapshot takes precedence over a file of the same name. */
+	l->is_implicit = arg != NULL && l->dir != NULL &&
+	                 l->destination == NULL &&
+	                 !locator_has_snapshot(l, arg, 0);
+	if (selection_find(&b->sel, arg, e) < 0 ||
+	    (ref->kind != BACKUP_FILE && backup_set_list(ref->set, e) < 0))
+		return -1;
+	if (ref->is_location) {
+		check_all(b, ref->set);
+		return 0;
+	}
+	if (backup_ref_file(ref, &t.file, e) < 0)
+		return -1;
+	if (ref->kind != BACKUP_FILE)
+		t.entry = backup_set_entry(ref->set, &t.file);
+	check_one(b, ref->kind == BACKUP_NAME ? ref->name : arg, &t);
+	return 0;
 }
 
 int snapshotd_cmd_verify(void *config, int argc, char **argv)
 {
 	struct buf text = BUF_INIT((size_t)64 << 20);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
-	struct batch b = {
-		.s = config, .repo = REPOSITORY_INIT, .out = &o,
-		.identities = AGE_KEYS_INIT, .points = RECOVERY_POINTS_INIT,
-	};
+	struct batch b = { .s = config, .out = &o };
+	struct age_keys keys = AGE_KEYS_INIT;
 	struct err e = ERR_INIT;
+	int rc = 0;
 
 	if (b.s->quiet)
 		progress_disable();
-	if (b.s->identity != NULL &&
-	    age_key_read(&b.identities, b.s->identity, &e) < 0) {
-		age_key_clear(&b.identities);
-		return cli_fail(&e);
-	}
-	/* A path needs no listing; for a name the error is reported later. */
-	if (repository_open(&b.repo, b.s, &b.unlisted) < 0 && argc == 0) {
-		age_key_clear(&b.identities);
-		return cli_fail(&b.unlisted);
-	}
+	/* A bad key file is one error, and not one for each snapshot. */
+	if (b.s->identity != NULL)
+		rc = age_key_read(&keys, b.s->identity, &e);
+	age_key_clear(&keys);
+	selection_init(&b.sel, b.s);
+	b.sel.locator.stored_only = 0;
 	jsonout_list(&o, NULL);
-	for (int i = 0; i < argc && settings_stop == 0; i++)
-		check_one(&b, argv[i]);
-	if (argc == 0)
-		check_all(&b);
+	for (int i = 0; rc == 0 && i < argc && settings_stop == 0; i++)
+		if (check_argument(&b, argv[i], &e) < 0)
+			fail(&b, argv[i], &e);
+	if (rc == 0 && argc == 0)
+		rc = check_argument(&b, NULL, &e);
 	jsonout_end(&o);
-	if (b.s->json && text.data != NULL)
+	if (rc < 0)
+		fail(&b, NULL, &e);
+	else if (b.s->json && text.data != NULL)
 		(void)printf("%s\n", text.data);
 	buf_close(&text);
-	recovery_points_clear(&b.points);
-	age_key_clear(&b.identities);
-	repository_close(&b.repo);
+	selection_close(&b.sel);
 	return err_exit_code(b.worst);
 }

@@ -8,6 +8,7 @@
 #include "backup/schedule/schedule.h"
 #include "backup/source/destination.h"
 #include "backup/take/take.h"
+#include "cluster/backups/backup_flags.h"
 #include "db/distro/distro.h"
 #include "db/etcd/etcd_flags.h"
 #include "util/cli/cli.h"
@@ -37,6 +38,7 @@ enum settings_node_files {
 struct settings {
 	const struct cli *cli;          /* not valid after a reload */
 	char *config;                   /* path of snapshotd.yml */
+	struct backup_flags backups;
 	const char *config_read;        /* the file that was read, or NULL */
 	/* etcd */
 	struct etcd_flags etcd;

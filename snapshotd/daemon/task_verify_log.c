@@ -49,7 +49,7 @@ static int replay(const struct settings *s, struct recovery_points *m,
 	};
 	int fd, rc;
 
-	if (store_open(m->changes.store, base->name, &fd, e) < 0)
+	if (store_open(base->store, base->name, &fd, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
 	rc = verify_file(fd, &o, &r, e);
 	if (rc == 0 && !r.ok)

@@ -1,7 +1,6 @@
 /* drill.c - restore a snapshot into a temporary etcd and compare its keys. */
 #include "snapshotd/work/drill.h"
 
-#include <err.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -13,18 +12,24 @@
 #include <unistd.h>
 
 #include "backup/archive/snapshot_file.h"
+#include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_points.h"
+#include "backup/datadir/pitr.h"
 #include "backup/verify/verify_record.h"
 #include "db/etcd/etcd_digest.h"
 #include "db/etcd/etcd_exit.h"
 #include "snapshotd/work/repository.h"
+#include "snapshotd/work/selection.h"
 #include "util/age/age_key.h"
 #include "util/base/clock.h"
 #include "util/base/proc.h"
 #include "util/base/progress.h"
+#include "util/base/str.h"
 #include "util/base/wait.h"
 #include "util/cli/cli.h"
 #include "util/files/atomic_dir.h"
+#include "util/files/atomic_file.h"
+#include "util/files/tempfile.h"
 #include "util/formats/json.h"
 
 /* The work directory, accessible only to its owner. It is inside the snapshot
@@ -48,7 +53,9 @@ enum {
 
 struct drill {
 	const struct settings *s;
-	char directory[PATH_MAX];       /* of the snapshots */
+	struct backup_set *set;
+	/* The snapshot directory, or the temporary one for other locations. */
+	char directory[PATH_MAX];
 	char file[PATH_MAX];            /* the snapshot */
 	char identity[PATH_MAX + 16];   /* "--identity=FILE" */
 	char revision[40];              /* "--revision=N"; 0: the snapshot's */
@@ -280,6 +287,40 @@ static int check_space(const struct drill *w, const struct catalog_entry *en,
 	                        disk_space_for_repair(copies * bytes), e);
 }
 
+static void print_warning(const char *line)
+{
+	if (str_has_prefix(line, "warning: "))
+		cli_notice(line);
+}
+
+/* Put the data into the work directory, so that the subprocess needs no access
+ * to the location. */
+static int download(struct drill *w, const char *name, uint64_t revision,
+                    struct err *e)
+{
+	const struct backup_ref ref = backup_ref_in(w->set, name);
+	const struct pitr target = { .revision = revision };
+	struct atomic_file copy = ATOMIC_FILE_INIT;
+	struct snapshot_file used;
+	int fd, rc;
+
+	if (pitr_open(&target, &ref, w->s->identity, print_warning, &used, &fd,
+	              e) < 0)
+		return -1;
+	(void)snprintf(w->file, sizeof(w->file), "./%s", name);
+	(void)strcpy(w->revision, "--revision=0");
+	rc = fchdir(w->dir.dir) < 0
+	     ? err_sys(e, "cannot enter the drill's directory")
+	     : atomic_file_open(&copy, ".", name, 0600, e);
+	if (rc == 0)
+		rc = snapshot_file_copy(fd, &copy, e);
+	if (rc == 0)
+		rc = atomic_file_publish_as(&copy, name, e);
+	atomic_file_close(&copy);
+	(void)close(fd);
+	return rc;
+}
+
 /* Drill one snapshot, replayed up to `revision` unless that is 0. */
 static int try_one(struct drill *w, const struct catalog_entry *en,
                    uint64_t revision, struct err *e)
@@ -300,10 +341,12 @@ static int try_one(struct drill *w, const struct catalog_entry *en,
 	     : atomic_dir_open(&w->dir, path, e);
 	if (rc == 0)
 		rc = check_space(w, en, 1, e);
+	if (rc == 0 && !w->set->is_directory)
+		rc = download(w, en->name, revision, e);
 	if (rc == 0 && fchdir(w->dir.dir) < 0)
 		rc = err_sys(e, "cannot enter '%s'", path);
 	/* The free space for a replay was checked on this file system. */
-	if (rc == 0 && setenv("TMPDIR", ".", 1) < 0)
+	if (rc == 0 && w->set->is_directory && setenv("TMPDIR", ".", 1) < 0)
 		rc = err_nomem(e);
 	if (rc == 0)
 		rc = build(w, e);
@@ -320,14 +363,29 @@ static int try_one(struct drill *w, const struct catalog_entry *en,
 
 /* ---- choosing the snapshot ---- */
 
-static int choose(const struct settings *s, const struct catalog *list,
-                  const char *name, const struct catalog_entry **out,
-                  struct err *e)
+/* `is_manual` is false for the daemon, which reports verdicts and lost data in
+ * its status, and must test one of Lifeboat's own snapshots. */
+static int choose(const struct backup_ref *ref, _Bool is_manual,
+                  const struct catalog_entry **out, struct err *e)
 {
-	/* A scheduled drill must test one of Lifeboat's own snapshots. */
-	if (name == NULL)
-		return catalog_choose(list, CATALOG_LATEST, s->dir, out, e);
-	return catalog_choose_to_read(list, name, s->dir, out, e);
+	struct backup_set *set = ref->set;
+	struct snapshot_file file;
+
+	if (backup_set_list(set, e) < 0)
+		return -1;
+	if (!is_manual)
+		return catalog_choose(&set->snapshots, NULL, set->label, out,
+		                      e);
+	/* After a loss of data, the newest snapshot is empty but would pass. */
+	if (ref->kind == BACKUP_NEWEST &&
+	    (backup_set_index(set, NULL, e) < 0 ||
+	     timeline_select_check_loss(&set->points.timelines, e) < 0))
+		return -1;
+	set->announces = 0;             /* the result names the snapshot */
+	if (backup_ref_file(ref, &file, e) < 0)
+		return -1;
+	*out = backup_set_entry(set, &file);
+	return 0;
 }
 
 static _Bool has_space(const struct drill *w, const struct catalog_entry *en)
@@ -340,9 +398,7 @@ static _Bool has_space(const struct drill *w, const struct catalog_entry *en)
 /* Drill the snapshot together with its change log, and return true if etcd
  * started. An error goes to out->changes, because the snapshot itself may still
  * be intact. */
-static _Bool try_newest(struct drill *w, struct store *store,
-                        const struct catalog *list,
-                        const struct catalog_entry *en)
+static _Bool try_newest(struct drill *w, const struct catalog_entry *en)
 {
 	const struct recovery_points_request request = {
 		.from = en->revision, .timeline = en->name,
@@ -352,7 +408,7 @@ static _Bool try_newest(struct drill *w, struct store *store,
 	struct err why = ERR_INIT, *lost = &w->out->changes;
 	_Bool ok = 0;
 
-	if (recovery_points_read(&m, store, list, &why) < 0 ||
+	if (backup_set_read_points(w->set, &m, &why) < 0 ||
 	    recovery_points_find(&m, &request, &path, &why) < 0) {
 		*lost = why;
 	} else if (path.chain != NULL &&
@@ -368,21 +424,16 @@ static _Bool try_newest(struct drill *w, struct store *store,
 	return ok;
 }
 
-static int try_all(struct drill *w, struct store *store,
-                   const struct catalog *list, const char *name, struct err *e)
+static int try_all(struct drill *w, const struct backup_ref *ref, struct err *e)
 {
-	const _Bool latest = name == NULL || strcmp(name, CATALOG_LATEST) == 0;
+	const struct catalog *list = &w->set->snapshots;
 	struct drill_result *out = w->out;
-	char skipped[CATALOG_SKIPPED_MAX];
 	const struct catalog_entry *en;
 	struct err why = ERR_INIT;
 
-	if (choose(w->s, list, name, &en, e) < 0)
+	if (choose(ref, w->bar != NULL, &en, e) < 0)
 		return -1;
-	/* The daemon, which has no bar, reports verdicts in its status. */
-	if (latest && w->bar != NULL && catalog_skipped(list, en, skipped))
-		warnx("warning: %s", skipped);
-	if (latest && en->ours && try_newest(w, store, list, en))
+	if (ref->kind == BACKUP_NEWEST && en->ours && try_newest(w, en))
 		return 0;
 	if (out->changes.kind == ERR_STOPPED) {
 		*e = out->changes;
@@ -394,7 +445,7 @@ static int try_all(struct drill *w, struct store *store,
 		if (!drill_failure_is_blamed(&why, w->bad_data))
 			return -1;
 		drill_failure_set(&out->bad[out->bad_count++], en->name, &why);
-		en = name == NULL && out->bad_count < DRILL_TRIES
+		en = ref->is_location && out->bad_count < DRILL_TRIES
 		     ? catalog_newest(list, CATALOG_CONFIRMED, en) : NULL;
 	}
 	return en != NULL ? 0 : -1;
@@ -448,12 +499,13 @@ static void record_results(struct drill *w, struct store *store)
 
 static int find_files(struct drill *w, struct err *e)
 {
+	const char *dir = w->set->is_directory ? w->s->dir : tempfile_dir();
 	struct age_keys keys = AGE_KEYS_INIT;
 	char path[PATH_MAX];
 	int rc;
 
-	if (realpath(w->s->dir, w->directory) == NULL)
-		return err_sys(e, "cannot find '%s'", w->s->dir);
+	if (realpath(dir, w->directory) == NULL)
+		return err_sys(e, "cannot find '%s'", dir);
 	if (w->s->identity == NULL)
 		return 0;
 	if (realpath(w->s->identity, path) == NULL)
@@ -467,21 +519,24 @@ static int find_files(struct drill *w, struct err *e)
 void drill_try(const struct settings *s, const char *name, struct progress *bar,
                struct drill_result *out)
 {
+	struct selection sel;
 	struct drill w = {
-		.s = s, .dir = ATOMIC_DIR_INIT, .proc = PROC_INIT, .out = out,
-		.bar = bar,
+		.s = &sel.s, .dir = ATOMIC_DIR_INIT, .proc = PROC_INIT,
+		.out = out, .bar = bar,
 	};
-	struct repository repo = REPOSITORY_INIT;
 
 	(void)setpriority(PRIO_PROCESS, 0, LOWEST_PRIORITY);
 	clear_environment();
-	out->ok = repository_open(&repo, s, &out->err) == 0 &&
-	          find_files(&w, &out->err) == 0 &&
-	          try_all(&w, repo.store, &repo.list, name, &out->err) == 0;
+	selection_init(&sel, s);
+	if (selection_find(&sel, name, &out->err) == 0)
+		w.set = sel.ref.set;
+	out->ok = w.set != NULL && find_files(&w, &out->err) == 0 &&
+	          try_all(&w, &sel.ref, &out->err) == 0;
 	/* k3s and RKE2 take every file in their directory for a snapshot. */
-	if (repo.store != NULL && catalog_newest_k3s(&repo.list) == NULL)
-		record_results(&w, repo.store);
-	repository_close(&repo);
+	if (w.set != NULL && w.set->is_directory &&
+	    catalog_newest_k3s(&w.set->snapshots) == NULL)
+		record_results(&w, w.set->members[0].store);
+	selection_close(&sel);
 	out->keys = w.actual.keys;
 	out->revision = w.expected.revision;
 	(void)snprintf(out->version, sizeof(out->version), "%s",

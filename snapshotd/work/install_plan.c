@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "backup/source/locator.h"
+#include "backup/source/location.h"
 #include "snapshotd/work/repository.h"
 #include "snapshotd/work/systemctl.h"
 #include "util/base/embed.h"
@@ -243,7 +243,7 @@ static int plan_config(struct install_plan *p, const struct settings *s,
 static int plan_directory(struct install_plan *p, const struct settings *s,
                           struct err *e)
 {
-	if (exists(s->dir) || strcmp(s->dir, LOCATOR_DIR) == 0)
+	if (exists(s->dir) || strcmp(s->dir, LOCATION_DIR) == 0)
 		return add_directory(p, s->dir, 0700, e);
 	return repository_missing(s->dir, e);
 }

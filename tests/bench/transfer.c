@@ -26,15 +26,27 @@ static int put(const char *file, const char *place, struct err *e)
 	return rc;
 }
 
+static int get(const char *url, struct err *e)
+{
+	struct locator l = { .legacy = 1 };
+	struct snapshot_file file;
+	int fd, rc = locator_find_file(&l, url, &file, e);
+
+	if (rc == 0)
+		rc = snapshot_file_open(&file, NULL, &fd, e);
+	locator_close(&l);
+	return rc;
+}
+
 int main(int argc, char **argv)
 {
 	struct err e = ERR_INIT;
-	int fd, rc = -1;
+	int rc = -1;
 
 	if (argc == 4 && strcmp(argv[1], "put") == 0)
 		rc = put(argv[2], argv[3], &e);
 	else if (argc == 3 && strcmp(argv[1], "get") == 0)
-		rc = locator_read(argv[2], NULL, &fd, &e);
+		rc = get(argv[2], &e);
 	if (rc < 0)
 		(void)fprintf(stderr, "transfer: %s\n", e.text);
 	return rc < 0;

@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "backup/archive/file_type.h"
-#include "backup/source/locator.h"
 #include "util/age/age_file.h"
 #include "util/base/interrupt.h"
 #include "util/files/file.h"
@@ -123,28 +122,25 @@ static int start_decrypting(struct archive_source *s, const char *identity,
 }
 
 /* Returns 1 if the file is open, and 0 if streaming has no benefit. */
-static int open_file(struct archive_source *s, const char *path,
-                     const char *identity, const volatile sig_atomic_t *stop,
-                     struct err *e)
+static int open_file(struct archive_source *s, const struct snapshot_file *f,
+                     const char *identity, struct err *e)
 {
-	if (locator_is_elsewhere(path)) {
-		if (locator_open(&s->store, path, s->name, stop, e) < 0)
-			return -1;
-		if (s->store->ops->read != NULL)
-			return 1;
+	if (f->store != NULL && f->store->path == NULL) {
+		s->store = f->store;
+		(void)memcpy(s->name, f->name, sizeof(s->name));
+		return s->store->ops->read != NULL;
 	}
 	if (identity == NULL)
 		return 0;
-	return locator_read(path, stop, &s->fd, e) < 0 ? -1 : 1;
+	return snapshot_file_open(f, NULL, &s->fd, e) < 0 ? -1 : 1;
 }
 
 /* Returns 1 if the file can be streamed. */
-static int start(struct archive_source *s, const char *path,
-                 const char *identity, const volatile sig_atomic_t *stop,
-                 struct err *e)
+static int start(struct archive_source *s, const struct snapshot_file *f,
+                 const char *identity, struct err *e)
 {
 	const struct buf *block = &s->file.block;
-	int rc = open_file(s, path, identity, stop, e);
+	int rc = open_file(s, f, identity, e);
 
 	if (rc != 1)
 		return rc;
@@ -157,12 +153,12 @@ static int start(struct archive_source *s, const char *path,
 	else if (s->fd >= 0)
 		return 0;
 	if (rc < 0 || read_plaintext(s, &s->first, &s->first_len, e) < 0)
-		return err_wrap(e, "'%s'", path);
+		return err_wrap(e, "'%s'", f->label);
 	return file_type_starts_as(s->first, s->first_len, FILE_TYPE_TAR_ZSTD);
 }
 
-int archive_source_open(struct archive_source **out, const char *path,
-                        const char *identity, const volatile sig_atomic_t *stop,
+int archive_source_open(struct archive_source **out,
+                        const struct snapshot_file *f, const char *identity,
                         struct err *e)
 {
 	struct archive_source *s = malloc(sizeof(*s));
@@ -173,7 +169,7 @@ int archive_source_open(struct archive_source **out, const char *path,
 	*s = (struct archive_source){
 		.fd = -1, .file = STORE_READER_INIT, .age = AGE_FILE_INIT,
 	};
-	rc = start(s, path, identity, stop, e);
+	rc = start(s, f, identity, e);
 	*out = rc == 1 ? s : NULL;
 	if (rc != 1)
 		archive_source_close(s);
@@ -186,7 +182,6 @@ void archive_source_close(struct archive_source *s)
 		return;
 	age_file_close(&s->age);
 	store_reader_close(&s->file);
-	store_close(s->store);
 	if (s->fd >= 0)
 		(void)close(s->fd);
 	free(s);

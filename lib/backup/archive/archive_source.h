@@ -3,18 +3,15 @@
 #ifndef ARCHIVE_ARCHIVE_SOURCE_H
 #define ARCHIVE_ARCHIVE_SOURCE_H
 
-#include <signal.h>
-#include <stddef.h>
-
-#include "util/base/err.h"
+#include "backup/archive/snapshot_file.h"
 
 struct archive_source;
 
-/* Open `path`, with the arguments and errors of snapshot_file_open(). *out is
+/* Open `f`, with the arguments and errors of snapshot_file_open(). *out is
  * NULL unless the file is remote or encrypted, and compressed with zstd; use
  * snapshot_file_open() for the others. */
-int archive_source_open(struct archive_source **out, const char *path,
-                        const char *identity, const volatile sig_atomic_t *stop,
+int archive_source_open(struct archive_source **out,
+                        const struct snapshot_file *f, const char *identity,
                         struct err *e) MUST_USE;
 /* Return the next plaintext, valid until the next call; length 0 at the end.
  * Damage may be detected as late as that. `source` is the archive_source. Any

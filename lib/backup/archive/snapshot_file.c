@@ -1,11 +1,16 @@
 /* snapshot_file.c - open a local or remote snapshot and decrypt it. */
 #include "backup/archive/snapshot_file.h"
 
+#include <errno.h>
+#include <limits.h>
+#include <stdio.h>
 #include <unistd.h>
 
 #include "backup/archive/encrypted.h"
 #include "backup/archive/file_type.h"
-#include "backup/source/locator.h"
+#include "util/base/interrupt.h"
+#include "util/files/atomic_file.h"
+#include "util/files/file.h"
 #include "util/files/tempfile.h"
 
 int snapshot_file_decrypt(int *fd, const char *identity, struct err *e)
@@ -29,18 +34,53 @@ int snapshot_file_decrypt(int *fd, const char *identity, struct err *e)
 	return 0;
 }
 
-int snapshot_file_open(const char *path, const char *identity,
-                       const volatile sig_atomic_t *stop, int *out_fd,
+/* Unlike store_open(), this follows a link that the user has named. */
+static int open_stored(const struct snapshot_file *f, int *out_fd,
                        struct err *e)
+{
+	char path[PATH_MAX];
+
+	if (f->path != NULL)
+		return file_open(f->path, out_fd, e);
+	if (f->store->path == NULL)
+		return store_open(f->store, f->name, out_fd, e);
+	(void)snprintf(path, sizeof(path), "%s/%s", f->store->path, f->name);
+	return file_open(path, out_fd, e);
+}
+
+int snapshot_file_open(const struct snapshot_file *f, const char *identity,
+                       int *out_fd, struct err *e)
 {
 	int fd;
 
-	if (locator_read(path, stop, &fd, e) < 0)
+	if (open_stored(f, &fd, e) < 0)
 		return -1;
 	if (snapshot_file_decrypt(&fd, identity, e) < 0) {
 		(void)close(fd);
-		return err_wrap(e, "'%s'", path);
+		return err_wrap(e, "'%s'", f->label);
 	}
 	*out_fd = fd;
 	return 0;
+}
+
+int snapshot_file_copy(int fd, struct atomic_file *to, struct err *e)
+{
+	char block[1 << 16];
+	off_t offset = 0;
+
+	for (;;) {
+		ssize_t n = pread(fd, block, sizeof(block), offset);
+
+		if (interrupt_check(e) < 0)
+			return -1;
+		if (n == 0)
+			return atomic_file_sync(to, e);
+		if (n < 0 && errno == EINTR)
+			continue;
+		if (n < 0)
+			return err_sys(e, "cannot read the snapshot");
+		if (atomic_file_write(to, block, (size_t)n, e) < 0)
+			return -1;
+		offset += n;
+	}
 }

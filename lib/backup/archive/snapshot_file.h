@@ -2,18 +2,25 @@
 #ifndef ARCHIVE_SNAPSHOT_FILE_H
 #define ARCHIVE_SNAPSHOT_FILE_H
 
-#include <signal.h>
+#include "backup/store/store.h"
 
-#include "util/base/err.h"
+struct snapshot_file {
+	struct store *store;            /* borrowed; NULL if it is in none */
+	char name[STORE_NAME_MAX + 1];  /* in `store` */
+	const char *path;               /* if set, the file is opened by this */
+	char label[1024];               /* for messages */
+};
 
-/* Open `path`, which may be a URL (store_url.h), for reading. `identity` is an
- * age identity file; if it is NULL, an encrypted file is returned undecrypted.
- * `stop` may be NULL. */
-int snapshot_file_open(const char *path, const char *identity,
-                       const volatile sig_atomic_t *stop, int *out_fd,
-                       struct err *e) MUST_USE;
+/* Open the file for reading.  A remote one is first downloaded to an unnamed
+ * temporary file.  `identity` is an age identity file; if it is NULL, an
+ * encrypted file is returned undecrypted. */
+int snapshot_file_open(const struct snapshot_file *f, const char *identity,
+                       int *out_fd, struct err *e) MUST_USE;
 /* If `*fd` is encrypted, replace it with a descriptor of the plaintext. */
 int snapshot_file_decrypt(int *fd, const char *identity,
                           struct err *e) MUST_USE;
+struct atomic_file;
+/* Append the open file `fd` to `to`, and sync that. */
+int snapshot_file_copy(int fd, struct atomic_file *to, struct err *e) MUST_USE;
 
 #endif

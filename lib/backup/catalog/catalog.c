@@ -405,9 +405,11 @@ int catalog_read_copies(struct catalog *out, struct store *s,
 		store_list_clear(&l);
 		return err_nomem(e);
 	}
-	for (; c.count < l.count; c.count++)
+	for (; c.count < l.count; c.count++) {
 		if (!fill_known(&c.entries[c.count], &l.items[c.count], known))
 			fill(&c.entries[c.count], &l.items[c.count], s);
+		c.entries[c.count].store = s;
+	}
 	qsort(c.entries, c.count, sizeof(c.entries[0]), by_time);
 	store_list_clear(&l);
 	*out = c;
@@ -426,9 +428,29 @@ int catalog_read_one(struct catalog_entry *out, struct store *s,
 
 	if (store_stat(s, name, &i, e) < 0)
 		return -1;
-	*out = (struct catalog_entry){ .size = 0 };
+	*out = (struct catalog_entry){ .store = s };
 	fill(out, &i, s);
 	return 0;
+}
+
+/* Of equal entries, those of `c` come last, where they win ties. */
+int catalog_merge(struct catalog *c, struct catalog *from, struct err *e)
+{
+	size_t own = c->count, n = own + from->count;
+	struct catalog_entry *all = realloc(c->entries, (n + 1) * sizeof(*all));
+
+	if (all != NULL) {
+		*c = (struct catalog){ .entries = all, .count = n };
+		while (from->count > 0)
+			if (own > 0 &&
+			    by_time(&all[own - 1],
+			            &from->entries[from->count - 1]) >= 0)
+				all[--n] = all[--own];
+			else
+				all[--n] = from->entries[--from->count];
+	}
+	catalog_clear(from);
+	return all != NULL ? 0 : err_nomem(e);
 }
 
 void catalog_clear(struct catalog *c)
@@ -437,20 +459,33 @@ void catalog_clear(struct catalog *c)
 	*c = (struct catalog)CATALOG_INIT;
 }
 
+/* An exact name takes precedence over a stem, which may be shared. */
+static int rank_match(const struct catalog_entry *en, const char *name)
+{
+	const int quality = catalog_is_usable(en) +
+	                    (en->verdict == VERDICT_VERIFIED);
+	const size_t len = strlen(name);
+
+	if (strncmp(en->name, name, len) != 0)
+		return 0;
+	if (en->name[len] == '\0')
+		return 4 + quality;
+	return name_stem(en->name) == len ? 1 + quality : 0;
+}
+
 const struct catalog_entry *catalog_find(const struct catalog *c,
                                          const char *name)
 {
 	const struct catalog_entry *found = NULL;
+	int best = 1;
 
-	/* An exact name takes precedence over a stem, which may be shared. */
 	for (size_t i = 0; i < c->count; i++) {
-		const struct catalog_entry *en = &c->entries[i];
+		const int rank = rank_match(&c->entries[i], name);
 
-		if (strcmp(en->name, name) == 0)
-			return en;
-		if (name_stem(en->name) == strlen(name) &&
-		    strncmp(en->name, name, strlen(name)) == 0)
-			found = en;
+		if (rank >= best) {
+			best = rank;
+			found = &c->entries[i];
+		}
 	}
 	return found;
 }
@@ -462,16 +497,7 @@ static int not_found(const struct catalog *c, const char *name,
 
 	for (size_t i = 0; names != NULL && i < c->count; i++)
 		names[i] = c->entries[i].name;
-	if (strcmp(name, CATALOG_LATEST) == 0)
-		(void)err_set(e, ERR_MISSING, "no verified snapshot in '%s'",
-		              where);
-	else
-		(void)err_set(e, ERR_MISSING, "no snapshot '%s' in '%s'", name,
-		              where);
-	if (strcmp(name, CATALOG_LATEST) == 0 &&
-	    catalog_newest(c, 1U << VERDICT_DAMAGED, NULL) != NULL)
-		(void)err_hint(e, "'lifeboat snapshot verify' checks the "
-		               "snapshots that are marked as damaged again");
+	(void)err_set(e, ERR_MISSING, "no snapshot '%s' in '%s'", name, where);
 	if (names != NULL)
 		suggest_hint(e, name, names, c->count);
 	free(names);
@@ -497,27 +523,43 @@ int catalog_check_latest(const struct catalog *c,
 	return 0;
 }
 
+static int choose_newest(const struct catalog *c, const char *where,
+                         const struct catalog_entry **out, struct err *e)
+{
+	*out = catalog_newest(c, CATALOG_CONFIRMED, NULL);
+	if (catalog_check_latest(c, *out, where, e) < 0)
+		return -1;
+	if (*out != NULL)
+		return 0;
+	(void)err_set(e, ERR_MISSING, "no verified snapshot in '%s'", where);
+	if (catalog_newest(c, 1U << VERDICT_DAMAGED, NULL) == NULL)
+		return -1;
+	return err_hint(e, "'lifeboat snapshot verify' checks the snapshots "
+	                "that are marked as damaged again");
+}
+
 int catalog_choose(const struct catalog *c, const char *name, const char *where,
                    const struct catalog_entry **out, struct err *e)
 {
-	const struct catalog_entry *found = catalog_find(c, name);
+	const struct catalog_entry *found = NULL;
 	size_t matches = 0;
 
-	if (found == NULL && strcmp(name, CATALOG_LATEST) == 0) {
-		found = catalog_newest(c, CATALOG_CONFIRMED, NULL);
-		if (catalog_check_latest(c, found, where, e) < 0)
-			return -1;
-	}
-	if (found != NULL) {
-		*out = found;
+	if (name == NULL)
+		return choose_newest(c, where, out, e);
+	*out = catalog_find(c, name);
+	if (*out != NULL)
 		return 0;
-	}
-	for (size_t i = 0; name[0] != '\0' && i < c->count; i++)
-		if (c->entries[i].kind != CATALOG_HELPER &&
-		    strncmp(c->entries[i].name, name, strlen(name)) == 0) {
-			found = &c->entries[i];
+	for (size_t i = 0; name[0] != '\0' && i < c->count; i++) {
+		const struct catalog_entry *en = &c->entries[i];
+
+		/* Copies in several stores count once. */
+		if (en->kind != CATALOG_HELPER &&
+		    str_has_prefix(en->name, name) &&
+		    catalog_find(c, en->name) == en) {
+			found = en;
 			matches++;
 		}
+	}
 	if (matches > 1)
 		return err_set(e, ERR_USAGE, "ambiguous name: %zu files in "
 		               "'%s' begin with '%s'; the newest is '%s'",
@@ -562,8 +604,7 @@ int catalog_choose_to_read(const struct catalog *c, const char *name,
 {
 	const struct catalog_entry *k3s = catalog_newest_k3s(c);
 
-	if (k3s == NULL || strcmp(name, CATALOG_LATEST) != 0 ||
-	    catalog_find(c, name) != NULL)
+	if (k3s == NULL || name != NULL)
 		return catalog_choose(c, name, where, out, e);
 	*out = k3s;
 	return 0;

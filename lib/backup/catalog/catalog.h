@@ -42,6 +42,7 @@ enum { CATALOG_NOTE_MAX = 240 };
 
 struct catalog_entry {
 	char name[STORE_NAME_MAX + 1];  /* file name */
+	struct store *store;            /* that listed it; borrowed */
 	enum catalog_kind kind;
 	uint64_t size;
 	int64_t mtime;
@@ -95,6 +96,9 @@ int catalog_read_copies(struct catalog *out, struct store *s,
 /* Inspect a single file. Fails with ERR_MISSING if it does not exist. */
 int catalog_read_one(struct catalog_entry *out, struct store *s,
                      const char *name, struct err *e) MUST_USE;
+/* Move the entries of `from`, which is cleared even on failure, into `c`. */
+int catalog_merge(struct catalog *c, struct catalog *from,
+                  struct err *e) MUST_USE;
 void catalog_clear(struct catalog *c);
 /* Return true if the entry is of a kind that can be restored. */
 _Bool catalog_is_snapshot(const struct catalog_entry *en);
@@ -105,10 +109,11 @@ _Bool catalog_has_verdict(const struct catalog_entry *en);
 _Bool catalog_is_unknown(const struct catalog_entry *en);
 /* Return the name of a kind, as used in JSON and tables. */
 const char *catalog_word(enum catalog_kind kind);
-/* Find a snapshot by file name, with or without suffix, or return NULL. */
+/* Find a snapshot by file name, with or without suffix, or return NULL.  If
+ * several stores have that name, the newest of the best verdict is chosen. */
 const struct catalog_entry *catalog_find(const struct catalog *c,
                                          const char *name);
-/* Resolve a name given by the user: "latest" (the newest verified snapshot), a
+/* Resolve a name given by the user: NULL (the newest verified snapshot), a
  * file name with or without suffix, or a unique prefix. Fails with ERR_MISSING,
  * or with ERR_USAGE for an ambiguous prefix; the message names `where`. */
 int catalog_choose(const struct catalog *c, const char *name, const char *where,
@@ -116,8 +121,8 @@ int catalog_choose(const struct catalog *c, const char *name, const char *where,
 /* In a store of k3s or RKE2, which has no Lifeboat snapshots, return the newest
  * of their snapshots by name, even if it is damaged.  Otherwise return NULL. */
 const struct catalog_entry *catalog_newest_k3s(const struct catalog *c);
-/* Like catalog_choose(), for commands that write nothing to the store: "latest"
- * may also be the result of catalog_newest_k3s(). */
+/* Like catalog_choose(), for commands that write nothing to the store: NULL
+ * may also give the result of catalog_newest_k3s(). */
 int catalog_choose_to_read(const struct catalog *c, const char *name,
                            const char *where, const struct catalog_entry **out,
                            struct err *e) MUST_USE;

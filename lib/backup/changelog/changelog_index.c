@@ -62,16 +62,18 @@ static int skip_file(struct changelog_index *l, const char *name,
 	return 0;
 }
 
-static int add_file(struct changelog_index *l, const struct store_item *i,
-                    struct err *e)
+static int add_file(struct changelog_index *l, struct store *s,
+                    const struct store_item *i, struct err *e)
 {
-	struct changelog_index_file f = { .fd = -1, .size = i->size }, *list;
+	struct changelog_index_file *list, f = {
+		.store = s, .source = l->sources, .fd = -1, .size = i->size,
+	};
 	struct err why = ERR_INIT;
 	struct name n;
 
 	if (i->type != STORE_FILE || !name_parse_changelog(i->name, &n))
 		return 0;
-	if (changelog_index_head(l->store, i, &f.head, &why) < 0)
+	if (changelog_index_head(s, i, &f.head, &why) < 0)
 		return skip_file(l, i->name, &why, e);
 	list = array_grow(l->files, l->n_files, &l->files_room, sizeof(f));
 	if (list == NULL)
@@ -91,8 +93,10 @@ static int compare(uint64_t a, uint64_t b)
 static int by_chain(const void *a, const void *b)
 {
 	const struct changelog_index_file *x = a, *y = b;
-	int c = strcmp(x->node, y->node);
+	int c = compare(x->source, y->source);
 
+	if (c == 0)
+		c = strcmp(x->node, y->node);
 	if (c == 0)
 		c = compare(x->head.chain, y->head.chain);
 	if (c == 0)
@@ -108,7 +112,7 @@ static int open_remote(struct changelog_index *l,
 	const struct store_reader *r;
 	int rc;
 
-	if (l->window == NULL && store_window_new(&l->window, l->store, e) < 0)
+	if (l->window == NULL && store_window_new(&l->window, f->store, e) < 0)
 		return -1;
 	r = &l->window->file;
 	f->streamed = f->size > STORE_WINDOW_BYTES ||
@@ -134,10 +138,11 @@ static int open_file(struct changelog_index *l, struct changelog_index_file *f,
 {
 	if (f->fd >= 0)
 		return 0;
-	if (l->store->ops->read != NULL && !l->downloads)
+	if (f->store->ops->read != NULL && !l->downloads &&
+	    (l->window == NULL || l->window->store == f->store))
 		return f->streamed ? 0 : open_remote(l, f, e);
 	f->streamed = 0;
-	if (store_open(l->store, f->name, &f->fd, e) == 0)
+	if (store_open(f->store, f->name, &f->fd, e) == 0)
 		return 0;
 	f->fd = -1;
 	return -1;
@@ -161,7 +166,7 @@ int changelog_index_input(struct changelog_index *l, size_t i,
 static _Bool is_continued_by(const struct changelog_index_file *a,
                              const struct changelog_index_file *b)
 {
-	return strcmp(a->node, b->node) == 0 &&
+	return a->source == b->source && strcmp(a->node, b->node) == 0 &&
 	       a->head.chain == b->head.chain && !a->broken;
 }
 
@@ -247,21 +252,33 @@ static int find_chains(struct changelog_index *l, struct err *e)
 	return 0;
 }
 
-int changelog_index_read(struct changelog_index *l, struct store *s,
-                         struct err *e)
+int changelog_index_add(struct changelog_index *l, struct store *s,
+                        struct err *e)
 {
 	struct store_list all = STORE_LIST_INIT;
 	int rc = store_list(s, &all, e);
 
-	*l = (struct changelog_index){ .store = s };
-	if (rc < 0)
-		return -1;
 	for (size_t i = 0; rc == 0 && i < all.count; i++)
-		rc = add_file(l, &all.items[i], e);
+		rc = add_file(l, s, &all.items[i], e);
 	store_list_clear(&all);
+	l->sources++;
+	return rc;
+}
+
+int changelog_index_link(struct changelog_index *l, struct err *e)
+{
 	if (l->n_files > 0)
 		qsort(l->files, l->n_files, sizeof(*l->files), by_chain);
-	return rc < 0 ? -1 : find_chains(l, e);
+	return find_chains(l, e);
+}
+
+int changelog_index_read(struct changelog_index *l, struct store *s,
+                         struct err *e)
+{
+	*l = (struct changelog_index)CHANGELOG_INDEX_INIT;
+	if (changelog_index_add(l, s, e) < 0)
+		return -1;
+	return changelog_index_link(l, e);
 }
 
 int changelog_index_check_skipped(const struct changelog_index *l,

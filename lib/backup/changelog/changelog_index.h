@@ -1,4 +1,4 @@
-/* changelog_index.h - the change logs in a store, and lookups by time and
+/* changelog_index.h - the change logs in stores, and lookups by time and
  * revision.
  *
  * Each node that watches etcd writes its own files. A chain is a sequence of
@@ -15,6 +15,8 @@
 
 struct changelog_index_file {
 	char name[STORE_NAME_MAX + 1];
+	struct store *store;            /* borrowed */
+	unsigned source;                /* the number of that store */
 	char node[NAME_NODE_MAX + 1];
 	struct changelog_format_head head;
 	uint64_t size;                  /* as listed; see store_item */
@@ -46,7 +48,7 @@ struct changelog_index {
 	size_t n_files, files_room;
 	struct changelog_index_chain *chains;   /* the newest first */
 	size_t count, room;
-	struct store *store;            /* borrowed */
+	unsigned sources;               /* stores that were added */
 	/* The first file that was left out, and why: it is damaged or from a
 	 * later version (`invalid`), or it could not be read (`unreadable`).
 	 * The history may then be longer than the chains show. */
@@ -82,6 +84,11 @@ int changelog_index_head(struct store *s, const struct store_item *i,
  * skipped and noted in `l`. Call changelog_index_clear() even on failure. */
 int changelog_index_read(struct changelog_index *l, struct store *s,
                          struct err *e) MUST_USE;
+/* The two steps of changelog_index_read(), for several stores: add each, then
+ * find the chains.  A chain lies in one store. */
+int changelog_index_add(struct changelog_index *l, struct store *s,
+                        struct err *e) MUST_USE;
+int changelog_index_link(struct changelog_index *l, struct err *e) MUST_USE;
 /* Return -1 with the reason if a file was left out. */
 int changelog_index_check_skipped(const struct changelog_index *l,
                                   struct err *e) MUST_USE;

@@ -40,13 +40,21 @@ static int group(struct recovery_points *m, struct err *e)
 	return 0;
 }
 
-int recovery_points_read(struct recovery_points *m, struct store *s,
+int recovery_points_link(struct recovery_points *m,
                          const struct catalog *snapshots, struct err *e)
 {
 	m->snapshots = snapshots;
-	if (changelog_index_read(&m->changes, s, e) < 0)
+	if (changelog_index_link(&m->changes, e) < 0)
 		return -1;
 	return group(m, e);
+}
+
+int recovery_points_read(struct recovery_points *m, struct store *s,
+                         const struct catalog *snapshots, struct err *e)
+{
+	if (changelog_index_add(&m->changes, s, e) < 0)
+		return -1;
+	return recovery_points_link(m, snapshots, e);
 }
 
 void recovery_points_clear(struct recovery_points *m)

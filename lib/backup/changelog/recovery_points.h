@@ -23,6 +23,10 @@ struct recovery_points {
 int recovery_points_read(struct recovery_points *m, struct store *s,
                          const struct catalog *snapshots, struct err *e)
 	MUST_USE;
+/* The same, after changelog_index_add() of each store to `m->changes`. */
+int recovery_points_link(struct recovery_points *m,
+                         const struct catalog *snapshots, struct err *e)
+	MUST_USE;
 void recovery_points_clear(struct recovery_points *m);
 const struct timelines_one *recovery_points_timeline(
 	const struct recovery_points *m, const struct changelog_index_chain *c);

@@ -273,7 +273,7 @@ static int build(struct builder *j, struct err *e)
 	j->to.gid = o->gid;
 	if (plan(j, e) < 0 ||
 	    data_dir_layout_open(&j->to, o->data_dir, o->wal_dir, e) < 0 ||
-	    database_extract_open(&j->in, o->file, o->skip_hash_check,
+	    database_extract_open(&j->in, &o->backup, o->skip_hash_check,
 	                          j->to.data.dir, e) < 0)
 		return -1;
 	if (write_database(j, e) < 0 || check_versions(j, e) < 0 ||

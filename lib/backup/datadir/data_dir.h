@@ -14,7 +14,7 @@
 #include "util/base/err.h"
 
 struct data_dir_options {
-	const char *file;               /* any format that archive_in.h reads */
+	struct backup_ref backup;       /* any format that archive_in.h reads */
 	const char *identity;           /* age identity file, or NULL */
 	struct pitr target;             /* the recovery target */
 	notice_fn notice;               /* required; see pitr_open() */

@@ -2,7 +2,6 @@
 #include "backup/datadir/database.h"
 
 #include <fcntl.h>
-#include <limits.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -86,12 +85,22 @@ static int load_tree(struct database *d, struct err *e)
 	       ? 0 : explain_failure(d, &why, e);
 }
 
-int database_load(struct database *d, const char *path, notice_fn notice,
-                  struct err *e)
+int database_load(struct database *d, const struct backup_ref *ref,
+                  notice_fn notice, struct err *e)
 {
 	d->in.notice = notice;
 	if (open_scratch(d, e) < 0 ||
-	    database_extract_open(&d->in, path, 1, d->scratch, e) < 0)
+	    database_extract_open(&d->in, ref, 1, d->scratch, e) < 0)
+		return -1;
+	return load_tree(d, e);
+}
+
+int database_load_file(struct database *d, const struct snapshot_file *file,
+                       notice_fn notice, struct err *e)
+{
+	d->in.notice = notice;
+	if (open_scratch(d, e) < 0 ||
+	    database_extract_open_file(&d->in, file, 0, d->scratch, e) < 0)
 		return -1;
 	return load_tree(d, e);
 }
@@ -107,27 +116,30 @@ static int load_subset(struct database *d, struct err *e)
 	return keyspace_subset_finish(&d->subset, &d->in.image, e);
 }
 
-int database_stream(struct database *d, const char *path, struct err *e)
+int database_stream(struct database *d, const struct snapshot_file *file,
+                    struct err *e)
 {
 	d->subset.summarizes = d->needs_summary;
 	if (open_scratch(d, e) < 0 ||
-	    database_extract_open_stream(&d->in, path, path, d->scratch, e) < 0)
+	    database_extract_open_file(&d->in, file, 1, d->scratch, e) < 0)
 		return -1;
 	return load_subset(d, e);
 }
 
-static int load_filtered(struct database *d, const char *path, struct err *e)
+static int load_filtered(struct database *d, const struct backup_ref *ref,
+                         struct err *e)
 {
-	char file[PATH_MAX];
+	struct snapshot_file file;
 
-	if (pitr_select(d, path, file, e) < 0)
+	d->in.set = ref->set;
+	if (pitr_select(d, ref, &file, e) < 0)
 		return -1;
 	if (d->subset.summarizes)
 		d->in.form = FILE_TYPE_DB;
 	if (!d->streamed) {
 		if (open_scratch(d, e) < 0 ||
-		    database_extract_open_stream(&d->in, path, file, d->scratch,
-		                                 e) < 0)
+		    database_extract_open_file(&d->in, &file, 1, d->scratch,
+		                               e) < 0)
 			return -1;
 		if (database_extract_is_plain(&d->in))
 			return load_tree(d, e);
@@ -168,7 +180,7 @@ size_t database_size(const struct database *d)
 	                   : d->tree.map_len;
 }
 
-int database_open(struct database *d, const char *path,
+int database_open(struct database *d, const struct backup_ref *ref,
                   const struct keyspace_options *o, notice_fn notice,
                   struct err *e)
 {
@@ -177,8 +189,8 @@ int database_open(struct database *d, const char *path,
 	d->in.target.looks_back = o->revision != 0;
 	d->in.notice = notice;
 	d->subset.filter = o->filter;
-	if (o->filter.keep != NULL ? load_filtered(d, path, e) < 0
-	                           : database_load(d, path, notice, e) < 0)
+	if (o->filter.keep != NULL ? load_filtered(d, ref, e) < 0
+	                           : database_load(d, ref, notice, e) < 0)
 		return -1;
 	if (database_view(d, &d->view, o, &why) < 0)
 		return explain_failure(d, &why, e);

@@ -31,16 +31,19 @@ struct database {
 		.subset = KEYSPACE_SUBSET_INIT \
 	}
 
-/* Open `path` and index the keys that `o` selects.  `notice` receives the
+/* Open `ref` and index the keys that `o` selects.  `notice` receives the
  * warnings of this and later calls.  With `o->filter`, do not use `d->tree`,
  * and expect only the selected rows in any view.  Call database_close() even on
  * failure. */
-int database_open(struct database *d, const char *path,
+int database_open(struct database *d, const struct backup_ref *ref,
                   const struct keyspace_options *o, notice_fn notice,
                   struct err *e) MUST_USE;
 /* Like database_open(), but only `d->tree` is set up. */
-int database_load(struct database *d, const char *path, notice_fn notice,
-                  struct err *e) MUST_USE;
+int database_load(struct database *d, const struct backup_ref *ref,
+                  notice_fn notice, struct err *e) MUST_USE;
+/* The same for a file that is already chosen.  The target is ignored. */
+int database_load_file(struct database *d, const struct snapshot_file *file,
+                       notice_fn notice, struct err *e) MUST_USE;
 /* Open another view of an open database, like keyspace_open(). */
 int database_view(struct database *d, struct keyspace *v,
                   const struct keyspace_options *o, struct err *e) MUST_USE;
@@ -49,10 +52,10 @@ int database_each_row(struct database *d, keyspace_row_fn take, void *arg,
                       struct err *e) MUST_USE;
 /* An upper bound for the total size of those rows, in bytes. */
 size_t database_size(const struct database *d);
-/* For pitr.c: check the snapshot `path` and fill `d->subset`, whose filter must
+/* For pitr.c: check the snapshot `file` and fill `d->subset`, whose filter must
  * be set. The row index in `d->in.image` remains open. */
-int database_stream(struct database *d, const char *path, struct err *e)
-	MUST_USE;
+int database_stream(struct database *d, const struct snapshot_file *file,
+                    struct err *e) MUST_USE;
 /* Wait for the integrity check; ERR_CORRUPT describes the damage. Call this
  * before printing anything that the user may apply to a cluster. */
 int database_check(struct database *d, struct err *e) MUST_USE;

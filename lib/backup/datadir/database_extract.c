@@ -88,10 +88,9 @@ static int find_database(struct database_extract *in, _Bool skip_hash_check,
 	return 0;
 }
 
-static void begin(struct database_extract *in, const char *path, int scratch)
+static void begin(struct database_extract *in, int scratch)
 {
-	in->path = path;
-	in->target.stop = interrupt_flag();
+	in->path = in->file.label;
 	(void)snprintf(in->spill_dir, sizeof(in->spill_dir),
 	               "/proc/self/fd/%d", scratch);
 }
@@ -105,22 +104,22 @@ static int open_file(struct database_extract *in, _Bool skip_hash_check,
 	return database_extract_is_plain(in) ? check_unused(in, e) : 0;
 }
 
-int database_extract_open(struct database_extract *in, const char *path,
-                          _Bool skip_hash_check, int scratch, struct err *e)
+int database_extract_open(struct database_extract *in,
+                          const struct backup_ref *ref, _Bool skip_hash_check,
+                          int scratch, struct err *e)
 {
-	begin(in, path, scratch);
-	if (pitr_open(&in->target, path, in->identity, in->notice, &in->fd,
-	              e) < 0)
+	begin(in, scratch);
+	in->set = ref->set;
+	if (pitr_open(&in->target, ref, in->identity, in->notice, &in->file,
+	              &in->fd, e) < 0)
 		return -1;
 	return open_file(in, skip_hash_check, e);
 }
 
 /* Leaves `in->source` NULL if the file cannot be streamed. */
-static int open_source(struct database_extract *in, const char *file,
-                       struct err *e)
+static int open_source(struct database_extract *in, struct err *e)
 {
-	if (archive_source_open(&in->source, file, in->identity,
-	                        in->target.stop, e) < 0)
+	if (archive_source_open(&in->source, &in->file, in->identity, e) < 0)
 		return -1;
 	if (in->source == NULL)
 		return 0;
@@ -134,16 +133,17 @@ static int open_source(struct database_extract *in, const char *file,
 	return 0;
 }
 
-int database_extract_open_stream(struct database_extract *in, const char *path,
-                                 const char *file, int scratch, struct err *e)
+int database_extract_open_file(struct database_extract *in,
+                               const struct snapshot_file *file, _Bool streams,
+                               int scratch, struct err *e)
 {
-	begin(in, path, scratch);
-	if (open_source(in, file, e) < 0)
+	in->file = *file;
+	begin(in, scratch);
+	if (streams && open_source(in, e) < 0)
 		return -1;
 	if (in->source != NULL)
 		return find_database(in, 1, e);
-	if (snapshot_file_open(file, in->identity, in->target.stop, &in->fd,
-	                       e) < 0)
+	if (snapshot_file_open(file, in->identity, &in->fd, e) < 0)
 		return -1;
 	return open_file(in, 1, e);
 }

@@ -19,7 +19,9 @@
 #include "util/files/outfile.h"
 
 struct database_extract {
-	const char *path;               /* borrowed */
+	const char *path;               /* for messages; borrowed */
+	struct snapshot_file file;      /* the snapshot that was chosen */
+	struct backup_set *set;         /* its location, or NULL */
 	/* Set these before opening: the age identity file or NULL, and the
 	 * recovery target. */
 	const char *identity;
@@ -58,18 +60,18 @@ struct database_extract {
  * it. */
 void database_extract_accept_loss(const _Bool *flag);
 
-/* Open `path`. A database without a digest is refused unless `skip_hash_check`
+/* Open `ref`. A database without a digest is refused unless `skip_hash_check`
  * is set. `scratch` is a directory for the check's anonymous temporary file.
  * Call database_extract_close() afterwards. */
-int database_extract_open(struct database_extract *in, const char *path,
-                          _Bool skip_hash_check, int scratch, struct err *e)
-	MUST_USE;
-/* Like database_extract_open() for the file `file`, but ignore the target,
- * accept a database without a digest, and avoid downloading or decrypting the
- * file in advance. */
-int database_extract_open_stream(struct database_extract *in, const char *path,
-                                 const char *file, int scratch, struct err *e)
-	MUST_USE;
+int database_extract_open(struct database_extract *in,
+                          const struct backup_ref *ref, _Bool skip_hash_check,
+                          int scratch, struct err *e) MUST_USE;
+/* Like database_extract_open(), but ignore the target, and accept a database
+ * without a digest.  With `streams`, avoid downloading or decrypting the file
+ * in advance. */
+int database_extract_open_file(struct database_extract *in,
+                               const struct snapshot_file *file, _Bool streams,
+                               int scratch, struct err *e) MUST_USE;
 /* Is the input a plain database rather than an archive? */
 _Bool database_extract_is_plain(const struct database_extract *in);
 /* Copy the database to the empty file `out` while checking it. */

@@ -15,34 +15,28 @@
 #include "backup/datadir/pitr_archive.h"
 #include "backup/datadir/time_parse.h"
 #include "backup/query/change_summary.h"
-#include "backup/source/locator.h"
-#include "db/distro/distro.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
-#include "util/base/interrupt.h"
-#include "util/base/str.h"
 
 struct recovery {
 	const struct pitr *m;
 	notice_fn notice;
 	struct recovery_points_request request;
-	_Bool latest;                   /* the path ends in "latest" */
-	struct store *store;            /* that holds the snapshot, or NULL */
-	struct catalog all;
-	struct recovery_points points;
+	const struct backup_ref *ref;
+	_Bool latest;                   /* the snapshot has to be chosen */
+	const struct catalog *all;
+	struct recovery_points *points;
+	struct backup_set alone;        /* for a file that is in no set */
 	struct recovery_points_path route;
 	struct changelog_index_point point;
-	char path[PATH_MAX];            /* of the base snapshot */
+	struct snapshot_file base;
 	struct timeline_id timeline;    /* recorded in the base snapshot */
-	/* The snapshot to use if nothing is replayed; "" means the named
-	 * one. */
-	char plain[PATH_MAX];
+	struct snapshot_file plain;     /* to use if nothing is replayed */
 	_Bool is_plain;                 /* nothing needs to be replayed */
 	struct database *d;             /* of the base snapshot */
 	_Bool streams;                  /* replay only onto `d->subset` */
 	_Bool omitted_changes;          /* see may_omit_changes() */
 	uint64_t from;                  /* its revision */
-	struct age_keys own;            /* decrypt the change log */
 	size_t later;                   /* the next file for later_file() */
 	size_t unknown_leases;
 };
@@ -90,13 +84,13 @@ static int find_route(struct recovery *j, struct err *e)
 	const struct recovery_points_request *w = &j->request;
 	const struct changelog_index_chain *c;
 
-	if (recovery_points_find(&j->points, w, &j->route, e) < 0)
+	if (recovery_points_find(j->points, w, &j->route, e) < 0)
 		return -1;
 	c = j->route.chain;
 	if (c == NULL)
 		return 0;
 	if (pitr_is_asked(j->m))
-		return changelog_index_find(&j->points.changes, c,
+		return changelog_index_find(&j->points->changes, c,
 		                            w->at_ms != 0 ? w->at_ms
 		                                          : INT64_MAX,
 		                            j->route.to, &j->point, e);
@@ -116,7 +110,7 @@ static void skip_routine(struct recovery *j)
 
 	if (j->route.chain != NULL)
 		(void)!change_summary_skip_routine(
-			&j->points.changes, j->route.chain, &j->point, &unused);
+			&j->points->changes, j->route.chain, &j->point, &unused);
 }
 
 static void report_choice(const struct recovery *j)
@@ -128,7 +122,7 @@ static void report_choice(const struct recovery *j)
 
 	if (p->time_ms != 0)
 		time_parse_format(p->time_ms, when);
-	if (j->points.timelines.count > 1 && j->route.timeline != NULL &&
+	if (j->points->timelines.count > 1 && j->route.timeline != NULL &&
 	    j->m->changes == NULL)
 		(void)timeline_format(j->route.timeline->id, id);
 	if (p->next.main != 0) {
@@ -190,7 +184,7 @@ int pitr_refuse_timeline(const char *name, struct err *e)
 static int fail_unreachable(const struct recovery *j, const char *path,
                             struct err *e)
 {
-	const struct changelog_index *l = &j->points.changes;
+	const struct changelog_index *l = &j->points->changes;
 	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT], where[300];
 
 	if (j->request.revision != 0 && l->count == 0) {
@@ -211,7 +205,7 @@ static int fail_unreachable(const struct recovery *j, const char *path,
 
 		if (j->route.timeline != NULL &&
 		    j->route.timeline !=
-		    recovery_points_timeline(&j->points, c))
+		    recovery_points_timeline(j->points, c))
 			continue;
 		shown++;
 		time_parse_format(c->from_ms, from);
@@ -220,7 +214,7 @@ static int fail_unreachable(const struct recovery *j, const char *path,
 		               PRIu64 ") to %s (revision %" PRIu64 ")", c->node,
 		               from, c->after, until, c->last);
 	}
-	if (j->points.timelines.count > 1)
+	if (j->points->timelines.count > 1)
 		(void)err_hint(e, "'lifeboat snapshot list' shows the other "
 		               "timelines");
 	return -1;
@@ -235,7 +229,7 @@ static _Bool is_trusted(const struct recovery *j)
 	if (j->m->changes != NULL)
 		return j->m->trusted;
 	return (!j->latest && j->m->timeline != NULL) ||
-	       recovery_points_is_trusted(&j->points, j->timeline,
+	       recovery_points_is_trusted(j->points, j->timeline,
 	                                  j->route.chain);
 }
 
@@ -257,7 +251,7 @@ static void hint_override(const struct recovery *j, char *out, size_t size)
 static _Bool later_file(void *arg, struct changelog_reader_input *out)
 {
 	struct recovery *j = arg;
-	struct changelog_index *l = &j->points.changes;
+	struct changelog_index *l = &j->points->changes;
 	const struct changelog_index_chain *c = j->route.chain;
 	struct err ignored = ERR_INIT;
 
@@ -295,7 +289,8 @@ static int replay(struct recovery *j, int *out_fd, struct err *e)
 {
 	struct replay_options o = {
 		.base = &j->d->tree, .revision = j->point.revision,
-		.own = &j->own, .later_file = later_file, .later_arg = j,
+		.own = j->points->changes.own,
+		.later_file = later_file, .later_arg = j,
 		.out_unknown_leases = &j->unknown_leases,
 	};
 	struct changelog_reader_input *files = NULL;
@@ -305,7 +300,7 @@ static int replay(struct recovery *j, int *out_fd, struct err *e)
 	if (j->route.chain != NULL) {
 		hint_override(j, hint, sizeof(hint));
 		o.unmatched_hint = is_trusted(j) ? NULL : hint;
-		rc = changelog_index_open(&j->points.changes, j->route.chain,
+		rc = changelog_index_open(&j->points->changes, j->route.chain,
 		                          j->from, o.revision, &files,
 		                          &o.n_files, e);
 	}
@@ -322,13 +317,13 @@ static int replay(struct recovery *j, int *out_fd, struct err *e)
 static int load(struct recovery *j, const char *identity, struct err *e)
 {
 	if (j->streams) {
-		if (database_stream(j->d, j->path, e) < 0)
+		if (database_stream(j->d, &j->base, e) < 0)
 			return -1;
 		j->from = j->d->in.image.sum.revision;
 		return 0;
 	}
 	j->d->in.identity = identity;
-	if (database_load(j->d, j->path, j->notice, e) < 0)
+	if (database_load_file(j->d, &j->base, j->notice, e) < 0)
 		return -1;
 	return replay_base(&j->d->tree, &j->from, e);
 }
@@ -338,7 +333,7 @@ static int add_parts(const struct recovery *j, const char *identity, int *fd,
                      struct err *e)
 {
 	int base, whole = -1;
-	int rc = snapshot_file_open(j->path, identity, j->m->stop, &base, e);
+	int rc = snapshot_file_open(&j->base, identity, &base, e);
 
 	if (rc == 0) {
 		rc = pitr_archive_make(base, *fd, &whole, e);
@@ -352,7 +347,7 @@ static int add_parts(const struct recovery *j, const char *identity, int *fd,
 static _Bool is_on_timeline(const struct recovery *j,
                             const struct catalog_entry *en)
 {
-	return j->points.timelines.items[en - j->all.entries].timeline ==
+	return j->points->timelines.items[en - j->all->entries].timeline ==
 	       j->route.timeline;
 }
 
@@ -366,8 +361,8 @@ static const struct catalog_entry *find_plain(const struct recovery *j)
 	};
 	const struct catalog_entry *best = NULL;
 
-	for (size_t i = 0; j->request.revision != 0 && i < j->all.count; i++) {
-		const struct catalog_entry *en = &j->all.entries[i];
+	for (size_t i = 0; j->request.revision != 0 && i < j->all->count; i++) {
+		const struct catalog_entry *en = &j->all->entries[i];
 
 		if (catalog_is_usable(en) && is_on_timeline(j, en) &&
 		    en->revision >= j->request.revision &&
@@ -376,21 +371,30 @@ static const struct catalog_entry *find_plain(const struct recovery *j)
 	}
 	for (size_t i = 0; best == NULL && i < 2; i++)
 		do
-			best = catalog_newest(&j->all, verdicts[i], best);
+			best = catalog_newest(j->all, verdicts[i], best);
 		while (best != NULL && !is_on_timeline(j, best));
 	return best;
 }
 
-static void replace_latest(char out[PATH_MAX], const char *path,
-                           const struct catalog_entry *en)
+static void set_files(struct recovery *j, const struct catalog_entry *base,
+                      const struct catalog_entry *plain)
 {
-	(void)snprintf(out, PATH_MAX, "%.*s%s",
-	               (int)(strlen(path) - strlen(CATALOG_LATEST)), path,
-	               en->name);
+	backup_set_file(j->ref->set, base->store, base->name, &j->base);
+	backup_set_file(j->ref->set, plain->store, plain->name, &j->plain);
+}
+
+static void announce(const struct recovery *j)
+{
+	const struct changelog_index_chain *c = j->route.chain;
+
+	if (j->ref->set->announces)
+		notice_send(j->notice, "using %s%s%s", j->base.label,
+		            c != NULL ? " and the change log of " : "",
+		            c != NULL ? c->node : "");
 }
 
 /* Resolve "latest" to a snapshot of the selected timeline and the changes after
- * it. The snapshot's name replaces "latest" in the path. */
+ * it. */
 static int choose_latest(struct recovery *j, const char *path, struct err *e)
 {
 	const struct catalog_entry *plain, *base;
@@ -410,11 +414,11 @@ static int choose_latest(struct recovery *j, const char *path, struct err *e)
 		j->route.chain = NULL;
 	base = j->route.chain != NULL ? j->route.base : plain;
 	if (recovery_points_wants_newest(&j->request) &&
-	    j->m->timeline == NULL && catalog_skipped(&j->all, base, skipped))
+	    j->m->timeline == NULL && catalog_skipped(j->all, base, skipped))
 		notice_send(j->notice, "warning: %s", skipped);
 	j->timeline = base->timeline;
-	replace_latest(j->path, path, base);
-	replace_latest(j->plain, path, plain);
+	set_files(j, base, plain);
+	announce(j);
 	return 0;
 }
 
@@ -422,7 +426,7 @@ static int choose_latest(struct recovery *j, const char *path, struct err *e)
  * --timeline is given, they come from the snapshot's own timeline. */
 static int continue_named(struct recovery *j, const char *name, struct err *e)
 {
-	const struct catalog_entry *en = catalog_find(&j->all, name);
+	const struct catalog_entry *en = catalog_find(j->all, name);
 
 	j->request.from = j->from;
 	if (en != NULL && en->cluster_id != 0) {
@@ -434,41 +438,27 @@ static int continue_named(struct recovery *j, const char *name, struct err *e)
 	return find_route(j, e);
 }
 
-/* On a k3s or RKE2 server, add a hint with the directory of the distribution's
- * own snapshots, or the reason why it has none. They are not used by default,
- * because they have no change log. */
-static void hint_k3s(struct err *e)
+/* List the snapshots and change logs of the reference's location. */
+static int read_set(struct recovery *j, const char *identity, struct err *e)
 {
-	struct err why = ERR_INIT;
-	struct distro_etcd d;
-	int found = distro_find(NULL, &d, &why);
+	struct backup_set *s = j->ref->set != NULL ? j->ref->set : &j->alone;
+	const struct catalog_entry *newest;
 
-	if (found == 1 && d.server_dir[0] != '\0')
-		(void)err_hint(e, "by default, the snapshots that %s takes "
-		               "itself are in --dir %s/db/snapshots",
-		               d.distribution, d.server_dir);
-	else if (found < 0 && why.kind == ERR_REFUSED)
-		(void)err_hint(e, "%s", why.text);
-}
-
-/* List the snapshots and change logs that are stored with `path`. */
-static int read_store(struct recovery *j, const char *path,
-                      char name[STORE_NAME_MAX + 1], struct err *e)
-{
-	if (j->m->changes != NULL)
-		return recovery_points_read(&j->points, j->m->changes, &j->all,
-		                            e);
-	if (locator_open(&j->store, path, name, j->m->stop, e) < 0 ||
-	    catalog_read(&j->all, j->store, e) < 0)
+	j->all = &s->snapshots;
+	j->points = &s->points;
+	if (j->m->changes != NULL &&
+	    changelog_index_add(&s->points.changes, j->m->changes, e) < 0)
 		return -1;
-	return recovery_points_read(&j->points, j->store, &j->all, e);
+	if (j->latest && backup_set_find(s, NULL, &newest, e) < 0)
+		return -1;
+	return backup_set_index(s, identity, e);
 }
 
 /* In a directory of k3s or RKE2 snapshots, which has no change log, resolve
  * "latest" to the newest file. */
-static int choose_k3s(struct recovery *j, const char *path, struct err *e)
+static int choose_k3s(struct recovery *j, struct err *e)
 {
-	const struct catalog_entry *en = catalog_newest_k3s(&j->all);
+	const struct catalog_entry *en = catalog_newest_k3s(j->all);
 	char shown[ESCAPE_MAX];
 
 	if (en == NULL)
@@ -476,8 +466,7 @@ static int choose_k3s(struct recovery *j, const char *path, struct err *e)
 	if (j->m->timeline != NULL && !pitr_is_asked(j->m))
 		return err_set(e, ERR_USAGE, "--timeline does not apply to the "
 		               "snapshots of k3s and RKE2");
-	replace_latest(j->path, path, en);
-	replace_latest(j->plain, path, en);
+	set_files(j, en, en);
 	j->latest = 0;
 	j->is_plain = !pitr_is_asked(j->m);
 	notice_send(j->notice, "using %s, the newest snapshot of k3s or RKE2; "
@@ -491,23 +480,18 @@ static int choose_k3s(struct recovery *j, const char *path, struct err *e)
 static int recover(struct recovery *j, const char *path, const char *identity,
                    int *out_fd, struct err *e)
 {
-	char name[STORE_NAME_MAX + 1] = "";
-
-	if (read_store(j, path, name, e) < 0 ||
-	    (identity != NULL && age_key_read(&j->own, identity, e) < 0))
+	if (read_set(j, identity, e) < 0)
 		return -1;
-	j->points.changes.own = &j->own;
 	/* Building a database takes several passes over the change log. */
-	j->points.changes.downloads = !j->streams;
-	(void)snprintf(j->path, sizeof(j->path), "%s", path);
-	if (j->latest && choose_k3s(j, path, e) < 0)
+	j->points->changes.downloads = !j->streams;
+	if (j->latest && choose_k3s(j, e) < 0)
 		return -1;
 	if (j->latest && choose_latest(j, path, e) < 0)
 		return -1;
 	if (j->is_plain)
 		return 0;
 	if (load(j, identity, e) < 0 ||
-	    (!j->latest && continue_named(j, name, e) < 0))
+	    (!j->latest && continue_named(j, j->base.name, e) < 0))
 		return -1;
 	if (j->route.chain == NULL) {
 		if (j->request.revision == 0 || j->request.revision > j->from)
@@ -532,20 +516,12 @@ static _Bool may_omit_changes(const struct recovery *j, const struct err *e)
 {
 	const struct changelog_index_chain *c = j->route.chain;
 
-	if (pitr_is_asked(j->m) || c == NULL || j->plain[0] == '\0')
+	if (pitr_is_asked(j->m) || c == NULL || j->plain.store == NULL)
 		return 0;
 	return e->kind == ERR_CORRUPT ||
-	       (e->kind == ERR_REFUSED && j->own.count == 0 &&
-	        (j->points.changes.files[c->first + c->count - 1].head.flags &
+	       (e->kind == ERR_REFUSED && j->points->changes.own->count == 0 &&
+	        (j->points->changes.files[c->first + c->count - 1].head.flags &
 	         CHANGELOG_FORMAT_ENCRYPTED) != 0);
-}
-
-_Bool pitr_is_latest(const char *path)
-{
-	return (strcmp(path, CATALOG_LATEST) == 0 ||
-	        str_has_suffix(path, ":" CATALOG_LATEST) ||
-	        str_has_suffix(path, "/" CATALOG_LATEST)) &&
-	       access(path, F_OK) < 0;
 }
 
 static uint64_t highest_revision(const struct timelines *t)
@@ -560,22 +536,28 @@ static uint64_t highest_revision(const struct timelines *t)
 
 /* Reach the target. Unless that builds *out_fd or fills `j->d->subset`, the
  * snapshot to use is `j->plain`. */
-static int resolve(struct recovery *j, const char *path, const char *identity,
-                   int *out_fd, struct err *e)
+static int resolve(struct recovery *j, const char *identity, int *out_fd,
+                   struct err *e)
 {
 	const struct pitr *m = j->m;
-	int rc = pitr_request(m, &j->request, e);
+	int rc;
 
-	j->latest = pitr_is_latest(path);
-	if (rc == 0 && m->timeline != NULL && !pitr_is_asked(m) && !j->latest)
-		rc = pitr_refuse_timeline(path, e);
-	if (rc == 0 && (pitr_is_asked(m) || j->latest))
-		rc = recover(j, path, identity, out_fd, e);
-	if (rc < 0 && e->kind == ERR_MISSING && j->latest && j->store == NULL &&
-	    !locator_is_elsewhere(path))
-		hint_k3s(e);
-	if (j->points.damage.kind != ERR_NONE)
-		notice_send(j->notice, "warning: %s", j->points.damage.text);
+	j->latest = j->ref->kind == BACKUP_NEWEST;
+	if (pitr_request(m, &j->request, e) < 0)
+		return -1;
+	if (!j->latest) {
+		if (m->timeline != NULL && !pitr_is_asked(m))
+			return pitr_refuse_timeline(j->ref->text, e);
+		if (backup_ref_file(j->ref, &j->base, e) < 0)
+			return -1;
+		j->plain = j->base;
+		if (!pitr_is_asked(m))
+			return 0;
+	}
+	rc = recover(j, j->ref->text, identity, out_fd, e);
+	if (j->points->damage.kind != ERR_NONE)
+		notice_send(j->notice, "warning: %s", j->points->damage.text);
+	j->points->damage.kind = ERR_NONE;
 	if (rc < 0 && may_omit_changes(j, e)) {
 		notice_send(j->notice, "warning: using the snapshot without "
 		            "the changes after it: %s", e->text);
@@ -583,53 +565,48 @@ static int resolve(struct recovery *j, const char *path, const char *identity,
 		rc = 0;
 	}
 	if (m->out_highest != NULL)
-		*m->out_highest = highest_revision(&j->points.timelines);
+		*m->out_highest = highest_revision(&j->points->timelines);
 	buf_close(&j->point.record);
-	recovery_points_clear(&j->points);
-	catalog_clear(&j->all);
-	store_close(j->store);
-	age_key_clear(&j->own);
+	backup_set_forget(&j->alone);
+	age_key_clear(&j->alone.keys);
 	return rc;
 }
 
-#define RECOVERY_INIT(target, print, base) { \
-	.m = (target), .notice = (print), .d = (base), .all = CATALOG_INIT, \
-	.points = RECOVERY_POINTS_INIT, .point = CHANGELOG_INDEX_POINT_INIT, \
-	.own = AGE_KEYS_INIT }
-
-int pitr_open(const struct pitr *m, const char *path, const char *identity,
-              notice_fn notice, int *out_fd, struct err *e)
+int pitr_open(const struct pitr *m, const struct backup_ref *ref,
+              const char *identity, notice_fn notice,
+              struct snapshot_file *file, int *out_fd, struct err *e)
 {
 	struct database base = DATABASE_INIT;
-	struct recovery j = RECOVERY_INIT(m, notice, &base);
-	int fd = -1, rc = resolve(&j, path, identity, &fd, e);
+	struct recovery j = {
+		.m = m, .ref = ref, .notice = notice, .d = &base,
+		.point = CHANGELOG_INDEX_POINT_INIT,
+	};
+	int fd = -1, rc = resolve(&j, identity, &fd, e);
 
 	database_close(&base);
 	if (rc < 0)
 		return -1;
+	*file = fd < 0 ? j.plain : j.base;
 	if (fd < 0)
-		return snapshot_file_open(j.plain[0] != '\0' ? j.plain : path,
-		                          identity, m->stop, out_fd, e);
+		return snapshot_file_open(file, identity, out_fd, e);
 	*out_fd = fd;
 	return 0;
 }
 
-int pitr_select(struct database *d, const char *path, char file[PATH_MAX],
-                struct err *e)
+int pitr_select(struct database *d, const struct backup_ref *ref,
+                struct snapshot_file *file, struct err *e)
 {
-	struct recovery j = RECOVERY_INIT(&d->in.target, d->in.notice, d);
+	struct recovery j = {
+		.m = &d->in.target, .ref = ref, .notice = d->in.notice, .d = d,
+		.point = CHANGELOG_INDEX_POINT_INIT, .streams = 1,
+	};
 	const struct database settings = *d;
-	int rc;
+	const int rc = resolve(&j, d->in.identity, NULL, e);
 
-	d->in.target.stop = interrupt_flag();
-	j.streams = 1;
-	rc = resolve(&j, path, d->in.identity, NULL, e);
 	if (j.omitted_changes) {
 		database_close(d);
 		*d = settings;
 	}
-	d->in.path = path;
-	(void)snprintf(file, PATH_MAX, "%s",
-	               j.plain[0] != '\0' ? j.plain : path);
+	*file = j.plain;
 	return rc;
 }

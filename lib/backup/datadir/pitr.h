@@ -5,13 +5,10 @@
 #ifndef DATADIR_PITR_H
 #define DATADIR_PITR_H
 
-#include <limits.h>
-#include <signal.h>
 #include <stdint.h>
 
-#include "backup/changelog/recovery_points.h"
 #include "backup/datadir/time_parse.h"
-#include "util/base/notice.h"
+#include "backup/source/backup_ref.h"
 
 /* A recovery target. If nothing is set, a named snapshot is used as it is, and
  * "latest" means the newest recoverable state. */
@@ -32,15 +29,10 @@ struct pitr {
 	/* If set, and the store is listed to find the target, this receives the
 	 * highest revision of any timeline there. */
 	uint64_t *out_highest;
-	/* cancels a download, or NULL */
-	const volatile sig_atomic_t *stop;
 };
 
 /* Is a time or a revision set? */
 _Bool pitr_is_asked(const struct pitr *m);
-/* Is `path` "latest", "DESTINATION:latest", or a path or URL ending in
- * "/latest", and not an existing file? */
-_Bool pitr_is_latest(const char *path);
 /* Convert the target to a request; ERR_USAGE if it is invalid. */
 int pitr_request(const struct pitr *m, struct recovery_points_request *out,
                  struct err *e) MUST_USE;
@@ -54,17 +46,19 @@ int pitr_miss(const struct recovery_points_request *w, const char *where,
 /* Set ERR_USAGE: --timeline alone cannot be used with the snapshot `name`. */
 int pitr_refuse_timeline(const char *name, struct err *e);
 
-/* Open `path` like snapshot_file_open() or, if there is a recovery target,
- * build the database at that target.  The selected revision and any warnings
- * are passed to `notice`.  ERR_MISSING describes the recovery window. */
-int pitr_open(const struct pitr *m, const char *path, const char *identity,
-              notice_fn notice, int *out_fd, struct err *e) MUST_USE;
+/* Open the snapshot of `ref` like snapshot_file_open() or, if there is a
+ * recovery target, build the database at that target.  `file` receives the
+ * snapshot that was used.  The selected revision and any warnings are passed to
+ * `notice`.  ERR_MISSING describes the recovery window. */
+int pitr_open(const struct pitr *m, const struct backup_ref *ref,
+              const char *identity, notice_fn notice,
+              struct snapshot_file *file, int *out_fd, struct err *e) MUST_USE;
 
 struct database;
 /* Like pitr_open(), with the target and other settings in `d`, but replay only
  * the rows that its filter selects.  If `d->streamed` is then set, `d` has
  * them.  Otherwise the caller reads `file`. */
-int pitr_select(struct database *d, const char *path, char file[PATH_MAX],
-                struct err *e) MUST_USE;
+int pitr_select(struct database *d, const struct backup_ref *ref,
+                struct snapshot_file *file, struct err *e) MUST_USE;
 
 #endif

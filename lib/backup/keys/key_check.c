@@ -40,10 +40,10 @@ int key_check_open(struct database *d, int fd, struct err *e)
 	int rc;
 
 	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	rc = database_open(d, path, &o, drop_notice, e);
+	rc = database_open(d, &BACKUP_REF_FILE(path, "the snapshot"), &o,
+	                   drop_notice, e);
 	if (rc == 0)
 		rc = database_check(d, e);
-	d->in.path = "the snapshot";
 	return rc;
 }
 

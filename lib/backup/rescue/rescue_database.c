@@ -71,7 +71,7 @@ static int open_snapshot(struct rescue *r, struct rescue_source *s,
 	s->origin = RESCUE_COPY;
 	d.in.identity = r->options->identity;
 	d.in.reports_losses = 1;
-	rc = database_load(&d, path, ignore_notice, e);
+	rc = database_load(&d, &BACKUP_REF_FILE(path, path), ignore_notice, e);
 	if (rc == 0)
 		rc = database_check(&d, e);
 	if (rc == 0 && d.in.has_digest) {

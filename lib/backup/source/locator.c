@@ -1,377 +1,388 @@
-/* locator.c - finds the snapshot that a command-line argument names. */
+/* locator.c - parse the argument that names a backup. */
 #include "backup/source/locator.h"
 
 #include <errno.h>
-#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
-#include "backup/catalog/catalog.h"
-#include "backup/source/destination.h"
-#include "backup/source/locator_download.h"
+#include "backup/archive/name.h"
 #include "backup/store/local_store.h"
 #include "backup/store/store_url.h"
-#include "util/base/env.h"
+#include "db/distro/distro.h"
+#include "util/base/array.h"
 #include "util/base/str.h"
-#include "util/files/file.h"
-#include "util/formats/yaml.h"
 
-#define FORMER_ENV "LIFEBOAT_PLACES"
+enum location_kind { DIRECTORY, DESTINATION };
 
-static struct {
-	const char *config, *dir;
-} configured;
+/* ---- locations ---- */
 
-void locator_configure(const char *config, const char *dir)
+static int new_set(struct locator *l, const char *label,
+                   struct backup_set **out, struct err *e)
 {
-	configured.config = config;
-	configured.dir = dir;
-}
+	struct backup_set **sets =
+		array_grow(l->sets, l->count, &l->room, sizeof(*sets));
 
-int locator_config_from_env(const char **out, struct err *e)
-{
-	const char *path = env_get(LOCATOR_CONFIG_ENV);
-	const char *former = env_get(FORMER_ENV);
-
-	*out = path != NULL ? path : former;
-	if (path != NULL && former != NULL && strcmp(path, former) != 0)
-		return err_set(e, ERR_USAGE, FORMER_ENV " is the former name "
-		               "of " LOCATOR_CONFIG_ENV "; set only one of "
-		               "them");
+	if (sets == NULL)
+		return err_nomem(e);
+	l->sets = sets;
+	if (backup_set_new(out, label, l->notice, e) < 0)
+		return -1;
+	(*out)->announces = !l->legacy && !l->quiet;
+	sets[l->count++] = *out;
 	return 0;
 }
 
-/* Return false if the check itself fails: opening the file then reports why. */
-static _Bool is_absent(const char *path)
+/* Free the set that was created last, and return -1. */
+static int drop_set(struct locator *l, struct backup_set **set)
 {
-	return access(path, F_OK) < 0 && (errno == ENOENT || errno == ENOTDIR);
-}
-
-static int config_path(const char **out, struct err *e)
-{
-	const char *named = env_get(LOCATOR_CONFIG_ENV);
-
-	*out = configured.config;
-	if (*out != NULL)
-		return 0;
-	if (locator_config_from_env(out, e) < 0)
-		return -1;
-	if (*out == NULL)
-		*out = LOCATOR_CONFIG;
-	/* A mistyped path must not select the default snapshot directory. */
-	if (named != NULL && is_absent(named))
-		return err_set(e, ERR_MISSING, LOCATOR_CONFIG_ENV " names "
-		               "'%.300s', which does not exist", named);
-	return 0;
-}
-
-/* If `text` is "DESTINATION:NAME" with a configured destination, return 1,
- * otherwise 0.  Call destination_clear() afterwards, even on failure. */
-static int find_destination(const char *text, struct destination *out,
-                            struct err *e)
-{
-	char name[STORE_NAME_MAX + 1];
-	size_t len = strcspn(text, ":/");
-	const char *path;
-	int rc;
-
-	*out = (struct destination){ .name = NULL };
-	if (len == 0 || len >= sizeof(name) || text[len] != ':' ||
-	    text[len + 1] == '\0' || text[len + 1] == '/' ||
-	    access(text, F_OK) == 0)
-		return 0;
-	if (config_path(&path, e) < 0)
-		return -1;
-	if (is_absent(path))
-		return 0;
-	(void)snprintf(name, sizeof(name), "%.*s", (int)len, text);
-	rc = destination_find(out, path, name, e);
-	if (rc == 1 && out->at == NULL)
-		rc = err_set(e, ERR_USAGE, "'%s': 'url' is required", path);
-	if (rc < 0)
-		return err_wrap(e, "cannot look up destination '%s'", name);
-	return rc;
-}
-
-static int find_dir(char out[PATH_MAX], struct err *e)
-{
-	struct yaml *file = NULL;
-	const struct yaml_node *dir;
-	const char *path;
-
-	(void)snprintf(out, PATH_MAX, "%s",
-	               configured.dir != NULL ? configured.dir : LOCATOR_DIR);
-	if (configured.dir != NULL)
-		return 0;
-	if (config_path(&path, e) < 0)
-		return -1;
-	if (is_absent(path))
-		return 0;
-	if (yaml_read(&file, path, e) < 0)
-		return -1;
-	dir = yaml_get(yaml_root(file), "dir");
-	if (dir != NULL && dir->kind == YAML_SCALAR && !yaml_is_null(dir))
-		(void)snprintf(out, PATH_MAX, "%s", dir->text);
-	yaml_free(file);
-	return 0;
-}
-
-_Bool locator_has_directory(void)
-{
-	struct err ignored = ERR_INIT;  /* reported when a name is looked up */
-	char dir[PATH_MAX];
-
-	return find_dir(dir, &ignored) < 0 || !is_absent(dir);
-}
-
-static int fail_no_file(const char *text, struct err *e)
-{
-	(void)err_set(e, ERR_MISSING, "cannot open '%s': %s", text,
-	              strerror(ENOENT));
-	e->sys = ENOENT;
+	backup_set_free(l->sets[--l->count]);
+	*set = NULL;
 	return -1;
 }
 
-/* `e` says that the snapshot directory does not have `text` either. */
-static void blame_both(const char *text, struct err *e)
+static int open_set(struct locator *l, enum location_kind kind,
+                    const char *where, struct backup_set **out, struct err *e)
 {
-	const struct err why = *e;
+	const _Bool is_named = kind == DESTINATION && !strchr(where, '/');
+	struct backup_set_member *m;
+	char label[PATH_MAX];
 
-	(void)fail_no_file(text, e);
-	(void)err_hint(e, "there is also %s", why.text);
+	(void)snprintf(label, sizeof(label), "%.4000s%s", where,
+	               is_named ? ":" : "");
+	for (size_t i = 0; i < l->count; i++)
+		if (l->sets[i] != l->hosts &&
+		    l->sets[i]->is_directory == (kind == DIRECTORY) &&
+		    strcmp(l->sets[i]->members[0].label, label) == 0) {
+			*out = l->sets[i];
+			return 0;
+		}
+	if (new_set(l, where, out, e) < 0)
+		return -1;
+	(*out)->is_directory = kind == DIRECTORY;
+	m = backup_set_add(*out, label, e);
+	if (m == NULL ||
+	    (kind == DIRECTORY
+	     ? local_store_open(&m->store, where, e)
+	     : location_open(&m->store, &l->options, where, e)) < 0)
+		return drop_set(l, out);
+	return 0;
 }
 
-/* Resolve "DIR/latest", or a bare name that is not a file in the current
- * directory.  Return 1 with the path in `out`, or 0 if nothing matches. */
-static int find_snapshot(const char *text, char out[PATH_MAX], struct err *e)
+static int open_hosts(struct locator *l, struct backup_set **out, struct err *e)
+{
+	if (l->hosts == NULL) {
+		if (new_set(l, "the hosts", &l->hosts, e) < 0)
+			return -1;
+		if (l->add_hosts(l, l->hosts, e) < 0)
+			return drop_set(l, &l->hosts);
+	}
+	*out = l->hosts;
+	return 0;
+}
+
+/* On a k3s or RKE2 server, add a hint with the directory of the distribution's
+ * own snapshots, or the reason why it has none. They are not used by default,
+ * because they have no change log. */
+static void hint_k3s(struct err *e)
+{
+	struct err why = ERR_INIT;
+	struct distro_etcd d;
+	int found = distro_find(NULL, &d, &why);
+
+	if (found == 1 && d.server_dir[0] != '\0')
+		(void)err_hint(e, "by default, the snapshots that %s takes "
+		               "itself are in --dir %s/db/snapshots",
+		               d.distribution, d.server_dir);
+	else if (found < 0 && why.kind == ERR_REFUSED)
+		(void)err_hint(e, "%s", why.text);
+}
+
+/* Open the location in which bare names are looked up. */
+static int open_default(struct locator *l, struct backup_set **out,
+                        struct err *e)
 {
 	char dir[PATH_MAX];
-	struct store *s = NULL;
-	struct catalog all = CATALOG_INIT;
-	const struct catalog_entry *en = NULL;
-	_Bool must_exist;
-	int rc;
 
-	if (text[0] == '\0' || access(text, F_OK) == 0)
+	if (l->destination != NULL)
+		return open_set(l, DESTINATION, l->destination, out, e);
+	if (l->dir != NULL)
+		return open_set(l, DIRECTORY, l->dir, out, e);
+	if (l->add_hosts != NULL)
+		return open_hosts(l, out, e);
+	if (location_dir(&l->options, dir, e) < 0)
+		return err_wrap(e, "the snapshot directory is unknown");
+	if (open_set(l, DIRECTORY, dir, out, e) == 0)
 		return 0;
-	if (str_has_suffix(text, "/" CATALOG_LATEST)) {
-		str_copy_upto(dir, sizeof(dir), text,
-		              strlen(text) - strlen("/" CATALOG_LATEST));
-		text = CATALOG_LATEST;
-	} else if (strchr(text, '/') != NULL) {
-		return 0;
-	} else if (find_dir(dir, e) < 0) {
-		return err_wrap(e, "file '%s' not found, and the snapshot "
-		                "directory is unknown", text);
-	}
-	/* Report a missing snapshot directory only if the user clearly meant
-	 * it. Otherwise `text` may simply be a mistyped file name. */
-	must_exist = configured.dir != NULL ||
-	             strcmp(text, CATALOG_LATEST) == 0;
-	if (is_absent(dir) && must_exist)
-		return err_set(e, ERR_MISSING, "snapshot directory '%.400s' "
-		               "does not exist", dir);
-	if (is_absent(dir))
-		return 0;
-	rc = local_store_open(&s, dir, e);
-	if (rc < 0)
-		return err_wrap(e, "cannot look up snapshot '%s'", text);
-	rc = catalog_read(&all, s, e);
-	if (rc == 0)
-		rc = catalog_choose_to_read(&all, text, dir, &en, e);
-	if (rc == 0 && (size_t)snprintf(out, PATH_MAX, "%s/%s", dir,
-	                                en->name) < PATH_MAX)
-		rc = 1;
-	else if (rc < 0 && e->kind == ERR_MISSING && !must_exist)
-		blame_both(text, e);
-	catalog_clear(&all);
-	store_close(s);
-	return rc;
+	if (e->kind == ERR_MISSING)
+		hint_k3s(e);
+	return -1;
 }
 
-static int is_elsewhere(const char *text, struct err *e)
+_Bool locator_has_snapshot(struct locator *l, const char *name, _Bool or_prefix)
 {
-	struct destination dest;
-	int rc;
+	struct err why = ERR_INIT;      /* reported when the location is used */
+	const struct catalog_entry *en;
+	struct backup_set *s;
 
-	if (store_url_is_remote(text) || locator_download_find(text) != NULL)
-		return 1;
-	rc = find_destination(text, &dest, e);
-	destination_clear(&dest);
-	return rc;
+	if (open_default(l, &s, &why) < 0 ||
+	    backup_set_find(s, name, &en, &why) < 0)
+		return 0;
+	return catalog_has_verdict(en) &&
+	       (or_prefix || catalog_find(&s->snapshots, name) != NULL);
 }
 
-_Bool locator_is_elsewhere(const char *text)
+/* ---- references ---- */
+
+static int keep_text(struct locator *l, const char *text, const char **out,
+                     struct err *e)
 {
+	strvec_add(&l->texts, "%s", text);
+	if (strvec_check(&l->texts, e) < 0)
+		return -1;
+	*out = l->texts.list[l->texts.count - 1];
+	return 0;
+}
+
+static void set_name(struct backup_ref *ref, const char *name)
+{
+	ref->is_location = name == NULL || name[0] == '\0';
+	ref->name = ref->is_location ? NULL : backup_ref_name(name);
+	ref->kind = ref->name != NULL ? BACKUP_NAME : BACKUP_NEWEST;
+}
+
+/* The first `len` bytes of `text` are a location.  A separator and a name may
+ * follow. */
+static int find_in(struct locator *l, enum location_kind kind, const char *text,
+                   size_t len, struct backup_ref *out, struct err *e)
+{
+	char where[PATH_MAX];
+
+	str_copy_upto(where, sizeof(where), text, len > 0 ? len : 1);
+	set_name(out, text[len] != '\0' ? text + len + 1 : NULL);
+	return open_set(l, kind, where, &out->set, e);
+}
+
+static int find_in_parent(struct locator *l, enum location_kind kind,
+                          const char *text, struct backup_ref *out,
+                          struct err *e)
+{
+	return find_in(l, kind, text, (size_t)(strrchr(text, '/') - text), out,
+	               e);
+}
+
+/* A file can be read even if its directory cannot.  Opening it reports any
+ * other problem. */
+static int find_file(struct locator *l, const char *path,
+                     struct backup_ref *out, struct err *e)
+{
+	struct backup_ref parent = { .set = NULL };
 	struct err ignored = ERR_INIT;
+	char real[PATH_MAX];
 
-	/* Errors are reported when the file is read. */
-	return is_elsewhere(text, &ignored) != 0;
+	*out = BACKUP_REF_FILE(path, path);
+	if (realpath(path, real) == NULL ||
+	    find_in_parent(l, DIRECTORY, real, &parent, &ignored) < 0)
+		return 0;
+	out->set = parent.set;
+	return keep_text(l, strrchr(real, '/') + 1, &out->name, e);
 }
 
-/* Find the destination that has `url`, or else the nearest prefix above it. */
-static int find_enclosing(struct destination *out, const char *path,
-                          const char *url, struct err *e)
+static _Bool has_extension(const char *name)
 {
-	char prefix[PATH_MAX], *slash;
+	return name_stem(name) < strlen(name) || str_has_suffix(name, ".db");
+}
+
+/* The last component of a URL is a location if there are files below it. */
+static int find_url(struct locator *l, const char *url, struct backup_ref *out,
+                    struct err *e)
+{
+	const char *name = strrchr(url, '/') + 1;
+
+	if (name[0] == '\0' || name == strstr(url, "://") + 3)
+		return find_in(l, DESTINATION, url, strlen(url), out, e);
+	if (has_extension(name) || backup_ref_name(name) == NULL)
+		return find_in_parent(l, DESTINATION, url, out, e);
+	if (find_in(l, DESTINATION, url, strlen(url), out, e) == 0 &&
+	    backup_set_list(out->set, e) == 0) {
+		if (out->set->snapshots.count > 0)
+			return 0;
+	} else if (store_url_is_bucket(url) && e->kind != ERR_REFUSED) {
+		return -1;
+	}
+	return find_in_parent(l, DESTINATION, url, out, e);
+}
+
+/* etcd's data directory is not a location, and opening it explains that. */
+static _Bool is_backup_directory(const char *path)
+{
+	static const char *const marks[] = { "member", "snap/db" };
+	char mark[PATH_MAX];
+	struct stat st;
+
+	for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++) {
+		(void)snprintf(mark, sizeof(mark), "%s/%s", path, marks[i]);
+		if (access(mark, F_OK) == 0)
+			return 0;
+	}
+	return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+static int find_path(struct locator *l, const char *path,
+                     struct backup_ref *out, struct err *e)
+{
+	const char *name = basename(path);
+	const _Bool is_latest = backup_ref_name(name) == NULL;
+
+	if (is_backup_directory(path))
+		return find_in(l, DIRECTORY, path, strlen(path), out, e);
+	if (l->stored_only)
+		return find_in_parent(l, DIRECTORY, path, out, e);
+	if (access(path, F_OK) == 0 || errno != ENOENT) {
+		if (is_latest && !l->legacy && access(path, F_OK) == 0 &&
+		    strcmp(path, "./" CATALOG_LATEST) != 0)
+			notice_send(l->notice, "warning: '%s' is a file; for "
+			            "the newest state, name its directory "
+			            "alone", path);
+		return find_file(l, path, out, e);
+	}
+	/* A missing "etcd.db" must not select "etcd.db.old". */
+	if (has_extension(name))
+		return find_file(l, path, out, e);
+	if (find_in_parent(l, DIRECTORY, path, out, e) == 0)
+		return 0;
+	return is_latest ? -1 : find_file(l, path, out, e);
+}
+
+/* Return 1 if `arg` is "DESTINATION:" or "DESTINATION:NAME". */
+static int has_destination(const struct locator *l, const char *arg,
+                           struct err *e)
+{
+	const size_t len = strcspn(arg, ":/");
+	char name[STORE_NAME_MAX + 1];
+
+	if (len == 0 || arg[len] != ':' || arg[len + 1] == '/' ||
+	    access(arg, F_OK) == 0)
+		return 0;
+	str_copy_upto(name, sizeof(name), arg, len);
+	return location_is_destination(&l->options, name, e);
+}
+
+_Bool locator_is_elsewhere(const struct locator *l, const char *arg)
+{
+	struct err ignored = ERR_INIT;  /* locator_find() reports it */
+
+	return store_url_is_remote(arg) ||
+	       has_destination(l, arg, &ignored) != 0;
+}
+
+static int find_default(struct locator *l, const char *name,
+                        struct backup_ref *out, struct err *e)
+{
+	struct snapshot_file shown;
+
+	set_name(out, name);
+	if (open_default(l, &out->set, e) < 0)
+		return -1;
+	if (l->is_implicit || l->add_hosts != NULL)
+		return 0;
+	backup_set_file(out->set, out->set->members[0].store, out->text,
+	                &shown);
+	return keep_text(l, shown.label, &out->text, e);
+}
+
+/* No option selects a location, and no file is called `name`.  It is then a
+ * snapshot, a destination, or a mistyped file name. */
+static int find_word(struct locator *l, const char *name,
+                     struct backup_ref *out, struct err *e)
+{
+	const struct catalog_entry *en;
+	struct err why = ERR_INIT;
+
+	if (find_default(l, name, out, &why) == 0 &&
+	    backup_set_find(out->set, name, &en, &why) == 0)
+		return 0;
+	if (why.kind == ERR_MISSING &&
+	    location_is_destination(&l->options, name, e) == 1)
+		return find_in(l, DESTINATION, name, strlen(name), out, e);
+	*e = why;
+	if (why.kind != ERR_MISSING || l->add_hosts != NULL ||
+	    (out->set == NULL && why.sys != ENOENT))
+		return -1;
+	(void)err_set(e, ERR_MISSING, "cannot open '%s': %s", name,
+	              strerror(ENOENT));
+	e->sys = ENOENT;
+	if (out->set != NULL)
+		(void)err_hint(e, "there is also %s", why.text);
+	if (strchr(name, ':') == NULL)
+		return -1;
+	return err_hint(e, "for DESTINATION:NAME, give the snapshotd.yml with "
+	                "--config, or use the destination's URL");
+}
+
+static int find_bare(struct locator *l, const char *name,
+                     struct backup_ref *out, struct err *e)
+{
+	const _Bool exists = access(name, F_OK) == 0;
+
+	if (!l->is_implicit)
+		return find_default(l, name, out, e);
+	if (exists && (l->legacy || backup_ref_name(name) != NULL))
+		return find_path(l, name, out, e);
+	if (backup_ref_name(name) != NULL)
+		return find_word(l, name, out, e);
+	if (exists)
+		l->notice("warning: 'latest' is the newest state; for the file "
+		          "of that name, give ./latest");
+	return find_default(l, name, out, e);
+}
+
+int locator_find(struct locator *l, const char *arg, struct backup_ref *out,
+                 struct err *e)
+{
 	int found;
 
-	(void)snprintf(prefix, sizeof(prefix), "%s", url);
-	while ((found = destination_find_url(out, path, prefix, e)) == 0 &&
-	       (slash = strrchr(strstr(prefix, "://") + 3, '/')) != NULL)
-		*slash = '\0';
-	return found;
-}
-
-/* Open a URL with the settings of the destination that contains it, if any.
- * Only a bucket has such settings.  A URL must stay usable in an emergency, so
- * an unreadable configuration file is skipped. */
-static int open_url(struct store **out, const char *url,
-                    const volatile sig_atomic_t *stop, struct err *e)
-{
-	const struct store_url plain = { .at = url };
-	struct destination dest = { .name = NULL };
-	struct err why = ERR_INIT;
-	const char *path;
-	int found = 0, rc;
-
-	if (!store_url_is_bucket(url))
-		return store_url_open(out, &plain, stop, e);
-	if (config_path(&path, e) < 0)
-		return -1;
-	if (!is_absent(path))
-		found = find_enclosing(&dest, path, url, &why);
-	if (found == 1) {
-		struct destination inner = dest;
-		char at[PATH_MAX];
-
-		(void)snprintf(at, sizeof(at), "%s", url);
-		inner.at = at;
-		rc = destination_open(out, &inner, NULL, stop, e);
-	} else if (dest.at != NULL) {
-		*e = why;
-		rc = -1;
-	} else {
-		rc = store_url_open(out, &plain, stop, e);
-		if (rc < 0 && found < 0)
-			(void)err_hint(e, "the configured destinations are "
-			               "unknown: %s", why.text);
-	}
-	destination_clear(&dest);
-	return rc;
-}
-
-/* Open a snapshot that is given as a name, a path or a URL. */
-static int open_plain(struct store **out, const char *text,
-                      char name[STORE_NAME_MAX + 1],
-                      const volatile sig_atomic_t *stop, struct err *e)
-{
-	char directory[PATH_MAX], own[PATH_MAX], *slash;
-	int found = store_url_is_remote(text) ? 0 : find_snapshot(text, own, e);
-
+	*out = (struct backup_ref){ .text = arg ? arg : CATALOG_LATEST };
+	if (l->add_hosts != NULL && (l->dir != NULL || l->destination != NULL))
+		return err_set(e, ERR_USAGE, "--dir and --destination cannot "
+		               "be combined with --cluster or --ssh");
+	if (arg == NULL)
+		return find_default(l, NULL, out, e);
+	/* An unset shell variable must not select the newest state. */
+	if (arg[0] == '\0')
+		return err_set(e, ERR_MISSING, "the snapshot's name is empty");
+	if (store_url_is_remote(arg))
+		return find_url(l, arg, out, e);
+	found = has_destination(l, arg, e);
 	if (found < 0)
 		return -1;
-	if (!store_url_is_remote(text) &&
-	    realpath(found ? own : text, directory) == NULL)
-		return errno == ENOENT ? fail_no_file(text, e)
-		       : err_sys(e, "cannot find '%s'", text);
-	if (store_url_is_remote(text))
-		(void)snprintf(directory, sizeof(directory), "%s", text);
-	slash = strrchr(directory, '/');
-	if (slash[1] == '\0' || strlen(slash + 1) > STORE_NAME_MAX ||
-	    (store_url_is_remote(text) && slash < strstr(directory, "://") + 3))
-		return err_set(e, ERR_USAGE, "'%.200s' does not name a file",
-		               text);
-	(void)snprintf(name, STORE_NAME_MAX + 1, "%s", slash + 1);
-	*slash = '\0';
-	if (directory[0] == '\0')
-		(void)snprintf(directory, sizeof(directory), "/");
-	return open_url(out, directory, stop, e);
+	if (found > 0)
+		return find_in(l, DESTINATION, arg, strcspn(arg, ":"), out, e);
+	if (str_has_prefix(arg, "file:///"))
+		arg += strlen("file://");
+	return strchr(arg, '/') != NULL ? find_path(l, arg, out, e)
+	                                : find_bare(l, arg, out, e);
 }
 
-/* Replace "latest" or a part of a name with the file name.  `text` ends with
- * `name`.  A full name needs no listing, which is slow in a remote store. */
-static int complete_name(struct store *s, const char *text,
-                         char name[STORE_NAME_MAX + 1], struct err *e)
+int locator_find_file(struct locator *l, const char *arg,
+                      struct snapshot_file *out, struct err *e)
 {
-	struct catalog all = CATALOG_INIT;
-	const struct catalog_entry *en = NULL;
-	struct store_item item;
-	char where[PATH_MAX];
-	int rc;
+	struct backup_ref ref;
 
-	if (strcmp(name, CATALOG_LATEST) != 0) {
-		rc = store_stat(s, name, &item, e);
-		if (rc == 0 || e->kind != ERR_MISSING)
-			return rc;
-	}
-	str_copy_upto(where, sizeof(where), text,
-	              strlen(text) - strlen(name) - 1);
-	rc = catalog_read(&all, s, e);
-	if (rc == 0)
-		rc = catalog_choose_to_read(&all, name, where, &en, e);
-	if (rc == 0)
-		(void)snprintf(name, STORE_NAME_MAX + 1, "%s", en->name);
-	catalog_clear(&all);
-	return rc;
-}
-
-int locator_open_store(struct store **out, const char *text,
-                       char name[STORE_NAME_MAX + 1],
-                       const volatile sig_atomic_t *stop, struct err *e)
-{
-	struct store *download = locator_download_find(text);
-	struct destination dest;
-	int rc;
-
-	if (download != NULL) {
-		(void)snprintf(name, STORE_NAME_MAX + 1, "%s", text);
-		*out = download;
-		return 0;
-	}
-	rc = find_destination(text, &dest, e);
-	if (rc == 0) {
-		rc = open_plain(out, text, name, stop, e);
-	} else if (rc == 1) {
-		(void)snprintf(name, STORE_NAME_MAX + 1, "%s",
-		               strchr(text, ':') + 1);
-		rc = destination_open(out, &dest, NULL, stop, e);
-	}
-	destination_clear(&dest);
-	return rc;
-}
-
-int locator_open(struct store **out, const char *text,
-                 char name[STORE_NAME_MAX + 1],
-                 const volatile sig_atomic_t *stop, struct err *e)
-{
-	if (locator_open_store(out, text, name, stop, e) < 0)
+	if (locator_find(l, arg, &ref, e) < 0)
 		return -1;
-	if (!locator_is_elsewhere(text))
-		return 0;
-	return complete_name(*out, text, name, e);
+	return backup_ref_file(&ref, out, e);
 }
 
-int locator_read(const char *text, const volatile sig_atomic_t *stop,
-                 int *out_fd, struct err *e)
+void locator_close(struct locator *l)
 {
-	char name[STORE_NAME_MAX + 1];
-	char own[PATH_MAX];
-	struct store *s = NULL;
-	int rc = is_elsewhere(text, e);
-
-	if (rc == 0) {
-		rc = find_snapshot(text, own, e);
-		if (rc < 0)
-			return -1;
-		return file_open(rc == 1 ? own : text, out_fd, e);
-	}
-	if (rc == 1)
-		rc = locator_open(&s, text, name, stop, e);
-	if (rc == 0)
-		rc = store_open(s, name, out_fd, e);
-	store_close(s);
-	return rc;
+	while (l->count > 0)
+		backup_set_free(l->sets[--l->count]);
+	l->hosts = NULL;
+	free(l->sets);
+	l->sets = NULL;
+	l->room = 0;
+	strvec_clear(&l->texts);
 }

@@ -1,49 +1,56 @@
-/* locator.h - finds the snapshot that a command-line argument names.
+/* locator.h - parse the argument that names a backup, for every command.
  *
- * The argument is a path, a URL such as "s3://bucket/prefix/NAME",
- * "DESTINATION:NAME" for a destination in snapshotd.yml, or a name in the
- * snapshot directory.  Except in a path, a name may be abbreviated (see
- * catalog_choose()).  In every location, "latest" is the newest verified
- * snapshot.  A URL gets the settings of the destination that contains it. */
+ * The argument is a file, a location, a location with a name, or a bare name.
+ * A location is a directory, a URL, or a destination in snapshotd.yml.  The
+ * name "latest", or none, means the newest state.  A bare name is looked up in
+ * the location that the options select, or else in the snapshot directory. */
 #ifndef SOURCE_LOCATOR_H
 #define SOURCE_LOCATOR_H
 
 #include <signal.h>
 
-#include "backup/store/store.h"
+#include "backup/source/backup_ref.h"
+#include "backup/source/location.h"
+#include "util/base/strvec.h"
 
-/* The default configuration file, and the variable that overrides it. */
-#define LOCATOR_CONFIG "/etc/lifeboat/snapshotd.yml"
-#define LOCATOR_CONFIG_ENV "LIFEBOAT_CONFIG"
-/* The snapshot directory, unless the configuration file sets another. */
-#define LOCATOR_DIR "/opt/rke/etcd-snapshots"
+struct locator {
+	/* Set these first.  The strings are borrowed, and may be NULL. */
+	struct location_options options;
+	const char *dir, *destination;
+	/* If set, this adds the stores of a cluster's hosts to an empty set. */
+	int (*add_hosts)(const struct locator *l, struct backup_set *s,
+	                 struct err *e);
+	const void *arg;                /* for add_hosts() */
+	/* No option selected that location, so a bare name may be a file. */
+	_Bool is_implicit;
+	/* A path is a directory and a name, and a link is never followed. */
+	_Bool stored_only;
+	/* For the old program names: a file named "latest" is that file, and
+	 * choices are not announced. */
+	_Bool legacy;
+	_Bool quiet;
+	notice_fn notice;
 
-/* Override the configuration file and the snapshot directory for this process.
- * The strings are borrowed; NULL selects the default. */
-void locator_configure(const char *config, const char *dir);
-/* Get the configuration file that the environment names, or NULL.  It is an
- * error if the variable and its former name disagree. */
-int locator_config_from_env(const char **out, struct err *e) MUST_USE;
+	struct backup_set **sets;       /* each location is opened once */
+	size_t count, room;
+	struct backup_set *hosts;       /* one of `sets`, or NULL */
+	struct strvec texts;            /* that the references point to */
+};
 
-/* Return false only if the snapshot directory certainly does not exist. */
-_Bool locator_has_directory(void);
-/* Is `text` a URL, "DESTINATION:NAME" or the label of a download (see
- * locator_download.h), as opposed to a local file? */
-_Bool locator_is_elsewhere(const char *text);
-/* Open the store that contains the snapshot, and get its file name.  `stop` may
- * be NULL. */
-int locator_open(struct store **out, const char *text,
-                 char name[STORE_NAME_MAX + 1],
-                 const volatile sig_atomic_t *stop, struct err *e) MUST_USE;
-/* Like locator_open(), but a name in a destination or URL is neither completed
- * nor required to exist. */
-int locator_open_store(struct store **out, const char *text,
-                       char name[STORE_NAME_MAX + 1],
-                       const volatile sig_atomic_t *stop,
-                       struct err *e) MUST_USE;
-/* Open the snapshot for reading.  A remote one is first downloaded to an
- * unnamed file in $TMPDIR or /var/tmp.  ERR_MISSING if it does not exist. */
-int locator_read(const char *text, const volatile sig_atomic_t *stop,
-                 int *out_fd, struct err *e) MUST_USE;
+/* Parse `arg`, which is borrowed, and open its location.  NULL means the newest
+ * state, whatever files exist.  Call locator_close() even on failure. */
+int locator_find(struct locator *l, const char *arg, struct backup_ref *out,
+                 struct err *e) MUST_USE;
+/* locator_find(), then backup_ref_file(). */
+int locator_find_file(struct locator *l, const char *arg,
+                      struct snapshot_file *out, struct err *e) MUST_USE;
+/* Is `arg` a URL or "DESTINATION:NAME"? */
+_Bool locator_is_elsewhere(const struct locator *l, const char *arg);
+/* Does the default location have a snapshot called `name` or, with `or_prefix`,
+ * one whose name starts with it?  False if that is unknown. */
+_Bool locator_has_snapshot(struct locator *l, const char *name,
+                           _Bool or_prefix);
+/* Close all locations, which invalidates the references. */
+void locator_close(struct locator *l);
 
 #endif

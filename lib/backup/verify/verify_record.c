@@ -5,29 +5,6 @@
 
 #include "backup/archive/name.h"
 #include "backup/catalog/sidecar.h"
-#include "backup/source/locator.h"
-
-int verify_record_open(struct verify_record *v, const char *path,
-                       const volatile sig_atomic_t *stop, int *out_fd,
-                       struct err *e)
-{
-	*v = (struct verify_record){ .stop = stop };
-	if (locator_open(&v->store, path, v->name, stop, e) == 0 &&
-	    store_open(v->store, v->name, out_fd, e) == 0)
-		return 0;
-	if (e->kind != ERR_MISSING && locator_is_elsewhere(path))
-		return -1;
-	/* This also reads from a directory that cannot be listed, and suggests
-	 * a similar name for a missing file. */
-	verify_record_close(v);
-	return locator_read(path, stop, out_fd, e);
-}
-
-void verify_record_close(struct verify_record *v)
-{
-	store_close(v->store);
-	v->store = NULL;
-}
 
 const char *verify_record_damage(const struct verify_report *r,
                                  const struct err *failure)
@@ -73,9 +50,10 @@ int verify_record_entry(struct store *s, const struct catalog_entry *en,
 	return rc;
 }
 
-int verify_record_write(const struct verify_record *v,
+int verify_record_write(const struct snapshot_file *v,
                         const struct verify_report *r,
-                        const struct err *failure, struct err *e)
+                        const struct err *failure,
+                        const volatile sig_atomic_t *stop, struct err *e)
 {
 	_Bool damaged = verify_record_damage(r, failure) != NULL;
 	struct catalog_entry en;
@@ -89,5 +67,5 @@ int verify_record_write(const struct verify_record *v,
 	/* A listing already has the right verdict. */
 	if (!en.ours || damaged == (en.verdict == VERDICT_DAMAGED))
 		return 0;
-	return verify_record_entry(v->store, &en, r, failure, v->stop, e);
+	return verify_record_entry(v->store, &en, r, failure, stop, e);
 }

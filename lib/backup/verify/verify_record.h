@@ -5,29 +5,18 @@
 
 #include <signal.h>
 
+#include "backup/archive/snapshot_file.h"
 #include "backup/catalog/catalog.h"
 #include "backup/verify/verify.h"
 
-/* A file that was named by its path or address. */
-struct verify_record {
-	struct store *store;            /* NULL: it is in none, like a pipe */
-	char name[STORE_NAME_MAX + 1];
-	const volatile sig_atomic_t *stop;
-};
-
-/* Open `path` like locator_read(), and remember which file that is: `latest`
- * may be another one by the time the result is known.  Call
- * verify_record_close() afterwards, even on failure.  `stop` may be NULL. */
-int verify_record_open(struct verify_record *v, const char *path,
-                       const volatile sig_atomic_t *stop, int *out_fd,
-                       struct err *e) MUST_USE;
-/* Record the result for that file, as verify_record_entry() does.  Nothing is
- * written next to a file that Lifeboat did not create: it may be in etcd's own
- * data directory. */
-int verify_record_write(const struct verify_record *v,
+/* Record the result for a file that was not listed, as verify_record_entry()
+ * does.  Nothing is written next to a file that Lifeboat did not create: it may
+ * be in etcd's own data directory. */
+int verify_record_write(const struct snapshot_file *v,
                         const struct verify_report *r,
-                        const struct err *failure, struct err *e) MUST_USE;
-void verify_record_close(struct verify_record *v);
+                        const struct err *failure,
+                        const volatile sig_atomic_t *stop,
+                        struct err *e) MUST_USE;
 
 /* Describe the first damage that a verification found, or return NULL.
  * Retention deletes damaged snapshots, so only wrong bytes in the file count.

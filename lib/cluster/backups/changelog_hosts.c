@@ -14,6 +14,7 @@
 struct host_logs {
 	struct store s;                 /* must be first, for casts */
 	struct fleet *fleet;
+	const struct snapshots *all;
 	/* By host number: a map from file names to their "bytes" and "head". */
 	struct json *of[];
 };
@@ -76,6 +77,9 @@ static int open_file(struct store *s, const char *name, int *out_fd,
 	const struct host_logs *l = (const struct host_logs *)s;
 	size_t host = find_host(l, name);
 
+	for (size_t i = 0; i < l->all->count; i++)
+		if (strcmp(l->all->list[i].name, name) == 0)
+			host = l->all->list[i].host;
 	if (host == l->fleet->count)
 		return err_set(e, ERR_MISSING, "'%s' not found", name);
 	return changelog_fetch_file(&l->fleet->hosts[host], name, out_fd, e);
@@ -122,9 +126,10 @@ static enum verdict parse_verdict(const char *word)
 	return VERDICT_NOT_CHECKED;
 }
 
-static int describe(struct catalog *out, const struct snapshots *all,
-                    struct err *e)
+int changelog_hosts_catalog(struct catalog *out, struct store *s, struct err *e)
 {
+	const struct snapshots *all = ((struct host_logs *)s)->all;
+
 	out->entries = calloc(all->count + 1, sizeof(*out->entries));
 	if (out->entries == NULL)
 		return err_nomem(e);
@@ -135,6 +140,7 @@ static int describe(struct catalog *out, const struct snapshots *all,
 		if (n->host >= all->hosts)
 			continue;
 		*en = (struct catalog_entry){
+			.store = s, .ours = n->cluster_id != 0,
 			.kind = CATALOG_ARCHIVE, .taken = n->taken,
 			.verdict = parse_verdict(n->state),
 			.cluster_id = n->cluster_id, .restored = n->restored,
@@ -151,9 +157,8 @@ static int describe(struct catalog *out, const struct snapshots *all,
 	return 0;
 }
 
-int changelog_hosts_open(struct store **out, struct catalog *out_snapshots,
-                         struct session *session, const struct snapshots *all,
-                         struct err *e)
+int changelog_hosts_open(struct store **out, struct session *session,
+                         const struct snapshots *all, struct err *e)
 {
 	static const struct store_ops ops = {
 		.list = list, .open = open_file, .glance = glance,
@@ -162,13 +167,12 @@ int changelog_hosts_open(struct store **out, struct catalog *out_snapshots,
 	struct fleet *fleet = &session->fleet;
 	struct host_logs *l;
 
-	if (describe(out_snapshots, all, e) < 0)
-		return -1;
 	l = calloc(1, sizeof(*l) + fleet->count * sizeof(struct json *));
 	if (l == NULL)
 		return err_nomem(e);
 	l->s = (struct store){ .ops = &ops, .remote = 1 };
 	l->fleet = fleet;
+	l->all = all;
 	(void)fleet_each(fleet, CONFIG_ETCD, ask_host, l);
 	*out = &l->s;
 	return 0;

@@ -7,11 +7,11 @@
 
 #include "cluster/backups/snapshots.h"
 
-/* `all` is the result of snapshots_read().  `*out_snapshots` describes those
- * snapshots as far as timelines need it; call catalog_clear() even on failure.
- * A host that fails keeps its error in the fleet. */
-int changelog_hosts_open(struct store **out, struct catalog *out_snapshots,
-                         struct session *session, const struct snapshots *all,
-                         struct err *e) MUST_USE;
+/* `all` is the result of snapshots_read().  A host that fails keeps its error
+ * in the fleet. */
+int changelog_hosts_open(struct store **out, struct session *session,
+                         const struct snapshots *all, struct err *e) MUST_USE;
+int changelog_hosts_catalog(struct catalog *out, struct store *s, struct err *e)
+	MUST_USE;
 
 #endif

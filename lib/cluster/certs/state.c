@@ -267,14 +267,14 @@ static int read_parts(struct archive_in *a, struct buf *text, struct err *e)
 	                "zips");
 }
 
-int state_recover(const char *path, const char *identity, struct state *out,
-                  struct err *e)
+int state_recover(const struct snapshot_file *from, const char *identity,
+                  struct state *out, struct err *e)
 {
 	struct archive_in *a = NULL;
 	struct buf text = BUF_INIT(BUF_MAX_STATE);
 	int fd, rc;
 
-	if (snapshot_file_open(path, identity, NULL, &fd, e) < 0)
+	if (snapshot_file_open(from, identity, &fd, e) < 0)
 		return -1;              /* the error names the file */
 	rc = archive_in_open(&a, fd, e);
 	if (rc == 0)
@@ -284,7 +284,7 @@ int state_recover(const char *path, const char *identity, struct state *out,
 	archive_in_close(a);
 	file_wipe(&text);
 	(void)close(fd);
-	return rc == 0 ? 0 : err_wrap(e, "'%s'", path);
+	return rc == 0 ? 0 : err_wrap(e, "'%s'", from->label);
 }
 
 /* ---- writing ---- */

@@ -48,8 +48,9 @@ int state_parse(struct state *out, const struct buf *text,
 int state_read(struct state *out, const char *path, struct err *e) MUST_USE;
 /* Read the state from a snapshot, which `identity` decrypts if necessary. Fails
  * with ERR_MISSING if it contains none. Free `out` with state_clear(). */
-int state_recover(const char *path, const char *identity, struct state *out,
-                  struct err *e) MUST_USE;
+struct snapshot_file;
+int state_recover(const struct snapshot_file *from, const char *identity,
+                  struct state *out, struct err *e) MUST_USE;
 /* Write the file atomically with mode 0600. Unless `replace` is set, an
  * existing file causes ERR_REFUSED. The caller must hold the state lock. */
 int state_write(const struct state *s, const char *path, _Bool replace,

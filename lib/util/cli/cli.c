@@ -223,6 +223,12 @@ void cli_refuse(struct cli *cli, const char *name, const struct err *e)
 		           located.text);
 }
 
+void cli_notice(const char *line)
+{
+	(void)fprintf(stderr, "%s: %s\n",
+	              typed != NULL ? typed->program->name : "lifeboat", line);
+}
+
 int cli_fail(const struct err *e)
 {
 	/* Overwrite the "^C" that the terminal has echoed. */

@@ -190,6 +190,8 @@ _Bool cli_is_given(const struct cli *cli, const char *name);
 int cli_fail(const struct err *e);
 /* The same for a mistake on the command line, with a pointer to --help. */
 int cli_fail_usage(const struct err *e);
+/* Print a line to standard error under the same name. */
+void cli_notice(const char *line);
 /* Print `text` with a final newline, or fail if it is incomplete.  The buffer
  * is closed in either case. */
 int cli_print(struct buf *text, struct err *e) MUST_USE;

@@ -17,6 +17,7 @@
 #include "backup/datadir/database.h"
 #include "backup/datadir/revision_bump.h"
 #include "backup/datadir/snapshot_export.h"
+#include "backup/source/locator.h"
 #include "tests/unit/support/dbfile.h"
 #include "tests/unit/support/tempdir.h"
 #include "util/files/file.h"
@@ -78,11 +79,25 @@ static void expect(enum err_kind kind, const char *text)
 	expect_message(text);
 }
 
+/* The reference is valid until the next call. */
+static const struct backup_ref *find(const char *text)
+{
+	static struct locator l = {
+		.is_implicit = 1, .legacy = 1, .notice = note,
+	};
+	static struct backup_ref ref;
+
+	locator_close(&l);
+	if (locator_find(&l, text, &ref, &e) < 0)
+		ref = BACKUP_REF_FILE(text, text);
+	return &ref;
+}
+
 static void make(const char *file, enum err_kind kind, const char *text)
 {
 	shell("rm -rf data");
 	messages[0] = '\0';
-	options.file = file;
+	options.backup = *find(file);
 	made = (struct data_dir_report)DATA_DIR_REPORT_INIT;
 	finish(data_dir_make(&options, &made, &e), &made.warnings,
 	       "data/member");
@@ -93,7 +108,7 @@ static void export(const char *file, enum err_kind kind, const char *text)
 {
 	(void)unlink("out.db");
 	messages[0] = '\0';
-	export_options.file = file;
+	export_options.backup = *find(file);
 	exported = (struct snapshot_export_report)SNAPSHOT_EXPORT_REPORT_INIT;
 	finish(snapshot_export_write(&export_options, &exported, &e),
 	       &exported.warnings, "out.db");
@@ -261,7 +276,7 @@ static void query(const char *file, const char *command, enum err_kind kind,
                   const char *text)
 {
 	struct database d = DATABASE_INIT;
-	int rc = database_load(&d, file, note, &e);
+	int rc = database_load(&d, find(file), note, &e);
 
 	messages[0] = '\0';
 	shell(command);
@@ -495,7 +510,7 @@ static void an_export_replaces_no_file(void **state)
 
 	(void)state;
 	(void)unlink("out.db");
-	export_options.file = "good.db";
+	export_options.backup = *find("good.db");
 	export_options.check = interfere;
 	export_options.arg = create;
 	/* The file appears during the first export, and before the second. */

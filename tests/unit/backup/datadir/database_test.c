@@ -13,6 +13,7 @@
 #include "backup/changelog/changelog_writer.h"
 #include "backup/datadir/database.h"
 #include "backup/datadir/database_rewrite.h"
+#include "backup/source/locator.h"
 #include "db/bolt/bulk_load.h"
 #include "db/mvcc/buckets.h"
 #include "tests/unit/support/dbfile.h"
@@ -319,6 +320,19 @@ static enum keyspace_keep keep_keys(const void *arg, const struct record *r)
 	return keep(arg, r) == KEYSPACE_ROW ? KEYSPACE_ROW : KEYSPACE_KEY;
 }
 
+static int open_archive(struct database *d, const struct keyspace_options *o,
+                        notice_fn notice, struct err *why)
+{
+	struct locator l = { .is_implicit = 1, .notice = notice };
+	struct backup_ref ref;
+	int rc;
+
+	OK(locator_find(&l, archive, &ref, &e));
+	rc = database_open(d, &ref, o, notice, why);
+	locator_close(&l);
+	return rc;
+}
+
 static void summarize(uint64_t revision, _Bool filtered, struct buf *out)
 {
 	const struct keyspace_options o = {
@@ -331,7 +345,7 @@ static void summarize(uint64_t revision, _Bool filtered, struct buf *out)
 	d.in.identity = identity;
 	d.in.target.revision = revision;
 	notices = out;
-	OK(database_open(&d, archive, &o, note, &e));
+	OK(open_archive(&d, &o, note, &e));
 	OK(database_check(&d, &e));
 	assert_int_equal(d.streamed, filtered);
 	buf_printf(out, "%d %08x: %d+%d pages, %d entries, %d keys, %d leases, "
@@ -375,7 +389,7 @@ static enum err_kind query(uint64_t revision, _Bool filtered, struct buf *out)
 	if (revision == last)
 		d.in.target.revision = o.revision = 0;
 	notices = out;
-	rc = database_open(&d, archive, &o, note_without_leases, &why);
+	rc = open_archive(&d, &o, note_without_leases, &why);
 	if (rc == 0)
 		rc = database_check(&d, &why);
 	if (rc == 0) {

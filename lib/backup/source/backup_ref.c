@@ -1,0 +1,78 @@
+/* backup_ref.c - select the snapshot file of a reference. */
+#include "backup/source/backup_ref.h"
+
+#include <stdio.h>
+#include <string.h>
+
+struct backup_ref backup_ref_in(struct backup_set *s, const char *name)
+{
+	return (struct backup_ref){
+		.kind = name != NULL ? BACKUP_NAME : BACKUP_NEWEST, .set = s,
+		.name = name, .text = name != NULL ? name : s->label,
+	};
+}
+
+const char *backup_ref_name(const char *word)
+{
+	return word != NULL && strcmp(word, CATALOG_LATEST) != 0 ? word : NULL;
+}
+
+/* A full name needs no listing, which is slow in a remote store.  Returns 1 if
+ * the only store has a file of that name. */
+static int find_unlisted(const struct backup_ref *ref,
+                         struct snapshot_file *out, struct err *e)
+{
+	const struct backup_set *s = ref->set;
+	struct store_item item;
+
+	if (ref->kind != BACKUP_NAME || s->is_listed || s->count != 1 ||
+	    s->members[0].store == NULL || s->hooks.prepare != NULL)
+		return 0;
+	if (store_stat(s->members[0].store, ref->name, &item, e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	backup_set_file(s, s->members[0].store, ref->name, out);
+	return 1;
+}
+
+static void report(const struct backup_ref *ref, const struct catalog_entry *en,
+                   const char *label)
+{
+	const struct backup_set *s = ref->set;
+	char skipped[CATALOG_SKIPPED_MAX];
+
+	if (ref->kind == BACKUP_NEWEST &&
+	    catalog_skipped(&s->snapshots, en, skipped))
+		notice_send(s->notice, "warning: %s", skipped);
+	if (!s->announces)
+		return;
+	if (ref->kind == BACKUP_NEWEST)
+		notice_send(s->notice, "using the newest snapshot, %s; later "
+		            "changes are not part of it", label);
+	else if (s->count > 1 || catalog_find(&s->snapshots, ref->name) == NULL)
+		notice_send(s->notice, "using %s", label);
+}
+
+int backup_ref_file(const struct backup_ref *ref, struct snapshot_file *out,
+                    struct err *e)
+{
+	const struct catalog_entry *en;
+	int found;
+
+	if (ref->kind == BACKUP_FILE) {
+		*out = (struct snapshot_file){ .store = NULL };
+		if (ref->set != NULL)
+			backup_set_file(ref->set, ref->set->members[0].store,
+			                ref->name, out);
+		out->path = ref->path;
+		(void)snprintf(out->label, sizeof(out->label), "%s", ref->text);
+		return 0;
+	}
+	found = find_unlisted(ref, out, e);
+	if (found != 0)
+		return found < 0 ? -1 : 0;
+	if (backup_set_find(ref->set, ref->name, &en, e) < 0)
+		return -1;
+	backup_set_file(ref->set, en->store, en->name, out);
+	report(ref, en, out->label);
+	return 0;
+}

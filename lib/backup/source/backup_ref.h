@@ -1,0 +1,38 @@
+/* backup_ref.h - the backup that a command was asked to read.
+ *
+ * locator_find() parses an argument into a reference, and no other code
+ * interprets that text.  A reference borrows its set and its strings. */
+#ifndef SOURCE_BACKUP_REF_H
+#define SOURCE_BACKUP_REF_H
+
+#include "backup/source/backup_set.h"
+
+struct backup_ref {
+	enum {
+		BACKUP_FILE,            /* the local file `path` */
+		BACKUP_NAME,            /* the snapshot `name` of `set` */
+		BACKUP_NEWEST,          /* the newest state of `set` */
+	} kind;
+	/* For a file, these two are its directory and its name there, and are
+	 * NULL if it has none. */
+	struct backup_set *set;
+	const char *name;               /* may be abbreviated */
+	const char *path;
+	const char *text;               /* for messages */
+	/* The argument named only a directory or a destination. */
+	_Bool is_location;
+};
+/* A file on its own, without the change log next to it. */
+#define BACKUP_REF_FILE(file, shown) ((struct backup_ref){ \
+	.kind = BACKUP_FILE, .path = (file), .text = (shown) })
+
+/* Refer to the snapshot `name` of a set, or for NULL to its newest state. */
+struct backup_ref backup_ref_in(struct backup_set *s, const char *name);
+/* Return NULL if `word` is NULL or "latest", and otherwise `word`. */
+const char *backup_ref_name(const char *word);
+/* Select the snapshot file, for commands that do not apply the change log.  The
+ * user is told of the choice, unless the reference leaves none. */
+int backup_ref_file(const struct backup_ref *ref, struct snapshot_file *out,
+                    struct err *e) MUST_USE;
+
+#endif

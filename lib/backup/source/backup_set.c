@@ -1,0 +1,186 @@
+/* backup_set.c - merge the listings of a location's stores. */
+#include "backup/source/backup_set.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/base/array.h"
+#include "util/base/str.h"
+
+int backup_set_new(struct backup_set **out, const char *label, notice_fn notice,
+                   struct err *e)
+{
+	struct backup_set *s = calloc(1, sizeof(*s));
+
+	if (s == NULL)
+		return err_nomem(e);
+	(void)snprintf(s->label, sizeof(s->label), "%s", label);
+	s->notice = notice;
+	*out = s;
+	return 0;
+}
+
+struct backup_set_member *backup_set_add(struct backup_set *s,
+                                         const char *label, struct err *e)
+{
+	struct backup_set_member *m =
+		array_grow(s->members, s->count, &s->room, sizeof(*m));
+
+	if (m == NULL) {
+		(void)err_nomem(e);
+		return NULL;
+	}
+	s->members = m;
+	m += s->count++;
+	*m = (struct backup_set_member){ .read_catalog = catalog_read };
+	(void)snprintf(m->label, sizeof(m->label), "%s", label);
+	return m;
+}
+
+static void forget_index(struct backup_set *s)
+{
+	recovery_points_clear(&s->points);
+	s->points = (struct recovery_points)RECOVERY_POINTS_INIT;
+}
+
+void backup_set_forget(struct backup_set *s)
+{
+	forget_index(s);
+	catalog_clear(&s->snapshots);
+	s->is_listed = 0;
+}
+
+void backup_set_free(struct backup_set *s)
+{
+	if (s == NULL)
+		return;
+	backup_set_forget(s);
+	age_key_clear(&s->keys);
+	for (size_t i = 0; i < s->count; i++)
+		store_close(s->members[i].store);
+	if (s->hooks.close != NULL)
+		s->hooks.close(s->hooks.arg);
+	free(s->members);
+	free(s);
+}
+
+/* ---- listing ---- */
+
+static int list_member(struct backup_set *s, struct backup_set_member *m,
+                       struct err *e)
+{
+	struct catalog own = CATALOG_INIT;
+
+	if (m->store == NULL || m->read_catalog(&own, m->store, &m->err) < 0) {
+		if (s->unknown++ == 0 || m->err.kind == ERR_STOPPED)
+			*e = m->err;
+		return m->err.kind == ERR_STOPPED ? -1 : 0;
+	}
+	m->err.kind = ERR_NONE;
+	return catalog_merge(&s->snapshots, &own, e);
+}
+
+int backup_set_list(struct backup_set *s, struct err *e)
+{
+	const size_t reported = s->unknown;
+
+	if (s->is_listed)
+		return 0;
+	catalog_clear(&s->snapshots);
+	if (s->hooks.prepare != NULL && s->hooks.prepare(s->hooks.arg, e) < 0)
+		return -1;
+	s->unknown = 0;
+	for (size_t i = 0; i < s->count; i++)
+		if (list_member(s, &s->members[i], e) < 0)
+			return -1;
+	if (s->unknown > 0 && s->snapshots.count == 0)
+		return -1;
+	/* `log --follow` lists repeatedly, so warn only of a change. */
+	for (size_t i = 0; s->unknown > reported && i < s->count; i++)
+		if (s->members[i].err.kind != ERR_NONE)
+			notice_send(s->notice, "warning: cannot list %s, which "
+			            "may have newer backups: %s",
+			            s->members[i].label,
+			            s->members[i].err.text);
+	s->is_listed = 1;
+	return 0;
+}
+
+int backup_set_read_points(struct backup_set *s, struct recovery_points *out,
+                           struct err *e)
+{
+	if (backup_set_list(s, e) < 0)
+		return -1;
+	for (size_t i = 0; i < s->count; i++)
+		if (s->members[i].err.kind == ERR_NONE &&
+		    changelog_index_add(&out->changes, s->members[i].store,
+		                        e) < 0)
+			return -1;
+	return recovery_points_link(out, &s->snapshots, e);
+}
+
+int backup_set_index(struct backup_set *s, const char *identity, struct err *e)
+{
+	if (identity != NULL && s->keys.count == 0 &&
+	    age_key_read(&s->keys, identity, e) < 0)
+		return -1;
+	if (s->points.snapshots == NULL &&
+	    backup_set_read_points(s, &s->points, e) < 0) {
+		forget_index(s);
+		return -1;
+	}
+	s->points.changes.own = &s->keys;
+	return 0;
+}
+
+/* ---- files ---- */
+
+int backup_set_find(struct backup_set *s, const char *name,
+                    const struct catalog_entry **out, struct err *e)
+{
+	if (backup_set_list(s, e) < 0)
+		return -1;
+	if (catalog_choose_to_read(&s->snapshots, name, s->label, out, e) == 0)
+		return 0;
+	if (e->kind != ERR_MISSING || s->unknown == 0)
+		return -1;
+	e->kind = ERR_REMOTE;
+	return err_hint(e, "%zu of the %zu locations could not be listed, and "
+	                "may have it", s->unknown, s->count);
+}
+
+void backup_set_file(const struct backup_set *s, struct store *store,
+                     const char *name, struct snapshot_file *out)
+{
+	const char *where = s->label;
+
+	for (size_t i = 0; i < s->count; i++)
+		if (s->members[i].store == store)
+			where = s->members[i].label;
+	*out = (struct snapshot_file){ .store = store };
+	(void)snprintf(out->name, sizeof(out->name), "%s", name);
+	(void)snprintf(out->label, sizeof(out->label), "%.700s%s%s", where,
+	               str_has_suffix(where, "/") || str_has_suffix(where, ":")
+	               ? "" : "/", name);
+}
+
+const struct catalog_entry *backup_set_entry(const struct backup_set *s,
+                                             const struct snapshot_file *f)
+{
+	for (size_t i = 0; i < s->snapshots.count; i++) {
+		const struct catalog_entry *en = &s->snapshots.entries[i];
+
+		if (en->store == f->store && strcmp(en->name, f->name) == 0)
+			return en;
+	}
+	return NULL;
+}
+
+_Bool backup_set_is_remote(const struct backup_set *s)
+{
+	for (size_t i = 0; i < s->count; i++)
+		if (s->members[i].store != NULL && s->members[i].store->remote)
+			return 1;
+	return 0;
+}

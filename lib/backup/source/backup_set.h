@@ -1,0 +1,86 @@
+/* backup_set.h - the backups of one location, with one catalog.
+ *
+ * A directory or a destination is a set with one store.  A cluster has a store
+ * for each host, and may have one for its bucket.  The files of all stores are
+ * merged, as if the nodes had uploaded them to one destination, so the same
+ * rules select data everywhere.  Stores are listed on first use, and once. */
+#ifndef SOURCE_BACKUP_SET_H
+#define SOURCE_BACKUP_SET_H
+
+#include <limits.h>
+
+#include "backup/archive/snapshot_file.h"
+#include "backup/changelog/recovery_points.h"
+#include "util/base/notice.h"
+
+struct backup_set_member {
+	struct store *store;            /* NULL if it could not be opened */
+	struct err err;                 /* why its files are unknown */
+	/* Replaces catalog_read() if the store can describe its own files. */
+	int (*read_catalog)(struct catalog *out, struct store *s,
+	                    struct err *e);
+	char label[PATH_MAX];           /* "DIR", "URL" or "NAME:" */
+};
+
+/* Callbacks of the owner of a connection that the stores share. */
+struct backup_set_hooks {
+	/* Runs before the stores are listed, to query them in parallel. */
+	int (*prepare)(void *arg, struct err *e);
+	void (*close)(void *arg);       /* runs after they are closed */
+	void *arg;
+};
+
+struct backup_set {
+	char label[PATH_MAX];           /* names the location in messages */
+	_Bool is_directory;             /* neither a destination nor hosts */
+	notice_fn notice;
+	_Bool announces;                /* name the files that are chosen */
+	struct backup_set_hooks hooks;  /* optional */
+	struct backup_set_member *members;
+	size_t count, room;
+
+	/* Set by backup_set_list(). */
+	struct catalog snapshots;
+	_Bool is_listed;
+	size_t unknown;                 /* stores that could not be listed */
+	/* Set by backup_set_index(). */
+	struct recovery_points points;
+	struct age_keys keys;
+};
+
+/* Create an empty set.  Call backup_set_free() on success. */
+int backup_set_new(struct backup_set **out, const char *label, notice_fn notice,
+                   struct err *e) MUST_USE;
+/* Add a member, whose `store` or `err` the caller then sets.  The set closes
+ * the store.  The result is valid until the next call, or NULL on failure. */
+struct backup_set_member *backup_set_add(struct backup_set *s,
+                                         const char *label, struct err *e);
+/* Free `s`, which may be NULL. */
+void backup_set_free(struct backup_set *s);
+
+/* Fill `s->snapshots`.  A store that fails is unknown, never empty: it causes a
+ * warning, or an error if no other store has a file. */
+int backup_set_list(struct backup_set *s, struct err *e) MUST_USE;
+/* Also fill `s->points`.  `identity` decrypts the change logs, or is NULL. */
+int backup_set_index(struct backup_set *s, const char *identity,
+                     struct err *e) MUST_USE;
+/* Build a separate index, for a caller that reorders it.  Call
+ * recovery_points_clear() even on failure. */
+int backup_set_read_points(struct backup_set *s, struct recovery_points *out,
+                           struct err *e) MUST_USE;
+/* Discard the listing and the index, so that the next use sees new files. */
+void backup_set_forget(struct backup_set *s);
+
+/* Find a snapshot as catalog_choose_to_read() does. */
+int backup_set_find(struct backup_set *s, const char *name,
+                    const struct catalog_entry **out, struct err *e) MUST_USE;
+/* Describe the file `name` in one of the set's stores. */
+void backup_set_file(const struct backup_set *s, struct store *store,
+                     const char *name, struct snapshot_file *out);
+/* Return the file's entry in the listing, or NULL. */
+const struct catalog_entry *backup_set_entry(const struct backup_set *s,
+                                             const struct snapshot_file *f);
+/* Does reading the set need the network? */
+_Bool backup_set_is_remote(const struct backup_set *s);
+
+#endif

@@ -1,0 +1,183 @@
+/* location.c - open the locations that snapshotd.yml describes. */
+#include "backup/source/location.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "backup/source/destination.h"
+#include "backup/store/store_url.h"
+#include "util/base/env.h"
+#include "util/formats/yaml.h"
+
+#define FORMER_ENV "LIFEBOAT_PLACES"
+
+int location_config_from_env(const char **out, struct err *e)
+{
+	const char *path = env_get(LOCATION_CONFIG_ENV);
+	const char *former = env_get(FORMER_ENV);
+
+	*out = path != NULL ? path : former;
+	if (path != NULL && former != NULL && strcmp(path, former) != 0)
+		return err_set(e, ERR_USAGE, FORMER_ENV " is the former name "
+		               "of " LOCATION_CONFIG_ENV "; set only one of "
+		               "them");
+	return 0;
+}
+
+/* Return false if the check itself fails: opening the file then reports why. */
+static _Bool is_absent(const char *path)
+{
+	return access(path, F_OK) < 0 && (errno == ENOENT || errno == ENOTDIR);
+}
+
+static int config_path(const struct location_options *o, const char **out,
+                       struct err *e)
+{
+	const char *named = env_get(LOCATION_CONFIG_ENV);
+
+	*out = o->config;
+	if (*out != NULL)
+		return 0;
+	if (location_config_from_env(out, e) < 0)
+		return -1;
+	if (*out == NULL)
+		*out = LOCATION_CONFIG;
+	/* A mistyped path must not select the default snapshot directory. */
+	if (named != NULL && is_absent(named))
+		return err_set(e, ERR_MISSING, LOCATION_CONFIG_ENV " names "
+		               "'%.300s', which does not exist", named);
+	return 0;
+}
+
+/* Return 1 if the destination is configured, otherwise 0.  Call
+ * destination_clear() afterwards, even on failure. */
+static int find_destination(const struct location_options *o, const char *name,
+                            struct destination *out, struct err *e)
+{
+	const char *path;
+	int rc;
+
+	*out = (struct destination){ .name = NULL };
+	if (config_path(o, &path, e) < 0)
+		return -1;
+	if (is_absent(path))
+		return 0;
+	rc = destination_find(out, path, name, e);
+	if (rc == 1 && out->at == NULL)
+		rc = err_set(e, ERR_USAGE, "'%s': 'url' is required", path);
+	if (rc < 0)
+		return err_wrap(e, "cannot look up destination '%s'", name);
+	return rc;
+}
+
+int location_is_destination(const struct location_options *o, const char *name,
+                            struct err *e)
+{
+	struct destination dest;
+	const int rc = find_destination(o, name, &dest, e);
+
+	destination_clear(&dest);
+	return rc;
+}
+
+int location_dir(const struct location_options *o, char out[PATH_MAX],
+                 struct err *e)
+{
+	struct yaml *file = NULL;
+	const struct yaml_node *dir;
+	const char *path;
+
+	(void)snprintf(out, PATH_MAX, LOCATION_DIR);
+	if (config_path(o, &path, e) < 0)
+		return -1;
+	if (is_absent(path))
+		return 0;
+	if (yaml_read(&file, path, e) < 0)
+		return -1;
+	dir = yaml_get(yaml_root(file), "dir");
+	if (dir != NULL && dir->kind == YAML_SCALAR && !yaml_is_null(dir))
+		(void)snprintf(out, PATH_MAX, "%s", dir->text);
+	yaml_free(file);
+	return 0;
+}
+
+_Bool location_has_dir(const struct location_options *o)
+{
+	struct err ignored = ERR_INIT;  /* reported when a name is looked up */
+	char dir[PATH_MAX];
+
+	return location_dir(o, dir, &ignored) < 0 || !is_absent(dir);
+}
+
+/* Find the destination that has `url`, or else the nearest prefix above it. */
+static int find_enclosing(struct destination *out, const char *path,
+                          const char *url, struct err *e)
+{
+	char prefix[PATH_MAX], *slash;
+	int found;
+
+	(void)snprintf(prefix, sizeof(prefix), "%s", url);
+	while ((found = destination_find_url(out, path, prefix, e)) == 0 &&
+	       (slash = strrchr(strstr(prefix, "://") + 3, '/')) != NULL)
+		*slash = '\0';
+	return found;
+}
+
+/* Open a URL with the settings of the destination that contains it, if any.
+ * Only a bucket has such settings.  A URL must stay usable in an emergency, so
+ * an unreadable configuration file is skipped. */
+static int open_url(struct store **out, const struct location_options *o,
+                    const char *url, struct err *e)
+{
+	const struct store_url plain = { .at = url };
+	struct destination dest = { .name = NULL };
+	struct err why = ERR_INIT;
+	const char *path;
+	int found = 0, rc;
+
+	if (!store_url_is_bucket(url))
+		return store_url_open(out, &plain, o->stop, e);
+	if (config_path(o, &path, e) < 0)
+		return -1;
+	if (!is_absent(path))
+		found = find_enclosing(&dest, path, url, &why);
+	if (found == 1) {
+		struct destination inner = dest;
+		char at[PATH_MAX];
+
+		(void)snprintf(at, sizeof(at), "%s", url);
+		inner.at = at;
+		rc = destination_open(out, &inner, NULL, o->stop, e);
+	} else if (dest.at != NULL) {
+		*e = why;
+		rc = -1;
+	} else {
+		rc = store_url_open(out, &plain, o->stop, e);
+		if (rc < 0 && found < 0)
+			(void)err_hint(e, "the configured destinations are "
+			               "unknown: %s", why.text);
+	}
+	destination_clear(&dest);
+	return rc;
+}
+
+int location_open(struct store **out, const struct location_options *o,
+                  const char *text, struct err *e)
+{
+	struct destination dest;
+	int rc;
+
+	if (strchr(text, '/') != NULL)
+		return open_url(out, o, text, e);
+	rc = find_destination(o, text, &dest, e);
+	if (rc == 0)
+		rc = err_set(e, ERR_USAGE, "unknown destination '%.200s': use "
+		             "a name from 'destinations' in snapshotd.yml, a "
+		             "path or a URL", text);
+	else if (rc == 1)
+		rc = destination_open(out, &dest, NULL, o->stop, e);
+	destination_clear(&dest);
+	return rc;
+}

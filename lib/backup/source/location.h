@@ -1,0 +1,38 @@
+/* location.h - open a directory, a URL or a destination with the settings that
+ * snapshotd.yml has for it, if that file exists. */
+#ifndef SOURCE_LOCATION_H
+#define SOURCE_LOCATION_H
+
+#include <limits.h>
+#include <signal.h>
+
+#include "backup/store/store.h"
+
+/* The default configuration file, and the variable that overrides it. */
+#define LOCATION_CONFIG "/etc/lifeboat/snapshotd.yml"
+#define LOCATION_CONFIG_ENV "LIFEBOAT_CONFIG"
+/* The snapshot directory, unless the configuration file sets another. */
+#define LOCATION_DIR "/opt/rke/etcd-snapshots"
+
+struct location_options {
+	const char *config;                     /* NULL: the default */
+	const volatile sig_atomic_t *stop;      /* or NULL */
+};
+
+/* Get the configuration file that the environment names, or NULL.  It is an
+ * error if the variable and its former name disagree. */
+int location_config_from_env(const char **out, struct err *e) MUST_USE;
+/* Get the path of the snapshot directory. */
+int location_dir(const struct location_options *o, char out[PATH_MAX],
+                 struct err *e) MUST_USE;
+/* Return false only if the snapshot directory certainly does not exist. */
+_Bool location_has_dir(const struct location_options *o);
+/* Return 1 if a destination has that name, and 0 if none does. */
+int location_is_destination(const struct location_options *o, const char *name,
+                            struct err *e) MUST_USE;
+/* Open a destination by its name, path or URL.  A URL gets the settings of the
+ * destination that contains it. */
+int location_open(struct store **out, const struct location_options *o,
+                  const char *text, struct err *e) MUST_USE;
+
+#endif

@@ -1,0 +1,92 @@
+/* fetch.c - `snapshot fetch`: save a verified copy of a snapshot. */
+#include "provision/cmd/commands.h"
+
+#include <stdio.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "backup/verify/verify.h"
+#include "provision/conf/settings.h"
+#include "util/base/escape.h"
+#include "util/base/interrupt.h"
+#include "util/base/units.h"
+#include "util/files/atomic_file.h"
+#include "util/files/tempfile.h"
+
+static int verify_copy(const struct atomic_file *file, const char *name,
+                       struct err *e)
+{
+	struct verify_report report = VERIFY_REPORT_INIT;
+	const struct verify_options options = {
+		.spill_dir = tempfile_dir(), .stop = interrupt_flag(),
+	};
+	int rc = verify_file(file->fd, &options, &report, e);
+
+	if (rc == 0 && !report.ok)
+		rc = err_set(e, ERR_CORRUPT, "snapshot '%s' is %s; no file was "
+		             "written", name, verdict_word(report.verdict));
+	verify_clear(&report);
+	return rc;
+}
+
+static void output_path(const char *output, const char *name,
+                        char out[PATH_MAX])
+{
+	struct stat st;
+
+	if (output == NULL)
+		(void)snprintf(out, PATH_MAX, "%s", name);
+	else if (stat(output, &st) == 0 && S_ISDIR(st.st_mode))
+		(void)snprintf(out, PATH_MAX, "%s/%s", output, name);
+	else
+		(void)snprintf(out, PATH_MAX, "%s", output);
+}
+
+static int save(const struct snapshot_file *from, const char *output,
+                struct err *e)
+{
+	char path[PATH_MAX], size[UNITS_TEXT], shown[ESCAPE_MAX];
+	struct atomic_file to = ATOMIC_FILE_INIT;
+	int fd, rc = -1;
+
+	if (snapshot_file_open(from, NULL, &fd, e) < 0)
+		return -1;
+	output_path(output, from->name, path);
+	if (atomic_file_open_path(&to, path, 0600, e) < 0 ||
+	    snapshot_file_copy(fd, &to, e) < 0 ||
+	    verify_copy(&to, from->label, e) < 0 ||
+	    atomic_file_publish_as(&to, to.name, e) < 0)
+		goto out;
+	(void)printf("%s: %s from %s\n", path,
+	             units_format_bytes(to.size, size),
+	             escape_name(from->label, shown));
+	rc = 0;
+out:
+	atomic_file_close(&to);
+	(void)close(fd);
+	return rc;
+}
+
+int provision_cmd_fetch(void *config, int argc, char **argv)
+{
+	static char here[] = BACKUP_FLAGS_CLUSTER;
+	const struct settings *s = config;
+	struct backup_flags flags = s->backups;
+	struct snapshot_file from;
+	struct err e = ERR_INIT;
+	struct locator l;
+	int rc;
+
+	/* A cluster is preferred to this machine's snapshot directory. */
+	if (flags.cluster == NULL && flags.ssh == NULL && flags.dir == NULL &&
+	    flags.destination == NULL && access(here, F_OK) == 0)
+		flags.cluster = here;
+	flags.store = &s->store;
+	l = backup_flags_locator(&flags, 0, cli_notice);
+	(void)interrupt_by_signal();
+	rc = locator_find_file(&l, argv[0], &from, &e);
+	if (rc == 0)
+		rc = save(&from, argc > 1 ? argv[1] : s->output, &e);
+	locator_close(&l);
+	return rc == 0 ? 0 : provision_fail(&e);
+}

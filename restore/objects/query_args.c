@@ -1,0 +1,170 @@
+/* query_args.c - tell backups from resource types, and supply defaults. */
+#include "restore/objects/query_args.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "util/base/env.h"
+#include "util/base/str.h"
+
+/* ---- a snapshot or a resource type? ---- */
+
+static _Bool is_directory(const char *path)
+{
+	struct stat st;
+
+	return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
+}
+
+/* Is it certainly written like a kind: "pods", "a,b" or "boats.example.org"? */
+static _Bool is_kind(const char *word)
+{
+	const char *dot = strchr(word, '.');
+
+	if (strchr(word, ',') != NULL || strcmp(word, "all") == 0)
+		return 1;
+	if (dot != NULL && strchr(dot + 1, '.') != NULL)
+		return strstr(word, ".tar") == NULL &&
+		       strstr(word, ".db") == NULL &&
+		       strstr(word, ".zip") == NULL;
+	return (dot == NULL || strcmp(dot, ".apps") == 0 ||
+	        strcmp(dot, ".batch") == 0) && resource_key_is_builtin(word);
+}
+
+/* A file or a snapshot of exactly that name takes precedence over a kind, but a
+ * directory or the start of a name does not.  With `guess`, an unknown word is
+ * the name of a custom resource type. */
+static _Bool is_selector(struct locator *l, const char *arg, _Bool guess)
+{
+	struct err ignored = ERR_INIT;  /* reported when a name is looked up */
+	const char *slash = strchr(arg, '/');
+	char word[256];
+
+	if (access(arg, F_OK) == 0 && !is_directory(arg))
+		return 0;
+	if (arg[0] == '/')
+		return resource_key_has_default_prefix(arg, strlen(arg) + 1);
+	str_copy_upto(word, sizeof(word), arg, strcspn(arg, "/"));
+	if (!isalpha((unsigned char)word[0]) || strpbrk(word, ":_") != NULL ||
+	    backup_ref_name(word) == NULL ||
+	    (slash != NULL && strchr(slash + 1, '/') != NULL))
+		return 0;
+	if (!is_kind(word) &&
+	    (!guess || strchr(word, '.') != NULL || is_directory(word)))
+		return 0;
+	if (slash != NULL)
+		return !is_directory(word) ||
+		       backup_ref_name(slash + 1) != NULL;
+	if (locator_has_snapshot(l, arg, !is_kind(word))) {
+		if (is_kind(word))
+			notice_send(print_notice, "warning: using the snapshot "
+			            "'%s'; for the resource type, give "
+			            "'latest' before it", word);
+		return 0;
+	}
+	if (is_kind(word))
+		return 1;
+	if (location_is_destination(&l->options, word, &ignored) == 1)
+		return 0;
+	notice_send(print_notice, "lifeboat: no snapshot is named '%s'; "
+	            "reading it as a resource type", word);
+	return 1;
+}
+
+void query_args_split(struct query_args *q, const struct settings *s, int count,
+                      int argc, char **argv)
+{
+	const _Bool guess = argc == 1 &&
+	                    (s->space != NULL || s->all_namespaces);
+
+	*q = (struct query_args){
+		.s = *s, .locator = settings_locator(s), .backups = argv,
+		.count = count,
+	};
+	while (q->given < count && q->given < argc &&
+	       (s->backups.legacy ||
+	        !is_selector(&q->locator, argv[q->given], guess)))
+		q->given++;
+	q->argc = argc - q->given;
+	q->argv = argv + q->given;
+}
+
+int query_args_select(const struct query_args *q, struct selector *out,
+                      struct err *e)
+{
+	return selector_parse(out, q->argc, q->argv, settings_namespace(&q->s),
+	                      e);
+}
+
+/* ---- defaults from the cluster ---- */
+
+/* An unreadable state is reported when the command connects to the hosts. */
+static void use_cluster(struct query_args *q, const char *file)
+{
+	struct state state = STATE_INIT;
+	struct err ignored = ERR_INIT;
+	struct settings *s = &q->s;
+
+	if (s->encryption_config == NULL &&
+	    state_file_read(file, &state, q->state, &ignored) == 0 &&
+	    state_encryption(&state) != NULL)
+		s->encryption_config = q->state;
+	state_clear(&state);
+	if (!s->apply || s->kubeconfig != NULL || s->context != NULL ||
+	    s->other_cluster || env_get("KUBECONFIG") != NULL ||
+	    state_file_admin_path(file, q->kubeconfig, &ignored) < 0 ||
+	    access(q->kubeconfig, F_OK) < 0)
+		return;
+	s->kubeconfig = q->kubeconfig;
+	notice_send(print_notice, "lifeboat: using the kubeconfig %s",
+	            s->kubeconfig);
+}
+
+int query_args_locate(struct query_args *q, struct err *e)
+{
+	const struct backup_ref *first = &q->refs[0];
+
+	for (int i = 0; i < q->count; i++)
+		/* If A is a location, so is an omitted B. */
+		if (i == q->given && i > 0 && first->is_location)
+			q->refs[i] = *first;
+		else if (locator_find(&q->locator,
+		                      i < q->given ? q->backups[i] : NULL,
+		                      &q->refs[i], e) < 0)
+			return -1;
+	if (backup_flags_cluster(&q->locator) != NULL)
+		use_cluster(q, backup_flags_cluster(&q->locator));
+	return 0;
+}
+
+/* ---- errors ---- */
+
+/* An absolute path is read as a file name, unless it is below /registry. */
+const char *query_args_possible_key(const struct query_args *q)
+{
+	for (int i = q->given; q->argc == 0 && i-- > 0; ) {
+		const char *arg = q->backups[i], *name = basename(arg);
+
+		if (arg[0] == '/' && strchr(name, '.') == NULL &&
+		    backup_ref_name(name) != NULL && access(arg, F_OK) < 0)
+			return arg;
+	}
+	return NULL;
+}
+
+int query_args_finish(struct query_args *q, int rc, struct err *e)
+{
+	const char *key = query_args_possible_key(q);
+
+	locator_close(&q->locator);
+	if (rc == 0)
+		return 0;
+	if (e->kind == ERR_MISSING && key != NULL && !q->s.backups.legacy)
+		(void)err_hint(e, "if '%s' is an etcd key, give %s before it, "
+		               "such as 'latest'", key,
+		               q->count == 1 ? "a snapshot" : "two snapshots");
+	return restore_fail(e);
+}

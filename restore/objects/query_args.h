@@ -1,0 +1,38 @@
+/* query_args.h - the arguments of ls, get, diff, log and undelete: up to two
+ * backups, which may be omitted, and then a selection of objects. */
+#ifndef RESTORE_QUERY_ARGS_H
+#define RESTORE_QUERY_ARGS_H
+
+#include "backup/query/selector.h"
+#include "cluster/certs/state_file.h"
+#include "restore/conf/settings.h"
+
+struct query_args {
+	/* The options.  With a cluster.yml, its state is the default of
+	 * --encryption-config, and its kubeconfig that of --kubeconfig. */
+	struct settings s;
+	struct locator locator;
+	struct backup_ref refs[2];      /* an omitted one is the newest state */
+	char **backups;                 /* the arguments that name them */
+	int count, given;               /* how many are needed, and named */
+	int argc;                       /* the arguments of the selection */
+	char **argv;
+	char state[STATE_FILE_PATH], kubeconfig[STATE_FILE_PATH];
+};
+
+/* Decide which of the first `count` arguments are backups.  Call
+ * query_args_finish() afterwards. */
+void query_args_split(struct query_args *q, const struct settings *s, int count,
+                      int argc, char **argv);
+/* Parse the selection. */
+int query_args_select(const struct query_args *q, struct selector *out,
+                      struct err *e) MUST_USE;
+/* Open the locations of the backups, and set `q->refs`. */
+int query_args_locate(struct query_args *q, struct err *e) MUST_USE;
+/* Return the backup argument that the user may have meant as an etcd key, or
+ * NULL. */
+const char *query_args_possible_key(const struct query_args *q);
+/* Release `q`, print `e` if `rc` is negative, and return the exit code. */
+int query_args_finish(struct query_args *q, int rc, struct err *e);
+
+#endif

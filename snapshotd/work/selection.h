@@ -1,0 +1,27 @@
+/* selection.h - the snapshot that an argument of a backup command names. */
+#ifndef SNAPSHOTD_SELECTION_H
+#define SNAPSHOTD_SELECTION_H
+
+#include "snapshotd/conf/settings.h"
+
+struct selection {
+	struct backup_flags flags;
+	struct locator locator;
+	/* Set by selection_find(): the reference, and the settings with `dir`
+	 * or `dest` changed to its location. */
+	struct backup_ref ref;
+	struct settings s;
+};
+
+/* Every reference is to a stored snapshot, unless the caller changes the
+ * locator.  Call selection_close() afterwards. */
+void selection_init(struct selection *sel, const struct settings *s);
+/* Parse `arg`, which may be NULL, like locator_find(). */
+int selection_find(struct selection *sel, const char *arg,
+                   struct err *e) MUST_USE;
+/* Like selection_find(), but a location without a name is an error. */
+int selection_find_snapshot(struct selection *sel, const char *arg,
+                            struct err *e) MUST_USE;
+void selection_close(struct selection *sel);
+
+#endif
