@@ -45,19 +45,37 @@ static _Bool has_comparable_hash(const struct timelines_item *a,
 	       a->hash_compact_revision == b->hash_compact_revision;
 }
 
+/* Are the dates of one node's snapshots `a` and `b` in the opposite order of
+ * their Raft indexes?  Then `a` is dated too early, or `b` too late. */
+static _Bool is_inverted(const struct timelines_item *a,
+                         const struct timelines_item *b)
+{
+	return a->usable && b->usable && timeline_is_set(a->id) &&
+	       timeline_is_same(a->id, b->id) && a->from_ms < b->from_ms &&
+	       a->raft_index > b->raft_index;
+}
+
 /* Return true if the later snapshot has less than half the Raft index of the
  * earlier one, which indicates a restore. A node added after the restore has no
  * record of the old timeline, so only the time distinguishes its first snapshot
- * from an early one of that timeline. A wrong clock would have to be off by
- * half the cluster's age, and could only separate files, never combine them. */
-static _Bool log_restarted(const struct timelines_item *earlier,
+ * from an early one of that timeline. A date that the node's other snapshots
+ * contradict is no evidence. */
+static _Bool log_restarted(const struct timelines *t,
+                           const struct timelines_item *earlier,
                            const struct timelines_item *later)
 {
-	return earlier->from_ms < later->from_ms && later->raft_index != 0 &&
-	       later->raft_index < earlier->raft_index / 2;
+	if (earlier->from_ms >= later->from_ms || later->raft_index == 0 ||
+	    later->raft_index >= earlier->raft_index / 2)
+		return 0;
+	for (size_t i = 0; i < t->item_count; i++)
+		if (is_inverted(earlier, &t->items[i]) ||
+		    is_inverted(&t->items[i], later))
+			return 0;
+	return 1;
 }
 
-static _Bool snapshots_conflict(const struct timelines_item *a,
+static _Bool snapshots_conflict(const struct timelines *t,
+                                const struct timelines_item *a,
                                 const struct timelines_item *b)
 {
 	if (a->restored != b->restored && strcmp(a->node, b->node) == 0)
@@ -66,7 +84,7 @@ static _Bool snapshots_conflict(const struct timelines_item *a,
 	if (!a->usable || !b->usable)
 		return 0;
 	return timeline_contradicts(position(a), position(b)) ||
-	       log_restarted(a, b) || log_restarted(b, a) ||
+	       log_restarted(t, a, b) || log_restarted(t, b, a) ||
 	       (has_comparable_hash(a, b) && a->hash != b->hash);
 }
 
@@ -88,7 +106,7 @@ static _Bool resumes(const struct timelines_item *earlier,
 	                            (later->last - earlier->last);
 }
 
-static _Bool conflict(const struct timelines_item *a,
+static _Bool conflict(const struct timelines *t, const struct timelines_item *a,
                       const struct timelines_item *b, _Bool may_resume)
 {
 	if (timeline_precedes(a->id, b->id))
@@ -100,7 +118,7 @@ static _Bool conflict(const struct timelines_item *a,
 	if (a->is_log != b->is_log)
 		return 0;
 	if (!a->is_log)
-		return snapshots_conflict(a, b);
+		return snapshots_conflict(t, a, b);
 	/* A node logs each revision of a timeline only once, so its change logs
 	 * are from different timelines if their revisions overlap. */
 	return a->first < b->last && b->first < a->last &&
@@ -194,7 +212,7 @@ static _Bool fits(const struct timelines *t, const struct timelines_one *one,
 			continue;
 		for (size_t k = 0; k < t->item_count; k++)
 			if (t->items[k].timeline == one &&
-			    conflict(&t->items[i], &t->items[k], may_resume))
+			    conflict(t, &t->items[i], &t->items[k], may_resume))
 				return 0;
 	}
 	return 1;

@@ -330,6 +330,21 @@ static void plan_entry(const struct series *l, struct retention_entry *r)
 	}
 }
 
+static int plan_by_date(struct retention_entry *v, size_t n,
+                        const struct retention_rules *r, int64_t now,
+                        struct err *e)
+{
+	struct series l;
+
+	if (series_init(&l, v, n, r, now, e) < 0)
+		return -1;
+	apply_rules(&l);
+	for (size_t i = 0; i < n; i++)
+		plan_entry(&l, &v[i]);
+	free(l.v);
+	return 0;
+}
+
 /* ---- snapshots from a slow clock ---- */
 
 struct ranked {
@@ -362,13 +377,10 @@ static void keep_disputed(struct retention_entry *r)
 		       "snapshot; check the clocks");
 }
 
-/* Revisions show the true order. The conflicting snapshot is kept too, because
- * the next plan needs it to reach the same result. `order` has room for `n`. */
-static void keep_misdated(struct retention_entry *v, size_t n, int64_t now,
-                          struct ranked *order)
+/* Revisions show the true order. `order` has room for `n` entries. */
+static size_t rank(struct retention_entry *v, size_t n, int64_t now,
+                   struct ranked *order)
 {
-	struct retention_entry *latest = NULL;
-	_Bool next_is_kept = 1;
 	size_t count = 0;
 
 	for (size_t i = 0; i < n; i++)
@@ -377,6 +389,16 @@ static void keep_misdated(struct retention_entry *v, size_t n, int64_t now,
 				.entry = &v[i], .is_kept = v[i].keep,
 			};
 	qsort(order, count, sizeof(*order), by_revision);
+	return count;
+}
+
+/* The conflicting snapshot is kept too, because the next plan needs it to reach
+ * the same result. */
+static void keep_misdated(struct ranked *order, size_t count, int64_t now)
+{
+	struct retention_entry *latest = NULL;
+	_Bool next_is_kept = 1;
+
 	for (size_t i = 0; i < count; i++) {
 		struct retention_entry *r = order[i].entry;
 
@@ -396,13 +418,54 @@ static void keep_misdated(struct retention_entry *v, size_t n, int64_t now,
 	}
 }
 
+/* A clock that is slow by less than the interval contradicts no revision. Its
+ * snapshot was stored long after its date, but before the next one was taken.
+ * Give such entries the time at which they were stored. */
+static void redate(struct ranked *order, size_t count, int64_t now)
+{
+	for (int64_t next = now; count-- > 0; ) {
+		struct retention_entry *r = order[count].entry;
+
+		if (recency_is_future(r->stored, taken(r)) &&
+		    !recency_is_future(r->stored, next))
+			r->time = r->stored;
+		next = taken(r);
+	}
+}
+
+/* A late upload looks like a slow clock, so keep what either date keeps. */
+static int allow_for_clocks(struct retention_entry *v, size_t n,
+                            const struct retention_rules *r, int64_t now,
+                            struct err *e)
+{
+	struct retention_entry *other = calloc(n + 1, sizeof(*other));
+	struct ranked *order = calloc(n + 1, sizeof(*order));
+	int rc;
+
+	if (other == NULL || order == NULL) {
+		rc = err_nomem(e);
+		goto out;
+	}
+	keep_misdated(order, rank(v, n, now, order), now);
+	for (size_t i = 0; i < n; i++)
+		other[i] = v[i];
+	redate(order, rank(other, n, now, order), now);
+	rc = plan_by_date(other, n, r, now, e);
+	for (size_t i = 0; rc == 0 && i < n; i++)
+		if (other[i].keep && !v[i].keep)
+			decide(&v[i], 1, "not expired by the times of the "
+			       "uploads");
+out:
+	free(order);
+	free(other);
+	return rc;
+}
+
 int retention_plan(struct retention_entry *v, size_t n,
                    const struct retention_rules *r, int64_t now,
                    struct retention_sum *out, struct err *e)
 {
 	struct retention_sum sum = { .kept = 0 };
-	struct ranked *order;
-	struct series l;
 
 	if (r->age_ms < 0)
 		return err_set(e, ERR_USAGE,
@@ -411,18 +474,9 @@ int retention_plan(struct retention_entry *v, size_t n,
 	if (now < 0)
 		return err_set(e, ERR_USAGE,
 		               "the system clock is set before 1970");
-	if (series_init(&l, v, n, r, now, e) < 0)
+	if (plan_by_date(v, n, r, now, e) < 0 ||
+	    allow_for_clocks(v, n, r, now, e) < 0)
 		return -1;
-	order = calloc(n + 1, sizeof(*order));
-	if (order == NULL) {
-		free(l.v);
-		return err_nomem(e);
-	}
-	apply_rules(&l);
-	for (size_t i = 0; i < n; i++)
-		plan_entry(&l, &v[i]);
-	keep_misdated(v, n, now, order);
-	free(order);
 	for (size_t i = 0; i < n; i++) {
 		sum.reported += v[i].report;
 		if (v[i].keep) {
@@ -433,7 +487,6 @@ int retention_plan(struct retention_entry *v, size_t n,
 			sum.deleted_bytes += v[i].size;
 		}
 	}
-	free(l.v);
 	*out = sum;
 	return 0;
 }

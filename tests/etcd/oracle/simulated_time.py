@@ -4,6 +4,7 @@ import re
 import sys
 import threading
 import time
+from contextlib import suppress
 from email.utils import formatdate
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import unquote
@@ -40,8 +41,9 @@ class Clock:
     def stamp(self, directory, error=0):
         """Convert the modification times that the kernel has set since the last skip."""
         for entry in os.scandir(directory):
-            if (real := entry.stat().st_mtime) > self.real_start - DAY:
-                os.utime(entry, (real + self.offset + error,) * 2)
+            with suppress(FileNotFoundError):   # a running daemon has renamed it
+                if (real := entry.stat().st_mtime) > self.real_start - DAY:
+                    os.utime(entry, (real + self.offset + error,) * 2)
 
 
 class TimeProxy(ThreadingHTTPServer):

@@ -92,6 +92,8 @@ class Simulation:
     # ---- rounds
 
     def observe(self, site, actor):
+        if isinstance(self.store, Directory):
+            self.clock.stamp(self.store.path)
         sizes = readable_sizes(self.store.list())
         site.record_files()
         files = [*self.site.files.values(), *self.neighbour.files.values()]
@@ -131,8 +133,6 @@ class Simulation:
         for site in self.sites:
             self.run_daemons(site)
         self.dying = None
-        if isinstance(self.store, Directory):
-            self.clock.stamp(self.store.path)
         self.rng = self.generator(f'events at {self.now}')
         for event in list(self.ongoing):
             self.ongoing[event] -= 1

@@ -226,6 +226,43 @@ static void one_wrong_clock_deletes_nothing(void **state)
 	}
 }
 
+/* The nodes take turns in every order, and the cluster is young, as after a
+ * restore. */
+static void run_with_skew(int64_t skew_s, unsigned seed, size_t kept_rounds)
+{
+	struct cluster c = { .series = 10, .revision = 10 };
+
+	for (size_t round = 1; round <= 20; round++) {
+		const size_t promised = round < kept_rounds ? round
+		                                            : kept_rounds;
+		const unsigned first = (unsigned)rand_r(&seed) % NODES;
+
+		c.skew_s[1] = round > 2 && round < 6 ? skew_s : 0;
+		now += 12 * HOUR;
+		for (unsigned i = 0; i < NODES; i++)
+			take(&c, (first + i) % NODES);
+		assert_int_equal(count_since(&c, now - HOUR - 12 * HOUR *
+		                             (int64_t)(promised - 1)),
+		                 promised * NODES);
+	}
+	/* Only the three misdated snapshots may stay. */
+	assert_in_range(bucket.count, 0, kept_rounds * NODES + 3);
+}
+
+static void a_wrong_clock_neither_adds_nor_keeps_rounds(void **state)
+{
+	const int64_t skews[] = { -7 * HOUR, 7 * HOUR, -400 * DAY, 400 * DAY };
+
+	for (unsigned i = 0; i < 80; i++) {
+		(void)setup(state);
+		rules.age_ms = 6 * HOUR * 1000;
+		run_with_skew(skews[i % 4], i, 3);
+		(void)setup(state);
+		rules.age_ms = 42 * HOUR * 1000;
+		run_with_skew(skews[i % 4], i, 4);
+	}
+}
+
 static void last_node_prunes_alone_but_not_after_a_jump(void **state)
 {
 	struct cluster c = { .series = 10, .revision = 100 };
@@ -252,6 +289,7 @@ int main(void)
 		TEST(loss_is_reported_until_it_is_accepted),
 		TEST(unreadable_start_does_not_join_timelines),
 		TEST(one_wrong_clock_deletes_nothing),
+		TEST(a_wrong_clock_neither_adds_nor_keeps_rounds),
 		TEST(last_node_prunes_alone_but_not_after_a_jump),
 	};
 
