@@ -42,7 +42,8 @@ class File:
     pinned: bool = False
     tampered: bool = False      # the simulation has damaged or deleted the copy
     size: int = 0               # of the copy; 0 if there is none
-    uploaded: int = 0           # the round in which the copy last grew
+    whole: bool = False         # the copy is one object, and not segments
+    uploaded: int = 0           # the round in which the copy last grew or was joined
     overdue: int = 0            # undisturbed rounds since the last promise ended
 
     @property

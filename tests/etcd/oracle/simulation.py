@@ -94,14 +94,15 @@ class Simulation:
     def observe(self, site, actor):
         if isinstance(self.store, Directory):
             self.clock.stamp(self.store.path)
-        sizes = readable_sizes(self.store.list())
+        objects = self.store.list()
+        sizes = readable_sizes(objects)
         site.record_files()
         files = [*self.site.files.values(), *self.neighbour.files.values()]
         self.deleted = [file for file in files if sizes[file.name] < file.size]
         for file in files:
-            if sizes[file.name] > file.size:
+            if sizes[file.name] > file.size or file.name in objects and not file.whole:
                 file.uploaded = self.now
-            file.size = sizes[file.name]
+            file.size, file.whole = sizes[file.name], file.name in objects
         if pruned := [file for file in self.deleted if not file.tampered]:
             self.note(f'    {actor} deleted ' + ' '.join(file.name for file in pruned))
             self.counts.update('snapshots pruned' if file.is_snapshot else 'logs pruned'
