@@ -610,3 +610,42 @@ int pitr_select(struct database *d, const struct backup_ref *ref,
 	*file = j.plain;
 	return rc;
 }
+
+_Bool pitr_reject(const struct backup_ref *ref,
+                  const struct snapshot_file *file, const struct err *why)
+{
+	struct backup_set *s = ref->set;
+	const struct catalog_entry *en =
+		ref->kind != BACKUP_FILE ? backup_set_entry(s, file) : NULL;
+
+	if (en == NULL || why->kind != ERR_CORRUPT || !catalog_is_usable(en))
+		return 0;
+	s->snapshots.entries[en - s->snapshots.entries].verdict =
+		VERDICT_DAMAGED;
+	notice_send(s->notice, "warning: %s", why->text);
+	return 1;
+}
+
+int pitr_plan(struct backup_set *s, const char *timeline,
+              struct pitr_plan *out, struct err *e)
+{
+	const struct backup_ref ref = backup_ref_in(s, NULL);
+	struct recovery j = {
+		.m = &(struct pitr){ .timeline = timeline }, .ref = &ref,
+		.request.timeline = timeline, .latest = 1,
+	};
+
+	if (read_set(&j, NULL, e) < 0 || find_route(&j, e) < 0)
+		return -1;
+	*out = (struct pitr_plan){ .base = find_plain(&j) };
+	if (out->base == NULL)
+		return err_set(e, ERR_MISSING, "no usable snapshot in '%s'",
+		               s->label);
+	out->revision = out->base->revision;
+	if (j.route.chain != NULL && j.route.to > out->revision)
+		*out = (struct pitr_plan){
+			.base = j.route.base, .chain = j.route.chain,
+			.revision = j.route.to,
+		};
+	return 0;
+}

@@ -54,6 +54,28 @@ int pitr_open(const struct pitr *m, const struct backup_ref *ref,
               const char *identity, notice_fn notice,
               struct snapshot_file *file, int *out_fd, struct err *e) MUST_USE;
 
+/* A snapshot that needs no replay is returned unread.  If reading `file` then
+ * fails with `why`, call this: it excludes the file from the set's searches,
+ * and returns true if pitr_open() should be called again. */
+_Bool pitr_reject(const struct backup_ref *ref,
+                  const struct snapshot_file *file, const struct err *why);
+
+/* The pointers are valid until the set is searched again. */
+struct pitr_plan {
+	const struct catalog_entry *base;
+	/* The change log that continues `base`, or NULL. */
+	const struct changelog_index_chain *chain;
+	uint64_t revision;              /* that the intact files reach */
+	/* If set, a later state was recorded but cannot be recovered, and
+	 * pitr_open() fails unless `revision` is requested. */
+	struct err incomplete;
+};
+/* Find the best way to the newest state of `timeline`, or for NULL of the
+ * current one.  It reads no snapshot, needs no key and prints nothing.
+ * ERR_MISSING: there is no usable snapshot. */
+int pitr_plan(struct backup_set *s, const char *timeline,
+              struct pitr_plan *out, struct err *e) MUST_USE;
+
 struct database;
 /* Like pitr_open(), with the target and other settings in `d`, but replay only
  * the rows that its filter selects.  If `d->streamed` is then set, `d` has
