@@ -5,6 +5,8 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
 #include <string.h>
 
 #include "backup/rescue/rescue.h"
@@ -118,20 +120,43 @@ static int run(const struct settings *s, const struct rescue_options *options,
 	return rescue_has_loss(o.report) ? fail_with_loss(s, &o, e) : 0;
 }
 
+/* An argument that is no existing path names a snapshot.  Move those from
+ * `argv` to `stored`. */
+static int find_snapshots(struct locator *l, int argc, char **argv,
+                          struct snapshot_file *stored,
+                          struct rescue_options *o, struct err *e)
+{
+	if (stored == NULL)
+		return err_nomem(e);
+	for (int i = 0; i < argc; i++)
+		if (l->legacy || (backup_ref_name(argv[i]) != NULL &&
+		                  access(argv[i], F_OK) == 0))
+			argv[o->path_count++] = argv[i];
+		else if (locator_find_file(l, argv[i],
+		                           &stored[o->stored_count++], e) < 0)
+			return -1;
+	return 0;
+}
+
 int restore_cmd_rescue(void *config, int argc, char **argv)
 {
 	const struct settings *s = config;
-	const struct rescue_options options = {
-		.paths = argv, .path_count = (size_t)argc,
-		.identity = s->identity,
+	struct snapshot_file *stored = calloc((size_t)argc, sizeof(*stored));
+	struct rescue_options options = {
+		.paths = argv, .stored = stored, .identity = s->identity,
 	};
+	struct locator l = settings_locator(s);
 	struct rescue *r = NULL;
 	struct err e = ERR_INIT;
-	int code;
+	int code = 0;
 
 	(void)interrupt_by_signal();
-	code = run(s, &options, &r, &e) == 0 ? 0 : restore_fail(&e);
+	if (find_snapshots(&l, argc, argv, stored, &options, &e) < 0 ||
+	    run(s, &options, &r, &e) < 0)
+		code = restore_fail(&e);
 	rescue_free(r);
+	locator_close(&l);
+	free(stored);
 	interrupt_end();
 	return code;
 }

@@ -55,7 +55,7 @@ expect() { # NAMES ARG...
 	delete_namespace                        # 5 to 8
 	record 4 8 a
 	expect "shop a b" -n shop
-	[[ $stderr == "namespace 'shop' was deleted at 2"*"at revision 4" ]]
+	[[ $stderr == "using $folder/first."*$'\n'"namespace 'shop' was deleted at 2"*"at revision 4" ]]
 	expect "shop a b" ns/shop --destination "$folder"
 	expect "shop a b" ns/shop --revision 4
 	expect "shop a b" namespace shop -A --revision 4

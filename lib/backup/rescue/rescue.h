@@ -48,6 +48,8 @@ struct rescue_options {
 	 * it, if that has no WAL.  The order is otherwise arbitrary. */
 	char *const *paths;
 	size_t path_count;
+	const struct snapshot_file *stored;     /* more snapshots */
+	size_t stored_count;
 	const char *identity;           /* age identity file, or NULL */
 };
 

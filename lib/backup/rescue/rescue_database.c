@@ -1,5 +1,6 @@
 /* rescue_database.c - opens a member's database or a snapshot as a source. */
 #include <errno.h>
+#include <stdio.h>
 #include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -63,7 +64,7 @@ static int read_manifest(struct rescue *r, struct rescue_source *s, int fd,
 
 /* The mapping keeps an extracted database alive. */
 static int open_snapshot(struct rescue *r, struct rescue_source *s,
-                         const char *path, struct err *e)
+                         const struct snapshot_file *f, struct err *e)
 {
 	struct database d = DATABASE_INIT;
 	int rc;
@@ -71,7 +72,7 @@ static int open_snapshot(struct rescue *r, struct rescue_source *s,
 	s->origin = RESCUE_COPY;
 	d.in.identity = r->options->identity;
 	d.in.reports_losses = 1;
-	rc = database_load(&d, &BACKUP_REF_FILE(path, path), ignore_notice, e);
+	rc = database_load_file(&d, f, ignore_notice, e);
 	if (rc == 0)
 		rc = database_check(&d, e);
 	if (rc == 0 && d.in.has_digest) {
@@ -97,6 +98,7 @@ static int open_file(struct rescue *r, struct rescue_source *s,
                      const char *path, int fd, struct err *e)
 {
 	enum file_type type = FILE_TYPE_DB_BARE;
+	struct snapshot_file f = { .path = path };
 
 	if (flock(fd, LOCK_SH | LOCK_NB) < 0 && errno == EWOULDBLOCK) {
 		(void)err_set(e, ERR_BUSY, "'%.200s' is in use by a running "
@@ -112,7 +114,8 @@ static int open_file(struct rescue *r, struct rescue_source *s,
 	}
 	if (type == FILE_TYPE_DB_BARE)
 		return map_file(s, fd, e);
-	return open_snapshot(r, s, path, e);
+	(void)snprintf(f.label, sizeof(f.label), "%s", path);
+	return open_snapshot(r, s, &f, e);
 }
 
 static int check_version(const struct rescue_source *s, enum rescue_bucket b,
@@ -171,6 +174,17 @@ static void describe(struct rescue *r, const struct rescue_source *s)
 	buf_close(&text);
 }
 
+static int salvage(struct rescue *r, struct rescue_source *s, struct err *e)
+{
+	if (rescue_salvage(s, e) < 0)
+		return err_wrap(e, "'%s'", s->name);
+	if (check_version(s, RESCUE_META, "storageVersion", e) < 0 ||
+	    check_version(s, RESCUE_CLUSTER, "clusterVersion", e) < 0)
+		return -1;
+	describe(r, s);
+	return 0;
+}
+
 int rescue_database(struct rescue *r, const char *path, struct err *e)
 {
 	struct rescue_source *s;
@@ -185,11 +199,16 @@ int rescue_database(struct rescue *r, const char *path, struct err *e)
 	(void)close(fd);
 	if (rc < 0)
 		return -1;
-	if (rescue_salvage(s, e) < 0)
-		return err_wrap(e, "'%s'", s->name);
-	if (check_version(s, RESCUE_META, "storageVersion", e) < 0 ||
-	    check_version(s, RESCUE_CLUSTER, "clusterVersion", e) < 0)
+	return salvage(r, s, e);
+}
+
+int rescue_database_stored(struct rescue *r, const struct snapshot_file *f,
+                           struct err *e)
+{
+	struct rescue_source *s;
+
+	if (rescue_add_source(r, RESCUE_DATABASE, f->label, &s, e) < 0 ||
+	    open_snapshot(r, s, f, e) < 0)
 		return -1;
-	describe(r, s);
-	return 0;
+	return salvage(r, s, e);
 }

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/archive/snapshot_file.h"
 #include "backup/changelog/changelog_format.h"
 #include "backup/rescue/rescue_run.h"
 #include "db/mvcc/request.h"
@@ -388,5 +389,8 @@ int rescue_input(struct rescue *r, struct err *e)
 		if (rc < 0)
 			return -1;
 	}
+	for (size_t i = 0; i < o->stored_count; i++)
+		if (rescue_database_stored(r, &o->stored[i], e) < 0)
+			return -1;
 	return choose_log(r, e);
 }

@@ -188,6 +188,8 @@ void rescue_close_state(struct rescue_state *s);
 int rescue_input(struct rescue *r, struct err *e) MUST_USE;
 /* Add a database or snapshot. */
 int rescue_database(struct rescue *r, const char *path, struct err *e) MUST_USE;
+int rescue_database_stored(struct rescue *r, const struct snapshot_file *f,
+                           struct err *e) MUST_USE;
 /* Read the mapped file of `s`. */
 int rescue_salvage(struct rescue_source *s, struct err *e) MUST_USE;
 /* Add the rows in `wanted` from the unreachable pages of `from` to `to`. */
