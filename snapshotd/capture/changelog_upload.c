@@ -139,7 +139,9 @@ static int read_progress(struct shipper *s, struct file *f, int fd,
 	struct store_item item;
 
 	f->known = 1;
-	if (remote == NULL)
+	/* Segments in a directory, copied from a bucket, cannot be extended. */
+	if (remote == NULL ||
+	    (remote->in_pieces && !store_uses_segments(s->to)))
 		return 0;
 	f->sent = remote->size;
 	f->in_pieces = remote->in_pieces;
@@ -189,7 +191,7 @@ static int send_rest(struct shipper *s, struct file *f, int fd, uint64_t size,
 	return 0;
 }
 
-/* In S3, a growing file is uploaded as many small objects (s3_segments.h).
+/* In S3, a growing file is uploaded as many small objects (segments.h).
  * Replace them with one object now that the file is complete. If that fails,
  * they remain usable. */
 static void join(struct shipper *s, const struct file *f, int fd)

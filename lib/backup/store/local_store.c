@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/store/segments.h"
 #include "util/base/digest.h"
 #include "util/base/str.h"
 #include "util/files/atomic_file.h"
@@ -98,31 +99,34 @@ static int item(struct store *s, const char *name, struct store_item *out,
 }
 
 /* Add a directory entry to the list, unless it was just deleted. */
-static int add(struct local_store *f, struct store_list *l, const char *name,
-               struct err *e)
+static int add(int dir, struct store_list *l, const char *name, struct err *e)
 {
 	struct store_item *p = store_list_add(l, e);
 
 	if (p == NULL)
 		return -1;
-	if (stat_item(f->fd, name, p, e) == 0)
+	if (stat_item(dir, name, p, e) == 0)
 		return 0;
 	l->count--;
 	return e->kind == ERR_MISSING ? 0 : -1;
 }
 
-static int list(struct store *s, struct store_list *out, struct err *e)
+static int list_directory(int dir, struct store_list *out, struct err *e)
 {
-	struct local_store *f = (struct local_store *)s;
 	struct dir_iter all;
 	const char *name;
 	int rc = 0;
 
-	if (dir_iter_open(&all, f->fd, e) < 0)
+	if (dir_iter_open(&all, dir, e) < 0)
 		return err_wrap(e, "snapshot directory");
 	while (rc == 0 && (name = dir_iter_next(&all)) != NULL)
-		rc = add(f, out, name, e);
+		rc = add(dir, out, name, e);
 	return dir_iter_close(&all, rc, e);
+}
+
+static int list(struct store *s, struct store_list *out, struct err *e)
+{
+	return list_directory(fd_of(s), out, e);
 }
 
 static int open_file(struct store *s, const char *name, int *out_fd,
@@ -146,6 +150,77 @@ static int open_file(struct store *s, const char *name, int *out_fd,
 	}
 	*out_fd = fd;
 	return 0;
+}
+
+/* ---- segments ---- */
+
+/* Symbolic links are refused, because the files that are listed here may be
+ * deleted later. */
+static int list_segments(struct store *s, const char *directory,
+                         struct store_list *out, struct err *e)
+{
+	const int flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
+	const char *inner = strchr(directory, '/') + 1;
+	int parent = openat(fd_of(s), SEGMENTS_DIR, flags), dir = -1, rc = 0;
+	char name[STORE_NAME_MAX + 1];
+
+	if (parent >= 0) {
+		str_copy_upto(name, sizeof(name), inner, strcspn(inner, "/"));
+		dir = openat(parent, name, flags);
+	}
+	if (dir >= 0) {
+		rc = list_directory(dir, out, e);
+		(void)close(dir);
+	} else if (errno != ENOENT) {
+		rc = err_sys(e, "cannot open directory '%s'", directory);
+	}
+	if (parent >= 0)
+		(void)close(parent);
+	return rc;
+}
+
+static int range(struct store *s, const char *path, uint64_t from, uint64_t to,
+                 struct buf *out, struct err *e)
+{
+	int fd = -1, rc = 0;
+	ssize_t n;
+
+	buf_clear(out);
+	if (buf_reserve(out, to - from) == NULL)
+		return err_nomem(e);
+	if (open_file(s, path, &fd, e) < 0)
+		return -1;
+	n = file_read_at(fd, out->data, to - from, from);
+	if (n < 0)
+		rc = err_sys(e, "cannot read '%s'", path);
+	else if ((uint64_t)n < to - from)
+		rc = err_set(e, ERR_SYS, "'%s' was truncated while it was "
+		             "being read", path);
+	else
+		out->len = (size_t)n;
+	out->data[out->len] = '\0';
+	(void)close(fd);
+	return rc;
+}
+
+static int remove_segments(struct store *s, const struct strvec *paths,
+                           struct err *e)
+{
+	char directory[SEGMENTS_PATH] = "";
+
+	for (size_t i = 0; i < paths->count; i++) {
+		const char *path = paths->list[i], *end = strrchr(path, '/');
+
+		if (unlinkat(fd_of(s), path, 0) < 0 && errno != ENOENT)
+			return err_sys(e, "cannot remove '%s'", path);
+		if (end != NULL)
+			str_copy_upto(directory, sizeof(directory), path,
+			              (size_t)(end - path));
+	}
+	/* This fails, as it should, if the directory has other files. */
+	if (directory[0] != '\0')
+		(void)unlinkat(fd_of(s), directory, AT_REMOVEDIR);
+	return fs_compat_sync_dir(fd_of(s), s->path, e);
 }
 
 /* ---- writing ---- */
@@ -348,7 +423,8 @@ static void release(struct store *s)
 }
 
 static const struct store_ops ops = {
-	.list = list, .stat = item, .open = open_file,
+	.list = list, .stat = item, .open = open_file, .range = range,
+	.list_segments = list_segments, .remove_segments = remove_segments,
 	.put = put, .append = append, .remove = remove_file, .pin = set_pin,
 	.note = note, .check_access = check_access, .close = release,
 };

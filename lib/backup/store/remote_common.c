@@ -8,9 +8,26 @@
 #include "backup/store/local_store.h"
 #include "util/files/atomic_file.h"
 
+/* Download bytes `from` to `to` of a file to the same offsets in `out`. */
+static int copy_range(struct store *s, const char *name, uint64_t from,
+                      uint64_t to, const struct tempfile *out, struct err *e)
+{
+	struct buf data = BUF_INIT(STORE_READ_MAX);
+	int rc = 0;
+
+	for (; rc == 0 && from < to; from += data.len) {
+		uint64_t end = to - from < data.max ? to : from + data.max;
+
+		rc = s->ops->range(s, name, from, end, &data, e);
+		if (rc == 0)
+			rc = tempfile_write(out, from, data.data, data.len, e);
+	}
+	buf_close(&data);
+	return rc;
+}
+
 int remote_common_open_ends(struct store *s, const struct store_item *i,
-                            size_t end, remote_common_range range, int *out_fd,
-                            struct err *e)
+                            size_t end, int *out_fd, struct err *e)
 {
 	uint64_t head = i->size < end ? i->size : end;
 	uint64_t tail = i->size - head < end ? head : i->size - end;
@@ -20,9 +37,9 @@ int remote_common_open_ends(struct store *s, const struct store_item *i,
 	if (rc == 0 && ftruncate(t.fd, (off_t)i->size) < 0)
 		rc = err_sys(e, "cannot create a temporary file");
 	if (rc == 0)
-		rc = range(s, i->name, 0, head, &t, e);
+		rc = copy_range(s, i->name, 0, head, &t, e);
 	if (rc == 0)
-		rc = range(s, i->name, tail, i->size, &t, e);
+		rc = copy_range(s, i->name, tail, i->size, &t, e);
 	return tempfile_keep(&t, rc, out_fd, e);
 }
 
@@ -47,7 +64,7 @@ int remote_common_check_remove(struct store *s, const char *name, struct err *e)
 	if (name[0] == '.' && !atomic_file_is_leftover(name))
 		return err_set(e, ERR_REFUSED,
 		               "cannot remove '%s': not a snapshot", name);
-	if (store_stat(s, name, &i, e) < 0)
+	if (s->ops->stat(s, name, &i, e) < 0)
 		return -1;
 	return !i.pinned ? 0 : err_set(e, ERR_REFUSED, "'%s' is pinned", name);
 }

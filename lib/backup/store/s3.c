@@ -30,6 +30,7 @@ struct s3 {
 	char name[300];                 /* for messages */
 	_Bool in_path;                  /* path-style addressing */
 	_Bool hurry;                    /* as in the options */
+	_Bool serial;                   /* parallel requests got no response */
 	int64_t ahead_s;                /* server clock minus local clock */
 	const volatile sig_atomic_t *stop;
 };
@@ -160,6 +161,9 @@ struct attempt {
 	struct s3_refusal refusal;
 	int64_t date;                   /* server time; 0: unknown */
 	_Bool truncated;                /* the response is truncated */
+	struct http_call http;
+	struct buf url;
+	struct strvec headers;
 };
 
 static void on_header(void *arg, const char *name, const char *value)
@@ -257,36 +261,74 @@ static int set_up(const struct s3 *s, const struct s3_call *c,
 	return rc;
 }
 
-/* Send the request once. Any HTTP response counts as success and is stored in
- * `t`. */
-static int try_once(struct s3 *s, struct attempt *t, struct err *e)
+/* Fill `t->http`. Call release() afterwards, even on failure. */
+static int prepare(const struct s3 *s, struct attempt *t, struct err *e)
 {
-	struct buf url = BUF_INIT(BUF_MAX_TEXT);
-	struct strvec headers = STRVEC_INIT;
-	struct s3_call *c = t->c;
-	struct http_call h = {
-		.method = c->method, .version = HTTP_1, .body = c->body,
-		.body_len = c->body_len, .on_header = on_header,
-		.on_data = on_data, .arg = t,
+	const struct s3_call *c = t->c;
+
+	t->url = (struct buf)BUF_INIT(BUF_MAX_TEXT);
+	if (set_up(s, c, &t->url, &t->headers, e) < 0)
+		return -1;
+	strvec_add(&t->headers, "Content-Type: application/octet-stream");
+	t->http = (struct http_call){
+		.method = c->method, .url = t->url.data, .version = HTTP_1,
+		.headers = (const char *const *)t->headers.list,
+		.body = c->body, .body_len = c->body_len,
+		.on_header = on_header, .on_data = on_data, .arg = t,
 		.idle_ms = c->idle_ms == 0 ? wait_ms(WAIT_BUCKET)
 		                           : c->idle_ms,
 		.connect_ms = s->hurry ? wait_ms(WAIT_BUCKET_EXTRA) : 0,
 	};
-	int rc = set_up(s, c, &url, &headers, e);
+	return strvec_check(&t->headers, e);
+}
 
-	strvec_add(&headers, "Content-Type: application/octet-stream");
-	if (rc == 0)
-		rc = strvec_check(&headers, e);
+static void release(struct attempt *t)
+{
+	strvec_clear(&t->headers);
+	buf_close(&t->url);
+}
+
+/* Send the request once. Any HTTP response counts as success and is stored in
+ * `t`. */
+static int try_once(struct s3 *s, struct attempt *t, struct err *e)
+{
+	int rc = prepare(s, t, e);
+
 	if (rc == 0) {
-		h.url = url.data;
-		h.headers = (const char *const *)headers.list;
-		rc = http_run(s->http, &h, s->stop, e);
+		rc = http_run(s->http, &t->http, s->stop, e);
 		s->hurry = s->hurry && rc < 0;
 	}
-	t->refusal.status = h.status;
-	strvec_clear(&headers);
-	buf_close(&url);
+	t->refusal.status = t->http.status;
+	release(t);
 	return rc;
+}
+
+void s3_try_all(struct s3 *s, struct s3_call *const *calls, size_t n)
+{
+	struct attempt *t = s->serial || n == 0 ? NULL : calloc(n, sizeof(*t));
+	struct http_call *ready[S3_PARALLEL] = { NULL };
+	struct err unused = ERR_INIT;
+	size_t count = 0;
+
+	if (t == NULL)
+		return;
+	for (size_t i = 0; i < n; i++) {
+		t[i].c = calls[i];
+		t[i].text = calls[i]->out;
+		if (prepare(s, &t[i], &unused) == 0)
+			ready[count++] = &t[i].http;
+		t[i].http.shares_ca = 1;
+	}
+	http_run_all(s->http, ready, count, s->stop);
+	s->serial = n > 1;
+	for (size_t i = 0; i < n; i++) {
+		calls[i]->succeeded = t[i].http.rc == 0 &&
+		                      t[i].http.status / 100 == 2;
+		if (t[i].http.status != 0)
+			s->serial = 0;
+		release(&t[i]);
+	}
+	free(t);
 }
 
 /* ---- retries ---- */
@@ -353,6 +395,8 @@ static _Bool succeeded(struct attempt *t)
 /* The IAM permission that the request needs. */
 static const char *permission_for(const struct s3 *s, const struct s3_call *c)
 {
+	if (c->permission != NULL)
+		return c->permission;
 	if (c->key == NULL)
 		return "s3:ListBucket";
 	if (has_method(c, "PUT") || has_method(c, "POST"))

@@ -19,6 +19,7 @@ enum s3_style {
 
 /* Request bodies are held in memory so that they can be resent. */
 enum { S3_BODY_MAX = 16 << 20 };
+enum { S3_PARALLEL = 64 };
 
 struct s3_options {
 	/* "s3.example.org:9000", with "http://" to disable TLS; NULL: AWS. */
@@ -55,15 +56,20 @@ struct s3_call {
 	const void *body;
 	size_t body_len;
 	unsigned idle_ms;               /* idle timeout; 0: one minute */
+	const char *permission;         /* for hints; NULL: the usual one */
 	/* The response. */
 	struct buf *out;                /* body; NULL: discard it */
 	void (*on_header)(void *arg, const char *name, const char *value);
 	void *arg;
+	_Bool succeeded;                /* set by s3_try_all() */
 };
 
 /* Send a request. Fails with ERR_MISSING if the key does not exist, ERR_USAGE
  * if the credentials, bucket or region are wrong, and ERR_REFUSED if the server
  * denies it. */
 int s3_call(struct s3 *s, struct s3_call *c, struct err *e) MUST_USE;
+/* Send up to S3_PARALLEL requests at once, each of which has an `out`. There
+ * are no retries and no errors: use s3_call() for those that do not succeed. */
+void s3_try_all(struct s3 *s, struct s3_call *const *calls, size_t n);
 
 #endif

@@ -6,7 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/store/s3_versions.h"
 #include "util/net/http_header.h"
+
+/* A batch must not evict what the reader has yet to use. */
+enum { BATCH_BYTES = S3_CACHE_BYTES / 4, ERROR_BYTES = 64 << 10 };
 
 /* ---- metadata ---- */
 
@@ -17,6 +21,8 @@ static void on_header(void *arg, const char *name, const char *value)
 
 	if (strcmp(name, "content-length") == 0)
 		h->size = strtoull(value, NULL, 10);
+	else if (strcmp(name, "etag") == 0)
+		(void)snprintf(h->etag, sizeof(h->etag), "%s", value);
 	else if (strcmp(name, "last-modified") == 0)
 		h->mtime = http_header_time(value);
 	else if (strcmp(name, "x-amz-meta-sha256") == 0 &&
@@ -38,58 +44,301 @@ int s3_get_head(struct s3 *s, const char *key, struct s3_get_head *out,
 	return 0;
 }
 
-/* ---- content ---- */
-
-static int get_chunk(struct s3 *s, const char *key, uint64_t from, uint64_t to,
-                     struct buf *out, struct err *e)
+static int add_entry(void *cache, const struct s3_list_item *i, struct err *e)
 {
-	struct strvec headers = STRVEC_INIT;
-	struct s3_call c = { .key = key, .headers = &headers, .out = out };
-	int rc;
-
-	strvec_add(&headers, "range:bytes=%" PRIu64 "-%" PRIu64, from, to - 1);
-	rc = strvec_check(&headers, e);
-	if (rc == 0)
-		rc = s3_call(s, &c, e);
-	if (rc == 0 && out->len != to - from)
-		rc = err_set(e, ERR_REMOTE, "'%s' sent %zu bytes of '%s' "
-		             "instead of the requested %" PRIu64, s3_name(s),
-		             out->len, key, to - from);
-	strvec_clear(&headers);
-	return rc;
+	return s3_cache_update(cache, i, e) == NULL ? -1 : 0;
 }
 
-int s3_get_range(struct s3 *s, const char *key, uint64_t from, uint64_t to,
-                 const struct tempfile *out, struct err *e)
+static struct s3_cache_object *stat_version(struct s3_get *g, const char *key,
+                                            struct err *e)
 {
-	struct buf chunk = BUF_INIT(S3_BODY_MAX);
-	int rc = 0;
+	struct s3_cache_object *o = s3_cache_find(&g->cache, key);
 
-	while (rc == 0 && from < to) {
-		uint64_t end = to - from < S3_BODY_MAX ? to
-		               : from + S3_BODY_MAX;
-
-		rc = get_chunk(s, key, from, end, &chunk, e);
-		if (rc == 0)
-			rc = tempfile_write(out, from, chunk.data, chunk.len,
-			                    e);
-		from = end;
-	}
-	buf_close(&chunk);
-	return rc;
+	if (o != NULL)
+		return o;
+	if (s3_versions_list(g->s3, key, g->versions_at_ms, add_entry,
+	                     &g->cache, e) < 0)
+		return NULL;
+	o = s3_cache_find(&g->cache, key);
+	if (o == NULL)
+		(void)err_set(e, ERR_MISSING, "'%s' has no version of '%.200s' "
+		              "from that time", s3_name(g->s3), key);
+	return o;
 }
 
-static int begin_reading(struct s3 *s, const char *key, struct store_reader *r,
-                         struct err *e)
+struct s3_cache_object *s3_get_stat(struct s3_get *g, const char *key,
+                                    struct err *e)
 {
+	struct s3_cache_object *o;
 	struct s3_get_head h;
 
-	if (s3_get_head(s, key, &h, e) < 0)
+	if (g->versions_at_ms != 0)
+		return stat_version(g, key, e);
+	if (s3_get_head(g->s3, key, &h, e) < 0) {
+		s3_cache_forget(&g->cache, key);
+		return NULL;
+	}
+	o = s3_cache_update(&g->cache, &(struct s3_list_item){
+		.key = key, .etag = h.etag, .version = "", .size = h.size,
+		.mtime_ms = h.mtime * 1000,
+	}, e);
+	if (o != NULL)
+		(void)memcpy(o->sha256, h.sha256, sizeof(o->sha256));
+	return o;
+}
+
+struct listing {
+	struct s3_cache *cache;
+	size_t skip;                    /* the length of the prefix */
+	struct store_list *out;
+};
+
+static int add_item(void *arg, const struct s3_list_item *i, struct err *e)
+{
+	const struct listing *l = arg;
+	const char *name = i->key + l->skip;
+	struct store_item *p;
+
+	if (name[0] == '\0' || strlen(name) > STORE_NAME_MAX)
+		return 0;
+	p = store_list_add(l->out, e);
+	if (p == NULL)
 		return -1;
-	r->size = h.size;
-	(void)memcpy(r->sha256, h.sha256, sizeof(r->sha256));
-	digest_clear(&r->digest);
-	return digest_init(&r->digest, e);
+	p->type = STORE_FILE;
+	p->size = i->size;
+	p->mtime = i->mtime_ms / 1000;
+	(void)snprintf(p->name, sizeof(p->name), "%s", name);
+	return add_entry(l->cache, i, e);
+}
+
+int s3_get_list(struct s3_get *g, const char *prefix, struct store_list *out,
+                struct err *e)
+{
+	struct listing l = { &g->cache, strlen(prefix), out };
+	int rc;
+
+	s3_cache_begin_listing(&g->cache, prefix);
+	if (g->versions_at_ms != 0)
+		rc = s3_versions_list(g->s3, prefix, g->versions_at_ms,
+		                      add_item, &l, e);
+	else
+		rc = s3_list(g->s3, prefix, add_item, &l, e);
+	s3_cache_end_listing(&g->cache);
+	return rc;
+}
+
+/* ---- one range request ---- */
+
+struct request {
+	struct s3_cache_object *o;
+	uint64_t from, to;
+	struct s3_call call;
+	struct strvec query, headers;
+	struct buf data;
+	struct s3_get_head head;
+	_Bool resized;                  /* the object has another size now */
+};
+
+static void on_range_header(void *arg, const char *name, const char *value)
+{
+	struct request *q = arg;
+	const char *total = strrchr(value, '/');
+
+	if (strcmp(name, "content-range") != 0)
+		on_header(&q->head, name, value);
+	else if (total != NULL && total[1] != '*')
+		q->resized = strtoull(total + 1, NULL, 10) != q->o->size;
+}
+
+/* Call close_request() afterwards, even on failure. */
+static int open_request(struct request *q, struct s3_cache_object *o,
+                        uint64_t from, uint64_t to, struct err *e)
+{
+	*q = (struct request){
+		.o = o, .from = from, .to = to,
+		.data = BUF_INIT(to - from + ERROR_BYTES),
+		.call = { .key = o->key, .query = &q->query,
+		          .headers = &q->headers, .out = &q->data,
+		          .on_header = on_range_header, .arg = q },
+	};
+	strvec_add(&q->headers, "range:bytes=%" PRIu64 "-%" PRIu64, from,
+	           to - 1);
+	if (o->version[0] != '\0') {
+		strvec_add(&q->query, "versionId=%s", o->version);
+		q->call.permission = "s3:GetObjectVersion";
+	}
+	if (strvec_check(&q->headers, e) < 0)
+		return -1;
+	return strvec_check(&q->query, e);
+}
+
+static void close_request(struct request *q)
+{
+	strvec_clear(&q->query);
+	strvec_clear(&q->headers);
+	buf_close(&q->data);
+}
+
+static int report_replaced(const struct s3_get *g, const char *key,
+                           struct err *e)
+{
+	return err_set(e, ERR_BUSY, "'%.200s' in '%s' was replaced while it "
+	               "was being read", key, s3_name(g->s3));
+}
+
+/* Fails with ERR_BUSY if the cache's entry is outdated. */
+static int accept_response(struct s3_get *g, const struct request *q,
+                           struct err *e)
+{
+	struct s3_cache_object *o = q->o;
+	const char *sha256 = q->head.sha256;
+
+	if (q->resized || (o->sha256[0] != '\0' && sha256[0] != '\0' &&
+	                   strcmp(o->sha256, sha256) != 0))
+		return report_replaced(g, o->key, e);
+	if (q->call.out->len != q->to - q->from)
+		return err_set(e, ERR_REMOTE, "'%s' sent %zu bytes of '%s' "
+		               "instead of the requested %" PRIu64,
+		               s3_name(g->s3), q->call.out->len, o->key,
+		               q->to - q->from);
+	if (sha256[0] != '\0')
+		(void)memcpy(o->sha256, sha256, sizeof(o->sha256));
+	s3_cache_keep(&g->cache, o, q->from, q->call.out->data,
+	              q->call.out->len);
+	return 0;
+}
+
+/* ---- reading ahead ---- */
+
+/* Errors are ignored here: the bytes stay absent from the cache, so the read
+ * that needs them repeats the request and reports its error. */
+struct batch {
+	struct request requests[S3_PARALLEL];
+	struct s3_call *calls[S3_PARALLEL];
+	size_t count;
+	uint64_t bytes;
+	struct err ignored;
+};
+
+static void add_request(struct batch *b, struct s3_cache_object *o,
+                        uint64_t from, uint64_t to)
+{
+	struct request *q = &b->requests[b->count];
+
+	if (!s3_cache_lacks(o, &from, &to))
+		return;
+	if (open_request(q, o, from, to, &b->ignored) < 0) {
+		close_request(q);
+		return;
+	}
+	b->calls[b->count++] = &q->call;
+	b->bytes += to - from;
+}
+
+static _Bool has_room(const struct batch *b, const struct s3_cache_object *o)
+{
+	return b->count == 0 ||
+	       (b->count + 2 <= S3_PARALLEL &&
+	        b->bytes + o->head.expected + o->tail.expected <= BATCH_BYTES);
+}
+
+/* Download the expected parts of `o` and of the next objects in the queue. */
+static void read_ahead(struct s3_get *g, struct s3_cache_object *o)
+{
+	struct batch *b = calloc(1, sizeof(*b));
+
+	if (b == NULL)
+		return;
+	while (o != NULL && has_room(b, o)) {
+		struct s3_cache_object *next = TAILQ_NEXT(o, queue);
+
+		add_request(b, o, 0, o->head.expected);
+		add_request(b, o, o->size - o->tail.expected, o->size);
+		s3_cache_expect(&g->cache, o, 0, 0);
+		o = next;
+	}
+	s3_try_all(g->s3, b->calls, b->count);
+	for (size_t i = 0; i < b->count; i++) {
+		if (b->calls[i]->succeeded)
+			(void)accept_response(g, &b->requests[i], &b->ignored);
+		close_request(&b->requests[i]);
+	}
+	free(b);
+}
+
+/* ---- content ---- */
+
+static int download(struct s3_get *g, struct s3_cache_object *o, uint64_t from,
+                    uint64_t to, struct buf *out, struct err *e)
+{
+	struct request q;
+	int rc = open_request(&q, o, from, to, e);
+
+	q.call.out = out;
+	if (rc == 0)
+		rc = s3_call(g->s3, &q.call, e);
+	if (rc == 0)
+		rc = accept_response(g, &q, e);
+	close_request(&q);
+	return rc;
+}
+
+static int read_range(struct s3_get *g, struct s3_cache_object *o,
+                      uint64_t from, uint64_t to, struct buf *out,
+                      struct err *e)
+{
+	uint64_t gap[2] = { from, to };
+
+	buf_clear(out);
+	if (to > o->size)
+		return report_replaced(g, o->key, e);
+	if (s3_cache_is_expected(o) && s3_cache_lacks(o, &gap[0], &gap[1]))
+		read_ahead(g, o);
+	gap[0] = from;
+	gap[1] = to;
+	if (s3_cache_lacks(o, &gap[0], &gap[1]) &&
+	    download(g, o, gap[0], gap[1], out, e) < 0)
+		return -1;
+	if (buf_reserve(out, to - from - out->len) == NULL)
+		return err_nomem(e);
+	if (out->len > 0 && gap[0] > from)
+		(void)memmove(out->data + (gap[0] - from), out->data, out->len);
+	s3_cache_copy(&g->cache, o, from, to, out->data);
+	out->len = to - from;
+	out->data[out->len] = '\0';
+	return 0;
+}
+
+/* No GET is sent for an empty object, so only HEAD returns its checksum. */
+static struct s3_cache_object *look_up(struct s3_get *g, const char *key,
+                                       struct err *e)
+{
+	struct s3_cache_object *o = s3_cache_find(&g->cache, key);
+
+	return o != NULL && o->size > 0 ? o : s3_get_stat(g, key, e);
+}
+
+/* Call this after a failed read. Returns true if the object was replaced. */
+static _Bool forget_failed(struct s3_get *g, const char *key, struct err *e)
+{
+	if (e->kind == ERR_BUSY || e->kind == ERR_MISSING ||
+	    e->kind == ERR_CORRUPT)
+		s3_cache_forget(&g->cache, key);
+	if (e->kind != ERR_BUSY)
+		return 0;
+	e->kind = ERR_REMOTE;
+	return 1;
+}
+
+int s3_get_range(struct s3_get *g, const char *key, uint64_t from, uint64_t to,
+                 struct buf *out, struct err *e)
+{
+	struct s3_cache_object *o = look_up(g, key, e);
+
+	if (o != NULL && read_range(g, o, from, to, out, e) == 0)
+		return 0;
+	(void)forget_failed(g, key, e);
+	return -1;
 }
 
 static int check_digest(struct s3 *s, const char *key, struct store_reader *r,
@@ -106,34 +355,39 @@ static int check_digest(struct s3 *s, const char *key, struct store_reader *r,
 	               s3_name(s));
 }
 
-int s3_get_next(struct s3 *s, const char *key, struct store_reader *r,
-                struct err *e)
+static int read_block(struct s3_get *g, const char *key, struct store_reader *r,
+                      struct err *e)
 {
+	struct s3_cache_object *o = look_up(g, key, e);
 	uint64_t end;
 
-	if (r->at == 0 && begin_reading(s, key, r, e) < 0)
+	if (o == NULL)
 		return -1;
+	if (r->at == 0) {
+		r->size = o->size;
+		digest_clear(&r->digest);
+		if (digest_init(&r->digest, e) < 0)
+			return -1;
+	}
 	end = r->size - r->at < r->block.max ? r->size : r->at + r->block.max;
-	if (end > r->at && get_chunk(s, key, r->at, end, &r->block, e) < 0)
+	if (read_range(g, o, r->at, end, &r->block, e) < 0)
 		return -1;
+	if (r->at == 0)
+		(void)memcpy(r->sha256, o->sha256, sizeof(r->sha256));
 	digest_update(&r->digest, r->block.data, r->block.len);
 	r->at = end;
-	return end < r->size ? 0 : check_digest(s, key, r, e);
+	return end < r->size ? 0 : check_digest(g->s3, key, r, e);
 }
 
-int s3_get_all(struct s3 *s, const char *key, const struct tempfile *out,
-               struct err *e)
+int s3_get_next(struct s3_get *g, const char *key, struct store_reader *r,
+                struct err *e)
 {
-	struct store_reader r = STORE_READER_INIT;
-	int rc;
-
-	r.block.max = S3_BODY_MAX;
-	do {
-		rc = s3_get_next(s, key, &r, e);
-		if (rc == 0)
-			rc = tempfile_write(out, r.at - r.block.len,
-			                    r.block.data, r.block.len, e);
-	} while (rc == 0 && r.at < r.size);
-	store_reader_close(&r);
-	return rc;
+	/* Start again if the object was replaced after the listing. */
+	for (int tries = 0; tries < 2; tries++) {
+		if (read_block(g, key, r, e) == 0)
+			return 0;
+		if (!forget_failed(g, key, e) || r->at > 0)
+			break;
+	}
+	return -1;
 }

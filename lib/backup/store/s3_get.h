@@ -1,30 +1,42 @@
-/* s3_get.h - download an S3 object in ranges that can be retried. */
+/* s3_get.h - download S3 objects in ranges that can be retried.
+ *
+ * Reads use the cache. If it lacks the bytes of an object that is in its queue
+ * of expected reads, the next objects in the queue are downloaded with it, in
+ * parallel. */
 #ifndef STORE_S3_GET_H
 #define STORE_S3_GET_H
 
-#include "backup/store/s3.h"
+#include "backup/store/s3_cache.h"
 #include "backup/store/store.h"
-#include "util/base/digest.h"
-#include "util/files/tempfile.h"
+
+struct s3_get {
+	struct s3 *s3;
+	struct s3_cache cache;
+	int64_t versions_at_ms;         /* 0: read the current versions */
+};
 
 struct s3_get_head {
 	uint64_t size;
 	int64_t mtime;                  /* seconds since 1970 */
 	char sha256[DIGEST_HEX + 1];    /* from the metadata, or "" */
+	char etag[S3_LIST_ETAG];
 };
 
 /* Get an object's metadata. Fails with ERR_MISSING if it does not exist. */
 int s3_get_head(struct s3 *s, const char *key, struct s3_get_head *out,
                 struct err *e) MUST_USE;
-/* Download bytes `from` to `to` to the same offsets in `out`. */
-int s3_get_range(struct s3 *s, const char *key, uint64_t from, uint64_t to,
-                 const struct tempfile *out, struct err *e) MUST_USE;
-/* Download the next block of an object, as for store_read(). */
-int s3_get_next(struct s3 *s, const char *key, struct store_reader *r,
+/* Likewise, but update the cache and return the entry, or NULL on failure. */
+struct s3_cache_object *s3_get_stat(struct s3_get *g, const char *key,
+                                    struct err *e);
+/* Append the objects directly under `prefix` to `out`, and update the cache. */
+int s3_get_list(struct s3_get *g, const char *prefix, struct store_list *out,
                 struct err *e) MUST_USE;
-/* Download the whole object. Fails with ERR_CORRUPT if it does not match the
- * SHA-256 in its metadata. */
-int s3_get_all(struct s3 *s, const char *key, const struct tempfile *out,
-               struct err *e) MUST_USE;
+/* Replace the content of `out` with bytes `from` to `to` of an object. */
+int s3_get_range(struct s3_get *g, const char *key, uint64_t from, uint64_t to,
+                 struct buf *out, struct err *e) MUST_USE;
+/* Download the next block of an object, as for store_read(). The last one fails
+ * with ERR_CORRUPT if the object does not match the SHA-256 in its metadata. */
+int s3_get_next(struct s3_get *g, const char *key, struct store_reader *r,
+                struct err *e) MUST_USE;
 
 #endif

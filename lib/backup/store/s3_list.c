@@ -6,20 +6,23 @@
 #include <string.h>
 
 #include "util/base/clock.h"
+#include "util/base/str.h"
 #include "util/net/url.h"
 #include "util/net/xml.h"
 
 struct listing {
 	const char *prefix;
-	int (*on_item)(void *arg, const struct s3_list_item *i, struct err *e);
+	_Bool versions;
+	s3_list_visit on_item;
 	void *arg;
 	/* The current page. */
 	_Bool more, encoded;
 	_Bool is_listing;               /* not some other XML document */
-	char token[BUF_MAX_LINE + 1];   /* continuation token (V2) */
-	char marker[BUF_MAX_LINE + 1];  /* next marker (V1) */
+	char token[BUF_MAX_LINE + 1];   /* V2 token, or next version ID */
+	char marker[BUF_MAX_LINE + 1];  /* V1 marker, or next key */
 	char last[BUF_MAX_LINE + 1];    /* greatest key on the page */
 	char key[BUF_MAX_LINE + 1];
+	char etag[S3_LIST_ETAG], version[BUF_MAX_LINE + 1];
 	struct s3_list_item one;
 	_Bool skip;
 	struct err err;
@@ -38,9 +41,11 @@ static void on_head(void *arg, const char *path, const char *text)
 		j->more = strcmp(text, "true") == 0;
 	else if (strcmp(path, "EncodingType") == 0)
 		j->encoded = strcmp(text, "url") == 0;
-	else if (strcmp(path, "NextContinuationToken") == 0)
+	else if (strcmp(path, "NextContinuationToken") == 0 ||
+	         strcmp(path, "NextVersionIdMarker") == 0)
 		(void)snprintf(j->token, sizeof(j->token), "%s", text);
-	else if (strcmp(path, "NextMarker") == 0)
+	else if (strcmp(path, "NextMarker") == 0 ||
+	         strcmp(path, "NextKeyMarker") == 0)
 		(void)snprintf(j->marker, sizeof(j->marker), "%s", text);
 }
 
@@ -69,29 +74,48 @@ static void add_item(struct listing *j)
 	size_t n = strlen(j->prefix);
 
 	j->one.key = j->key;
+	j->one.etag = j->etag;
+	j->one.version = j->version;
 	if (!j->skip && strncmp(j->key, j->prefix, n) == 0 &&
-	    j->key[n] != '\0' && strchr(j->key + n, '/') == NULL &&
-	    j->err.kind == ERR_NONE)
+	    strchr(j->key + n, '/') == NULL && j->err.kind == ERR_NONE)
 		(void)!j->on_item(j->arg, &j->one, &j->err);
 	j->one = (struct s3_list_item){ .key = NULL };
+	j->etag[0] = j->version[0] = '\0';
+}
+
+/* `field` is the path below the element of an object. */
+static void on_field(struct listing *j, const char *field, const char *text)
+{
+	struct err ignored = ERR_INIT;
+	int64_t ns = 0;
+
+	if (field[0] == '\0')
+		add_item(j);
+	else if (strcmp(field, "/Key") == 0)
+		copy_name(j, text);
+	else if (strcmp(field, "/Size") == 0)
+		j->one.size = strtoull(text, NULL, 10);
+	else if (strcmp(field, "/ETag") == 0)
+		(void)snprintf(j->etag, sizeof(j->etag), "%s", text);
+	else if (strcmp(field, "/VersionId") == 0 && j->versions)
+		(void)snprintf(j->version, sizeof(j->version), "%s", text);
+	else if (strcmp(field, "/LastModified") == 0 &&
+	         clock_parse(text, &ns, &ignored) == 0)
+		j->one.mtime_ms = ns / CLOCK_MS;
 }
 
 static void on_name(void *arg, const char *path, const char *text)
 {
 	struct listing *j = arg;
-	struct err ignored = ERR_INIT;
-	int64_t ns = 0;
+	const char *field;
 
-	if (strcmp(path, "Contents") == 0)
-		add_item(j);
-	else if (strcmp(path, "Contents/Key") == 0 ||
-	         strcmp(path, "CommonPrefixes/Prefix") == 0)
+	j->one.deleted = strcmp(path, "DeleteMarker") == 0;
+	if (strcmp(path, "CommonPrefixes/Prefix") == 0)
 		copy_name(j, text);
-	else if (strcmp(path, "Contents/Size") == 0)
-		j->one.size = strtoull(text, NULL, 10);
-	else if (strcmp(path, "Contents/LastModified") == 0 &&
-	         clock_parse(text, &ns, &ignored) == 0)
-		j->one.mtime = ns / CLOCK_NS;
+	else if ((field = str_skip_prefix(path, "Contents")) != NULL ||
+	         (field = str_skip_prefix(path, "Version")) != NULL ||
+	         (field = str_skip_prefix(path, "DeleteMarker")) != NULL)
+		on_field(j, field, text);
 }
 
 /* Parse the page twice, because EncodingType may follow the keys. */
@@ -124,9 +148,15 @@ static int next_query(const struct listing *j, struct strvec *from,
                       struct err *e)
 {
 	struct strvec next = STRVEC_INIT;
+	_Bool advances = 0;
 	int rc;
 
-	if (j->token[0] != '\0') {
+	if (j->versions) {
+		strvec_add(&next, "versions=");
+		strvec_add(&next, "key-marker=%s", j->marker);
+		if (j->token[0] != '\0')
+			strvec_add(&next, "version-id-marker=%s", j->token);
+	} else if (j->token[0] != '\0') {
 		strvec_add(&next, "list-type=2");
 		strvec_add(&next, "continuation-token=%s", j->token);
 	} else {
@@ -134,8 +164,10 @@ static int next_query(const struct listing *j, struct strvec *from,
 		           j->marker[0] != '\0' ? j->marker : j->last);
 	}
 	rc = strvec_check(&next, e);
-	if (rc == 0 && (strcmp(next.list[next.count - 1], "marker=") == 0 ||
-	                strvec_has(from, next.list[next.count - 1])))
+	for (size_t i = 0; i < next.count; i++)
+		advances |= strchr(next.list[i], '=')[1] != '\0' &&
+		            !strvec_has(from, next.list[i]);
+	if (rc == 0 && !advances)
 		rc = err_set(e, ERR_REMOTE, "the listing is truncated, and the "
 		             "server does not support pagination");
 	strvec_clear(from);
@@ -143,18 +175,22 @@ static int next_query(const struct listing *j, struct strvec *from,
 	return rc;
 }
 
-static int request(struct s3 *s, const char *prefix, const struct strvec *from,
-                   struct buf *response, struct err *e)
+static int request(struct s3 *s, const struct listing *j,
+                   const struct strvec *from, struct buf *response,
+                   struct err *e)
 {
 	struct strvec q = STRVEC_INIT;
-	struct s3_call c = { .query = &q, .out = response };
+	struct s3_call c = {
+		.query = &q, .out = response,
+		.permission = j->versions ? "s3:ListBucketVersions" : NULL,
+	};
 	int rc;
 
 	for (size_t i = 0; i < from->count; i++)
 		strvec_add(&q, "%s", from->list[i]);
 	strvec_add(&q, "delimiter=/");
 	strvec_add(&q, "encoding-type=url");
-	strvec_add(&q, "prefix=%s", prefix);
+	strvec_add(&q, "prefix=%s", j->prefix);
 	rc = strvec_check(&q, e);
 	if (rc == 0)
 		rc = s3_call(s, &c, e);
@@ -162,24 +198,40 @@ static int request(struct s3 *s, const char *prefix, const struct strvec *from,
 	return rc;
 }
 
-int s3_list(struct s3 *s, const char *prefix,
-            int (*on_item)(void *arg, const struct s3_list_item *i,
-                           struct err *e),
-            void *arg, struct err *e)
+static int read_pages(struct s3 *s, struct listing *j, struct err *e)
 {
-	struct listing j = { .prefix = prefix, .on_item = on_item, .arg = arg };
 	struct buf response = BUF_INIT(BUF_MAX_RPC);
 	struct strvec from = STRVEC_INIT;
 	int rc;
 
-	strvec_add(&from, "list-type=2");
+	strvec_add(&from, "%s", j->versions ? "versions=" : "list-type=2");
 	do {
-		rc = request(s, prefix, &from, &response, e);
-		if (rc == 0 && (read_page(&j, &response, e) < 0 ||
-		                (j.more && next_query(&j, &from, e) < 0)))
+		rc = strvec_check(&from, e);
+		if (rc == 0)
+			rc = request(s, j, &from, &response, e);
+		if (rc == 0 && (read_page(j, &response, e) < 0 ||
+		                (j->more && next_query(j, &from, e) < 0)))
 			rc = err_wrap(e, "'%s'", s3_name(s));
-	} while (rc == 0 && j.more);
+	} while (rc == 0 && j->more);
 	strvec_clear(&from);
 	buf_close(&response);
 	return rc;
+}
+
+int s3_list(struct s3 *s, const char *prefix, s3_list_visit on_item, void *arg,
+            struct err *e)
+{
+	struct listing j = { .prefix = prefix, .on_item = on_item, .arg = arg };
+
+	return read_pages(s, &j, e);
+}
+
+int s3_list_versions(struct s3 *s, const char *prefix, s3_list_visit on_item,
+                     void *arg, struct err *e)
+{
+	struct listing j = {
+		.prefix = prefix, .versions = 1, .on_item = on_item, .arg = arg,
+	};
+
+	return read_pages(s, &j, e);
 }

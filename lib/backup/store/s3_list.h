@@ -8,17 +8,25 @@
 
 #include "backup/store/s3.h"
 
+enum { S3_LIST_ETAG = 80 };
+
 struct s3_list_item {
 	const char *key;
+	const char *etag, *version;     /* "" if there is none */
 	uint64_t size;
-	int64_t mtime;                  /* seconds since 1970 */
+	int64_t mtime_ms;               /* since 1970; 0: unknown */
+	_Bool deleted;                  /* this version is a delete marker */
 };
+
+typedef int (*s3_list_visit)(void *arg, const struct s3_list_item *i,
+                             struct err *e);
 
 /* Call `on_item` for each key that starts with `prefix` and has no further '/'.
  * Stops if `on_item` returns -1. */
-int s3_list(struct s3 *s, const char *prefix,
-            int (*on_item)(void *arg, const struct s3_list_item *i,
-                           struct err *e),
-            void *arg, struct err *e) MUST_USE;
+int s3_list(struct s3 *s, const char *prefix, s3_list_visit on_item, void *arg,
+            struct err *e) MUST_USE;
+/* Likewise for every version and delete marker of these keys. */
+int s3_list_versions(struct s3 *s, const char *prefix, s3_list_visit on_item,
+                     void *arg, struct err *e) MUST_USE;
 
 #endif

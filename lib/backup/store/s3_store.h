@@ -13,6 +13,7 @@ struct s3_store_options {
 	const char *directory;          /* key prefix; NULL or "": none */
 	const char *notes; /* local directory for upload markers
 	                    * (s3_multipart_log.h), or NULL */
+	int64_t versions_at_ms;         /* see store_url.h */
 };
 
 int s3_store_open(struct store **out, const struct s3_store_options *o,

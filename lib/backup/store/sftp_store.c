@@ -15,7 +15,7 @@
 #include "util/files/file.h"
 #include "util/net/sftp_io.h"
 
-enum { DIR_MAX = 1024, PATH_SIZE = DIR_MAX + STORE_NAME_MAX + 32,
+enum { DIR_MAX = 1024, PATH_SIZE = DIR_MAX + STORE_NAME_MAX + 64,
        AT_ONCE = 64 << 20,
        TRIES = 6, PAUSE_MS = 500 };     /* 31 s, to outlast an sshd restart */
 
@@ -64,16 +64,25 @@ static int add(void *arg, const struct sftp_item *i, struct err *e)
 	return 0;
 }
 
-static int list(struct store *s, struct store_list *out, struct err *e)
+/* `directory` is "" or ends in a slash. */
+static int list_directory(struct store *s, const char *directory,
+                          struct store_list *out, struct err *e)
 {
-	char inside[PATH_SIZE];
+	char path[PATH_SIZE];
 	struct sftp_item i;
 
 	/* OpenSSH omits entries that it cannot stat, so a directory without
 	 * search permission would appear to be empty. */
-	set_path(s, ".", inside);
-	if (sftp_stat(of(s)->sftp, inside, &i, e) < 0 ||
-	    sftp_list(of(s)->sftp, of(s)->path, add, out, e) < 0)
+	(void)snprintf(path, sizeof(path), "%s/%s.", of(s)->path, directory);
+	if (sftp_stat(of(s)->sftp, path, &i, e) < 0)
+		return -1;
+	path[strlen(path) - strlen("/.")] = '\0';
+	return sftp_list(of(s)->sftp, path, add, out, e);
+}
+
+static int list(struct store *s, struct store_list *out, struct err *e)
+{
+	if (list_directory(s, "", out, e) < 0)
 		return -1;
 	remote_common_mark_pinned(out);
 	return 0;
@@ -135,19 +144,6 @@ static int download(struct store *s, const char *name, uint64_t from,
 	return 0;
 }
 
-static int range(struct store *s, const char *name, uint64_t from, uint64_t to,
-                 const struct tempfile *out, struct err *e)
-{
-	return download(s, name, from, to, write_chunk, (void *)(uintptr_t)out,
-	                e);
-}
-
-static int glance(struct store *s, const struct store_item *i, size_t end,
-                  int *out_fd, struct err *e)
-{
-	return remote_common_open_ends(s, i, end, range, out_fd, e);
-}
-
 static int find_size(struct store *s, const char *name, uint64_t *out,
                      struct err *e)
 {
@@ -173,17 +169,38 @@ static int open_file(struct store *s, const char *name, int *out_fd,
 		return -1;
 	rc = tempfile_open(&t, tempfile_dir(), e);
 	if (rc == 0)
-		rc = range(s, name, 0, size, &t, e);
+		rc = download(s, name, 0, size, write_chunk, &t, e);
 	return tempfile_keep(&t, rc, out_fd, e);
 }
+
+struct block {
+	char *data;
+	uint64_t at;                    /* its offset in the file */
+};
 
 static int copy_chunk(void *arg, uint64_t at, const void *data, size_t len,
                       struct err *e)
 {
-	struct store_reader *r = arg;
+	const struct block *b = arg;
 
 	(void)e;
-	(void)memcpy(r->block.data + (at - r->at), data, len);
+	(void)memcpy(b->data + (at - b->at), data, len);
+	return 0;
+}
+
+static int range(struct store *s, const char *path, uint64_t from, uint64_t to,
+                 struct buf *out, struct err *e)
+{
+	struct block b = { .at = from };
+
+	buf_clear(out);
+	b.data = buf_reserve(out, to - from);
+	if (b.data == NULL)
+		return err_nomem(e);
+	if (download(s, path, from, to, copy_chunk, &b, e) < 0)
+		return -1;
+	out->len = to - from;
+	out->data[out->len] = '\0';
 	return 0;
 }
 
@@ -195,12 +212,8 @@ static int read_next(struct store *s, const char *name, struct store_reader *r,
 	if (r->at == 0 && find_size(s, name, &r->size, e) < 0)
 		return -1;
 	len = r->size - r->at < r->block.max ? r->size - r->at : r->block.max;
-	if (buf_reserve(&r->block, len) == NULL)
-		return err_nomem(e);
-	if (download(s, name, r->at, r->at + len, copy_chunk, r, e) < 0)
+	if (range(s, name, r->at, r->at + len, &r->block, e) < 0)
 		return -1;
-	r->block.len = len;
-	r->block.data[len] = '\0';
 	r->at += len;
 	return 0;
 }
@@ -404,6 +417,19 @@ static int remove_file(struct store *s, const char *name, struct err *e)
 	return note(s, name, NULL, e);
 }
 
+static int remove_segments(struct store *s, const struct strvec *paths,
+                           struct err *e)
+{
+	char path[PATH_SIZE];
+
+	for (size_t i = 0; i < paths->count; i++) {
+		set_path(s, paths->list[i], path);
+		if (sftp_remove(of(s)->sftp, path, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
 /* ---- checking access ---- */
 
 static int write_and_compare(const struct store *s, const char *part,
@@ -454,7 +480,9 @@ static void release(struct store *s)
 }
 
 static const struct store_ops ops = {
-	.list = list, .stat = item, .open = open_file, .glance = glance,
+	.list = list, .stat = item, .open = open_file,
+	.glance = remote_common_open_ends, .range = range,
+	.list_segments = list_directory, .remove_segments = remove_segments,
 	.put = put, .append = append, .remove = remove_file, .pin = pin,
 	.note = note, .check_access = check_access, .read = read_next,
 	.close = release,

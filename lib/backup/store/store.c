@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/store/s3_segments.h"
+#include "backup/store/segments.h"
 #include "util/base/array.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
@@ -21,6 +21,15 @@ static int check(const char *name, struct err *e)
 	    strcmp(name, "..") == 0)
 		return err_set(e, ERR_USAGE, "invalid file name '%s'", name);
 	return 0;
+}
+
+static int check_writable(const struct store *s, const char *name,
+                          struct err *e)
+{
+	if (s->read_only)
+		return err_set(e, ERR_REFUSED, "cannot change '%s': the bucket "
+		               "is read-only with --versions-at", name);
+	return check(name, e);
 }
 
 static int by_name(const void *a, const void *b)
@@ -59,10 +68,12 @@ int store_list(struct store *s, struct store_list *out, struct err *e)
 {
 	struct store_list l = STORE_LIST_INIT;
 
+	segments_forget(s);
 	if (s->ops->list(s, &l, e) < 0) {
 		store_list_clear(&l);
 		return -1;
 	}
+	segments_name(s, &l);
 	if (l.count > 1)
 		qsort(l.items, l.count, sizeof(l.items[0]), by_name);
 	set_sidecar_sizes(&l);
@@ -104,6 +115,31 @@ static _Bool sidecar_name(const char *name, char out[STORE_NAME_MAX + 1])
 	                                  name) <= STORE_NAME_MAX;
 }
 
+/* Return true if the failure `e` may mean that the file has its other form:
+ * segments instead of a whole file, or the reverse. A merge can happen at any
+ * time, so the whole file is always tried last. */
+static _Bool may_have_other_form(const struct store *s, const char *name,
+                                 const struct err *e)
+{
+	return e->kind == ERR_MISSING && segments_are_possible(s, name);
+}
+
+static int stat_file(struct store *s, const char *name, struct store_item *out,
+                     struct err *e)
+{
+	int rc;
+
+	*out = (struct store_item){ .size = 0 };
+	if (segments_are_known(s, name))
+		segments_forget(s);
+	rc = s->ops->stat(s, name, out, e);
+	if (rc < 0 && may_have_other_form(s, name, e))
+		rc = segments_stat(s, name, out, e);
+	if (rc < 0 && may_have_other_form(s, name, e))
+		rc = s->ops->stat(s, name, out, e);
+	return rc;
+}
+
 int store_stat(struct store *s, const char *name, struct store_item *out,
                struct err *e)
 {
@@ -111,7 +147,7 @@ int store_stat(struct store *s, const char *name, struct store_item *out,
 	struct err why = ERR_INIT;
 	struct store_item i;
 
-	if (check(name, e) < 0 || s->ops->stat(s, name, out, e) < 0)
+	if (check(name, e) < 0 || stat_file(s, name, out, e) < 0)
 		return -1;
 	if (!sidecar_name(name, sidecar))
 		return 0;
@@ -127,7 +163,37 @@ int store_stat(struct store *s, const char *name, struct store_item *out,
 
 int store_open(struct store *s, const char *name, int *out_fd, struct err *e)
 {
-	return check(name, e) < 0 ? -1 : s->ops->open(s, name, out_fd, e);
+	int rc;
+
+	if (check(name, e) < 0)
+		return -1;
+	rc = segments_are_known(s, name) ? segments_open(s, name, out_fd, e)
+	                                 : s->ops->open(s, name, out_fd, e);
+	if (rc < 0 && may_have_other_form(s, name, e))
+		rc = segments_open(s, name, out_fd, e);
+	if (rc < 0 && may_have_other_form(s, name, e))
+		rc = s->ops->open(s, name, out_fd, e);
+	return rc;
+}
+
+static int read_block(struct store *s, const char *name, struct store_reader *r,
+                      _Bool in_pieces, struct err *e)
+{
+	r->in_pieces = in_pieces;
+	return in_pieces ? segments_read(s, name, r, e)
+	                 : s->ops->read(s, name, r, e);
+}
+
+static int read_first_block(struct store *s, const char *name,
+                            struct store_reader *r, struct err *e)
+{
+	int rc = read_block(s, name, r, segments_are_known(s, name), e);
+
+	if (rc < 0 && may_have_other_form(s, name, e))
+		rc = read_block(s, name, r, 1, e);
+	if (rc < 0 && may_have_other_form(s, name, e))
+		rc = read_block(s, name, r, 0, e);
+	return rc;
 }
 
 int store_read(struct store *s, const char *name, struct store_reader *r,
@@ -136,19 +202,33 @@ int store_read(struct store *s, const char *name, struct store_reader *r,
 	buf_clear(&r->block);
 	if (r->at > 0 && r->at == r->size)
 		return 0;
-	return check(name, e) < 0 ? -1 : s->ops->read(s, name, r, e);
+	if (check(name, e) < 0)
+		return -1;
+	return r->at == 0 ? read_first_block(s, name, r, e)
+	                  : read_block(s, name, r, r->in_pieces, e);
 }
 
 void store_reader_close(struct store_reader *r)
 {
 	buf_close(&r->block);
 	digest_clear(&r->digest);
-	s3_segments_forget(r);
 }
 
 int store_open_ends(struct store *s, const struct store_item *i, size_t end,
                     int *out_fd, struct err *e)
 {
+	if (i->in_pieces && segments_are_possible(s, i->name)) {
+		struct store_item first = { .size = i->size };
+		char path[SEGMENTS_PATH];
+
+		segments_path(i->name, 0, path);
+		str_copy_upto(first.name, sizeof(first.name), path,
+		              strlen(path));
+		if (store_open_ends(s, &first, end, out_fd, e) == 0)
+			return 0;
+		if (e->kind != ERR_MISSING)
+			return -1;
+	}
 	/* Without a way to fetch only the ends, open the whole file. */
 	if (s->ops->glance == NULL)
 		return store_open(s, i->name, out_fd, e);
@@ -156,9 +236,47 @@ int store_open_ends(struct store *s, const struct store_item *i, size_t end,
 	       : s->ops->glance(s, i, end, out_fd, e);
 }
 
+int store_read_tail(struct store *s, const struct store_item *i,
+                    struct store_reader *r, struct err *e)
+{
+	buf_clear(&r->block);
+	if (!s->remote || s->ops->range == NULL)
+		return 0;
+	if (i->in_pieces) {
+		/* If the segments were merged, the whole file is read. */
+		if (segments_read_tail(s, i->name, r, e) < 0 &&
+		    e->kind != ERR_MISSING)
+			return -1;
+		return 0;
+	}
+	if (i->size <= STORE_TAIL_BYTES)
+		return 0;
+	r->at = r->size = i->size;
+	return s->ops->range(s, i->name, i->size - STORE_TAIL_BYTES, i->size,
+	                     &r->block, e);
+}
+
+void store_expect(struct store *s, const struct store_item *i, uint64_t head,
+                  uint64_t tail)
+{
+	char path[SEGMENTS_PATH];
+
+	if (s->ops->expect == NULL)
+		return;
+	segments_path(i->name, 0, path);
+	if (i->in_pieces)
+		s->ops->expect(s, path, head, 0);
+	else
+		s->ops->expect(s, i->name, head, tail);
+	if (i->sidecar_size > 0 && sidecar_name(i->name, path))
+		s->ops->expect(s, path, STORE_WHOLE, 0);
+}
+
 int store_put(struct store *s, const char *name, int fd, struct err *e)
 {
-	return check(name, e) < 0 ? -1 : s->ops->put(s, name, fd, e);
+	if (check_writable(s, name, e) < 0)
+		return -1;
+	return s->ops->put(s, name, fd, e);
 }
 
 /* Create a growing file atomically, so that it never appears without the header
@@ -180,21 +298,42 @@ static int begin(struct store *s, const char *name, const struct store_bytes *b,
 int store_append(struct store *s, const char *name, const struct store_bytes *b,
                  struct err *e)
 {
-	if (check(name, e) < 0)
+	if (check_writable(s, name, e) < 0)
 		return -1;
+	segments_forget(s);
 	return b->at == 0 && !store_uses_segments(s)
 	       ? begin(s, name, b, e) : s->ops->append(s, name, b, e);
 }
 
 _Bool store_uses_segments(const struct store *s)
 {
-	return s->ops->join != NULL;
+	return s->ops->appends_segments;
 }
 
 int store_join(struct store *s, const char *name, int fd, _Bool tidy,
                struct err *e)
 {
-	return check(name, e) < 0 ? -1 : s->ops->join(s, name, fd, tidy, e);
+	if (store_put(s, name, fd, e) < 0)
+		return -1;
+	/* The whole file is now stored and verified as one object. */
+	return tidy && segments_remove(s, name, e) < 0 ? -1 : 0;
+}
+
+/* Segments that an interrupted run leaves are listed as the file again, so the
+ * next run removes them. */
+static int remove_both_forms(struct store *s, const char *name, struct err *e)
+{
+	const int rc = s->ops->remove(s, name, e);
+	struct err why = ERR_INIT;
+	int found;
+
+	if (rc < 0 && e->kind != ERR_MISSING)
+		return -1;
+	found = segments_remove(s, name, &why);
+	if (found >= 0)
+		return found ? 0 : rc;
+	*e = why;
+	return -1;
 }
 
 /* The caller decides what is expendable. Each backend also checks the pin, and
@@ -203,7 +342,7 @@ int store_remove(struct store *s, const char *name, struct err *e)
 {
 	char sidecar[STORE_NAME_MAX + 1];
 
-	if (check(name, e) < 0 || s->ops->remove(s, name, e) < 0)
+	if (check_writable(s, name, e) < 0 || remove_both_forms(s, name, e) < 0)
 		return -1;
 	if (!sidecar_name(name, sidecar))
 		return 0;
@@ -212,12 +351,16 @@ int store_remove(struct store *s, const char *name, struct err *e)
 
 int store_pin(struct store *s, const char *name, struct err *e)
 {
-	return check(name, e) < 0 ? -1 : s->ops->pin(s, name, 1, e);
+	if (check_writable(s, name, e) < 0)
+		return -1;
+	return s->ops->pin(s, name, 1, e);
 }
 
 int store_unpin(struct store *s, const char *name, struct err *e)
 {
-	return check(name, e) < 0 ? -1 : s->ops->pin(s, name, 0, e);
+	if (check_writable(s, name, e) < 0)
+		return -1;
+	return s->ops->pin(s, name, 0, e);
 }
 
 static int check_sidecar(const char *name, char sidecar[STORE_NAME_MAX + 1],
@@ -258,8 +401,10 @@ int store_set_sidecar(struct store *s, const char *name, const struct buf *text,
 {
 	char sidecar[STORE_NAME_MAX + 1];
 
-	return check_sidecar(name, sidecar, e) < 0 ? -1
-	       : s->ops->note(s, sidecar, text, e);
+	if (check_writable(s, name, e) < 0 ||
+	    check_sidecar(name, sidecar, e) < 0)
+		return -1;
+	return s->ops->note(s, sidecar, text, e);
 }
 
 int store_check_access(struct store *s, _Bool deletes, struct err *warning,
@@ -270,6 +415,8 @@ int store_check_access(struct store *s, _Bool deletes, struct err *warning,
 
 void store_close(struct store *s)
 {
-	if (s != NULL)
-		s->ops->close(s);
+	if (s == NULL)
+		return;
+	segments_forget(s);
+	s->ops->close(s);
 }

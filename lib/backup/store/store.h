@@ -12,11 +12,14 @@
 
 #include "util/base/buf.h"
 #include "util/base/digest.h"
+#include "util/base/strvec.h"
 
 enum {
 	STORE_NAME_MAX = 255, STORE_ITEMS_MAX = 100000,
 	STORE_BYTES_MAX = 1 << 20, STORE_READ_MAX = 8 << 20,
+	STORE_TAIL_BYTES = 64 << 10,
 };
+#define STORE_WHOLE UINT64_MAX
 
 enum store_type {
 	STORE_FILE,             /* the only one that can be opened */
@@ -32,8 +35,8 @@ struct store_item {
 	int64_t mtime;          /* seconds since 1970 */
 	_Bool pinned;
 	uint64_t sidecar_size;  /* 0 if there is no sidecar */
-	/* The file is stored as several S3 objects, one for each
-	 * store_append(). A listing then reports only the size of the first. */
+	/* The file is stored as segments (segments.h). A listing then reports
+	 * only the size of the first. */
 	_Bool in_pieces;
 };
 
@@ -50,8 +53,6 @@ struct store_bytes {
 	size_t len;                     /* 1 to STORE_BYTES_MAX */
 };
 
-struct s3_segments_list;
-
 /* The state of reading a remote file in order. */
 struct store_reader {
 	struct buf block;               /* the last bytes read */
@@ -59,11 +60,12 @@ struct store_reader {
 	/* For S3: the SHA-256 recorded at upload or "", and the actual one. */
 	char sha256[DIGEST_HEX + 1];
 	struct digest digest;
-	struct s3_segments_list *segments;      /* if the file has any */
+	_Bool in_pieces;
 };
 #define STORE_READER_INIT \
 	{ .block = BUF_INIT(STORE_READ_MAX), .digest = DIGEST_INIT }
 
+struct segments;
 struct store;
 struct store_ops {
 	int (*list)(struct store *s, struct store_list *out, struct err *e);
@@ -79,9 +81,7 @@ struct store_ops {
 	int (*put)(struct store *s, const char *name, int fd, struct err *e);
 	int (*append)(struct store *s, const char *name,
 	              const struct store_bytes *b, struct err *e);
-	/* NULL if the backend can append to a file directly. */
-	int (*join)(struct store *s, const char *name, int fd, _Bool tidy,
-	            struct err *e);
+	_Bool appends_segments;         /* see store_uses_segments() */
 	int (*remove)(struct store *s, const char *name, struct err *e);
 	int (*pin)(struct store *s, const char *name, _Bool on, struct err *e);
 	/* Replace a small file with `text`, or remove it if `text` is NULL. */
@@ -90,6 +90,18 @@ struct store_ops {
 	int (*check_access)(struct store *s, _Bool deletes, struct err *warning,
 	                    struct err *e);
 	void (*close)(struct store *s);
+
+	/* The rest is optional. A path is a name, or that of a segment. */
+	void (*expect)(struct store *s, const char *path, uint64_t head,
+	               uint64_t tail);
+	/* Replace the content of `out` with exactly these bytes of a file. */
+	int (*range)(struct store *s, const char *path, uint64_t from,
+	             uint64_t to, struct buf *out, struct err *e);
+	/* For segments.h, together with `range`. `directory` ends in '/'. */
+	int (*list_segments)(struct store *s, const char *directory,
+	                     struct store_list *out, struct err *e);
+	int (*remove_segments)(struct store *s, const struct strvec *paths,
+	                       struct err *e);
 };
 /* The first field of each backend's struct. */
 struct store {
@@ -97,6 +109,8 @@ struct store {
 	/* store_open_ends() fetches only the ends of a file. */
 	_Bool remote;
 	const char *path;               /* of a local directory; else NULL */
+	_Bool read_only;                /* it shows earlier object versions */
+	struct segments *segments;      /* found since the last listing */
 };
 
 /* List all items. On success, call store_list_clear(). */
@@ -122,6 +136,21 @@ void store_reader_close(struct store_reader *r);
  * only these, and the rest then reads as zeros. */
 int store_open_ends(struct store *s, const struct store_item *i, size_t end,
                     int *out_fd, struct err *e) MUST_USE;
+/* Read the end of a listed file into r->block: its last STORE_TAIL_BYTES, or
+ * its last few segments. The block stays empty if the whole file should be read
+ * instead, because it is local or short, or lacks a segment. */
+int store_read_tail(struct store *s, const struct store_item *i,
+                    struct store_reader *r, struct err *e) MUST_USE;
+/* Announce that the first `head` bytes, or STORE_WHOLE, and the last `tail`
+ * bytes of a listed file will be read, and also its sidecar if it has one.
+ * Announce files in the order of reading. This does not block.
+ *
+ * A bucket then downloads several files at once. From the first call on, it
+ * also keeps up to 32 MiB of downloads in memory, which is why the daemon does
+ * not call this. store_list() and store_stat() always ask the server, and later
+ * reads are at least as new as their results. */
+void store_expect(struct store *s, const struct store_item *i, uint64_t head,
+                  uint64_t tail);
 /* Copy `fd` into the store. The name appears only after the content has been
  * written and verified. Succeeds if an identical file exists, and fails with
  * ERR_REFUSED if a different one does. */

@@ -69,6 +69,7 @@ static int open_bucket(struct store **out, const struct store_url *a,
 			.sse = a->sse,
 		},
 		.directory = at + n, .notes = a->notes,
+		.versions_at_ms = a->versions_at_ms,
 	};
 	const struct aws_keys_from from = {
 		.file = a->keys_file, .machine = a->machine_role,
@@ -179,6 +180,9 @@ int store_url_open(struct store **out, const struct store_url *a,
 		return -1;
 	if (str_has_prefix(a->at, S3))
 		return open_bucket(out, a, stop, e);
+	if (a->versions_at_ms != 0)
+		return err_set(e, ERR_USAGE, "--versions-at requires an S3 "
+		               "bucket, but '%.200s' is a directory", a->at);
 	if (host != NULL)
 		return open_ssh(out, host, stop, e);
 	if (local_store_open(out, a->at, e) == 0)

@@ -21,6 +21,9 @@ struct store_url {
 	struct s3_sse sse;
 	_Bool hurry;                    /* see s3.h */
 	const char *notes;              /* see s3_store.h */
+	/* Read a versioned bucket as it was at this time, and refuse to change
+	 * it; 0: as it is. Other stores fail with ERR_USAGE. */
+	int64_t versions_at_ms;
 };
 
 /* Return true for an S3 or SFTP URL, and false for a local path. */

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <strings.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 #include <curl/curl.h>
 
@@ -26,6 +27,7 @@ struct http {
 	CURLM *multi;
 	struct http_tls id;
 	const char *ca_bundle;  /* used if `id` has no CA; may be NULL */
+	char *ca_file;          /* for `shares_ca`; may be NULL */
 	_Bool stale;            /* a call timed out: see reset_stale_pool() */
 };
 
@@ -71,8 +73,19 @@ static CURLM *new_multi(void)
 	CURLM *m = curl_multi_init();
 
 	if (m != NULL)
-		(void)curl_multi_setopt(m, CURLMOPT_MAXCONNECTS, 64L);
+		(void)curl_multi_setopt(m, CURLMOPT_MAXCONNECTS, 80L);
 	return m;
+}
+
+/* Return a copy of `path` if libcurl can read the file again. Without it,
+ * `shares_ca` has no effect. */
+static char *copy_if_regular(const char *path)
+{
+	struct stat st;
+
+	if (path == NULL || stat(path, &st) < 0 || !S_ISREG(st.st_mode))
+		return NULL;
+	return strdup(path);
 }
 
 struct http *http_new(const struct http_options *o, struct err *e)
@@ -99,6 +112,8 @@ struct http *http_new(const struct http_options *o, struct err *e)
 	if (h->id.ca.len == 0)
 		h->ca_bundle = ca_bundle_find(
 			curl_version_info(CURLVERSION_NOW)->cainfo);
+	h->ca_file = copy_if_regular(h->id.ca.len > 0 ? o->ca_file
+	                                              : h->ca_bundle);
 	return h;
 fail:
 	http_free(h);
@@ -111,6 +126,7 @@ void http_free(struct http *h)
 		return;
 	(void)curl_multi_cleanup(h->multi);
 	http_tls_clear(&h->id);
+	free(h->ca_file);
 	free(h);
 	curl_global_cleanup();
 }
@@ -329,7 +345,11 @@ static void set_tls(struct transfer *t)
 	struct curl_blob ca = blob(&id->ca), cert = blob(&id->cert),
 	                 key = blob(&id->key);
 
-	if (id->ca.len > 0) {
+	if (t->call->shares_ca && t->http->ca_file != NULL) {
+		/* libcurl caches the CAs only if a file is their one source. */
+		SET(t, CAINFO, t->http->ca_file);
+		SET(t, CAPATH, NULL);
+	} else if (id->ca.len > 0) {
 		SET(t, CAINFO_BLOB, &ca);
 		/* Otherwise the built-in CA directory is trusted too. */
 		SET(t, CAPATH, NULL);

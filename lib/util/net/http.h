@@ -61,6 +61,9 @@ struct http_call {
 	unsigned connect_ms;            /* for TCP and TLS; 0: 10 s */
 	unsigned total_ms;              /* for the whole call; 0: no limit */
 	unsigned idle_ms;               /* idle timeout; 0: no limit */
+	/* Parse the CA file once for all such calls, instead of once for each
+	 * connection. The system's CA directory is then not consulted. */
+	_Bool shares_ca;
 
 	/* Results: */
 	int rc;                         /* 0, or -1 with `err` set */

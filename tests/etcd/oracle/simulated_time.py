@@ -48,6 +48,7 @@ class Clock:
 
 class TimeProxy(ThreadingHTTPServer):
     """Converts the times in MinIO's responses: libfaketime has no effect on Go programs."""
+    request_queue_size = 128    # Lifeboat opens many connections at once
 
     def __init__(self, minio, clock):
         super().__init__(('127.0.0.1', 0), TimeProxyHandler)

@@ -5,6 +5,7 @@ store.py SCENARIO [URL] listens on a free port of 127.0.0.1 and prints it.  It
 forwards requests to the store at URL, except as the scenario specifies, and
 runs until it is killed.
 
+  log      prints each request
   busy     rejects each request once with SlowDown
   late     fails the first completion of a multipart upload, with status 200
   lost     completes a multipart upload, but drops the first response
@@ -146,6 +147,8 @@ class Peer(http.server.BaseHTTPRequestHandler):
     def handle_any(self):
         body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
         joins = self.command == "POST" and "uploadId=" in self.path
+        if SCENARIO == "log":
+            sys.stderr.write(f"{self.command} {self.path}\n")
         if SCENARIO == "machine":
             return self.tell_keys()
         if SCENARIO == "busy" and first((self.command, self.path)):
@@ -204,6 +207,7 @@ class Peer(http.server.BaseHTTPRequestHandler):
     do_GET = do_PUT = do_POST = do_DELETE = do_HEAD = handle_any
 
 
+http.server.ThreadingHTTPServer.request_queue_size = 128
 server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Peer)
 print(server.server_port, flush=True)
 server.serve_forever()

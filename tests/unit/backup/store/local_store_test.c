@@ -160,6 +160,61 @@ static void reports_a_missing_directory(void **state)
 	store_close(t);
 }
 
+static void shell(const char *command)
+{
+	char line[512];
+
+	(void)snprintf(line, sizeof(line), "cd %s && %s", tempdir, command);
+	assert_int_equal(system(line), 0);
+}
+
+#define PIECE ".pieces/x.changes/00000000000"
+
+static void assert_log(const char *content, size_t len, size_t unbroken)
+{
+	struct store_list l = STORE_LIST_INIT;
+	struct err e = ERR_INIT;
+	struct store_item i;
+	char got[32];
+	int fd;
+
+	assert_int_equal(store_list(s, &l, &e), 0);
+	assert_int_equal(l.count, 8);
+	assert_string_equal(l.items[7].name, "x.changes");
+	store_list_clear(&l);
+	assert_int_equal(store_open(s, "x.changes", &fd, &e), 0);
+	assert_int_equal(pread(fd, got, sizeof(got), 0), len);
+	assert_memory_equal(got, content, len);
+	(void)close(fd);
+	assert_int_equal(store_stat(s, "x.changes", &i, &e), 0);
+	assert_int_equal(i.size, unbroken);
+}
+
+static void segments_are_one_file(void **state)
+{
+	struct err e = ERR_INIT;
+
+	(void)state;
+	shell("printf abc >.x.changes.first");
+	assert_log("abc", 3, 3);
+	shell("mkdir -p .pieces/x.changes && printf cde >" PIECE "2");
+	assert_log("abcde", 5, 5);
+	shell("printf hi >" PIECE "7");
+	assert_log("abcde\0\0hi", 9, 5);
+	shell("printf abcdefghij >x.changes");
+	assert_log("abcdefghij", 10, 10);
+	assert_int_equal(store_remove(s, "x.changes", &e), 0);
+	shell("! find . | grep changes");
+
+	shell("touch .x.changes.first d.zip/000000000001 && "
+	      "ln -s ../d.zip .pieces/x.changes");
+	assert_int_equal(store_remove(s, "x.changes", &e), -1);
+	shell("test -e d.zip/000000000001 && rm .pieces/x.changes");
+	assert_int_equal(store_remove(s, "x.changes", &e), 0);
+	assert_int_equal(store_remove(s, "x.changes", &e), -1);
+	assert_int_equal(e.kind, ERR_MISSING);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -170,6 +225,8 @@ int main(void)
 		cmocka_unit_test_setup_teardown(removes_only_files, set_up,
 		                                tear_down),
 		cmocka_unit_test_setup_teardown(pins_protect, set_up,
+		                                tear_down),
+		cmocka_unit_test_setup_teardown(segments_are_one_file, set_up,
 		                                tear_down),
 		cmocka_unit_test(reports_a_missing_directory),
 	};

@@ -1,0 +1,361 @@
+/* segments.c - find, read and delete the segments of a change log. */
+#include "backup/store/segments.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/base/str.h"
+#include "util/files/tempfile.h"
+
+#define FIRST ".first"
+#define LOG ".changes"
+
+enum { DIGITS = 12, GAP_MAX = 64 * STORE_BYTES_MAX, TAIL_SEGMENTS = 4 };
+
+struct segment {
+	uint64_t at, len;
+};
+
+struct segments {
+	struct segments *next;
+	char name[STORE_NAME_MAX + 1];
+	uint64_t size, largest_gap;
+	struct store_item unbroken;     /* the part before the first gap */
+	size_t count;
+	struct segment list[];          /* sorted by offset, starting at 0 */
+};
+
+/* ---- names ---- */
+
+_Bool segments_are_possible(const struct store *s, const char *name)
+{
+	return s->ops->list_segments != NULL && name[0] != '.' &&
+	       str_has_suffix(name, LOG) &&
+	       strlen(name) + strlen("." FIRST) <= STORE_NAME_MAX;
+}
+
+void segments_path(const char *name, uint64_t at, char out[SEGMENTS_PATH])
+{
+	if (at == 0)
+		(void)snprintf(out, SEGMENTS_PATH, ".%s" FIRST, name);
+	else
+		(void)snprintf(out, SEGMENTS_PATH,
+		               SEGMENTS_DIR "/%s/%0*" PRIu64, name, DIGITS, at);
+}
+
+static int by_name_whole_first(const void *a, const void *b)
+{
+	const struct store_item *x = a, *y = b;
+	int c = strcmp(x->name, y->name);
+
+	return c != 0 ? c : x->in_pieces - y->in_pieces;
+}
+
+void segments_name(const struct store *s, struct store_list *l)
+{
+	size_t kept = 0;
+
+	if (s->ops->list_segments == NULL || l->count == 0)
+		return;
+	for (size_t i = 0; i < l->count; i++) {
+		struct store_item *it = &l->items[i];
+		size_t len = strlen(it->name + 1);
+
+		if (it->type != STORE_FILE || it->name[0] != '.' ||
+		    !str_has_suffix(it->name + 1, LOG FIRST))
+			continue;
+		(void)memmove(it->name, it->name + 1, len);
+		it->name[len - strlen(FIRST)] = '\0';
+		it->in_pieces = 1;
+	}
+	qsort(l->items, l->count, sizeof(*l->items), by_name_whole_first);
+	for (size_t i = 0; i < l->count; i++) {
+		const struct store_item *it = &l->items[i];
+
+		if (it->type == STORE_DIR &&
+		    strcmp(it->name, SEGMENTS_DIR) == 0)
+			continue;
+		if (kept == 0 || strcmp(l->items[kept - 1].name, it->name) != 0)
+			l->items[kept++] = *it;
+	}
+	l->count = kept;
+}
+
+/* ---- listing ---- */
+
+/* Return 0 if the item is not a segment. */
+static uint64_t offset_of(const struct store_item *i)
+{
+	if (strspn(i->name, "0123456789") != DIGITS || i->name[DIGITS] != '\0')
+		return 0;
+	return strtoull(i->name, NULL, 10);
+}
+
+static void add(struct segments *f, uint64_t at, const struct store_item *i)
+{
+	f->list[f->count++] = (struct segment){ at, i->size };
+	if (at > f->size + f->largest_gap)
+		f->largest_gap = at - f->size;
+	if (at + i->size > f->size)
+		f->size = at + i->size;
+	if (f->largest_gap > 0)
+		return;
+	f->unbroken.size = f->size;
+	f->unbroken.mtime = i->mtime;
+}
+
+/* The caller frees the result, which is NULL on failure. */
+static struct segments *list(struct store *s, const char *name, struct err *e)
+{
+	struct store_list later = STORE_LIST_INIT;
+	struct segments *f = NULL;
+	char path[SEGMENTS_PATH];
+	struct store_item first;
+
+	segments_path(name, 0, path);
+	if (s->ops->stat(s, path, &first, e) < 0)
+		return NULL;
+	(void)snprintf(path, sizeof(path), SEGMENTS_DIR "/%s/", name);
+	/* A file with only one segment has no directory. */
+	if (s->ops->list_segments(s, path, &later, e) < 0 &&
+	    e->kind != ERR_MISSING)
+		goto out;
+	f = calloc(1, sizeof(*f) + (later.count + 1) * sizeof(f->list[0]));
+	if (f == NULL) {
+		(void)err_nomem(e);
+		goto out;
+	}
+	(void)snprintf(f->name, sizeof(f->name), "%s", name);
+	if (later.count > 1)
+		qsort(later.items, later.count, sizeof(first),
+		      by_name_whole_first);
+	add(f, 0, &first);
+	for (size_t i = 0; i < later.count; i++)
+		if (offset_of(&later.items[i]) > 0)
+			add(f, offset_of(&later.items[i]), &later.items[i]);
+out:
+	store_list_clear(&later);
+	return f;
+}
+
+static struct segments *find_known(const struct store *s, const char *name)
+{
+	struct segments *f = s->segments;
+
+	while (f != NULL && strcmp(f->name, name) != 0)
+		f = f->next;
+	return f;
+}
+
+_Bool segments_are_known(const struct store *s, const char *name)
+{
+	return find_known(s, name) != NULL;
+}
+
+void segments_forget(struct store *s)
+{
+	while (s->segments != NULL) {
+		struct segments *f = s->segments;
+
+		s->segments = f->next;
+		free(f);
+	}
+}
+
+/* Segments are deleted only after the finished file is stored. A list of them
+ * is therefore complete if that file is still absent afterwards. */
+static int check_not_merged(struct store *s, const char *name, struct err *e)
+{
+	struct err why = ERR_INIT;
+	struct store_item whole;
+
+	if (s->ops->stat(s, name, &whole, &why) == 0)
+		return err_set(e, ERR_MISSING, "the segments of '%s' were "
+		               "merged while they were being read", name);
+	if (why.kind == ERR_MISSING)
+		return 0;
+	*e = why;
+	return -1;
+}
+
+static const struct segments *find(struct store *s, const char *name,
+                                   struct err *e)
+{
+	struct segments *f = find_known(s, name);
+
+	if (f != NULL)
+		return f;
+	f = list(s, name, e);
+	if (f == NULL || check_not_merged(s, name, e) < 0) {
+		free(f);
+		return NULL;
+	}
+	f->next = s->segments;
+	s->segments = f;
+	return f;
+}
+
+int segments_stat(struct store *s, const char *name, struct store_item *out,
+                  struct err *e)
+{
+	struct segments *f = list(s, name, e);
+
+	if (f == NULL)
+		return -1;
+	*out = f->unbroken;
+	out->type = STORE_FILE;
+	out->in_pieces = 1;
+	(void)memcpy(out->name, f->name, sizeof(out->name));
+	free(f);
+	return 0;
+}
+
+/* ---- content ---- */
+
+static _Bool overlaps(const struct segment *one, const struct store_reader *r)
+{
+	return one->len > 0 && one->at < r->at + r->block.len &&
+	       one->at + one->len > r->at;
+}
+
+/* Copy the part of a segment that is within the block at r->at. */
+static int copy_overlap(struct store *s, const char *name,
+                        const struct segment *one, struct store_reader *r,
+                        struct err *e)
+{
+	const uint64_t from = one->at > r->at ? one->at : r->at;
+	const uint64_t end = r->at + r->block.len;
+	const uint64_t to = one->at + one->len < end ? one->at + one->len : end;
+	struct buf data = BUF_INIT(STORE_READ_MAX);
+	char path[SEGMENTS_PATH];
+	int rc;
+
+	segments_path(name, one->at, path);
+	rc = s->ops->range(s, path, from - one->at, to - one->at, &data, e);
+	if (rc == 0)
+		(void)memcpy(r->block.data + (from - r->at), data.data,
+		             to - from);
+	buf_close(&data);
+	return rc;
+}
+
+static int read_block(struct store *s, const struct segments *f,
+                      struct store_reader *r, struct err *e)
+{
+	const uint64_t left = r->size - r->at;
+	const size_t len = left < r->block.max ? left : r->block.max;
+	char path[SEGMENTS_PATH];
+
+	buf_clear(&r->block);
+	if (buf_reserve(&r->block, len) == NULL)
+		return err_nomem(e);
+	(void)memset(r->block.data, 0, len + 1);
+	r->block.len = len;
+	for (size_t i = 0; s->ops->expect != NULL && i < f->count; i++) {
+		segments_path(f->name, f->list[i].at, path);
+		if (overlaps(&f->list[i], r))
+			s->ops->expect(s, path, STORE_WHOLE, 0);
+	}
+	for (size_t i = 0; i < f->count; i++)
+		if (overlaps(&f->list[i], r) &&
+		    copy_overlap(s, f->name, &f->list[i], r, e) < 0) {
+			segments_forget(s);
+			buf_clear(&r->block);
+			return -1;
+		}
+	r->at += len;
+	return 0;
+}
+
+int segments_read(struct store *s, const char *name, struct store_reader *r,
+                  struct err *e)
+{
+	const struct segments *f = find(s, name, e);
+
+	if (f == NULL)
+		return -1;
+	if (f->largest_gap > GAP_MAX)
+		return err_set(e, ERR_CORRUPT, "'%s' is damaged: the segments "
+		               "after byte %" PRIu64 " are missing", name,
+		               f->unbroken.size);
+	if (r->at == 0)
+		r->size = f->size;
+	return read_block(s, f, r, e);
+}
+
+int segments_read_tail(struct store *s, const char *name,
+                       struct store_reader *r, struct err *e)
+{
+	const struct segments *f = find(s, name, e);
+
+	if (f == NULL)
+		return -1;
+	if (f->largest_gap > 0 || f->count <= TAIL_SEGMENTS)
+		return 0;
+	r->size = f->size;
+	r->at = f->list[f->count - TAIL_SEGMENTS].at;
+	if (r->size - r->at > r->block.max)
+		r->at = r->size - r->block.max;
+	return read_block(s, f, r, e);
+}
+
+int segments_open(struct store *s, const char *name, int *out_fd, struct err *e)
+{
+	struct store_reader r = STORE_READER_INIT;
+	struct tempfile t = TEMPFILE_INIT;
+	int rc = segments_read(s, name, &r, e);
+
+	if (rc == 0)
+		rc = tempfile_open(&t, r.at < r.size ? tempfile_dir() : NULL,
+		                   e);
+	while (rc == 0) {
+		rc = tempfile_write(&t, r.at - r.block.len, r.block.data,
+		                    r.block.len, e);
+		if (rc < 0 || r.at == r.size)
+			break;
+		rc = segments_read(s, name, &r, e);
+	}
+	store_reader_close(&r);
+	return tempfile_keep(&t, rc, out_fd, e);
+}
+
+/* ---- deleting ---- */
+
+static int remove_some(struct store *s, const struct segments *f, size_t from,
+                       size_t to, struct err *e)
+{
+	struct strvec paths = STRVEC_INIT;
+	char path[SEGMENTS_PATH];
+	int rc;
+
+	while (to > from) {
+		segments_path(f->name, f->list[--to].at, path);
+		strvec_add(&paths, "%s", path);
+	}
+	rc = strvec_check(&paths, e);
+	if (rc == 0)
+		rc = s->ops->remove_segments(s, &paths, e);
+	strvec_clear(&paths);
+	return rc;
+}
+
+/* Delete the first segment last, so that a later run can find any leftovers. */
+int segments_remove(struct store *s, const char *name, struct err *e)
+{
+	struct segments *f;
+	int rc;
+
+	if (!segments_are_possible(s, name))
+		return 0;
+	segments_forget(s);
+	f = list(s, name, e);
+	if (f == NULL)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	rc = remove_some(s, f, 1, f->count, e);
+	if (rc == 0)
+		rc = remove_some(s, f, 0, 1, e);
+	free(f);
+	return rc < 0 ? -1 : 1;
+}
