@@ -194,6 +194,16 @@ snap_store() { # [PORT]
 	export AWS_ENDPOINT_URL=$store
 }
 
+# Serve the bucket over SFTP on standard input, without a connection.
+serve_sftp() {
+	mkdir "$D/bin"
+	printf '#!/bin/sh\nexec %q serve sftp --stdio --config %q %q\n' \
+		"$("$etcd_root/scripts/object-store" --list)/rclone" "$D/none" \
+		"$D/store/bucket" >"$D/bin/ssh"
+	chmod +x "$D/bin/ssh"
+	PATH=$D/bin:$PATH
+}
+
 # Start MinIO with one bucket. Sets $store to its URL and exports credentials.
 start_minio() { # [VARIABLE=VALUE...]
 	local bin port D=$BATS_TEST_TMPDIR

@@ -56,16 +56,6 @@ same() { # COMMAND SNAPSHOT DATABASE WORDS [OPTION...]
 	diff <(echo "$want") - <<<"$status $output $(grep '^hint' <<<"$stderr" || true)"
 }
 
-# Serve the bucket over SFTP on standard input, without a connection.
-serve_sftp() {
-	mkdir "$D/bin"
-	printf '#!/bin/sh\nexec %q serve sftp --stdio --config %q %q\n' \
-		"$("$etcd_root/scripts/object-store" --list)/rclone" "$D/none" \
-		"$D/store/bucket" >"$D/bin/ssh"
-	chmod +x "$D/bin/ssh"
-	PATH=$D/bin:$PATH
-}
-
 is_recorded() { curl -s "$(metrics_url)/metrics" | grep -qx "lifeboat_changes_revision $1"; }
 
 @test "a selection at a point in time equals that of the extracted database" {
@@ -149,6 +139,9 @@ splice() { # ARCHIVE DIRECTORY-WITH-DB
 		same ls "$url/plain.tar.zst" "$db" '--json -n shop'
 		same ls "$url/sealed.tar.zst.age" "$db" --json --identity "$D/key"
 		[[ $status -eq 0 && $output == *noise-9* ]]
+		run -0 no_files "$restore" data-dir "$url/sealed.tar.zst.age" \
+			--identity "$D/key" -d "$D/${url%%:*}"
+		"$restore" ls "$D/${url%%:*}/member/snap/db" | grep -q noise-9
 	done
 	etcd_ctl_at m del --prefix /registry/configmaps/shop/ >/dev/null
 	save --name later
@@ -168,6 +161,8 @@ splice() { # ARCHIVE DIRECTORY-WITH-DB
 			-n shop --identity "$D/key"
 		[[ $output == '' && $stderr == *truncated* ]]
 	done
+	run -3 "$restore" data-dir "ssh://localhost/a/$file" --identity "$D/key" -d "$D/cut"
+	[ ! -e "$D/cut" ]
 }
 
 is_uploaded() { "$restore" log "$1" --identity "$D/key" | grep -qw "$2"; } # URL KEY

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "backup/archive/file_type.h"
+#include "backup/archive/read_ahead.h"
 #include "util/age/age_file.h"
 #include "util/base/interrupt.h"
 #include "util/files/file.h"
@@ -20,8 +21,9 @@ struct archive_source {
 	size_t taken;                   /* bytes of file.block */
 	_Bool encrypted;
 	struct age_file age;
-	const void *first;              /* plaintext read by the type check */
+	const void *first;              /* plaintext that was not yet used */
 	size_t first_len;
+	struct read_ahead *ahead;       /* downloads and decrypts; or NULL */
 };
 
 /* ---- the stored bytes ---- */
@@ -92,11 +94,36 @@ static int read_plaintext(struct archive_source *s, const void **out_data,
 	return 0;
 }
 
+static int copy_plaintext(void *source, void *to, size_t room, size_t *out_len,
+                          struct err *e)
+{
+	struct archive_source *s = source;
+
+	for (*out_len = 0; *out_len < room; ) {
+		size_t n = room - *out_len;
+
+		if (s->first_len == 0 &&
+		    read_plaintext(s, &s->first, &s->first_len, e) < 0)
+			return -1;
+		if (s->first_len == 0)
+			break;
+		if (n > s->first_len)
+			n = s->first_len;
+		(void)memcpy((char *)to + *out_len, s->first, n);
+		s->first = (const char *)s->first + n;
+		s->first_len -= n;
+		*out_len += n;
+	}
+	return 0;
+}
+
 int archive_source_read(void *source, const void **out_data, size_t *out_len,
                         struct err *e)
 {
 	struct archive_source *s = source;
 
+	if (s->ahead != NULL)
+		return read_ahead_next(s->ahead, out_data, out_len, e);
 	if (s->first_len > 0) {
 		*out_data = s->first;
 		*out_len = s->first_len;
@@ -107,6 +134,11 @@ int archive_source_read(void *source, const void **out_data, size_t *out_len,
 }
 
 /* ---- opening ---- */
+
+_Bool archive_source_is_remote(const struct snapshot_file *f)
+{
+	return f->store != NULL && f->store->ops->read != NULL;
+}
 
 static int start_decrypting(struct archive_source *s, const char *identity,
                             struct err *e)
@@ -170,6 +202,10 @@ int archive_source_open(struct archive_source **out,
 		.fd = -1, .file = STORE_READER_INIT, .age = AGE_FILE_INIT,
 	};
 	rc = start(s, f, identity, e);
+	/* Decompression continues while the next block is requested. */
+	if (rc == 1 && s->file.at < s->file.size &&
+	    read_ahead_new(&s->ahead, copy_plaintext, s, e) < 0)
+		rc = -1;
 	*out = rc == 1 ? s : NULL;
 	if (rc != 1)
 		archive_source_close(s);
@@ -180,6 +216,7 @@ void archive_source_close(struct archive_source *s)
 {
 	if (s == NULL)
 		return;
+	read_ahead_free(s->ahead);
 	age_file_close(&s->age);
 	store_reader_close(&s->file);
 	if (s->fd >= 0)

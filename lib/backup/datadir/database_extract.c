@@ -104,16 +104,13 @@ static int open_file(struct database_extract *in, _Bool skip_hash_check,
 	return database_extract_is_plain(in) ? check_unused(in, e) : 0;
 }
 
-int database_extract_open(struct database_extract *in,
-                          const struct backup_ref *ref, _Bool skip_hash_check,
-                          int scratch, struct err *e)
+/* The threads of a stream use the store, so stop them before the caller handles
+ * a failure. Returns `rc`. */
+static int stop_if_failed(struct database_extract *in, int rc)
 {
-	begin(in, scratch);
-	in->set = ref->set;
-	if (pitr_open(&in->target, ref, in->identity, in->notice, &in->file,
-	              &in->fd, e) < 0)
-		return -1;
-	return open_file(in, skip_hash_check, e);
+	if (rc < 0 && in->source != NULL)
+		database_extract_release(in);
+	return rc;
 }
 
 /* Leaves `in->source` NULL if the file cannot be streamed. */
@@ -133,19 +130,42 @@ static int open_source(struct database_extract *in, struct err *e)
 	return 0;
 }
 
+/* A remote archive is always streamed, which saves two temporary copies. */
+static int open_stored(struct database_extract *in, _Bool streams,
+                       _Bool skip_hash_check, struct err *e)
+{
+	if ((streams || archive_source_is_remote(&in->file)) &&
+	    open_source(in, e) < 0)
+		return -1;
+	if (in->source != NULL)
+		return find_database(in, skip_hash_check, e);
+	if (snapshot_file_open(&in->file, in->identity, &in->fd, e) < 0)
+		return -1;
+	return open_file(in, skip_hash_check, e);
+}
+
+int database_extract_open(struct database_extract *in,
+                          const struct backup_ref *ref, _Bool skip_hash_check,
+                          int scratch, struct err *e)
+{
+	begin(in, scratch);
+	in->set = ref->set;
+	in->target.skips_download = 1;
+	if (pitr_open(&in->target, ref, in->identity, in->notice, &in->file,
+	              &in->fd, e) < 0)
+		return -1;
+	if (in->fd >= 0)
+		return open_file(in, skip_hash_check, e);
+	return stop_if_failed(in, open_stored(in, 0, skip_hash_check, e));
+}
+
 int database_extract_open_file(struct database_extract *in,
                                const struct snapshot_file *file, _Bool streams,
                                int scratch, struct err *e)
 {
 	in->file = *file;
 	begin(in, scratch);
-	if (streams && open_source(in, e) < 0)
-		return -1;
-	if (in->source != NULL)
-		return find_database(in, 1, e);
-	if (snapshot_file_open(file, in->identity, &in->fd, e) < 0)
-		return -1;
-	return open_file(in, 1, e);
+	return stop_if_failed(in, open_stored(in, streams, 1, e));
 }
 
 /* ---- copying ---- */
@@ -234,7 +254,7 @@ int database_extract_copy(struct database_extract *in, struct outfile *out,
 	if (rc == 0)
 		rc = read_all(in, out, e);
 	database_extract_hide_bar();
-	return rc < 0 ? add_damage_hint(in, e) : 0;
+	return stop_if_failed(in, rc) < 0 ? add_damage_hint(in, e) : 0;
 }
 
 /* The digest would take a third of a query's CPU time. It was verified when
@@ -265,7 +285,7 @@ int database_extract_select(struct database_extract *in,
 	if (rc == 0)
 		rc = read_all(in, NULL, e);
 	database_extract_hide_bar();
-	return rc;
+	return stop_if_failed(in, rc);
 }
 
 static void *inspect(void *arg)

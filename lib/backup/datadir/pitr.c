@@ -587,7 +587,7 @@ int pitr_open(const struct pitr *m, const struct backup_ref *ref,
 	if (rc < 0)
 		return -1;
 	*file = fd < 0 ? j.plain : j.base;
-	if (fd < 0)
+	if (fd < 0 && !(m->skips_download && archive_source_is_remote(file)))
 		return snapshot_file_open(file, identity, out_fd, e);
 	*out_fd = fd;
 	return 0;

@@ -29,6 +29,9 @@ struct pitr {
 	/* If set, and the store is listed to find the target, this receives the
 	 * highest revision of any timeline there. */
 	uint64_t *out_highest;
+	/* If a remote snapshot is used as it is, pitr_open() sets *out_fd to -1
+	 * instead of downloading it. */
+	_Bool skips_download;
 };
 
 /* Is a time or a revision set? */
