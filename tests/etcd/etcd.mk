@@ -1,12 +1,12 @@
 # Helper programs for the tests against real etcd servers.
 
 ETCD_TESTS := $(BUILD)/tests/etcd/probe $(BUILD)/tests/etcd/follow \
-              $(BUILD)/tests/etcd/share.so \
+              $(BUILD)/tests/etcd/share.so $(BUILD)/tests/etcd/make_history \
               $(BUILD)/tests/unit/db/mvcc/row_index_test $(BUILD)/tests/bench/fill
 
 etcd-tests: $(ETCD_TESTS)
 
-$(BUILD)/tests/etcd/probe $(BUILD)/tests/etcd/follow: %: %.o $(KV_WRITE) $(LIB)
+$(addprefix $(BUILD)/tests/etcd/,probe follow make_history): %: %.o $(KV_WRITE) $(LIB)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -o $@ $^ $(LDLIBS)
 

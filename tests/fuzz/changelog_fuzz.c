@@ -67,6 +67,16 @@ static void read_all(int fd)
 	changelog_reader_free(c);
 }
 
+static void read_tail(const uint8_t *data, size_t size)
+{
+	const struct changelog_format_head head = { .after = 1 };
+	struct changelog_reader_extent x;
+
+	if (changelog_reader_measure_tail(&head, data, size, size, &x) &&
+	    x.last < head.after)
+		abort();
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct tempfile t = TEMPFILE_INIT;
@@ -77,6 +87,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		return 0;
 	(void)memcpy(copy, data, size);
 	repair_checksums(copy, size);
+	read_tail(copy, size);
 	if (tempfile_open(&t, NULL, &e) == 0 &&
 	    tempfile_write(&t, 0, copy, size, &e) == 0)
 		read_all(t.fd);

@@ -287,9 +287,10 @@ static void apply_sidecar(struct catalog_entry *en, struct store *s, int fd)
 	               why->by, at);
 }
 
-/* Classify a file that is not an auxiliary file. */
-static void inspect_file(struct catalog_entry *en, const struct store_item *i,
-                         struct store *s)
+/* Classify a file that is not an auxiliary file. Returns false if it was not
+ * found. */
+static _Bool inspect_file(struct catalog_entry *en, const struct store_item *i,
+                          struct store *s)
 {
 	struct err e = ERR_INIT;
 	struct name n;
@@ -303,13 +304,14 @@ static void inspect_file(struct catalog_entry *en, const struct store_item *i,
 	}
 	if (open_ends(s, i, &fd, &e) < 0) {
 		note(en, CATALOG_UNREADABLE, VERDICT_NOT_CHECKED, e.text);
-		return;
+		return e.kind != ERR_MISSING;
 	}
 	inspect_content(en, fd, s->remote);
 	en->compared = en->verdict;
 	if (en->sidecar_size > 0 && catalog_has_verdict(en))
 		apply_sidecar(en, s, fd);
 	(void)close(fd);
+	return 1;
 }
 
 /* Recognise auxiliary files: locks, pins, verification records, change logs,
@@ -326,8 +328,9 @@ static _Bool is_helper(const char *name)
 	                           strcmp(name, ".drill.json") == 0));
 }
 
-static void fill(struct catalog_entry *en, const struct store_item *i,
-                 struct store *s)
+/* Returns false if the file was not found; the entry is then unreadable. */
+static _Bool fill(struct catalog_entry *en, const struct store_item *i,
+                  struct store *s)
 {
 	(void)memcpy(en->name, i->name, sizeof(en->name));
 	en->size = i->size;
@@ -349,7 +352,8 @@ static void fill(struct catalog_entry *en, const struct store_item *i,
 	else if (str_has_suffix(i->name, ".part"))
 		mark_foreign(en, "incomplete file from another program");
 	else
-		inspect_file(en, i, s);
+		return inspect_file(en, i, s);
+	return 1;
 }
 
 static int by_time(const void *a, const void *b)
@@ -392,33 +396,65 @@ static _Bool fill_known(struct catalog_entry *en, const struct store_item *i,
 	return 0;
 }
 
-int catalog_read_copies(struct catalog *out, struct store *s,
-                        const struct catalog *known, struct err *e)
+/* Fill the empty `c` from one listing. A file that is not found is left out and
+ * added to `gone`. If it was there already, it is listed although it cannot be
+ * read, and stays as unreadable. `known` may be NULL. */
+static int read_listing(struct catalog *c, struct store *s,
+                        const struct catalog *known, struct strvec *gone,
+                        struct err *e)
 {
 	struct store_list l = STORE_LIST_INIT;
-	struct catalog c = CATALOG_INIT;
 
 	if (store_list(s, &l, e) < 0)
 		return -1;
-	c.entries = calloc(l.count > 0 ? l.count : 1, sizeof(c.entries[0]));
-	if (c.entries == NULL) {
+	c->entries = calloc(l.count > 0 ? l.count : 1, sizeof(c->entries[0]));
+	if (c->entries == NULL) {
 		store_list_clear(&l);
 		return err_nomem(e);
 	}
-	for (; c.count < l.count; c.count++) {
-		if (!fill_known(&c.entries[c.count], &l.items[c.count], known))
-			fill(&c.entries[c.count], &l.items[c.count], s);
-		c.entries[c.count].store = s;
+	for (size_t i = 0; known == NULL && i < l.count; i++)
+		if (!is_helper(l.items[i].name))
+			store_expect(s, &l.items[i], PROBE_BYTES, PROBE_BYTES);
+	for (size_t i = 0; i < l.count; i++) {
+		struct catalog_entry en = { .size = 0 };
+
+		if ((known != NULL && fill_known(&en, &l.items[i], known)) ||
+		    fill(&en, &l.items[i], s) || strvec_has(gone, en.name)) {
+			en.store = s;
+			c->entries[c->count++] = en;
+		} else {
+			strvec_add(gone, "%s", en.name);
+		}
+	}
+	store_list_clear(&l);
+	return strvec_check(gone, e);
+}
+
+int catalog_read_copies(struct catalog *out, struct store *s,
+                        const struct catalog *known, struct err *e)
+{
+	struct strvec gone = STRVEC_INIT;
+	struct catalog c = CATALOG_INIT;
+	int rc = read_listing(&c, s, known, &gone, e);
+
+	/* Files are usually pruned because a newer one has arrived. */
+	if (rc == 0 && gone.count > 0) {
+		catalog_clear(&c);
+		rc = read_listing(&c, s, known, &gone, e);
+	}
+	strvec_clear(&gone);
+	if (rc < 0) {
+		catalog_clear(&c);
+		return -1;
 	}
 	qsort(c.entries, c.count, sizeof(c.entries[0]), by_time);
-	store_list_clear(&l);
 	*out = c;
 	return 0;
 }
 
 int catalog_read(struct catalog *out, struct store *s, struct err *e)
 {
-	return catalog_read_copies(out, s, &(struct catalog)CATALOG_INIT, e);
+	return catalog_read_copies(out, s, NULL, e);
 }
 
 int catalog_read_one(struct catalog_entry *out, struct store *s,
@@ -429,7 +465,8 @@ int catalog_read_one(struct catalog_entry *out, struct store *s,
 	if (store_stat(s, name, &i, e) < 0)
 		return -1;
 	*out = (struct catalog_entry){ .store = s };
-	fill(out, &i, s);
+	if (!fill(out, &i, s))
+		return err_set(e, ERR_MISSING, "%s", out->note);
 	return 0;
 }
 

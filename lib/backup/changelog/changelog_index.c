@@ -22,7 +22,7 @@ int changelog_index_head(struct store *s, const struct store_item *i,
 {
 	unsigned char head[CHANGELOG_FORMAT_HEAD];
 	/* Read only the header. In S3, a growing file is a series of objects
-	 * (s3_segments.h), and the first may contain nothing else. */
+	 * (segments.h), and the first may contain nothing else. */
 	struct store_item begin = *i;
 	ssize_t n;
 	int fd, rc;
@@ -67,6 +67,7 @@ static int add_file(struct changelog_index *l, struct store *s,
 {
 	struct changelog_index_file *list, f = {
 		.store = s, .source = l->sources, .fd = -1, .size = i->size,
+		.in_pieces = i->in_pieces,
 	};
 	struct err why = ERR_INIT;
 	struct name n;
@@ -83,6 +84,24 @@ static int add_file(struct changelog_index *l, struct store *s,
 	(void)snprintf(f.node, sizeof(f.node), "%s", n.node);
 	l->files[l->n_files++] = f;
 	return 0;
+}
+
+static struct store_item item_of(const struct changelog_index_file *f)
+{
+	struct store_item i = { .size = f->size, .in_pieces = f->in_pieces };
+
+	(void)memcpy(i.name, f->name, sizeof(i.name));
+	return i;
+}
+
+/* Announce a read, unless the file was read before. */
+static void expect(const struct changelog_index_file *f, uint64_t head,
+                   uint64_t tail)
+{
+	const struct store_item i = item_of(f);
+
+	if (f->fd < 0 && !f->checked)
+		store_expect(f->store, &i, head, tail);
 }
 
 static int compare(uint64_t a, uint64_t b)
@@ -170,6 +189,22 @@ static _Bool is_continued_by(const struct changelog_index_file *a,
 	       a->head.chain == b->head.chain && !a->broken;
 }
 
+/* Returns 1 if the last bytes of a remote file show where it ends, or else 0.
+ * Damage before them is found by changelog_index_check(). */
+static int measure_tail(const struct changelog_index_file *f,
+                        struct changelog_reader_extent *out, struct err *e)
+{
+	struct store_reader r = STORE_READER_INIT;
+	const struct store_item i = item_of(f);
+	int rc = store_read_tail(f->store, &i, &r, e);
+
+	if (rc == 0)
+		rc = changelog_reader_measure_tail(&f->head, r.block.data,
+		                                   r.block.len, r.size, out);
+	store_reader_close(&r);
+	return rc;
+}
+
 static int measure(struct changelog_index *l, size_t i,
                    struct changelog_reader_extent *out, struct err *e)
 {
@@ -177,6 +212,10 @@ static int measure(struct changelog_index *l, size_t i,
 	struct changelog_reader_input in;
 
 	if (!f->checked) {
+		const int found = f->fd < 0 ? measure_tail(f, out, e) : 0;
+
+		if (found != 0)
+			return found < 0 ? -1 : 0;
 		if (changelog_index_input(l, i, &in, e) < 0)
 			return -1;
 		if (in.window == NULL)
@@ -239,6 +278,10 @@ static int newest_first(const void *a, const void *b)
 static int find_chains(struct changelog_index *l, struct err *e)
 {
 	l->count = 0;
+	for (size_t i = 0; i < l->n_files; i++)
+		if (i + 1 == l->n_files ||
+		    !is_continued_by(&l->files[i], &l->files[i + 1]))
+			expect(&l->files[i], 0, STORE_TAIL_BYTES);
 	for (size_t i = 0, n; i < l->n_files; i += n) {
 		for (n = 1; i + n < l->n_files &&
 		     is_continued_by(&l->files[i + n - 1],
@@ -257,7 +300,12 @@ int changelog_index_add(struct changelog_index *l, struct store *s,
 {
 	struct store_list all = STORE_LIST_INIT;
 	int rc = store_list(s, &all, e);
+	struct name n;
 
+	for (size_t i = 0; i < all.count; i++)
+		if (name_parse_changelog(all.items[i].name, &n))
+			store_expect(s, &all.items[i], CHANGELOG_FORMAT_HEAD,
+			             0);
 	for (size_t i = 0; rc == 0 && i < all.count; i++)
 		rc = add_file(l, s, &all.items[i], e);
 	store_list_clear(&all);
@@ -469,10 +517,31 @@ static int check_file(struct changelog_index *l,
 	return report_end(f, f->intact.last, f->intact.rest > 0, e);
 }
 
+/* Announce the files of a range. If the files after it were read before, the
+ * caller is searching backwards, so announce as many earlier ones too. */
+static void expect_range(const struct changelog_index *l,
+                         const struct changelog_index_chain *c, uint64_t from,
+                         uint64_t to)
+{
+	const size_t end = c->first + c->count;
+	size_t first = end, later = end;
+
+	for (size_t i = c->first; i < end; i++) {
+		if (!changelog_index_needs(l, c, i, from, to))
+			continue;
+		expect(&l->files[i], STORE_WHOLE, 0);
+		first = i < first ? i : first;
+		later = i + 1;
+	}
+	while (first > c->first && later < end && l->files[later++].checked)
+		expect(&l->files[--first], STORE_WHOLE, 0);
+}
+
 int changelog_index_check(struct changelog_index *l,
                           const struct changelog_index_chain *c, uint64_t from,
                           uint64_t to, struct err *e)
 {
+	expect_range(l, c, from, to);
 	for (size_t i = c->first; i < c->first + c->count; i++) {
 		if (!changelog_index_needs(l, c, i, from, to) ||
 		    check_file(l, c, i, e) == 0)

@@ -5,7 +5,7 @@
  * one node's files without a gap.
  *
  * Files in S3 or SFTP are not copied to disk. Small ones are kept in memory,
- * and the others are downloaded again whenever they are read. */
+ * and the others are downloaded again unless the store has cached them. */
 #ifndef CHANGELOG_CHANGELOG_INDEX_H
 #define CHANGELOG_CHANGELOG_INDEX_H
 
@@ -20,6 +20,7 @@ struct changelog_index_file {
 	char node[NAME_NODE_MAX + 1];
 	struct changelog_format_head head;
 	uint64_t size;                  /* as listed; see store_item */
+	_Bool in_pieces;
 	int fd;                         /* -1 until the file is opened */
 	_Bool streamed;                 /* it is read without `fd` */
 	/* Valid once `checked` is set: the intact part of the file, and whether

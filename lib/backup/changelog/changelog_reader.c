@@ -97,6 +97,14 @@ static int open_head(struct changelog_format_head *h, struct cursor *p,
 	return 0;
 }
 
+static _Bool continues(const struct cursor *p,
+                       const struct changelog_format_section *s)
+{
+	return s->first == p->last + 1 && s->last >= p->last &&
+	       s->time_ms >= p->time_ms &&
+	       s->len <= CHANGELOG_FORMAT_PAYLOAD_MAX;
+}
+
 /* Read the section header at `p`. Returns 1, or 0 if it is missing, invalid or
  * does not continue the previous section, or -1 if it cannot be read. */
 static int read_header(const struct cursor *p,
@@ -108,10 +116,7 @@ static int read_header(const struct cursor *p,
 	if (n < 0)
 		return -1;
 	return n == CHANGELOG_FORMAT_SECTION &&
-	       changelog_format_get_section(s, header) &&
-	       s->first == p->last + 1 && s->last >= p->last &&
-	       s->time_ms >= p->time_ms &&
-	       s->len <= CHANGELOG_FORMAT_PAYLOAD_MAX;
+	       changelog_format_get_section(s, header) && continues(p, s);
 }
 
 static void advance(struct cursor *p,
@@ -268,6 +273,58 @@ int changelog_reader_measure(int fd, struct changelog_reader_extent *out,
 	if (rc < 0)
 		return -1;
 	return fill_extent(&head, whole ? &p : &before, out, e);
+}
+
+/* Move `p` through intact sections to the end of `tail`. A late marker can be
+ * recognised only after a section that is certainly none: one with changes, or
+ * with a later time than its predecessor. Returns false unless such a section
+ * precedes the last one. */
+static _Bool walk_tail(struct cursor *p, const unsigned char *tail, size_t len)
+{
+	struct changelog_format_section s;
+	unsigned certain = 0;
+
+	while (p->at < len) {
+		const size_t payload = p->at + CHANGELOG_FORMAT_SECTION;
+
+		if (payload > len ||
+		    !changelog_format_get_section(&s, tail + p->at) ||
+		    !continues(p, &s) || s.len > len - payload ||
+		    crc32c_update(0, tail + payload, s.len) != s.crc)
+			return 0;
+		if (certain == 0)
+			p->last_crc = s.revision_crc;
+		certain += certain > 0 || s.len > 0 || s.time_ms > p->time_ms;
+		advance(p, &s);
+	}
+	return certain > 1;
+}
+
+_Bool changelog_reader_measure_tail(const struct changelog_format_head *head,
+                                    const void *tail, size_t len, uint64_t size,
+                                    struct changelog_reader_extent *out)
+{
+	const unsigned char *bytes = tail;
+	struct changelog_format_section s;
+	struct cursor p = { .at = 0 };
+
+	for (;; p.at++) {
+		if (p.at + CHANGELOG_FORMAT_SECTION > len)
+			return 0;
+		if (changelog_format_get_section(&s, bytes + p.at))
+			break;
+	}
+	p.last = s.first - 1;
+	p.time_ms = s.time_ms;
+	if (s.first <= head->after || s.time_ms < head->time_ms ||
+	    !walk_tail(&p, bytes, len))
+		return 0;
+	*out = (struct changelog_reader_extent){
+		.head = *head, .last = p.last, .last_crc = p.last_crc,
+		.end_ms = p.time_ms, .complete_ms = complete_ms(&p),
+		.size = size,
+	};
+	return 1;
 }
 
 int changelog_reader_check(int fd, struct changelog_reader_extent *out,

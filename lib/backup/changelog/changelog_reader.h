@@ -59,6 +59,13 @@ struct changelog_reader_item {
 int changelog_reader_measure(int fd, struct changelog_reader_extent *out,
                              struct err *e) MUST_USE;
 
+/* Find where a file of `size` bytes ends from its header and its last `len`
+ * bytes; `unpacked` is then 0. Returns false if these bytes are too few, or do
+ * not end with an intact section. Needs no key. */
+_Bool changelog_reader_measure_tail(const struct changelog_format_head *head,
+                                    const void *tail, size_t len, uint64_t size,
+                                    struct changelog_reader_extent *out);
+
 /* Find the extent by verifying every section. Needs no key. */
 int changelog_reader_check(int fd, struct changelog_reader_extent *out,
                            struct err *e) MUST_USE;

@@ -265,6 +265,64 @@ static void stops_at_a_missing_section(void **state)
 	}
 }
 
+/* Write changes, heartbeats and late markers in random order. */
+static void write_with_markers(struct buf *out)
+{
+	const struct changelog_writer_options o = {
+		.node = "late", .dir = directory,
+	};
+	struct changelog_writer *c = NULL;
+	struct revision r = { .main = 7 };
+	struct err e = ERR_INIT;
+	int64_t now = NOW;
+
+	assert_int_equal(changelog_writer_new(&c, &o, r.main, now, &e), 0);
+	for (int i = 0; i < 40; i++, now += draw(2)) {
+		if (draw(3) == 0)
+			assert_int_equal(changelog_writer_late(c, now - 9, &e),
+			                 0);
+		if (draw(2) == 0) {
+			r.main++;
+			assert_int_equal(changelog_writer_row(
+				c, &r, "v", 1, now, &e), 0);
+		}
+		assert_int_equal(changelog_writer_section(c, now, &e), 0);
+	}
+	assert_int_equal(
+		file_read(tempdir_path(changelog_writer_name(c)), out, &e), 0);
+	changelog_writer_free(c);
+}
+
+static void the_tail_gives_the_same_end_or_none(void **state)
+{
+	struct buf all = BUF_INIT(1 << 20);
+	struct changelog_reader_extent x, y;
+	struct err e = ERR_INIT;
+	size_t measured = 0;
+	int fd;
+
+	(void)state;
+	write_with_markers(&all);
+	fd = put(all.data, all.len);
+	for (size_t size = all.len; size >= CHANGELOG_FORMAT_HEAD; size--) {
+		assert_int_equal(ftruncate(fd, (off_t)size), 0);
+		assert_int_equal(changelog_reader_measure(fd, &x, &e), 0);
+		for (size_t n = 0; n < size && n < 400; n += 23) {
+			if (!changelog_reader_measure_tail(
+				&x.head, all.data + size - n, n, size, &y))
+				continue;
+			assert_true(x.size == y.size && x.last == y.last &&
+			            x.last_crc == y.last_crc &&
+			            x.end_ms == y.end_ms &&
+			            x.complete_ms == y.complete_ms);
+			measured++;
+		}
+	}
+	assert_true(measured > 300);
+	(void)close(fd);
+	buf_close(&all);
+}
+
 /* A store that serves `len` bytes of `file` in blocks of random size. */
 struct remote {
 	struct store store;
@@ -537,6 +595,7 @@ int main(void)
 		cmocka_unit_test(stops_at_a_missing_section),
 		cmocka_unit_test(a_remote_file_has_the_same_extent),
 		cmocka_unit_test(a_failed_download_is_not_the_end),
+		cmocka_unit_test(the_tail_gives_the_same_end_or_none),
 		cmocka_unit_test(rejects_invalid_records),
 		cmocka_unit_test(decrypts_with_a_key),
 		cmocka_unit_test(checks_the_file_header),

@@ -1,0 +1,129 @@
+#!/usr/bin/env python3
+"""A read-only S3 server with the latency of a distant one.
+
+bucket.py DIRECTORY LOG serves each subdirectory as a bucket, on a free port of
+127.0.0.1, which it prints.  It does not check signatures.
+
+Each request adds a line to LOG: its depth, LIST, HEAD or GET, the key, the bytes
+sent, and how many of them were sent before.  The depth is the length of the longest
+sequence of requests, up to this one, in which each began after the response to the
+one before.  Removing LOG resets the depth and the repeated bytes.
+
+If the program in the variable BEFORE_GET exists, it runs before each GET of an
+object, with the object's path as its argument.
+"""
+import asyncio
+import contextlib
+import functools
+import hashlib
+import os
+import subprocess
+import sys
+import time
+from email.utils import formatdate
+from pathlib import Path
+from urllib.parse import parse_qsl, quote, unquote
+
+ROOT, LOG = Path(sys.argv[1]), Path(sys.argv[2])
+LATENCY_S, PAGE = 0.03, 1000
+
+
+def etag(stat):
+    return f'"{stat.st_mtime_ns}-{stat.st_size}"'
+
+
+@functools.cache
+def sha256(path, _etag):
+    with open(path, 'rb') as file:
+        return hashlib.file_digest(file, 'sha256').hexdigest()
+
+
+def listing(bucket, query):
+    prefix, after = query['prefix'], query.get('continuation-token', '')
+    found = os.scandir(bucket / prefix) if (bucket / prefix).is_dir() else []
+    files = sorted((f for f in found if f.is_file() and f.name > after), key=lambda f: f.name)
+    xml = f'<EncodingType>url</EncodingType><Name>{bucket.name}</Name>'
+    if len(files) > PAGE:
+        xml += ('<IsTruncated>true</IsTruncated><NextContinuationToken>'
+                f'{files[PAGE - 1].name}</NextContinuationToken>')
+    for file in files[:PAGE]:
+        stat = file.stat()
+        xml += (f'<Contents><Key>{quote(prefix + file.name)}</Key><Size>{stat.st_size}</Size>'
+                f'<ETag>{etag(stat)}</ETag><LastModified>'
+                f'{time.strftime("%FT%TZ", time.gmtime(stat.st_mtime))}</LastModified></Contents>')
+    return f'<ListBucketResult>{xml}</ListBucketResult>'.encode()
+
+
+def response_head(status, length, *headers):
+    return '\r\n'.join([f'HTTP/1.1 {status} -', f'Content-Length: {length}', *headers,
+                        '', '']).encode()
+
+
+class Server:
+    def __init__(self):
+        self.depth, self.sent = 0, {}
+
+    def record(self, depth, method, key, start=0, end=0):
+        earlier = self.sent.setdefault(key, [])
+        repeated = sum(max(0, min(end, b) - max(start, a)) for a, b in earlier)
+        earlier.append((start, end))
+        self.depth = max(self.depth, depth)
+        with LOG.open('a') as log:
+            print(depth, method, key, end - start, repeated, file=log)
+
+    async def send_object(self, depth, method, key, wanted, writer):
+        path = ROOT / key
+        if method == 'GET' and os.path.exists(hook := os.environ.get('BEFORE_GET', '')):
+            subprocess.run([hook, path], check=True)
+        if not path.is_file():
+            self.record(depth, method, key)
+            return writer.write(response_head(404, 0))
+        stat = path.stat()
+        start, end = 0, stat.st_size
+        headers = [f'ETag: {etag(stat)}', f'x-amz-meta-sha256: {sha256(path, etag(stat))}',
+                   f'Last-Modified: {formatdate(stat.st_mtime, usegmt=True)}']
+        if wanted:
+            start, last = map(int, wanted.removeprefix('bytes=').split('-'))
+            end = min(end, last + 1)
+            headers.append(f'Content-Range: bytes {start}-{end - 1}/{stat.st_size}')
+        self.record(depth, method, key, start, end if method == 'GET' else start)
+        writer.write(response_head(206 if wanted else 200, end - start, *headers))
+        if method == 'GET' and end > start:
+            with path.open('rb') as file:
+                if end - start < 1 << 20:
+                    return writer.write(os.pread(file.fileno(), end - start, start))
+                await asyncio.get_running_loop().sendfile(writer.transport, file, start,
+                                                          end - start)
+
+    async def respond(self, request, writer):
+        first, *lines = request.strip().split('\r\n')
+        method, target, _ = first.split()
+        key, _, query = target[1:].partition('?')
+        headers = dict(line.lower().replace(' ', '').split(':', 1) for line in lines)
+        if not LOG.exists():
+            self.depth, self.sent = 0, {}
+        depth = self.depth + 1
+        await asyncio.sleep(LATENCY_S)
+        if method not in ('GET', 'HEAD') or '..' in unquote(target):
+            writer.write(response_head(403, 0, 'Connection: close'))
+        elif query:
+            query = dict(parse_qsl(query, True))
+            body = listing(ROOT / key, query)
+            self.record(depth, 'LIST', f'{key}/{query["prefix"]}')
+            writer.write(response_head(200, len(body)) + body)
+        else:
+            await self.send_object(depth, method, unquote(key), headers.get('range'), writer)
+
+    async def serve(self, reader, writer):
+        with contextlib.closing(writer), contextlib.suppress(EOFError, ConnectionError):
+            while True:
+                await self.respond((await reader.readuntil(b'\r\n\r\n')).decode(), writer)
+
+
+async def main():
+    server = await asyncio.start_server(Server().serve, '127.0.0.1', 0, backlog=256)
+    print(server.sockets[0].getsockname()[1], flush=True)
+    await server.serve_forever()
+
+
+asyncio.run(main())
