@@ -91,10 +91,10 @@ static const struct cli_opt opts[] = {
 	  .arg = "FILE", .cmds = CERT,
 	  .help = "snapshot from which 'cert recover' reads the cluster "
 	  "state: a file, or an ssh:// or s3:// URL" },
-	{ .name = "identity", .letter = 'i', .type = CLI_PATH,
+	{ .name = "identity", .letter = 'i', .type = CLI_PATH, .repeats = 1,
 	  .offset = AT(identity), .arg = "FILE", .cmds = CERT,
 	  .help = "decrypt snapshots with the age identity (private key) in "
-	  "this file" },
+	  "this file or pipe, or - for standard input; may be repeated" },
 	{ .name = "force", .type = CLI_FLAG, .offset = AT(force),
 	  .cmds = REMOVE,
 	  .help = "remove the cluster; without this option, only list what "

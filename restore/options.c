@@ -275,12 +275,12 @@ static const struct cli_opt opts[] = {
 	  .arg = "NAME", .cmds = UNDELETE,
 	  .help = "kubeconfig context for --apply, instead of the current "
 	  "one" },
-	{ .name = "identity", .letter = 'i', .type = CLI_PATH,
+	{ .name = "identity", .letter = 'i', .type = CLI_PATH, .repeats = 1,
 	  .offset = AT(identity), .arg = "FILE",
 	  .cmds = EXPORT | DATA_DIR | CLUSTER | REBUILD | DRILL | LS | GET |
 	          DIFF | UNDELETE | STATUS | VERIFY | UNPACK | LOG | RESCUE,
 	  .help = "decrypt snapshots with the age identity (private key) in "
-	  "this file" },
+	  "this file or pipe, or - for standard input; may be repeated" },
 	{ .name = "json", .type = CLI_FLAG, .offset = AT(json),
 	  .cmds = EXPORT | DATA_DIR | CLUSTER | REBUILD | MEMBER | DRILL | LS |
 	          DIFF | STATUS | VERIFY | LOG | RESCUE | DOCTOR,

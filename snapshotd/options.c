@@ -220,10 +220,10 @@ static const struct cli_opt opts[] = {
 	  .dflt = "etcd", .arg = "FILE", .yaml = "drill.etcd",
 	  .cmds = RUN | DRILL,
 	  .help = "etcd binary to use for drills" },
-	{ .name = "identity", .letter = 'i', .type = CLI_PATH,
+	{ .name = "identity", .letter = 'i', .type = CLI_PATH, .repeats = 1,
 	  .offset = AT(identity), .arg = "FILE", .cmds = DRILL | VERIFY,
 	  .help = "decrypt snapshots with the age identity (private key) in "
-	  "this file" },
+	  "this file or pipe, or - for standard input; may be repeated" },
 
 	{ .name = "listen", .type = CLI_TEXT, .offset = AT(listen),
 	  .dflt = "127.0.0.1:9420", .arg = "ADDRESS", .yaml = "listen",

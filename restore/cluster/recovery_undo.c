@@ -5,6 +5,7 @@
 
 #include "restore/cluster/recovery.h"
 #include "restore/conf/settings.h"
+#include "util/age/age_identity.h"
 #include "util/base/shell_quote.h"
 #include "util/base/str.h"
 #include "util/files/dir_swap.h"
@@ -78,6 +79,20 @@ static void add_option(struct buf *out, const char *name, const char *value)
 	shell_quote(out, value);
 }
 
+/* Return true if no key is missing.  A pipe cannot be read a second time. */
+static _Bool add_identities(struct buf *out, const char *identity)
+{
+	_Bool is_complete = identity != NULL;
+	char path[PATH_MAX];
+
+	while (age_identity_next(&identity, path))
+		if (age_identity_is_stream(path))
+			is_complete = 0;
+		else
+			add_option(out, "identity", path);
+	return is_complete;
+}
+
 static int report_command(const struct recovery *r, const struct settings *s,
                           const struct snapshots *all,
                           const struct timelines_one *old, struct err *e)
@@ -89,6 +104,7 @@ static int report_command(const struct recovery *r, const struct settings *s,
 	/* Without a recorded ID, only a file names the timeline reliably. */
 	const char *timeline = old->id.number > 0 ? timeline_format(old->id, id)
 	                                          : old->newest->name;
+	_Bool has_keys;
 	int rc;
 
 	if (snapshots_select(all, timeline, &base, e) < 0)
@@ -98,7 +114,7 @@ static int report_command(const struct recovery *r, const struct settings *s,
 		add_option(&command, "cluster", s->cluster_yml);
 	add_option(&command, "ssh", s->ssh);
 	add_option(&command, "lost", s->lost);
-	add_option(&command, "identity", s->identity);
+	has_keys = add_identities(&command, s->identity);
 	if (s->timeout_factor > 1)
 		buf_printf(&command, " --timeout-factor %" PRIu64,
 		           s->timeout_factor);
@@ -108,7 +124,7 @@ static int report_command(const struct recovery *r, const struct settings *s,
 		reporter_step(events, "to return to the last backup before "
 		              "this restore, and discard all later writes");
 		reporter_change(events, NULL, "undo:", command.data);
-		if (s->identity == NULL && str_has_suffix(base->name, ".age"))
+		if (!has_keys && str_has_suffix(base->name, ".age"))
 			reporter_warn(events, "undo", "that backup is "
 			              "encrypted, so add --identity FILE");
 	}

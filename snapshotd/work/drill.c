@@ -20,6 +20,7 @@
 #include "db/etcd/etcd_exit.h"
 #include "snapshotd/work/repository.h"
 #include "snapshotd/work/selection.h"
+#include "util/age/age_identity.h"
 #include "util/age/age_key.h"
 #include "util/base/clock.h"
 #include "util/base/proc.h"
@@ -57,7 +58,7 @@ struct drill {
 	/* The snapshot directory, or the temporary one for other locations. */
 	char directory[PATH_MAX];
 	char file[PATH_MAX];            /* the snapshot */
-	char identity[PATH_MAX + 16];   /* "--identity=FILE" */
+	struct memfile identity;        /* for the subprocess */
 	char revision[40];              /* "--revision=N"; 0: the snapshot's */
 	struct atomic_dir dir;
 	struct proc proc;
@@ -152,7 +153,8 @@ static int build(struct drill *w, struct err *e)
 	const char *const argv[] = {
 		"lifeboat-restore", "data-dir", w->file, "--json",
 		"--data-dir=data", "--name=drill", CLUSTER, ADVERTISE,
-		w->revision, w->identity[0] != '\0' ? w->identity : NULL, NULL,
+		w->revision, w->identity.fd >= 0 ? "--identity" : NULL,
+		w->identity.path, NULL,
 	};
 	int64_t begun = clock_monotonic_ms();
 	const struct wait deadline = wait_begin(WAIT_DATA_JOB);
@@ -467,7 +469,8 @@ static _Bool is_damaged(const struct drill *w, struct store *store,
 	if (store_open(store, name, &fd, &e) < 0)
 		return 0;
 	if (setenv("TMPDIR", w->directory, 1) == 0 &&
-	    snapshot_file_decrypt(&fd, w->s->identity, &e) == 0)
+	    snapshot_file_decrypt(&fd, w->identity.fd >= 0 ? w->identity.path
+	                                                   : NULL, &e) == 0)
 		rc = verify_file(fd, &o, &r, &e);
 	damaged = verify_record_damage(&r, rc < 0 ? &e : NULL) != NULL;
 	verify_clear(&r);
@@ -501,19 +504,17 @@ static int find_files(struct drill *w, struct err *e)
 {
 	const char *dir = w->set->is_directory ? w->s->dir : tempfile_dir();
 	struct age_keys keys = AGE_KEYS_INIT;
-	char path[PATH_MAX];
 	int rc;
 
 	if (realpath(dir, w->directory) == NULL)
 		return err_sys(e, "cannot find '%s'", dir);
 	if (w->s->identity == NULL)
 		return 0;
-	if (realpath(w->s->identity, path) == NULL)
-		return err_sys(e, "cannot find '%s'", w->s->identity);
-	(void)snprintf(w->identity, sizeof(w->identity), "--identity=%s", path);
 	rc = age_key_read(&keys, w->s->identity, e);
 	age_key_clear(&keys);
-	return rc;
+	if (rc < 0)
+		return -1;
+	return age_identity_share(w->s->identity, &w->identity, e);
 }
 
 void drill_try(const struct settings *s, const char *name, struct progress *bar,
@@ -522,7 +523,7 @@ void drill_try(const struct settings *s, const char *name, struct progress *bar,
 	struct selection sel;
 	struct drill w = {
 		.s = &sel.s, .dir = ATOMIC_DIR_INIT, .proc = PROC_INIT,
-		.out = out, .bar = bar,
+		.out = out, .bar = bar, .identity = MEMFILE_INIT,
 	};
 
 	(void)setpriority(PRIO_PROCESS, 0, LOWEST_PRIORITY);
@@ -537,6 +538,7 @@ void drill_try(const struct settings *s, const char *name, struct progress *bar,
 	    catalog_newest_k3s(&w.set->snapshots) == NULL)
 		record_results(&w, w.set->members[0].store);
 	selection_close(&sel);
+	memfile_close(&w.identity);
 	out->keys = w.actual.keys;
 	out->revision = w.expected.revision;
 	(void)snprintf(out->version, sizeof(out->version), "%s",

@@ -48,6 +48,8 @@ struct cli_opt {
 	char letter;            /* short name, or 0 */
 	_Bool shorthand;        /* a scalar in place of the enclosing YAML map
 	                         * sets this option: "retention: 7d" */
+	_Bool repeats;          /* a path option whose values are joined, one
+	                         * per line */
 	_Bool hidden;           /* internal, left out of all documentation */
 };
 

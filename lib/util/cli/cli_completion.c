@@ -214,7 +214,8 @@ static void quote(struct buf *b, const char *text, const char *special)
 /* `name` is the option's long or short form, with its dashes. */
 static void zsh_form(const struct cli_opt *o, const char *name, struct buf *b)
 {
-	buf_printf(b, " \\\n\t\t'%s%s%s[", o->type == CLI_LIST ? "*" : "", name,
+	buf_printf(b, " \\\n\t\t'%s%s%s[",
+	           o->type == CLI_LIST || o->repeats ? "*" : "", name,
 	           o->type != CLI_FLAG && name[1] == '-' ? "=" : "");
 	quote(b, o->help, "[]:\\");
 	buf_puts(b, "]");

@@ -111,7 +111,8 @@ static int set_option(struct cli *cli, void *config, const struct cli_opt *o,
 		               "give only one of them", o->alias, o->name);
 	if (p->collect != NULL)
 		rc = p->collect(config, o, value, e);
-	else if (o->type == CLI_LIST && origin->from == CLI_FROM_LINE)
+	else if ((o->type == CLI_LIST || o->repeats) &&
+	         origin->from == CLI_FROM_LINE)
 		rc = cli_value_add(o, config, value, e);
 	else
 		rc = cli_value_set(o, config, value, e);

@@ -196,11 +196,12 @@ int cli_value_add(const struct cli_opt *o, void *config, const char *text,
                   struct err *e)
 {
 	const char *old = *(char *const *)field(o, config);
+	const char *separator = o->repeats ? "\n" : ",";
 	char *both = NULL;
 	int rc;
 
 	if (asprintf(&both, "%s%s%s", old == NULL ? "" : old,
-	             old == NULL ? "" : ",", text) < 0)
+	             old == NULL ? "" : separator, text) < 0)
 		return err_nomem(e);
 	rc = cli_value_set(o, config, both, e);
 	free(both);
