@@ -12,6 +12,7 @@
 #include "backup/archive/name.h"
 #include "backup/catalog/consistency.h"
 #include "backup/catalog/consistency_pending.h"
+#include "backup/catalog/dated_series.h"
 #include "backup/catalog/recency.h"
 #include "backup/catalog/sidecar.h"
 #include "backup/store/local_store.h"
@@ -635,16 +636,36 @@ const struct catalog_entry *catalog_newest_k3s(const struct catalog *c)
 	return found;
 }
 
+/* Where Lifeboat has written backups, a stray file never stands in for them. */
+const struct catalog_entry *catalog_newest_foreign(const struct catalog *c,
+                                                   struct err *why)
+{
+	const struct catalog_entry *k3s = catalog_newest_k3s(c);
+
+	for (size_t i = 0; k3s == NULL && i < c->count; i++) {
+		const struct catalog_entry *en = &c->entries[i];
+
+		if ((may_be_ours(en) && en->kind != CATALOG_DATABASE) ||
+		    strstr(en->name, NAME_CHANGES) != NULL ||
+		    strcmp(en->name, TIMELINE_STATE_FILE) == 0)
+			return NULL;
+	}
+	return k3s != NULL ? k3s : dated_series_newest(c, why);
+}
+
 int catalog_choose_to_read(const struct catalog *c, const char *name,
                            const char *where, const struct catalog_entry **out,
                            struct err *e)
 {
-	const struct catalog_entry *k3s = catalog_newest_k3s(c);
+	struct err why = ERR_INIT;
 
-	if (k3s == NULL || name != NULL)
-		return catalog_choose(c, name, where, out, e);
-	*out = k3s;
-	return 0;
+	*out = name == NULL ? catalog_newest_foreign(c, &why) : NULL;
+	if (why.kind == ERR_NONE)
+		return *out != NULL ? 0
+		       : catalog_choose(c, name, where, out, e);
+	*e = why;
+	return err_wrap(e, "cannot determine the latest snapshot in '%s'",
+	                where);
 }
 
 _Bool catalog_is_usable(const struct catalog_entry *en)

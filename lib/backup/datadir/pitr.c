@@ -454,22 +454,22 @@ static int read_set(struct recovery *j, const char *identity, struct err *e)
 	return backup_set_index(s, identity, e);
 }
 
-/* In a directory of k3s or RKE2 snapshots, which has no change log, resolve
+/* In a directory of another program, which has no change log, resolve
  * "latest" to the newest file. */
-static int choose_k3s(struct recovery *j, struct err *e)
+static int choose_foreign(struct recovery *j, struct err *e)
 {
-	const struct catalog_entry *en = catalog_newest_k3s(j->all);
+	const struct catalog_entry *en = catalog_newest_foreign(j->all, e);
 	char shown[ESCAPE_MAX];
 
 	if (en == NULL)
 		return 0;
 	if (j->m->timeline != NULL && !pitr_is_asked(j->m))
 		return err_set(e, ERR_USAGE, "--timeline does not apply to the "
-		               "snapshots of k3s and RKE2");
+		               "snapshots of other programs");
 	set_files(j, en, en);
 	j->latest = 0;
 	j->is_plain = !pitr_is_asked(j->m);
-	notice_send(j->notice, "using %s, the newest snapshot of k3s or RKE2; "
+	notice_send(j->notice, "using %s, the newest snapshot by its name; "
 	            "it was not compared with the members",
 	            escape_name(en->name, shown));
 	return 0;
@@ -484,7 +484,7 @@ static int recover(struct recovery *j, const char *path, const char *identity,
 		return -1;
 	/* Building a database takes several passes over the change log. */
 	j->points->changes.downloads = !j->streams;
-	if (j->latest && choose_k3s(j, e) < 0)
+	if (j->latest && choose_foreign(j, e) < 0)
 		return -1;
 	if (j->latest && choose_latest(j, path, e) < 0)
 		return -1;
