@@ -262,7 +262,8 @@ static int find_log(struct query *j, const struct backup_ref *ref,
 {
 	struct snapshot_file file;
 
-	j->walk.set = ref->set;
+	j->walk.set = j->keys.backups.set = ref->set;
+	j->keys.backups.identity = j->s->identity;
 	if (ref->set == NULL)
 		return err_set(e, ERR_MISSING, "cannot open '%s' or its "
 		               "directory", ref->text);

@@ -410,6 +410,7 @@ static int open_inputs(struct undelete *j, struct err *e)
 	};
 
 	m->now.filter = o.filter;
+	key_search_add(&j->out.keys.backups, &m->d);
 	if (j->searches) {
 		j->state.backups = (struct backups){
 			.set = j->q.refs[0].set,

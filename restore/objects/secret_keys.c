@@ -20,6 +20,7 @@ int secret_keys_open(struct secret_keys *k, const char *encryption_config,
 {
 	*k = (struct secret_keys){
 		.search_host = encryption_config == NULL && token_file == NULL,
+		.backups.notice = print_notice,
 	};
 	if (encryption_config != NULL &&
 	    encryption_config_read(&k->config, encryption_config, e) < 0)
@@ -105,6 +106,8 @@ static int load_all(struct secret_keys *k, struct err *e)
 int secret_keys_load(struct secret_keys *k, struct database *first,
                      struct database *second, struct err *e)
 {
+	key_search_add(&k->backups, first);
+	key_search_add(&k->backups, second);
 	k->snapshots[0] = first;
 	k->snapshots[1] = second;
 	k->count = second != NULL ? 2 : 1;
@@ -196,6 +199,9 @@ int secret_keys_decrypt(struct secret_keys *k, const struct record *r,
 	buf_clear(out);
 	rc = encryption_config_decrypt(&k->config, r->key, r->key_len, r->value,
 	                               r->value_len, out, e);
+	if (rc < 0 && e->kind == ERR_REFUSED &&
+	    key_search_decrypt(&k->backups, r, out, e) == 1)
+		rc = 0;
 	k->failed |= rc < 0;
 	return rc;
 }
@@ -237,6 +243,9 @@ void secret_keys_hint(const struct secret_keys *k, struct err *e)
 
 	if (!k->failed)
 		return;
+	if (k->backups.problem.kind != ERR_NONE)
+		(void)err_hint(e, "a snapshot's keys are unavailable: %s",
+		               k->backups.problem.text);
 	if (k->host_error.kind != ERR_NONE)
 		(void)err_hint(e, "this host's keys are unavailable: %s",
 		               k->host_error.text);
@@ -252,4 +261,5 @@ void secret_keys_clear(struct secret_keys *k)
 {
 	encryption_config_clear(&k->config);
 	k3s_bootstrap_clear_token(&k->token);
+	key_search_clear(&k->backups);
 }

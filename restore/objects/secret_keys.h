@@ -3,13 +3,15 @@
  * They come from --encryption-config and, for k3s and RKE2, from the bootstrap
  * data in the snapshots, which --token-file decrypts.  Without either option,
  * this host's files are used once an encrypted value is read: those of its
- * distribution (distro.h), or else its copy of the cluster state. */
+ * distribution (distro.h), or else its copy of the cluster state.  If none of
+ * these keys fits, those inside the backups are tried (key_search.h). */
 #ifndef RESTORE_SECRET_KEYS_H
 #define RESTORE_SECRET_KEYS_H
 
 #include <limits.h>
 
 #include "backup/datadir/database.h"
+#include "backup/keys/key_search.h"
 #include "backup/query/selector.h"
 #include "db/secrets/encryption_config.h"
 #include "db/secrets/k3s_bootstrap.h"
@@ -21,6 +23,7 @@ struct secret_keys {
 	struct k3s_bootstrap_token token;       /* `path` is NULL if unset */
 	struct database *snapshots[SECRET_KEYS_SNAPSHOTS];
 	size_t count;
+	struct key_search backups;
 	_Bool search_host;              /* not yet done, and no file is given */
 	char host_token[PATH_MAX];
 	struct err host_error;          /* of that search */

@@ -36,7 +36,9 @@ in_hex() { printf %016d "$1" | sed 's/./3&/g'; }
 write_secret() { # NAME KEY-NAME SECRET
 	{
 		printf 'k8s:enc:aescbc:v1:%s:%016d' "$2" 0
-		echo '{"apiVersion":"v1","kind":"Secret"}' |
+		printf '{"apiVersion":"v1","kind":"Secret","metadata":%s,"data":%s}' \
+			"{\"name\":\"$1\",\"namespace\":\"default\"}" \
+			"{\"v\":\"data${3}000\"}" |
 			openssl enc -aes-128-cbc -K "$(in_hex "$3")" -iv "$(in_hex 0)"
 	} | "${etcd}ctl" --endpoints "$(etcd_url one)" put "/registry/secrets/default/$1"
 }
@@ -65,6 +67,61 @@ stop_daemon() { kill "$daemon"; snap_wait; }
 	tar -xf parts/node-files.tar
 	"$lifeboat" restore data-dir far/latest --identity age.key --data-dir data \
 		--encryption-config etc/kubernetes/keys.yaml
+}
+
+@test "queries find the keys in the backups, after both kinds were replaced" {
+	local both=(-i age.key -i new,key) revision
+
+	age-keygen -o new,key 2>/dev/null
+	configure key 1
+	write_secret a key 1
+	snap_run daemon --config daemon.yml
+	until_true copies 1
+	write_secret b key 2
+	write_secret c lost 3
+	revision=$(etcd_ctl_at one get x -w json | jq .header.revision)
+	etcd_ctl_at one del /registry/secrets/default/b
+	has_deletion() { "$lifeboat" log far secrets -i age.key | grep 'delete.*/b'; }
+	until_true has_deletion
+	stop_daemon
+	configure key 2
+	sed -i "s/age1[a-z0-9]*/$(age-keygen -y new,key)/" daemon.yml
+	save --name second --config daemon.yml
+	copies 2
+	rm -r host
+
+	set -- -n default --revision "$revision" --show-secrets
+	run -0 "$lifeboat" get far/latest secret/a "$@" -i - <age.key
+	[[ $output == *"using the encryption keys in "*data1000* ]]
+	run -4 "$lifeboat" get far/latest secret/b "$@" -i age.key
+	[[ $output == *"keys are unavailable: "*second* ]]
+	run -0 "$lifeboat" get far/latest secret/b "$@" -i <(cat age.key) -i new,key
+	[[ $output == *"keys in far/second"*data2000* ]]
+	run -4 "$lifeboat" get far/latest secret/c "$@" "${both[@]}"
+	[[ $output == *"key 'lost'"* ]]
+	run -0 "$lifeboat" ls far/latest secret/a "${both[@]}"
+	[[ $output == *"using the encryption keys in "* ]]
+	run "$lifeboat" diff far/latest far/second secret/b "$@" "${both[@]}" --patch
+	[[ $output == *data2000* ]]
+	"$lifeboat" log far secret/b --patch --show-secrets "${both[@]}" | grep data2000
+	"$lifeboat" undelete --dir far secret/b -n default "${both[@]}" | grep data2000
+	"$lifeboat" snapshot drill far/second --etcd "$etcd" -i - -i age.key < <(cat new,key)
+}
+
+@test "queries find the keys in each form of the cluster state" {
+	local form
+
+	configure key 1
+	write_secret a key 1
+	etcd_ctl_at one snapshot save db
+	for form in '{certificates: {}, encryption: .}' \
+		'{currentState: {encryptionConfig: .}}' \
+		'{certificates: {}, customFiles: [[1, ""], [3, .], [2, ""] | {files: [{
+			kind: "encryption", generation: .[0], base64: (.[1] | @base64)}]}]}'; do
+		jq -Rs "$form" "$config" >cluster.state
+		tar -cf old.tar cluster.state db
+		"$lifeboat" undelete old.tar secret/a -n default | grep data1000
+	done
 }
 
 @test "a restarted daemon takes a snapshot only if the files have changed" {

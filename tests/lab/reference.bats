@@ -32,9 +32,8 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 			grep 'delete  *namespaces/shop'
 	}
 	await deletion_is_off_site
-	on m1 cat /etc/kubernetes/enc/enc.yaml >enc.yaml
 	expect 0 undelete -n shop "${bucket[@]}" "${identity[@]}" \
-		--encryption-config enc.yaml --apply --yes --kubeconfig admin.conf
+		--apply --yes --kubeconfig admin.conf
 	runs shop
 }
 

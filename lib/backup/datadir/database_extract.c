@@ -12,6 +12,7 @@
 #include "backup/archive/snapshot_file.h"
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"
+#include "util/files/file.h"
 
 /* Shared by all databases that the command reads, possibly in parallel. */
 static struct progress bar = PROGRESS_INIT;
@@ -60,6 +61,21 @@ _Bool database_extract_is_plain(const struct database_extract *in)
 	return in->form == FILE_TYPE_DB || in->form == FILE_TYPE_DB_BARE;
 }
 
+static int next_entry(struct database_extract *in, const struct tar_entry **p,
+                      struct err *e)
+{
+	enum tar_entry_role role;
+
+	if (archive_in_next(in->archive, p, e) < 0)
+		return -1;
+	role = *p != NULL ? (*p)->role : TAR_ENTRY_OTHER;
+	if (role != TAR_ENTRY_CONFIG && role != TAR_ENTRY_STATE &&
+	    role != TAR_ENTRY_NODE_FILES)
+		return 0;
+	in->parts[role] = (struct buf)BUF_INIT(BUF_MAX_STATE);
+	return archive_in_slurp(in->archive, &in->parts[role], e);
+}
+
 /* Advance to the archive entry that holds the database. */
 static int find_database(struct database_extract *in, _Bool skip_hash_check,
                          struct err *e)
@@ -67,7 +83,7 @@ static int find_database(struct database_extract *in, _Bool skip_hash_check,
 	const struct tar_entry *p;
 
 	do
-		if (archive_in_next(in->archive, &p, e) < 0)
+		if (next_entry(in, &p, e) < 0)
 			return err_wrap(e, "'%s'", in->path);
 	while (p != NULL && p->role != TAR_ENTRY_DATABASE);
 	if (p == NULL)
@@ -211,12 +227,12 @@ static int feed(struct database_extract *in, const unsigned char *data,
 }
 
 /* The archive entries after the database must be intact too. */
-static int read_rest(struct database_extract *in, struct err *e)
+int database_extract_skip(struct database_extract *in, struct err *e)
 {
 	const struct tar_entry *p;
 
 	do
-		if (archive_in_next(in->archive, &p, e) < 0)
+		if (next_entry(in, &p, e) < 0)
 			return err_wrap(e, "'%s'", in->path);
 	while (p != NULL);
 	return 0;
@@ -239,7 +255,7 @@ static int read_all(struct database_extract *in, struct outfile *out,
 	archive_in_hash_wait(in->archive);
 	if (rc < 0 || (out != NULL && outfile_flush(out, e) < 0))
 		return -1;
-	if (read_rest(in, e) < 0)
+	if (database_extract_skip(in, e) < 0)
 		return -1;
 	if (db_check_finish(&in->image, e) < 0)
 		return err_wrap(e, "'%s'", in->path);
@@ -431,6 +447,8 @@ void database_extract_close(struct database_extract *in)
 	database_extract_release(in);
 	db_check_close(&in->image);
 	member_db_close(&in->member);
+	for (size_t i = 0; i < TAR_ENTRY_OTHER; i++)
+		file_wipe(&in->parts[i]);
 	if (in->fd >= 0)
 		(void)close(in->fd);
 	*in = (struct database_extract)DATABASE_EXTRACT_INIT;

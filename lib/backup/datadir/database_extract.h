@@ -34,6 +34,8 @@ struct database_extract {
 	struct stat st;                 /* at the time of opening */
 	struct archive_in *archive;
 	enum file_type form;
+	/* The entries that may have the keys for Secrets, by their role. */
+	struct buf parts[TAR_ENTRY_OTHER];
 	uint64_t image_size;            /* bytes, without the digest */
 	_Bool has_digest;
 	unsigned char digest[DIGEST_LEN];       /* stored in the input */
@@ -83,6 +85,8 @@ int database_extract_copy(struct database_extract *in, struct outfile *out,
 int database_extract_select(struct database_extract *in,
                             struct keyspace_subset *subset, struct err *e)
 	MUST_USE;
+/* Read only `in->parts`, and skip the database. */
+int database_extract_skip(struct database_extract *in, struct err *e) MUST_USE;
 /* Start checking a plain database in place. database_extract_judge() waits for
  * the result. */
 int database_extract_inspect(struct database_extract *in, struct err *e)

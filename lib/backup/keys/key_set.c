@@ -5,7 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "db/secrets/state_keys.h"
 #include "util/base/str.h"
+#include "util/files/file.h"
 #include "util/formats/yaml.h"
 #include "util/pack/memtar.h"
 
@@ -120,4 +122,42 @@ void key_set_from_node_files(struct key_set *k, const struct buf *tar)
 		key_set_unknown(k, INVALID);
 	else if (k->config.count == 0 && !s.has_api_server)
 		key_set_unknown(k, "the node files have no API server");
+}
+
+/* ---- snapshots ---- */
+
+static void load_cluster(struct key_set *k, const struct buf *parts)
+{
+	const struct buf *text = &parts[TAR_ENTRY_CONFIG];
+	const struct yaml_notes silent = { .report = NULL };
+	struct buf own = BUF_INIT(BUF_MAX_STATE);
+	struct err why = ERR_INIT;      /* it may quote a key */
+	struct yaml *y = NULL;
+	_Bool is_custom;
+
+	if (state_keys_find(&parts[TAR_ENTRY_STATE], &own, &is_custom,
+	                    &why) < 0 ||
+	    (text->len > 0 && yaml_parse_loose(&y, "cluster.yml", text->data,
+	                                       text->len, &silent, &why) < 0))
+		key_set_unknown(k, "the snapshot's cluster state or "
+		                "cluster.yml is invalid");
+	else
+		key_set_from_cluster(k, &own, is_custom,
+		                     y ? yaml_root(y) : NULL);
+	yaml_free(y);
+	file_wipe(&own);
+}
+
+void key_set_from_snapshot(struct key_set *k, const struct buf *parts)
+{
+	key_set_init(k, "the snapshot");
+	if (parts[TAR_ENTRY_STATE].len > 0)
+		load_cluster(k, parts);
+	else if (parts[TAR_ENTRY_NODE_FILES].len > 0)
+		key_set_from_node_files(k, &parts[TAR_ENTRY_NODE_FILES]);
+	else
+		key_set_unknown(k, "the snapshot has neither node files nor a "
+		                "cluster state");
+	/* Unencrypted Secrets need no key from the backup. */
+	k->config.rejects_plaintext = 0;
 }

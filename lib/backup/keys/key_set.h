@@ -25,6 +25,8 @@ void key_set_from_cluster(struct key_set *k, const struct buf *text,
                           _Bool is_custom, const struct yaml_node *cluster_yml);
 /* Load the keys of every EncryptionConfiguration among the node files. */
 void key_set_from_node_files(struct key_set *k, const struct buf *tar);
+/* Initialise `k` from a snapshot's entries, indexed by enum tar_entry_role. */
+void key_set_from_snapshot(struct key_set *k, const struct buf *parts);
 void key_set_clear(struct key_set *k);
 
 #endif

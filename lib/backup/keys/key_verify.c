@@ -5,45 +5,6 @@
 #include <stdlib.h>
 
 #include "backup/keys/key_check.h"
-#include "db/secrets/state_keys.h"
-#include "util/files/file.h"
-#include "util/formats/yaml.h"
-
-static void load_cluster(struct key_set *k, const struct verify_report *r)
-{
-	const struct buf *text = &r->parts[TAR_ENTRY_CONFIG];
-	const struct yaml_notes silent = { .report = NULL };
-	struct buf own = BUF_INIT(BUF_MAX_STATE);
-	struct err why = ERR_INIT;      /* it may quote a key */
-	struct yaml *y = NULL;
-	_Bool is_custom;
-
-	if (state_keys_find(&r->parts[TAR_ENTRY_STATE], &own, &is_custom,
-	                    &why) < 0 ||
-	    (text->len > 0 && yaml_parse_loose(&y, "cluster.yml", text->data,
-	                                       text->len, &silent, &why) < 0))
-		key_set_unknown(k, "the snapshot's cluster state or "
-		                "cluster.yml is invalid");
-	else
-		key_set_from_cluster(k, &own, is_custom,
-		                     y ? yaml_root(y) : NULL);
-	yaml_free(y);
-	file_wipe(&own);
-}
-
-static void load_keys(struct key_set *k, const struct verify_report *r)
-{
-	key_set_init(k, "the snapshot");
-	if (r->parts[TAR_ENTRY_STATE].len > 0)
-		load_cluster(k, r);
-	else if (r->parts[TAR_ENTRY_NODE_FILES].len > 0)
-		key_set_from_node_files(k, &r->parts[TAR_ENTRY_NODE_FILES]);
-	else
-		key_set_unknown(k, "the snapshot has neither node files nor a "
-		                "cluster state");
-	/* Unencrypted Secrets need no key from the backup. */
-	k->config.rejects_plaintext = 0;
-}
 
 static int check_database(struct key_check *c, int fd, struct err *e)
 {
@@ -155,7 +116,7 @@ int key_verify_run(int fd, struct recovery_points *points,
 		               "the snapshot is encrypted");
 		return 0;
 	}
-	load_keys(&keys, r);
+	key_set_from_snapshot(&keys, r->parts);
 	if (key_check_is_needed(&keys, &r->sum))
 		rc = check_database(&c, fd, e);
 	if (rc == 0 && en != NULL && check_changes(&c, points, en, e) < 0) {
