@@ -13,6 +13,7 @@
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"
+#include "util/base/strvec.h"
 #include "util/base/units.h"
 #include "util/files/atomic_file.h"
 
@@ -28,20 +29,38 @@ static const char *name_of(const struct tar_entry *p)
 	return name[0] == '.' ? "" : name;
 }
 
-/* The files get mode 0600: they hold keys and Secrets. */
-static int unpack_one(struct archive_in *a, const struct tar_entry *p,
-                      const char *dir, struct err *e)
+/* Number the files that share a base name, such as the ca.crt of two CAs. */
+static int choose_name(const struct tar_entry *p, struct strvec *seen,
+                       char out[PATH_MAX], struct err *e)
 {
 	const char *name = name_of(p);
+	size_t number = 1;
+
+	for (size_t i = 0; i < seen->count; i++)
+		number += strcmp(seen->list[i], name) == 0;
+	if (number > 1)
+		(void)snprintf(out, PATH_MAX, "%s.%zu", name, number);
+	else
+		(void)snprintf(out, PATH_MAX, "%s", name);
+	strvec_add(seen, "%s", name);
+	return strvec_check(seen, e);
+}
+
+/* The files get mode 0600: they hold keys and Secrets. */
+static int unpack_one(struct archive_in *a, const struct tar_entry *p,
+                      const char *dir, struct strvec *seen, struct err *e)
+{
 	struct atomic_file s = ATOMIC_FILE_INIT;
 	struct progress bar;
-	char size[UNITS_TEXT], shown[ESCAPE_MAX];
+	char size[UNITS_TEXT], shown[ESCAPE_MAX], name[PATH_MAX];
 	const void *data;
 	size_t len = 1;
 	int rc;
 
-	if (name[0] == '\0')
+	if (name_of(p)[0] == '\0')
 		return 0;
+	if (choose_name(p, seen, name, e) < 0)
+		return -1;
 	progress_start_brief(&bar, STDERR_FILENO, name, p->size, 0);
 	rc = atomic_file_open(&s, dir, name, 0600, e);
 	while (rc == 0 && len > 0) {
@@ -62,7 +81,10 @@ static int unpack_one(struct archive_in *a, const struct tar_entry *p,
 	if (rc < 0)
 		return e->kind == ERR_STOPPED ? -1 : err_wrap(e, "'%s'", dir);
 	units_format_bytes(p->size, size);
-	(void)printf("%s/%s  %s\n", dir, escape_name(name, shown), size);
+	(void)printf("%s/%s  %s", dir, escape_name(name, shown), size);
+	if (p->role == TAR_ENTRY_OTHER)
+		(void)printf("  from %s", escape_name(p->name, shown));
+	(void)putchar('\n');
 	return 0;
 }
 
@@ -71,6 +93,7 @@ static int unpack(const struct settings *s, const struct snapshot_file *file,
 {
 	struct archive_in *a = NULL;
 	const struct tar_entry *p = NULL;
+	struct strvec seen = STRVEC_INIT;
 	_Bool created = 0;
 	int fd = -1, rc = snapshot_file_open(file, s->identity, &fd, e);
 
@@ -87,8 +110,9 @@ static int unpack(const struct settings *s, const struct snapshot_file *file,
 		if (rc == 0)
 			rc = archive_in_next(a, &p, e);
 		if (rc == 0 && p != NULL)
-			rc = unpack_one(a, p, dir, e);
+			rc = unpack_one(a, p, dir, &seen, e);
 	} while (rc == 0 && p != NULL);
+	strvec_clear(&seen);
 	archive_in_close(a);
 	(void)close(fd);
 	if (rc < 0 && created)

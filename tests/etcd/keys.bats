@@ -70,7 +70,7 @@ stop_daemon() { kill "$daemon"; snap_wait; }
 }
 
 @test "queries find the keys in the backups, after both kinds were replaced" {
-	local both=(-i age.key -i new,key) revision
+	local both=(-i age.key -i 'new,key') revision
 
 	age-keygen -o new,key 2>/dev/null
 	configure key 1

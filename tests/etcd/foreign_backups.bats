@@ -1,0 +1,65 @@
+#!/usr/bin/env bats
+# Backups that other programs wrote: dated files, tarballs and armored age.
+# shellcheck disable=SC2154
+
+load one
+
+setup() {
+	one_setup
+	cd "$D" || return 1
+	lifeboat=${snapshotd%-*}
+	mkdir cron
+}
+
+take() { # FILE VALUE
+	etcd_ctl_at one put /registry/configmaps/shop/"$2" "$(jq -nc --arg n "$2" \
+		'{apiVersion: "v1", kind: "ConfigMap", metadata: {name: $n, namespace: "shop"}}')"
+	etcd_ctl_at one snapshot save "$1"
+	etcd_ctl_at one del /registry/configmaps/shop/"$2"
+}
+
+@test "latest is the newest of one dated series, and never a guess" {
+	take cron/etcd-2026-11-30.db older
+	gzip -1 cron/*.db
+	take cron/etcd-2026-12-01.db newer
+	echo sum >cron/etcd-2026-12-01.db.sha256
+	tar -czf cron/pki-2026-12-02.tar.gz cron/*.sha256
+	run -0 "$lifeboat" get cron/latest cm -n shop
+	[[ $output == *"using etcd-2026-12-01.db"*"name: newer"* ]]
+	"$lifeboat" undelete --dir cron cm/older -n shop | grep 'name: older'
+
+	: >cron/etcd-2026-12-02.db
+	run -3 "$lifeboat" ls cron/latest
+	rm cron/etcd-2026-12-02.db
+	cp cron/etcd{,2}-2026-12-01.db
+	run -6 "$lifeboat" ls cron/latest
+	[[ $output == *etcd2-*"different clusters"* ]]
+	rm cron/etcd2-*
+	touch -d '1 hour ago' cron/*.db
+	run -6 "$lifeboat" ls cron/latest
+	[[ $output == *"modification times"* ]]
+}
+
+@test "an armored tarball with many other files is verified and restored" {
+	mkdir -p backup/pki/etcd
+	take backup/snapshot packed
+	touch backup/{1..70}
+	echo '{"files": 73}' >backup/manifest.json
+	echo kubernetes >backup/pki/ca.crt
+	echo etcd >backup/pki/etcd/ca.crt
+	age-keygen -o key 2>/dev/null
+	tar -c --sort=name backup | gzip -1 | age -a -r "$(age-keygen -y key)" >cron/all.tgz.age
+
+	run -4 "$lifeboat" ls cron/latest
+	[[ $output == *--identity* ]]
+	run -2 "$lifeboat" ls cron/latest -i key -i - <<<nonsense
+	[[ $output == *"'-', line 1"* ]]
+	mkfifo pipe
+	timeout 60 cp key pipe 3>&- &
+	"$lifeboat" get cron/latest cm -n shop -i pipe | grep 'name: packed'
+	"$lifeboat" snapshot verify cron/all.tgz.age -i key
+	"$lifeboat" restore data-dir cron/latest -i key --data-dir data
+	"$lifeboat" snapshot extract cron/latest parts -i key
+	cmp parts/db backup/snapshot
+	[ "$(cat parts/ca.crt parts/ca.crt.2)" = $'kubernetes\netcd' ]
+}
