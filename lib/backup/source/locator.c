@@ -85,12 +85,12 @@ static int open_hosts(struct locator *l, struct backup_set **out, struct err *e)
 
 /* On a k3s or RKE2 server, add a hint with the directory of the distribution's
  * own snapshots, or the reason why it has none. They are not used by default,
- * because they have no change log. */
-static void hint_k3s(struct err *e)
+ * because they have no change log.  Returns -1. */
+static int hint_k3s(struct err *e)
 {
 	struct err why = ERR_INIT;
 	struct distro_etcd d;
-	int found = distro_find(NULL, &d, &why);
+	int found = e->kind == ERR_MISSING ? distro_find(NULL, &d, &why) : 0;
 
 	if (found == 1 && d.server_dir[0] != '\0')
 		(void)err_hint(e, "by default, the snapshots that %s takes "
@@ -98,6 +98,7 @@ static void hint_k3s(struct err *e)
 		               d.distribution, d.server_dir);
 	else if (found < 0 && why.kind == ERR_REFUSED)
 		(void)err_hint(e, "%s", why.text);
+	return -1;
 }
 
 /* Open the location in which bare names are looked up. */
@@ -116,9 +117,7 @@ static int open_default(struct locator *l, struct backup_set **out,
 		return err_wrap(e, "the snapshot directory is unknown");
 	if (open_set(l, DIRECTORY, dir, out, e) == 0)
 		return 0;
-	if (e->kind == ERR_MISSING)
-		hint_k3s(e);
-	return -1;
+	return hint_k3s(e);
 }
 
 _Bool locator_has_snapshot(struct locator *l, const char *name, _Bool or_prefix)
@@ -253,7 +252,7 @@ static int find_path(struct locator *l, const char *path,
 		return find_file(l, path, out, e);
 	if (find_in_parent(l, DIRECTORY, path, out, e) == 0)
 		return 0;
-	return is_latest ? -1 : find_file(l, path, out, e);
+	return is_latest ? hint_k3s(e) : find_file(l, path, out, e);
 }
 
 /* Return 1 if `arg` is "DESTINATION:" or "DESTINATION:NAME". */
