@@ -8,7 +8,7 @@ load one
 setup() {
 	one_setup
 	export AWS_ACCESS_KEY_ID=known AWS_SECRET_ACCESS_KEY=secret
-	export AWS_SHARED_CREDENTIALS_FILE=$D/none
+	export AWS_{SHARED_CREDENTIALS,CONFIG}_FILE="$D/none"
 }
 
 # Check that the directory has identical copies of all local snapshots.

@@ -18,7 +18,7 @@ setup() {
 	snap_setup
 	snap_to one
 	D=$BATS_TEST_TMPDIR
-	export AWS_SHARED_CREDENTIALS_FILE=$D/none AWS_EC2_METADATA_DISABLED=true
+	export AWS_{SHARED_CREDENTIALS,CONFIG}_FILE="$D/none" AWS_EC2_METADATA_DISABLED=true
 }
 
 teardown() {
@@ -283,7 +283,7 @@ encryption_of() { # PREFIX
 	done
 	FAILING=/newer.tar.zst start_peer failing
 	AWS_ENDPOINT_URL=$peer run -1 "$snapshotd" verify --place s3://bucket
-	[[ $output == *"verify 'newer.tar.zst'"*507* ]]
+	[[ $output == *"verify 'newer.tar.zst'"*BackendDown* ]]
 }
 
 put_all() { # NAME...
@@ -443,4 +443,63 @@ start_issuer() {
 		"AWS_EC2_METADATA_SERVICE_ENDPOINT=$peer" \
 		"$snapshotd" list --place store --config "$D/snapshotd.yml"
 	[[ $output == *token.tar.zst* ]]
+}
+
+@test "a bucket opens from its URL and the variables or a profile of the AWS tools" {
+	long "another store, with TLS"
+	rclone=$("$etcd_root/scripts/object-store" --list)/rclone ||
+		skip "there is no object store; see scripts/object-store"
+	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=s3 \
+		-addext subjectAltName=IP:127.0.0.1 -keyout "$D/tls.key" -out "$D/ca"
+	mkdir -p "$D/store/bucket" "$D/.aws"
+	folder=$D/store/bucket save --name found
+	url=https://127.0.0.1:$(etcd_ports 1)
+	"$rclone" serve s3 --config "$D/none" --addr "${url#*//}" --auth-key known,secret \
+		--cert "$D/ca" --key "$D/tls.key" "$D/store" >"$D/store.log" 2>&1 3>&- &
+	snap_register store $!
+	until_true grep -q 'Starting s3 server' "$D/store.log"
+	# If the endpoint were ignored, this region would make the URL invalid, so that
+	# no request leaves the machine.
+	list() { env -i "HOME=$D" 'AWS_REGION=no#where' "$@" "$snapshotd" list --place s3://bucket; }
+	opens() { list "$@" | grep -w verified; }
+	keys=(AWS_ACCESS_KEY_ID=known AWS_SECRET_ACCESS_KEY=secret)
+	run ! list "${keys[@]}" "AWS_ENDPOINT_URL=$url"
+	[[ $output == *certificate* ]]
+	opens "${keys[@]}" "AWS_CA_BUNDLE=$D/ca" "AWS_ENDPOINT_URL=$url"
+	opens "${keys[@]}" "AWS_CA_BUNDLE=$D/ca" "AWS_ENDPOINT_URL_S3=$url" \
+		"AWS_ENDPOINT_URL=$url/wrong"
+	printf '%s\n' '[dr]' "${keys[@],,}" >"$D/.aws/credentials"
+	printf '%s\n' '[profile dr]' "endpoint_url = $url" "ca_bundle = $D/ca" \
+		'sqs =' "  endpoint_url = $url/wrong" >"$D/.aws/config"
+	opens AWS_PROFILE=dr
+	mv "$D/.aws" "$D/moved"
+	opens AWS_DEFAULT_PROFILE=dr "AWS_CONFIG_FILE=$D/moved/config" \
+		"AWS_SHARED_CREDENTIALS_FILE=$D/moved/credentials"
+	printf '%s\n' "${keys[@],,}" >>"$D/moved/config"
+	opens AWS_PROFILE=dr "AWS_CONFIG_FILE=$D/moved/config"
+}
+
+@test "segments are deleted with one request, or singly where that fails" {
+	long "another store"
+	start_minio
+	echo 'places: [{at: "s3://bucket/a&b", changes_every: 100ms}]' >"$D/c.yml"
+	count() { s3_curl "$store/bucket?prefix=a" | grep -oF "/$name/" | wc -l; }
+	grows() { etcd_ctl_at one put /segment 1 && [ "$(count)" -ge 3 ]; }
+	merged() { [[ $(s3_curl "$store/bucket?prefix=a") != *"$name.first"* ]]; }
+	name=none
+	for each in log log failing; do
+		FAILING=delete= start_peer $each
+		AWS_ENDPOINT_URL=$peer snap_run daemon --config "$D/c.yml" --creation 1d \
+			--listen off
+		until_true merged
+		[ "$(count)" -eq 0 ]
+		run ! grep '^DELETE .*/.pieces/' "$D/peer.log"
+		until_true logged following
+		name=$(sed -n 's/.*following.* file=\([^ ]*\).*/\1/p' "$log" | tail -n 1)
+		until_true grows
+		kill -TERM "$daemon"
+		snap_wait
+		etcd_kill peer
+	done
+	"$restore" ls "s3://bucket/a&b/latest" | grep -q segment
 }

@@ -27,8 +27,9 @@ static char *trim(char *s)
 	return s + strspn(s, " \t");
 }
 
-static void parse_line(struct s3_keys *out, char *line)
+static void parse_line(struct aws_keys *k, char *line, _Bool nested)
 {
+	struct s3_keys *out = &k->keys;
 	char *value = strchr(line, '=');
 
 	if (value == NULL)
@@ -42,36 +43,63 @@ static void parse_line(struct s3_keys *out, char *line)
 		out->secret = value;
 	else if (strcmp(line, "aws_session_token") == 0 && value[0] != '\0')
 		out->token = value;
+	if (nested || value[0] == '\0')
+		return;
+	if (strcmp(line, "endpoint_url") == 0)
+		k->endpoint = value;
+	else if (strcmp(line, "region") == 0)
+		k->region = value;
+	else if (strcmp(line, "ca_bundle") == 0)
+		k->ca_file = value;
 }
 
-/* Parse the section "[profile]" of an INI file. */
-static _Bool from_file(struct s3_keys *out, char *text, const char *profile)
+/* Parse the section "[NAME]" or "[profile NAME]" of an INI file. Indented
+ * settings belong to one AWS service. `text` may be NULL. */
+static _Bool from_file(struct aws_keys *k, char *text, const char *profile)
 {
-	char section[200], *rest = text, *line;
+	char section[2][200], *rest = text, *line;
 	_Bool in = 0;
 
-	(void)snprintf(section, sizeof(section), "[%s]", profile);
+	(void)snprintf(section[0], sizeof(section[0]), "[%s]", profile);
+	(void)snprintf(section[1], sizeof(section[1]), "[profile %s]", profile);
 	while ((line = strsep(&rest, "\n")) != NULL) {
+		const _Bool nested = line[0] == ' ' || line[0] == '\t';
+
 		line = trim(line);
 		if (line[0] == '[')
-			in = strcmp(line, section) == 0;
+			in = strcmp(line, section[0]) == 0 ||
+			     strcmp(line, section[1]) == 0;
 		else if (in && line[0] != '#' && line[0] != ';')
-			parse_line(out, line);
+			parse_line(k, line, nested);
 	}
-	return out->access != NULL && out->secret != NULL;
+	return k->keys.access != NULL && k->keys.secret != NULL;
 }
 
-/* Get the path of the shared credentials file, as the AWS tools do. */
-static void default_path(char out[PATH_SIZE])
+/* Read the file in `variable`, or else ~/.aws/NAME, if it exists. */
+static int read_shared(const char *variable, const char *name,
+                       char path[PATH_SIZE], struct buf *out, struct err *e)
 {
-	const char *file = env_get("AWS_SHARED_CREDENTIALS_FILE");
-	const char *home = env_get("HOME");
+	const char *file = env_get(variable), *home = env_get("HOME");
 
 	if (file != NULL)
-		(void)snprintf(out, PATH_SIZE, "%s", file);
+		(void)snprintf(path, PATH_SIZE, "%s", file);
 	else
-		(void)snprintf(out, PATH_SIZE, "%s/.aws/credentials",
-		               home == NULL ? "" : home);
+		(void)snprintf(path, PATH_SIZE, "%s/.aws/%s",
+		               home == NULL ? "" : home, name);
+	return file_read(path, out, e) < 0 && e->kind != ERR_MISSING ? -1 : 0;
+}
+
+/* The credentials file takes precedence. Keys of the two are never mixed. */
+static _Bool from_profile(struct aws_keys *k, const char *profile)
+{
+	const _Bool in_config = from_file(k, k->config.data, profile);
+	const struct s3_keys of_config = k->keys;
+
+	k->keys = (struct s3_keys){ .access = NULL };
+	if (from_file(k, k->file.data, profile))
+		return 1;
+	k->keys = of_config;
+	return in_config;
 }
 
 /* Get credentials from the instance role, the environment or a web identity
@@ -89,7 +117,7 @@ static int find_without_file(struct aws_keys *k, const struct aws_keys_from *o,
 	else
 		rc = aws_role_for_token(&k->file, &o->sts, e);
 	k->keys = (struct s3_keys){ .access = NULL };
-	if (rc == 1 && !from_file(&k->keys, k->file.data, "default"))
+	if (rc == 1 && !from_file(k, k->file.data, "default"))
 		return err_set(e, ERR_REMOTE,
 		               "the role's credentials are empty");
 	return rc;
@@ -99,9 +127,11 @@ static int find_in_file(struct aws_keys *k, const char *file, struct err *e)
 {
 	if (file_read_secret(file, &k->file, e) < 0)
 		return -1;
-	if (k->file.data != NULL && from_file(&k->keys, k->file.data,
-	                                      "default"))
+	if (from_file(k, k->file.data, "default")) {
+		/* The destination that names the file has its own settings. */
+		k->endpoint = k->region = k->ca_file = NULL;
 		return 0;
+	}
 	return err_set(e, ERR_USAGE, "'%s' has no aws_access_key_id and "
 	               "aws_secret_access_key in the '[default]' section",
 	               file);
@@ -119,12 +149,15 @@ int aws_keys_find(struct aws_keys *k, const struct aws_keys_from *o,
 	rc = find_without_file(k, o, e);
 	if (rc != 0)
 		return rc < 0 ? -1 : 0;
-	default_path(path);
+	if (profile == NULL)
+		profile = env_get("AWS_DEFAULT_PROFILE");
 	if (profile == NULL)
 		profile = "default";
-	if (file_read(path, &k->file, e) < 0 && e->kind != ERR_MISSING)
+	if (read_shared("AWS_CONFIG_FILE", "config", path, &k->config, e) < 0 ||
+	    read_shared("AWS_SHARED_CREDENTIALS_FILE", "credentials", path,
+	                &k->file, e) < 0)
 		return -1;
-	if (k->file.data != NULL && from_file(&k->keys, k->file.data, profile))
+	if (from_profile(k, profile))
 		return 0;
 	(void)err_set(e, ERR_USAGE,
 	              "no S3 credentials found in AWS_ACCESS_KEY_ID and "
@@ -137,5 +170,6 @@ int aws_keys_find(struct aws_keys *k, const struct aws_keys_from *o,
 void aws_keys_clear(struct aws_keys *k)
 {
 	file_wipe(&k->file);
-	k->keys = (struct s3_keys){ .access = NULL };
+	file_wipe(&k->config);
+	*k = (struct aws_keys)AWS_KEYS_INIT;
 }

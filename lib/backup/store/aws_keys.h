@@ -1,5 +1,5 @@
 /* aws_keys.h - find credentials as the AWS tools do: in the environment,
- * through a web identity token, or in ~/.aws/credentials. */
+ * through a web identity token, or in a profile in ~/.aws. */
 #ifndef STORE_AWS_KEYS_H
 #define STORE_AWS_KEYS_H
 
@@ -7,10 +7,13 @@
 #include "backup/store/s3_sign.h"
 
 struct aws_keys {
-	struct buf file;                /* storage for `keys` */
+	struct buf file, config;        /* storage for the strings */
 	struct s3_keys keys;
+	/* The settings of the profile that supplied the keys, or NULL. */
+	const char *endpoint, *region, *ca_file;
 };
-#define AWS_KEYS_INIT { .file = BUF_INIT(BUF_MAX_TEXT) }
+#define AWS_KEYS_INIT \
+	{ .file = BUF_INIT(BUF_MAX_TEXT), .config = BUF_INIT(BUF_MAX_TEXT) }
 
 struct aws_keys_from {
 	/* If set, use only this file, which must be private to its owner. */

@@ -52,6 +52,24 @@ _Bool store_url_lacks_tls(const char *text, const char *endpoint)
 	       str_has_prefix(endpoint, "http://");
 }
 
+static const char *find_ca_file(const struct store_url *a)
+{
+	if (a->ca_file != NULL || store_url_lacks_tls(a->at, a->endpoint))
+		return a->ca_file;
+	return env_get("AWS_CA_BUNDLE");
+}
+
+static void apply_profile(struct s3_options *o, const struct aws_keys *found)
+{
+	o->keys = found->keys;
+	if (o->endpoint == NULL)
+		o->endpoint = found->endpoint;
+	if (o->region == NULL)
+		o->region = found->region;
+	if (o->ca_file == NULL)
+		o->ca_file = found->ca_file;
+}
+
 static int open_bucket(struct store **out, const struct store_url *a,
                        const volatile sig_atomic_t *stop, struct err *e)
 {
@@ -64,9 +82,9 @@ static int open_bucket(struct store **out, const struct store_url *a,
 			.endpoint = find_endpoint(a->endpoint),
 			.region = value_or_env(a->region, "AWS_REGION",
 			                       "AWS_DEFAULT_REGION"),
-			.bucket = bucket, .ca_file = a->ca_file, .stop = stop,
+			.bucket = bucket, .ca_file = find_ca_file(a),
 			.style = a->style, .keys = a->keys, .hurry = a->hurry,
-			.sse = a->sse,
+			.sse = a->sse, .stop = stop,
 		},
 		.directory = at + n, .notes = a->notes,
 		.versions_at_ms = a->versions_at_ms,
@@ -74,14 +92,14 @@ static int open_bucket(struct store **out, const struct store_url *a,
 	const struct aws_keys_from from = {
 		.file = a->keys_file, .machine = a->machine_role,
 		.sts = { .endpoint = o.s3.endpoint, .region = o.s3.region,
-		            .ca_file = a->ca_file, .stop = stop },
+		         .ca_file = o.s3.ca_file, .stop = stop },
 	};
 	int rc = 0;
 
 	(void)snprintf(bucket, sizeof(bucket), "%.*s", (int)n, at);
 	if (a->keys.access == NULL) {
 		rc = aws_keys_find(&found, &from, e);
-		o.s3.keys = found.keys;
+		apply_profile(&o.s3, &found);
 	}
 	if (rc == 0)
 		rc = s3_store_open(out, &o, e);
