@@ -54,40 +54,33 @@ static const char *last_word(const char *text)
 	return space != NULL ? space + 1 : text;
 }
 
-static _Bool is_implemented_by(const struct backend_route *r, const char *word)
+/* Does `word` name the command, now or formerly? */
+static _Bool is_match(const struct cli_cmd *c, const char *word)
 {
-	if (r->backend == BACKEND_NONE)
-		return 0;
-	return strcmp(r->action != NULL ? r->action : r->command, word) == 0;
-}
-
-/* Does `word` name the command, in lifeboat or in one of the backends? */
-static _Bool is_match(const struct frontend_command *c, const char *word)
-{
-	return strcmp(last_word(c->cmd.name), word) == 0 ||
-	       is_implemented_by(&c->route, word);
+	return strcmp(last_word(c->name), word) == 0 ||
+	       cli_has_word(c->similar, word);
 }
 
 /* List the matching commands whose name starts with the word `group`, or all
  * matching commands if it is NULL. */
 static void list_matches(const char *group, const char *word, struct buf *out)
 {
-	const struct frontend_command *c = commands_frontend.commands;
+	const struct cli_cmd *c = commands_program.cmds;
 
-	for (; c->cmd.name != NULL; c++)
+	for (; c->name != NULL; c++)
 		if (is_match(c, word) &&
-		    (group == NULL || cli_subcommand(&c->cmd, group) != NULL))
+		    (group == NULL || cli_subcommand(c, group) != NULL))
 			buf_printf(out, "%s'lifeboat %s'",
-			           out->len > 0 ? " or " : "", c->cmd.name);
+			           out->len > 0 ? " or " : "", c->name);
 }
 
 static _Bool is_group(const char *word)
 {
-	const struct frontend_command *c = commands_frontend.commands;
+	const struct cli_cmd *c = commands_program.cmds;
 
-	while (c->cmd.name != NULL && cli_subcommand(&c->cmd, word) == NULL)
+	while (c->name != NULL && cli_subcommand(c, word) == NULL)
 		c++;
-	return c->cmd.name != NULL;
+	return c->name != NULL;
 }
 
 static _Bool advise_command(const struct cli *cli, const char *text,
@@ -140,7 +133,7 @@ _Bool advice_give(const struct cli *cli, enum cli_unknown what,
 {
 	if (what == CLI_UNKNOWN_COMMAND)
 		return advise_command(cli, text, e);
-	if (strcmp(cli->program->name, commands_frontend.program.name) != 0)
+	if (cli->program->is_legacy)
 		return 0;
 	if (what == CLI_UNKNOWN_OPTION)
 		return advise_option(cli, text, e);

@@ -2,9 +2,9 @@
 #ifndef LIFEBOAT_ADVICE_H
 #define LIFEBOAT_ADVICE_H
 
-#include "util/cli/cli_line.h"
+#include "util/cli/cli.h"
 
-/* The cli_advisor for lifeboat and for all of its links. */
+/* The `advise` function of lifeboat and of all of its links. */
 _Bool advice_give(const struct cli *cli, enum cli_unknown what,
                   const char *text, struct err *e);
 

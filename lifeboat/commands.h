@@ -2,8 +2,8 @@
 #ifndef LIFEBOAT_COMMANDS_H
 #define LIFEBOAT_COMMANDS_H
 
-#include "lifeboat/frontend.h"
+#include "util/cli/cli.h"
 
-extern const struct frontend commands_frontend;
+extern const struct cli_program commands_program;
 
 #endif

@@ -1,12 +1,9 @@
-/* options.h - the command line of lifeboat-restore. */
+/* options.h - the options of the restore and inspection commands. */
 #ifndef RESTORE_OPTIONS_H
 #define RESTORE_OPTIONS_H
 
 #include "util/cli/cli.h"
 
-extern const struct cli_program restore_program;
-
-/* Run a lifeboat-restore command line and return the exit code. */
-int restore_main(int argc, char **argv);
+extern const struct cli_schema restore_schema;
 
 #endif

@@ -1,12 +1,9 @@
-/* options.h - the command line of lifeboat-snapshotd. */
+/* options.h - the options of the backup commands and the daemon. */
 #ifndef SNAPSHOTD_OPTIONS_H
 #define SNAPSHOTD_OPTIONS_H
 
 #include "util/cli/cli.h"
 
-extern const struct cli_program snapshotd_program;
-
-/* Run a lifeboat-snapshotd command line and return the exit code. */
-int snapshotd_main(int argc, char **argv);
+extern const struct cli_schema snapshotd_schema;
 
 #endif

@@ -173,12 +173,15 @@ static int adopt(const struct settings *s, const char *file, struct err *e)
 
 int provision_cmd_adopt(void *config, int argc, char **argv)
 {
-	const char *file = provision_cluster_file(argc, argv);
+	const struct settings *s = config;
+	const char *file = s->cluster_yml;
 	struct lock lock = LOCK_INIT;
 	struct err e = ERR_INIT;
 	int rc = state_file_lock(file, &lock, &e) < 0 ? -1
 	                                              : adopt(config, file, &e);
 
+	(void)argc;
+	(void)argv;
 	lock_drop(&lock);
 	if (rc < 0)
 		return provision_fail(&e);

@@ -405,46 +405,10 @@ static int rotate(const struct settings *s, const char *file, struct err *e)
 	return rc;
 }
 
-/* ---- dispatch ---- */
+/* ---- the commands ---- */
 
-struct action {
-	const char *name;
-	int (*run)(const struct settings *s, const char *file, struct err *e);
-	/* option groups that it accepts */
-	_Bool creates, recovers, rotates;
-};
-
-static const struct action actions[] = {
-	{ "list", list, 0, 0, 0 },
-	{ "create", create, 1, 0, 0 },
-	{ "recover", recover, 0, 1, 0 },
-	{ "rotate", rotate, 0, 0, 1 },
-};
-
-/* Refuse options that the action would ignore. */
-static int check_options(const struct action *a, const struct settings *s,
-                         struct err *e)
+static int check_options(const struct settings *s, struct err *e)
 {
-	const char *wrong = NULL;
-
-	if (!a->recovers && s->snapshot != NULL)
-		wrong = "--snapshot";
-	else if (!a->creates && s->dry_run)
-		wrong = "--dry-run";
-	else if (!a->creates && (s->ca_cert != NULL || s->ca_key != NULL))
-		wrong = "--ca-cert or --ca-key";
-	else if (!a->rotates && s->service != 0)
-		wrong = "--service";
-	else if (!a->rotates && s->accept_new_hosts)
-		wrong = "--accept-new-hosts";
-	else if (!a->rotates && s->timeout_factor != 0)
-		wrong = "--timeout-factor";
-	else if (!a->rotates &&
-	         (s->rotate_ca || s->drop_old_ca || s->drop_old_tokens))
-		wrong = "--rotate-ca, --drop-old-ca or --drop-old-tokens";
-	if (wrong != NULL)
-		return err_set(e, ERR_USAGE, "'cert %s' does not accept %s",
-		               a->name, wrong);
 	if (s->rotate_ca + s->drop_old_ca + s->drop_old_tokens +
 	    (s->service != 0) > 1)
 		return err_set(e, ERR_USAGE,
@@ -459,25 +423,42 @@ static int check_options(const struct action *a, const struct settings *s,
 	return 0;
 }
 
-int provision_cmd_cert(void *config, int argc, char **argv)
+static int run(const struct settings *s,
+               int (*action)(const struct settings *s, const char *file,
+                             struct err *e))
 {
-	const struct settings *s = config;
-	const struct action *a = NULL;
 	struct err e = ERR_INIT;
-	int rc;
+	int rc = check_options(s, &e);
 
-	for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++)
-		if (strcmp(argv[0], actions[i].name) == 0)
-			a = &actions[i];
-	if (a == NULL) {
-		(void)err_set(&e, ERR_USAGE, "unknown command 'cert %s'",
-		              argv[0]);
-		(void)err_hint(&e, "use 'cert list', 'cert create', 'cert "
-		               "recover' or 'cert rotate'");
-		return provision_fail(&e);
-	}
-	rc = check_options(a, s, &e);
 	if (rc == 0)
-		rc = a->run(s, provision_cluster_file(argc - 1, argv + 1), &e);
+		rc = action(s, s->cluster_yml, &e);
 	return rc < 0 ? provision_fail(&e) : rc;
+}
+
+int provision_cmd_cert_list(void *config, int argc, char **argv)
+{
+	(void)argc;
+	(void)argv;
+	return run(config, list);
+}
+
+int provision_cmd_cert_create(void *config, int argc, char **argv)
+{
+	(void)argc;
+	(void)argv;
+	return run(config, create);
+}
+
+int provision_cmd_cert_recover(void *config, int argc, char **argv)
+{
+	(void)argc;
+	(void)argv;
+	return run(config, recover);
+}
+
+int provision_cmd_cert_rotate(void *config, int argc, char **argv)
+{
+	(void)argc;
+	(void)argv;
+	return run(config, rotate);
 }

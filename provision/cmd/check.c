@@ -271,12 +271,14 @@ static int check_hosts(const struct settings *s, const char *file,
 int provision_cmd_check(void *config, int argc, char **argv)
 {
 	const struct settings *s = config;
-	const char *file = provision_cluster_file(argc, argv);
+	const char *file = s->cluster_yml;
 	struct config c = CONFIG_INIT;
 	struct diag n = DIAG_INIT;
 	struct err e = ERR_INIT;
 	int rc = config_read(&c, file, &n, &e);
 
+	(void)argc;
+	(void)argv;
 	if (rc == 0)
 		validate_check(&c, &n);
 	if (rc == 0 && validate_security_has_secret(&c))

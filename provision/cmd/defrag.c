@@ -95,8 +95,10 @@ int provision_cmd_defrag(void *config, int argc, char **argv)
 	struct err e = ERR_INIT;
 	int rc;
 
+	(void)argc;
+	(void)argv;
 	session.events.json = s->json;
-	rc = session_open(&session, provision_cluster_file(argc, argv), &o, &e);
+	rc = session_open(&session, s->cluster_yml, &o, &e);
 	if (rc == 0)
 		rc = add_members(&d, &session, &e);
 	if (rc == 0)

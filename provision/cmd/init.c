@@ -87,17 +87,19 @@ static int write_new(const char *file, const struct buf *text, struct err *e)
 
 int provision_cmd_init(void *config, int argc, char **argv)
 {
+	const struct settings *s = config;
 	struct answers a = {
 		.control = "192.168.0.11 192.168.0.12 192.168.0.13",
 		.workers = "192.168.0.14", .user = "root",
 		.balancer = "",
 	};
-	const char *file = provision_cluster_file(argc, argv);
+	const char *file = s->cluster_yml;
 	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 	struct err e = ERR_INIT;
 	int rc;
 
-	(void)config;
+	(void)argc;
+	(void)argv;
 	k8s_release_newest("", a.version);
 	if (isatty(0)) {
 		prompt("control plane nodes (with etcd)", a.control);

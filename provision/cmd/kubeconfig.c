@@ -52,7 +52,7 @@ static void warn_of_readers(void)
 int provision_cmd_kubeconfig(void *config, int argc, char **argv)
 {
 	const struct settings *s = config;
-	const char *file = provision_cluster_file(argc, argv);
+	const char *file = s->cluster_yml;
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct config c = CONFIG_INIT;
 	struct state state = STATE_INIT;
@@ -60,6 +60,8 @@ int provision_cmd_kubeconfig(void *config, int argc, char **argv)
 	char path[STATE_FILE_PATH];
 	int rc = 0;
 
+	(void)argc;
+	(void)argv;
 	if (s->user == NULL && s->group != NULL)
 		rc = err_set(&e, ERR_USAGE, "--group requires --user");
 	if (rc == 0)

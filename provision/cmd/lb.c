@@ -22,8 +22,10 @@ int provision_cmd_lb(void *config, int argc, char **argv)
 	struct config c = CONFIG_INIT;
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
-	int rc = validate_read(provision_cluster_file(argc, argv), &c, &e);
+	int rc = validate_read(s->cluster_yml, &c, &e);
 
+	(void)argc;
+	(void)argv;
 	if (rc == 0)
 		rc = nginx_conf_read(&c, &b, &e);
 	override(&b.listen, s->listen);

@@ -495,9 +495,11 @@ int provision_cmd_plan(void *config, int argc, char **argv)
 		.none_left = ERR_INIT, .steps = STRVEC_INIT,
 	};
 	struct err e = ERR_INIT;
-	const char *file = provision_cluster_file(argc, argv);
+	const char *file = p.s->cluster_yml;
 	int rc = validate_read(file, &p.c, &e);
 
+	(void)argc;
+	(void)argv;
 	if (rc == 0)
 		rc = k8s_release_open(&p.k, &p.c, &e);
 	if (rc == 0 && p.s->running != NULL)

@@ -183,10 +183,12 @@ int provision_cmd_remove(void *config, int argc, char **argv)
 		.changes = j.s->force,
 		.removes = 1,
 	};
-	const char *file = provision_cluster_file(argc, argv);
+	const char *file = j.s->cluster_yml;
 	struct err e = ERR_INIT;
 	int rc = state_file_lock(file, &j.lock, &e);
 
+	(void)argc;
+	(void)argv;
 	j.session.events.json = j.s->json;
 	if (rc == 0)
 		rc = session_open(&j.session, file, &o, &e);

@@ -1,4 +1,4 @@
-/* snapshot.c - save, list and fetch snapshots on the hosts of a cluster. */
+/* snapshot.c - save and list snapshots on the hosts of a cluster. */
 #include "provision/cmd/commands.h"
 
 #include <inttypes.h>
@@ -152,7 +152,7 @@ static int summarize(const struct saving *j, _Bool json, struct err *e)
 }
 
 static int save(const struct settings *s, struct session *session,
-                const char *name, struct err *e)
+                struct err *e)
 {
 	size_t count = session->fleet.count;
 	struct saving j = {
@@ -162,7 +162,6 @@ static int save(const struct settings *s, struct session *session,
 	};
 	int rc = 0;
 
-	(void)name;
 	if (j.output == NULL || j.hosts == NULL) {
 		rc = err_nomem(e);
 		goto out;
@@ -319,13 +318,12 @@ static int fail_incomplete(const struct snapshots *all,
 }
 
 static int list(const struct settings *s, struct session *session,
-                const char *name, struct err *e)
+                struct err *e)
 {
 	struct timelines timelines = TIMELINES_INIT;
 	struct snapshots all = SNAPSHOTS_INIT;
 	int rc = snapshots_read(&all, session, e);
 
-	(void)name;
 	if (rc == 0)
 		snapshots_add_store(&all, session);
 	if (rc == 0)
@@ -341,84 +339,39 @@ static int list(const struct settings *s, struct session *session,
 	return rc;
 }
 
-/* ---- dispatch ---- */
+/* ---- the commands ---- */
 
-struct action {
-	const char *name;
-	int (*run)(const struct settings *s, struct session *session,
-	           const char *name, struct err *e);
-	int names;                      /* number of arguments before FILE */
-};
-
-static const struct action actions[] = {
-	{ "save", save, 0 }, { "list", list, 0 }, { "fetch", NULL, 1 },
-};
-
-static int choose(const struct settings *s, int argc, char **argv,
-                  const struct action **out, struct err *e)
+static int run(const struct settings *s,
+               int (*action)(const struct settings *s, struct session *session,
+                             struct err *e))
 {
-	const struct action *a = NULL;
-
-	for (size_t i = 0; i < sizeof(actions) / sizeof(actions[0]); i++)
-		if (strcmp(argv[0], actions[i].name) == 0)
-			a = &actions[i];
-	if (a == NULL) {
-		(void)err_set(e, ERR_USAGE, "unknown command 'snapshot %s'",
-		              argv[0]);
-		return err_hint(e, "use 'snapshot save', 'snapshot list' or "
-		                "'snapshot fetch NAME'");
-	}
-	if (argc <= a->names)
-		return err_set(e, ERR_USAGE,
-		               "no snapshot given: specify 'latest' or a name "
-		               "from 'lifeboat snapshot list --cluster FILE'");
-	if (argc > a->names + 2)
-		return err_set(e, ERR_USAGE,
-		               "'snapshot %s': unexpected argument '%s'",
-		               a->name, argv[a->names + 2]);
-	if (s->name != NULL && a->run != save)
-		return err_set(e, ERR_USAGE,
-		               "--name only applies to 'snapshot save'");
-	if (s->accept_reset && a->run != save)
-		return err_set(e, ERR_USAGE, "--accept-reset only applies to "
-		               "'snapshot save'");
-	if (s->output != NULL && a->run != NULL)
-		return err_set(e, ERR_USAGE,
-		               "--output only applies to 'snapshot fetch'");
-	*out = a;
-	return 0;
-}
-
-int provision_cmd_snapshot(void *config, int argc, char **argv)
-{
-	const struct settings *s = config;
 	const struct fleet_options o = {
 		.roles = CONFIG_ETCD,
 		.accept_new = s->accept_new_hosts,
 		.stop = interrupt_by_signal(),
 	};
 	struct session session = SESSION_INIT;
-	const struct action *a = NULL;
 	struct err e = ERR_INIT;
-	int rc = choose(s, argc, argv, &a, &e);
+	int rc;
 
-	if (rc == 0 && a->run == NULL) {
-		static char here[] = BACKUP_FLAGS_CLUSTER;
-		struct settings own = *s;
-
-		if (s->backups.legacy)
-			own.backups.cluster = argc > 2 ? argv[2] : here;
-		own.backups.accept_new_hosts |= s->accept_new_hosts;
-		return provision_cmd_fetch(&own, 1, argv + 1);
-	}
 	session.store = &s->store;
+	rc = session_open(&session, s->cluster_yml, &o, &e);
 	if (rc == 0)
-		rc = session_open(&session,
-		                  provision_cluster_file(argc - 1 - a->names,
-		                                         argv + 1 + a->names),
-		                  &o, &e);
-	if (rc == 0)
-		rc = a->run(s, &session, argv[a->names], &e);
+		rc = action(s, &session, &e);
 	session_close(&session);
 	return rc == 0 ? 0 : provision_fail(&e);
+}
+
+int provision_cmd_save(void *config, int argc, char **argv)
+{
+	(void)argc;
+	(void)argv;
+	return run(config, save);
+}
+
+int provision_cmd_list(void *config, int argc, char **argv)
+{
+	(void)argc;
+	(void)argv;
+	return run(config, list);
 }

@@ -394,8 +394,9 @@ int provision_cmd_status(void *config, int argc, char **argv)
 	struct err e = ERR_INIT;
 	int rc;
 
-	rc = session_open(&l.session, provision_cluster_file(argc, argv), &o,
-	                  &e);
+	(void)argc;
+	(void)argv;
+	rc = session_open(&l.session, s->cluster_yml, &o, &e);
 	if (rc == 0)
 		rc = status_collect(&l, &e);
 	if (rc == 0) {

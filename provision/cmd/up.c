@@ -490,10 +490,10 @@ int up_run(const struct settings *s, const char *file, enum up_certs certs,
 
 int provision_cmd_up(void *config, int argc, char **argv)
 {
+	const struct settings *s = config;
 	struct err e = ERR_INIT;
 
-	return up_run(config, provision_cluster_file(argc, argv), UP_KEEP,
-	              &e) == 0
-	              ? 0
-	              : provision_fail(&e);
+	(void)argc;
+	(void)argv;
+	return up_run(s, s->cluster_yml, UP_KEEP, &e) == 0 ? 0 : cli_fail(&e);
 }

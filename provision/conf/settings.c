@@ -7,11 +7,6 @@ const char *const settings_services[] = {
 	SETTINGS_SECRETS, NULL,
 };
 
-const char *provision_cluster_file(int argc, char **argv)
-{
-	return argc > 0 ? argv[0] : "cluster.yml";
-}
-
 int provision_fail(const struct err *e)
 {
 	return cli_fail(e);

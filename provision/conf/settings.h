@@ -6,7 +6,8 @@
 #include "cluster/plan/s3_flags.h"
 
 struct settings {
-	char *config;                   /* always NULL: no configuration file */
+	const struct cli *cli;
+	char *cluster_yml;
 	struct backup_flags backups;
 	_Bool json, hosts, accept_new_hosts;
 	char *node_size, *running;
@@ -34,8 +35,6 @@ extern const char *const settings_services[];
 #define SETTINGS_TOKENS "tokens"
 #define SETTINGS_SECRETS "secrets"
 
-/* Return the cluster.yml in the arguments, or the default one. */
-const char *provision_cluster_file(int argc, char **argv);
 /* Print `e` to standard error and return its exit code. */
 int provision_fail(const struct err *e);
 

@@ -434,13 +434,12 @@ static int run(const struct settings *s, enum recovery_command command)
 	r.accept_missing_keys = s->accept_missing_keys;
 	r.explicit_target = s->explicit_target;
 	r.command = command;
+	/* The default of --ssh is safe: it is refused while etcd has quorum. */
 	if (s->snapshot == NULL && !s->abort && !pitr_is_asked(&r.target) &&
-	    s->timeline == NULL)
-		rc = err_set(&e, ERR_USAGE, "no snapshot given: specify a "
-		             "file, the name of a snapshot %s, or 'latest'",
-		             command == RECOVERY_REBUILD
-		             ? "in the S3 bucket of cluster.yml"
-		             : "on the hosts");
+	    s->timeline == NULL && (s->ssh == NULL || !s->explicit_target))
+		rc = err_set(&e, ERR_USAGE, "no snapshot given; a restore "
+		             "needs a target: a snapshot, 'latest', --at TIME "
+		             "or --revision N");
 	if (rc == 0)
 		rc = pitr_fix_time(&r.target, r.at, &e);
 	if (rc == 0)
@@ -463,7 +462,7 @@ int restore_cmd_cluster(void *config, int argc, char **argv)
 	return run(config, RECOVERY_CLUSTER);
 }
 
-int cluster_rebuild(void *config, int argc, char **argv)
+int restore_cmd_rebuild(void *config, int argc, char **argv)
 {
 	(void)argc;
 	(void)argv;

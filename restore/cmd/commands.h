@@ -7,7 +7,9 @@
 
 /* Commands that connect to the hosts of a cluster. */
 int restore_cmd_cluster(void *config, int argc, char **argv);
-int cluster_rebuild(void *config, int argc, char **argv);
+int restore_cmd_rebuild(void *config, int argc, char **argv);
+int restore_cmd_member_list(void *config, int argc, char **argv);
+int restore_cmd_member_replace(void *config, int argc, char **argv);
 int restore_cmd_member(void *config, int argc, char **argv);
 int restore_cmd_doctor(void *config, int argc, char **argv);
 int restore_cmd_drill(void *config, int argc, char **argv);

@@ -11,10 +11,23 @@
 /* The default cluster.yml is used only if it exists. */
 static _Bool uses_cluster(const struct settings *s, int argc)
 {
-	if (argc > 0 || s->cluster_yml == NULL || s->cluster_yml[0] == '\0')
+	if (argc > 0 || s->cluster_yml[0] == '\0' ||
+	    (!s->backups.legacy && cli_typed(s->cli, "endpoints") != NULL))
 		return 0;
 	return strcmp(s->cluster_yml, "cluster.yml") != 0 ||
 	       access(s->cluster_yml, F_OK) == 0;
+}
+
+static int check_options(const struct settings *s, int argc, struct err *e)
+{
+	if (argc > 0 && cli_typed(s->cli, "cluster") != NULL)
+		return err_set(e, ERR_USAGE, "--cluster cannot be combined "
+		               "with data directories");
+	if (s->etcd.endpoints == NULL &&
+	    cli_first_typed(s->cli, "cacert cert key") != NULL)
+		return err_set(e, ERR_USAGE, "--cacert, --cert and --key need "
+		               "--endpoints");
+	return settings_check_cluster(s, e);
 }
 
 int restore_cmd_doctor(void *config, int argc, char **argv)
@@ -26,7 +39,7 @@ int restore_cmd_doctor(void *config, int argc, char **argv)
 	int rc = -1;
 
 	(void)interrupt_by_signal();
-	if (d != NULL)
+	if (d != NULL && (s->backups.legacy || check_options(s, argc, &e) == 0))
 		rc = uses_cluster(s, argc)
 		     ? diagnosis_hosts(d, s, &e)
 		     : diagnosis_local(d, s, argv, (size_t)argc, &found, &e);

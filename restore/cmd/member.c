@@ -8,6 +8,7 @@
 #include "cluster/engine/component.h"
 #include "cluster/rollout/member_join.h"
 #include "cluster/rollout/rollout_steps.h"
+#include "restore/member/local_etcd.h"
 #include "restore/member/member_replace.h"
 #include "util/base/interrupt.h"
 
@@ -108,6 +109,70 @@ static int replace_on_host(const struct settings *s, const char *name,
 	lock_drop(&lock);
 	return rc;
 }
+
+/* Return 1 to use the cluster.yml, or 0 to use `s->etcd`, which may then borrow
+ * from `local`.  The order of precedence is an option, the cluster.yml in the
+ * current directory, $ETCDCTL_ENDPOINTS, and the etcd of this host. */
+static int choose_members(struct settings *s, struct distro_etcd *local,
+                          _Bool changes_members, struct err *e)
+{
+	const char *direct = cli_first_typed(s->cli, changes_members
+		? "start cacert cert key"
+		: "cacert cert key user password-file");
+	int found;
+
+	if (cli_typed(s->cli, "endpoints") != NULL)
+		return 0;
+	if (cli_typed(s->cli, "cluster") || access(s->cluster_yml, F_OK) == 0) {
+		if (direct == NULL)
+			return settings_check_cluster(s, e) < 0 ? -1 : 1;
+		return err_set(e, ERR_USAGE, "--%s needs --endpoints; without "
+		               "it, the cluster.yml is used", direct);
+	}
+	if (s->etcd.endpoints != NULL)
+		return 0;
+	found = local_etcd_connect(&s->etcd, local, changes_members, e);
+	if (found != 0)
+		return found < 0 ? -1 : 0;
+	(void)err_set(e, ERR_USAGE, "cluster.yml not found in the current "
+	              "directory");
+	return err_hint(e, "name it with --cluster, or give the --endpoints of "
+	                "running members, with --cacert, --cert and --key");
+}
+
+/* With a cluster.yml, `cluster status` runs instead. */
+int restore_cmd_member_list(void *config, int argc, char **argv)
+{
+	struct settings s = *(const struct settings *)config;
+	struct distro_etcd local;
+	struct err e = ERR_INIT;
+	int rc = choose_members(&s, &local, 0, &e);
+
+	(void)argc;
+	(void)argv;
+	if (rc == 0)
+		rc = member_replace_list(&s, &e);
+	return rc < 0 ? restore_fail(&e) : rc;
+}
+
+int restore_cmd_member_replace(void *config, int argc, char **argv)
+{
+	struct settings s = *(const struct settings *)config;
+	struct distro_etcd local;
+	struct err e = ERR_INIT;
+	int rc = settings_check_ssh(&s, &e);
+
+	(void)argc;
+	if (rc == 0)
+		rc = s.ssh != NULL ? 1 : choose_members(&s, &local, 1, &e);
+	if (rc == 1)
+		rc = replace_on_host(&s, argv[0], &e);
+	else if (rc == 0)
+		rc = member_replace(&s, argv[0], &e);
+	return rc < 0 ? restore_fail(&e) : rc;
+}
+
+/* ---- lifeboat-restore member, which does both ---- */
 
 static int refuse(const struct settings *s, _Bool has_file, struct err *e)
 {

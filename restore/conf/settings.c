@@ -1,5 +1,15 @@
-/* settings.c - error reporting for the restore and inspection commands. */
+/* settings.c - helpers for the restore and inspection commands. */
 #include "restore/conf/settings.h"
+
+#include <unistd.h>
+
+int settings_check_cluster(const struct settings *s, struct err *e)
+{
+	if (!cli_typed(s->cli, "cluster") || access(s->cluster_yml, F_OK) == 0)
+		return 0;
+	return err_set(e, ERR_MISSING, "cluster.yml '%.300s' not found",
+	               s->cluster_yml);
+}
 
 int restore_fail(const struct err *e)
 {

@@ -11,7 +11,7 @@
 #include "restore/conf/print_notice.h"
 
 struct settings {
-	char *config;                   /* always NULL: no configuration file */
+	const struct cli *cli;
 	struct backup_flags backups;
 	char *data_dir, *wal_dir;
 	char *name, *initial_cluster, *initial_cluster_token;
@@ -82,6 +82,9 @@ static inline int settings_check_ssh(const struct settings *s, struct err *e)
 	       : err_set(e, ERR_USAGE, "--lost needs --ssh; with a "
 	                 "cluster.yml, remove lost hosts from that file");
 }
+
+/* Fail with ERR_MISSING if --cluster names a file that does not exist. */
+int settings_check_cluster(const struct settings *s, struct err *e) MUST_USE;
 
 enum settings_output { SETTINGS_YAML, SETTINGS_JSON, SETTINGS_RAW };
 

@@ -1,4 +1,4 @@
-/* commands.h - the entry points of the subcommands, which options.c describes.
+/* commands.h - the backup commands and the daemon.
  *
  * `config` is the struct settings, and `argv` holds the positional arguments.
  * Each function returns the exit code. */
@@ -6,6 +6,7 @@
 #define SNAPSHOTD_COMMANDS_H
 
 int snapshotd_cmd_run(void *config, int argc, char **argv);
+int snapshotd_cmd_check(void *config, int argc, char **argv);
 int snapshotd_cmd_install(void *config, int argc, char **argv);
 int snapshotd_cmd_uninstall(void *config, int argc, char **argv);
 

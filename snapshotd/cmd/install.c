@@ -37,8 +37,8 @@ struct install {
 static int check_root(const struct settings *s, struct err *e)
 {
 	return geteuid() == 0 ? 0
-	       : err_set(e, ERR_REFUSED, "'lifeboat daemon %s' must be run as "
-	                 "root", s->cli->cmd->name);
+	       : err_set(e, ERR_REFUSED, "'%s %s' must be run as root",
+	                 s->cli->program->name, s->cli->cmd->name);
 }
 
 static int check_service(struct install *in, struct err *e)

@@ -10,7 +10,6 @@
 #include <sys/signalfd.h>
 #include <unistd.h>
 
-#include "snapshotd/cmd/config_check.h"
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/daemon/directory.h"
 #include "snapshotd/monitor/metrics_update.h"
@@ -235,10 +234,8 @@ int snapshotd_cmd_run(void *config, int argc, char **argv)
 	struct err e = ERR_INIT;
 	int rc;
 
-	(void)argc;
-	(void)argv;
 	if (d.settings->check)
-		return config_check_report(d.settings);
+		return snapshotd_cmd_check(config, argc, argv);
 	rc = start(&d, &e);
 	if (rc == 0) {
 		log_start(&d);

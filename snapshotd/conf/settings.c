@@ -11,19 +11,6 @@
 
 volatile sig_atomic_t settings_stop;
 
-static struct {
-	const struct cli_program *program;
-	int argc;
-	char **argv;
-} line;
-
-void settings_remember(const struct cli_program *program, int argc, char **argv)
-{
-	line.program = program;
-	line.argc = argc;
-	line.argv = argv;
-}
-
 /* Refuse a reload that changes `dir` or `listen`: the daemon holds a lock in
  * that directory, and monitoring depends on that address. */
 static int check_fixed(const struct settings *s, const struct settings *fresh,
@@ -40,17 +27,15 @@ int settings_reload(struct settings *s, struct schedule *schedule,
                     struct err *e)
 {
 	struct settings fresh, old = *s;
-	struct cli cli;
 
-	if (cli_parse(&cli, line.program, &fresh, line.argc, line.argv,
-	              e) < 0 || check_fixed(s, &fresh, e) < 0 ||
+	if (cli_load(s->cli, &fresh, e) < 0 || check_fixed(s, &fresh, e) < 0 ||
 	    discovery_apply(&fresh, e) < 0 ||
 	    settings_schedule(&fresh, schedule, e) < 0) {
-		cli_clear(&cli, &fresh);
+		cli_unload(s->cli, &fresh);
 		return -1;
 	}
 	*s = fresh;
-	cli_clear(&cli, &old);
+	cli_unload(s->cli, &old);
 	return 0;
 }
 

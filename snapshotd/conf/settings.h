@@ -36,7 +36,7 @@ enum settings_node_files {
 };
 
 struct settings {
-	const struct cli *cli;          /* not valid after a reload */
+	struct cli *cli;
 	char *config;                   /* path of snapshotd.yml */
 	struct backup_flags backups;
 	const char *config_read;        /* the file that was read, or NULL */
@@ -98,11 +98,8 @@ void settings_take(const struct settings *s, const char *node,
 /* Create a client for the configured etcd, or return NULL. */
 struct etcd_client *settings_connect(const struct settings *s,
                                      struct err *e) MUST_USE;
-/* Keep a reference to the command line for settings_reload(). */
-void settings_remember(const struct cli_program *program, int argc,
-                       char **argv);
-/* Parse the command line and the file again, and compute the new schedule.  On
- * failure `s` is unchanged. */
+/* Read the file again, and compute the new schedule.  The command line still
+ * overrides it.  On failure `s` is unchanged. */
 int settings_reload(struct settings *s, struct schedule *schedule,
                     struct err *e) MUST_USE;
 /* Compute the snapshot schedule. */

@@ -179,7 +179,7 @@ static int refuse_option(const struct cli_opt *o, enum cli_from from,
 static int add_options(const struct settings *s, const struct yaml_node *file,
                        struct buf *text, struct err *e)
 {
-	const struct cli_opt *opts = s->cli->program->opts;
+	const struct cli_opt *opts = s->cli->handler->schema->opts;
 	struct buf value = BUF_INIT(BUF_MAX_CONFIG);
 	int rc = 0;
 

@@ -34,7 +34,7 @@ JSON_SECTIONS = {
     "restore/history/*.c": "ls, diff and log",
     "restore/member/member_start_hint.c": "Progress events",
     "restore/member/*.c": "member list",
-    "snapshotd/cmd/config_check.c": "daemon check",
+    "snapshotd/cmd/check.c": "daemon check",
     "snapshotd/cmd/delete.c": "snapshot delete",
     "snapshotd/cmd/list.c": "snapshot list",
     "snapshotd/cmd/prune.c": "snapshot prune",

@@ -62,6 +62,8 @@ interrupted() { # PHASE [ID]
 			found+="$program $command"$'\n'
 		done
 	done
+	# Those programs are frozen, so a new command appears only in lifeboat.
+	[ "$("$bin/lifeboat" --completion | grep -c " words=.*--dry-run")" -eq 9 ]
 	# These need systemd or etcd, and are tested in tests/etcd/service.bats,
 	# tests/etcd/defrag.bats and tests/unit/scenarios/defrag_test.c.
 	diff <(printf %s "$found" | grep -vE ' ((un)?install|defrag)$' | sort) \

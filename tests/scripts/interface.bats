@@ -68,6 +68,28 @@ accepts() { # PROGRAM COMMAND OPTION
 	run ! grep '^<' <(diff "$last/print-config.yml" printed)
 }
 
+@test "the other program names have exactly their released commands and options" {
+	for program in lifeboat-{snapshotd,restore,provision} rke; do
+		(exec -a "$program" "$bin/lifeboat" --completion) |
+			sed -nE "s/^\t'([a-z -]+)'\) words='([^']*)--help'.*/\1:\2/p" |
+			while IFS=: read -r command options; do
+				tr ' ' '\n' <<<"${options/--print-config/}" |
+					LC_ALL=C sort | xargs echo "$program" "$command"
+			done
+	done | diff "$root/tests/data/released/da0e2999/links.txt" -
+}
+
+@test "the other program names keep their short, former and hidden options" {
+	accepts restore data-dir --status-hash
+	accepts restore cluster --explicit-target
+	"$bin/lifeboat-restore" doctor --skip-rescue --config c.yml --print-config
+	"$bin/lifeboat-restore" data-dir one -n m1 -d data --print-config
+	"$bin/lifeboat-snapshotd" save -n latest -c empty.yml --print-config
+	run -6 "$bin/lifeboat-provision" snapshot save -n one other.yml
+	[[ $output == *other.yml* ]]
+	run -6 "$bin/lifeboat-provision" cert list --dry-run=false --service all
+}
+
 # Only the default of `reserve` has changed: the earlier one could fill etcd's disk.
 released_settings() {
 	sed 's/^reserve: 67108864$/reserve: auto/' "$released/print-config.yml"

@@ -82,7 +82,7 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	lifeboat --man >page.8
 	MANWIDTH=60 man -E UTF-8 -l page.8 >page
 	run ! grep -e '‐$' -e Etcd page
-	sed -n '/^\.SH OPTIONS/,/print\\-config/p' page.8 | sed '$d' | tr -d "\\" |
+	sed -n '/^\.SH OPTIONS/,/^\\fB\\-h/p' page.8 | sed '$d' | tr -d "\\" |
 		sed -nE 's/^(fB-.fR, )?fB--([a-z0-9-]*)fR.*/\2/p' >options
 	[ "$(wc -l <options)" -gt 100 ]
 	LC_ALL=C sort -c options
@@ -102,6 +102,11 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 2 "'lifeboat undelete'" provision undelete
 	expect 2 "cannot be combined with --cluster" \
 		lifeboat snapshot list --cluster cluster.yml --dir .
+	expect 2 "cannot be combined with --dir" lifeboat snapshot verify --ssh "$h1" -d .
+	expect 2 "cannot be combined with --ssh" lifeboat snapshot list . --ssh "$h1"
+	expect 2 "--region applies only to" lifeboat snapshot fetch ./one --region x
+	expect 2 "is reserved" lifeboat snapshot save latest --print-config
+	expect 2 "is reserved" lifeboat snapshot save --name latest --cluster cluster.yml
 	expect 2 "--region needs --cluster" lifeboat snapshot list --region x
 	[ ! -s "$MOCK_DIR/log" ]
 }

@@ -8,17 +8,17 @@
 
 /* Turn an entry of RETENTION_RULES into an option.  A plain duration, as in
  * "retention: 7d", sets the age rule. */
-#define RETENTION_OPTION(kind, option, at, preset, commands, key, text) \
+#define RETENTION_OPTION(kind, option, at, preset, key, text) \
 	{ .name = option, .type = RETENTION_TYPE_##kind, .offset = at, \
 	  .dflt = preset, .arg = RETENTION_ARG_##kind, .help = text, \
-	  .yaml = "retention." key, .cmds = commands, \
+	  .yaml = "retention." key, \
 	  .max = RETENTION_MAX_##kind, \
 	  .shorthand = RETENTION_TYPE_##kind == CLI_SPAN },
-#define RETENTION_AT_LEAST(option, at, commands) \
+#define RETENTION_AT_LEAST(option, at) \
 	{ .name = option, .type = CLI_COUNT, .offset = at, .dflt = "3", \
 	  .arg = "N", \
 	  .help = "always keep at least this many verified snapshots", \
-	  .yaml = "retention.at_least", .cmds = commands, .min = 1, \
+	  .yaml = "retention.at_least", .min = 1, \
 	  .max = RETENTION_MAX_COUNT }
 
 #define RETENTION_TYPE_COUNT CLI_COUNT

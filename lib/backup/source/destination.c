@@ -69,10 +69,10 @@ const struct cli_opt destination_options[] = {
 	  .offset = OF(snapshots_only), .yaml = "snapshots_only",
 	  .help = "do not upload the change log to this destination" },
 #define X(type, field, key, option, dflt, help, name) \
-	RETENTION_OPTION(type, key, OF(keep.field), NULL, 0, key, help)
+	RETENTION_OPTION(type, key, OF(keep.field), NULL, key, help)
 	RETENTION_RULES(X)
 #undef X
-	RETENTION_AT_LEAST("at-least", OF(keep.at_least), 0),
+	RETENTION_AT_LEAST("at-least", OF(keep.at_least)),
 	{ .name = NULL },
 };
 

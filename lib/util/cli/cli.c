@@ -2,10 +2,12 @@
  * environment, and runs the selected command. */
 #include "util/cli/cli.h"
 
+#include <assert.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -23,9 +25,8 @@
 #include "util/cli/cli_value.h"
 #include "util/cli/cli_yaml.h"
 
-/* The command line as the user typed it, and the one that is being run.  They
- * differ when a front end has translated it.  NULL outside cli_main(). */
-static const struct cli *typed, *running;
+/* Messages name its program.  It is NULL outside cli_main(). */
+static const struct cli *running;
 
 /* ---- lookups ---- */
 
@@ -35,13 +36,44 @@ static _Bool is_named(const char *name, const char *alias, const char *word)
 	       (alias != NULL && strcmp(alias, word) == 0);
 }
 
+static const struct cli_opt *find_id(const struct cli_opt *o, const char *id,
+                                     size_t len)
+{
+	for (; o != NULL && o->name != NULL; o++) {
+		const char *own = o->id != NULL ? o->id : o->name;
+
+		if (strncmp(own, id, len) == 0 && own[len] == '\0')
+			return o;
+	}
+	return NULL;
+}
+
+const struct cli_opt *cli_next_option(const struct cli_program *p,
+                                      const struct cli_handler *h, size_t *at)
+{
+	const char *id = h->options != NULL ? h->options + *at : "";
+	const size_t len = strcspn(id, " ");
+	const struct cli_opt *o = find_id(p->opts, id, len);
+
+	if (id[0] == '\0')
+		return NULL;
+	*at += len + strspn(id + len, " ");
+	if (o == NULL)
+		o = find_id(h->schema->opts, id, len);
+	assert(o != NULL);
+	return o;
+}
+
 const struct cli_opt *cli_find_option(const struct cli_program *p,
-                                      const struct cli_cmd *cmd,
+                                      const struct cli_handler *h,
                                       const char *name)
 {
-	for (const struct cli_opt *o = p->opts; o->name != NULL; o++)
-		if ((cmd == NULL || (o->cmds & cmd->bit) != 0) &&
-		    is_named(o->name, o->alias, name))
+	const _Bool is_letter = name[0] == '-' && strlen(name) == 2;
+	const struct cli_opt *o;
+
+	for (size_t at = 0; (o = cli_next_option(p, h, &at)) != NULL; )
+		if (is_letter ? o->letter == name[1]
+		              : is_named(o->name, o->alias, name))
 			return o;
 	return NULL;
 }
@@ -53,11 +85,6 @@ const struct cli_cmd *cli_find_command(const struct cli_program *p,
 		if (is_named(c->name, c->alias, name))
 			return c;
 	return NULL;
-}
-
-_Bool cli_shows(const struct cli_cmd *cmd, const struct cli_opt *o)
-{
-	return !o->hidden && (cmd == NULL || (o->cmds & cmd->bit) != 0);
 }
 
 const char *cli_subcommand(const struct cli_cmd *cmd, const char *group)
@@ -74,101 +101,160 @@ _Bool cli_has_word(const char *list, const char *word)
 	return list != NULL && str_list_has(list, " ", word);
 }
 
-static struct cli_origin *find_origin(const struct cli *cli, const char *name)
+/* Return the index of an option in the handler's schema, or -1. */
+static ptrdiff_t find_field(const struct cli *cli, const char *id)
 {
-	const struct cli_opt *o = cli_find_option(cli->program, NULL, name);
+	const struct cli_opt *opts =
+		cli->handler != NULL ? cli->handler->schema->opts : NULL;
+	const struct cli_opt *o = find_id(opts, id, strlen(id));
 
-	return o != NULL ? &cli->origins[o - cli->program->opts] : NULL;
+	return o != NULL ? o - opts : -1;
 }
 
 _Bool cli_is_given(const struct cli *cli, const char *name)
 {
-	const struct cli_origin *origin = find_origin(cli, name);
+	const ptrdiff_t i = find_field(cli, name);
 
-	return origin != NULL && origin->from != CLI_FROM_DEFAULT;
+	return i >= 0 && cli->origins[i].from != CLI_FROM_DEFAULT;
 }
 
-/* ---- the configuration ---- */
-
-static int read_file(struct cli *cli, void *config, struct err *e)
+const char *cli_typed(const struct cli *cli, const char *name)
 {
-	const struct cli_program *p = cli->program;
-	char *const *named = (char *const *)(void *)((char *)config +
-	                                             p->config_offset);
-	const char *path = *named;
-
-	if (path == NULL && p->config_env != NULL)
-		path = env_get(p->config_env);
-	if (path == NULL && p->config_file != NULL &&
-	    access(p->config_file, F_OK) == 0)
-		path = p->config_file;
-	if (path == NULL)
-		return 0;
-	cli->file = path;
-	return cli_yaml_read(cli, path, config, e);
+	for (int i = cli->n_words; i-- > 0; )
+		if (strcmp(cli->words[i].opt->name, name) == 0)
+			return cli->words[i].value;
+	return NULL;
 }
 
-static void read_env(struct cli *cli, void *config)
+const char *cli_first_typed(const struct cli *cli, const char *names)
 {
-	const struct cli_program *p = cli->program;
+	for (int i = 0; i < cli->n_words; i++) {
+		const struct cli_opt *o = cli->words[i].opt;
+		const char *unset = o->type == CLI_CHOICE ? o->dflt : NULL;
 
-	for (const struct cli_env *v = p->env; v != NULL && v->name != NULL;
-	     v++) {
-		const struct cli_opt *o = cli_find_option(p, NULL, v->option);
+		if (o->type == CLI_FLAG)
+			unset = "false";
+		if (cli_has_word(names, o->name) &&
+		    (unset == NULL ||
+		     strcasecmp(cli_typed(cli, o->name), unset) != 0))
+			return o->name;
+	}
+	return NULL;
+}
+
+/* ---- the command line ---- */
+
+int cli_parse(struct cli *cli, const struct cli_program *p, int argc,
+              char **argv, struct err *e)
+{
+	*cli = (struct cli){ .program = p, .more = BUF_INIT(BUF_MAX_TEXT) };
+	cli->words = calloc((size_t)argc + 1, sizeof(*cli->words));
+	cli->args = calloc((size_t)argc + 1, sizeof(*cli->args));
+	if (cli->words == NULL || cli->args == NULL)
+		return err_nomem(e);
+	if (cli_line_parse(cli, argc, argv, e) < 0)
+		return -1;
+	return cli->output == CLI_RUN ? cli_line_check(cli, e) : 0;
+}
+
+void cli_clear(struct cli *cli)
+{
+	while (cli->n_words > 0) {
+		char *value = cli->words[--cli->n_words].value;
+
+		explicit_bzero(value, strlen(value));
+		free(value);
+	}
+	free(cli->words);
+	free(cli->args);
+	buf_close(&cli->more);
+	cli->words = NULL;
+	cli->args = NULL;
+}
+
+/* ---- the settings ---- */
+
+static int store(struct cli *cli, void *config, const char *id,
+                 const char *value, struct err *e)
+{
+	const struct cli_opt *opts = cli->handler->schema->opts;
+	const ptrdiff_t i = find_field(cli, id);
+
+	assert(i >= 0);
+	if ((opts[i].type == CLI_LIST || opts[i].repeats) &&
+	    cli->origins[i].from == CLI_FROM_LINE)
+		return cli_value_add(&opts[i], config, value, e);
+	cli->origins[i].from = CLI_FROM_LINE;
+	return cli_value_set(&opts[i], config, value, e);
+}
+
+static int read_line(struct cli *cli, void *config, struct err *e)
+{
+	const struct cli_cmd *c = cli->cmd;
+
+	for (int i = 0; i < cli->n_words; i++) {
+		const struct cli_word *w = &cli->words[i];
+		const char *id = w->opt->id != NULL ? w->opt->id : w->opt->name;
+
+		if (find_id(cli->program->opts, id, strlen(id)) != NULL)
+			id = w->opt->same_as;
+		if (id != NULL && store(cli, config, id, w->value, e) < 0)
+			return err_wrap(e, "--%s", w->name);
+	}
+	if (c->implies != NULL && store(cli, config, c->implies, "true", e) < 0)
+		return -1;
+	if (c->operand != NULL && cli->n_args > 0 &&
+	    find_field(cli, c->operand) >= 0)
+		return store(cli, config, c->operand, cli->args[0], e);
+	return 0;
+}
+
+static void read_env(struct cli *cli, void *config, const struct cli_env *v)
+{
+	for (; v != NULL && v->name != NULL; v++) {
+		const ptrdiff_t i = find_field(cli, v->option);
 		const char *text = env_get(v->name);
 		struct err e = ERR_INIT;
 
-		if (o == NULL || text == NULL || cli_is_given(cli, v->option))
+		if (i < 0 || text == NULL || cli_is_given(cli, v->option))
 			continue;
-		cli->origins[o - p->opts].from = CLI_FROM_ENV;
-		if (cli_value_set(o, config, text, &e) < 0)
+		cli->origins[i].from = CLI_FROM_ENV;
+		cli->origins[i].variable = v->name;
+		if (cli_value_set(&cli->handler->schema->opts[i], config, text,
+		                  &e) < 0)
 			cli_refuse(cli, v->option, &e);
 	}
 }
 
-static int read_config(struct cli *cli, void *config, struct err *e)
+int cli_load(struct cli *cli, void *config, struct err *e)
 {
-	const struct cli_program *p = cli->program;
+	const struct cli_schema *s = cli->handler->schema;
 
-	if (p->collect == NULL) {
-		if (read_file(cli, config, e) < 0)
-			return -1;
-		read_env(cli, config);
-	}
-	if (p->validate != NULL)
-		p->validate(cli, config);
+	(void)memset(config, 0, s->size);
+	(void)memset(cli->origins, 0, sizeof(cli->origins));
+	buf_clear(&cli->more);
+	cli->errors = 0;
+	cli->file = NULL;
+	if (cli_value_defaults(s->opts, config, e) < 0 ||
+	    read_line(cli, config, e) < 0 ||
+	    (s->find_file != NULL && s->find_file(cli, e) < 0) ||
+	    (cli->file != NULL && cli_yaml_read(cli, cli->file, config, e) < 0))
+		return -1;
+	read_env(cli, config, cli->program->env);
+	read_env(cli, config, s->env);
+	if (s->finish != NULL)
+		s->finish(cli, config);
 	if (cli->errors == 0)
 		return 0;
 	*e = cli->first;
 	return -1;
 }
 
-int cli_parse(struct cli *cli, const struct cli_program *p, void *config,
-              int argc, char **argv, struct err *e)
+void cli_unload(const struct cli *cli, void *config)
 {
-	size_t count = 0;
+	const struct cli_table *t = cli->handler->schema->tables;
 
-	while (p->opts[count].name != NULL)
-		count++;
-	*cli = (struct cli){ .program = p, .more = BUF_INIT(BUF_MAX_TEXT) };
-	(void)memset(config, 0, p->config_size);
-	cli->origins = calloc(count + 1, sizeof(*cli->origins));
-	cli->args = calloc((size_t)argc + 1, sizeof(*cli->args));
-	if (cli->origins == NULL || cli->args == NULL)
-		return err_nomem(e);
-	if (p->collect == NULL && cli_value_defaults(p->opts, config, e) < 0)
-		return -1;
-	if (cli_line_parse(cli, config, argc, argv, e) < 0)
-		return -1;
-	if (cli->output != CLI_RUN)
-		return 0;
-	if (cli_line_check(cli, e) < 0)
-		return -1;
-	return read_config(cli, config, e);
-}
-
-static void clear_tables(const struct cli_table *t, void *config)
-{
+	cli_value_clear_all(cli->handler->schema->opts, config);
 	for (; t != NULL && t->key != NULL; t++) {
 		struct cli_rows *rows = cli_value_rows(t, config);
 
@@ -180,53 +266,34 @@ static void clear_tables(const struct cli_table *t, void *config)
 	}
 }
 
-void cli_clear(struct cli *cli, void *config)
-{
-	if (cli->program->collect == NULL) {
-		cli_value_clear_all(cli->program->opts, config);
-		clear_tables(cli->program->tables, config);
-	}
-	free(cli->origins);
-	free(cli->args);
-	buf_close(&cli->more);
-	cli->origins = NULL;
-	cli->args = NULL;
-}
-
 /* ---- errors ---- */
 
-static const char *variable(const struct cli *cli, const char *option)
+static const char *program_name(void)
 {
-	const struct cli_env *v = cli->program->env;
-
-	while (strcmp(v->option, option) != 0)
-		v++;
-	return v->name;
+	return running != NULL ? running->program->name : "lifeboat";
 }
 
 void cli_refuse(struct cli *cli, const char *name, const struct err *e)
 {
-	const struct cli_origin *origin = find_origin(cli, name);
-	const struct cli *named = typed != NULL ? typed : cli;
+	const ptrdiff_t i = find_field(cli, name);
 	struct err located = *e;
 
 	located.kind = ERR_USAGE;
-	if (origin != NULL && origin->line != 0)
+	if (i >= 0 && cli->origins[i].line != 0)
 		(void)err_wrap(&located, "'%.200s':%u:%u", cli->file,
-		               origin->line, origin->column);
-	else if (origin != NULL && origin->from == CLI_FROM_ENV)
-		(void)err_wrap(&located, "%s", variable(cli, name));
+		               cli->origins[i].line, cli->origins[i].column);
+	else if (i >= 0 && cli->origins[i].from == CLI_FROM_ENV)
+		(void)err_wrap(&located, "%s", cli->origins[i].variable);
 	if (cli->errors++ == 0)
 		cli->first = located;
 	else
-		buf_printf(&cli->more, "%s: %s\n", named->program->name,
+		buf_printf(&cli->more, "%s: %s\n", cli->program->name,
 		           located.text);
 }
 
 void cli_notice(const char *line)
 {
-	(void)fprintf(stderr, "%s: %s\n",
-	              typed != NULL ? typed->program->name : "lifeboat", line);
+	(void)fprintf(stderr, "%s: %s\n", program_name(), line);
 }
 
 int cli_fail(const struct err *e)
@@ -237,9 +304,8 @@ int cli_fail(const struct err *e)
 
 	(void)fflush(stdout);
 	(void)fprintf(stderr, "%s%s: %s\n", overwrite ? "\r" : "",
-	              typed != NULL ? typed->program->name : "lifeboat",
-	              escape_lines(e->text, shown));
-	if (running != NULL && cli_timeouts_helps(running->program, e))
+	              program_name(), escape_lines(e->text, shown));
+	if (running != NULL && cli_timeouts_helps(running, e))
 		(void)fprintf(stderr, "hint: on slow machines, --" CLI_TIMEOUTS
 		              " N waits N times as long\n");
 	return err_exit_code(e->kind);
@@ -250,28 +316,16 @@ int cli_fail_usage(const struct err *e)
 	int code = cli_fail(e);
 	const char *command;
 
-	if (typed == NULL || e->kind != ERR_USAGE ||
+	if (running == NULL || e->kind != ERR_USAGE ||
 	    strstr(e->text, "hint: ") != NULL)
 		return code;
-	command = typed->cmd != NULL ? typed->cmd->name : typed->group;
+	command = running->cmd != NULL ? running->cmd->name : running->group;
 	if (command == NULL)
 		(void)fprintf(stderr, "hint: see '%s --help'\n",
-		              typed->program->name);
+		              program_name());
 	else
 		(void)fprintf(stderr, "hint: see '%s %s --help'\n",
-		              typed->program->name, command);
-	return code;
-}
-
-static int parse_failed(const struct cli *cli, const struct err *e)
-{
-	int code;
-
-	if (cli->errors == 0 && cli->file == NULL)
-		return cli_fail_usage(e);
-	code = cli_fail(e);
-	if (cli->more.len > 0)
-		(void)fputs(cli->more.data, stderr);
+		              program_name(), command);
 	return code;
 }
 
@@ -294,11 +348,8 @@ static void generate(const struct cli *cli, const void *config, struct buf *b)
 
 	switch (cli->output) {
 	case CLI_RUN:
-		/* For --print-config, a backend that is run under its own name
-		 * prints the former key names, because existing scripts parse
-		 * them. */
-		cli_yaml_print(p, config, cli == typed ? CLI_YAML_FORMER
-		               : CLI_YAML_CURRENT, b);
+		cli_yaml_print(cli->handler->schema, config, p->is_legacy
+		               ? CLI_YAML_FORMER : CLI_YAML_CURRENT, b);
 		break;
 	case CLI_HELP:
 		if (cli->cmd != NULL)
@@ -373,46 +424,59 @@ static void raise_file_limit(void)
 	}
 }
 
-static int run(struct cli *cli, const struct cli_program *p, void *config,
-               int argc, char **argv)
+static int run(struct cli *cli)
 {
+	const struct cli_handler *h = cli->handler;
+	void *config = malloc(h->schema->size);
 	struct err e = ERR_INIT;
+	int code;
 
-	if (cli_parse(cli, p, config, argc, argv, &e) < 0)
-		return parse_failed(cli, &e);
-	if (cli->output != CLI_RUN || (cli->print_config && p->collect == NULL))
-		return print_output(cli, config);
-	if (p->collect == NULL)
-		cli_timeouts_apply(p, config);
-	return cli->cmd->run(config, cli->n_args, cli->args);
+	if (config == NULL) {
+		(void)err_nomem(&e);
+		return cli_fail(&e);
+	}
+	if (h->schema->set_signals != NULL)
+		h->schema->set_signals();
+	if (cli_load(cli, config, &e) < 0) {
+		code = cli_fail(&e);
+		if (cli->more.len > 0)
+			(void)fputs(cli->more.data, stderr);
+	} else if (cli->print_config) {
+		code = print_output(cli, config);
+	} else {
+		cli_timeouts_apply(cli);
+		code = h->run(config, cli->n_args, cli->args);
+	}
+	cli_unload(cli, config);
+	free(config);
+	return code;
 }
 
-int cli_main(const struct cli_program *p, void *config, int argc, char **argv)
+int cli_main(const struct cli_program *p, int argc, char **argv)
 {
 	const struct rlimit no_core = { 0, 0 };
-	const struct cli *caller = running;
 	struct cli cli = { .program = p };
+	struct err e = ERR_INIT;
 	int code;
 
 	running = &cli;
-	if (caller == NULL) {
-		typed = &cli;
-		(void)setrlimit(RLIMIT_CORE, &no_core);
-		(void)signal(SIGBUS, on_bus_error);
-		raise_file_limit();
-		interrupt_report(p->name);
-	}
-	code = run(&cli, p, config, argc, argv);
-	cli_clear(&cli, config);
+	(void)setrlimit(RLIMIT_CORE, &no_core);
+	(void)signal(SIGBUS, on_bus_error);
+	raise_file_limit();
+	interrupt_report(p->name);
+	if (cli_parse(&cli, p, argc, argv, &e) < 0)
+		code = cli_fail_usage(&e);
+	else if (cli.output != CLI_RUN)
+		code = print_output(&cli, NULL);
+	else
+		code = run(&cli);
+	cli_clear(&cli);
 	/* Check ferror() too: after a failed write, fflush() may succeed
 	 * because nothing is left to flush. */
 	if ((fflush(stdout) != 0 || ferror(stdout)) && code == 0) {
-		(void)fprintf(stderr, "%s: cannot write to standard output\n",
-		              typed->program->name);
+		cli_notice("cannot write to standard output");
 		code = 1;
 	}
-	running = caller;
-	if (caller == NULL)
-		typed = NULL;
+	running = NULL;
 	return code;
 }

@@ -1,8 +1,9 @@
-/* cli.h - a program's command line, declared in one table.
+/* cli.h - a program's command line, declared in tables.
  *
- * The table drives the parser, range checks, --help, the man page, shell
- * completion, the Markdown reference, the keys of the YAML file and
- * --print-config.  Values are stored directly in the program's own struct.
+ * A schema describes a settings struct, with one option for each field.  A
+ * command names its schema, its function and the options that it accepts.
+ * These tables drive the parser, range checks, --help, the man page, shell
+ * completion, the Markdown reference, the YAML file and --print-config.
  * The command line overrides the file, and the file overrides the defaults.
  * Options may appear anywhere before "--". */
 #ifndef CLI_CLI_H
@@ -30,6 +31,11 @@ enum cli_type {                 /* with the type of the field at `offset` */
 
 struct cli_opt {
 	const char *name;       /* long name, without "--" */
+	/* Commands list the option by this ID, or by its name if it is NULL.
+	 * It distinguishes options that share a name: "dry-run/rescue". */
+	const char *id;
+	const char *same_as;    /* see cli_program.opts */
+	const char *excludes;   /* options that cannot be given with it */
 	const char *alias;      /* former name, still accepted; or NULL */
 	/* Wrong names that users may try, separated by spaces. The error for
 	 * such a name suggests this option. */
@@ -37,12 +43,10 @@ struct cli_opt {
 	const char *dflt;       /* default, as typed; NULL: zero */
 	const char *arg;        /* placeholder for the value: "FILE" */
 	const char *help;       /* a phrase, lower case, no full stop */
-	const char *condition;  /* "with --cluster", shown in help; or NULL */
 	const char *yaml;       /* key, such as "retention.count"; or NULL */
 	const char *yaml_alias; /* former key, still accepted; or NULL */
 	const char *const *choices;     /* NULL-terminated */
-	size_t offset;          /* in the program's struct */
-	uint64_t cmds;          /* bits of the commands that accept it */
+	size_t offset;          /* in the settings */
 	uint64_t min, max;      /* for count, size and span; max 0: no limit */
 	enum cli_type type;
 	char letter;            /* short name, or 0 */
@@ -51,6 +55,7 @@ struct cli_opt {
 	_Bool repeats;          /* a path option whose values are joined, one
 	                         * per line */
 	_Bool hidden;           /* internal, left out of all documentation */
+	_Bool needs_cluster;    /* set by cli_help_options() */
 };
 
 /* A YAML key whose value is a list of maps.  Each map has the keys of `opts`
@@ -67,18 +72,58 @@ struct cli_rows {
 	size_t count;
 };
 
+/* An environment variable that stands in for an option. */
+struct cli_env {
+	const char *name, *option;      /* "ETCDCTL_CERT", "cert" */
+};
+
+struct cli;
+
+enum { CLI_OPTIONS_MAX = 256 };         /* in a schema, and in a program */
+
+/* Only `opts` and `size` are required. */
+struct cli_schema {
+	const struct cli_opt *opts;     /* ends with a NULL name */
+	size_t size;                    /* of the settings */
+	const struct cli_table *tables; /* ends with a NULL key */
+	/* Used for options that neither the command line nor the file sets.
+	 * Empty variables are ignored.  Ends with a NULL name. */
+	const struct cli_env *env;
+	/* Set cli->file if there is a YAML file to read. */
+	int (*find_file)(struct cli *cli, struct err *e);
+	/* Complete the settings, and report every invalid value with
+	 * cli_refuse().  If cli->errors is not 0, values that failed to parse
+	 * are missing. */
+	void (*finish)(struct cli *cli, void *config);
+	void (*set_signals)(void);      /* called once, by cli_main() */
+};
+
+struct cli_handler {
+	const struct cli_schema *schema;
+	/* Return the exit code.  `argv` holds the positional arguments. */
+	int (*run)(void *config, int argc, char **argv);
+	const char *options;            /* their IDs, separated by spaces */
+};
+
 struct cli_cmd {
 	const char *name;       /* one word, or two: "cert list" */
 	const char *alias;      /* another full name, or NULL */
-	const char *args;       /* "NAME...", or "" */
+	const char *similar;    /* words that users may try for its last one */
+	const char *args;       /* "NAME...", or NULL */
 	const char *help;       /* one line, lower case, no full stop */
 	const char *text;       /* paragraphs, separated by blank lines */
 	const char *example;    /* shell commands, one per line; or NULL */
 	int min_args, max_args; /* max -1: no limit */
-	_Bool no_config;        /* it refuses --print-config */
-	uint64_t bit;
-	/* Return the exit code.  `argv` holds the positional arguments. */
-	int (*run)(void *config, int argc, char **argv);
+	/* The argument sets this option, if the schema has it; or NULL. */
+	const char *operand;
+	const char *implies;    /* flag that is always set, or NULL */
+	struct cli_handler handler;
+	/* If set, this handler is used with --cluster.  It is also used if the
+	 * file `default_cluster` exists, and it accepts all given options. */
+	struct cli_handler on_cluster;
+	const char *default_cluster;
+	/* Check the command line before the settings are loaded; or NULL. */
+	int (*check)(const struct cli *cli, struct err *e);
 };
 
 /* An extra section of the man page.  Blank lines separate paragraphs, and lines
@@ -87,43 +132,31 @@ struct cli_section {
 	const char *title, *text;
 };
 
-/* An environment variable that stands in for an option. */
-struct cli_env {
-	const char *name, *option;      /* "ETCDCTL_CERT", "cert" */
-};
-
-struct cli;
+enum cli_unknown { CLI_UNKNOWN_COMMAND, CLI_UNKNOWN_OPTION, CLI_UNKNOWN_ARG };
 
 struct cli_program {
 	const char *name, *purpose;     /* "prog - purpose" */
 	const char *text;               /* DESCRIPTION */
 	const char *example;            /* as for a command */
 	int man_section;
-	const struct cli_opt *opts;     /* ends with a NULL name */
-	const struct cli_table *tables; /* ends with a NULL key; or NULL */
 	const struct cli_cmd *cmds;     /* ends with a NULL name */
 	const struct cli_section *sections;     /* ends with a NULL title */
 	const char *names;              /* directory whose file names complete
 	                                 * as arguments; or NULL */
-	size_t config_size;             /* of the program's struct */
-	/* Offset of the char * in the program's struct that --config sets. */
-	size_t config_offset;
-	const char *config_env;         /* variable that names the file when the
-	                                 * option does not; or NULL */
-	const char *config_file;        /* default file, read if it exists */
-	/* Used for options that neither the command line nor the file sets.
-	 * Empty variables are ignored.  Ends with a NULL name; or NULL. */
-	const struct cli_env *env;
-	/* Check the effective values, and report every invalid one with
-	 * cli_refuse().  If cli->errors is not 0, values that failed to parse
-	 * are missing.  May be NULL. */
-	void (*validate)(struct cli *cli, void *config);
-	/* Set by a front end, whose commands translate the command line and
-	 * pass it to cli_main() of another program.  Each option is handed to
-	 * this function unparsed instead of being stored, and no file is read.
-	 * A flag has the value "true" unless one was given. */
-	int (*collect)(void *config, const struct cli_opt *o, const char *value,
-	               struct err *e);
+	const char *config_file;        /* the default, for the man page */
+	/* An earlier command line: it prints the former keys for
+	 * --print-config, and ignores `excludes`. */
+	_Bool is_legacy;
+	/* Options that only this program has, or spells differently; or NULL.
+	 * Each sets the schema's option `same_as`, or nothing. */
+	const struct cli_opt *opts;
+	const struct cli_env *env;      /* in addition to the schema's */
+	/* Runs before the `check` of every command; or NULL. */
+	int (*check)(const struct cli *cli, struct err *e);
+	/* Explain a word that the user may know from another tool: add a hint
+	 * to `e` and return true, or return false.  May be NULL. */
+	_Bool (*advise)(const struct cli *cli, enum cli_unknown what,
+	                const char *text, struct err *e);
 };
 
 enum cli_from { CLI_FROM_DEFAULT, CLI_FROM_FILE, CLI_FROM_LINE, CLI_FROM_ENV };
@@ -132,7 +165,7 @@ enum cli_from { CLI_FROM_DEFAULT, CLI_FROM_FILE, CLI_FROM_LINE, CLI_FROM_ENV };
 struct cli_origin {
 	enum cli_from from;
 	unsigned line, column;          /* of its key in the file; or 0 */
-	const char *name;               /* the name used on the command line */
+	const char *variable;           /* with CLI_FROM_ENV */
 	const char *key;                /* the key used in the file */
 };
 
@@ -142,39 +175,52 @@ enum cli_output {
 	CLI_MARKDOWN, CLI_MARKDOWN_CONFIG,
 };
 
+/* An option on the command line. */
+struct cli_word {
+	const struct cli_opt *opt;
+	const char *name;               /* its name or alias, as typed */
+	char *value;                    /* "true" for a flag without a value */
+};
+
 /* A parsed command line. */
 struct cli {
 	const struct cli_program *program;
 	const struct cli_cmd *cmd;
+	const struct cli_handler *handler;      /* one of the command's */
 	const char *group;              /* first word of a two-word command */
 	char **args;                    /* positional arguments, from argv */
-	int n_args;
+	struct cli_word *words;         /* in the order given */
+	int n_args, n_words;
 	enum cli_output output;
 	_Bool print_config;
-	struct cli_origin *origins;     /* one per option */
+	/* Set by cli_load(). */
+	struct cli_origin origins[CLI_OPTIONS_MAX];     /* as in the schema */
 	const char *file;               /* YAML file that was read, or NULL */
 	struct err first;               /* first error in the configuration */
 	unsigned errors;
 	struct buf more;                /* the other errors, ready to print */
 };
 
-/* Parse into `config`, whose config_size bytes are overwritten.  If several
- * values are invalid, `e` gets the first error and cli->more the others.  Call
- * cli_clear() afterwards, even on failure. */
-int cli_parse(struct cli *cli, const struct cli_program *p, void *config,
-              int argc, char **argv, struct err *e) MUST_USE;
-void cli_clear(struct cli *cli, void *config);
+/* Parse and check a command line.  Call cli_clear() even on failure. */
+int cli_parse(struct cli *cli, const struct cli_program *p, int argc,
+              char **argv, struct err *e) MUST_USE;
+void cli_clear(struct cli *cli);
+/* Overwrite `config` with the settings for cli->handler.  Each call reads the
+ * file again.  If several values are invalid, `e` gets the first error and
+ * cli->more the others.  Call cli_unload() even on failure. */
+int cli_load(struct cli *cli, void *config, struct err *e) MUST_USE;
+void cli_unload(const struct cli *cli, void *config);
 
-/* Return the option that `cmd` accepts under this name or alias, or NULL.  If
- * `cmd` is NULL, the options of all commands are searched. */
+/* Iterate over the options of `h`, until NULL.  *at must start as 0. */
+const struct cli_opt *cli_next_option(const struct cli_program *p,
+                                      const struct cli_handler *h, size_t *at);
+/* Return the option of `h` with this name, alias or "-x" form, or NULL. */
 const struct cli_opt *cli_find_option(const struct cli_program *p,
-                                      const struct cli_cmd *cmd,
+                                      const struct cli_handler *h,
                                       const char *name);
 /* Return the command with this name or alias, or NULL. */
 const struct cli_cmd *cli_find_command(const struct cli_program *p,
                                        const char *name);
-/* Is `o` listed in the help of `cmd`? */
-_Bool cli_shows(const struct cli_cmd *cmd, const struct cli_opt *o);
 /* Return the second word of the command's name if its first word is `group`,
  * otherwise NULL. */
 const char *cli_subcommand(const struct cli_cmd *cmd, const char *group);
@@ -186,6 +232,11 @@ _Bool cli_has_word(const char *list, const char *word);
 void cli_refuse(struct cli *cli, const char *name, const struct err *e);
 /* Was the option set on the command line, in the file or by a variable? */
 _Bool cli_is_given(const struct cli *cli, const char *name);
+/* Return the option's last value on the command line, or NULL. */
+const char *cli_typed(const struct cli *cli, const char *name);
+/* Return the first of these space-separated options that the command line sets
+ * to anything but false or the default choice, or NULL. */
+const char *cli_first_typed(const struct cli *cli, const char *names);
 
 /* Print `e` to standard error under the name by which the user called the
  * program, and return the exit code. */
@@ -199,8 +250,7 @@ void cli_notice(const char *line);
 int cli_print(struct buf *text, struct err *e) MUST_USE;
 
 /* Parse the command line, then print help or run the command, and return the
- * exit code.  `config` has config_size bytes.  Core dumps are disabled, because
- * they would contain keys.  A front end may call this from its own commands. */
-int cli_main(const struct cli_program *p, void *config, int argc, char **argv);
+ * exit code.  Core dumps are disabled, because they would contain keys. */
+int cli_main(const struct cli_program *p, int argc, char **argv);
 
 #endif

@@ -36,8 +36,8 @@ static void append_choices(const struct cli_opt *o, struct buf *b)
  * name a command? */
 static _Bool takes_words(const struct cli_cmd *c)
 {
-	return islower((unsigned char)c->args[0]) ||
-	       strcmp(c->args, "[COMMAND]") == 0;
+	return c->args != NULL && (islower((unsigned char)c->args[0]) ||
+	                           strcmp(c->args, "[COMMAND]") == 0);
 }
 
 static _Bool takes_files(const struct cli_cmd *c)
@@ -104,14 +104,18 @@ static void value_rule(const struct cli_cmd *c, const struct cli_opt *o,
 /* Commands that use an option's name for another type of value come first. */
 static void values(const struct cli_program *p, struct buf *b)
 {
+	struct cli_opt all[CLI_OPTIONS_MAX], opts[CLI_OPTIONS_MAX];
+
 	buf_puts(b, "\tcase $cmd:$prev in\n");
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
-		for (const struct cli_opt *o = p->opts; o->name != NULL; o++)
-			if (cli_shows(c, o) &&
-			    cli_find_option(p, NULL, o->name)->type != o->type)
+	cli_help_options(p, NULL, all);
+	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++) {
+		cli_help_options(p, c, opts);
+		for (const struct cli_opt *o = opts; o->name != NULL; o++)
+			if (cli_help_first(all, o->name)->type != o->type)
 				value_rule(c, o, b);
-	for (const struct cli_opt *o = p->opts; o->name != NULL; o++)
-		if (o->type != CLI_FLAG && cli_help_is_first(p, o))
+	}
+	for (const struct cli_opt *o = all; o->name != NULL; o++)
+		if (o->type != CLI_FLAG && cli_help_first(all, o->name) == o)
 			value_rule(NULL, o, b);
 	buf_puts(b, "\tesac\n");
 }
@@ -120,14 +124,13 @@ static void values(const struct cli_program *p, struct buf *b)
 static void bash_command(const struct cli_program *p, const struct cli_cmd *c,
                          struct buf *b)
 {
-	const struct cli_opt print_config = cli_help_print_config(p);
+	struct cli_opt opts[CLI_OPTIONS_MAX];
 
 	buf_printf(b, "\t'%s') words='", c->name);
-	for (const struct cli_opt *o = p->opts; o->name != NULL; o++)
-		if (cli_shows(c, o))
-			buf_printf(b, "--%s ", o->name);
-	buf_printf(b, "--help%s'",
-	           cli_shows(c, &print_config) ? " --print-config" : "");
+	cli_help_options(p, c, opts);
+	for (const struct cli_opt *o = opts; o->name != NULL; o++)
+		buf_printf(b, "--%s ", o->name);
+	buf_puts(b, "--help'");
 	if (takes_words(c)) {
 		buf_puts(b, " args='");
 		append_words(p, c, b);
@@ -261,7 +264,7 @@ static void zsh_group(const struct cli_cmd *c, const char *group, struct buf *b)
 static void zsh_command(const struct cli_program *p, const struct cli_cmd *c,
                         struct buf *b)
 {
-	const struct cli_opt print_config = cli_help_print_config(p);
+	struct cli_opt opts[CLI_OPTIONS_MAX];
 	const int depth = strchr(c->name, ' ') != NULL ? 2 : 1;
 
 	buf_printf(b, "'%s '*", c->name);
@@ -270,11 +273,9 @@ static void zsh_command(const struct cli_program *p, const struct cli_cmd *c,
 	/* _arguments must not count the command's words as its arguments. */
 	buf_printf(b, ")\n\tshift %d words; (( CURRENT -= %d ))\n\t_arguments",
 	           depth, depth);
-	for (const struct cli_opt *o = p->opts; o->name != NULL; o++)
-		if (cli_shows(c, o))
-			zsh_option(o, b);
-	if (cli_shows(c, &print_config))
-		zsh_option(&print_config, b);
+	cli_help_options(p, c, opts);
+	for (const struct cli_opt *o = opts; o->name != NULL; o++)
+		zsh_option(o, b);
 	buf_puts(b, " \\\n\t\t'--help[print help]'");
 	if (takes_words(c)) {
 		buf_puts(b, " '1:argument:(");
@@ -369,7 +370,7 @@ static void fish_arguments(const struct cli_program *p, const struct cli_cmd *c,
 static void fish_command(const struct cli_program *p, const struct cli_cmd *c,
                          struct buf *b)
 {
-	const struct cli_opt print_config = cli_help_print_config(p);
+	struct cli_opt opts[CLI_OPTIONS_MAX];
 	char word[WORD_MAX];
 	const char *sub;
 
@@ -381,15 +382,10 @@ static void fish_command(const struct cli_program *p, const struct cli_cmd *c,
 	fish_rule(p, sub != NULL ? word : "", 1, b);
 	buf_printf(b, " -f -a %s", sub != NULL ? sub : word);
 	fish_describe(c->help, b);
-	for (const struct cli_opt *o = p->opts; o->name != NULL; o++) {
-		if (!cli_shows(c, o))
-			continue;
+	cli_help_options(p, c, opts);
+	for (const struct cli_opt *o = opts; o->name != NULL; o++) {
 		fish_rule(p, c->name, 0, b);
 		fish_option(o, b);
-	}
-	if (cli_shows(c, &print_config)) {
-		fish_rule(p, c->name, 0, b);
-		fish_option(&print_config, b);
 	}
 	fish_arguments(p, c, b);
 }

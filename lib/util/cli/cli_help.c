@@ -1,6 +1,7 @@
 /* cli_help.c - generates the --help pages from a program's table. */
 #include "util/cli/cli_help.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <string.h>
 
@@ -38,8 +39,8 @@ static void describe_rest(const struct cli_opt *o, struct buf *text)
 	buf_puts(text, o->help + 1);
 	for (size_t i = 0; o->choices != NULL && o->choices[i] != NULL; i++)
 		buf_printf(text, "%s %s", i > 0 ? "," : ":", o->choices[i]);
-	if (o->condition != NULL)
-		buf_printf(text, "; only %s", o->condition);
+	if (o->needs_cluster)
+		buf_puts(text, "; only with --cluster");
 }
 
 static void describe(const struct cli_opt *o, struct buf *text)
@@ -59,12 +60,67 @@ void cli_help_option(const struct cli_opt *o, struct buf *b)
 	buf_puts(b, ".");
 }
 
-_Bool cli_help_is_first(const struct cli_program *p, const struct cli_opt *o)
+const struct cli_opt *cli_help_first(const struct cli_opt *list,
+                                     const char *name)
 {
-	for (const struct cli_opt *other = p->opts; other < o; other++)
-		if (strcmp(other->name, o->name) == 0)
-			return 0;
-	return 1;
+	while (list->name != NULL && strcmp(list->name, name) != 0)
+		list++;
+	return list;
+}
+
+_Bool cli_help_lists(const struct cli_opt *list, const struct cli_opt *o)
+{
+	for (; (list = cli_help_first(list, o->name))->name != NULL; list++)
+		if (strcmp(list->help, o->help) == 0 &&
+		    list->needs_cluster == o->needs_cluster)
+			return 1;
+	return 0;
+}
+
+static void add_option(struct cli_opt *list, struct cli_opt o, _Bool on_cluster)
+{
+	const ptrdiff_t count = cli_help_first(list, "") - list;
+
+	o.needs_cluster = on_cluster && strcmp(o.name, "cluster") != 0;
+	if (o.hidden || cli_help_lists(list, &o))
+		return;
+	assert(count + 1 < CLI_OPTIONS_MAX);
+	list[count] = o;
+	list[count + 1].name = NULL;
+}
+
+void cli_help_options(const struct cli_program *p, const struct cli_cmd *c,
+                      struct cli_opt out[CLI_OPTIONS_MAX])
+{
+	static const struct cli_opt print_config = {
+		.name = "print-config", .type = CLI_FLAG,
+		.help = "print the effective configuration and exit",
+	};
+
+	out[0].name = NULL;
+	for (const struct cli_cmd *i = p->cmds; i->name != NULL; i++) {
+		const struct cli_opt *o;
+		size_t at = 0;
+
+		if (c != NULL && i != c)
+			continue;
+		while ((o = cli_next_option(p, &i->handler, &at)) != NULL)
+			add_option(out, *o, 0);
+		at = 0;
+		while ((o = cli_next_option(p, &i->on_cluster, &at)) != NULL)
+			if (cli_find_option(p, &i->handler, o->name) == NULL)
+				add_option(out, *o, 1);
+		if (i->handler.schema->find_file != NULL)
+			add_option(out, print_config, 0);
+	}
+}
+
+const struct cli_schema *cli_help_file(const struct cli_program *p)
+{
+	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
+		if (c->handler.schema->find_file != NULL)
+			return c->handler.schema;
+	return NULL;
 }
 
 static void print_option(const struct cli_opt *o, struct buf *b)
@@ -172,39 +228,21 @@ void cli_help_about(const struct cli_cmd *c, struct buf *b)
 	           c->help + 1, c->text);
 }
 
-struct cli_opt cli_help_print_config(const struct cli_program *p)
-{
-	struct cli_opt row = {
-		.name = "print-config", .type = CLI_FLAG,
-		.help = "print the effective configuration and exit",
-	};
-
-	for (const struct cli_opt *o = p->opts; o->name != NULL; o++)
-		if (!o->hidden && o->yaml != NULL)
-			row.cmds |= o->cmds;
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
-		if (c->no_config)
-			row.cmds &= ~c->bit;
-	return row;
-}
-
 void cli_help_command(const struct cli_program *p, const struct cli_cmd *c,
                       struct buf *b)
 {
-	const struct cli_opt print_config = cli_help_print_config(p);
+	struct cli_opt opts[CLI_OPTIONS_MAX];
 	struct buf about = BUF_INIT(BUF_MAX_LINE);
 
 	print_example(c->example, b);
 	buf_printf(b, "usage: %s %s [OPTION...]%s%s\n\n", p->name, c->name,
-	           c->args[0] != '\0' ? " " : "", c->args);
+	           CLI_HELP_ARGS(c));
 	cli_help_about(c, &about);
 	wrap(b, about.data == NULL ? "" : about.data, 0, 0);
 	buf_close(&about);
 	buf_puts(b, "\noptions:\n");
-	for (const struct cli_opt *o = p->opts; o->name != NULL; o++)
-		if (cli_shows(c, o))
-			print_option(o, b);
+	cli_help_options(p, c, opts);
+	for (const struct cli_opt *o = opts; o->name != NULL; o++)
+		print_option(o, b);
 	buf_printf(b, "%-*sprint this help\n", INDENT, "  -h, --help");
-	if (cli_shows(c, &print_config))
-		print_option(&print_config, b);
 }

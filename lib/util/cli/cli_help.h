@@ -18,13 +18,21 @@ void cli_help_command(const struct cli_program *p, const struct cli_cmd *c,
 void cli_help_about(const struct cli_cmd *c, struct buf *b);
 /* Append the description of an option, with its choices, in sentences. */
 void cli_help_option(const struct cli_opt *o, struct buf *b);
-/* Return an option table entry that documents --print-config. It is listed for
- * the commands that read a key of the configuration file. */
-struct cli_opt cli_help_print_config(const struct cli_program *p);
+/* List the documented options of `c`, or for NULL the distinct ones of all
+ * commands.  The list ends with a NULL name. */
+void cli_help_options(const struct cli_program *p, const struct cli_cmd *c,
+                      struct cli_opt out[CLI_OPTIONS_MAX]);
+/* Does such a list have an option that is documented like `o`? */
+_Bool cli_help_lists(const struct cli_opt *list, const struct cli_opt *o);
+/* Return the first option in it with this name, or its end. */
+const struct cli_opt *cli_help_first(const struct cli_opt *list,
+                                     const char *name);
+/* Return the schema of the program's configuration file, or NULL. */
+const struct cli_schema *cli_help_file(const struct cli_program *p);
+/* The two strings that follow a command's name in a usage line. */
+#define CLI_HELP_ARGS(c) (c)->args ? " " : "", (c)->args ? (c)->args : ""
 /* Append the meaning of an exit code; return false if it is not used. */
 enum { CLI_HELP_EXIT_MAX = 15 };
 _Bool cli_help_exit(int code, struct buf *b);
-/* Is `o` the first option in the table with its name? */
-_Bool cli_help_is_first(const struct cli_program *p, const struct cli_opt *o);
 
 #endif

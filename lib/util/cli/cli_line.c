@@ -3,23 +3,19 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "util/base/suggest.h"
+#include "util/cli/cli_help.h"
 #include "util/cli/cli_value.h"
 
 enum { WORDS_MAX = 256, NAME_MAX_LEN = 64, COMMAND_MAX = 2 * NAME_MAX_LEN };
 
-static cli_advisor advisor;
-
-void cli_line_set_advisor(cli_advisor a)
-{
-	advisor = a;
-}
-
 static _Bool advise(const struct cli *cli, enum cli_unknown what,
                     const char *text, struct err *e)
 {
-	return advisor != NULL && advisor(cli, what, text, e);
+	return cli->program->advise != NULL &&
+	       cli->program->advise(cli, what, text, e);
 }
 
 /* ---- options ---- */
@@ -29,14 +25,12 @@ static _Bool is_option(const char *word)
 	return word[0] == '-' && word[1] != '\0';
 }
 
-static const struct cli_opt *find_letter(const struct cli_program *p,
-                                         const struct cli_cmd *cmd, char letter)
+static const struct cli_opt *find_in(const struct cli_program *p,
+                                     const struct cli_cmd *c, const char *name)
 {
-	for (const struct cli_opt *o = p->opts; o->name != NULL; o++)
-		if (o->letter == letter &&
-		    (cmd == NULL || (o->cmds & cmd->bit) != 0))
-			return o;
-	return NULL;
+	const struct cli_opt *o = cli_find_option(p, &c->handler, name);
+
+	return o != NULL ? o : cli_find_option(p, &c->on_cluster, name);
 }
 
 /* Look up "--name[=value]" or "-x", and copy the long name to `name`.  The
@@ -45,30 +39,29 @@ static const struct cli_opt *find(const struct cli *cli, const char *word,
                                   char name[NAME_MAX_LEN])
 {
 	const struct cli_program *p = cli->program;
-	const struct cli_opt *o;
+	const struct cli_opt *o = NULL;
 
 	name[0] = '\0';
-	if (word[1] != '-') {
-		if (word[2] != '\0')
-			return NULL;
-		o = find_letter(p, cli->cmd, word[1]);
-		return o != NULL ? o : find_letter(p, NULL, word[1]);
-	}
-	(void)snprintf(name, NAME_MAX_LEN, "%.*s", (int)strcspn(word + 2, "="),
-	               word + 2);
-	o = cli_find_option(p, cli->cmd, name);
-	return o != NULL ? o : cli_find_option(p, NULL, name);
+	if (word[1] == '-')
+		(void)snprintf(name, NAME_MAX_LEN, "%.*s",
+		               (int)strcspn(word + 2, "="), word + 2);
+	if (word[1] == '-' && name[0] != '-')
+		word = name;
+	if (cli->cmd != NULL)
+		o = find_in(p, cli->cmd, word);
+	for (const struct cli_cmd *c = p->cmds; !o && c->name != NULL; c++)
+		o = find_in(p, c, word);
+	return o;
 }
 
 static const char *guess_option(const struct cli *cli, const char *name)
 {
-	const char *words[WORDS_MAX];
+	struct cli_opt opts[CLI_OPTIONS_MAX];
+	const char *words[CLI_OPTIONS_MAX];
 	size_t n = 0;
 
-	for (const struct cli_opt *o = cli->program->opts;
-	     o->name != NULL && n < WORDS_MAX; o++) {
-		if (!cli_shows(cli->cmd, o))
-			continue;
+	cli_help_options(cli->program, cli->cmd, opts);
+	for (const struct cli_opt *o = opts; o->name != NULL; o++) {
 		if (cli_has_word(o->similar, name))
 			return o->name;
 		words[n++] = o->name;
@@ -96,30 +89,24 @@ static int unknown_option(const struct cli *cli, const char *word,
 }
 
 /* `name` is the long name as it was typed, or "" for a letter. */
-static int set_option(struct cli *cli, void *config, const struct cli_opt *o,
-                      const char *name, const char *value, struct err *e)
+static int add_word(struct cli *cli, const struct cli_opt *o, const char *name,
+                    const char *value, struct err *e)
 {
-	const struct cli_program *p = cli->program;
-	struct cli_origin *origin = &cli->origins[o - p->opts];
-	const char *used = o->name;
-	int rc;
+	struct cli_word w = { .opt = o, .name = o->name };
 
 	if (o->alias != NULL && strcmp(name, o->alias) == 0)
-		used = o->alias;
-	if (origin->name != NULL && strcmp(origin->name, used) != 0)
-		return err_set(e, ERR_USAGE, "--%s is the former name of --%s; "
-		               "give only one of them", o->alias, o->name);
-	if (p->collect != NULL)
-		rc = p->collect(config, o, value, e);
-	else if ((o->type == CLI_LIST || o->repeats) &&
-	         origin->from == CLI_FROM_LINE)
-		rc = cli_value_add(o, config, value, e);
-	else
-		rc = cli_value_set(o, config, value, e);
-	if (rc < 0)
-		return err_wrap(e, "--%s", used);
-	origin->from = CLI_FROM_LINE;
-	origin->name = used;
+		w.name = o->alias;
+	for (int i = 0; i < cli->n_words; i++)
+		if (cli->words[i].opt == o && cli->words[i].name != w.name)
+			return err_set(e, ERR_USAGE, "--%s is the former name "
+			               "of --%s; give only one of them",
+			               o->alias, o->name);
+	if (cli_value_set(o, NULL, value, e) < 0)
+		return err_wrap(e, "--%s", w.name);
+	w.value = strdup(value);
+	if (w.value == NULL)
+		return err_nomem(e);
+	cli->words[cli->n_words++] = w;
 	return 0;
 }
 
@@ -153,8 +140,7 @@ static _Bool common_option(struct cli *cli, const char *word)
 }
 
 /* Parse the option at argv[0]; return the number of words used, or -1. */
-static int parse_option(struct cli *cli, void *config, int argc, char **argv,
-                        struct err *e)
+static int parse_option(struct cli *cli, int argc, char **argv, struct err *e)
 {
 	char name[NAME_MAX_LEN], *equals = strchr(argv[0], '='), *value;
 	const struct cli_opt *o;
@@ -166,11 +152,11 @@ static int parse_option(struct cli *cli, void *config, int argc, char **argv,
 	if (o == NULL)
 		return unknown_option(cli, argv[0], name, e);
 	if (equals == NULL && o->type == CLI_FLAG)
-		return set_option(cli, config, o, name, "true", e) < 0 ? -1 : 1;
+		return add_word(cli, o, name, "true", e) < 0 ? -1 : 1;
 	if (equals == NULL && argc < 2)
 		return err_set(e, ERR_USAGE, "--%s needs a value", o->name);
 	value = equals != NULL ? equals + 1 : argv[1];
-	rc = set_option(cli, config, o, name, value, e);
+	rc = add_word(cli, o, name, value, e);
 	if (o->type == CLI_SECRET)
 		(void)memset(value, '*', strlen(value));
 	if (rc < 0)
@@ -278,8 +264,7 @@ static int find_command(struct cli *cli, int argc, char **argv, struct err *e)
 	return words;
 }
 
-int cli_line_parse(struct cli *cli, void *config, int argc, char **argv,
-                   struct err *e)
+int cli_line_parse(struct cli *cli, int argc, char **argv, struct err *e)
 {
 	int words = find_command(cli, argc, argv, e);
 	_Bool options = 1;
@@ -292,7 +277,7 @@ int cli_line_parse(struct cli *cli, void *config, int argc, char **argv,
 		if (options && strcmp(argv[i], "--") == 0)
 			options = 0;
 		else if (options && is_option(argv[i]))
-			n = parse_option(cli, config, argc - i, argv + i, e);
+			n = parse_option(cli, argc - i, argv + i, e);
 		else if (words > 0)
 			words--;
 		else
@@ -334,17 +319,47 @@ static int foreign_option(const struct cli *cli, const char *name,
 	return -1;
 }
 
-int cli_line_check(const struct cli *cli, struct err *e)
+static const struct cli_handler *choose_handler(const struct cli *cli)
 {
 	const struct cli_cmd *c = cli->cmd;
-	const struct cli_opt *o = cli->program->opts;
 
-	if (c == NULL)
-		return missing_command(cli, e);
-	for (size_t i = 0; o[i].name != NULL; i++)
-		if (cli->origins[i].from == CLI_FROM_LINE &&
-		    (o[i].cmds & c->bit) == 0)
-			return foreign_option(cli, cli->origins[i].name, e);
+	if (c->on_cluster.run != NULL && cli_typed(cli, "cluster") != NULL)
+		return &c->on_cluster;
+	if (c->default_cluster == NULL || cli->print_config ||
+	    access(c->default_cluster, F_OK) < 0)
+		return &c->handler;
+	for (int i = 0; i < cli->n_words; i++)
+		if (cli_find_option(cli->program, &c->on_cluster,
+		                    cli->words[i].name) == NULL)
+			return &c->handler;
+	return &c->on_cluster;
+}
+
+/* Point the word at the option of the chosen handler. */
+static int bind_word(const struct cli *cli, struct cli_word *w, struct err *e)
+{
+	const struct cli_program *p = cli->program;
+	const struct cli_opt *o = cli_find_option(p, cli->handler, w->name);
+	const char *other = "cluster";
+
+	if (find_in(p, cli->cmd, w->name) != w->opt)
+		return foreign_option(cli, w->name, e);
+	if (o == NULL && cli->handler == &cli->cmd->handler)
+		return err_set(e, ERR_USAGE, "--%s needs --cluster", w->name);
+	if (o != NULL) {
+		w->opt = o;
+		other = p->is_legacy ? NULL : cli_first_typed(cli, o->excludes);
+	}
+	if (other == NULL)
+		return 0;
+	return err_set(e, ERR_USAGE, "--%s cannot be combined with --%s",
+	               w->name, other);
+}
+
+static int check_arguments(const struct cli *cli, struct err *e)
+{
+	const struct cli_cmd *c = cli->cmd;
+
 	if (cli->n_args < c->min_args)
 		return err_set(e, ERR_USAGE, "'%s' needs %s", c->name, c->args);
 	if (c->max_args < 0 || cli->n_args <= c->max_args)
@@ -353,4 +368,18 @@ int cli_line_check(const struct cli *cli, struct err *e)
 	              cli->args[c->max_args], c->name);
 	(void)advise(cli, CLI_UNKNOWN_ARG, cli->args[c->max_args], e);
 	return -1;
+}
+
+int cli_line_check(struct cli *cli, struct err *e)
+{
+	if (cli->cmd == NULL)
+		return missing_command(cli, e);
+	cli->handler = choose_handler(cli);
+	for (int i = 0; i < cli->n_words; i++)
+		if (bind_word(cli, &cli->words[i], e) < 0)
+			return -1;
+	if (check_arguments(cli, e) < 0 ||
+	    (cli->program->check != NULL && cli->program->check(cli, e) < 0))
+		return -1;
+	return cli->cmd->check != NULL ? cli->cmd->check(cli, e) : 0;
 }

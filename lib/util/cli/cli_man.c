@@ -3,6 +3,7 @@
 
 #include <ctype.h>
 #include <stdarg.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "util/base/version.h"
@@ -89,7 +90,7 @@ static void synopsis(const struct cli_program *p, struct buf *b)
 	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++) {
 		buf_puts(b, c == p->cmds ? "" : ".br\n");
 		markup(b, "\\fB%s %s\\fR [\\fIOPTION\\fR...]%s%s\n", p->name,
-		       c->name, c->args[0] != '\0' ? " " : "", c->args);
+		       c->name, CLI_HELP_ARGS(c));
 	}
 }
 
@@ -99,8 +100,7 @@ static void commands(const struct cli_program *p, struct buf *b)
 
 	section(b, "COMMANDS");
 	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++) {
-		markup(b, ".SS %s%s%s\n", c->name,
-		       c->args[0] != '\0' ? " " : "", c->args);
+		markup(b, ".SS %s%s%s\n", c->name, CLI_HELP_ARGS(c));
 		buf_clear(&about);
 		cli_help_about(c, &about);
 		free_text(about.data == NULL ? "" : about.data, b);
@@ -112,19 +112,16 @@ static void commands(const struct cli_program *p, struct buf *b)
 static void accepted_by(const struct cli_program *p, const struct cli_opt *o,
                         struct buf *b)
 {
-	const char *comma = "";
-	_Bool all = 1;
+	struct cli_opt opts[CLI_OPTIONS_MAX];
+	const char *before = " For ";
 
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
-		all = all && (o->cmds & c->bit) != 0;
-	if (all)
-		return;
-	buf_puts(b, " For ");
-	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++)
-		if ((o->cmds & c->bit) != 0) {
-			markup(b, "%s\\fB%s\\fR", comma, c->name);
-			comma = ", ";
-		}
+	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++) {
+		cli_help_options(p, c, opts);
+		if (!cli_help_lists(opts, o))
+			continue;
+		markup(b, "%s\\fB%s\\fR", before, c->name);
+		before = ", ";
+	}
 	buf_puts(b, ".");
 }
 
@@ -156,34 +153,26 @@ static void option(const struct cli_program *p, const struct cli_opt *o,
 	buf_puts(b, "\n");
 }
 
-/* Return the option that follows `after` by name, or the first one if `after`
- * is NULL.  Rows with the same name keep their order. */
-static const struct cli_opt *next_by_name(const struct cli_program *p,
-                                          const struct cli_opt *after)
+static int by_name(const void *left, const void *right)
 {
-	const struct cli_opt *next = NULL;
+	const struct cli_opt *a = left, *b = right;
+	int order = strcmp(a->name, b->name);
 
-	for (const struct cli_opt *o = p->opts; o->name != NULL; o++) {
-		int order = after == NULL ? 1 : strcmp(o->name, after->name);
-
-		if ((order > 0 || (order == 0 && o > after)) &&
-		    (next == NULL || strcmp(o->name, next->name) < 0))
-			next = o;
-	}
-	return next;
+	if (order == 0)
+		order = strcmp(a->help, b->help);
+	return order != 0 ? order : a->needs_cluster - b->needs_cluster;
 }
 
 static void options(const struct cli_program *p, struct buf *b)
 {
-	const struct cli_opt print_config = cli_help_print_config(p);
-	const struct cli_opt *o = NULL;
+	struct cli_opt opts[CLI_OPTIONS_MAX];
 
 	section(b, "OPTIONS");
-	while ((o = next_by_name(p, o)) != NULL)
-		if (!o->hidden)
-			option(p, o, b);
-	if (print_config.cmds != 0)
-		option(p, &print_config, b);
+	cli_help_options(p, NULL, opts);
+	qsort(opts, (size_t)(cli_help_first(opts, "") - opts), sizeof(*opts),
+	      by_name);
+	for (const struct cli_opt *o = opts; o->name != NULL; o++)
+		option(p, o, b);
 	buf_puts(b, ".TP\n\\fB\\-h\\fR, \\fB\\-\\-help\\fR\nPrint help for the "
 	         "program or for a command.\n"
 	         ".TP\n\\fB\\-\\-version\\fR\nPrint the version.\n"
@@ -191,10 +180,8 @@ static void options(const struct cli_program *p, struct buf *b)
 	         "script.\n");
 }
 
-static void tables(const struct cli_program *p, struct buf *b)
+static void tables(const struct cli_table *t, struct buf *b)
 {
-	const struct cli_table *t = p->tables;
-
 	for (; t != NULL && t->key != NULL; t++) {
 		markup(b, ".PP\n\\fB%s\\fR is a list of maps: %s.  Each map "
 		       "has these keys:\n", t->key, t->help);
@@ -208,11 +195,9 @@ static void tables(const struct cli_program *p, struct buf *b)
 
 static void file(const struct cli_program *p, struct buf *b)
 {
-	const struct cli_opt *o = p->opts;
+	const struct cli_schema *s = cli_help_file(p);
 
-	while (o->name != NULL && o->yaml == NULL)
-		o++;
-	if (o->name == NULL)
+	if (s == NULL)
 		return;
 	section(b, "CONFIGURATION FILE");
 	buf_puts(b, "The configuration file is in YAML.  \\fB\\-\\-config\\fR "
@@ -224,7 +209,7 @@ static void file(const struct cli_program *p, struct buf *b)
 	         "an error.  A dot in a key above denotes a nested map:\n"
 	         ".PP\n.nf\n.RS\nendpoints: https://10.0.0.1:2379\n"
 	         "retention:\n  count: 10\n  daily: 7\n.RE\n.fi\n");
-	tables(p, b);
+	tables(s->tables, b);
 }
 
 static void exit_status(struct buf *b)

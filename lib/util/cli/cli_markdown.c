@@ -77,22 +77,22 @@ static void command_index(const struct cli_program *p, struct buf *b)
 static void command(const struct cli_program *p, const struct cli_cmd *c,
                     struct buf *b)
 {
+	struct cli_opt opts[CLI_OPTIONS_MAX];
 	struct buf about = BUF_INIT(BUF_MAX_LINE);
 	const char *header = "\n| Option | Default | Description |\n|-|-|-|\n";
 
 	buf_printf(b, "\n## %s %s\n\n", p->name, c->name);
 	code_block(c->example, b);
 	buf_printf(b, "Usage: `%s %s [OPTION...]%s%s`\n\n", p->name, c->name,
-	           c->args[0] != '\0' ? " " : "", c->args);
+	           CLI_HELP_ARGS(c));
 	cli_help_about(c, &about);
 	append(b, about.data);
 	buf_close(&about);
 	if (c->alias != NULL)
 		buf_printf(b, " Alias: `%s %s`.", p->name, c->alias);
 	buf_puts(b, "\n");
-	for (const struct cli_opt *o = p->opts; o->name != NULL; o++) {
-		if (!cli_shows(c, o))
-			continue;
+	cli_help_options(p, c, opts);
+	for (const struct cli_opt *o = opts; o->name != NULL; o++) {
 		buf_printf(b, "%s| ", header);
 		header = "";
 		if (o->letter != 0)
@@ -104,13 +104,23 @@ static void command(const struct cli_program *p, const struct cli_cmd *c,
 	}
 }
 
+static _Bool is_first_alias(const struct cli_opt *list, const struct cli_opt *o)
+{
+	while (list->alias == NULL || strcmp(list->alias, o->alias) != 0)
+		list++;
+	return list == o;
+}
+
 static void option_aliases(const struct cli_program *p, struct buf *b)
 {
+	struct cli_opt opts[CLI_OPTIONS_MAX];
+
 	buf_puts(b, "\n## Former option names\n\nThese names are still "
 	         "accepted. Giving both names of an option is an error.\n\n"
 	         "| Former name | Current name |\n|-|-|\n");
-	for (const struct cli_opt *o = p->opts; o->name != NULL; o++)
-		if (o->alias != NULL && cli_help_is_first(p, o))
+	cli_help_options(p, NULL, opts);
+	for (const struct cli_opt *o = opts; o->name != NULL; o++)
+		if (o->alias != NULL && is_first_alias(opts, o))
 			buf_printf(b, "| `--%s` | `--%s` |\n", o->alias,
 			           o->name);
 }
@@ -177,7 +187,7 @@ static void keys(const struct cli_opt *o, _Bool have_options, struct buf *b)
 		if (o->yaml == NULL)
 			continue;
 		buf_printf(b, "| `%s` | ", o->yaml);
-		if (have_options && o->cmds == 0)
+		if (have_options && o->hidden)
 			buf_puts(b, "| ");
 		else if (have_options)
 			buf_printf(b, "`--%s` | ", o->name);
@@ -202,11 +212,14 @@ static void key_aliases(const struct cli_opt *o, const char *table,
 
 void cli_markdown_config(const struct cli_program *p, struct buf *b)
 {
+	const struct cli_schema *s = cli_help_file(p);
 	const struct cli_table *t;
 
+	if (s == NULL)
+		return;
 	buf_puts(b, "## Keys\n\n");
-	keys(p->opts, 1, b);
-	for (t = p->tables; t != NULL && t->key != NULL; t++) {
+	keys(s->opts, 1, b);
+	for (t = s->tables; t != NULL && t->key != NULL; t++) {
 		buf_printf(b, "\n## %s\n\n`%s` is a list of maps: ", t->key,
 		           t->key);
 		append(b, t->help);
@@ -216,8 +229,8 @@ void cli_markdown_config(const struct cli_program *p, struct buf *b)
 	buf_puts(b, "\n## Former key names\n\nThese names are still accepted. "
 	         "Setting both names of a key is an error.\n\n"
 	         "| Former name | Current name |\n|-|-|\n");
-	key_aliases(p->opts, NULL, b);
-	for (t = p->tables; t != NULL && t->key != NULL; t++) {
+	key_aliases(s->opts, NULL, b);
+	for (t = s->tables; t != NULL && t->key != NULL; t++) {
 		if (t->alias != NULL)
 			buf_printf(b, "| `%s` | `%s` |\n", t->alias, t->key);
 		key_aliases(t->opts, t->key, b);

@@ -1,22 +1,20 @@
 /* cli_timeouts.c - the --timeout-factor option of commands that use hosts. */
 #include "util/cli/cli_timeouts.h"
 
-#include <string.h>
+#include <stdlib.h>
 
-void cli_timeouts_apply(const struct cli_program *p, const void *config)
+void cli_timeouts_apply(const struct cli *cli)
 {
-	const struct cli_opt *o = cli_find_option(p, NULL, CLI_TIMEOUTS);
-	uint64_t factor;
+	const char *factor = cli_typed(cli, CLI_TIMEOUTS);
 
-	if (o == NULL)
-		return;
-	(void)memcpy(&factor, (const char *)config + o->offset,
-	             sizeof(factor));
-	wait_set_factor((unsigned)factor);
+	/* The parser has checked the value. */
+	wait_set_factor(factor ? (unsigned)strtoul(factor, NULL, 10) : 0);
 }
 
-_Bool cli_timeouts_helps(const struct cli_program *p, const struct err *e)
+_Bool cli_timeouts_helps(const struct cli *cli, const struct err *e)
 {
 	return e->kind == ERR_REMOTE && wait_timed_out() &&
-	       cli_find_option(p, NULL, CLI_TIMEOUTS) != NULL;
+	       cli->handler != NULL &&
+	       cli_find_option(cli->program, cli->handler,
+	                       CLI_TIMEOUTS) != NULL;
 }

@@ -5,18 +5,18 @@
 #include "util/base/wait.h"
 #include "util/cli/cli.h"
 
-/* The option's row in a program's table; `at` is the offset of a uint64_t.
+/* The option's row in a schema; `at` is the offset of a uint64_t.
  * cli_main() applies it, and cli_fail() recommends it after a timeout. */
 #define CLI_TIMEOUTS "timeout-factor"
-#define CLI_TIMEOUTS_ROW(at, commands) \
+#define CLI_TIMEOUTS_ROW(at) \
 	{ .name = CLI_TIMEOUTS, .alias = "patience", .type = CLI_COUNT, \
 	  .offset = (at), .arg = "N", .help = "multiply all timeouts by N, " \
 	  "for slow machines; overrides the value in cluster.yml", \
-	  .cmds = commands, .min = 1, .max = WAIT_FACTOR_MAX }
+	  .min = 1, .max = WAIT_FACTOR_MAX }
 
-/* Scale all timeouts by the option's value in `config`. */
-void cli_timeouts_apply(const struct cli_program *p, const void *config);
+/* Scale all timeouts by the option's value. */
+void cli_timeouts_apply(const struct cli *cli);
 /* Could a larger --timeout-factor have prevented the failure `e`? */
-_Bool cli_timeouts_helps(const struct cli_program *p, const struct err *e);
+_Bool cli_timeouts_helps(const struct cli *cli, const struct err *e);
 
 #endif

@@ -170,8 +170,15 @@ static int set_choice(const struct cli_opt *o, int *to, const char *text,
 int cli_value_set(const struct cli_opt *o, void *config, const char *text,
                   struct err *e)
 {
-	void *to = field(o, config);
+	union {
+		_Bool flag;
+		int choice;
+		uint64_t count;
+	} unused;
+	void *to = config != NULL ? field(o, config) : &unused;
 
+	if (config == NULL && cli_value_is_text(o))
+		return 0;
 	switch (o->type) {
 	case CLI_FLAG:
 		return set_flag(to, text, e);

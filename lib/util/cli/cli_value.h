@@ -11,7 +11,8 @@
 /* Is the option's field a char *? */
 _Bool cli_value_is_text(const struct cli_opt *o);
 /* Set the option's field from `text`, which is "true" or "false" for a flag.
- * An error describes the value, but does not name the option. */
+ * If `config` is NULL, the text is only checked.  An error describes the value,
+ * but does not name the option. */
 int cli_value_set(const struct cli_opt *o, void *config, const char *text,
                   struct err *e) MUST_USE;
 /* Append an item to a list option. */

@@ -156,11 +156,11 @@ static int set_value(const struct reader *r, const struct yaml_node *n,
 }
 
 static int read_value(struct reader *r, const struct yaml_node *n,
-                      const struct cli_opt *o, const char *key, struct err *e)
+                      const struct cli_opt *o, const char *key)
 {
 	struct cli_origin *origin = &r->origins[o - r->opts];
 	const char *used = is_key(o->yaml_alias, key) ? o->yaml_alias : o->yaml;
-	void *config = r->config, *scratch = NULL;
+	void *config = r->config;
 	struct err invalid = ERR_INIT;
 
 	if (yaml_is_null(n))
@@ -173,10 +173,7 @@ static int read_value(struct reader *r, const struct yaml_node *n,
 	origin->key = used;
 	if (origin->from != CLI_FROM_DEFAULT) {
 		/* The value is overridden, but it is still validated. */
-		scratch = calloc(1, o->offset + sizeof(uint64_t));
-		if (scratch == NULL)
-			return err_nomem(e);
-		config = scratch;
+		config = NULL;
 	} else {
 		origin->from = CLI_FROM_FILE;
 		origin->line = n->key_line;
@@ -184,9 +181,6 @@ static int read_value(struct reader *r, const struct yaml_node *n,
 	}
 	if (set_value(r, n, o, key, config, &invalid) < 0)
 		record(r, &invalid);
-	if (scratch != NULL)
-		cli_value_clear(o, scratch);
-	free(scratch);
 	return 0;
 }
 
@@ -197,12 +191,12 @@ static int read_row(struct cli *cli, const struct yaml *conf,
                     const struct yaml_node *n, const struct cli_table *t,
                     void *row, struct err *e)
 {
+	struct cli_origin origins[CLI_OPTIONS_MAX] = { { .line = 0 } };
 	struct reader r = {
 		.cli = cli, .conf = conf, .opts = t->opts, .config = row,
+		.origins = origins,
 	};
 	struct err invalid = ERR_INIT;
-	size_t count = 0;
-	int rc;
 
 	if (cli_value_defaults(t->opts, row, e) < 0)
 		return -1;
@@ -213,14 +207,7 @@ static int read_row(struct cli *cli, const struct yaml *conf,
 		record(&r, &invalid);
 		return 0;
 	}
-	while (t->opts[count].name != NULL)
-		count++;
-	r.origins = calloc(count + 1, sizeof(*r.origins));
-	if (r.origins == NULL)
-		return err_nomem(e);
-	rc = read_map(&r, n, "", e);
-	free(r.origins);
-	return rc;
+	return read_map(&r, n, "", e);
 }
 
 static int read_table(struct reader *r, const struct yaml_node *n,
@@ -265,7 +252,7 @@ static int read_key(struct reader *r, const struct yaml_node *n,
 	if (t != NULL)
 		return read_table(r, n, t, e);
 	if (o != NULL)
-		return read_value(r, n, o, key, e);
+		return read_value(r, n, o, key);
 	o = find_nested(r->opts, key);
 	if (o == NULL) {
 		unknown_key(r, n, key);
@@ -274,7 +261,7 @@ static int read_key(struct reader *r, const struct yaml_node *n,
 	if (n->kind == YAML_MAP)
 		return read_map(r, n, key, e);
 	if (yaml_is_null(n) || (o->shorthand && n->kind == YAML_SCALAR))
-		return read_value(r, n, o, key, e);
+		return read_value(r, n, o, key);
 	nested = is_below(o->yaml, key) ? o->yaml : o->yaml_alias;
 	(void)yaml_error(r->conf, n, &invalid, "'%s' must be a map, such as "
 	                 "{%s: %s}", key, nested + strlen(key) + 1,
@@ -305,12 +292,12 @@ int cli_yaml_read(struct cli *cli, const char *path, void *config,
                   struct err *e)
 {
 	static const struct cli_table none = { .key = NULL };
-	const struct cli_program *p = cli->program;
+	const struct cli_schema *s = cli->handler->schema;
 	struct yaml *conf = NULL;
 	struct reader r = {
-		.cli = cli, .opts = p->opts, .config = config,
+		.cli = cli, .opts = s->opts, .config = config,
 		.origins = cli->origins,
-		.tables = p->tables == NULL ? &none : p->tables,
+		.tables = s->tables == NULL ? &none : s->tables,
 	};
 	const struct yaml_node *root;
 	int rc;
@@ -360,7 +347,7 @@ static int find_list(const struct yaml *conf, const struct cli_table *t,
 int cli_yaml_find_row(const struct cli_table *t, const char *path,
                       const struct cli_yaml_match *m, void *row, struct err *e)
 {
-	const struct cli_program p = { .name = "", .opts = t->opts };
+	const struct cli_program p = { .name = "" };
 	struct cli cli = { .program = &p, .more = BUF_INIT(BUF_MAX_TEXT) };
 	struct yaml *conf = NULL;
 	const struct yaml_node *list, *n = NULL;
@@ -459,12 +446,12 @@ static void print_map(const struct cli_opt *o, const void *config,
 	buf_close(&value);
 }
 
-void cli_yaml_print(const struct cli_program *p, const void *config,
+void cli_yaml_print(const struct cli_schema *s, const void *config,
                     enum cli_yaml_keys keys, struct buf *b)
 {
-	const struct cli_table *t = p->tables;
+	const struct cli_table *t = s->tables;
 
-	print_map(p->opts, config, keys, 0, b);
+	print_map(s->opts, config, keys, 0, b);
 	for (; t != NULL && t->key != NULL; t++) {
 		const struct cli_rows *rows = (const struct cli_rows *)
 			(const void *)((const char *)config + t->offset);

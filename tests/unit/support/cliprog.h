@@ -29,41 +29,38 @@ struct spot {
 	uint64_t count;
 };
 
-enum { SAVE = 1, LIST = 2 };
 static const char *const forms[] = { "archive", "zip", NULL };
 #define AT(field) offsetof(struct settings, field)
 
 static const struct cli_opt opts[] = {
 	{ .name = "config", .letter = 'c', .type = CLI_PATH, .arg = "FILE",
-	  .offset = AT(config), .help = "read settings from FILE",
-	  .cmds = SAVE | LIST },
+	  .offset = AT(config), .help = "read settings from FILE" },
 	{ .name = "dir", .letter = 'd', .type = CLI_PATH, .arg = "DIR",
 	  .offset = AT(dir), .dflt = "/var/lib/x", .help = "keep files in DIR",
-	  .yaml = "dir", .cmds = SAVE | LIST },
+	  .yaml = "dir" },
 	{ .name = "user", .alias = "login", .similar = "account",
 	  .type = CLI_TEXT, .arg = "NAME", .offset = AT(user),
 	  .yaml_alias = "auth.login",
-	  .help = "log in as NAME", .yaml = "etcd.user", .cmds = SAVE },
+	  .help = "log in as NAME", .yaml = "etcd.user" },
 	{ .name = "secret", .type = CLI_SECRET, .arg = "WORD",
-	  .offset = AT(secret), .help = "log in with WORD", .cmds = SAVE },
+	  .offset = AT(secret), .help = "log in with WORD" },
 	{ .name = "wait", .type = CLI_SPAN, .arg = "TIME", .dflt = "5m",
 	  .offset = AT(wait_ms), .min = 1000, .max = 86400000,
-	  .help = "wait for TIME", .yaml = "etcd.limits.wait", .cmds = SAVE },
+	  .help = "wait for TIME", .yaml = "etcd.limits.wait" },
 	{ .name = "count", .letter = 'n', .type = CLI_COUNT, .arg = "N",
 	  .offset = AT(count), .dflt = "3", .min = 1, .max = 10,
-	  .help = "keep N", .yaml = "keep.count", .cmds = SAVE,
+	  .help = "keep N", .yaml = "keep.count",
 	  .shorthand = 1 },
 	{ .name = "size", .type = CLI_SIZE, .arg = "SIZE", .offset = AT(size),
 	  .min = 4096, .dflt = "1MiB", .help = "at most SIZE",
-	  .yaml = "keep.size", .cmds = SAVE },
+	  .yaml = "keep.size" },
 	{ .name = "form", .type = CLI_CHOICE, .arg = "FORM", .dflt = "zip",
 	  .offset = AT(form), .choices = forms, .help = "write FORM",
-	  .yaml = "form", .cmds = SAVE },
+	  .yaml = "form" },
 	{ .name = "dry-run", .type = CLI_FLAG, .offset = AT(dry_run),
-	  .help = "change nothing", .cmds = SAVE },
+	  .help = "change nothing" },
 	{ .name = "deep", .type = CLI_FLAG, .offset = AT(deep), .dflt = "true",
-	  .help = "look into \\files - all of them", .yaml = "deep",
-	  .cmds = SAVE | LIST },
+	  .help = "look into \\files - all of them", .yaml = "deep" },
 	{ .name = NULL },
 };
 
@@ -83,6 +80,22 @@ static const struct cli_table tables[] = {
 	{ .key = NULL },
 };
 
+static inline int find_file(struct cli *cli, struct err *e)
+{
+	const char *usual = cli->program->config_file;
+
+	(void)e;
+	cli->file = cli_typed(cli, "config");
+	if (cli->file == NULL && usual != NULL && access(usual, F_OK) == 0)
+		cli->file = usual;
+	return 0;
+}
+
+static const struct cli_schema schema = {
+	.opts = opts, .size = sizeof(struct settings), .tables = tables,
+	.find_file = find_file,
+};
+
 static inline int run(void *config, int argc, char **argv)
 {
 	const struct settings *s = config;
@@ -94,10 +107,12 @@ static inline int run(void *config, int argc, char **argv)
 static const struct cli_cmd cmds[] = {
 	{ .name = "save", .args = "NAME...", .help = "save things",
 	  .text = "Save all that is named.", .min_args = 1, .max_args = 2,
-	  .example = "test-prog save a", .bit = SAVE, .run = run },
-	{ .name = "list", .args = "", .help = "list things",
+	  .example = "test-prog save a",
+	  .handler = { &schema, run, "config dir user secret wait count size "
+	               "form dry-run deep" } },
+	{ .name = "list", .help = "list things",
 	  .text = "It may be that\n.dots and 'quotes' begin lines - or not.",
-	  .bit = LIST, .run = run },
+	  .handler = { &schema, run, "config dir deep" } },
 	{ .name = NULL },
 };
 
@@ -109,10 +124,8 @@ static const struct cli_section sections[] = {
 
 static struct cli_program program = {
 	.name = "test-prog", .purpose = "try the command line",
-	.text = "Does nothing - well.", .man_section = 8, .opts = opts,
-	.tables = tables,
+	.text = "Does nothing - well.", .man_section = 8,
 	.cmds = cmds, .sections = sections,
-	.config_size = sizeof(struct settings), .config_offset = AT(config),
 };
 
 static char dir[64], file[96];

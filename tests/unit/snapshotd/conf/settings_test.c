@@ -10,6 +10,7 @@
 #include <unistd.h>
 #include <cmocka.h>
 
+#include "lifeboat/legacy.h"
 #include "snapshotd/conf/settings.h"
 #include "snapshotd/options.h"
 #include "tests/unit/support/tempname.h"
@@ -47,8 +48,9 @@ static void read_with(struct read *r, const char *text, char *more)
 	(void)close(fd);
 	put(r->path, text);
 	r->e = (struct err)ERR_INIT;
-	r->rc = cli_parse(&r->cli, &snapshotd_program, &r->s,
-	                  more == NULL ? 4 : 5, argv, &r->e);
+	assert_int_equal(cli_parse(&r->cli, &legacy_snapshotd,
+	                           more == NULL ? 4 : 5, argv, &r->e), 0);
+	r->rc = cli_load(&r->cli, &r->s, &r->e);
 	(void)unlink(r->path);
 }
 
@@ -59,7 +61,8 @@ static void read_text(struct read *r, const char *text)
 
 static void done(struct read *r)
 {
-	cli_clear(&r->cli, &r->s);
+	cli_unload(&r->cli, &r->s);
+	cli_clear(&r->cli);
 }
 
 static void endpoints_are_a_string_or_a_list(void **state)
@@ -97,7 +100,7 @@ static void a_long_list_is_printed_whole(void **state)
 		           i);
 	read_text(&r, text.data);
 	assert_int_equal(r.rc, 0);
-	cli_yaml_print(&snapshotd_program, &r.s, CLI_YAML_CURRENT, &out);
+	cli_yaml_print(&snapshotd_schema, &r.s, CLI_YAML_CURRENT, &out);
 	read_text(&again, out.data);
 	assert_int_equal(again.rc, 0);
 	assert_true(strlen(r.s.etcd.endpoints) > 8192);

@@ -314,7 +314,7 @@ static void run_command(const char *command)
 		argc++;
 	capture_output();
 	(void)has_changed();
-	exit_code = frontend_main(&commands_frontend, argc, argv);
+	exit_code = cli_main(&commands_program, argc, argv);
 	report(run.fault, exit_code);
 	/* A leak checker reports to the test's standard error. */
 	(void)dup2(terminal, STDERR_FILENO);

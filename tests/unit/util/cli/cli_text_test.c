@@ -140,7 +140,6 @@ static void help_fits_the_terminal(void **state)
 /* Run cli_main(), capture its output, and return the exit code. */
 static int main_of(const char *words, char *out, char *err, size_t size)
 {
-	struct settings s = { 0 };
 	char text[200], paths[2][96], *argv[WORDS];
 	int kept[2], code, argc;
 
@@ -153,7 +152,7 @@ static int main_of(const char *words, char *out, char *err, size_t size)
 		assert_non_null(freopen(paths[i], "w",
 		                        i == 0 ? stdout : stderr));
 	}
-	code = cli_main(&program, &s, argc, argv);
+	code = cli_main(&program, argc, argv);
 	(void)fflush(NULL);
 	for (int i = 0; i < 2; i++) {
 		char *to = i == 0 ? out : err;
@@ -216,18 +215,20 @@ static int give_up(void *config, int argc, char **argv)
 static void timeout_factor_is_applied_and_suggested(void **state)
 {
 	static const struct cli_opt with[] = {
-		CLI_TIMEOUTS_ROW(AT(count), SAVE), { .name = NULL },
+		CLI_TIMEOUTS_ROW(AT(count)), { .name = NULL },
+	};
+	static const struct cli_schema timed = {
+		.opts = with, .size = sizeof(struct settings),
 	};
 	static const struct cli_cmd save[] = {
-		{ .name = "save", .args = "", .max_args = 1, .bit = SAVE,
-		  .run = give_up },
+		{ .name = "save", .max_args = 1,
+		  .handler = { &timed, give_up, CLI_TIMEOUTS } },
 		{ .name = NULL },
 	};
 	const struct cli_program usual = program;
 	char out[1024], err[1024];
 
 	(void)state;
-	program.opts = with;
 	program.cmds = save;
 	/* The option is suggested only after a timeout. */
 	assert_int_equal(main_of("save refused", out, err, 1024), 1);

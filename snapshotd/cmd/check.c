@@ -1,5 +1,5 @@
-/* config_check.c - validate the configuration, and `lifeboat daemon check`. */
-#include "snapshotd/cmd/config_check.h"
+/* check.c - validate the configuration, and `lifeboat daemon check`. */
+#include "snapshotd/cmd/check.h"
 
 #include <err.h>
 #include <errno.h>
@@ -11,6 +11,7 @@
 
 #include "db/etcd/etcd_endpoints.h"
 #include "db/etcd/etcd_maintenance.h"
+#include "snapshotd/cmd/commands.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/conf/reserve.h"
@@ -271,7 +272,7 @@ static const struct {
 	{ "recipients", TAKES, check_recipients },
 	{ "node-files", TAKES, check_node_files },
 	{ "cron", RUNS, check_cron },
-	{ "full-proof-at", RUNS, check_window },
+	{ "full-compare-at", RUNS, check_window },
 	{ "timezone", RUNS, check_zone },
 	{ "drill-every", RUNS, check_drill },
 	{ "listen", RUNS, check_listen },
@@ -291,7 +292,7 @@ static const struct {
 
 static _Bool is_connection_from_env(const struct cli *cli)
 {
-	const struct cli_opt *opts = cli->program->opts;
+	const struct cli_opt *opts = cli->handler->schema->opts;
 
 	for (size_t i = 0; opts[i].name != NULL; i++)
 		if (cli_has_word("endpoints cacert cert key", opts[i].name) &&
@@ -301,16 +302,17 @@ static _Bool is_connection_from_env(const struct cli *cli)
 	return 1;
 }
 
-void config_check_config(struct cli *cli, void *config)
+void check_settings(struct cli *cli, void *config)
 {
 	struct settings *s = config;
-	_Bool runs = strcmp(cli->cmd->name, "run") == 0 ||
-	             strcmp(cli->cmd->name, "install") == 0;
-	_Bool takes = runs || strcmp(cli->cmd->name, "save") == 0;
+	_Bool runs = s->check || cli->handler->run == snapshotd_cmd_run ||
+	             cli->handler->run == snapshotd_cmd_install;
+	_Bool takes = runs || cli->handler->run == snapshotd_cmd_save;
 	_Bool no_errors = cli->errors == 0;
 
 	s->config_read = cli->file;
 	s->cli = cli;
+	s->backups.legacy = cli->program->is_legacy;
 	s->has_endpoints = cli_is_given(cli, "endpoints");
 	s->has_connection = s->has_endpoints || is_given(s->etcd.cacert) ||
 	                    is_given(s->etcd.cert) || is_given(s->etcd.key);
@@ -501,12 +503,15 @@ static int report(const struct settings *s, struct strvec *warnings,
 	return 0;
 }
 
-int config_check_report(struct settings *s)
+int snapshotd_cmd_check(void *config, int argc, char **argv)
 {
+	struct settings *s = config;
 	struct strvec warnings = STRVEC_INIT;
 	struct err e = ERR_INIT;
 	int rc = discovery_apply(s, &e);
 
+	(void)argc;
+	(void)argv;
 	if (rc == 0) {
 		discovery_print(s, s->json ? stderr : stdout);
 		rc = report(s, &warnings, &e);

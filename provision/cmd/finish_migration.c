@@ -1,5 +1,5 @@
-/* cleanup.c - `cluster finish-migration`: remove RKE's containers and keys
- * after a migration to kubeadm, and move Lifeboat's services out of Docker. */
+/* finish_migration.c - `cluster finish-migration`: remove RKE's containers and
+ * keys after a migration, and move Lifeboat's services out of Docker. */
 #include "provision/cmd/commands.h"
 
 #include <stdio.h>
@@ -91,7 +91,17 @@ static void report(const struct session *session, _Bool dry, size_t removed,
 		print_result(dry, removed, docker);
 }
 
-int provision_cmd_cleanup(void *config, int argc, char **argv)
+static int check_confirmed(const struct settings *s, struct err *e)
+{
+	if (s->force || s->dry_run)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "after 'cluster finish-migration', the "
+	              "migration to kubeadm cannot be rolled back");
+	return err_hint(e, "--dry-run shows what would be removed, and --force "
+	                "removes it");
+}
+
+int provision_cmd_finish_migration(void *config, int argc, char **argv)
 {
 	const struct settings *s = config;
 	const struct fleet_options o = {
@@ -99,16 +109,20 @@ int provision_cmd_cleanup(void *config, int argc, char **argv)
 		.stop = interrupt_by_signal(),
 		.changes = !s->dry_run,
 	};
-	const char *file = provision_cluster_file(argc, argv);
+	const char *file = s->cluster_yml;
 	struct session session = SESSION_INIT;
 	struct lock lock = LOCK_INIT;
 	struct err e = ERR_INIT;
 	struct docker_exit docker = { .moved = 0 };
 	size_t count = 0;
-	int rc = state_file_lock(file, &lock, &e);
+	int rc = check_confirmed(s, &e);
 
+	(void)argc;
+	(void)argv;
 	session.events.json = s->json;
 	session.may_migrate = 1;
+	if (rc == 0)
+		rc = state_file_lock(file, &lock, &e);
 	if (rc == 0)
 		rc = session_open(&session, file, &o, &e) < 0
 		             ? -1
