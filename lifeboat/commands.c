@@ -25,7 +25,8 @@
 /* Where backups are read from.  The daemon's settings have their own fields for
  * the first three, because snapshotd.yml sets them too. */
 #define STORED "config dir destination "
-#define LOCATION "config/source dir/source destination/source "
+#define VERSIONS "versions-at/source "
+#define LOCATION "config/source dir/source destination/source " VERSIONS
 #define SSH "ssh/source accept-new-hosts/source "
 #define SOURCE LOCATION "cluster/source " SSH "identity "
 #define PITR "at revision timeline "
@@ -154,7 +155,7 @@ static const struct cli_cmd commands[] = {
 	{ .name = "snapshot list", .alias = "snapshot ls",
 	  .args = "[DIR|DESTINATION]", .max_args = 1, .check = usage_list,
 	  .handler = { &snapshotd_schema, snapshotd_cmd_list,
-		STORED SSH "delete-named json quiet" },
+		STORED VERSIONS SSH "delete-named json quiet" },
 	  .on_cluster = { &provision_schema, provision_cmd_list,
 		"cluster/instead json " HOSTS S3_FLAGS_IDS },
 	  .help = "list snapshots",
@@ -208,7 +209,7 @@ static const struct cli_cmd commands[] = {
 	  "current directory. An existing file is never overwritten." },
 	{ .name = "snapshot verify", .args = "[SNAPSHOT...]", .max_args = -1,
 	  .handler = { &snapshotd_schema, snapshotd_cmd_verify,
-		STORED "cluster/source " SSH "identity json quiet" },
+		STORED VERSIONS "cluster/source " SSH "identity json quiet" },
 	  .help = "check snapshots for corruption",
 	  .example = "lifeboat snapshot verify latest",
 	  .text = "The checksum and every page, bucket and record of the "
@@ -230,7 +231,7 @@ static const struct cli_cmd commands[] = {
 	{ .name = "snapshot drill", .args = "[SNAPSHOT]", .max_args = 1,
 	  .operand = "snapshot",
 	  .handler = { &snapshotd_schema, snapshotd_cmd_drill,
-		STORED SSH "etcd reserve identity json quiet" },
+		STORED VERSIONS SSH "etcd reserve identity json quiet" },
 	  .on_cluster = { &restore_schema, restore_cmd_drill,
 		"cluster/drill " LOCATION "host timeout-factor identity json "
 		"quiet " S3_FLAGS_IDS },

@@ -503,3 +503,49 @@ start_issuer() {
 	done
 	"$restore" ls "s3://bucket/a&b/latest" | grep -q segment
 }
+
+@test "--versions-at reads backups that were deleted or overwritten" {
+	long "another store"
+	local lifeboat=${restore%-restore} at=s3://locked/a
+	start_minio
+	make_locked
+	echo "places: [{name: off, at: '$at', changes_every: 100ms}]" >"$D/c.yml"
+	snap_run daemon --config "$D/c.yml" --creation 1d --listen off
+	has() { "$lifeboat" ls "${@:2}" 2>/dev/null | grep -q "$1"; }
+	until_true logged 'copied.*snapshots=1'
+	for key in early kept late; do
+		before=$(date -u +%FT%T.%3NZ)
+		etcd_ctl_at one put "/version-$key" 1
+		until_true has "version-$key" $at/latest
+	done
+	etcd_kill daemon
+	name=$(listed $at '.[0].file')
+	# These versions of one object fill more than a page of the listing.
+	s3_curl -X PUT -H 'Content-Length: 0' "$store/locked/a/$name#[1-1001]"
+	for key in $(s3_curl "$store/locked?prefix=a" | grep -oP '(?<=<Key>)[^<]+'); do
+		[ "$key" = "a/$name" ] || s3_curl -X DELETE "$store/locked/$key"
+	done
+	run ! has version-early $at/latest
+	now=$(date -u +%FT%T.%3NZ)
+	run -3 "$lifeboat" snapshot verify $at --versions-at "$now"
+	[[ $output == *"read-only with --versions-at"* ]]
+	[[ $(s3_curl "$store/locked?prefix=a") != *remark* ]]
+	run ! "$lifeboat" log $at --versions-at "$now"
+	run -0 "$lifeboat" snapshot list $at --versions-at "$before"
+	[[ $output == *" verified "*"recovery window: "* ]]
+	run -0 "$lifeboat" snapshot verify "$at/$name" --versions-at "$before"
+	has version-kept off:latest --config "$D/c.yml" --versions-at "$before"
+	run -0 "$lifeboat" snapshot export $at/latest "$D/etcd.db" --config "$D/c.yml" \
+		--versions-at "$before"
+	has version-kept "$D/etcd.db"
+	run ! has version-late "$D/etcd.db"
+	run -0 "$lifeboat" restore data-dir "$D/etcd.db" --data-dir "$D/data"
+
+	run -4 "$lifeboat" snapshot list s3://bucket --versions-at "$before"
+	[[ $output == *"versioning is not enabled"* ]]
+	run -2 "$lifeboat" ls $at/latest --versions-at soon
+	for each in "$folder" "$folder/$name" "--destination=$folder"; do
+		run -2 "$lifeboat" ls "$each" --versions-at "$before"
+		[[ $output == *"--versions-at requires an S3 bucket"* ]]
+	done
+}

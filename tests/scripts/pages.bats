@@ -13,6 +13,7 @@ docs/certificates.md|Rotate the CA|tests/lab/up.bats
 docs/cluster-backups.md|Save, list and fetch snapshots|tests/lab/restore.bats
 docs/contributing.md|What must pass|scripts/check
 docs/create-cluster.md|Try it on one machine|tests/lab/lab.bats
+docs/destinations.md|Recover deleted or overwritten backups|tests/etcd/object_stores.bats
 docs/destinations.md|Use the copies|tests/etcd/destinations.bats
 docs/drills.md|Run a drill in a managed cluster|tests/lab/restore.bats
 docs/migrate.md|Migrate the cluster|tests/lab/migration.bats

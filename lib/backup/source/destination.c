@@ -101,6 +101,7 @@ int destination_open(struct store **out, const struct destination *p,
 		.at = p->at, .endpoint = p->endpoint, .region = p->region,
 		.ca_file = p->ca, .keys_file = p->keys,
 		.machine_role = p->machine_role,
+		.versions_at_ms = p->versions_at_ms,
 		.style = (enum s3_style)p->addressing, .notes = notes,
 		.sse = { p->sse, p->sse_kms_key_id },
 	};

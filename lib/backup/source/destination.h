@@ -21,6 +21,7 @@ struct destination {
 	struct retention_rules keep;    /* if empty, the directory's rules */
 	int64_t changes_ms;             /* upload interval; 0: automatic */
 	_Bool append_only, snapshots_only, machine_role;
+	int64_t versions_at_ms;         /* not a key; see store_url.h */
 };
 
 /* The YAML keys of a destination. */

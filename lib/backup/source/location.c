@@ -131,7 +131,9 @@ static int find_enclosing(struct destination *out, const char *path,
 static int open_url(struct store **out, const struct location_options *o,
                     const char *url, struct err *e)
 {
-	const struct store_url plain = { .at = url };
+	const struct store_url plain = {
+		.at = url, .versions_at_ms = o->versions_at_ms,
+	};
 	struct destination dest = { .name = NULL };
 	struct err why = ERR_INIT;
 	const char *path;
@@ -149,6 +151,7 @@ static int open_url(struct store **out, const struct location_options *o,
 
 		(void)snprintf(at, sizeof(at), "%s", url);
 		inner.at = at;
+		inner.versions_at_ms = o->versions_at_ms;
 		rc = destination_open(out, &inner, NULL, o->stop, e);
 	} else if (dest.at != NULL) {
 		*e = why;
@@ -172,6 +175,7 @@ int location_open(struct store **out, const struct location_options *o,
 	if (strchr(text, '/') != NULL)
 		return open_url(out, o, text, e);
 	rc = find_destination(o, text, &dest, e);
+	dest.versions_at_ms = o->versions_at_ms;
 	if (rc == 0)
 		rc = err_set(e, ERR_USAGE, "unknown destination '%.200s': use "
 		             "a name from 'destinations' in snapshotd.yml, a "

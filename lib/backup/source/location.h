@@ -17,6 +17,7 @@
 struct location_options {
 	const char *config;                     /* NULL: the default */
 	const volatile sig_atomic_t *stop;      /* or NULL */
+	int64_t versions_at_ms;                 /* see store_url.h */
 };
 
 /* Get the configuration file that the environment names, or NULL.  It is an

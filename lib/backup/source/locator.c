@@ -19,6 +19,20 @@ enum location_kind { DIRECTORY, DESTINATION };
 
 /* ---- locations ---- */
 
+/* An option must never be ignored.  A destination checks its own kind. */
+static int check_options(const struct locator *l, _Bool is_destination,
+                         struct err *e)
+{
+	if (l->invalid.kind != ERR_NONE) {
+		*e = l->invalid;
+		return -1;
+	}
+	if (is_destination || l->options.versions_at_ms == 0)
+		return 0;
+	return err_set(e, ERR_USAGE, "--versions-at requires an S3 bucket: "
+	               "give its URL, or select it with --destination");
+}
+
 static int new_set(struct locator *l, const char *label,
                    struct backup_set **out, struct err *e)
 {
@@ -50,6 +64,8 @@ static int open_set(struct locator *l, enum location_kind kind,
 	struct backup_set_member *m;
 	char label[PATH_MAX];
 
+	if (check_options(l, kind == DESTINATION, e) < 0)
+		return -1;
 	(void)snprintf(label, sizeof(label), "%.4000s%s", where,
 	               is_named ? ":" : "");
 	for (size_t i = 0; i < l->count; i++)
@@ -73,6 +89,8 @@ static int open_set(struct locator *l, enum location_kind kind,
 
 static int open_hosts(struct locator *l, struct backup_set **out, struct err *e)
 {
+	if (check_options(l, 0, e) < 0)
+		return -1;
 	if (l->hosts == NULL) {
 		if (new_set(l, "the hosts", &l->hosts, e) < 0)
 			return -1;
@@ -181,6 +199,8 @@ static int find_file(struct locator *l, const char *path,
 	struct err ignored = ERR_INIT;
 	char real[PATH_MAX];
 
+	if (check_options(l, 0, e) < 0)
+		return -1;
 	*out = BACKUP_REF_FILE(path, path);
 	if (realpath(path, real) == NULL ||
 	    find_in_parent(l, DIRECTORY, real, &parent, &ignored) < 0)

@@ -30,6 +30,7 @@ struct locator {
 	_Bool legacy;
 	_Bool quiet;
 	notice_fn notice;
+	struct err invalid;             /* why an option cannot be used */
 
 	struct backup_set **sets;       /* each location is opened once */
 	size_t count, room;

@@ -4,8 +4,10 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "backup/datadir/time_parse.h"
 #include "cluster/backups/changelog_hosts.h"
 #include "cluster/certs/state_file.h"
+#include "util/base/clock.h"
 #include "util/base/interrupt.h"
 
 struct connection {
@@ -75,7 +77,12 @@ struct locator backup_flags_locator(const struct backup_flags *f, _Bool quiet,
 		.legacy = f->legacy, .quiet = quiet, .notice = notice,
 	};
 
-	l.is_implicit = !has_hosts && f->dir == NULL && f->destination == NULL;
+	if (f->versions_at != NULL &&
+	    time_parse(f->versions_at, clock_wall_ns() / CLOCK_MS,
+	               &l.options.versions_at_ms, &l.invalid) < 0)
+		(void)err_wrap(&l.invalid, "--versions-at");
+	l.is_implicit = !has_hosts && f->dir == NULL &&
+	                f->destination == NULL && f->versions_at == NULL;
 	if (has_hosts ||
 	    (l.is_implicit && !f->legacy && f->config == NULL &&
 	     access(BACKUP_FLAGS_CLUSTER, F_OK) == 0 &&

@@ -10,7 +10,7 @@
 /* An option that was not given is NULL. */
 struct backup_flags {
 	char *config;                   /* snapshotd.yml */
-	char *dir, *destination;
+	char *dir, *destination, *versions_at;
 	char *cluster, *ssh;
 	const struct s3_flags *store;   /* overrides the cluster's bucket */
 	_Bool accept_new_hosts;
@@ -33,6 +33,9 @@ struct backup_flags {
 	{ BACKUP_FLAGS_ROW("destination", CLI_TEXT, at, destination, "DEST"), \
 	  .alias = "place", .help = "read the backups in this destination: a " \
 	  "name from snapshotd.yml, or a URL" }, \
+	{ BACKUP_FLAGS_ROW("versions-at", CLI_TEXT, at, versions_at, "TIME"), \
+	  .help = "read a versioned S3 bucket as it was at this time, before " \
+	  "its objects were deleted or overwritten" }, \
 	{ BACKUP_FLAGS_ROW("cluster", CLI_PATH, at, cluster, "FILE"), \
 	  .excludes = "dir destination ssh", .help = "read the backups on " \
 	  "the etcd hosts and in the S3 bucket of this cluster.yml" }, \
