@@ -104,6 +104,21 @@ only_m1() { rm -r "$files"/{,.,.pieces/}*-m[23]-*; }
 	[[ ! -e $D/hook && $stderr != *warning* ]]
 }
 
+@test "a verification record that is replaced after the listing is read in full" {
+	only_m1
+	set -- "$files"/*.age
+	echo | cat "$1" - >"$D/damaged"
+	mv "$D/damaged" "$1"
+	run -3 "$lifeboat" snapshot verify "$1"
+	record=$files/.${1##*/}.remark
+	mv "$record" "$D/record"
+	echo '{}' >"$record"
+	serve_bucket
+	before_get "$record" "mv $D/record $record"
+	run -0 "$lifeboat" snapshot list s3://bucket/a --json
+	[ "$(jq -r '.[0].verdict' <<<"$output")" = damaged ]
+}
+
 @test "damage before the last segments is found when they are replayed" {
 	only_m1
 	serve_bucket
