@@ -1,7 +1,6 @@
 /* options.c - the options of the restore and inspection commands. */
 #include "restore/options.h"
 
-#include "backup/datadir/database_extract.h"
 #include "restore/conf/settings.h"
 #include "util/cli/cli_timeouts.h"
 
@@ -259,7 +258,6 @@ static void finish(struct cli *cli, void *config)
 {
 	struct settings *s = config;
 
-	database_extract_accept_loss(&s->accept_loss);
 	s->cli = cli;
 	s->backups.legacy = cli->program->is_legacy;
 }

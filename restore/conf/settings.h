@@ -67,7 +67,11 @@ static inline struct pitr settings_pitr(const struct settings *s)
 /* Return the locator for the options.  Call locator_close() afterwards. */
 static inline struct locator settings_locator(const struct settings *s)
 {
-	return backup_flags_locator(&s->backups, s->quiet, print_notice);
+	struct locator l =
+		backup_flags_locator(&s->backups, s->quiet, print_notice);
+
+	l.accepts_loss = s->accept_loss;
+	return l;
 }
 
 static inline _Bool settings_has_pitr(const struct settings *s)

@@ -66,6 +66,7 @@ is_refused() { # FILE TEXT
 	[[ $output == *"$2"* ]]
 	run -0 --separate-stderr "$restore" ls "$1" --accept-loss
 	[[ $stderr == *"warning: accepted loss: "*"$2"* ]]
+	run -0 "$restore" diff "$1" "$1" --accept-loss
 	data_dir 0 "$1" --accept-loss
 	[[ $(jq -r '.warnings[]' <<<"$output") == *"accepted loss: "*"$2"* ]]
 }

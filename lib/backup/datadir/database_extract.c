@@ -17,13 +17,6 @@
 /* Shared by all databases that the command reads, possibly in parallel. */
 static struct progress bar = PROGRESS_INIT;
 
-static const _Bool *accept_loss;
-
-void database_extract_accept_loss(const _Bool *flag)
-{
-	accept_loss = flag;
-}
-
 /* Only a member's own database has a data directory to recover from. */
 static int add_damage_hint(const struct database_extract *in, struct err *e)
 {
@@ -391,7 +384,7 @@ static int check_losses(struct database_extract *in, struct err *e)
 		return 0;
 	if (member_db_check(&in->member, in->fd, in->form, &in->image, e) < 0)
 		return -1;
-	if (in->reports_losses || (accept_loss != NULL && *accept_loss) ||
+	if (in->reports_losses || in->file.accepts_loss ||
 	    check_errors_check(&in->member.losses, e) == 0)
 		return 0;
 	return err_hint(e, "'lifeboat rescue DATA-DIR' may recover that data; "

@@ -57,11 +57,6 @@ struct database_extract {
 	{ .fd = -1, .hasher = DIGEST_THREAD_INIT, .image = DB_CHECK_INIT, \
 	  .member = MEMBER_DB_INIT }
 
-/* Register the value of --accept-loss, which applies to every database that the
- * command reads. The flag is borrowed, and database_extract_judge() reads
- * it. */
-void database_extract_accept_loss(const _Bool *flag);
-
 /* Open `ref`. A database without a digest is refused unless `skip_hash_check`
  * is set. `scratch` is a directory for the check's anonymous temporary file.
  * Call database_extract_close() afterwards. */

@@ -25,7 +25,7 @@ static enum keyspace_keep keep_encrypted(const void *arg,
 	return record_is_encrypted(r) ? KEYSPACE_ROW : KEYSPACE_KEY;
 }
 
-/* The verification has already reported the database's warnings. */
+/* The verification has already reported the database's warnings and losses. */
 static void drop_notice(const char *line)
 {
 	(void)line;
@@ -40,6 +40,7 @@ int key_check_open(struct database *d, int fd, struct err *e)
 	int rc;
 
 	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	d->in.reports_losses = 1;
 	rc = database_open(d, &BACKUP_REF_FILE(path, "the snapshot"), &o,
 	                   drop_notice, e);
 	if (rc == 0)

@@ -64,6 +64,7 @@ int backup_ref_file(const struct backup_ref *ref, struct snapshot_file *out,
 			backup_set_file(ref->set, ref->set->members[0].store,
 			                ref->name, out);
 		out->path = ref->path;
+		out->accepts_loss = ref->accepts_loss;
 		(void)snprintf(out->label, sizeof(out->label), "%s", ref->text);
 		return 0;
 	}

@@ -21,6 +21,7 @@ struct backup_ref {
 	const char *text;               /* for messages */
 	/* The argument named only a directory or a destination. */
 	_Bool is_location;
+	_Bool accepts_loss;             /* for a file; see snapshot_file */
 };
 /* A file on its own, without the change log next to it. */
 #define BACKUP_REF_FILE(file, shown) ((struct backup_ref){ \

@@ -159,6 +159,7 @@ void backup_set_file(const struct backup_set *s, struct store *store,
 		if (s->members[i].store == store)
 			where = s->members[i].label;
 	*out = (struct snapshot_file){ .store = store };
+	out->accepts_loss = s->accepts_loss;
 	(void)snprintf(out->name, sizeof(out->name), "%s", name);
 	(void)snprintf(out->label, sizeof(out->label), "%.700s%s%s", where,
 	               str_has_suffix(where, "/") || str_has_suffix(where, ":")

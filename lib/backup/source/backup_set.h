@@ -34,6 +34,7 @@ struct backup_set {
 	char label[PATH_MAX];           /* names the location in messages */
 	_Bool is_directory;             /* neither a destination nor hosts */
 	notice_fn notice;
+	_Bool accepts_loss;             /* passed on to its files */
 	_Bool announces;                /* name the files that are chosen */
 	struct backup_set_hooks hooks;  /* optional */
 	struct backup_set_member *members;

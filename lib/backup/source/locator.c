@@ -45,6 +45,7 @@ static int new_set(struct locator *l, const char *label,
 	if (backup_set_new(out, label, l->notice, e) < 0)
 		return -1;
 	(*out)->announces = !l->legacy && !l->quiet;
+	(*out)->accepts_loss = l->accepts_loss;
 	sets[l->count++] = *out;
 	return 0;
 }
@@ -202,6 +203,7 @@ static int find_file(struct locator *l, const char *path,
 	if (check_options(l, 0, e) < 0)
 		return -1;
 	*out = BACKUP_REF_FILE(path, path);
+	out->accepts_loss = l->accepts_loss;
 	if (realpath(path, real) == NULL ||
 	    find_in_parent(l, DIRECTORY, real, &parent, &ignored) < 0)
 		return 0;

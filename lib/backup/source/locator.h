@@ -29,6 +29,7 @@ struct locator {
 	 * choices are not announced. */
 	_Bool legacy;
 	_Bool quiet;
+	_Bool accepts_loss;             /* passed on to every file */
 	notice_fn notice;
 	struct err invalid;             /* why an option cannot be used */
 

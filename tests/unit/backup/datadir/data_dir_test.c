@@ -38,6 +38,7 @@ static struct err e;
 static struct data_dir_options options;
 static struct data_dir_report made;
 static struct snapshot_export_options export_options;
+static _Bool accepts_loss;
 static struct snapshot_export_report exported;
 
 /* ---- helpers ---- */
@@ -88,6 +89,7 @@ static const struct backup_ref *find(const char *text)
 	static struct backup_ref ref;
 
 	locator_close(&l);
+	l.accepts_loss = accepts_loss;
 	if (locator_find(&l, text, &ref, &e) < 0)
 		ref = BACKUP_REF_FILE(text, text);
 	return &ref;
@@ -171,7 +173,7 @@ static int reset(void **state)
 	export_options = (struct snapshot_export_options){
 		.notice = note, .output = "out.db",
 	};
-	database_extract_accept_loss(NULL);
+	accepts_loss = 0;
 	return 0;
 }
 
@@ -251,8 +253,6 @@ static void refuses_the_database_of_a_running_etcd(void **state)
 
 static void a_members_database_must_be_complete(void **state)
 {
-	static const _Bool accept = 1;
-
 	(void)state;
 	make("good.db", ERR_NONE, "");
 	shell("mv data own");
@@ -262,10 +262,10 @@ static void a_members_database_must_be_complete(void **state)
 	/* The database has applied index 1. */
 	shell(": >own/member/snap/0000000000000001-0000000000000002.snap");
 	make("own/member/snap/db", ERR_CORRUPT, "behind the member's Raft");
-	database_extract_accept_loss(&accept);
+	accepts_loss = 1;
 	make("own/member/snap/db", ERR_NONE, "accepted loss: the database is");
 
-	database_extract_accept_loss(NULL);
+	accepts_loss = 0;
 	shell("cd own/member && rm snap/*2.snap wal/*.wal && "
 	      "mkdir wal/0000000000000000-0000000000000000.wal");
 	make("own/member/snap/db", ERR_CORRUPT, "may lack writes");
