@@ -44,8 +44,10 @@ static int64_t earliest_base(const struct prune_plan *plan, int64_t from,
 		_Bool is_last = is_base(&all[i]) && all[i].time >= from &&
 		                all[i].time < earliest;
 
-		for (size_t k = i + 1; is_last && k < plan->count; k++)
+		/* Corrected dates are not in the order of the entries. */
+		for (size_t k = 0; is_last && k < plan->count; k++)
 			is_last = !is_base(&all[k]) || all[k].time > until ||
+			          all[k].time <= all[i].time ||
 			          !retention_is_same_node(all[i].node,
 			                                  all[k].node);
 		if (is_last)
