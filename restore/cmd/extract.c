@@ -8,7 +8,9 @@
 #include <unistd.h>
 
 #include "backup/archive/archive_in.h"
+#include "backup/archive/manifest_parse.h"
 #include "backup/archive/snapshot_file.h"
+#include "restore/conf/print_notice.h"
 #include "restore/conf/settings.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
@@ -88,6 +90,18 @@ static int unpack_one(struct archive_in *a, const struct tar_entry *p,
 	return 0;
 }
 
+/* A shared destination has the snapshots of all nodes. */
+static void name_node(int fd)
+{
+	struct manifest m = MANIFEST_INIT;
+	struct err repacked = ERR_INIT; /* manifest.json still has the name */
+
+	if (manifest_parse_fast(&m, fd, &repacked) == 0 && m.node != NULL)
+		notice_send(print_notice, "the node files are those of node "
+		            "%s; do not install them on another node", m.node);
+	manifest_clear(&m);
+}
+
 static int unpack(const struct settings *s, const struct snapshot_file *file,
                   const char *dir, struct err *e)
 {
@@ -111,6 +125,8 @@ static int unpack(const struct settings *s, const struct snapshot_file *file,
 			rc = archive_in_next(a, &p, e);
 		if (rc == 0 && p != NULL)
 			rc = unpack_one(a, p, dir, &seen, e);
+		if (rc == 0 && p != NULL && p->role == TAR_ENTRY_NODE_FILES)
+			name_node(fd);
 	} while (rc == 0 && p != NULL);
 	strvec_clear(&seen);
 	archive_in_close(a);

@@ -15,6 +15,7 @@
 #include "backup/catalog/dated_series.h"
 #include "backup/catalog/recency.h"
 #include "backup/catalog/sidecar.h"
+#include "backup/catalog/timeline_select.h"
 #include "backup/store/local_store.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
@@ -561,10 +562,11 @@ int catalog_check_latest(const struct catalog *c,
 	return 0;
 }
 
-static int choose_newest(const struct catalog *c, const char *where,
+static int accept_newest(const struct catalog *c, const char *where,
+                         const struct catalog_entry *newest,
                          const struct catalog_entry **out, struct err *e)
 {
-	*out = catalog_newest(c, CATALOG_CONFIRMED, NULL);
+	*out = newest;
 	if (catalog_check_latest(c, *out, where, e) < 0)
 		return -1;
 	if (*out != NULL)
@@ -583,7 +585,9 @@ int catalog_choose(const struct catalog *c, const char *name, const char *where,
 	size_t matches = 0;
 
 	if (name == NULL)
-		return choose_newest(c, where, out, e);
+		return accept_newest(c, where,
+		                     catalog_newest(c, CATALOG_ELIGIBLE, NULL),
+		                     out, e);
 	*out = catalog_find(c, name);
 	if (*out != NULL)
 		return 0;
@@ -653,12 +657,33 @@ const struct catalog_entry *catalog_newest_foreign(const struct catalog *c,
 	return k3s != NULL ? k3s : dated_series_newest(c, why);
 }
 
+static int choose_current(const struct catalog *c, const char *where,
+                          const struct catalog_entry **out, struct err *e)
+{
+	const struct timeline_select_request current = { .name = NULL };
+	struct timelines t = TIMELINES_INIT;
+	const struct timelines_one *one = NULL;
+	int rc = catalog_timelines(c, &t, e);
+
+	if (rc == 0)
+		rc = timeline_select(&t, &current, &one, e);
+	if (rc == 0)
+		rc = accept_newest(
+			c, where,
+			catalog_newest_on(c, &t, one, CATALOG_ELIGIBLE),
+			out, e);
+	timelines_clear(&t);
+	return rc;
+}
+
 int catalog_choose_to_read(const struct catalog *c, const char *name,
                            const char *where, const struct catalog_entry **out,
                            struct err *e)
 {
 	struct err why = ERR_INIT;
 
+	if (name == NULL && catalog_newest(c, CATALOG_ELIGIBLE, NULL) != NULL)
+		return choose_current(c, where, out, e);
 	*out = name == NULL ? catalog_newest_foreign(c, &why) : NULL;
 	if (why.kind == ERR_NONE)
 		return *out != NULL ? 0
@@ -670,8 +695,9 @@ int catalog_choose_to_read(const struct catalog *c, const char *name,
 
 _Bool catalog_is_usable(const struct catalog_entry *en)
 {
-	return catalog_is_snapshot(en) && (en->verdict == VERDICT_VERIFIED ||
-	                                   en->verdict == VERDICT_UNPROVEN);
+	return catalog_is_snapshot(en) && !en->excluded &&
+	       (en->verdict == VERDICT_VERIFIED ||
+	        en->verdict == VERDICT_UNPROVEN);
 }
 
 int catalog_add_timelines(const struct catalog *c, struct timelines *t,
@@ -739,9 +765,29 @@ static _Bool is_first(const struct recency *n, const struct catalog_entry *a,
 
 static unsigned verdict_bits(const struct catalog_entry *en)
 {
-	_Bool quorum = en->verdict == VERDICT_UNPROVEN && en->quorum;
+	if (en->verdict != VERDICT_UNPROVEN)
+		return 1U << en->verdict;
+	return 1U << en->verdict | (en->quorum ? CATALOG_QUORUM : 0) |
+	       (en->early && en->different == 0 ? CATALOG_DEFERRED : 0);
+}
 
-	return 1U << en->verdict | (quorum ? CATALOG_QUORUM : 0);
+const struct catalog_entry *catalog_newest_on(const struct catalog *c,
+                                              const struct timelines *t,
+                                              const struct timelines_one *one,
+                                              unsigned verdicts)
+{
+	const struct catalog_entry *found = NULL;
+
+	for (size_t i = 0; i < c->count; i++) {
+		const struct catalog_entry *en = &c->entries[i];
+
+		if (t->items[i].timeline == one && en->ours &&
+		    catalog_is_usable(en) &&
+		    (verdicts & verdict_bits(en)) != 0 &&
+		    (found == NULL || en->revision >= found->revision))
+			found = en;
+	}
+	return found;
 }
 
 const struct catalog_entry *catalog_newest(const struct catalog *c,
@@ -772,7 +818,7 @@ _Bool catalog_skipped(const struct catalog *c,
 	     en > chosen; en--) {
 		/* Another node may have a snapshot of the same data. */
 		if (!may_be_ours(en) || en->restored ||
-		    (verdict_bits(en) & CATALOG_CONFIRMED) != 0 ||
+		    (verdict_bits(en) & CATALOG_ELIGIBLE) != 0 ||
 		    (en->taken == chosen->taken &&
 		     en->revision == chosen->revision))
 			continue;

@@ -77,6 +77,7 @@ struct catalog_entry {
 	_Bool quorum;                   /* a quorum of members confirms it */
 	unsigned different;             /* members that held different data */
 	_Bool pinned;
+	_Bool excluded;                 /* this command has failed to read it */
 	char note[CATALOG_NOTE_MAX];    /* reason for the kind or verdict */
 };
 
@@ -113,7 +114,7 @@ const char *catalog_word(enum catalog_kind kind);
  * several stores have that name, the newest of the best verdict is chosen. */
 const struct catalog_entry *catalog_find(const struct catalog *c,
                                          const char *name);
-/* Resolve a name given by the user: NULL (the newest verified snapshot), a
+/* Resolve a name given by the user: NULL (the newest eligible snapshot), a
  * file name with or without suffix, or a unique prefix. Fails with ERR_MISSING,
  * or with ERR_USAGE for an ambiguous prefix; the message names `where`. */
 int catalog_choose(const struct catalog *c, const char *name, const char *where,
@@ -125,7 +126,8 @@ const struct catalog_entry *catalog_newest_k3s(const struct catalog *c);
 const struct catalog_entry *catalog_newest_foreign(const struct catalog *c,
                                                    struct err *why);
 /* Like catalog_choose(), for commands that write nothing to the store: NULL
- * may also give the result of catalog_newest_foreign(). */
+ * may also give the result of catalog_newest_foreign(), and fails as
+ * timeline_select() does. */
 int catalog_choose_to_read(const struct catalog *c, const char *name,
                            const char *where, const struct catalog_entry **out,
                            struct err *e) MUST_USE;
@@ -136,7 +138,8 @@ int catalog_add_timelines(const struct catalog *c, struct timelines *t,
 /* Add the items and group them. Call timelines_clear() even on failure. */
 int catalog_timelines(const struct catalog *c, struct timelines *out,
                       struct err *e) MUST_USE;
-/* Return true if the snapshot is verified, or intact but not yet compared. */
+/* Return true if the snapshot is verified, or intact but not yet compared, and
+ * is not excluded. */
 _Bool catalog_is_usable(const struct catalog_entry *en);
 /* Fail if an unreadable snapshot may be newer than `found`, which may be
  * NULL. */
@@ -158,8 +161,18 @@ uint64_t catalog_history(const struct catalog *c);
 /* Unproven because a member was unavailable, but confirmed by a quorum. */
 #define CATALOG_QUORUM (1U << VERDICT_N)
 #define CATALOG_CONFIRMED (CATALOG_VERIFIED | CATALOG_QUORUM)
+/* Unproven because its comparison is deferred. */
+#define CATALOG_DEFERRED (2U << VERDICT_N)
+/* The snapshots that "latest" may select. */
+#define CATALOG_ELIGIBLE (CATALOG_CONFIRMED | CATALOG_DEFERRED)
 const struct catalog_entry *catalog_newest(const struct catalog *c,
                                            unsigned verdicts,
                                            const struct catalog_entry *after);
+/* Return the usable snapshot of a timeline that has the highest revision and
+ * one of the verdicts, or NULL.  `t` begins with the items of `c`. */
+const struct catalog_entry *catalog_newest_on(const struct catalog *c,
+                                              const struct timelines *t,
+                                              const struct timelines_one *one,
+                                              unsigned verdicts);
 
 #endif

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "backup/catalog/recency.h"
+#include "backup/catalog/timeline_lineage.h"
 #include "util/base/clock.h"
 
 enum { HINTS_MAX = 3 };                 /* as many as fit into an error */
@@ -62,17 +63,22 @@ static _Bool is_candidate(const struct timelines *t,
 	return 0;
 }
 
-/* The timeline that etcd was last seen on, or NULL. */
+/* The timeline that etcd was last seen on, or NULL.  One that has a successor
+ * seems newer only if a clock was wrong. */
 static const struct timelines_one *find_current(const struct timelines *t)
 {
-	const struct timelines_one *best = NULL;
+	const struct timelines_one *best[2] = { NULL, NULL };
 
-	for (size_t i = 0; i < t->count; i++)
-		if (is_candidate(t, t->list[i]) &&
-		    (best == NULL ||
-		     !is_newer(t, best->until_ms, t->list[i]->until_ms)))
-			best = t->list[i];
-	return best;
+	for (size_t i = 0; i < t->count; i++) {
+		const struct timelines_one *one = t->list[i];
+		const _Bool ended = timeline_lineage_has_successor(t, one);
+
+		if (is_candidate(t, one) &&
+		    (best[ended] == NULL ||
+		     !is_newer(t, best[ended]->until_ms, one->until_ms)))
+			best[ended] = one;
+	}
+	return best[0] != NULL ? best[0] : best[1];
 }
 
 /* Without `any`, skip the timelines that may be those of another cluster. */
@@ -202,6 +208,46 @@ static int check_current(const struct timelines *t,
 	return -1;
 }
 
+/* ---- several clusters ---- */
+
+static void hint_cluster(const struct timelines_one *one, struct err *e)
+{
+	const struct timelines_item *it = one->newest;
+	char id[TIMELINE_TEXT];
+
+	if (it == NULL)
+		hint_timeline(one, e);
+	else
+		(void)err_hint(e, "--timeline %s: '%.80s' of node %s, %" PRIu64
+		               " keys", timeline_format(one->id, id), it->name,
+		               it->node, it->keys);
+}
+
+/* A request for an earlier point cannot mean a cluster that began later. */
+static int check_one_cluster(const struct timelines *t,
+                             const struct timelines_one *one, _Bool is_newest,
+                             struct err *e)
+{
+	size_t shown = 0;
+
+	for (size_t i = t->count; i-- > 0 && shown < HINTS_MAX - 1; ) {
+		const struct timelines_one *other = t->list[i];
+
+		if (!timeline_lineage_is_foreign(t, one, other) ||
+		    (!is_newest && other->from_ms > one->from_ms &&
+		     timeline_lineage_is_after(t, other, one)))
+			continue;
+		if (shown++ == 0) {
+			(void)err_set(e, ERR_REFUSED, "'latest' is ambiguous: "
+			              "the backups are from several clusters; "
+			              "name a snapshot, or select a timeline");
+			hint_cluster(one, e);
+		}
+		hint_cluster(other, e);
+	}
+	return shown > 0 ? -1 : 0;
+}
+
 /* ---- by name, revision or time ---- */
 
 static _Bool is_id(struct timeline_id id, const char *name)
@@ -304,6 +350,7 @@ int timeline_select(const struct timelines *t,
                     const struct timeline_select_request *r,
                     const struct timelines_one **out, struct err *e)
 {
+	const _Bool is_newest = r->revision == 0 && r->at_ms == 0;
 	const struct timelines_one *found = NULL;
 	size_t n = 0;
 
@@ -318,8 +365,11 @@ int timeline_select(const struct timelines *t,
 		return refuse_unknown(t, r->name, e);
 	if (n == 0)
 		found = find_current(t);
-	if (n == 0 && found != NULL && r->revision == 0 && r->at_ms == 0 &&
+	if (n == 0 && found != NULL && is_newest &&
 	    check_current(t, found, e) < 0)
+		return -1;
+	if (found != NULL && r->name == NULL && r->cluster_id == 0 &&
+	    check_one_cluster(t, found, is_newest, e) < 0)
 		return -1;
 	*out = found;
 	return 0;

@@ -19,8 +19,9 @@ struct timeline_select_request {
  * else the current one.  *out is NULL when there are no timelines.
  *
  * ERR_MISSING: no timeline has that name.  ERR_REFUSED: several timelines
- * match, or the newest state was requested and the current timeline began with
- * a loss of data or has no usable snapshot. */
+ * match, or another cluster could be meant, or the newest state was requested
+ * and the current timeline began with a loss of data or has no usable
+ * snapshot. */
 int timeline_select(const struct timelines *t,
                     const struct timeline_select_request *r,
                     const struct timelines_one **out, struct err *e) MUST_USE;

@@ -47,7 +47,9 @@ static void report(const struct backup_ref *ref, const struct catalog_entry *en,
 		return;
 	if (ref->kind == BACKUP_NEWEST)
 		notice_send(s->notice, "using the newest snapshot, %s; later "
-		            "changes are not part of it", label);
+		            "changes are not part of it%s%s", label,
+		            en->node[0] != '\0' ? "; it is from node " : "",
+		            en->node);
 	else if (s->count > 1 || catalog_find(&s->snapshots, ref->name) == NULL)
 		notice_send(s->notice, "using %s", label);
 }

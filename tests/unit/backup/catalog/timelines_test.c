@@ -311,10 +311,52 @@ static void loss_of_a_restored_cluster_is_found(void **state)
 	assert_non_null(strstr(e.text, "2-00000001 may have restored it"));
 }
 
+/* The nodes a and b have one cluster ID, and the others a second one. */
+static const struct timelines_one *select_of_two(const struct file *files,
+                                                 uint32_t uid, uint32_t uid2)
+{
+	add(files, 4);
+	for (size_t i = 0; i < 4; i++) {
+		all.items[i].cluster_id = i < 2 ? 9 : 10;
+		all.items[i].kube_uid_crc = i < 2 ? uid : uid2;
+	}
+	assert_int_equal(timelines_group(&all, NOW_MS, &e), 0);
+	return select_by(NULL, 0);
+}
+
+static void only_a_restored_successor_is_the_same_cluster(void **state)
+{
+	struct file files[] = {
+		{ "a1", "a", { 1, 1 }, 900, 950, 400, 9, 0 },
+		{ "b1", "b", { 2, 1 }, 910, 960, 400, 9, 0 },
+		{ "x1", "x", { 3, 1 }, 5000, 10, 400, 5, 0 },
+		{ "y1", "y", { 4, 1 }, 5001, 11, 400, 5, 0 },
+	};
+
+	(void)state;
+	assert_int_equal(select_of_two(files, 0, 0)->last, 5001);
+	assert_int_equal(select_of_two(files, 7, 7)->last, 5001);
+	assert_null(select_of_two(files, 7, 8));
+	assert_non_null(strstr(e.text, "--timeline 1-00000001: 'b1'"));
+	assert_non_null(strstr(e.text, "--timeline 1-00000003: 'y1'"));
+	assert_null(select_by(NULL, 5001));
+	assert_ptr_equal(select_by(NULL, 905), timeline_of("a1"));
+
+	files[1].hours_ago = 1;         /* one fast clock */
+	assert_int_equal(select_of_two(files, 7, 7)->last, 5001);
+	files[1].node = "a";            /* the original outlives its copy */
+	assert_null(select_of_two(files, 7, 7));
+
+	files[1].hours_ago = 9;         /* a new etcd, without a restore */
+	files[2].index = files[3].index = 6000;
+	assert_null(select_of_two(files, 0, 0));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(loss_of_a_restored_cluster_is_found),
+		cmocka_unit_test(only_a_restored_successor_is_the_same_cluster),
 		cmocka_unit_test(ids_are_parsed_strictly),
 		cmocka_unit_test(nodes_of_one_history_share_a_timeline),
 		cmocka_unit_test(a_later_timeline_wins_against_the_clock),

@@ -1,0 +1,139 @@
+/* timeline_lineage.c - decide which timelines continue one cluster. */
+#include "backup/catalog/timeline_lineage.h"
+
+#include <string.h>
+
+/* Working clocks differ by less than this, and a restore takes longer. */
+enum { SKEW_MS = 10000 };
+
+/* The last or first file of a timeline, ignoring those of the node `except`. */
+static const struct timelines_item *find_edge(const struct timelines *t,
+                                              const struct timelines_one *one,
+                                              _Bool last, const char *except)
+{
+	const struct timelines_item *best = NULL;
+
+	for (size_t i = 0; i < t->item_count; i++) {
+		const struct timelines_item *it = &t->items[i];
+
+		if (it->timeline != one ||
+		    (except != NULL && strcmp(it->node, except) == 0))
+			continue;
+		if (best == NULL || (last ? it->until_ms > best->until_ms
+		                          : it->from_ms < best->from_ms))
+			best = it;
+	}
+	return best;
+}
+
+/* Use the second node's time, so that one wrong clock has no effect. */
+static int64_t edge_ms(const struct timelines *t,
+                       const struct timelines_one *one, _Bool last)
+{
+	const struct timelines_item *first = find_edge(t, one, last, NULL);
+	const struct timelines_item *it = find_edge(t, one, last, first->node);
+
+	if (it == NULL)
+		it = first;
+	return last ? it->until_ms : it->from_ms;
+}
+
+_Bool timeline_lineage_is_after(const struct timelines *t,
+                                const struct timelines_one *later,
+                                const struct timelines_one *one)
+{
+	const int64_t end_ms = edge_ms(t, one, 1);
+
+	return edge_ms(t, later, 0) + SKEW_MS >= end_ms &&
+	       edge_ms(t, later, 1) >= end_ms;
+}
+
+static _Bool ran_alone(const struct timelines *t,
+                       const struct timelines_one *one)
+{
+	for (size_t i = 0; i < t->count; i++)
+		if (t->list[i]->cluster_id != one->cluster_id &&
+		    !timeline_lineage_is_after(t, t->list[i], one) &&
+		    !timeline_lineage_is_after(t, one, t->list[i]))
+			return 0;
+	return 1;
+}
+
+static _Bool share_node(const struct timelines *t,
+                        const struct timelines_one *a,
+                        const struct timelines_one *b)
+{
+	for (size_t i = 0; i < t->item_count; i++)
+		for (size_t k = 0;
+		     t->items[i].timeline == a && k < t->item_count; k++)
+			if (t->items[k].timeline == b &&
+			    strcmp(t->items[i].node, t->items[k].node) == 0)
+				return 1;
+	return 0;
+}
+
+/* New nodes have no record of the timeline before theirs.  The Kubernetes UID
+ * then identifies the cluster.  Without it, a restored etcd continues the
+ * cluster on the same hosts, or the only one that was running. */
+static _Bool continues(const struct timelines *t,
+                       const struct timelines_one *later,
+                       const struct timelines_one *one)
+{
+	const struct timelines_item *first = later->oldest, *last = one->newest;
+	const _Bool restored = later->origin == TIMELINE_RESTORE ||
+		timeline_is_seeded((struct timeline_position){
+			first->last, first->raft_index });
+
+	/* timeline_select_check_loss() reports a recognised loss. */
+	if (later->origin == TIMELINE_RESET ||
+	    later->origin == TIMELINE_ACCEPTED)
+		return timelines_share_hosts(t, one, later);
+	if (restored && one->origin == TIMELINE_RESET)
+		return 1;
+	if (last != NULL && last->kube_uid_crc != 0 && first->kube_uid_crc != 0)
+		return last->kube_uid_crc == first->kube_uid_crc;
+	if (restored)
+		return later->cluster_id == one->cluster_id ||
+		       share_node(t, one, later) || ran_alone(t, one);
+	return later->cluster_id == one->cluster_id &&
+	       (last == NULL || 2 * first->keys >= last->keys);
+}
+
+/* A copy that runs at the same time as its original is another cluster. */
+static _Bool succeeds(const struct timelines *t,
+                      const struct timelines_one *later,
+                      const struct timelines_one *one)
+{
+	return later->oldest != NULL &&
+	       timeline_lineage_is_after(t, later, one) &&
+	       continues(t, later, one) && !timelines_replaces(t, one, later);
+}
+
+_Bool timeline_lineage_has_successor(const struct timelines *t,
+                                     const struct timelines_one *one)
+{
+	_Bool is_listed_later = 0;      /* decides between equal times */
+
+	for (size_t i = 0; !one->abandoned && i < t->count; i++)
+		if (t->list[i] == one)
+			is_listed_later = 1;
+		else if (succeeds(t, t->list[i], one) &&
+		         (is_listed_later || !succeeds(t, one, t->list[i])))
+			return 1;
+	return one->abandoned;
+}
+
+_Bool timeline_lineage_is_foreign(const struct timelines *t,
+                                  const struct timelines_one *one,
+                                  const struct timelines_one *other)
+{
+	/* A node that watched a damaged member leaves only a change log. */
+	if (other == one ||
+	    (other->newest == NULL && (other->cluster_id == one->cluster_id ||
+	                               share_node(t, one, other))))
+		return 0;
+	return !timeline_lineage_has_successor(t, other) &&
+	       !timelines_replaces(t, other, one) &&
+	       !(timeline_lineage_has_successor(t, one) &&
+	         succeeds(t, other, one));
+}
