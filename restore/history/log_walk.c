@@ -7,6 +7,8 @@
 #include <stdlib.h>
 
 #include "backup/catalog/timeline_select.h"
+#include "backup/changelog/recovery_faults.h"
+#include "backup/changelog/recovery_unusable.h"
 #include "util/base/clock.h"
 #include "util/base/interrupt.h"
 
@@ -228,6 +230,11 @@ int log_walk_check_end(struct log_walk *w, _Bool is_empty, struct err *e)
 {
 	const int64_t now_ms = clock_wall_ns() / CLOCK_MS;
 	const _Bool was_stale = w->at.is_stale;
+	const struct recovery_unusable_range range = {
+		.after = w->from > 0 ? w->from - 1 : 0,
+		.last = w->to != 0 ? w->to : UINT64_MAX,
+		.from_ms = w->range.since_ms, .until_ms = w->range.until_ms,
+	};
 
 	w->at.is_stale = now_ms - w->at.handled_ms > STALE_MS;
 	if (w->to != 0)
@@ -237,9 +244,7 @@ int log_walk_check_end(struct log_walk *w, _Bool is_empty, struct err *e)
 		            ends_earlier);
 	else if (is_empty || (w->at.is_stale && !was_stale))
 		warn_period(w, w->at.handled_ms, now_ms, ends_earlier);
-	if (w->points.changes.unreadable.kind != ERR_NONE)
-		return changelog_index_check_skipped(&w->points.changes, e);
-	return 0;
+	return recovery_unusable_check_range(&w->points, w->only, range, e);
 }
 
 int log_walk_check_covered(const struct log_walk *w, struct err *e)
@@ -360,12 +365,12 @@ static int check_chain(struct log_walk *w,
 		return 0;
 	if (changelog_index_around(l, c, w->range.since_ms - 1, from, e) < 0 ||
 	    changelog_index_around(l, c, w->range.until_ms, to, e) < 0)
-		return -1;
+		return recovery_faults_exclude_log(&w->points, e);
 	if (from[0] + 1 < w->from)
 		from[0] = w->from - 1;
 	if (w->to != 0 && w->to < to[1])
 		to[1] = w->to;
-	return changelog_index_check(l, c, from[0], to[1], e);
+	return recovery_faults_check_log(&w->points, c, from[0], to[1], 1, e);
 }
 
 /* Find damaged change log files before the walk, so that another node's files
@@ -376,13 +381,17 @@ static int report_damage(struct log_walk *w, struct err *e)
 	const struct changelog_index *l = &w->points.changes;
 	struct err why = ERR_INIT;
 
-	for (size_t i = 0; i < l->count; )
-		if (check_chain(w, &l->chains[i], e) == 0)
-			i++;
-		else if (e->kind == ERR_CORRUPT)
-			i = 0;
-		else
+	for (size_t i = 0; i < l->count; ) {
+		const int rc = check_chain(w, &l->chains[i], e);
+
+		if (rc < 0)
 			return -1;
+		i = rc == RECOVERY_FAULTS_AGAIN ? 0 : i + 1;
+	}
+	if (l->count == 0)
+		return fail_no_log(w, e);
+	if (l->unreadable.kind != ERR_NONE)
+		notify(w, "warning: %s", l->unreadable.text);
 	if (l->invalid.kind != ERR_NONE)
 		notify(w, "warning: %s", l->invalid.text);
 	for (size_t i = 0; i < l->count; i++)

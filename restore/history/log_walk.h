@@ -64,7 +64,7 @@ int log_walk_open(struct log_walk *w, const struct log_walk_visitor *v,
 int log_walk_run(struct log_walk *w, const struct log_walk_visitor *v,
                  struct err *e) MUST_USE;
 /* After a run, warn if the log ends too early; if `is_empty`, even by seconds.
- * Fails if a file was unreadable. */
+ * Fails if only an unreadable file may have some of the changes. */
 int log_walk_check_end(struct log_walk *w, _Bool is_empty,
                        struct err *e) MUST_USE;
 /* After a run, fail with ERR_MISSING if no log covers any of the range. */

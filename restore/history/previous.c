@@ -170,6 +170,10 @@ static int open_snapshot(struct previous *p, const struct log_walk_row *row,
 		return 0;
 	p->is_open = open_state(p, en->name, en->revision < row->known_after
 	                        ? row->known_after : 0, &why) == 0;
+	if (en->excluded && !p->is_open && choose_snapshot(p, row) != NULL) {
+		database_close(&p->snapshot);
+		return open_snapshot(p, row, e);
+	}
 	p->has_failed = !p->is_open;
 	if (p->has_failed && why.kind == ERR_STOPPED) {
 		*e = why;

@@ -37,6 +37,7 @@ int backups_open(struct backups *b, const char *name, uint64_t revision,
 	const struct keyspace_options o = {
 		.revision = revision, .filter = b->filter,
 	};
+	const struct catalog_entry *en;
 
 	database_close(d);
 	d->in.identity = b->identity;
@@ -45,9 +46,14 @@ int backups_open(struct backups *b, const char *name, uint64_t revision,
 	if (name == NULL && b->timeline != NULL &&
 	    b->set->points.timelines.count > 1)
 		d->in.target.timeline = b->timeline->newest->name;
-	if (database_open(d, &ref, &o, print_unless_revision, e) < 0)
+	if (database_open(d, &ref, &o, print_unless_revision, e) == 0)
+		return database_check(d, e);
+	/* The search chose this snapshot, so any way to its data will do. */
+	en = name != NULL ? catalog_find(&b->set->snapshots, name) : NULL;
+	if (en == NULL || !en->excluded || b->timeline == NULL)
 		return -1;
-	return database_check(d, e);
+	return backups_open(b, NULL, revision != 0 ? revision : en->revision, d,
+	                    e);
 }
 
 _Bool backups_is_current(const struct backups *b,

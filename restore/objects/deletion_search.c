@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/changelog/recovery_faults.h"
+#include "backup/changelog/recovery_unusable.h"
 #include "restore/conf/print_notice.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
@@ -140,20 +142,26 @@ static _Bool is_current(const struct backups *b,
 static int find_file(struct backups *b, uint64_t revision,
                      struct changelog_reader_input *out, struct err *e)
 {
-	struct changelog_index *l = &b->set->points.changes;
+	const struct recovery_unusable_range range = {
+		revision - 1, revision, 0, INT64_MAX,
+	};
+	struct recovery_points *m = &b->set->points;
+	struct changelog_index *l = &m->changes;
 
 	for (size_t i = 0; i < l->count; ) {
 		const struct changelog_index_chain *c = &l->chains[i++];
 		size_t k = c->first;
+		int rc;
 
 		if (!is_current(b, c) || revision <= c->after ||
 		    revision > c->last)
 			continue;
-		if (changelog_index_check(l, c, revision - 1, revision,
-		                          e) < 0) {
-			if (e->kind != ERR_CORRUPT)
-				return -1;
-			notice_send(print_notice, "warning: %s", e->text);
+		rc = recovery_faults_check_log(m, c, range.after, revision, 1,
+		                               e);
+		if (rc < 0)
+			return -1;
+		if (rc == RECOVERY_FAULTS_AGAIN) {
+			recovery_faults_report(m, print_notice, NULL);
 			i = 0;
 			continue;
 		}
@@ -162,7 +170,7 @@ static int find_file(struct backups *b, uint64_t revision,
 			k++;
 		return changelog_index_input(l, k, out, e) < 0 ? -1 : 1;
 	}
-	return 0;
+	return recovery_unusable_check_range(m, b->timeline, range, e);
 }
 
 /* Add the rows of the file to `c`, and move `p` back to the file's start. */

@@ -13,6 +13,7 @@
 
 #include "backup/archive/snapshot_file.h"
 #include "backup/catalog/timeline_select.h"
+#include "backup/changelog/recovery_path.h"
 #include "backup/changelog/recovery_points.h"
 #include "backup/datadir/pitr.h"
 #include "backup/verify/verify_record.h"
@@ -406,22 +407,21 @@ static _Bool try_newest(struct drill *w, const struct catalog_entry *en)
 		.from = en->revision, .timeline = en->name,
 	};
 	struct recovery_points m = RECOVERY_POINTS_INIT;
-	struct recovery_points_path path = { .chain = NULL };
+	struct recovery_path path = RECOVERY_PATH_INIT;
 	struct err why = ERR_INIT, *lost = &w->out->changes;
 	_Bool ok = 0;
 
 	if (backup_set_read_points(w->set, &m, &why) < 0 ||
-	    recovery_points_find(&m, &request, &path, &why) < 0) {
+	    recovery_path_find(&m, &request, &path, &why) < 0) {
 		*lost = why;
-	} else if (path.chain != NULL &&
-	           recovery_points_is_base(&m, en, path.chain) &&
-	           path.to > en->revision && has_space(w, en)) {
-		ok = try_one(w, en, path.to, &why) == 0;
-		*lost = ok ? m.damage : why;
-		w->out->replayed = ok ? path.to - en->revision : 0;
+	} else if (path.point.revision > en->revision && has_space(w, en)) {
+		ok = try_one(w, en, path.point.revision, &why) == 0;
+		*lost = ok ? m.faults.list[0] : why;
+		w->out->replayed = ok ? path.point.revision - en->revision : 0;
 	} else {
-		*lost = m.damage;
+		*lost = m.faults.list[0];
 	}
+	recovery_path_clear(&path);
 	recovery_points_clear(&m);
 	return ok;
 }

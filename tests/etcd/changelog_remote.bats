@@ -334,9 +334,10 @@ has_no_pieces() { [ -z "$(find "$1" -type f -path "*${2##*/}?*")" ]; } # DESTINA
 	until_true is_merged "$(newest "$D/second")" "$D/nas"
 	etcd_kill second
 	corrupt "$(newest)"
-	run -0 --separate-stderr "$restore" ls latest
+	run -3 "$restore" ls latest
+	[[ $output == *"after revision 2 is damaged"*"use --revision 2" ]]
+	run -0 --separate-stderr "$restore" ls latest --revision 2
 	[[ $output == *one* && $output != *two* ]]
-	[[ $stderr == *"warning: the change log after revision 2 is damaged"* ]]
 	run -6 "$restore" ls latest --revision 4
 	run -3 "$snapshotd" verify --dir "$folder"
 	run -3 "$snapshotd" drill --dir "$folder" --etcd "$etcd"

@@ -123,8 +123,14 @@ etcd_failing_once() { # CODE
 	save --name new
 	printf xx | dd of="$folder/new.tar.zst" bs=1 seek=3000 conv=notrunc status=none
 	run -3 "$snapshotd" verify --dir "$folder"
-	for command in 'snapshot info latest' 'snapshot extract latest parts' \
-		'snapshot verify latest -q' 'restore data-dir latest --data-dir data' \
+	for command in 'snapshot info latest' 'restore data-dir latest --data-dir data'; do
+		# shellcheck disable=SC2086  # several words
+		run -3 "${snapshotd%-*}" $command --dir "$folder"
+		[[ $output == *"'new.tar.zst' is damaged"*"use --revision "* ]]
+		# shellcheck disable=SC2086
+		run -0 "${snapshotd%-*}" $command --dir "$folder" --revision "${output##* }"
+	done
+	for command in 'snapshot extract latest parts' 'snapshot verify latest -q' \
 		"snapshot drill --etcd $etcd"; do
 		# shellcheck disable=SC2086  # several words
 		run -0 "${snapshotd%-*}" $command --dir "$folder"

@@ -349,8 +349,9 @@ overwrite() { # FILE OFFSET
 	# In the file header, and in the header of the first section.
 	for offset in 20 65; do
 		overwrite "$file" $offset
-		run -0 --separate-stderr "$restore" ls "$folder/latest"
-		[[ $output != *" b "* && $stderr == *"warning: "*"${file##*/}"* ]]
+		run -3 "$restore" ls "$folder/latest"
+		[[ $output == *"${file##*/}"*"use --revision 2" ]]
+		is a "$folder/latest" --revision 2
 		run -0 --separate-stderr "$restore" log "$folder"
 		[[ $stderr == *"warning: "*"${file##*/}"* ]]
 		run -0 --separate-stderr "$snapshotd" list --dir "$folder"

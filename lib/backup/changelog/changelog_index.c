@@ -42,22 +42,60 @@ int changelog_index_head(struct store *s, const struct store_item *i,
 	return rc;
 }
 
-/* Record that a file is skipped for the reason `why`. A file that was pruned
- * after the listing is not an error. */
-static int skip_file(struct changelog_index *l, const char *name,
-                     const struct err *why, struct err *e)
+int changelog_index_skip(struct changelog_index *l, struct store *s,
+                         const char *name, const struct err *why, struct err *e)
 {
 	_Bool invalid = why->kind == ERR_CORRUPT || why->kind == ERR_FORM;
 	struct err *note = invalid ? &l->invalid : &l->unreadable;
+	struct changelog_index_skipped *one = array_grow(
+		l->skipped, l->n_skipped, &l->skipped_room, sizeof(*one));
 
+	if (one == NULL)
+		return err_nomem(e);
+	l->skipped = one;
+	one += l->n_skipped++;
+	*one = (struct changelog_index_skipped){
+		.store = s, .why = *why, .last = UINT64_MAX,
+	};
+	(void)snprintf(one->name, sizeof(one->name), "%s", name);
+	(void)err_wrap(&one->why, "change log '%s' is %s", name,
+	               invalid ? "unusable" : "unreadable");
+	if (note->kind == ERR_NONE)
+		*note = one->why;
+	return 0;
+}
+
+/* A file that was pruned after the listing is not an error. */
+static int skip_file(struct changelog_index *l, struct store *s,
+                     const char *name, const struct err *why, struct err *e)
+{
 	if (why->kind == ERR_STOPPED) {
 		*e = *why;
 		return -1;
 	}
-	if (why->kind != ERR_MISSING && note->kind == ERR_NONE) {
-		*note = *why;
-		(void)err_wrap(note, "change log '%s' is %s", name,
-		               invalid ? "unusable" : "unreadable");
+	if (why->kind == ERR_MISSING)
+		return 0;
+	return changelog_index_skip(l, s, name, why, e);
+}
+
+int changelog_index_exclude(struct changelog_index *l, size_t i,
+                            const struct err *why, struct err *e)
+{
+	struct changelog_index_file *f = &l->files[i];
+	struct changelog_index_skipped *one;
+
+	if (changelog_index_skip(l, f->store, f->name, why, e) < 0)
+		return -1;
+	f->excluded = 1;
+	one = &l->skipped[l->n_skipped - 1];
+	one->timeline = f->timeline;
+	for (size_t k = 0; k < l->count; k++) {
+		const struct changelog_index_chain *c = &l->chains[k];
+
+		if (i >= c->first && i + 1 < c->first + c->count)
+			one->last = f[1].head.after;
+		else if (i + 1 == c->first + c->count && !c->damaged)
+			one->last = c->last;
 	}
 	return 0;
 }
@@ -75,7 +113,7 @@ static int add_file(struct changelog_index *l, struct store *s,
 	if (i->type != STORE_FILE || !name_parse_changelog(i->name, &n))
 		return 0;
 	if (changelog_index_head(s, i, &f.head, &why) < 0)
-		return skip_file(l, i->name, &why, e);
+		return skip_file(l, s, i->name, &why, e);
 	list = array_grow(l->files, l->n_files, &l->files_room, sizeof(f));
 	if (list == NULL)
 		return err_nomem(e);
@@ -100,7 +138,7 @@ static void expect(const struct changelog_index_file *f, uint64_t head,
 {
 	const struct store_item i = item_of(f);
 
-	if (f->fd < 0 && !f->checked)
+	if (f->fd < 0 && !f->checked && !f->excluded)
 		store_expect(f->store, &i, head, tail);
 }
 
@@ -173,6 +211,7 @@ int changelog_index_input(struct changelog_index *l, size_t i,
 	struct changelog_index_file *f = &l->files[i];
 	int rc = open_file(l, f, e);
 
+	l->opened = i;
 	*out = (struct changelog_reader_input){
 		.fd = f->fd, .window = f->streamed ? l->window : NULL,
 		.name = f->name, .unpacked = f->intact.unpacked,
@@ -186,7 +225,8 @@ static _Bool is_continued_by(const struct changelog_index_file *a,
                              const struct changelog_index_file *b)
 {
 	return a->source == b->source && strcmp(a->node, b->node) == 0 &&
-	       a->head.chain == b->head.chain && !a->broken;
+	       a->head.chain == b->head.chain && !a->broken &&
+	       !a->excluded && !b->excluded;
 }
 
 /* Returns 1 if the last bytes of a remote file show where it ends, or else 0.
@@ -248,9 +288,11 @@ static int add_chain(struct changelog_index *l, size_t first, size_t count,
 	struct err why = ERR_INIT;
 
 	for (; count > 0 && measure(l, first + count - 1, &x, &why) < 0;
-	     count--)
-		if (skip_file(l, f[count - 1].name, &why, e) < 0)
+	     count--) {
+		l->files[first + count - 1].excluded = 1;
+		if (skip_file(l, f->store, f[count - 1].name, &why, e) < 0)
 			return -1;
+	}
 	if (count == 0)
 		return 0;
 	list = array_grow(l->chains, l->count, &l->room, sizeof(*list));
@@ -275,7 +317,7 @@ static int newest_first(const void *a, const void *b)
 	return (x->until_ms < y->until_ms) - (x->until_ms > y->until_ms);
 }
 
-static int find_chains(struct changelog_index *l, struct err *e)
+int changelog_index_relink(struct changelog_index *l, struct err *e)
 {
 	l->count = 0;
 	for (size_t i = 0; i < l->n_files; i++)
@@ -287,7 +329,7 @@ static int find_chains(struct changelog_index *l, struct err *e)
 		     is_continued_by(&l->files[i + n - 1],
 		                     &l->files[i + n]); n++)
 			;
-		if (add_chain(l, i, n, e) < 0)
+		if (!l->files[i].excluded && add_chain(l, i, n, e) < 0)
 			return -1;
 	}
 	if (l->count > 0)
@@ -317,7 +359,7 @@ int changelog_index_link(struct changelog_index *l, struct err *e)
 {
 	if (l->n_files > 0)
 		qsort(l->files, l->n_files, sizeof(*l->files), by_chain);
-	return find_chains(l, e);
+	return changelog_index_relink(l, e);
 }
 
 int changelog_index_read(struct changelog_index *l, struct store *s,
@@ -367,6 +409,7 @@ void changelog_index_clear(struct changelog_index *l)
 		if (l->files[i].fd >= 0)
 			(void)close(l->files[i].fd);
 	store_window_free(l->window);
+	free(l->skipped);
 	free(l->files);
 	free(l->chains);
 	*l = (struct changelog_index)CHANGELOG_INDEX_INIT;
@@ -547,7 +590,7 @@ int changelog_index_check(struct changelog_index *l,
 		    check_file(l, c, i, e) == 0)
 			continue;
 		if (l->files[i].broken)
-			(void)!find_chains(l, e);       /* may replace `e` */
+			(void)!changelog_index_relink(l, e); /* may set `e` */
 		else if (e->kind == ERR_CORRUPT)
 			e->kind = ERR_REMOTE;   /* damaged in transfer */
 		return -1;

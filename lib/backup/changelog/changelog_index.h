@@ -29,6 +29,17 @@ struct changelog_index_file {
 	_Bool checked, broken;
 	/* Set by recovery_points_read(). */
 	const struct timelines_one *timeline;
+	_Bool excluded;                 /* from the chains */
+};
+
+/* A file that is in no chain. */
+struct changelog_index_skipped {
+	char name[STORE_NAME_MAX + 1];
+	struct store *store;
+	struct err why;
+	/* NULL and UINT64_MAX, unless it was in a chain before. */
+	const struct timelines_one *timeline;
+	uint64_t last;
 };
 
 struct changelog_index_chain {
@@ -54,6 +65,9 @@ struct changelog_index {
 	 * later version (`invalid`), or it could not be read (`unreadable`).
 	 * The history may then be longer than the chains show. */
 	struct err invalid, unreadable;
+	struct changelog_index_skipped *skipped;        /* all of them */
+	size_t n_skipped, skipped_room;
+	size_t opened;                  /* the file that was opened last */
 	/* Decryption keys. Set this after changelog_index_read(). */
 	const struct age_keys *own;
 	/* Set this likewise to copy remote files to disk after all. */
@@ -90,6 +104,15 @@ int changelog_index_read(struct changelog_index *l, struct store *s,
 int changelog_index_add(struct changelog_index *l, struct store *s,
                         struct err *e) MUST_USE;
 int changelog_index_link(struct changelog_index *l, struct err *e) MUST_USE;
+/* Record that the file `name` is left out for the reason `why`. */
+int changelog_index_skip(struct changelog_index *l, struct store *s,
+                         const char *name, const struct err *why,
+                         struct err *e) MUST_USE;
+/* Leave out file `i`, and then rebuild the chains, which invalidates all
+ * pointers into `chains`. */
+int changelog_index_exclude(struct changelog_index *l, size_t i,
+                            const struct err *why, struct err *e) MUST_USE;
+int changelog_index_relink(struct changelog_index *l, struct err *e) MUST_USE;
 /* Return -1 with the reason if a file was left out. */
 int changelog_index_check_skipped(const struct changelog_index *l,
                                   struct err *e) MUST_USE;

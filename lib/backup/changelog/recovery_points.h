@@ -8,10 +8,20 @@
 #include "util/formats/json.h"
 #include "util/formats/jsonout.h"
 
+/* The files that searches could not use; see recovery_faults.h. */
+enum { RECOVERY_POINTS_FAULTS = 6 };
+struct recovery_points_faults {
+	struct err list[RECOVERY_POINTS_FAULTS];        /* the first ones */
+	size_t count, reported;
+	unsigned transfers;             /* that failed */
+	struct err snapshot;            /* why the first one was excluded */
+};
+
 /* The snapshots and change logs of one store. */
 struct recovery_points {
 	const struct catalog *snapshots;
 	struct changelog_index changes;
+	struct recovery_points_faults faults;
 	struct timelines timelines;     /* of the snapshots and logs */
 	struct err damage;              /* the first damage found, if any */
 };

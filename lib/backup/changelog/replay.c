@@ -126,63 +126,114 @@ typedef int (*item_handler)(struct replay_state *j,
                             const struct changelog_reader_item *it,
                             struct err *e);
 
-static int read_file(struct replay_state *j, struct changelog_reader_input file,
-                     uint64_t *last, item_handler handle, struct err *e)
-{
-	struct changelog_reader *c = NULL;
-	struct changelog_reader_item it = { .type = CHANGELOG_FORMAT_ROW };
-	const struct changelog_format_head *h;
-	int rc = changelog_reader_open(&c, file, j->o->own, e);
-
-	if (rc < 0)
-		return -1;
-	h = changelog_reader_head(c);
-	if (*last == 0 ? h->after > j->from : h->after != *last)
-		rc = err_set(e, ERR_REFUSED, "the change log has a gap between "
-		             "revisions %" PRIu64 " and %" PRIu64,
-		             *last == 0 ? j->from : *last, h->after + 1);
-	if (*last == 0)
-		j->logged_after = h->after;
-	if (h->after == j->from)
-		j->crc = h->after_crc;
-	*last = h->after;
-	/* A lease may follow the rows that use it, so read the whole
-	 * section. */
-	while (rc == 0 && (rc = changelog_reader_next(c, &it, e)) == 0 &&
-	       it.type != 0 && it.section_first <= j->o->revision) {
-		if (it.revision.main > j->o->revision)
-			continue;
-		if (it.type == CHANGELOG_FORMAT_ROW)
-			*last = it.revision.main;
-		rc = handle(j, &it, e);
-	}
-	changelog_reader_free(c);
-	return rc;
-}
-
-static int read_changes(struct replay_state *j, item_handler handle,
-                        struct err *e)
-{
-	uint64_t last = 0;
-
-	if (j->o->revision <= j->from)
-		return 0;
-	for (size_t i = 0; i < j->o->n_files && last < j->o->revision; i++)
-		if (read_file(j, j->o->files[i], &last, handle, e) < 0)
-			return -1;
-	if (last < j->o->revision)
-		return err_set(e, ERR_REFUSED,
-		               "the change log ends at revision %" PRIu64,
-		               last);
-	return 0;
-}
-
 static int other_timeline(uint64_t revision, struct err *e)
 {
 	return err_set(e, ERR_REFUSED,
 	               "the change log is from a different timeline than the "
 	               "snapshot: they differ at revision %" PRIu64,
 	               revision);
+}
+
+/* A revision of the change log, and the CRC32C of its rows or 0. */
+struct position {
+	uint64_t revision;
+	uint32_t crc;
+};
+
+static int begin_file(struct replay_state *j,
+                      const struct changelog_format_head *h,
+                      struct position *done, struct err *e)
+{
+	const _Bool is_first = done->revision == 0;
+	const uint64_t last = is_first ? j->from : done->revision;
+
+	if (h->after > last || (h->after < last && !is_first && !j->o->joins))
+		return err_set(e, ERR_REFUSED, "the change log has a gap "
+		               "between revisions %" PRIu64 " and %" PRIu64,
+		               last, h->after + 1);
+	if (is_first) {
+		j->logged_after = h->after;
+		*done = (struct position){ h->after, h->after_crc };
+	}
+	if (h->after == j->from)
+		j->crc = h->after_crc;
+	return 0;
+}
+
+/* Move `at` past a row.  Earlier files had the rows up to `done`. */
+static int pass_row(const struct replay_state *j,
+                    const struct changelog_reader_item *it,
+                    struct position done, struct position *at, struct err *e)
+{
+	const struct revision *r = &it->revision;
+
+	if (j->o->joins && r->sub == 0 && at->revision == done.revision &&
+	    at->crc != 0 && done.crc != 0 && at->crc != done.crc)
+		return other_timeline(done.revision, e);
+	if (j->o->joins)
+		at->crc = changelog_format_crc(r->sub == 0 ? 0 : at->crc, r,
+		                               it->value, it->len);
+	at->revision = r->main;
+	return 0;
+}
+
+static int blame(const struct replay_state *j,
+                 struct changelog_reader_input file)
+{
+	if (j->o->out_failed != NULL)
+		*j->o->out_failed = file.name;
+	return -1;
+}
+
+static int read_file(struct replay_state *j, struct changelog_reader_input file,
+                     struct position *done, item_handler handle, struct err *e)
+{
+	struct changelog_reader *c = NULL;
+	struct changelog_reader_item it = { .type = CHANGELOG_FORMAT_ROW };
+	const struct changelog_format_head *h;
+	struct position at;
+	int rc, read_rc = 0;
+
+	if (changelog_reader_open(&c, file, j->o->own, e) < 0)
+		return blame(j, file);
+	h = changelog_reader_head(c);
+	at = (struct position){ h->after, h->after_crc };
+	rc = begin_file(j, h, done, e);
+	/* A lease may follow the rows that use it, so read the whole
+	 * section. */
+	while (rc == 0 && (read_rc = changelog_reader_next(c, &it, e)) == 0 &&
+	       it.type != 0 && it.section_first <= j->o->revision) {
+		const _Bool is_row = it.type == CHANGELOG_FORMAT_ROW;
+
+		if (it.revision.main > j->o->revision)
+			continue;
+		if (is_row)
+			rc = pass_row(j, &it, *done, &at, e);
+		if (rc == 0 && (!is_row || at.revision > done->revision))
+			rc = handle(j, &it, e);
+	}
+	if (at.revision > done->revision)
+		*done = at;
+	changelog_reader_free(c);
+	return read_rc < 0 ? blame(j, file) : rc;
+}
+
+static int read_changes(struct replay_state *j, item_handler handle,
+                        struct err *e)
+{
+	const struct replay_options *o = j->o;
+	struct position done = { .revision = 0 };
+
+	if (o->revision <= j->from)
+		return 0;
+	for (size_t i = 0; i < o->n_files && done.revision < o->revision; i++)
+		if (read_file(j, o->files[i], &done, handle, e) < 0)
+			return -1;
+	if (done.revision < o->revision)
+		return err_set(e, ERR_REFUSED,
+		               "the change log ends at revision %" PRIu64,
+		               done.revision);
+	return 0;
 }
 
 static const struct row *indexed_row(const struct replay_state *j)

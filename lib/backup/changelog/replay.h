@@ -19,9 +19,13 @@
 
 struct replay_options {
 	struct tree *base;              /* the snapshot's database */
-	/* The change logs of one chain, in order. */
+	/* The change logs, in order.  If they are from several chains, set
+	 * `joins`: they may then overlap, and are compared where they meet. */
 	const struct changelog_reader_input *files;
 	size_t n_files;
+	_Bool joins;
+	/* Optional: receives the name of a file that could not be read. */
+	const char **out_failed;
 	const struct age_keys *own;     /* decryption keys, or NULL */
 	/* The target revision, which may be before the snapshot's. */
 	uint64_t revision;

@@ -293,19 +293,25 @@ static int build(struct builder *j, struct err *e)
 int data_dir_make(const struct data_dir_options *o, struct data_dir_report *r,
                   struct err *e)
 {
-	struct builder j = {.o = o,
-	                .r = r,
-	                .members = INITIAL_CLUSTER_INIT,
-	                .in = DATABASE_EXTRACT_INIT,
-	                .to = DATA_DIR_LAYOUT_INIT};
-	int64_t start = clock_monotonic_ms();
-	int rc = build(&j, e);
+	const int64_t start = clock_monotonic_ms();
+	int rc = 0;
 
-	r->time_ms = (uint64_t)(clock_monotonic_ms() - start);
-	database_rewrite_close(&j.db);
-	database_extract_close(&j.in);
-	data_dir_layout_close(&j.to);
-	initial_cluster_close(&j.members);
+	for (_Bool again = 1; again; ) {
+		struct builder j = {
+			.o = o, .r = r, .members = INITIAL_CLUSTER_INIT,
+			.in = DATABASE_EXTRACT_INIT, .to = DATA_DIR_LAYOUT_INIT,
+		};
+
+		rc = build(&j, e);
+		r->time_ms = (uint64_t)(clock_monotonic_ms() - start);
+		again = rc < 0 && database_extract_reject(&j.in, &o->backup, e);
+		if (again)
+			buf_clear(&r->warnings);
+		database_rewrite_close(&j.db);
+		database_extract_close(&j.in);
+		data_dir_layout_close(&j.to);
+		initial_cluster_close(&j.members);
+	}
 	return rc;
 }
 

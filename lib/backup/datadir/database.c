@@ -85,10 +85,9 @@ static int load_tree(struct database *d, struct err *e)
 	       ? 0 : explain_failure(d, &why, e);
 }
 
-int database_load(struct database *d, const struct backup_ref *ref,
-                  notice_fn notice, struct err *e)
+static int load_whole(struct database *d, const struct backup_ref *ref,
+                      struct err *e)
 {
-	d->in.notice = notice;
 	if (open_scratch(d, e) < 0 ||
 	    database_extract_open(&d->in, ref, 1, d->scratch, e) < 0)
 		return -1;
@@ -137,6 +136,7 @@ static int load_filtered(struct database *d, const struct backup_ref *ref,
 	if (d->subset.summarizes)
 		d->in.form = FILE_TYPE_DB;
 	if (!d->streamed) {
+		d->in.is_stored = 1;
 		if (open_scratch(d, e) < 0 ||
 		    database_extract_open_file(&d->in, &file, 1, d->scratch,
 		                               e) < 0)
@@ -148,6 +148,24 @@ static int load_filtered(struct database *d, const struct backup_ref *ref,
 	}
 	database_extract_release(&d->in);
 	return 0;
+}
+
+int database_load(struct database *d, const struct backup_ref *ref,
+                  notice_fn notice, struct err *e)
+{
+	const struct database settings = *d;
+	const _Bool filters = d->subset.filter.keep != NULL;
+
+	for (;;) {
+		d->in.notice = notice;
+		if (filters ? load_filtered(d, ref, e) == 0
+		            : load_whole(d, ref, e) == 0)
+			return 0;
+		if (!database_extract_reject(&d->in, ref, e))
+			return -1;
+		database_close(d);
+		*d = settings;
+	}
 }
 
 /* ---- views ---- */
@@ -187,10 +205,8 @@ int database_open(struct database *d, const struct backup_ref *ref,
 	struct err why = ERR_INIT;
 
 	d->in.target.looks_back = o->revision != 0;
-	d->in.notice = notice;
 	d->subset.filter = o->filter;
-	if (o->filter.keep != NULL ? load_filtered(d, ref, e) < 0
-	                           : database_load(d, ref, notice, e) < 0)
+	if (database_load(d, ref, notice, e) < 0)
 		return -1;
 	if (database_view(d, &d->view, o, &why) < 0)
 		return explain_failure(d, &why, e);

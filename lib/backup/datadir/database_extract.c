@@ -117,6 +117,7 @@ static int open_file(struct database_extract *in, _Bool skip_hash_check,
  * a failure. Returns `rc`. */
 static int stop_if_failed(struct database_extract *in, int rc)
 {
+	in->has_failed = rc < 0;
 	if (rc < 0 && in->source != NULL)
 		database_extract_release(in);
 	return rc;
@@ -165,6 +166,7 @@ int database_extract_open(struct database_extract *in,
 		return -1;
 	if (in->fd >= 0)
 		return open_file(in, skip_hash_check, e);
+	in->is_stored = 1;
 	return stop_if_failed(in, open_stored(in, 0, skip_hash_check, e));
 }
 
@@ -403,6 +405,7 @@ static int check_structure(const struct database_extract *in, struct err *e)
 int database_extract_judge(struct database_extract *in, struct err *e)
 {
 	end_inspection(in);
+	in->has_failed = 1;
 	if (check_unchanged(in, e) < 0)
 		return -1;
 	if (in->rc < 0) {
@@ -412,7 +415,16 @@ int database_extract_judge(struct database_extract *in, struct err *e)
 	if (check_structure(in, e) < 0 || check_digest(in, e) < 0 ||
 	    check_losses(in, e) < 0)
 		return err_wrap(e, "'%s'", in->path);
+	in->has_failed = 0;
 	return 0;
+}
+
+_Bool database_extract_reject(const struct database_extract *in,
+                              const struct backup_ref *ref,
+                              const struct err *why)
+{
+	return in->is_stored && in->has_failed &&
+	       pitr_reject(ref, &in->file, why);
 }
 
 void database_extract_warnings(const struct database_extract *in,

@@ -29,6 +29,8 @@ struct database_extract {
 	notice_fn notice;               /* required; see pitr_open() */
 	_Bool reports_losses;           /* the caller reports lost data
 	                                 * itself */
+	_Bool is_stored;                /* `file` is read without a replay */
+	_Bool has_failed;               /* reading or checking it */
 	int fd;                         /* -1 if `source` is set */
 	struct archive_source *source;
 	struct stat st;                 /* at the time of opening */
@@ -90,6 +92,11 @@ int database_extract_inspect(struct database_extract *in, struct err *e)
  * describes the database. A database that has lost data (member_db.h) counts as
  * damaged unless the loss is accepted. */
 int database_extract_judge(struct database_extract *in, struct err *e) MUST_USE;
+/* After any failure `why`: if it lies with the snapshot, and others may replace
+ * that, return true.  The caller then closes `in` and starts again. */
+_Bool database_extract_reject(const struct database_extract *in,
+                              const struct backup_ref *ref,
+                              const struct err *why);
 /* After the check, append the warnings and accepted losses, one per line. */
 void database_extract_warnings(const struct database_extract *in,
                                struct buf *lines);

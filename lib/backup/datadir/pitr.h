@@ -1,7 +1,8 @@
 /* pitr.h - point-in-time recovery: replay the change log onto a snapshot.
  *
- * The change log is stored next to the snapshots
- * (changelog/changelog_index.h). */
+ * A file that is damaged, missing or cannot be decrypted is replaced by others
+ * that reach the same revision, with a warning.  If there are none, the
+ * recovery fails: it never returns an earlier state. */
 #ifndef DATADIR_PITR_H
 #define DATADIR_PITR_H
 
@@ -29,8 +30,8 @@ struct pitr {
 	/* If set, and the store is listed to find the target, this receives the
 	 * highest revision of any timeline there. */
 	uint64_t *out_highest;
-	/* If a remote snapshot is used as it is, pitr_open() sets *out_fd to -1
-	 * instead of downloading it. */
+	/* If a snapshot is used as it is, pitr_open() sets *out_fd to -1
+	 * instead of opening it. */
 	_Bool skips_download;
 };
 

@@ -177,14 +177,19 @@ static int run(struct exporter *x, struct err *e)
 int snapshot_export_write(const struct snapshot_export_options *o,
                           struct snapshot_export_report *r, struct err *e)
 {
-	struct exporter x = {
-		.o = o, .r = r, .in = DATABASE_EXTRACT_INIT,
-		.file = ATOMIC_FILE_INIT,
-	};
-	int rc = run(&x, e);
+	int rc = 0;
 
-	database_rewrite_close(&x.db);
-	database_extract_close(&x.in);
-	atomic_file_close(&x.file);
+	for (_Bool again = 1; again; ) {
+		struct exporter x = {
+			.o = o, .r = r, .in = DATABASE_EXTRACT_INIT,
+			.file = ATOMIC_FILE_INIT,
+		};
+
+		rc = run(&x, e);
+		again = rc < 0 && database_extract_reject(&x.in, &o->backup, e);
+		database_rewrite_close(&x.db);
+		database_extract_close(&x.in);
+		atomic_file_close(&x.file);
+	}
 	return rc;
 }

@@ -11,6 +11,7 @@
 #include <cmocka.h>
 
 #include "backup/changelog/changelog_verify.h"
+#include "backup/changelog/recovery_path.h"
 #include "backup/store/local_store.h"
 #include "backup/verify/verify.h"
 
@@ -73,16 +74,18 @@ static const struct catalog_entry *base_for(uint64_t revision,
 	const struct recovery_points_request w = {
 		.revision = revision, .timeline = timeline,
 	};
-	struct recovery_points_path path;
+	struct recovery_path path = RECOVERY_PATH_INIT;
+	const struct catalog_entry *base = NULL;
 	struct err e = ERR_INIT;
 
 	read_change_logs();
-	if (recovery_points_find(&points, &w, &path, &e) < 0 ||
-	    path.chain == NULL)
-		return NULL;
-	assert_int_equal(path.from, path.base->revision);
-	assert_int_equal(path.to, revision);
-	return path.base;
+	if (recovery_path_find(&points, &w, &path, &e) == 0 && path.count > 0) {
+		assert_int_equal(path.parts[0].after, path.base->revision);
+		assert_int_equal(path.point.revision, revision);
+		base = path.base;
+	}
+	recovery_path_clear(&path);
+	return base;
 }
 
 static void starts_at_the_closest_snapshot_of_the_timeline(void **state)

@@ -580,22 +580,25 @@ static void a_damaged_change_log_ends_the_window(void **state)
 	(void)state;
 	shell("cp -r changes damaged && printf xxxx | dd bs=1 seek=400 "
 	      "of=$(echo damaged/*.changes) conv=notrunc status=none");
-	export("damaged/latest", ERR_NONE, "after revision 6 is damaged");
-	assert_int_equal(exported.revision, 6);
+	export("damaged/latest", ERR_CORRUPT, "after revision 6 is damaged");
+	expect_message("use --revision 6\n");
+	expect_revision("damaged/latest", (struct pitr){ .revision = 6 }, 6);
 	export_options.target.revision = 7;
 	export("damaged/latest", ERR_MISSING, "outside the recovery window");
 }
 
-/* Only a plain "latest" may use the snapshot alone if the replay fails. */
-static void a_target_never_falls_back_to_the_snapshot(void **state)
+static void a_damaged_base_is_replaced_by_a_copy(void **state)
 {
 	(void)state;
 	shell("cp -r changes torn && printf xxxx | dd bs=1 seek=300 "
 	      "of=torn/" BASE " conv=notrunc status=none");
-	export("torn/latest", ERR_CORRUPT, "without the changes");
+	export("torn/latest", ERR_CORRUPT, BASE);
 	export_options.target.revision = 7;
 	export("torn/latest", ERR_CORRUPT, BASE);
-	assert_null(strstr(messages, "without the changes"));
+	shell("cp changes/" BASE " torn/copy.tar.zst");
+	expect_revision("torn/latest", (struct pitr){ 0 }, 32);
+	expect_message(BASE);
+	expect_message("using torn/copy.tar.zst");
 }
 
 static void latest_is_a_snapshot_that_is_ahead_of_the_log(void **state)
@@ -654,7 +657,7 @@ int main(void)
 		TEST(refuses_a_target_that_it_cannot_reach),
 		TEST(a_replay_checks_its_base),
 		TEST(a_damaged_change_log_ends_the_window),
-		TEST(a_target_never_falls_back_to_the_snapshot),
+		TEST(a_damaged_base_is_replaced_by_a_copy),
 		TEST(latest_is_a_snapshot_that_is_ahead_of_the_log),
 		TEST(stays_on_one_timeline),
 	};

@@ -1,0 +1,262 @@
+/* recovery_clock.c - compare the nodes' clocks. */
+#include "backup/changelog/recovery_clock.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "backup/changelog/recovery_faults.h"
+
+/* The tolerance.  A section is dated up to half a second after its changes. */
+enum { BEFORE_MS = 1000, AFTER_MS = 1500, HINTS_MAX = 3 };
+
+/* The revisions that etcd may have had at one time, according to one node. */
+struct reading {
+	uint64_t lowest, highest;
+};
+
+struct voter {
+	struct recovery_clock clock;
+	int64_t distance_ms;            /* from its chain to the time */
+	_Bool votes;
+	struct reading reading;
+	int lead;                       /* nodes that agree, less the others */
+};
+
+struct vote {
+	struct recovery_points *m;
+	int64_t at_ms;
+	struct voter *voters;           /* one for each node */
+	size_t count;
+};
+
+/* Represent each node by its chain that is closest to the time. */
+static void add_chain(struct vote *v, const struct changelog_index_chain *c)
+{
+	struct voter one = { .clock.chain = c };
+	size_t i = 0;
+
+	if (v->at_ms < c->from_ms)
+		one.distance_ms = c->from_ms - v->at_ms;
+	else if (v->at_ms > c->until_ms)
+		one.distance_ms = v->at_ms - c->until_ms;
+	while (i < v->count && strcmp(v->voters[i].clock.chain->node,
+	                              c->node) != 0)
+		i++;
+	if (i == v->count)
+		v->voters[v->count++] = one;
+	else if (one.distance_ms < v->voters[i].distance_ms)
+		v->voters[i] = one;
+}
+
+/* Damage would look like a pause in the changes, so check the files too. */
+static int read_clock(struct recovery_points *m,
+                      const struct changelog_index_chain *c, int64_t at_ms,
+                      struct reading *out, struct err *e)
+{
+	struct changelog_index *l = &m->changes;
+	struct changelog_reader_late late;
+	uint64_t before[2], after[2];
+
+	*out = (struct reading){ c->last, UINT64_MAX };
+	if (at_ms - BEFORE_MS > c->until_ms)
+		return 0;
+	if (changelog_index_around(l, c, at_ms - BEFORE_MS, before, e) < 0 ||
+	    changelog_index_around(l, c, at_ms + AFTER_MS, after, e) < 0 ||
+	    changelog_index_late(l, c, at_ms, &late, e) < 0)
+		return recovery_faults_exclude_log(m, e);
+	out->lowest = at_ms - BEFORE_MS < c->from_ms ? 0 : before[0];
+	if (at_ms + AFTER_MS <= c->until_ms)
+		out->highest = late.last > after[0] ? late.last : after[0];
+	return recovery_faults_check_log(m, c, before[0], after[0] + 1, 0, e);
+}
+
+static int admit(struct vote *v, struct voter *one, struct err *e)
+{
+	struct changelog_index *l = &v->m->changes;
+	struct recovery_clock *c = &one->clock;
+
+	one->votes = 1;
+	if (one->distance_ms == 0 &&
+	    (changelog_index_around(l, c->chain, v->at_ms, c->around, e) < 0 ||
+	     changelog_index_late(l, c->chain, v->at_ms, &c->late, e) < 0))
+		return recovery_faults_exclude_log(v->m, e);
+	if (v->count == 1)
+		return 0;
+	return read_clock(v->m, c->chain, v->at_ms, &one->reading, e);
+}
+
+static _Bool overlap(struct reading a, struct reading b)
+{
+	return a.lowest <= b.highest && b.lowest <= a.highest;
+}
+
+/* Set *out to 1 if `b` confirms the clock of `a`, to -1 if it contradicts it,
+ * or to 0.  If its log does not cover the time, the closest time that both
+ * cover is compared as well. */
+static int compare(struct vote *v, const struct voter *a, const struct voter *b,
+                   int *out, struct err *e)
+{
+	const struct changelog_index_chain *x = a->clock.chain;
+	const struct changelog_index_chain *y = b->clock.chain;
+	const int64_t at_ms = v->at_ms < y->from_ms ? y->from_ms + BEFORE_MS
+	                                            : y->until_ms - AFTER_MS;
+	struct reading own, other;
+	int rc;
+
+	*out = overlap(a->reading, b->reading) ? 1 : -1;
+	if (*out < 0 || b->distance_ms == 0)
+		return 0;
+	*out = 0;
+	if (at_ms < x->from_ms || at_ms > x->until_ms)
+		return 0;
+	rc = read_clock(v->m, x, at_ms, &own, e);
+	if (rc == 0)
+		rc = read_clock(v->m, y, at_ms, &other, e);
+	if (rc == 0)
+		*out = overlap(own, other) ? 1 : -1;
+	return rc;
+}
+
+static int count_votes(struct vote *v, struct voter *one, struct err *e)
+{
+	one->lead = 1;
+	for (size_t i = 0; i < v->count; i++) {
+		const struct voter *other = &v->voters[i];
+		int opinion, rc;
+
+		if (other == one || !other->votes)
+			continue;
+		rc = compare(v, one, other, &opinion, e);
+		if (rc != 0)
+			return rc;
+		one->lead += opinion;
+		if (opinion < 0)
+			one->clock.outvoted = other->clock.chain->node;
+	}
+	return 0;
+}
+
+/* This is smallest for the median of the clocks in the majority. */
+static uint64_t deviation(const struct vote *v, const struct voter *one)
+{
+	const uint64_t own = one->clock.around[0];
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < v->count; i++) {
+		const uint64_t other = v->voters[i].clock.around[0];
+
+		if (v->voters[i].lead > 0)
+			sum += own > other ? own - other : other - own;
+	}
+	return sum;
+}
+
+static _Bool is_better(const struct vote *v, const struct voter *a,
+                       const struct voter *b)
+{
+	const struct changelog_reader_late *x = &a->clock.late;
+	const struct changelog_reader_late *y = &b->clock.late;
+
+	if (x->last != 0 && y->last != 0)
+		return x->earliest_ms > y->earliest_ms;
+	if (x->last != 0 || y->last != 0)
+		return x->last == 0;
+	return deviation(v, a) < deviation(v, b);
+}
+
+/* A node that was not watching etcd at the time agrees with everyone, and can
+ * give a majority to two clocks that contradict each other. */
+static const struct voter *find_winner(const struct vote *v)
+{
+	const struct voter *best = NULL;
+
+	for (size_t i = 0; i < v->count; i++) {
+		const struct voter *one = &v->voters[i];
+
+		if (one->lead > 0 && (best == NULL || is_better(v, one, best)))
+			best = one;
+	}
+	for (size_t i = 0; best != NULL && i < v->count; i++)
+		if (v->voters[i].lead > 0 && &v->voters[i] != best &&
+		    !overlap(best->reading, v->voters[i].reading))
+			return NULL;
+	return best;
+}
+
+/* Without `all`, only the nodes whose logs cover the time take part. */
+static int hold_vote(struct vote *v, _Bool all, struct err *e)
+{
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < v->count; i++)
+		if (!v->voters[i].votes &&
+		    (all || v->voters[i].distance_ms == 0))
+			rc = admit(v, &v->voters[i], e);
+	for (size_t i = 0; rc == 0 && i < v->count; i++)
+		if (v->voters[i].distance_ms == 0)
+			rc = count_votes(v, &v->voters[i], e);
+	return rc;
+}
+
+static int refuse(const struct vote *v, struct err *e)
+{
+	(void)err_set(e, ERR_REFUSED, "the nodes' clocks disagree, and no "
+	              "majority confirms a revision for the requested time");
+	(void)err_hint(e, "find the change with 'lifeboat log', and select it "
+	               "with --revision");
+	for (size_t i = 0, shown = 0; i < v->count && shown < HINTS_MAX; i++) {
+		const struct recovery_clock *c = &v->voters[i].clock;
+
+		if (v->voters[i].distance_ms != 0)
+			continue;
+		(void)err_hint(e, "by the clock of %s, etcd was at revision %"
+		               PRIu64, c->chain->node, c->around[0]);
+		shown++;
+	}
+	return -1;
+}
+
+static int decide(struct vote *v, struct recovery_clock *out, struct err *e)
+{
+	const struct voter *winner;
+	size_t covering = 0;
+	int rc;
+
+	for (size_t i = 0; i < v->count; i++)
+		covering += v->voters[i].distance_ms == 0;
+	if (covering == 0)
+		return 0;
+	rc = hold_vote(v, 0, e);
+	if (rc == 0 && (covering == 1 || find_winner(v) == NULL))
+		rc = hold_vote(v, 1, e);
+	if (rc != 0)
+		return rc;
+	winner = find_winner(v);
+	if (winner == NULL)
+		return refuse(v, e);
+	*out = winner->clock;
+	return 0;
+}
+
+int recovery_clock_choose(struct recovery_points *m,
+                          const struct timelines_one *timeline, int64_t at_ms,
+                          struct recovery_clock *out, struct err *e)
+{
+	const struct changelog_index *l = &m->changes;
+	struct vote v = {
+		.m = m, .at_ms = at_ms,
+		.voters = calloc(l->count + 1, sizeof(*v.voters)),
+	};
+	int rc;
+
+	if (v.voters == NULL)
+		return err_nomem(e);
+	*out = (struct recovery_clock){ .chain = NULL };
+	for (size_t i = 0; i < l->count; i++)
+		if (recovery_points_timeline(m, &l->chains[i]) == timeline)
+			add_chain(&v, &l->chains[i]);
+	rc = decide(&v, out, e);
+	free(v.voters);
+	return rc;
+}

@@ -1,0 +1,143 @@
+/* recovery_faults.c - exclude the files that fail during a recovery. */
+#include "backup/changelog/recovery_faults.h"
+
+#include <errno.h>
+#include <string.h>
+
+#include "util/base/str.h"
+
+/* After this many failed transfers, the store is probably down.  Each further
+ * attempt would wait for its timeouts. */
+enum { TRANSFERS_MAX = 6 };
+
+void recovery_faults_note(struct recovery_points *m, const struct err *why)
+{
+	struct recovery_points_faults *f = &m->faults;
+	struct err line = *why;
+
+	line.text[strcspn(line.text, "\n")] = '\0';
+	for (size_t i = 0; i < f->count && i < RECOVERY_POINTS_FAULTS; i++)
+		if (strcmp(f->list[i].text, line.text) == 0)
+			return;
+	if (f->count < RECOVERY_POINTS_FAULTS)
+		f->list[f->count] = line;
+	f->count++;
+}
+
+void recovery_faults_report(struct recovery_points *m, notice_fn notice,
+                            const struct err *error)
+{
+	struct recovery_points_faults *f = &m->faults;
+
+	for (; f->reported < f->count; f->reported++)
+		if (f->reported == RECOVERY_POINTS_FAULTS)
+			notice("warning: more files are unusable; 'lifeboat "
+			       "snapshot verify' checks all of them");
+		else if (f->reported < RECOVERY_POINTS_FAULTS &&
+		         (error == NULL ||
+		          !strstr(error->text, f->list[f->reported].text)))
+			notice_send(notice, "warning: %s",
+			            f->list[f->reported].text);
+}
+
+static _Bool may_be_one_file(struct recovery_points *m, const struct err *why)
+{
+	switch (why->kind) {
+	case ERR_CORRUPT:
+	case ERR_FORM:
+	case ERR_MISSING:
+	case ERR_REFUSED:
+		return 1;
+	case ERR_REMOTE:
+		return ++m->faults.transfers <= TRANSFERS_MAX;
+	case ERR_SYS:
+		return why->sys == EACCES || why->sys == EIO ||
+		       why->sys == ESTALE;
+	default:
+		return 0;
+	}
+}
+
+/* Without any key, one encrypted file stands for all of them. */
+static _Bool lacks_key(const struct recovery_points *m, const struct err *why)
+{
+	return why->kind == ERR_REFUSED && m->changes.own != NULL &&
+	       m->changes.own->count == 0;
+}
+
+_Bool recovery_faults_exclude_snapshot(struct recovery_points *m,
+                                       struct catalog *all,
+                                       const struct catalog_entry *en,
+                                       const struct err *why)
+{
+	if (en == NULL || en->excluded || !may_be_one_file(m, why))
+		return 0;
+	all->entries[en - all->entries].excluded = 1;
+	if (lacks_key(m, why) && str_has_suffix(en->name, ".age"))
+		for (size_t i = 0; i < all->count; i++)
+			all->entries[i].excluded |=
+				str_has_suffix(all->entries[i].name, ".age");
+	if (m->faults.snapshot.kind == ERR_NONE)
+		m->faults.snapshot = *why;
+	recovery_faults_note(m, why);
+	return 1;
+}
+
+static _Bool is_encrypted(const struct changelog_index_file *f)
+{
+	return (f->head.flags & CHANGELOG_FORMAT_ENCRYPTED) != 0;
+}
+
+int recovery_faults_exclude_log(struct recovery_points *m, struct err *e)
+{
+	struct changelog_index *l = &m->changes;
+	const struct changelog_index_file *f = &l->files[l->opened];
+	const struct err why = *e;
+
+	if (f->excluded || !may_be_one_file(m, &why) ||
+	    changelog_index_exclude(l, l->opened, &why, e) < 0)
+		return -1;
+	recovery_faults_note(m, &l->skipped[l->n_skipped - 1].why);
+	for (size_t i = 0; i < l->n_files; i++)
+		if (lacks_key(m, &why) && is_encrypted(f) &&
+		    is_encrypted(&l->files[i]) && !l->files[i].excluded &&
+		    changelog_index_exclude(l, i, &why, e) < 0)
+			return -1;
+	if (changelog_index_relink(l, e) < 0)
+		return -1;
+	return RECOVERY_FAULTS_AGAIN;
+}
+
+static int check_key(struct changelog_index *l, size_t i, struct err *e)
+{
+	struct changelog_reader_input in;
+	struct changelog_reader *reader;
+
+	if (l->own == NULL || !is_encrypted(&l->files[i]))
+		return 0;
+	if (changelog_index_input(l, i, &in, e) < 0 ||
+	    changelog_reader_open(&reader, in, l->own, e) < 0)
+		return -1;
+	changelog_reader_free(reader);
+	return 0;
+}
+
+int recovery_faults_check_log(struct recovery_points *m,
+                              const struct changelog_index_chain *c,
+                              uint64_t from, uint64_t to, _Bool decrypts,
+                              struct err *e)
+{
+	struct changelog_index *l = &m->changes;
+
+	if (changelog_index_check(l, c, from, to, e) < 0) {
+		if (e->kind != ERR_CORRUPT)
+			return recovery_faults_exclude_log(m, e);
+		recovery_faults_note(m, e);
+		return RECOVERY_FAULTS_AGAIN;
+	}
+	for (size_t i = c->first; decrypts && i < c->first + c->count; i++)
+		if (changelog_index_needs(l, c, i, from, to) &&
+		    check_key(l, i, e) < 0)
+			return recovery_faults_exclude_log(m, e);
+	return 0;
+}

@@ -1,0 +1,205 @@
+/* pitr_report.c - tell the operator what a recovery chose, or why it failed. */
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "backup/changelog/recovery_faults.h"
+#include "backup/changelog/recovery_unusable.h"
+#include "backup/changelog/replay.h"
+#include "backup/datadir/pitr_run.h"
+#include "backup/query/change_summary.h"
+
+void pitr_report_source(struct pitr_run *j)
+{
+	const struct recovery_path *p = &j->path;
+	struct buf logs = BUF_INIT(BUF_MAX_LINE);
+	char skipped[CATALOG_SKIPPED_MAX];
+
+	recovery_faults_report(&j->set->points, j->notice, NULL);
+	if (!j->latest)
+		return;
+	if (recovery_points_wants_newest(&j->request) &&
+	    j->m->timeline == NULL &&
+	    catalog_skipped(&j->set->snapshots, p->base, skipped))
+		notice_send(j->notice, "warning: %s", skipped);
+	for (size_t i = 0; i < p->count; i++)
+		buf_printf(&logs, "%s%s",
+		           i == 0 ? " and the change log of " : ", then of ",
+		           p->parts[i].chain->node);
+	if (j->set->announces || j->set->points.faults.count > 0)
+		notice_send(j->notice, "using %s%s", j->base.label,
+		            logs.len > 0 ? logs.data : "");
+	buf_close(&logs);
+}
+
+/* The change after the target is shown so that the operator can confirm the
+ * target. Skip lease renewals and events, which do not help with that. On
+ * failure the immediate next change is shown, which is still correct. */
+static void skip_routine(struct pitr_run *j)
+{
+	struct recovery_path *p = &j->path;
+	const struct changelog_index_chain *c =
+		p->clock.chain != NULL ? p->clock.chain : recovery_path_end(p);
+	struct err unused = ERR_INIT;
+
+	if (c != NULL)
+		(void)!change_summary_skip_routine(&j->set->points.changes, c,
+		                                   &p->point, &unused);
+}
+
+static void report_choice(const struct pitr_run *j)
+{
+	const struct changelog_index_point *p = &j->path.point;
+	char when[TIME_PARSE_TEXT] = "", next[TIME_PARSE_TEXT], what[2048];
+	char id[TIMELINE_TEXT] = "", following[sizeof(what) + 64] = "";
+	struct change_summary c;
+
+	if (p->time_ms != 0)
+		time_parse_format(p->time_ms, when);
+	if (j->set->points.timelines.count > 1 && j->path.timeline != NULL &&
+	    j->m->changes == NULL)
+		(void)timeline_format(j->path.timeline->id, id);
+	if (p->next.main != 0) {
+		change_summary_read(&c, &p->next, p->record.data,
+		                    p->record.len);
+		change_summary_text(&c, what, sizeof(what));
+		time_parse_format(p->next_ms, next);
+		(void)snprintf(following, sizeof(following), "; next: %s %s",
+		               next, what);
+	}
+	notice_send(j->notice, "revision %" PRIu64 "%s%s%s%s%s", p->revision,
+	            when[0] != '\0' ? " of " : "", when,
+	            id[0] != '\0' ? " on timeline " : "", id, following);
+}
+
+static void warn_uncertain(const struct pitr_run *j)
+{
+	const struct changelog_reader_late *late = &j->path.clock.late;
+	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT];
+
+	if (j->path.clock.outvoted != NULL)
+		notice_send(j->notice, "warning: the clock of %s disagreed "
+		            "with most nodes at that time; using the clock of "
+		            "%s", j->path.clock.outvoted,
+		            j->path.clock.chain->node);
+	if (late->last > j->path.point.revision) {
+		time_parse_format(late->earliest_ms, from);
+		time_parse_format(late->latest_ms, until);
+		notice_send(j->notice, "warning: the result may lack changes "
+		            "from before the requested time: revisions %"
+		            PRIu64 " to %" PRIu64 " were recorded late, and "
+		            "happened between %s and %s",
+		            j->path.point.revision + 1, late->last, from,
+		            until);
+		j->notice("hint: list them with 'lifeboat log', then select "
+		          "one with --revision");
+	}
+	if (j->unknown_leases > 0)
+		notice_send(j->notice, "warning: the TTL of %zu lease%s was "
+		            "not recorded, and is set to %d s",
+		            j->unknown_leases,
+		            j->unknown_leases == 1 ? "" : "s", REPLAY_TTL);
+}
+
+void pitr_report_result(struct pitr_run *j)
+{
+	skip_routine(j);
+	report_choice(j);
+	warn_uncertain(j);
+}
+
+/* ---- failures ---- */
+
+static int fail_outside(const struct pitr_run *j, struct err *e)
+{
+	const char *path = j->ref->text;
+	const struct changelog_index *l = &j->set->points.changes;
+	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT], where[300];
+
+	if (j->request.revision != 0 && l->count == 0) {
+		(void)err_set(e, ERR_REFUSED,
+		              "'%s': revision %" PRIu64 " is newer than the "
+		              "snapshot, which is at revision %" PRIu64, path,
+		              j->request.revision, j->from);
+		return err_hint(e, "no change log is stored with the snapshot; "
+		                "'lifeboat daemon run' records one");
+	}
+	(void)snprintf(where, sizeof(where), "'%.290s'", path);
+	(void)pitr_miss(&j->request, where, e);
+	if (l->count == 0)
+		return err_hint(e, "no change log is stored with the snapshot; "
+		                "'lifeboat daemon run' records one");
+	for (size_t i = 0, shown = 0; i < l->count && shown < 3; i++) {
+		const struct changelog_index_chain *c = &l->chains[i];
+
+		if (j->path.timeline != NULL &&
+		    j->path.timeline !=
+		    recovery_points_timeline(&j->set->points, c))
+			continue;
+		shown++;
+		time_parse_format(c->from_ms, from);
+		time_parse_format(c->until_ms, until);
+		(void)err_hint(e, "the change log of %s covers %s (revision %"
+		               PRIu64 ") to %s (revision %" PRIu64 ")", c->node,
+		               from, c->after, until, c->last);
+	}
+	if (j->set->points.timelines.count > 1)
+		(void)err_hint(e, "'lifeboat snapshot list' shows the other "
+		               "timelines");
+	return -1;
+}
+
+/* Would a change log that cannot be read have led to the target? */
+static int check_unreadable(const struct pitr_run *j, struct err *e)
+{
+	const struct recovery_path *p = &j->path;
+	struct recovery_unusable_range r = {
+		j->latest ? 0 : j->from, UINT64_MAX, 0, INT64_MAX,
+	};
+
+	if (p->point.revision != 0)
+		r.last = p->point.revision;
+	else if (j->request.at_ms != 0)
+		r.from_ms = r.until_ms = j->request.at_ms;
+	return recovery_unusable_check_range(&j->set->points, p->timeline, r,
+	                                     e);
+}
+
+int pitr_report_unreachable(struct pitr_run *j, struct err *e)
+{
+	struct recovery_points_faults *faults = &j->set->points.faults;
+	const struct timelines_one *timeline = j->path.timeline;
+
+	if (j->latest && faults->snapshot.kind != ERR_NONE) {
+		*e = faults->snapshot;
+		/* One message is enough for a wrong or missing key. */
+		if (e->kind == ERR_REFUSED)
+			faults->reported = faults->count;
+		return -1;
+	}
+	if (j->latest && (timeline == NULL || timeline->newest == NULL))
+		return err_set(e, ERR_MISSING, "'%s': the selected timeline "
+		               "has no usable snapshot", j->ref->text);
+	if (check_unreadable(j, e) < 0)
+		return -1;
+	if (j->latest)
+		j->from = timeline->newest->last;
+	return fail_outside(j, e);
+}
+
+int pitr_report_incomplete(const struct pitr_run *j, struct err *e)
+{
+	const struct recovery_path *p = &j->path;
+	const _Bool several = j->set->points.timelines.count > 1;
+	char id[TIMELINE_TEXT];
+
+	/* ERR_MISSING would mean that there are no backups. */
+	(void)err_set(e, p->incomplete.kind == ERR_MISSING ? ERR_REFUSED
+	                                                   : p->incomplete.kind,
+	              "cannot recover the newest state: %.320s",
+	              p->incomplete.text);
+	return err_hint(e, "to accept an earlier state, use --revision %" PRIu64
+	                "%s%s%s", p->point.revision,
+	                several ? " --timeline " : "",
+	                several ? timeline_format(p->timeline->id, id) : "",
+	                j->m->at != NULL ? " instead of --at" : "");
+}

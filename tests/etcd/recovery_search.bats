@@ -1,0 +1,107 @@
+#!/usr/bin/env bats
+# Every command gets past a bad file if others have the same data, and none
+# chooses between clusters.
+# run, lib.sh and snap.bash set variables, and each test runs in a subshell.
+# shellcheck disable=SC2154,SC1091,SC2030,SC2031
+
+setup() {
+	bats_require_minimum_version 1.5.0
+	source "$BATS_TEST_DIRNAME/lib.sh"
+	source "$BATS_TEST_DIRNAME/snap.bash"
+	etcd_setup
+	snap_setup
+	cd "$BATS_TEST_TMPDIR" || return 1
+	PATH=$etcd_root/${BUILD:-build}:$PATH
+	echo "dir: $folder" >config.yml
+	export LIFEBOAT_CONFIG=$PWD/config.yml
+	start live
+	put kept                                # revision 2
+}
+
+teardown() { etcd_teardown; }
+
+start() { # NAME
+	etcd_start "$1" "$(etcd_versions | tail -n 1)" "$etcd_dir/$1" --unsafe-no-fsync
+	snap_to "$1"
+}
+
+put() { # NAME
+	etcd_ctl_at live put "/registry/configmaps/shop/$1" \
+		"{\"apiVersion\":\"v1\",\"kind\":\"ConfigMap\",\"metadata\":{\"name\":\"$1\"}}"
+}
+
+is_logged() { lifeboat log --dir "$1" -i "$1.key" | grep -q ' delete '; } # NODE
+
+@test "one node's damaged or undecryptable files block no command" {
+	for node in a b; do
+		mkdir $node
+		age-keygen -o $node.key 2>/dev/null
+		folder=$PWD/$node snap_run $node --node $node --listen off --jitter 0s \
+			--recipients "$(age-keygen -y $node.key)"
+		until_true logged following
+		until_true logged verdict=verified
+	done
+	put gone                                # 3
+	etcd_ctl_at live del /registry/configmaps/shop/gone
+	for node in a b; do
+		until_true is_logged $node
+		etcd_stop $node
+	done
+	folder=$PWD/a save --name newest --node a
+	cp {a,b}/* "$folder"
+	printf xxxx | dd of="$folder/newest.tar.zst" bs=1 seek=300 conv=notrunc status=none
+
+	for node in a b; do
+		for command in 'ls latest' 'snapshot info latest' \
+			"snapshot export latest $node.db" "restore data-dir latest --data-dir $node.etcd"; do
+			# shellcheck disable=SC2086  # several words
+			run -0 lifeboat $command -i $node.key
+			[[ $output == *"warning: "*newest.tar.zst*"change log of $node"*"revision 4 "* ]]
+		done
+		run -0 lifeboat ls $node.db
+		[[ $output == *kept* && $output != *gone* ]]
+		run -0 --separate-stderr lifeboat log -i $node.key
+		[[ ${#lines[@]} -eq 2 && $stderr == *"warning: "*.changes* ]]
+		run -0 lifeboat undelete configmaps gone -n shop -i $node.key
+		[[ $output == *"name: gone"* ]]
+	done
+	run -3 lifeboat ls newest
+	run -4 lifeboat log
+	[[ $output == *--identity* ]]
+}
+
+@test "an unreadable change log blocks only the requests that need it" {
+	local reader=()
+
+	[ "$(id -u)" -ne 0 ] || reader=(setpriv --bounding-set '-dac_override,-dac_read_search')
+	for revision in 3 4; do
+		save --node a
+		put r$revision
+		"$etcd_root/${BUILD:-build}/tests/etcd/follow" "$(etcd_url live)" "$folder" \
+			$revision $revision a
+	done
+	chmod 0 "$folder"/*3.changes
+	run -0 "${reader[@]}" lifeboat ls latest
+	[[ $output == *r3*r4* ]]
+	run -0 "${reader[@]}" lifeboat log --from-revision 4
+	run -1 "${reader[@]}" lifeboat log
+}
+
+@test "latest is refused after an empty replacement with other names and addresses" {
+	mkdir old new
+	shared=$folder
+	folder=$PWD/old save --node old --name full --to "$shared"
+	run -0 lifeboat snapshot extract latest first
+	[[ $output == *"node old"* ]]
+	start replacement
+	folder=$PWD/new save --node new --to "$shared"
+	for command in 'ls latest' 'snapshot export latest out.db' 'undelete -n shop' \
+		'snapshot extract latest parts' 'snapshot verify latest' 'snapshot pin latest'; do
+		# shellcheck disable=SC2086  # several words
+		run -4 lifeboat $command
+		[[ $output == *"several clusters"*"of node new, 0 keys"* ]]
+	done
+	[[ $output =~ --timeline\ ([0-9a-f-]+):\ \'full ]]
+	run -0 lifeboat ls latest --timeline "${BASH_REMATCH[1]}"
+	[[ $output == *kept* ]]
+}

@@ -1,0 +1,243 @@
+/* pitr_search_test.c - a recovery combines the usable files of all nodes, and
+ * follows the majority of their clocks. */
+#include <inttypes.h>
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "backup/changelog/changelog_writer.h"
+#include "backup/datadir/database.h"
+#include "backup/store/local_store.h"
+#include "tests/unit/support/dbfile.h"
+#include "tests/unit/support/tempdir.h"
+#include "util/formats/protobuf.h"
+
+#define PUBLIC "age1xmwwc06ly3ee5rytxm9mflaz2u56jjj36s0mypdrwsvlul" \
+	"66mv4q47ryef"
+#define SECRET "AGE-SECRET-KEY-1EGTZVFFV20835NWYV6270LXYVK2VKNX2MMDKWYKLMGR4" \
+	"8UAWX40Q2P2LM0"
+#define OTHER "age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p"
+
+/* An empty etcd.  Revision N creates one key, N seconds after START_S. */
+#define BASE "20261226T155256Z-m1-r000000000001.tar.zst"
+enum { START_S = 1798300376, PER_FILE = 10, FILES = 3, LAST = 31 };
+
+enum fault { INTACT, MISSING, HEADER, SECTION, WRONG_KEY, OTHER_DATA };
+
+static char messages[8192];
+static uint64_t cluster_id;
+static struct err e;
+
+static void note(const char *text)
+{
+	size_t n = strlen(messages);
+
+	(void)snprintf(messages + n, sizeof(messages) - n, "%s\n", text);
+}
+
+static void expect_message(const char *text)
+{
+	if (strstr(messages, text) == NULL)
+		fail_msg("'%s' is not in: %s", text, messages);
+}
+
+static void add_revision(struct changelog_writer *w, uint64_t revision,
+                         const char *value, int64_t at_ms)
+{
+	const struct revision r = { .main = revision };
+	struct buf b = BUF_INIT(BUF_MAX_LINE);
+
+	protobuf_put_bytes(&b, 1, &revision, sizeof(revision));
+	protobuf_put_u64(&b, 2, revision);
+	protobuf_put_u64(&b, 3, revision);
+	protobuf_put_u64(&b, 4, 1);
+	protobuf_put_bytes(&b, 5, value, strlen(value));
+	assert_int_equal(changelog_writer_row(w, &r, b.data, b.len, at_ms, &e),
+	                 0);
+	assert_int_equal(changelog_writer_section(w, at_ms, &e), 0);
+	buf_close(&b);
+}
+
+static void damage(const char *name, enum fault fault)
+{
+	const off_t at = fault == HEADER ? 20 : CHANGELOG_FORMAT_HEAD + 1;
+	const int fd = open(tempdir_path(name), O_WRONLY | O_CLOEXEC);
+
+	if (fault == MISSING)
+		assert_int_equal(unlink(tempdir_path(name)), 0);
+	if (fault == HEADER || fault == SECTION)
+		assert_int_equal(pwrite(fd, "X", 1, at), 1);
+	(void)close(fd);
+}
+
+/* Write the change log of a node whose clock is `fast_s` ahead. */
+static void record(const char *node, int fast_s, const enum fault *faults)
+{
+	struct changelog_writer_options o = {
+		.dir = open(tempdir, O_RDONLY | O_CLOEXEC), .node = node,
+		.cluster_id = cluster_id, .chain = 1,
+	};
+	int64_t now_ms = (START_S + 1 + fast_s) * INT64_C(1000);
+	uint64_t revision = 1;
+
+	for (size_t i = 0; i < FILES; i++) {
+		struct changelog_writer *w;
+
+		o.recipients = faults[i] == INTACT ? PUBLIC : NULL;
+		if (faults[i] == WRONG_KEY)
+			o.recipients = OTHER;
+		assert_int_equal(
+			changelog_writer_new(&w, &o, revision, now_ms, &e), 0);
+		for (size_t k = 0; k < PER_FILE; k++)
+			add_revision(w, ++revision,
+			             faults[i] == OTHER_DATA ? "other" : "same",
+			             now_ms += 1000);
+		(void)changelog_writer_revision(w, &o.after_crc);
+		damage(changelog_writer_name(w), faults[i]);
+		changelog_writer_free(w);
+	}
+	(void)close(o.dir);
+}
+#define RECORD(node, fast_s, ...) \
+	record(node, fast_s, (enum fault[FILES]){ __VA_ARGS__ })
+
+/* Return the revision that was recovered, or 0. */
+static uint64_t recover(struct pitr target)
+{
+	struct database d = DATABASE_INIT;
+	struct backup_set *set;
+	struct backup_ref ref;
+	uint64_t revision = 0;
+
+	messages[0] = '\0';
+	assert_int_equal(backup_set_new(&set, "set", note, &e), 0);
+	assert_int_equal(local_store_open(&backup_set_add(set, "s", &e)->store,
+	                                  tempdir, &e), 0);
+	ref = backup_ref_in(set, NULL);
+	d.in.identity = tempdir_path("key");
+	d.in.target = target;
+	if (database_open(&d, &ref, &(struct keyspace_options){ 0 }, note,
+	                  &e) == 0 && database_done(&d, &e) == 0) {
+		revision = d.view.revision;
+		assert_int_equal(d.view.count, revision - 1);
+	} else {
+		note(e.text);
+	}
+	database_close(&d);
+	backup_set_free(set);
+	return revision;
+}
+#define RECOVER(...) recover((struct pitr){ __VA_ARGS__ })
+
+static uint64_t recover_at(int second)
+{
+	char at[16];
+
+	(void)snprintf(at, sizeof(at), "%d", START_S + second);
+	return RECOVER(.at = at);
+}
+
+static int reset(void **state)
+{
+	(void)state;
+	return system("rm -f \"$TMPDIR\"/*.changes");
+}
+
+static int setup(void **state)
+{
+	struct catalog_entry en;
+	struct store *s = NULL;
+
+	if (tempdir_make(state) < 0 || setenv("TMPDIR", tempdir, 1) < 0 ||
+	    system("cp tests/data/released/6c1e28a/changes/" BASE " \"$TMPDIR\""
+	           " && umask 077 && echo " SECRET " >\"$TMPDIR\"/key") != 0 ||
+	    local_store_open(&s, tempdir, &e) < 0 ||
+	    catalog_read_one(&en, s, BASE, &e) < 0)
+		return -1;
+	cluster_id = en.cluster_id;
+	store_close(s);
+	return 0;
+}
+
+static void nodes_fill_each_others_gaps(void **state)
+{
+	for (enum fault f = MISSING; f <= WRONG_KEY; f++) {
+		assert_int_equal(reset(state), 0);
+		RECORD("a", 0, INTACT, f, INTACT);
+		RECORD("b", 0, f, INTACT, f);
+		assert_int_equal(RECOVER(0), LAST);
+		expect_message("warning: ");
+		expect_message("change log of a, then of b, then of a");
+		assert_int_equal(RECOVER(.revision = 15), 15);
+		assert_int_equal(recover_at(25), 25);
+	}
+}
+
+static void logs_with_different_data_are_not_joined(void **state)
+{
+	(void)state;
+	RECORD("a", 0, INTACT, OTHER_DATA, MISSING);
+	RECORD("b", 0, MISSING);
+	assert_int_equal(RECOVER(0), 0);
+	expect_message("they differ at revision 21");
+}
+
+static void an_earlier_state_must_be_requested(void **state)
+{
+	for (enum fault f = MISSING; f <= WRONG_KEY; f++)
+		for (int in_last = 0; in_last <= (f != MISSING); in_last++) {
+			assert_int_equal(reset(state), 0);
+			RECORD("a", 0, INTACT, f, in_last ? MISSING : INTACT);
+			RECORD("b", 0, INTACT, MISSING, MISSING);
+			assert_int_equal(RECOVER(0), 0);
+			expect_message("use --revision 11\n");
+			assert_int_equal(RECOVER(.revision = 11), 11);
+			assert_int_equal(RECOVER(.revision = 12), 0);
+			assert_int_equal(recover_at(15), 0);
+		}
+}
+
+static void a_time_follows_the_majority_of_clocks(void **state)
+{
+	for (int error_s = -8; error_s <= 8; error_s += 16) {
+		assert_int_equal(reset(state), 0);
+		RECORD("a", error_s, INTACT);
+		RECORD("b", 0, MISSING);
+		assert_int_equal(recover_at(16), 0);
+		expect_message("by the clock of b, etcd was at revision 16");
+		RECORD("c", 0, MISSING);
+		assert_int_equal(recover_at(16), 16);
+		expect_message("warning: the clock of a");
+		assert_int_equal(RECOVER(0), LAST);
+	}
+}
+
+static void a_wrong_clock_does_not_win_by_surviving(void **state)
+{
+	for (int error_s = -5; error_s <= 5; error_s += 5) {
+		assert_int_equal(reset(state), 0);
+		RECORD("a", error_s, INTACT);
+		RECORD("b", 0, INTACT, MISSING, MISSING);
+		RECORD("c", 0, INTACT, MISSING, MISSING);
+		assert_int_equal(recover_at(22), error_s == 0 ? 22 : 0);
+	}
+}
+
+#define TEST(name) cmocka_unit_test_setup(name, reset)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(nodes_fill_each_others_gaps),
+		TEST(logs_with_different_data_are_not_joined),
+		TEST(an_earlier_state_must_be_requested),
+		TEST(a_time_follows_the_majority_of_clocks),
+		TEST(a_wrong_clock_does_not_win_by_surviving),
+	};
+
+	return cmocka_run_group_tests(tests, setup, tempdir_remove);
+}
