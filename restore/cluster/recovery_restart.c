@@ -115,8 +115,9 @@ static int restart(struct recovery *r, struct fleet_host *h, const char *name,
 	if (runs && !may_be_stale(r, name))
 		return component_start(h, name, e);
 	/* Leave a kube-proxy that was migrated to kubeadm alone. */
-	if (!runs && (!exists || (r->session.k.engine == ENGINE_KUBEADM &&
-	                          !desired_is_component(name))))
+	if (!runs &&
+	    (!exists || (!engine_of(r->session.k.engine)->runs_kube_proxy &&
+	                 !desired_is_component(name))))
 		return 0;
 	reporter_change(&r->session.events, h->node->address, name, "starting");
 	return runs && component_pause(h, name, STOP_S, e) < 0 ? -1

@@ -40,6 +40,8 @@ struct engine {
 	/* Hosts get the agent on connecting, and use their own tools and CNI
 	 * plugins instead of those in an image. */
 	_Bool is_native;
+	_Bool runs_kube_proxy;          /* as a component, not as an addon */
+	_Bool needs_etcd_ca;            /* one that signs only for etcd */
 	unsigned poll_ms;               /* between two checks for a crash */
 	const char *takeover;           /* reports a change to this engine */
 	/* A component is active if it runs or will be restarted. */

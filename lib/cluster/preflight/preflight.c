@@ -286,8 +286,8 @@ static void check_driver(const struct preflight *j, size_t host,
 	const char *want = config_text(j->f->c, "services.kubelet.extra_args."
 	                               "cgroup-driver");
 
-	if (j->k->engine == ENGINE_RKE && have[0] != '\0' && want[0] != '\0' &&
-	    strcmp(have, want) != 0)
+	if (!engine_of(j->k->engine)->is_native && have[0] != '\0' &&
+	    want[0] != '\0' && strcmp(have, want) != 0)
 		note(j, host, DIAG_WARNING, "the kubelet uses Docker's cgroup "
 		     "driver, %s; cgroup-driver in extra_args (%s) is ignored",
 		     have, want);
@@ -475,7 +475,7 @@ int preflight_run(struct session *session, _Bool check_exposure,
 	preflight_ports_free(j.f);
 	(void)fleet_each(j.f, ~0U, read_all, &j);
 	preflight_ports_check(j.f, check_exposure, notes);
-	if (j.k->engine == ENGINE_KUBEADM)
+	if (engine_of(j.k->engine)->is_native)
 		preflight_kubeadm_check(j.f, j.k, 0, notes);
 	for (size_t i = 0; i < j.f->count; i++) {
 		note_failure(&j, i);
