@@ -5,6 +5,10 @@
 
 #include "util/base/err.h"
 
+/* Print the listing of cluster/backups/host_listing.h.
+ * argv: the snapshot directory; by default that of the host's own daemon. */
+int cmd_backups_run(int argc, char **argv, struct err *e) MUST_USE;
+
 /* Handle the operator's own files on a control plane node.
  * argv is one of the following.  Both print a JSON list.
  *
@@ -85,9 +89,6 @@ int cmd_read_find(int argc, char **argv, struct err *e) MUST_USE;
  * cluster ID and timeline of a struct recovery_points_request. Prints the
  * result of recovery_points_print_path(). */
 int cmd_recovery_points_run(int argc, char **argv, struct err *e) MUST_USE;
-/* argv: the snapshot directory. Prints a JSON map from the name of each change
- * log to its size, "bytes", and its header in hex, "head". */
-int cmd_recovery_points_heads(int argc, char **argv, struct err *e) MUST_USE;
 
 /* Remove directories from the host.
  * argv: an optional "--keep FILE", then host directories. Mounts under a

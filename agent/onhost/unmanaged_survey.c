@@ -263,25 +263,37 @@ int unmanaged_survey_daemon(char program[PATH_MAX], char config[PATH_MAX],
 	return found;
 }
 
-static int put_snapshot_dir(struct jsonout *o, struct err *e)
+int unmanaged_survey_snapshot_dir(char out[PATH_MAX], struct err *e)
 {
-	char program[PATH_MAX], config[PATH_MAX], real[PATH_MAX];
+	char program[PATH_MAX], config[PATH_MAX];
 	const char *dir = LOCATION_DIR;
 	struct yaml *settings = NULL;
-	int found = unmanaged_survey_daemon(program, config, e), rc = 0;
+	int rc = 0;
 
-	if (found < 0 ||
+	if (unmanaged_survey_daemon(program, config, e) < 0 ||
 	    (host_ns_has(config) && yaml_read(&settings, config, e) < 0))
 		return -1;
-	jsonout_bool(o, "daemon", found == 1);
 	if (settings != NULL)
 		dir = config_text_in(yaml_root(settings), "dir", dir);
-	if (realpath(dir, real) != NULL)
-		jsonout_str(o, "snapshotDir", real);
-	else if (errno != ENOENT)
-		rc = err_sys(e, "cannot resolve '%s'", dir);
+	if (realpath(dir, out) == NULL) {
+		out[0] = '\0';
+		if (errno != ENOENT)
+			rc = err_sys(e, "cannot resolve '%s'", dir);
+	}
 	yaml_free(settings);
 	return rc;
+}
+
+static int put_daemon(struct jsonout *o, struct err *e)
+{
+	char program[PATH_MAX], config[PATH_MAX];
+	const int found = unmanaged_survey_daemon(program, config, e);
+
+	jsonout_bool(o, "daemon", found == 1);
+	if (found < 0 || unmanaged_survey_snapshot_dir(config, e) < 0)
+		return -1;
+	jsonout_str(o, "snapshotDir", config);
+	return 0;
 }
 
 int unmanaged_survey_put(struct jsonout *o, const struct unmanaged_etcd *etcd,
@@ -311,7 +323,7 @@ int unmanaged_survey_put(struct jsonout *o, const struct unmanaged_etcd *etcd,
 	if (rc == 0)
 		rc = put_certificates(o, &etcd->found, &api, e);
 	if (rc == 0)
-		rc = put_snapshot_dir(o, e);
+		rc = put_daemon(o, e);
 	jsonout_end(o);
 	launch_clear(&api);
 	return rc;

@@ -17,5 +17,7 @@ _Bool unmanaged_survey_has_kubelet(void);
  * installed, and -1 on error. */
 int unmanaged_survey_daemon(char program[PATH_MAX], char config[PATH_MAX],
                             struct err *e) MUST_USE;
+/* Resolve the daemon's snapshot directory; "" if it does not exist. */
+int unmanaged_survey_snapshot_dir(char out[PATH_MAX], struct err *e) MUST_USE;
 
 #endif

@@ -154,13 +154,14 @@ static int check_argument(struct batch *b, const char *arg, struct err *e)
 	                 l->destination == NULL &&
 	                 !locator_has_snapshot(l, arg, 0);
 	if (selection_find(&b->sel, arg, e) < 0 ||
-	    (ref->kind != BACKUP_FILE && backup_set_list(ref->set, e) < 0))
+	    (ref->is_location && backup_set_list(ref->set, e) < 0))
 		return -1;
 	if (ref->is_location) {
 		check_all(b, ref->set);
 		return 0;
 	}
-	if (backup_ref_file(ref, &t.file, e) < 0)
+	if (backup_ref_file(ref, &t.file, e) < 0 ||
+	    (ref->kind != BACKUP_FILE && backup_set_list(ref->set, e) < 0))
 		return -1;
 	if (ref->kind != BACKUP_FILE)
 		t.entry = backup_set_entry(ref->set, &t.file);

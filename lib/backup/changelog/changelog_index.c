@@ -251,7 +251,7 @@ static int measure(struct changelog_index *l, size_t i,
 	struct changelog_index_file *f = &l->files[i];
 	struct changelog_reader_input in;
 
-	if (!f->checked) {
+	if (!f->checked && !f->measured) {
 		const int found = f->fd < 0 ? measure_tail(f, out, e) : 0;
 
 		if (found != 0)

@@ -27,6 +27,7 @@ struct changelog_index_file {
 	 * changes are missing after it. */
 	struct changelog_reader_extent intact;
 	_Bool checked, broken;
+	_Bool measured;                 /* its host has reported `intact` */
 	/* Set by recovery_points_read(). */
 	const struct timelines_one *timeline;
 	_Bool excluded;                 /* from the chains */

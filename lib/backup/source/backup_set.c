@@ -33,7 +33,9 @@ struct backup_set_member *backup_set_add(struct backup_set *s,
 	}
 	s->members = m;
 	m += s->count++;
-	*m = (struct backup_set_member){ .read_catalog = catalog_read };
+	*m = (struct backup_set_member){
+		.read_catalog = catalog_read, .add_logs = changelog_index_add,
+	};
 	(void)snprintf(m->label, sizeof(m->label), "%s", label);
 	return m;
 }
@@ -65,6 +67,64 @@ void backup_set_free(struct backup_set *s)
 	free(s);
 }
 
+/* ---- a cluster's bucket ---- */
+
+static const struct backup_set_member *find_shared(const struct backup_set *s)
+{
+	if (s->count == 0 || s->members[s->count - 1].open_shared == NULL)
+		return NULL;
+	return &s->members[s->count - 1];
+}
+
+static _Bool is_in_scope(const struct backup_set *s,
+                         const struct backup_set_member *m)
+{
+	return m->open_shared == NULL || s->scope != BACKUP_SET_HOSTS;
+}
+
+_Bool backup_set_is_foreign(const struct backup_set *s, uint64_t cluster_id)
+{
+	const struct backup_set_member *shared = find_shared(s);
+	_Bool is_known = 0;
+
+	for (size_t i = 0; shared != NULL && i < s->snapshots.count; i++) {
+		const struct catalog_entry *en = &s->snapshots.entries[i];
+
+		if (en->store == shared->store)
+			continue;
+		if (en->cluster_id == cluster_id)
+			return 0;
+		is_known |= catalog_is_usable(en);
+	}
+	return is_known && cluster_id != 0;
+}
+
+static _Bool is_omitted(const struct backup_set *s, uint64_t cluster_id)
+{
+	return s->scope == BACKUP_SET_OURS &&
+	       backup_set_is_foreign(s, cluster_id);
+}
+
+/* A copy in the bucket may not yet record that etcd was restored after it. */
+static void filter_shared(const struct backup_set *s, struct catalog *copies)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < copies->count; i++) {
+		struct catalog_entry en = copies->entries[i];
+		const struct catalog_entry *own =
+			catalog_find(&s->snapshots, en.name);
+
+		if (own != NULL && own->restored && own->taken == en.taken) {
+			en.restored = 1;
+			en.history = own->history;
+		}
+		if (!is_omitted(s, en.cluster_id))
+			copies->entries[kept++] = en;
+	}
+	copies->count = kept;
+}
+
 /* ---- listing ---- */
 
 static int list_member(struct backup_set *s, struct backup_set_member *m,
@@ -72,38 +132,78 @@ static int list_member(struct backup_set *s, struct backup_set_member *m,
 {
 	struct catalog own = CATALOG_INIT;
 
+	if (m->store == NULL && m->open_shared != NULL &&
+	    m->open_shared(&m->store, s->hooks.arg, &m->err) < 0)
+		m->store = NULL;
 	if (m->store == NULL || m->read_catalog(&own, m->store, &m->err) < 0) {
-		if (s->unknown++ == 0 || m->err.kind == ERR_STOPPED)
-			*e = m->err;
+		s->unknown++;
+		*e = m->err;
 		return m->err.kind == ERR_STOPPED ? -1 : 0;
 	}
 	m->err.kind = ERR_NONE;
+	if (m->open_shared != NULL)
+		filter_shared(s, &own);
 	return catalog_merge(&s->snapshots, &own, e);
+}
+
+int backup_set_read(struct backup_set *s, enum backup_set_scope scope,
+                    struct err *e)
+{
+	if (s->is_listed && (scope == s->scope || find_shared(s) == NULL))
+		return 0;
+	if (s->is_listed)
+		backup_set_forget(s);
+	else if (s->hooks.prepare != NULL && s->hooks.prepare(s, e) < 0)
+		return -1;
+	catalog_clear(&s->snapshots);
+	s->scope = scope;
+	s->unknown = 0;
+	for (size_t i = 0; i < s->count; i++)
+		if (is_in_scope(s, &s->members[i]) &&
+		    list_member(s, &s->members[i], e) < 0)
+			return -1;
+	s->is_listed = 1;
+	return 0;
 }
 
 int backup_set_list(struct backup_set *s, struct err *e)
 {
-	const size_t reported = s->unknown;
+	if (backup_set_read(s, s->scope, e) < 0)
+		return -1;
+	for (size_t i = 0; i < s->count; i++) {
+		const struct backup_set_member *m = &s->members[i];
 
-	if (s->is_listed)
-		return 0;
-	catalog_clear(&s->snapshots);
-	if (s->hooks.prepare != NULL && s->hooks.prepare(s->hooks.arg, e) < 0)
-		return -1;
-	s->unknown = 0;
-	for (size_t i = 0; i < s->count; i++)
-		if (list_member(s, &s->members[i], e) < 0)
+		if (m->err.kind == ERR_NONE || !is_in_scope(s, m))
+			continue;
+		*e = m->err;
+		if (s->snapshots.count == 0)
 			return -1;
-	if (s->unknown > 0 && s->snapshots.count == 0)
-		return -1;
-	/* `log --follow` lists repeatedly, so warn only of a change. */
-	for (size_t i = 0; s->unknown > reported && i < s->count; i++)
-		if (s->members[i].err.kind != ERR_NONE)
+		/* `log --follow` lists repeatedly, so warn only of a change. */
+		if (s->unknown > s->reported)
 			notice_send(s->notice, "warning: cannot list %s, which "
 			            "may have newer backups: %s",
-			            s->members[i].label,
-			            s->members[i].err.text);
-	s->is_listed = 1;
+			            m->address != NULL ? m->address : m->label,
+			            m->err.text);
+	}
+	s->reported = s->unknown;
+	return 0;
+}
+
+static int index_member(const struct backup_set *s,
+                        const struct backup_set_member *m,
+                        struct changelog_index *l, struct err *e)
+{
+	size_t kept = l->n_files;
+
+	if (m->err.kind != ERR_NONE || !is_in_scope(s, m))
+		return 0;
+	if (m->add_logs(l, m->store, e) < 0)
+		return -1;
+	for (size_t i = kept; i < l->n_files; i++)
+		if (m->open_shared == NULL ||
+		    !is_omitted(s, l->files[i].head.cluster_id))
+			l->files[kept++] = l->files[i];
+	l->n_files = kept;
 	return 0;
 }
 
@@ -113,9 +213,7 @@ int backup_set_read_points(struct backup_set *s, struct recovery_points *out,
 	if (backup_set_list(s, e) < 0)
 		return -1;
 	for (size_t i = 0; i < s->count; i++)
-		if (s->members[i].err.kind == ERR_NONE &&
-		    changelog_index_add(&out->changes, s->members[i].store,
-		                        e) < 0)
+		if (index_member(s, &s->members[i], &out->changes, e) < 0)
 			return -1;
 	return recovery_points_link(out, &s->snapshots, e);
 }
@@ -136,10 +234,25 @@ int backup_set_index(struct backup_set *s, const char *identity, struct err *e)
 
 /* ---- files ---- */
 
+static int select_scope(struct backup_set *s, const char *name, struct err *e)
+{
+	const struct catalog_entry *en;
+
+	if (name == NULL)
+		return backup_set_read(s, BACKUP_SET_OURS, e);
+	if (!s->is_listed && backup_set_read(s, BACKUP_SET_HOSTS, e) < 0)
+		return -1;
+	en = catalog_find(&s->snapshots, name);
+	if (en != NULL && catalog_is_snapshot(en) &&
+	    en->verdict != VERDICT_DAMAGED)
+		return 0;
+	return backup_set_read(s, BACKUP_SET_ALL, e);
+}
+
 int backup_set_find(struct backup_set *s, const char *name,
                     const struct catalog_entry **out, struct err *e)
 {
-	if (backup_set_list(s, e) < 0)
+	if (select_scope(s, name, e) < 0 || backup_set_list(s, e) < 0)
 		return -1;
 	if (catalog_choose_to_read(&s->snapshots, name, s->label, out, e) == 0)
 		return 0;

@@ -16,16 +16,30 @@
 struct backup_set_member {
 	struct store *store;            /* NULL if it could not be opened */
 	struct err err;                 /* why its files are unknown */
-	/* Replaces catalog_read() if the store can describe its own files. */
+	/* A host replaces catalog_read() and changelog_index_add(). */
 	int (*read_catalog)(struct catalog *out, struct store *s,
 	                    struct err *e);
+	int (*add_logs)(struct changelog_index *l, struct store *s,
+	                struct err *e);
+	/* Set for a cluster's bucket, which other clusters may share.  It comes
+	 * last, and is opened on first use, with the `arg` of the hooks. */
+	int (*open_shared)(struct store **out, void *arg, struct err *e);
+	const char *address;            /* of a host; otherwise NULL */
 	char label[PATH_MAX];           /* "DIR", "URL" or "NAME:" */
 };
 
+/* The part of a shared bucket that a listing includes. */
+enum backup_set_scope {
+	BACKUP_SET_OURS,                /* see backup_set_is_foreign() */
+	BACKUP_SET_HOSTS,               /* none: it is not contacted */
+	BACKUP_SET_ALL,
+};
+
+struct backup_set;
 /* Callbacks of the owner of a connection that the stores share. */
 struct backup_set_hooks {
 	/* Runs before the stores are listed, to query them in parallel. */
-	int (*prepare)(void *arg, struct err *e);
+	int (*prepare)(struct backup_set *s, struct err *e);
 	void (*close)(void *arg);       /* runs after they are closed */
 	void *arg;
 };
@@ -43,6 +57,8 @@ struct backup_set {
 	/* Set by backup_set_list(). */
 	struct catalog snapshots;
 	_Bool is_listed;
+	enum backup_set_scope scope;
+	size_t reported;                /* `unknown` at the last warning */
 	size_t unknown;                 /* stores that could not be listed */
 	/* Set by backup_set_index(). */
 	struct recovery_points points;
@@ -62,6 +78,12 @@ void backup_set_free(struct backup_set *s);
 /* Fill `s->snapshots`.  A store that fails is unknown, never empty: it causes a
  * warning, or an error if no other store has a file. */
 int backup_set_list(struct backup_set *s, struct err *e) MUST_USE;
+/* The same, but the caller reports the members that failed.  A change of scope
+ * invalidates the entries and the index, but does not query the hosts again. */
+int backup_set_read(struct backup_set *s, enum backup_set_scope scope,
+                    struct err *e) MUST_USE;
+/* Do the hosts have usable snapshots, but none of that cluster? */
+_Bool backup_set_is_foreign(const struct backup_set *s, uint64_t cluster_id);
 /* Also fill `s->points`.  `identity` decrypts the change logs, or is NULL. */
 int backup_set_index(struct backup_set *s, const char *identity,
                      struct err *e) MUST_USE;
@@ -72,7 +94,8 @@ int backup_set_read_points(struct backup_set *s, struct recovery_points *out,
 /* Discard the listing and the index, so that the next use sees new files. */
 void backup_set_forget(struct backup_set *s);
 
-/* Find a snapshot as catalog_choose_to_read() does. */
+/* Find a snapshot as catalog_choose_to_read() does, and select the scope for
+ * it.  A usable snapshot that a host has under `name` needs no bucket. */
 int backup_set_find(struct backup_set *s, const char *name,
                     const struct catalog_entry **out, struct err *e) MUST_USE;
 /* Describe the file `name` in one of the set's stores. */

@@ -5,54 +5,53 @@
 #include <unistd.h>
 
 #include "backup/datadir/time_parse.h"
-#include "cluster/backups/changelog_hosts.h"
+#include "cluster/backups/cluster_backups.h"
 #include "cluster/certs/state_file.h"
 #include "util/base/clock.h"
-#include "util/base/interrupt.h"
+#include "util/process/interrupt_scope.h"
 
 struct connection {
-	struct session session;
-	struct snapshots all;
+	struct session session;         /* must be first, for the hooks */
 };
 
 static void disconnect(void *arg)
 {
 	struct connection *c = arg;
 
-	snapshots_clear(&c->all);
 	session_close(&c->session);
 	free(c);
-	/* The rest of the command may never check the interrupt flag. */
-	(void)signal(SIGINT, SIG_DFL);
-	(void)signal(SIGTERM, SIG_DFL);
+}
+
+static int connect_hosts(struct session *s, const struct locator *l,
+                         struct err *e)
+{
+	const struct backup_flags *f = l->arg;
+	const struct fleet_options options = {
+		.roles = CONFIG_ETCD, .stop = l->options.stop,
+		.accept_new = f->accept_new_hosts,
+	};
+
+	s->store = f->store;
+	s->events.quiet = l->quiet;
+	return session_open(s, backup_flags_cluster(l), &options, e);
 }
 
 static int add_hosts(const struct locator *l, struct backup_set *s,
                      struct err *e)
 {
-	const struct backup_flags *f = l->arg;
-	const struct fleet_options options = {
-		.roles = CONFIG_ETCD, .stop = interrupt_by_signal(),
-		.accept_new = f->accept_new_hosts,
-	};
 	struct connection *c = malloc(sizeof(*c));
-	struct backup_set_member *m;
+	struct interrupt_scope signals;
+	int rc;
 
 	if (c == NULL)
 		return err_nomem(e);
 	*c = (struct connection){ .session = SESSION_INIT };
-	c->session.store = f->store;
-	c->session.events.quiet = l->quiet;
 	s->hooks = (struct backup_set_hooks){ .close = disconnect, .arg = c };
-	if (session_open(&c->session, backup_flags_cluster(l), &options,
-	                 e) < 0 ||
-	    snapshots_read(&c->all, &c->session, e) < 0 ||
-	    (m = backup_set_add(s, "hosts:", e)) == NULL)
+	interrupt_scope_begin(&signals, l->options.stop);
+	rc = connect_hosts(&c->session, l, e);
+	if (interrupt_scope_end(&signals, rc, e) < 0)
 		return -1;
-	m->read_catalog = changelog_hosts_catalog;
-	if (changelog_hosts_open(&m->store, &c->session, &c->all, e) < 0)
-		return -1;
-	return backup_set_list(s, e);
+	return cluster_backups_add(s, &c->session, e);
 }
 
 static _Bool has_cluster_state(void)

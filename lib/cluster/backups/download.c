@@ -2,17 +2,18 @@
 #include "cluster/backups/download.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <pthread.h>
 #include <stdio.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "cluster/hosts/agent.h"
 #include "util/pack/tarball.h"
 
 /* The Docker client pushes data but the tar reader pulls it, so a thread writes
- * the archive into a pipe from which the reader takes it. */
+ * the archive into a pipe from which the reader takes it.  The pipe is a socket
+ * pair, so that a reader that fails causes no SIGPIPE. */
 struct transfer {
 	struct fleet_host *h;
 	const struct download *d;
@@ -28,7 +29,7 @@ static int push(void *arg, const void *data, size_t len, struct err *e)
 	const char *at = data;
 
 	while (len > 0) {
-		ssize_t n = write(f->in, at, len);
+		ssize_t n = send(f->in, at, len, MSG_NOSIGNAL);
 
 		if (n < 0 && errno == EINTR)
 			continue;
@@ -121,7 +122,7 @@ int download_run(struct fleet_host *h, const struct download *d, struct err *e)
 	pthread_t thread;
 	int ends[2], rc;
 
-	if (pipe2(ends, O_CLOEXEC) < 0)
+	if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) < 0)
 		return err_sys(e, "cannot create a pipe");
 	f.out = ends[0];
 	f.in = ends[1];

@@ -78,7 +78,7 @@ def output_of(args):
         return subprocess.check_output(
             [BUILD + "/lifeboat-snapshotd", *args[:2], "--dir=snapshots"],
             text=True)
-    if args[:1] in (["way"], ["heads"]):
+    if args[:1] in (["way"], ["backups"]):
         return subprocess.check_output(
             [BUILD + "/lifeboat-onhost", args[0], "snapshots", *args[2:]],
             text=True)

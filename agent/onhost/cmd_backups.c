@@ -1,0 +1,26 @@
+/* cmd_backups.c - the "backups" command: describe the snapshot directory. */
+#include "agent/onhost/commands.h"
+
+#include <stdlib.h>
+
+#include "agent/onhost/host_ns.h"
+#include "agent/onhost/unmanaged_survey.h"
+#include "cluster/backups/host_listing.h"
+#include "util/cli/cli.h"
+
+int cmd_backups_run(int argc, char **argv, struct err *e)
+{
+	struct buf text = BUF_INIT(HOST_LISTING_MAX);
+	char found[PATH_MAX];
+
+	/* The host's configuration is for its own OpenSSL, not the bundle's. */
+	if (setenv("OPENSSL_CONF", "/dev/null", 1) < 0)
+		return err_nomem(e);
+	if (argc == 0 && (host_ns_enter(e) < 0 ||
+	                  unmanaged_survey_snapshot_dir(found, e) < 0))
+		return -1;
+	if (host_listing_print(argc > 0 ? argv[0] : found, &text, e) == 0)
+		return cli_print(&text, e);
+	buf_close(&text);
+	return -1;
+}

@@ -1,0 +1,47 @@
+/* cluster_backups.c - build the backup set of a cluster. */
+#include "cluster/backups/cluster_backups.h"
+
+#include "cluster/backups/host_store.h"
+#include "cluster/plan/node_files_s3.h"
+#include "util/process/interrupt_scope.h"
+
+static int query_hosts(struct backup_set *s, struct err *e)
+{
+	struct session *session = s->hooks.arg;
+	struct interrupt_scope signals;
+
+	interrupt_scope_begin(&signals, session->fleet.options.stop);
+	(void)fleet_each(&session->fleet, CONFIG_ETCD, host_store_query, s);
+	return interrupt_scope_end(&signals, 0, e);
+}
+
+static int open_bucket(struct store **out, void *arg, struct err *e)
+{
+	const struct session *session = arg;
+
+	return node_files_s3_open(out, &session->c, session->fleet.options.stop,
+	                          e);
+}
+
+int cluster_backups_add(struct backup_set *s, struct session *session,
+                        struct err *e)
+{
+	const struct fleet *f = &session->fleet;
+	char url[NODE_FILES_S3_ADDRESS];
+	struct backup_set_member *bucket;
+
+	s->hooks.prepare = query_hosts;
+	s->hooks.arg = session;
+	for (size_t i = 0; i < f->count; i++)
+		if ((f->hosts[i].node->roles & CONFIG_ETCD) != 0 &&
+		    host_store_add(s, &f->hosts[i], e) < 0)
+			return -1;
+	node_files_s3_address(&session->c, url);
+	if (url[0] == '\0')
+		return 0;
+	bucket = backup_set_add(s, url, e);
+	if (bucket == NULL)
+		return -1;
+	bucket->open_shared = open_bucket;
+	return 0;
+}
