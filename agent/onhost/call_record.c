@@ -50,16 +50,16 @@ int call_record_lock(const char *path, _Bool wait, int *out_fd, struct err *e)
 /* Most calls need no scratch space, and must work on a failing host. */
 static int make_scratch(struct call_record *r, struct err *e)
 {
-	(void)snprintf(r->scratch, sizeof(r->scratch), HOST_PATHS_SCRATCH "%s",
-	               strrchr(r->path, '/'));
-	if ((mkdir(HOST_PATHS_SCRATCH, 0700) == 0 || errno == EEXIST) &&
+	(void)snprintf(r->scratch, sizeof(r->scratch), "%s%s",
+	               r->scratch_parent, strrchr(r->path, '/'));
+	if ((mkdir(r->scratch_parent, 0700) == 0 || errno == EEXIST) &&
 	    mkdir(r->scratch, 0700) == 0)
 		return 0;
 	r->scratch[0] = '\0';
 	if (errno == ENOSPC || errno == EDQUOT || errno == EROFS)
 		return 0;
 	return err_sys(e, "cannot create a directory in '%s'",
-	               HOST_PATHS_SCRATCH);
+	               r->scratch_parent);
 }
 
 int call_record_open(struct call_record *r, const char *run_id,

@@ -9,7 +9,8 @@
 
 struct call_record {
 	int fd;                         /* child processes inherit it */
-	char path[96], scratch[96];     /* scratch is "" if the disk is full */
+	char scratch_parent[80];        /* set by the caller */
+	char path[96], scratch[176];    /* scratch is "" if the disk is full */
 };
 #define CALL_RECORD_INIT { .fd = -1 }
 

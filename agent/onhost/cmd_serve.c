@@ -220,6 +220,9 @@ static int serve_call(const char *bundle, struct agent_cipher *cipher,
 	struct relay r = { .cipher = cipher };
 	unsigned char code;
 
+	(void)snprintf(q.record.scratch_parent, sizeof(q.record.scratch_parent),
+	               "%.*s/tmp", (int)(strstr(bundle, "/bundles/") - bundle),
+	               bundle);
 	if (serve_request_read(&q, cipher, e) < 0 ||
 	    start(&r, &q, bundle, e) < 0) {
 		serve_request_close(&q);
@@ -295,7 +298,7 @@ int cmd_serve_run(int argc, char **argv, struct err *e)
 	struct agent_cipher cipher = AGENT_CIPHER_INIT;
 	int rc;
 
-	if (argc != 1)
+	if (argc != 1 || strstr(argv[0], "/bundles/") == NULL)
 		return err_set(e, ERR_USAGE, "serve requires the directory of "
 		               "the bundle");
 	(void)umask(022);

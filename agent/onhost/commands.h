@@ -99,8 +99,8 @@ int cmd_remove_run(int argc, char **argv, struct err *e) MUST_USE;
 int cmd_remove_uninstall(int argc, char **argv, struct err *e) MUST_USE;
 
 /* Run one program for the sudo transport; see cluster/hosts/agent_wire.h.
- * argv: the directory of the bundle.  This is the only command that starts in
- * the host's own file system. */
+ * argv: the bundle, HOME/bundles/DIGEST.  Scratch files go to HOME/tmp.  This
+ * is the only command that starts in the host's own file system. */
 int cmd_serve_run(int argc, char **argv, struct err *e) MUST_USE;
 
 /* Swap the directories of an etcd member during a restore.

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Install an agent bundle on a host without Docker.  Runs as root.
 #
-#   install_bundle.sh DIGEST ACTIVATE LOADER LIBRARY_DIRECTORY...
+#   install_bundle.sh HOME DIGEST ACTIVATE LOADER LIBRARY_DIRECTORY...
 #
 # If the host lacks the bundle, this prints "lifeboat-send" and reads it as a
 # tar archive from standard input.  It prints "lifeboat-done" on success.  With
@@ -10,7 +10,6 @@
 #
 # The shell reads this script from standard input too, so all of it must be
 # parsed before the archive is requested.
-home=/var/lib/lifeboat
 command=/usr/local/bin/lifeboat
 
 refuse() {
@@ -31,7 +30,7 @@ check_executable() {
 	chmod 700 "$1/test"
 	[ -x "$1/test" ] ||
 		refuse "cannot run programs in $home: it is mounted noexec" \
-			"remount it with 'exec', or mount another file system there"
+			"remount it with 'exec', or mount another file system at /var/lib/lifeboat"
 	rm "$1/test"
 }
 
@@ -50,7 +49,10 @@ add_launchers() {
 	done
 }
 
-sync_disk() { sync -f "$home" 2>/dev/null || sync; }
+# A sync may delay etcd, and a private home need not survive a crash.
+sync_disk() {
+	[ "$home" != /var/lib/lifeboat ] || sync -f "$home" 2>/dev/null || sync
+}
 
 unpack() {
 	part=$(mktemp -d "$home/bundles/.part.XXXXXX")
@@ -101,8 +103,8 @@ main() {
 	set -eu
 	umask 022
 	PATH=/usr/sbin:/usr/bin:/sbin:/bin:$PATH
-	digest=$1 activate=$2 loader=$3 bundle=$home/bundles/$1 libraries=
-	shift 3
+	home=$1 digest=$2 activate=$3 loader=$4 bundle=$1/bundles/$2 libraries=
+	shift 4
 	for directory; do libraries=$libraries:$bundle/$directory; done
 	check_directory "$home"
 	check_directory "$home/bundles"
@@ -110,7 +112,7 @@ main() {
 	touch "$bundle"
 	[ -x "$bundle/launch/lifeboat-onhost" ] ||
 		refuse "cannot run programs in $home: it is mounted noexec" \
-			"remount it with 'exec', or mount another file system there"
+			"remount it with 'exec', or mount another file system at /var/lib/lifeboat"
 	if [ "$activate" = 1 ]; then
 		activate
 		add_command

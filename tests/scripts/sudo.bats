@@ -162,6 +162,59 @@ agents_are_gone() { ! host 'pgrep -f "[l]ifeboat-onhost"' >/dev/null; }
 	await agents_are_gone
 }
 
+# The host has a snapshot and a change log up to revision 32 in /srv/backups.
+add_backups() {
+	tar -C "$root/tests/data/released/6c1e28a/changes" -c . |
+		host 'mkdir -p /srv/backups /etc/lifeboat; tar -xo -C /srv/backups
+			echo "dir: /srv/backups" >/etc/lifeboat/snapshotd.yml'
+	export TMPDIR=$BATS_TEST_TMPDIR/t
+	mkdir "$TMPDIR"
+}
+nothing_is_left() { [ -z "$(host 'ls -A /var/lib')$(ls -A "$TMPDIR")" ]; }
+
+@test "--ssh reads without etcd, and a host that is down is unknown" {
+	add_backups
+	echo 'No route to host' >"$MOCK_DIR/192.0.2.2.error"
+	run -1 lifeboat snapshot list --ssh 192.0.2.2,192.0.2.1
+	[[ $output == *r000000000001*incomplete* ]]
+	run -0 lifeboat snapshot export latest out.db --ssh 192.0.2.2,192.0.2.1
+	[[ $output == *"cannot list 192.0.2.2"*"revision 32"* ]]
+	nothing_is_left
+}
+
+@test "a host records the damage that --ssh finds, and its repair" {
+	add_backups
+	host 'cd /srv/backups; cp *.zst /tmp
+		printf xxxx | dd of="$(echo *.zst)" bs=1 seek=200 conv=notrunc status=none'
+	run -3 lifeboat snapshot verify --ssh 192.0.2.1
+	host 'grep -q damaged /srv/backups/.*.remark && cp /tmp/*.zst /srv/backups'
+	run -0 lifeboat snapshot verify --ssh 192.0.2.1
+	run ! host 'grep damaged /srv/backups/.*.remark'
+}
+
+@test "a reader shares nothing with other runs, and a signal leaves nothing" {
+	add_backups
+	start log latest --follow --ssh 192.0.2.1
+	await grep -qw 32 run.out
+	host 'test ! -e /var/lib/lifeboat -a ! -e /run/lifeboat/cluster.lock &&
+		mkdir /var/lib/lifeboat-reader.999999'
+	lifeboat log latest --ssh 192.0.2.1 | true
+	host 'test -x /var/lib/lifeboat-reader.$(ls /var/lib | cut -d. -f2 |
+		sort -n | head -n 1)/current/launch/lifeboat-onhost'
+	kill "$pid"
+	await nothing_is_left
+	await agents_are_gone
+}
+
+@test "--ssh reads a managed host while its cluster is locked" {
+	add_backups
+	host 'mkdir -p /var/lib/lifeboat/services'
+	start_holder
+	run -0 lifeboat snapshot list --ssh 192.0.2.1
+	program_runs
+	host 'lifeboat version'
+}
+
 @test "each reason why sudo fails has its own message" {
 	while IFS='|' read -r said message; do
 		add_sudo "echo \"$said\" >&2; exit 1"

@@ -7,11 +7,14 @@
 #include "backup/datadir/time_parse.h"
 #include "cluster/backups/cluster_backups.h"
 #include "cluster/certs/state_file.h"
+#include "cluster/unmanaged/unmanaged.h"
 #include "util/base/clock.h"
 #include "util/process/interrupt_scope.h"
 
 struct connection {
 	struct session session;         /* must be first, for the hooks */
+	struct proc cleaner;
+	int cleaner_fd;
 };
 
 static void disconnect(void *arg)
@@ -19,7 +22,22 @@ static void disconnect(void *arg)
 	struct connection *c = arg;
 
 	session_close(&c->session);
+	proc_stop(&c->cleaner);
+	if (c->cleaner_fd >= 0)
+		(void)close(c->cleaner_fd);
 	free(c);
+}
+
+/* A signal or a closed pipe may end a reading command at any point.  A child
+ * process then removes the private directory of the SSH sockets. */
+static int start_cleaner(struct connection *c, struct err *e)
+{
+	const char *const argv[] = {
+		"/bin/sh", "-c", "read -r _; rm -rf -- \"$0\"",
+		c->session.fleet.dir.path, NULL,
+	};
+
+	return proc_start_filter(&c->cleaner, argv, &c->cleaner_fd, e);
 }
 
 static int connect_hosts(struct session *s, const struct locator *l,
@@ -33,6 +51,11 @@ static int connect_hosts(struct session *s, const struct locator *l,
 
 	s->store = f->store;
 	s->events.quiet = l->quiet;
+	if (f->ssh != NULL && f->cluster != NULL)
+		return err_set(e, ERR_USAGE, "--ssh cannot be combined with "
+		               "--cluster");
+	if (f->ssh != NULL)
+		return unmanaged_connect(s, f->ssh, &options, e);
 	return session_open(s, backup_flags_cluster(l), &options, e);
 }
 
@@ -45,10 +68,14 @@ static int add_hosts(const struct locator *l, struct backup_set *s,
 
 	if (c == NULL)
 		return err_nomem(e);
-	*c = (struct connection){ .session = SESSION_INIT };
+	*c = (struct connection){
+		.session = SESSION_INIT, .cleaner = PROC_INIT, .cleaner_fd = -1,
+	};
 	s->hooks = (struct backup_set_hooks){ .close = disconnect, .arg = c };
 	interrupt_scope_begin(&signals, l->options.stop);
 	rc = connect_hosts(&c->session, l, e);
+	if (rc == 0)
+		rc = start_cleaner(c, e);
 	if (interrupt_scope_end(&signals, rc, e) < 0)
 		return -1;
 	return cluster_backups_add(s, &c->session, e);

@@ -10,7 +10,6 @@
 #include "cluster/backups/download.h"
 #include "cluster/backups/host_listing.h"
 #include "cluster/hosts/agent.h"
-#include "cluster/hosts/agent_bundle.h"
 #include "util/base/progress.h"
 #include "util/base/str.h"
 #include "util/files/tempfile.h"
@@ -129,7 +128,7 @@ int host_store_query(struct fleet_host *h, void *set, struct err *e)
 	while (m->address != h->node->address)
 		m++;
 	own = (struct host_store *)m->store;
-	if (agent_bundle_send(h, (void *)(uintptr_t)h->bundle, e) < 0 ||
+	if (h->transport->install(h, h->bundle, e) < 0 ||
 	    agent_ask(h, &o, &listing, e) < 0)
 		return -1;
 	json_free(own->listing);

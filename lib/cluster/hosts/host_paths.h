@@ -1,5 +1,5 @@
 /* host_paths.h - where Lifeboat keeps its own files on a host without Docker.
- * share/hosts/probe.sh and install_bundle.sh use the same paths. */
+ * The scripts in share/hosts use the same paths. */
 #ifndef HOSTS_HOST_PATHS_H
 #define HOSTS_HOST_PATHS_H
 

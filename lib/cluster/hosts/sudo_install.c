@@ -8,6 +8,7 @@
 #include "util/base/str.h"
 
 EMBED_FILE(install_script, "share/hosts/install_bundle.sh");
+EMBED_FILE(private_home_script, "share/hosts/private_home.sh");
 
 enum { PIECE = 1 << 16 };
 
@@ -79,6 +80,7 @@ static int install(struct fleet_host *h, const struct agent_bundle *b,
 
 	strvec_add(&words, "/bin/sh");
 	strvec_add(&words, "-s");
+	strvec_add(&words, "%s", l->home);
 	strvec_add(&words, "%s", b->digest);
 	strvec_add(&words, "%d", activate);
 	add_libraries(&words, b);
@@ -98,6 +100,23 @@ static int install(struct fleet_host *h, const struct agent_bundle *b,
 	return rc;
 }
 
+/* A restore with --ssh removes the shared bundles when it ends, and a run
+ * without the lock cannot know when it may do so. */
+static int open_private_home(struct fleet_host *h, struct err *e)
+{
+	static const char *const words[] = { "/bin/sh", "-s", "--", NULL };
+	struct sudo_link *l = sudo_link_of(h);
+	struct ssh_exec *x = &l->private_home;
+
+	(void)ssh_exec_close(x);        /* of an attempt that failed */
+	if (transport_sudo_exec(x, h, words, WAIT_PROGRAM, e) < 0 ||
+	    ssh_exec_write(x, private_home_script, strlen(private_home_script),
+	                   e) < 0)
+		return -1;
+	return ssh_exec_expect(x, "lifeboat-home ", l->home, sizeof(l->home),
+	                       e);
+}
+
 int sudo_install_bundle(struct fleet_host *h, _Bool activate, struct err *e)
 {
 	const struct sudo_link *l = sudo_link_of(h);
@@ -107,6 +126,9 @@ int sudo_install_bundle(struct fleet_host *h, _Bool activate, struct err *e)
 
 	if (l->digest[0] != '\0' && (l->activated || !activate))
 		return 0;
+	if (h->config->unmanaged && !h->exclusive &&
+	    open_private_home(h, e) < 0)
+		return -1;
 	if (foreign == NULL)
 		return install(h, h->bundle, activate, e);
 	if (agent_bundle_find_foreign(&other, h->bundle, foreign, e) < 0)

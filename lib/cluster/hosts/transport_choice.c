@@ -42,12 +42,12 @@ static _Bool probe(const struct fleet_host *h, struct host_probe *out)
 	       host_probe_run(h, out, &ignored) == 0;
 }
 
-/* Such a run removes Lifeboat's programs, which the services would need. */
+/* A run with the lock removes Lifeboat's programs, which the services need. */
 static int open_unmanaged(struct fleet_host *h, struct err *e)
 {
 	if (open_sudo(h, e) < 0)
 		return -1;
-	if (!sudo_link_of(h)->host.has_services)
+	if (!h->exclusive || !sudo_link_of(h)->host.has_services)
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "%s: Lifeboat manages this host",
 	              h->node->address);

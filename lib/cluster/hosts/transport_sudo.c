@@ -108,6 +108,7 @@ static int open_link(struct fleet_host *h, struct err *e)
 	if (l == NULL)
 		return err_nomem(e);
 	*l = (struct sudo_link){
+		.home = HOST_PATHS_HOME, .private_home = SSH_EXEC_INIT,
 		.lock = SSH_EXEC_INIT, .lease = SSH_EXEC_INIT,
 		.background = SSH_EXEC_INIT, .idle = SSH_EXEC_INIT,
 		.idle_mutex = PTHREAD_MUTEX_INITIALIZER,
@@ -132,6 +133,7 @@ static void close_link(struct fleet_host *h)
 	(void)ssh_exec_close(&l->lease);
 	transport_docker.close(&l->docker);
 	(void)ssh_exec_close(&l->lock);
+	(void)ssh_exec_close(&l->private_home);
 	free(l);
 	h->link = NULL;
 }
@@ -164,15 +166,15 @@ static int install(struct fleet_host *h, const struct agent_bundle *bundle,
 static int open_agent(struct ssh_exec *x, struct fleet_host *h,
                       enum wait_limit limit, struct err *e)
 {
-	char bundle[128], program[160];
+	char bundle[160], program[192];
 	const char *const words[] = { program, "serve", bundle, NULL };
 
 	exchange_idle(h, x);
 	if (ssh_exec_reuse(x, h, limit))
 		return 0;
 	(void)ssh_exec_close(x);
-	(void)snprintf(bundle, sizeof(bundle), HOST_PATHS_BUNDLES "/%s",
-	               sudo_link_of(h)->digest);
+	(void)snprintf(bundle, sizeof(bundle), "%s/bundles/%s",
+	               sudo_link_of(h)->home, sudo_link_of(h)->digest);
 	(void)snprintf(program, sizeof(program), "%s/launch/lifeboat-onhost",
 	               bundle);
 	return transport_sudo_exec(x, h, words, limit, e);

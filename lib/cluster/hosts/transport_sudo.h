@@ -9,6 +9,8 @@
 
 struct sudo_link {
 	struct host_probe host;
+	char home[64];                  /* has the bundles and scratch files */
+	struct ssh_exec private_home;   /* removes `home` when it is closed */
 	char digest[65];                /* of the installed bundle, or "" */
 	_Bool activated;                /* it is the host's current bundle */
 	struct ssh_exec lock, lease, background;

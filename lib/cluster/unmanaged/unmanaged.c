@@ -153,6 +153,16 @@ static int log_in(struct unmanaged *u, struct err *e)
 	return tunnel_http_identity_open(&s->id, &s->state, e);
 }
 
+int unmanaged_connect(struct session *session, const char *hosts,
+                      const struct fleet_options *o, struct err *e)
+{
+	if (unmanaged_hosts_parse(&session->c, hosts, e) < 0 ||
+	    (session->store != NULL &&
+	     s3_flags_apply(session->store, &session->c, e) < 0))
+		return -1;
+	return session_connect_unmanaged(session, o, e);
+}
+
 int unmanaged_open(struct unmanaged *u, struct session *session,
                    const char *hosts, const char *lost,
                    const struct fleet_options *o, struct err *e)
@@ -163,15 +173,12 @@ int unmanaged_open(struct unmanaged *u, struct session *session,
 		.lost = lost != NULL ? lost : "",
 		.omitted = BUF_INIT(BUF_MAX_TEXT),
 	};
-	if (unmanaged_hosts_parse(&session->c, hosts, e) < 0 ||
-	    (session->store != NULL &&
-	     s3_flags_apply(session->store, &session->c, e) < 0))
+	if (unmanaged_connect(session, hosts, o, e) < 0)
 		return -1;
 	u->check.surveys = calloc(session->c.count + 1, sizeof(struct json *));
 	if (u->check.surveys == NULL)
 		return err_nomem(e);
-	if (session_connect_unmanaged(session, o, e) < 0 ||
-	    check_all_up(&session->fleet, e) < 0 ||
+	if (check_all_up(&session->fleet, e) < 0 ||
 	    cluster_lock_take(session, e) < 0)
 		return -1;
 	u->locked = 1;

@@ -20,6 +20,11 @@ struct unmanaged {
 };
 #define UNMANAGED_INIT { .session = NULL }
 
+/* Only connect to those of `hosts` that are up; each counts as an etcd host.
+ * Without o->changes, the agent runs from a private directory, which the host
+ * removes when the connection ends.  Call session_close() even on failure. */
+int unmanaged_connect(struct session *session, const char *hosts,
+                      const struct fleet_options *o, struct err *e) MUST_USE;
 /* Connect to all of `hosts`, lock them, and check that they are one whole
  * cluster apart from the members in `lost`, which may be NULL.  Even on
  * failure, call unmanaged_close() and then session_close(). */
