@@ -217,8 +217,8 @@ in_bucket() { "$restore" ls s3://bucket/latest 2>&1 | grep -q "$1"; } # KEY
 	[[ $output == *"no snapshot '${name%.zst}.zts' in 's3://bucket/a'"*"did you mean '$name'?" ]]
 	run -2 "$restore" status "s3://none/$name"
 	[[ $output == *" returned NoSuchBucket: "* ]]
-	run -2 "$restore" status s3://bucket
-	[[ $output == *"'s3://bucket' does not name a file"* ]]
+	run -6 "$restore" status s3://bucket
+	[[ $output == *"no verified snapshot in 's3://bucket'"* ]]
 }
 
 @test "a cluster's certificates are recovered from a bucket" {
