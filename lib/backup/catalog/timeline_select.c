@@ -176,7 +176,8 @@ find_dissent(const struct timelines *t, const struct timelines_one *current)
 
 		if (it->timeline != NULL && it->timeline->abandoned &&
 		    timeline_is_set(it->id) &&
-		    is_newer(t, it->until_ms, limit_ms) &&
+		    it->until_ms > limit_ms &&
+		    !recency_is_future(it->until_ms / 1000, t->now_ms / 1000) &&
 		    !has_moved_on(t, it->id))
 			return it;
 	}

@@ -178,6 +178,12 @@ static void nodes_that_disagree_are_refused(void **state)
 	GROUP(files);
 	assert_null(select_by(NULL, 0));
 	assert_non_null(strstr(e.text, "the nodes disagree"));
+
+	/* Node b was retired, and the reader's clock is a little slow. */
+	add(files, 3);
+	assert_int_equal(timelines_group(&all, NOW_MS - 4 * HOUR_MS - 5000, &e),
+	                 0);
+	assert_ptr_equal(select_by(NULL, 0), timeline_of("a2"));
 }
 
 static void a_node_can_return_to_a_timeline(void **state)
