@@ -39,13 +39,13 @@ class Operator:
         self.identity.write_bytes(self.identity.read_bytes() + result.stdout)
         self.recipient = result.stderr.split()[-1]
 
-    def run(self, *arguments):
-        return must_run(self.program, *arguments, '--config', self.config,
-                        env=self.env, cwd=self.home)
+    def run(self, *arguments, runner=must_run):
+        return runner(self.program, *arguments, '--config', self.config,
+                      env=self.env, cwd=self.home)
 
-    def read(self, *arguments):
+    def read(self, *arguments, **options):
         """Run a command that decrypts backups."""
-        return self.run(*arguments, '--identity', self.identity)
+        return self.run(*arguments, '--identity', self.identity, **options)
 
     def recover_keys(self, snapshot):
         parts = self.home / 'parts'

@@ -146,7 +146,6 @@ def lose_all_nodes(sim):
 
 def restore(sim):
     site = sim.site
-    sim.discard_damaged()
     snapshot, last = sim.rng.choice(sim.recovery_points()[-6:])
     revision = sim.rng.randint(snapshot.revision, last)
     bump = sim.rng.choice([0, 1000000 * len(site.timelines)])

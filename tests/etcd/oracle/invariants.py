@@ -1,9 +1,11 @@
 """What must hold in the disaster simulation.  To add an invariant, list it in INVARIANTS."""
 import json
+from collections import namedtuple
 
 from model import difference, summary
-from promises import may_stay, promise
-from servers import Failure
+from promises import INTERVAL_H, may_stay, promise
+from servers import Failure, run_tool
+from simulated_time import HOUR
 
 # Pruning may be this many undisturbed rounds later than the rules allow.
 GRACE_ROUNDS = 3
@@ -32,13 +34,17 @@ def expired_files_go(sim, site):
             raise Failure(f'{file.name} expired {file.overdue} rounds ago, and is still there')
 
 
-def compare(sim, snapshot, revision, *options):
-    result = sim.operator.read('ls', f'offsite:{snapshot.name}', '--json', *options)
+def check_data(sim, result, state):
     got = {row['key']: (row['createRevision'], row['modRevision'], row['version'], row['bytes'])
            for row in map(json.loads, result.stdout.splitlines())}
-    if got != (expected := summary(snapshot.timeline.states[revision])):
-        raise Failure(f'{" ".join(result.args)}: {difference(got, expected)}')
+    if got != (expected := summary(state)):
+        raise Failure(f'{" ".join(result.args)}: {difference(got, expected)}\n{result.stderr}')
     sim.counts['states compared'] += 1
+
+
+def compare(sim, snapshot, revision, *options):
+    result = sim.operator.read('ls', f'offsite:{snapshot.name}', '--json', *options)
+    check_data(sim, result, snapshot.timeline.states[revision])
 
 
 def old_snapshots_open(sim, site):
@@ -57,11 +63,99 @@ def change_logs_replay(sim, site):
             compare(sim, snapshot, revision, '--revision', revision)
 
 
+# ---- recoveries that leave the choice of files to Lifeboat
+
+# `state` is the only right result, or None if the request is ambiguous.
+Request = namedtuple('Request', 'options state has_route')
+REFUSALS = 3, 4, 6      # exit codes
+
+
+def requests_on(site, timeline):
+    """Ask for the end, and for the rounds that had damage or a wrong clock."""
+    points = [point for point in site.recovery_points() if point[0].timeline is timeline]
+    if not points:
+        return
+    select = '--timeline', points[-1][0].name
+    reached = {revision for _, revision in points}
+    yield Request(select, timeline.states[timeline.stored], timeline.stored in reached)
+
+    files = [file for file in site.files.values() if file.timeline is timeline]
+    disturbed = {file.time for file in files if file.tampered or file.misdated}
+    for revision, time in timeline.checkpoints:
+        if time not in disturbed and (revision, time) not in timeline.checkpoints[-2:-1]:
+            continue
+        state = timeline.states[revision]
+        yield Request((*select, '--revision', revision), state, revision in reached)
+        # Two good clocks that saw this round and the next one date the pause between them.
+        this, following = ({file.node for file, _ in points if file.time == t and not file.misdated}
+                           for t in (time, time + INTERVAL_H * HOUR))
+        if witnesses := this & following:
+            yield Request((*select, '--at', time + INTERVAL_H * HOUR // 2), state,
+                          len(witnesses) > 1)
+
+
+def looks_foreign(site, timeline):
+    """An empty etcd whose nodes never had the data could have been a second cluster."""
+    files = site.files.values()
+    return timeline.empty and {f.node for f in files if f.timeline is timeline}.isdisjoint(
+        f.node for f in files if not f.timeline.empty)
+
+
+def request_latest(sim):
+    site, timeline = sim.site, sim.site.timeline
+    if timeline.empty or sim.neighbour.snapshots():
+        return Request((), None, False)
+    return Request((), timeline.states[timeline.stored],
+                   not any(looks_foreign(site, t) for t in site.timelines) and any(
+                       (file.timeline, revision) == (timeline, timeline.stored)
+                       for file, revision in site.recovery_points()))
+
+
+def returns_the_data_or_refuses(sim, request, result):
+    if result.returncode in REFUSALS and not result.stdout:
+        sim.counts['recoveries refused'] += 1
+    elif result.returncode == 0 and request.state is not None:
+        check_data(sim, result, request.state)
+    else:
+        raise Failure(f'{" ".join(result.args)}: exit code {result.returncode} '
+                      f'instead of a refusal\n{result.stderr}')
+
+
+def succeeds_if_a_route_exists(request, result):
+    if request.has_route and result.returncode != 0:
+        raise Failure(f'{" ".join(result.args)}: refused despite intact files\n{result.stderr}')
+
+
+def recover(sim, requests):
+    for request in requests:
+        result = sim.operator.read('ls', 'offsite:latest', '--json', *request.options,
+                                   runner=run_tool)
+        returns_the_data_or_refuses(sim, request, result)
+        succeeds_if_a_route_exists(request, result)
+
+
+def latest_is_right(sim, site):
+    if site is sim.sites[-1]:
+        recover(sim, [request_latest(sim)])
+
+
+def current_timeline_is_recovered(sim, site):
+    """Search while the damaged and misdated files of the last rounds are not yet pruned."""
+    if any(file.tampered or file.misdated for file in site.files.values()
+           if 0 < sim.now - file.time <= 2 * INTERVAL_H * HOUR):
+        recover(sim, requests_on(site, site.timeline))
+
+
+def all_timelines_are_recovered(sim, site):
+    for timeline in site.timelines:
+        recover(sim, requests_on(site, timeline))
+
+
 INVARIANTS = {
     # A daemon of `site` has taken a snapshot and pruned, or the daemons have exited.
     'step': [promised_files_stay],
     # The daemons of `site` have completed a round.
-    'round': [new_files_arrive, expired_files_go],
+    'round': [new_files_arrive, expired_files_go, latest_is_right, current_timeline_is_recovered],
     # Only the destination and the operator's machine are left.
-    'recovery': [old_snapshots_open, change_logs_replay],
+    'recovery': [old_snapshots_open, change_logs_replay, all_timelines_are_recovered],
 }

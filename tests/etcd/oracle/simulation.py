@@ -23,7 +23,7 @@ from pathlib import Path
 from deployment import Operator
 from disasters import EVENTS, reinstall_all
 from invariants import GRACE_ROUNDS, INVARIANTS
-from promises import INTERVAL_H, Policy, locate, readable_sizes
+from promises import INTERVAL_H, Policy, readable_sizes
 from servers import Failure
 from simulated_site import Site
 from simulated_time import DAY, EPOCH, HOUR, Clock, TimeProxy
@@ -147,13 +147,6 @@ class Simulation:
 
     # ---- recovery
 
-    def discard_damaged(self):
-        """Delete the damaged files, because a recovery stops at the first one."""
-        damaged = {file.name for file in self.site.files.values() if file.tampered}
-        for key in self.store.list():
-            if locate(key)[0] in damaged:
-                self.store.delete(key)
-
     def recovery_points(self):
         """The points of the last timeline that had the data, which must include its end."""
         timeline = [t for t in self.site.timelines if not t.empty][-1]
@@ -165,7 +158,6 @@ class Simulation:
     def recover(self):
         reinstall_all(self)
         self.neighbour.reinstall(self.neighbour.nodes[0])
-        self.discard_damaged()
         for site in self.site, self.neighbour:
             self.check('recovery', site)
         snapshot, revision = self.recovery_points()[-1]
