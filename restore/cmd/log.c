@@ -263,6 +263,7 @@ static int find_log(struct query *j, const struct backup_ref *ref,
 	struct snapshot_file file;
 
 	j->walk.set = j->keys.backups.set = ref->set;
+	j->walk.follows = j->s->follow;
 	j->keys.backups.identity = j->s->identity;
 	if (ref->set == NULL)
 		return err_set(e, ERR_MISSING, "cannot open '%s' or its "

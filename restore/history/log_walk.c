@@ -230,7 +230,7 @@ int log_walk_check_end(struct log_walk *w, _Bool is_empty, struct err *e)
 {
 	const int64_t now_ms = clock_wall_ns() / CLOCK_MS;
 	const _Bool was_stale = w->at.is_stale;
-	const struct recovery_unusable_range range = {
+	struct recovery_unusable_range range = {
 		.after = w->from > 0 ? w->from - 1 : 0,
 		.last = w->to != 0 ? w->to : UINT64_MAX,
 		.from_ms = w->range.since_ms, .until_ms = w->range.until_ms,
@@ -244,6 +244,9 @@ int log_walk_check_end(struct log_walk *w, _Bool is_empty, struct err *e)
 		            ends_earlier);
 	else if (is_empty || (w->at.is_stale && !was_stale))
 		warn_period(w, w->at.handled_ms, now_ms, ends_earlier);
+	/* The readable logs may merely be uploaded a little later. */
+	if (w->follows && !w->at.is_stale)
+		range.last = w->at.handled;
 	return recovery_unusable_check_range(&w->points, w->only, range, e);
 }
 
@@ -459,6 +462,27 @@ static _Bool continues(const struct log_walk *w,
 	        at->timeline->abandoned);
 }
 
+/* Exclude the new files that cannot be decrypted. */
+static int check_keys(struct log_walk *w, struct err *e)
+{
+	const struct changelog_index *l = &w->points.changes;
+	const uint64_t handled = w->at.handled;
+
+	for (size_t i = 0; i < l->count; ) {
+		const struct changelog_index_chain *c = &l->chains[i];
+		int rc = 0;
+
+		if (c->last > handled &&
+		    c->until_ms + STALE_MS > w->at.handled_ms)
+			rc = recovery_faults_check_keys(&w->points, c, handled,
+			                                c->last, e);
+		if (rc < 0)
+			return -1;
+		i = rc == RECOVERY_FAULTS_AGAIN ? 0 : i + 1;
+	}
+	return 0;
+}
+
 int log_walk_resume(struct log_walk *w, struct err *e)
 {
 	struct changelog_index *l = &w->points.changes;
@@ -466,7 +490,7 @@ int log_walk_resume(struct log_walk *w, struct err *e)
 	log_walk_close(w);
 	w->at.timeline = NULL;
 	backup_set_forget(w->set);
-	if (read_index(w, e) < 0)
+	if (read_index(w, e) < 0 || check_keys(w, e) < 0)
 		return -1;
 	sort_chains(l);
 	for (size_t i = 0; i < l->count; i++)

@@ -49,6 +49,7 @@ struct log_walk {
 	const char *timeline;           /* as in timeline_select.h, or NULL */
 	struct time_parse_range range;
 	uint64_t from, to;              /* revisions, inclusive; 0: no limit */
+	_Bool follows;                  /* log_walk_resume() will be called */
 
 	struct recovery_points points;
 	const struct timelines_one *only;       /* selected by `timeline` */

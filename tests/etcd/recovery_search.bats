@@ -30,8 +30,6 @@ put() { # NAME
 		"{\"apiVersion\":\"v1\",\"kind\":\"ConfigMap\",\"metadata\":{\"name\":\"$1\"}}"
 }
 
-is_logged() { lifeboat log --dir "$1" -i "$1.key" | grep -q ' delete '; } # NODE
-
 @test "one node's damaged or undecryptable files block no command" {
 	for node in a b; do
 		mkdir $node
@@ -41,14 +39,21 @@ is_logged() { lifeboat log --dir "$1" -i "$1.key" | grep -q ' delete '; } # NODE
 		until_true logged following
 		until_true logged verdict=verified
 	done
+	ln {a,b}/*.changes "$folder"
+	for node in a b; do
+		lifeboat log --follow -i $node.key >$node.followed 2>&1 3>&- &
+		snap_register follow-$node $!
+		until_true grep -q unreadable $node.followed
+	done
 	put gone                                # 3
 	etcd_ctl_at live del /registry/configmaps/shop/gone
 	for node in a b; do
-		until_true is_logged $node
+		until_true grep -q ' delete ' $node.followed
+		etcd_kill follow-$node
 		etcd_stop $node
 	done
 	folder=$PWD/a save --name newest --node a
-	cp {a,b}/* "$folder"
+	cp {a,b}/*.zst* "$folder"
 	printf xxxx | dd of="$folder/newest.tar.zst" bs=1 seek=300 conv=notrunc status=none
 
 	for node in a b; do

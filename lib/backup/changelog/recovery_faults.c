@@ -122,22 +122,27 @@ static int check_key(struct changelog_index *l, size_t i, struct err *e)
 	return 0;
 }
 
+int recovery_faults_check_keys(struct recovery_points *m,
+                               const struct changelog_index_chain *c,
+                               uint64_t from, uint64_t to, struct err *e)
+{
+	for (size_t i = c->first; i < c->first + c->count; i++)
+		if (changelog_index_needs(&m->changes, c, i, from, to) &&
+		    check_key(&m->changes, i, e) < 0)
+			return recovery_faults_exclude_log(m, e);
+	return 0;
+}
+
 int recovery_faults_check_log(struct recovery_points *m,
                               const struct changelog_index_chain *c,
                               uint64_t from, uint64_t to, _Bool decrypts,
                               struct err *e)
 {
-	struct changelog_index *l = &m->changes;
-
-	if (changelog_index_check(l, c, from, to, e) < 0) {
-		if (e->kind != ERR_CORRUPT)
-			return recovery_faults_exclude_log(m, e);
-		recovery_faults_note(m, e);
-		return RECOVERY_FAULTS_AGAIN;
-	}
-	for (size_t i = c->first; decrypts && i < c->first + c->count; i++)
-		if (changelog_index_needs(l, c, i, from, to) &&
-		    check_key(l, i, e) < 0)
-			return recovery_faults_exclude_log(m, e);
-	return 0;
+	if (changelog_index_check(&m->changes, c, from, to, e) == 0)
+		return decrypts ? recovery_faults_check_keys(m, c, from, to, e)
+		                : 0;
+	if (e->kind != ERR_CORRUPT)
+		return recovery_faults_exclude_log(m, e);
+	recovery_faults_note(m, e);
+	return RECOVERY_FAULTS_AGAIN;
 }

@@ -17,6 +17,11 @@ int recovery_faults_check_log(struct recovery_points *m,
                               const struct changelog_index_chain *c,
                               uint64_t from, uint64_t to, _Bool decrypts,
                               struct err *e) MUST_USE;
+/* Check only the keys. */
+int recovery_faults_check_keys(struct recovery_points *m,
+                               const struct changelog_index_chain *c,
+                               uint64_t from, uint64_t to,
+                               struct err *e) MUST_USE;
 /* Exclude the change log that was opened last, after it failed with `e`.
  * Returns -1 if another file would fail likewise, as on a full disk. */
 int recovery_faults_exclude_log(struct recovery_points *m,
