@@ -61,8 +61,10 @@ class Comparison:
         """`latest` may lag, but never behind a checkpoint."""
         timeline = self.timelines[-1]
         result = self.ls()
+        # The changes after a compacted gap need the snapshot that the daemon then takes.
+        awaits_snapshot = timeline.may_be_lost and 'has a gap' in result.stderr
         self.expect(result, [timeline.states[r] for r in
-                             range(timeline.stored, timeline.head + 1)], True)
+                             range(timeline.stored, timeline.head + 1)], not awaits_snapshot)
         return result.keys == summary(timeline.state)
 
     def revision(self, timeline, revision):
