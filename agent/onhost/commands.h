@@ -66,10 +66,6 @@ int cmd_lock_holder(int argc, char **argv, struct err *e) MUST_USE;
  * holders are then killed first. */
 int cmd_lock_orphans(int argc, char **argv, struct err *e) MUST_USE;
 
-/* Record that a snapshot on this host is intact.
- * argv: the directory and the file name. */
-int cmd_mark_run(int argc, char **argv, struct err *e) MUST_USE;
-
 /* Test TCP connectivity between hosts.
  * argv: ports. Listens on those that are free, prints "ready", and accepts
  * connections until it is killed or WAIT_PORTS expires. */
@@ -83,12 +79,6 @@ int cmd_ports_reach(int argc, char **argv, struct err *e) MUST_USE;
 int cmd_read_run(int argc, char **argv, struct err *e) MUST_USE;
 /* argv: such paths.  Prints the "index" of the first that exists, or -1. */
 int cmd_read_find(int argc, char **argv, struct err *e) MUST_USE;
-
-/* Find the snapshot and change log files that lead to a point in time.
- * argv: the snapshot directory, then the time, revision, starting revision,
- * cluster ID and timeline of a struct recovery_points_request. Prints the
- * result of recovery_points_print_path(). */
-int cmd_recovery_points_run(int argc, char **argv, struct err *e) MUST_USE;
 
 /* Remove directories from the host.
  * argv: an optional "--keep FILE", then host directories. Mounts under a

@@ -27,8 +27,7 @@ int main(int argc, char **argv)
 		{ "image", cmd_image_run }, { "service", cmd_service_run },
 		{ "install", cmd_install_run }, { "kubeadm", cmd_kubeadm_run },
 		{ "listen", cmd_ports_listen }, { "look", cmd_facts_run },
-		{ "reach", cmd_ports_reach }, { "remark", cmd_mark_run },
-		{ "swap", cmd_swap_run }, { "way", cmd_recovery_points_run },
+		{ "reach", cmd_ports_reach }, { "swap", cmd_swap_run },
 	};
 	struct err e = ERR_INIT;
 

@@ -290,10 +290,7 @@ static int put_daemon(struct jsonout *o, struct err *e)
 	const int found = unmanaged_survey_daemon(program, config, e);
 
 	jsonout_bool(o, "daemon", found == 1);
-	if (found < 0 || unmanaged_survey_snapshot_dir(config, e) < 0)
-		return -1;
-	jsonout_str(o, "snapshotDir", config);
-	return 0;
+	return found < 0 ? -1 : 0;
 }
 
 int unmanaged_survey_put(struct jsonout *o, const struct unmanaged_etcd *etcd,

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cluster/backups/snapshots.h"
+#include "backup/source/location.h"
 #include "cluster/backups/snapshots_take.h"
 #include "cluster/members/quorum.h"
 #include "cluster/rollout/load_balancer.h"
@@ -142,7 +142,7 @@ static int report(const struct removal *j, struct err *e)
 		reporter_end(&j->session.events, NULL, "done");
 	else
 		(void)printf("the cluster is removed%s\n", j->s->purge ? ""
-		             : "; its snapshots are in " SNAPSHOTS_DIR);
+		             : "; its snapshots are in " LOCATION_DIR);
 	return 0;
 }
 

@@ -8,15 +8,15 @@
 #include <sys/stat.h>
 
 #include "backup/catalog/timeline_select.h"
-#include "backup/verify/verify.h"
-#include "cluster/backups/snapshots.h"
+#include "backup/retention/prune_scope.h"
+#include "backup/source/location.h"
+#include "cluster/backups/cluster_backups.h"
 #include "cluster/backups/snapshots_take.h"
 #include "provision/conf/settings.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/units.h"
-#include "util/files/tempfile.h"
 #include "util/formats/json_lookup.h"
 #include "util/formats/jsonout.h"
 
@@ -194,34 +194,56 @@ out:
 
 /* ---- snapshot list ---- */
 
-static int print_list_json(const struct snapshots *s, const struct timelines *t,
+struct listing {
+	struct backup_set *set;
+	struct catalog *all;            /* its files, without auxiliary ones */
+	struct timelines timelines;
+	const char **exemptions;        /* for each entry; may be NULL */
+};
+
+static const char *state_of(const struct catalog_entry *en)
+{
+	return catalog_has_verdict(en) ? verdict_word(en->verdict)
+	                               : catalog_word(en->kind);
+}
+
+static const char *exemption_of(const struct listing *s,
+                                const struct catalog_entry *en)
+{
+	const char *reason = s->exemptions[en - s->all->entries];
+
+	return reason != NULL ? reason : "";
+}
+
+static int print_list_json(const struct listing *s, const struct timelines *t,
                            struct err *e)
 {
 	struct buf text = BUF_INIT((size_t)64 << 20);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
 
 	jsonout_list(&o, NULL);
-	for (size_t i = 0; i < s->count; i++) {
-		const struct snapshots_one *n = &s->list[i];
+	for (size_t i = 0; i < s->all->count; i++) {
+		const struct catalog_entry *n = &s->all->entries[i];
 		const struct timelines_one *timeline = t->items[i].timeline;
 		char time[CLOCK_TEXT], id[TIMELINE_TEXT];
 
 		clock_format_utc(n->taken * CLOCK_NS, time);
 		jsonout_object(&o, NULL);
-		jsonout_str(&o, "host", n->where);
+		jsonout_str(&o, "host", cluster_backups_where(s->set, n));
 		jsonout_str(&o, "file", n->name);
 		jsonout_str(&o, "taken", time);
-		jsonout_str(&o, "state", n->state);
+		jsonout_str(&o, "state", state_of(n));
 		jsonout_u64(&o, "revision", n->revision);
-		jsonout_i64(&o, "compactRevision", n->compact_revision);
+		jsonout_i64(&o, "compactRevision", n->hash_compact_revision);
 		jsonout_u64(&o, "hashKv", n->hash);
 		jsonout_hex(&o, "clusterId", n->cluster_id);
 		jsonout_str(&o, "timeline", timeline == NULL ? NULL
 		            : timeline_format(timeline->id, id));
-		jsonout_u64(&o, "bytes", n->bytes);
+		jsonout_u64(&o, "bytes", n->size);
 		jsonout_bool(&o, "pinned", n->pinned);
-		jsonout_str(&o, "retentionExemption", n->exemption);
-		jsonout_str(&o, "spared", n->spared);
+		jsonout_str(&o, "retentionExemption", exemption_of(s, n));
+		jsonout_str(&o, "spared",
+		            prune_scope_spared(exemption_of(s, n)));
 		jsonout_str(&o, "note", n->note);
 		jsonout_end(&o);
 	}
@@ -230,34 +252,40 @@ static int print_list_json(const struct snapshots *s, const struct timelines *t,
 }
 
 /* Return the first snapshot with the same data; later copies refer to it. */
-static const struct snapshots_one *first_of(const struct snapshots *s,
-                                            const struct snapshots_one *n)
+static const struct catalog_entry *first_of(const struct listing *s,
+                                            const struct catalog_entry *n)
 {
-	for (const struct snapshots_one *i = s->list; i < n; i++)
-		if (snapshots_is_same(i, n))
+	for (const struct catalog_entry *i = s->all->entries; i < n; i++)
+		if (i->hash != 0 && i->hash == n->hash &&
+		    i->revision == n->revision &&
+		    i->cluster_id == n->cluster_id &&
+		    i->hash_compact_revision == n->hash_compact_revision)
 			return i;
 	return n;
 }
 
-static void print_row(const struct snapshots *s, const struct snapshots_one *n,
+static void print_row(const struct listing *s, const struct catalog_entry *n,
                       const int width[2], int64_t now)
 {
 	char age[UNITS_TEXT], size[UNITS_TEXT], revision[24] = "-";
 	char name[ESCAPE_MAX], note[ESCAPE_MAX];
-	const struct snapshots_one *first = first_of(s, n);
+	const struct catalog_entry *first = first_of(s, n);
 
 	(void)escape_name(n->name, name);
 	units_format_ms(now > n->taken ? (now - n->taken) * 1000 : 0, age);
 	if (n->revision != 0)
 		(void)snprintf(revision, sizeof(revision), "%" PRIu64,
 		               n->revision);
-	(void)printf("%-*s  %s%*s  %-14s  %9s  %12s  %10s", width[0], n->where,
-	             name, width[1] - (int)escape_width(name), "", n->state,
-	             age, revision, units_format_bytes(n->bytes, size));
+	(void)printf("%-*s  %s%*s  %-14s  %9s  %12s  %10s", width[0],
+	             cluster_backups_where(s->set, n),
+	             name, width[1] - (int)escape_width(name), "", state_of(n),
+	             age, revision, units_format_bytes(n->size, size));
 	if (first != n)
-		(void)printf("  same as on %s", first->where);
+		(void)printf("  same as on %s",
+		             cluster_backups_where(s->set, first));
 	(void)printf("%s%s%s%s%s\n", n->pinned ? "  pinned" : "",
-	             n->exemption[0] != '\0' ? "  " : "", n->exemption,
+	             exemption_of(s, n)[0] != '\0' ? "  " : "",
+	             exemption_of(s, n),
 	             n->note[0] != '\0' ? "  " : "",
 	             escape_name(n->note, note));
 }
@@ -274,68 +302,145 @@ static void print_heading(const struct timelines *t, size_t i)
 	             : timeline_select_describe(one, text));
 }
 
-static void print_list(const struct snapshots *s, const struct timelines *t)
+static void print_list(const struct listing *s, const struct timelines *t)
 {
 	int64_t now = clock_wall_ns() / CLOCK_NS;
 	char name[ESCAPE_MAX];
 	int width[2] = { 15, 4 };
 
-	for (size_t i = 0; i < s->count; i++) {
-		int where = (int)strlen(s->list[i].where);
-		int n = (int)escape_width(escape_name(s->list[i].name, name));
+	for (size_t i = 0; i < s->all->count; i++) {
+		const struct catalog_entry *en = &s->all->entries[i];
+		int where = (int)strlen(cluster_backups_where(s->set, en));
+		int n = (int)escape_width(escape_name(en->name, name));
 
 		width[0] = where > width[0] ? where : width[0];
 		width[1] = n > width[1] ? n : width[1];
 	}
-	if (s->count == 0) {
-		if (s->unknown == 0)
-			(void)printf("no snapshots in " SNAPSHOTS_DIR
+	if (s->all->count == 0) {
+		if (s->set->unknown == 0)
+			(void)printf("no snapshots in " LOCATION_DIR
 			             " on any host\n");
 		return;
 	}
 	(void)printf("%-*s  %-*s  %-14s  %9s  %12s  %10s\n", width[0], "HOST",
 	             width[1], "NAME", "STATE", "AGE", "REVISION", "SIZE");
-	for (size_t i = 0; i < s->count; i++) {
+	for (size_t i = 0; i < s->all->count; i++) {
 		print_heading(t, i);
-		print_row(s, &s->list[i], width, now);
+		print_row(s, &s->all->entries[i], width, now);
 	}
 }
 
 /* Hosts that did not respond may have newer snapshots. */
-static int fail_incomplete(const struct snapshots *all,
+static int fail_incomplete(const struct backup_set *set,
                            const struct session *session, struct err *e)
 {
-	size_t asked = config_count(&session->c, CONFIG_ETCD);
+	size_t asked = config_count(&session->c, CONFIG_ETCD), unknown = 0;
 
 	if (fleet_failure(&session->fleet, CONFIG_ETCD, e) == 0)
 		return 0;
 	print_host_errors(session);
-	if (all->unknown == asked)
+	for (size_t i = 0; i < asked; i++)
+		unknown += set->members[i].err.kind != ERR_NONE;
+	if (unknown == asked)
 		return err_set(e, e->kind, "the snapshots on the hosts are "
 		               "unknown: no etcd host could be queried");
 	return err_set(e, e->kind, "the list is incomplete: %zu of %zu etcd "
-	               "hosts could not be queried", all->unknown, asked);
+	               "hosts could not be queried", unknown, asked);
+}
+
+/* Each host applies the retention rules to its own files. */
+static int find_exemptions(struct listing *s, const struct backup_set_member *m,
+                           struct err *e)
+{
+	struct prune_scope scope = PRUNE_SCOPE_INIT;
+	struct catalog own = CATALOG_INIT;
+	int rc = m->read_catalog(&own, m->store, e);
+
+	if (rc == 0)
+		rc = prune_scope_find(&scope, &own, NULL, e);
+	for (size_t i = 0; rc == 0 && i < s->all->count; i++) {
+		const struct catalog_entry *en = &s->all->entries[i];
+
+		if (en->store == m->store)
+			s->exemptions[i] = prune_scope_reason(&scope, (size_t)(
+				catalog_find(&own, en->name) - own.entries), 0);
+	}
+	prune_scope_clear(&scope);
+	catalog_clear(&own);
+	return rc;
+}
+
+/* Of the bucket, only snapshots are shown.  Equal files are shown in the order
+ * of the members, which is the reverse of the catalog's. */
+static void select_rows(struct listing *s)
+{
+	const struct backup_set_member *last =
+		&s->set->members[s->set->count - 1];
+	struct catalog_entry *rows = s->all->entries;
+	size_t count = 0, at;
+
+	for (size_t i = 0; i < s->all->count; i++) {
+		const struct catalog_entry en = rows[i];
+
+		if (en.kind == CATALOG_HELPER ||
+		    (last->address == NULL && en.store == last->store &&
+		     !catalog_has_verdict(&en)))
+			continue;
+		for (at = count++; at > 0 && rows[at - 1].taken == en.taken &&
+		     rows[at - 1].revision == en.revision &&
+		     strcmp(rows[at - 1].name, en.name) == 0; at--)
+			rows[at] = rows[at - 1];
+		rows[at] = en;
+	}
+	s->all->count = count;
+}
+
+/* The bucket may be reachable only from the hosts, so its failure is a warning.
+ * The snapshots of other clusters in it get no timeline. */
+static int read_listing(struct listing *s, struct session *session,
+                        struct err *e)
+{
+	if (cluster_backups_list(&s->set, session, BACKUP_SET_ALL, e) < 0)
+		return -1;
+	s->all = &s->set->snapshots;
+	select_rows(s);
+	s->exemptions = calloc(s->all->count + 1, sizeof(*s->exemptions));
+	if (s->exemptions == NULL)
+		return err_nomem(e);
+	for (size_t i = 0; i < s->set->count; i++) {
+		const struct backup_set_member *m = &s->set->members[i];
+
+		if (m->address == NULL && m->err.kind != ERR_NONE)
+			reporter_warn(&session->events, m->label,
+			              "cannot list snapshots: %s", m->err.text);
+		if (m->address != NULL && m->err.kind == ERR_NONE &&
+		    find_exemptions(s, m, e) < 0)
+			return -1;
+	}
+	if (catalog_add_timelines(s->all, &s->timelines, e) < 0)
+		return -1;
+	for (size_t i = 0; i < s->all->count; i++)
+		if (backup_set_is_foreign(s->set,
+		                          s->all->entries[i].cluster_id))
+			s->timelines.items[i].cluster_id = 0;
+	return timelines_group(&s->timelines, clock_wall_ns() / CLOCK_MS, e);
 }
 
 static int list(const struct settings *s, struct session *session,
                 struct err *e)
 {
-	struct timelines timelines = TIMELINES_INIT;
-	struct snapshots all = SNAPSHOTS_INIT;
-	int rc = snapshots_read(&all, session, e);
+	struct listing l = { .timelines = TIMELINES_INIT };
+	int rc = read_listing(&l, session, e);
 
-	if (rc == 0)
-		snapshots_add_store(&all, session);
-	if (rc == 0)
-		rc = snapshots_timelines(&all, &timelines, e);
 	if (rc == 0 && s->json)
-		rc = print_list_json(&all, &timelines, e);
+		rc = print_list_json(&l, &l.timelines, e);
 	else if (rc == 0)
-		print_list(&all, &timelines);
-	timelines_clear(&timelines);
+		print_list(&l, &l.timelines);
 	if (rc == 0)
-		rc = fail_incomplete(&all, session, e);
-	snapshots_clear(&all);
+		rc = fail_incomplete(l.set, session, e);
+	free(l.exemptions);
+	timelines_clear(&l.timelines);
+	backup_set_free(l.set);
 	return rc;
 }
 

@@ -139,11 +139,11 @@ static void print_backups(const struct status_collect *l)
 		(void)printf("newest snapshot   %s, %s, %s old; %zu of %u "
 		             "hosts are up to date",
 		             escape_name(l->newest->name, name),
-		             l->newest->state, age,
+		             verdict_word(l->newest->verdict), age,
 		             l->has_newest, config_count(&l->session.c,
 		                                         CONFIG_ETCD));
-		if (l->snapshots.unknown > 0)
-			(void)printf(", %zu unknown", l->snapshots.unknown);
+		if (l->backups->unknown > 0)
+			(void)printf(", %zu unknown", l->backups->unknown);
 		(void)printf("\n");
 	}
 	print_window(l);
@@ -335,7 +335,7 @@ static void append_all(const struct status_collect *l,
 			append_member(&f->hosts[i], &l->etcd[i], o);
 	jsonout_end(o);
 	append_snapshot(l, o);
-	jsonout_u64(o, "hostsWithUnknownSnapshots", l->snapshots.unknown);
+	jsonout_u64(o, "hostsWithUnknownSnapshots", l->backups->unknown);
 	recovery_points_print_json(&l->windows, "recoveryWindows", o);
 	recovery_points_print_json(&l->windows, "moments", o);
 	if (nginx_conf_wanted(&l->session.c)) {

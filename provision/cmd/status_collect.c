@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "backup/source/location.h"
 #include "cluster/certs/pki.h"
 #include "cluster/config/nginx_conf.h"
 #include "cluster/hosts/agent.h"
@@ -114,11 +115,11 @@ static void collect_nodes(struct status_collect *l)
 static int ask_daemon(struct fleet_host *h, void *arg, struct err *e)
 {
 	static const char *const args[] = {
-		"status", "--json", "--dir=" SNAPSHOTS_DIR, NULL,
+		"status", "--json", "--dir=" LOCATION_DIR, NULL,
 	};
 	const struct agent o = {
 		.program = "lifeboat-snapshotd", .args = args,
-		.directory = SNAPSHOTS_DIR,
+		.directory = LOCATION_DIR,
 	};
 	struct status_collect *l = arg;
 	struct buf output = BUF_INIT(BUF_MAX_TEXT);
@@ -145,13 +146,14 @@ static int collect_changes(struct status_collect *l, struct err *e)
 
 static int collect_snapshots(struct status_collect *l, struct err *e)
 {
-	struct err why = ERR_INIT;
-
-	if (snapshots_read(&l->snapshots, &l->session, e) < 0)
+	if (cluster_backups_list(&l->backups, &l->session, BACKUP_SET_HOSTS,
+	                         e) < 0)
 		return -1;
-	if (snapshots_find(&l->snapshots, "latest", &l->newest, &why) < 0)
-		return 0;
-	l->has_newest = snapshots_hosts(&l->snapshots, l->newest);
+	l->newest = catalog_newest(&l->backups->snapshots, CATALOG_ELIGIBLE,
+	                           NULL);
+	if (l->newest != NULL)
+		l->has_newest = cluster_backups_count_current(l->backups,
+		                                              l->newest);
 	return 0;
 }
 
@@ -247,6 +249,6 @@ void status_collect_clear(struct status_collect *l)
 	etcd_cluster_clear(&l->members);
 	nodes_clear(&l->nodes);
 	strvec_clear(&l->no_pods);
-	snapshots_clear(&l->snapshots);
+	backup_set_free(l->backups);
 	session_close(&l->session);
 }

@@ -3,7 +3,7 @@
 #define PROVISION_STATUS_COLLECT_H
 
 #include "backup/changelog/recovery_points.h"
-#include "cluster/backups/snapshots.h"
+#include "cluster/backups/cluster_backups.h"
 #include "cluster/kube/nodes.h"
 #include "cluster/members/divergence.h"
 #include "cluster/plan/drift.h"
@@ -41,8 +41,8 @@ struct status_collect {
 	_Bool has_rke_state;            /* RKE's state, with all keys, is stored
 	                                 * in the cluster */
 	struct err no_balancer;         /* why the load balancer check failed */
-	struct snapshots snapshots;
-	const struct snapshots_one *newest;     /* verified; or NULL */
+	struct backup_set *backups;     /* on the hosts */
+	const struct catalog_entry *newest;     /* verified; or NULL */
 	size_t has_newest;              /* hosts with an equally new snapshot */
 	struct recovery_points_spans windows;  /* merged from all hosts */
 	/* The certificate that expires first, and how many `up` would
@@ -54,7 +54,7 @@ struct status_collect {
 #define STATUS_COLLECT_INIT { \
 	.session = SESSION_INIT, .members = ETCD_CLUSTER_INIT, \
 	.nodes = NODES_INIT, .no_api = ERR_INIT, .no_pods = STRVEC_INIT, \
-	.no_balancer = ERR_INIT, .snapshots = SNAPSHOTS_INIT }
+	.no_balancer = ERR_INIT }
 
 /* Query all hosts and members through `l->session`, which must be open.
  * Unreachable ones are recorded in `l` and are not an error. Call

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/catalog/timeline_select.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/members/quorum.h"
 #include "cluster/migrate/migrate.h"
@@ -231,14 +232,17 @@ static void check_snapshots(const struct status_collect *l, struct strvec *out)
 {
 	int64_t now = clock_wall_ns() / CLOCK_NS, age_ms;
 	size_t asked = config_count(&l->session.c, CONFIG_ETCD);
-	size_t unknown = l->snapshots.unknown;
+	size_t unknown = l->backups->unknown;
+	struct timelines t = TIMELINES_INIT;
 	struct err loss = ERR_INIT;
 	char age[UNITS_TEXT];
 
-	if (snapshots_check_loss(&l->snapshots, &loss) < 0) {
+	if (catalog_timelines(&l->backups->snapshots, &t, &loss) < 0 ||
+	    timeline_select_check_loss(&t, &loss) < 0) {
 		err_join_hints(&loss);
 		strvec_add(out, "%s", loss.text);
 	}
+	timelines_clear(&t);
 	if (unknown > 0 && unknown == asked) {
 		strvec_add(out, "snapshots are unknown: no etcd host could be "
 		           "queried");

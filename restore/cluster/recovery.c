@@ -294,8 +294,7 @@ void recovery_clear(struct recovery *r)
 		free(r->of[i].traces);
 	free(r->of);
 	nodes_clear(&r->before);
-	strvec_clear(&r->bad);
-	atomic_file_close(&r->stage);
+	verify_clear(&r->report);
 	if (r->file >= 0)
 		(void)close(r->file);
 	unmanaged_close(&r->unmanaged);

@@ -2,6 +2,7 @@
  *
  *	recovery.c           find each host's progress, and choose the task
  *	recovery_source.c    fetch and verify the snapshot
+ *	recovery_latest.c    choose between the backups and the members
  *	recovery_rescue.c    rebuild the newest data from the members' files
  *	recovery_survivor.c  query the members that still respond
  *	recovery_stage.c     build the new data next to the old one
@@ -15,12 +16,11 @@
 
 #include "backup/datadir/pitr.h"
 #include "backup/source/locator.h"
-#include "cluster/backups/snapshots.h"
+#include "backup/verify/verify.h"
 #include "cluster/kube/nodes.h"
 #include "cluster/members/member.h"
 #include "cluster/rollout/rollout_steps.h"
 #include "cluster/unmanaged/unmanaged.h"
-#include "util/files/atomic_file.h"
 
 /* The progress of a restore on one host. */
 enum recovery_phase {
@@ -49,7 +49,7 @@ enum recovery_task {
 	RECOVERY_UNDO_REST,
 };
 
-/* The running command, which affects how the snapshot is selected. */
+/* The running command. */
 enum recovery_command {
 	RECOVERY_CLUSTER,               /* on the hosts of an existing
 	                                 * cluster */
@@ -101,15 +101,11 @@ struct recovery {
 	_Bool accept_loss;              /* continue if the members' files are
 	                                 * damaged or unreadable */
 	_Bool accept_missing_keys;      /* or if Secrets cannot be decrypted */
-	char path[40];                  /* path of `stage` or `file`, or "" */
-	struct atomic_file stage;       /* downloaded from a host */
-	int file;                       /* decrypted or replayed data */
-	size_t from;                    /* number of the source host; the store
-	                                 * comes after the hosts */
-	char name[STORE_NAME_MAX + 1];  /* file name at the source, or "" */
-	char where[NODE_FILES_S3_ADDRESS];      /* address of the source */
-	struct strvec bad;              /* snapshots that failed; see struct
-	                                 * snapshots */
+	struct backup_ref ref;          /* the command's argument */
+	struct snapshot_file from;      /* the snapshot that was opened last */
+	int file;                       /* the verified plaintext, or -1 */
+	char path[40];                  /* opens `file`; not for messages */
+	struct verify_report report;    /* of `file` */
 	_Bool own_data;                 /* taken from the members */
 	_Bool compared_files;           /* chosen by a copy of their files */
 	uint64_t revision, image_bytes, keys;
@@ -122,7 +118,7 @@ struct recovery {
 	                                 * lacks */
 };
 #define RECOVERY_INIT { \
-	.session = SESSION_INIT, .stage = ATOMIC_FILE_INIT, \
+	.session = SESSION_INIT, .report = VERIFY_REPORT_INIT, \
 	.file = -1, .before = NODES_INIT }
 
 /* ---- recovery.c ---- */
@@ -153,27 +149,35 @@ void recovery_clear(struct recovery *r);
 
 /* ---- the snapshot ---- */
 
-/* Fetch the data for the target r->moment to r->path. `name` is a file, the
- * name of a snapshot on the hosts or in the S3 bucket of cluster.yml, or
- * "latest". If etcd has lost quorum, "latest" is the newest data available from
- * a change log, the members' databases and WALs, or a surviving member. */
-int recovery_source_fetch(struct recovery *r, const char *name,
+/* Set r->file to the verified data of `arg` at r->target.  `arg` is as in
+ * locator.h, and by default refers to the cluster's hosts and bucket. */
+int recovery_source_fetch(struct recovery *r, const char *arg,
                           struct err *e) MUST_USE;
-/* Fetch the data if necessary, and check that it is intact and belongs to this
- * cluster. */
-int recovery_source(struct recovery *r, const char *name,
+/* Check that r->file belongs to this cluster, and set r->id and r->revision. */
+int recovery_source_check(struct recovery *r, struct err *e) MUST_USE;
+/* Fetch the data if necessary, and check it. */
+int recovery_source(struct recovery *r, const char *arg,
                     struct err *e) MUST_USE;
-/* For a drill, replace the snapshot with the newest recoverable state. Returns
- * 1 if nothing has changed since the latest snapshot. */
-int recovery_source_newer(struct recovery *r, struct err *e) MUST_USE;
+/* The steps of a fetch: set r->ref, then open and verify either its data at
+ * `target`, or exactly the snapshot r->from. */
+int recovery_source_find(struct recovery *r, const char *arg,
+                         struct err *e) MUST_USE;
+int recovery_source_open(struct recovery *r, struct pitr target,
+                         struct err *e) MUST_USE;
+int recovery_source_open_file(struct recovery *r, struct err *e) MUST_USE;
+/* Record the damage of one of the cluster's snapshots, or for NULL withdraw the
+ * record.  A failure is a warning. */
+void recovery_source_mark(const struct recovery *r,
+                          const struct snapshot_file *f, const char *damage);
 /* Fail if the members' files decided the source, and etcd may have accepted
  * writes since they were copied. */
 int recovery_source_check_current(struct recovery *r, struct err *e) MUST_USE;
-/* Exclude the chosen snapshot, so that "latest" resolves to another one. */
-void recovery_source_pass(struct recovery *r);
+/* After quorum loss, open the newest data of the backups, the members' files
+ * or a surviving member.  If r->own_data is then set, it is not verified. */
+int recovery_latest(struct recovery *r, struct err *e) MUST_USE;
 
 /* Find the member with the newest data, or NULL if none responds. The second
- * function fetches that data to r->stage. */
+ * function fetches that data to r->file. */
 const struct fleet_host *recovery_survivor(struct recovery *r);
 int recovery_survivor_fetch(struct recovery *r, const struct fleet_host *h,
                             struct err *e) MUST_USE;

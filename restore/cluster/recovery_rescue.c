@@ -10,7 +10,6 @@
 #include <unistd.h>
 
 #include "backup/rescue/rescue.h"
-#include "cluster/backups/changelog_fetch.h"
 #include "restore/cluster/member_copy.h"
 #include "util/files/file.h"
 #include "util/files/socket_dir.h"
@@ -335,25 +334,33 @@ static int add_backup(struct recovery_rescue *x, const char *name, int fd,
 }
 
 int recovery_rescue_add_backups(struct recovery_rescue *x,
-                                const struct snapshots_one *snapshot, int fd,
-                                const struct recovery_sources_one *log,
-                                struct err *e)
+                                const struct pitr_plan *plan, struct err *e)
 {
-	x->backup_cluster_id = snapshot->cluster_id;
-	if (member_copy_open(&x->backups, x->links.path, "backups", e) < 0)
-		return -1;
-	fd = fcntl(fd, F_DUPFD_CLOEXEC, 0);
-	if (fd < 0)
-		return err_sys(e, "cannot open '%s'", snapshot->name);
-	if (add_backup(x, basename(snapshot->name), fd, e) < 0)
-		return -1;
-	for (size_t i = 0; log != NULL && i < json_count(log->files); i++) {
-		const char *name = json_text(json_item(log->files, i));
+	struct changelog_index *l = &x->r->ref.set->points.changes;
+	const struct changelog_index_chain *c = plan->chain;
+	const struct catalog_entry *base = plan->base;
+	struct changelog_reader_input log;
+	struct snapshot_file file;
+	int fd;
 
+	x->backup_cluster_id = base->cluster_id;
+	backup_set_file(x->r->ref.set, base->store, base->name, &file);
+	if (member_copy_open(&x->backups, x->links.path, "backups", e) < 0 ||
+	    snapshot_file_open(&file, x->r->identity, &fd, e) < 0 ||
+	    add_backup(x, base->name, fd, e) < 0)
+		return -1;
+	l->downloads = 1;
+	for (size_t i = 0; c != NULL && i < c->count; i++) {
+		if (!changelog_index_needs(l, c, c->first + i, base->revision,
+		                           c->last))
+			continue;
 		if (member_copy_check_space(0, e) < 0 ||
-		    changelog_fetch_file(&x->r->session.fleet.hosts[log->host],
-		                         name, &fd, e) < 0 ||
-		    add_backup(x, name, fd, e) < 0)
+		    changelog_index_input(l, c->first + i, &log, e) < 0)
+			return -1;
+		fd = fcntl(log.fd, F_DUPFD_CLOEXEC, 0);
+		if (fd < 0)
+			return err_sys(e, "cannot open '%s'", log.name);
+		if (add_backup(x, log.name, fd, e) < 0)
 			return -1;
 	}
 	return rescue_all(x, e);

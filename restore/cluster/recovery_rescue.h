@@ -6,7 +6,6 @@
 #ifndef RESTORE_RECOVERY_RESCUE_H
 #define RESTORE_RECOVERY_RESCUE_H
 
-#include "cluster/backups/recovery_sources.h"
 #include "restore/cluster/recovery.h"
 
 struct recovery_rescue;
@@ -21,11 +20,9 @@ int recovery_rescue_new(struct recovery_rescue **out, struct recovery *r,
                         struct err *e) MUST_USE;
 /* Check whether there are files, but they do not give the complete data. */
 _Bool recovery_rescue_has_gaps(const struct recovery_rescue *x);
-/* Try again with a snapshot, which is open as `fd`, and the change log on a
- * host that continues it, or NULL. */
+/* Try again with the snapshot and the change log of a plan for r->ref. */
 int recovery_rescue_add_backups(struct recovery_rescue *x,
-                                const struct snapshots_one *snapshot, int fd,
-                                const struct recovery_sources_one *log,
+                                const struct pitr_plan *plan,
                                 struct err *e) MUST_USE;
 
 /* Report the condition of each file, and what is known about the result. */

@@ -1,511 +1,253 @@
 /* recovery_source.c - select, fetch and verify the data for a cluster
  * restore. */
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/archive/snapshot_file.h"
-#include "backup/source/locator.h"
+#include "backup/catalog/sidecar.h"
+#include "backup/store/store_url.h"
 #include "backup/verify/verify_record.h"
-#include "cluster/backups/changelog_fetch.h"
-#include "cluster/backups/recovery_sources.h"
-#include "cluster/backups/snapshots_mark.h"
+#include "cluster/backups/cluster_backups.h"
 #include "cluster/certs/pki.h"
 #include "cluster/members/quorum.h"
 #include "restore/cluster/recovery.h"
-#include "restore/cluster/recovery_rescue.h"
 #include "restore/conf/print_notice.h"
 #include "util/base/clock.h"
-#include "util/files/file.h"
 #include "util/files/tempfile.h"
 
-/* ---- downloading ---- */
+/* ---- the argument ---- */
 
-/* The snapshot is an anonymous file, which disappears when the process
- * exits. */
-static void set_path(struct recovery *r, int fd)
+static int add_hosts(const struct locator *l, struct backup_set *s,
+                     struct err *e)
 {
-	(void)snprintf(r->path, sizeof(r->path), "/proc/self/fd/%d", fd);
+	s->announces = 0;               /* report_choice() does that */
+	return cluster_backups_add(s, (void *)(uintptr_t)l->arg, e);
 }
 
-/* Download into an anonymous temporary file. r->stage is an atomic_file that is
- * only written to, and never committed under a name. */
-static int open_download(struct recovery *r, struct err *e)
+static _Bool is_on_hosts(const struct recovery *r)
 {
-	struct tempfile t = TEMPFILE_INIT;
-	int rc = tempfile_open(&t, tempfile_dir(), e);
+	return r->ref.set != NULL && r->ref.set == r->locator.hosts;
+}
 
-	if (tempfile_keep(&t, rc, &r->stage.fd, e) < 0)
+/* A mistyped name must not select another snapshot that begins with it. */
+static int check_full_name(const struct backup_ref *ref, struct err *e)
+{
+	const struct catalog_entry *en;
+
+	if (backup_set_find(ref->set, ref->name, &en, e) < 0)
 		return -1;
-	(void)snprintf(r->stage.name, sizeof(r->stage.name),
-	               "%.200s/(download)", tempfile_dir());
-	set_path(r, r->stage.fd);
-	return 0;
+	if (catalog_find(&ref->set->snapshots, ref->name) != NULL ||
+	    strcmp(en->name + strlen(ref->name), ".db") == 0)
+		return 0;
+	(void)err_set(e, ERR_MISSING, "snapshot '%s' not found", ref->name);
+	return err_hint(e, "did you mean '%s'?", en->name);
 }
+
+int recovery_source_find(struct recovery *r, const char *arg, struct err *e)
+{
+	struct locator *l = &r->locator;
+
+	l->arg = &r->session;
+	l->add_hosts = l->is_implicit ? add_hosts : NULL;
+	if (l->is_implicit && !l->legacy && arg != NULL &&
+	    backup_ref_name(arg) == NULL && access(arg, F_OK) == 0) {
+		(void)err_set(e, ERR_REFUSED, "'latest' is ambiguous: it is "
+		              "also a file in the current directory");
+		return err_hint(e, "give ./latest for that file, or rename the "
+		                "file to use the newest state");
+	}
+	if (locator_find(l, arg, &r->ref, e) < 0)
+		return -1;
+	if (!is_on_hosts(r))
+		return 0;
+	if (r->ref.kind == BACKUP_NAME)
+		return check_full_name(&r->ref, e);
+	return backup_set_read(r->ref.set, BACKUP_SET_OURS, e);
+}
+
+/* ---- opening a backup ---- */
 
 static void close_source(struct recovery *r)
 {
-	atomic_file_close(&r->stage);
+	verify_clear(&r->report);
+	r->report = (struct verify_report)VERIFY_REPORT_INIT;
 	if (r->file >= 0)
 		(void)close(r->file);
 	r->file = -1;
-	r->path[0] = r->name[0] = '\0';
 }
 
-static void report_choice(const struct recovery *r,
-                          const struct snapshots_one *from)
+static void report_choice(const struct recovery *r)
 {
+	const struct catalog_entry *en =
+		is_on_hosts(r) ? backup_set_entry(r->ref.set, &r->from) : NULL;
 	char when[CLOCK_TEXT], what[CLOCK_TEXT + 80];
 
-	clock_format_utc(from->taken * CLOCK_NS, when);
+	if (en == NULL)
+		return;
+	clock_format_utc(en->taken * CLOCK_NS, when);
 	(void)snprintf(what, sizeof(what), "%.20s, revision %" PRIu64
-	               ", taken %s", from->state, from->revision, when);
-	reporter_change(&r->session.events, from->where, from->name, what);
+	               ", taken %s", verdict_word(en->verdict), en->revision,
+	               when);
+	reporter_change(&r->session.events,
+	                cluster_backups_where(r->ref.set, en), en->name, what);
 }
 
-static int download(struct recovery *r, const struct snapshots *all,
-                    const struct snapshots_one *from, struct err *e)
+void recovery_source_mark(const struct recovery *r,
+                          const struct snapshot_file *f, const char *damage)
 {
-	report_choice(r, from);
-	r->from = from->host;
-	(void)snprintf(r->name, sizeof(r->name), "%s", from->name);
-	(void)snprintf(r->where, sizeof(r->where), "%s", from->where);
-	if (open_download(r, e) < 0 ||
-	    snapshots_fetch(all, &r->session, from, &r->stage, e) < 0)
-		return -1;
-	r->file = fcntl(r->stage.fd, F_DUPFD_CLOEXEC, 0);
-	if (r->file < 0)
-		return err_sys(e, "cannot duplicate the descriptor of '%s'",
-		               from->name);
-	if (snapshot_file_decrypt(&r->file, r->identity, e) < 0)
-		return err_wrap(e, "'%s'", from->name);
-	set_path(r, r->file);
-	return 0;
+	struct sidecar_finding finding = {
+		.by = SIDECAR_BY_VERIFY, .verdict = VERDICT_DAMAGED,
+	};
+	struct err e = ERR_INIT;
+
+	if (!is_on_hosts(r))
+		return;
+	(void)snprintf(finding.text, sizeof(finding.text), "%.*s",
+	               SIDECAR_TEXT_MAX, damage != NULL ? damage : "");
+	if (r->session.dry_run)
+		reporter_warn(&r->session.events, f->name, "a dry run does not "
+		              "mark the snapshot as damaged; 'lifeboat "
+		              "snapshot verify' marks it");
+	else if ((damage != NULL
+	          ? sidecar_add(f->store, f->name, &finding, &e)
+	          : sidecar_clear_damage(f->store, f->name, &e)) < 0)
+		reporter_warn(&r->session.events, f->name, "cannot save the "
+		              "verification record: %s", e.text);
 }
 
-static int open_file(struct recovery *r, const struct backup_ref *ref,
-                     struct err *e)
+static int verify(struct recovery *r, const char *label, struct err *e)
 {
-	struct snapshot_file used;
-	struct pitr m = r->target;
+	const struct verify_options o = {
+		.spill_dir = tempfile_dir(),
+		.stop = r->session.fleet.options.stop,
+	};
 
-	m.whole = 1;
-	if (ref->set != NULL && !ref->set->is_directory)
-		reporter_change(&r->session.events, NULL, ref->text,
-		                "fetching");
-	if (pitr_open(&m, ref, r->identity, print_notice, &used, &r->file,
-	              e) < 0)
-		return -1;
-	set_path(r, r->file);
-	return 0;
+	(void)snprintf(r->path, sizeof(r->path), "/proc/self/fd/%d", r->file);
+	if (verify_file(r->file, &o, &r->report, e) < 0)
+		return err_wrap(e, "'%s'", label);
+	if (!r->report.ok)
+		return err_set(e, ERR_CORRUPT, "'%s' is %s", label,
+		               verdict_word(r->report.verdict));
+	if (r->report.form != FILE_TYPE_ENCRYPTED)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "'%s': the snapshot is encrypted", label);
+	return err_hint(e, "pass --identity FILE with the age secret key of "
+	                "one of its recipients");
 }
 
-/* ---- replaying the change log ---- */
-
-/* Replace the downloaded snapshot with the data at the recovery target. */
-static int replay(struct recovery *r, const struct snapshots *all,
-                  const struct recovery_sources_one *source, struct err *e)
+int recovery_source_open_file(struct recovery *r, struct err *e)
 {
-	struct pitr m = r->target;
-	struct snapshot_file used;
-	struct store *fetched = NULL;
-	int fd, rc = 0;
-
-	reporter_change(&r->session.events, source->where, "change log",
-	                "fetching");
-	if (source->host < all->hosts)
-		rc = changelog_fetch_open(&fetched,
-		                          &r->session.fleet.hosts[source->host],
-		                          source->files, e);
-	m.changes = source->host < all->hosts ? fetched : all->store;
-	m.chain = source->chain;
-	m.trusted = source->trusted;
-	m.whole = 1;
-	if (!pitr_is_asked(&m))
-		m.revision = source->revision;
-	if (rc == 0)
-		rc = pitr_open(&m, &BACKUP_REF_FILE(r->path, r->name),
-		               r->identity, print_notice, &used, &fd, e);
-	store_close(fetched);
 	close_source(r);
-	if (rc < 0)
-		return -1;
-	r->file = fd;
-	set_path(r, fd);
-	return 0;
-}
-
-/* Try each source that reaches beyond revision `after`. Returns 1 if there is
- * none. */
-static int try_sources(struct recovery *r, const struct snapshots *all,
-                       const struct recovery_sources *sources, uint64_t after,
-                       struct err *e)
-{
-	int rc = 1;
-
-	for (size_t i = 0; i < sources->count; i++) {
-		const struct recovery_sources_one *source = &sources->list[i];
-		_Bool fetched;
-
-		if (source->revision <= after)
-			continue;
-		fetched = download(r, all, source->base, e) == 0;
-		if (fetched && replay(r, all, source, e) == 0)
-			return 0;
-		close_source(r);
-		rc = -1;
-		/* Without the decryption key, every source would fail. */
-		if (e->kind == ERR_STOPPED ||
-		    (!fetched && e->kind == ERR_REFUSED))
-			break;
-		reporter_warn(&r->session.events, source->where, "%s", e->text);
-	}
-	return rc;
-}
-
-static int fail_unreachable(const struct recovery_points_request *w,
-                            const struct recovery_sources *sources,
-                            struct err *e)
-{
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-
-	(void)pitr_miss(w, "the hosts", e);
-	recovery_points_print(&sources->spans, &text);
-	if (text.len > 0)
-		(void)err_hint(e, "the recovery window is %s", text.data);
-	else
-		(void)err_hint(e, "the hosts have no change log: specify a "
-		               "snapshot without --at or --revision");
-	buf_close(&text);
+	report_choice(r);
+	if (snapshot_file_open(&r->from, r->identity, &r->file, e) == 0 &&
+	    verify(r, r->from.label, e) == 0)
+		return 0;
+	if (verify_record_damage(&r->report, NULL) != NULL)
+		recovery_source_mark(r, &r->from, e->text);
+	close_source(r);
 	return -1;
 }
 
-/* `base` is the snapshot that the user named, or NULL. */
-static int fetch_target(struct recovery *r, const struct snapshots *all,
-                        const struct snapshots_one *base, struct err *e)
+/* The search drops a base that it cannot load.  Let its host record that. */
+static int search(struct recovery *r, const struct pitr *target, struct err *e)
 {
-	const struct snapshots_one *newest = NULL;
-	struct recovery_sources sources = RECOVERY_SOURCES_INIT;
-	struct recovery_points_request w;
-	int rc = pitr_request(&r->target, &w, e);
+	const struct backup_set *s = r->ref.set;
+	const _Bool is_first = is_on_hosts(r) &&
+	                       s->points.faults.snapshot.kind == ERR_NONE;
+	const int rc = pitr_open(target, &r->ref, r->identity, print_notice,
+	                         &r->from, &r->file, e);
+	struct snapshot_file f;
 
-	/* The newest snapshot may be ahead of every change log. */
-	if (rc == 0 && base == NULL && recovery_points_wants_newest(&w))
-		rc = snapshots_select(all, w.timeline, &newest, e);
-	if (newest != NULL)
-		w.timeline = newest->name;
-	if (rc == 0)
-		rc = recovery_sources_find(&sources, &r->session, all, &w, base,
-		                           e);
-	if (rc == 0)
-		rc = try_sources(r, all, &sources,
-		                 newest != NULL ? newest->revision : 0, e);
-	if (rc > 0)
-		rc = newest != NULL && sources.count > 0
-		     ? download(r, all, newest, e)
-		     : fail_unreachable(&w, &sources, e);
-	recovery_sources_clear(&sources);
+	for (size_t i = 0; is_first && i < s->snapshots.count; i++) {
+		const struct catalog_entry *en = &s->snapshots.entries[i];
+		const struct err *why = &s->points.faults.snapshot;
+
+		backup_set_file(s, en->store, en->name, &f);
+		if (en->excluded && why->kind == ERR_CORRUPT &&
+		    strstr(why->text, f.label) != NULL &&
+		    !store_url_is_bucket(f.label))
+			recovery_source_mark(r, &f, why->text);
+	}
 	return rc;
 }
 
-/* ---- the newest available data ---- */
-
-struct backups {
-	const struct snapshots *all;
-	const struct snapshots_one *newest;     /* NULL if there is none */
-	struct recovery_sources logs;   /* the change logs that continue it */
-	_Bool logs_failed;              /* they could not be listed */
-};
-
-static uint64_t backups_revision(const struct backups *b)
+/* Without a key, all copies of a named snapshot would fail alike. */
+static _Bool tries_another(const struct recovery *r, const struct err *why)
 {
-	if (b->newest == NULL)
-		return 0;
-	if (b->logs.count > 0 && b->logs.list[0].revision > b->newest->revision)
-		return b->logs.list[0].revision;
-	return b->newest->revision;
+	return (why->kind != ERR_REFUSED || r->identity != NULL ||
+	        r->ref.kind == BACKUP_NEWEST) &&
+	       pitr_reject(&r->ref, &r->from, why);
 }
 
-/* After quorum loss, a member may have newer data than the backups, which reach
- * `revision`. `from` is the newest snapshot, or NULL. */
-static const struct fleet_host *
-find_newer_member(struct recovery *r, const struct snapshots_one *from,
-                  uint64_t revision)
+int recovery_source_open(struct recovery *r, struct pitr target, struct err *e)
 {
-	const struct fleet_host *h = recovery_survivor(r);
-	char what[300];
-
-	if (h == NULL || r->of[h->number].served < revision ||
-	    (from != NULL && r->of[h->number].served <= from->revision))
-		return NULL;
-	if (from == NULL)
-		(void)snprintf(what, sizeof(what), "revision %" PRIu64 "; "
-		               "there is no verified snapshot",
-		               r->of[h->number].served);
-	else
-		(void)snprintf(what, sizeof(what),
-		               "revision %" PRIu64 ", newer than the newest "
-		               "snapshot, '%.200s', at revision %" PRIu64,
-		               r->of[h->number].served, from->name,
-		               from->revision);
-	reporter_change(&r->session.events, h->node->address, "live etcd data",
-	                what);
-	return h;
-}
-
-/* Let the backups fill the gaps in the members' files. */
-static int add_backups(struct recovery *r, struct recovery_rescue *x,
-                       const struct backups *b, struct err *e)
-{
-	const struct recovery_sources_one *log = NULL;
-	const struct snapshots_one *base;
-	int rc;
-
-	for (size_t i = 0; log == NULL && i < b->logs.count; i++)
-		if (b->logs.list[i].host < b->all->hosts)
-			log = &b->logs.list[i];
-	base = log != NULL ? log->base : b->newest;
-	rc = download(r, b->all, base, e);
-	if (rc == 0)
-		rc = recovery_rescue_add_backups(x, base, r->file, log, e);
+	target.whole = target.skips_download = 1;
 	close_source(r);
-	/* With the decryption key, nothing may have to be lost. */
-	if (rc == 0 || e->kind == ERR_STOPPED ||
-	    (e->kind == ERR_REFUSED && !r->accept_loss))
-		return rc;
-	reporter_warn(&r->session.events, "backups", "cannot combine them with "
-	              "the members' files: %s", e->text);
-	return 0;
-}
-
-/* Choose between the rescued data and the backups.  Returns 1 for the newest
- * snapshot. */
-static int fetch_rescued(struct recovery *r, struct recovery_rescue *x,
-                         const struct backups *b, struct err *e)
-{
-	const uint64_t snapshot = b->newest != NULL ? b->newest->revision : 0;
-	uint64_t after = recovery_rescue_beats(x);
-	char note[80] = "no verified snapshot exists";
-	int rc;
-
-	if (after < snapshot)
-		after = snapshot;
-	rc = try_sources(r, b->all, &b->logs, after, e);
-	if (rc < 0 && e->kind == ERR_STOPPED)
-		return -1;
-	if (rc < 0 && !r->accept_loss &&
-	    backups_revision(b) > recovery_rescue_revision(x)) {
-		(void)err_wrap(e, "the change log has newer writes than the "
-		               "members, but cannot be restored");
-		return err_hint(e, "pass --accept-loss to restore the cluster "
-		                "without them");
+	for (;;) {
+		if (search(r, &target, e) < 0)
+			return -1;
+		if (r->file >= 0)
+			break;
+		if (recovery_source_open_file(r, e) == 0)
+			return 0;
+		if (!tries_another(r, e))
+			return -1;
 	}
-	r->own_data = rc != 0 && recovery_rescue_revision(x) > snapshot;
-	r->compared_files = 1;
-	if (recovery_rescue_check_loss(x, r->own_data, e) < 0)
-		return -1;
-	if (!r->own_data) {
-		reporter_change(&r->session.events, NULL, "source:", "the "
-		                "backups; no later revision was rescued");
-		return rc == 0 ? 0 : 1;
-	}
-	if (backups_revision(b) > 0)
-		(void)snprintf(note, sizeof(note), "the backups end at "
-		               "revision %" PRIu64, backups_revision(b));
-	if (recovery_rescue_open(x, note, &r->file, e) < 0)
-		return -1;
-	set_path(r, r->file);
-	return 0;
+	report_choice(r);
+	reporter_change(&r->session.events, NULL, "change log", "replayed");
+	if (verify(r, r->ref.text, e) == 0)
+		return 0;
+	close_source(r);
+	return -1;
 }
 
-/* Choose between a member that responds and the change logs.  Returns 1 for the
- * newest snapshot. */
-static int fetch_served(struct recovery *r, const struct backups *b,
-                        _Bool ask_members, struct err *e)
-{
-	const struct fleet_host *member = NULL;
-	int rc;
-
-	if (ask_members)
-		member = find_newer_member(r, b->newest, b->logs.count > 0
-		                           ? b->logs.list[0].revision : 0);
-	r->own_data = member != NULL;
-	if (member != NULL)
-		return open_download(r, e) < 0 ? -1
-		       : recovery_survivor_fetch(r, member, e);
-	if (b->logs_failed)
-		rc = -1;
-	else
-		rc = try_sources(r, b->all, &b->logs, b->newest != NULL
-		                 ? b->newest->revision : 0, e);
-	if (rc >= 0 || r->command == RECOVERY_DRILL || e->kind == ERR_STOPPED)
-		return rc;
-	reporter_warn(&r->session.events, "change log",
-	              "restoring the snapshot without the changes after it");
-	return 1;
-}
-
-/* The files are read before any member is started, because etcd truncates a
- * damaged WAL. */
-static int fetch_from_members(struct recovery *r, const struct backups *b,
-                              struct err *e)
-{
-	struct recovery_rescue *x = NULL;
-	int rc;
-
-	recovery_survivor_note(r);
-	rc = recovery_rescue_new(&x, r, backups_revision(b), b->newest != NULL
-	                         ? b->newest->cluster_id : 0, e);
-	if (rc == 0 && b->newest != NULL && recovery_rescue_has_gaps(x))
-		rc = add_backups(r, x, b, e);
-	if (rc < 0)
-		goto out;
-	recovery_rescue_report(x);
-	if (recovery_rescue_revision(x) > 0)
-		rc = fetch_rescued(r, x, b, e);
-	else if ((rc = recovery_rescue_check_loss(x, 0, e)) == 0)
-		rc = fetch_served(r, b, 1, e);
-out:
-	recovery_rescue_free(x);
-	return rc;
-}
-
-static int find_logs(struct recovery *r, struct backups *b, struct err *e)
-{
-	const struct recovery_points_request w = {
-		.cluster_id = b->newest->cluster_id,
-		.timeline = b->newest->name,
-	};
-	int rc = recovery_sources_find(&b->logs, &r->session, b->all, &w, NULL,
-	                               e);
-
-	if (b->logs.abandoned && r->target.timeline == NULL)
-		reporter_warn(&r->session.events, b->newest->name,
-		              "etcd has left this snapshot's timeline, but the "
-		              "new timeline has no snapshot yet; its changes "
-		              "cannot be restored");
-	if (rc == 0 || e->kind == ERR_STOPPED)
-		return rc;
-	reporter_warn(&r->session.events, "change logs", "%s", e->text);
-	b->logs_failed = 1;
-	b->logs.count = 0;
-	return r->command == RECOVERY_DRILL ? -1 : 0;
-}
-
-/* Returns 1 if nothing is newer than `from`, which is the newest snapshot or
- * NULL. */
-static int fetch_newer(struct recovery *r, const struct snapshots *all,
-                       const struct snapshots_one *from, struct err *e)
-{
-	/* The members have the data of the current timeline only. */
-	const _Bool ask_members = r->command != RECOVERY_DRILL &&
-	                          r->target.timeline == NULL;
-	struct backups b = {
-		.all = all, .newest = from, .logs = RECOVERY_SOURCES_INIT,
-	};
-	int rc = from != NULL ? find_logs(r, &b, e) : 0;
-
-	if (rc == 0 && ask_members && r->command == RECOVERY_CLUSTER)
-		rc = fetch_from_members(r, &b, e);
-	else if (rc == 0)
-		rc = fetch_served(r, &b, ask_members, e);
-	recovery_sources_clear(&b.logs);
-	return rc;
-}
+/* ---- choosing the data ---- */
 
 /* With quorum, the newest state is the one that etcd serves, so "latest" could
- * only discard recent writes.  `newest` is the newest snapshot, or NULL. */
-static int refuse_latest(const struct snapshots_one *newest, struct err *e)
+ * only discard recent writes.  The old program names take it for the newest
+ * snapshot on the hosts. */
+static int fetch_despite_quorum(struct recovery *r, struct err *e)
 {
+	if (is_on_hosts(r) && backup_ref_file(&r->ref, &r->from, e) < 0)
+		return -1;
+	if (!r->explicit_target)
+		return recovery_source_open_file(r, e);
 	(void)err_set(e, ERR_REFUSED, "etcd still has quorum, so 'latest' is "
 	              "not a restore target");
-	if (newest == NULL)
+	if (!is_on_hosts(r))
 		return err_hint(e, "name a snapshot, or give --at TIME or "
 		                "--revision N");
 	return err_hint(e, "name a snapshot (the newest is '%s'), or give "
-	                "--at TIME or --revision N", newest->name);
+	                "--at TIME or --revision N", r->from.name);
 }
 
-/* Open a snapshot by path or URL. "latest" in a directory or at a destination
- * is also refused while etcd has quorum; see refuse_latest(). */
-static int open_target(struct recovery *r, const char *name, struct err *e)
+int recovery_source_fetch(struct recovery *r, const char *arg, struct err *e)
 {
-	struct backup_ref ref;
+	const int rc = recovery_source_find(r, arg, e);
+	/* The members have only the newest state of the current timeline. */
+	const _Bool is_latest = r->ref.kind == BACKUP_NEWEST &&
+	                        !pitr_is_asked(&r->target) &&
+	                        r->target.timeline == NULL;
 
-	if (locator_find(&r->locator, name, &ref, e) < 0)
+	/* A host that cannot be listed may have the newest backups. */
+	if (fleet_failure(&r->session.fleet, CONFIG_ETCD, e) < 0 || rc < 0)
 		return -1;
-	if (r->explicit_target && r->task == RECOVERY_NEW &&
-	    ref.kind == BACKUP_NEWEST && !pitr_is_asked(&r->target) &&
-	    r->target.timeline == NULL && quorum_has_leader(&r->session))
-		return refuse_latest(NULL, e);
-	return open_file(r, &ref, e);
+	if (is_latest && (is_on_hosts(r) || (r->explicit_target &&
+	                                     r->task == RECOVERY_NEW)) &&
+	    quorum_has_leader(&r->session))
+		return fetch_despite_quorum(r, e);
+	if (r->ref.set != NULL && !r->ref.set->is_directory && !is_on_hosts(r))
+		reporter_change(&r->session.events, NULL, r->ref.text,
+		                "fetching");
+	if (!is_latest || !is_on_hosts(r))
+		return recovery_source_open(r, r->target, e);
+	if (recovery_latest(r, e) < 0)
+		return -1;
+	return r->own_data ? verify(r, r->ref.text, e) : 0;
 }
 
-static int fetch_from(struct recovery *r, struct snapshots *all,
-                      const char *name, struct err *e)
-{
-	_Bool latest = strcmp(name, CATALOG_LATEST) == 0;
-	const char *timeline = r->target.timeline;
-	const struct snapshots_one *from = NULL;
-	struct err none = ERR_INIT;
-	int rc = 1;
-
-	if (!latest && timeline != NULL && !pitr_is_asked(&r->target))
-		return pitr_refuse_timeline(name, e);
-	/* ERR_REFUSED means that the store holds several clusters. That is no
-	 * error if a timeline was given, because it selects one of them. */
-	if (snapshots_search(all, &r->session, name, &from, &none) < 0 &&
-	    (!latest || none.kind != ERR_MISSING) &&
-	    (!latest || none.kind != ERR_REFUSED || timeline == NULL)) {
-		*e = none;
-		return !latest || e->kind != ERR_REFUSED ? -1
-		       : err_hint(e, "add --at latest to replay the change log "
-		                  "onto the snapshot that you name");
-	}
-	if (pitr_is_asked(&r->target))
-		return fetch_target(r, all, latest ? NULL : from, e);
-	if (latest && r->command != RECOVERY_DRILL &&
-	    (from != NULL || timeline != NULL) &&
-	    snapshots_select(all, timeline, &from, e) < 0)
-		return -1;
-	/* Look for data newer than the snapshot only if quorum is lost or a
-	 * timeline was named. A cluster with quorum already has the newest
-	 * state, so the user must want an earlier one. */
-	if (latest && r->command != RECOVERY_DRILL &&
-	    (timeline != NULL || !quorum_has_leader(&r->session)))
-		rc = fetch_newer(r, all, from, e);
-	else if (latest && r->explicit_target && from != NULL)
-		return refuse_latest(from, e);
-	if (rc <= 0)
-		return rc;
-	if (from == NULL)
-		*e = none;
-	return from == NULL ? -1 : download(r, all, from, e);
-}
-
-int recovery_source_fetch(struct recovery *r, const char *name, struct err *e)
-{
-	struct snapshots all = { .bad = &r->bad };
-	int rc;
-
-	if (pitr_fix_time(&r->target, r->at, e) < 0)
-		return -1;
-	if (!r->locator.is_implicit || access(name, F_OK) == 0 ||
-	    strchr(name, '/') != NULL ||
-	    locator_is_elsewhere(&r->locator, name))
-		return open_target(r, name, e);
-	rc = snapshots_read(&all, &r->session, e);
-	if (rc == 0 && r->command != RECOVERY_DRILL)
-		rc = fleet_failure(&r->session.fleet, CONFIG_ETCD, e);
-	if (rc == 0)
-		rc = fetch_from(r, &all, name, e);
-	snapshots_clear(&all);
-	return rc;
-}
-
-/* ---- verifying ---- */
+/* ---- checking the data against the cluster ---- */
 
 /* Do both states have the same key under `name`? Returns `if_missing` if either
  * lacks it. */
@@ -553,58 +295,31 @@ static int check_cluster(const struct recovery *r, const char *name,
 	return rc;
 }
 
-static int reject(struct recovery *r, const char *name,
-                  const struct verify_report *v, struct err *e)
+int recovery_source_check(struct recovery *r, struct err *e)
 {
-	(void)err_set(e, ERR_CORRUPT, "'%s' is %s", name,
-	              verdict_word(v->verdict));
-	if (verify_record_damage(v, NULL) == NULL || r->name[0] == '\0')
-		return -1;
-	snapshots_mark(&r->session, r->from, r->name, e->text);
-	if (r->session.dry_run)
-		return -1;              /* it has marked nothing */
-	return err_hint(e, "run the command again: 'latest' skips snapshots "
-	                "that are known to be damaged");
-}
-
-static int verify(struct recovery *r, const char *name, struct err *e)
-{
-	struct verify_report v = VERIFY_REPORT_INIT;
-	const struct verify_options o = {
-		.spill_dir = tempfile_dir(),
-		.stop = r->session.fleet.options.stop,
-	};
+	const struct verify_report *v = &r->report;
+	const _Bool unmanaged = r->session.c.unmanaged;
+	const char *name = r->ref.text;
 	char now[CLOCK_TEXT];
-	int fd, rc;
 
-	if (file_open(r->path, &fd, e) < 0)
-		return -1;
-	rc = verify_file(fd, &o, &v, e);
-	if (rc == 0 && !v.ok)
-		rc = reject(r, name, &v, e);
-	if (rc == 0 && v.manifest.rescue_lost_data)
+	if (v->manifest.rescue_lost_data)
 		reporter_warn(&r->session.events, "snapshot", "'%.200s' is the "
 		              "result of a rescue that lost data", name);
-	if (rc == 0 && r->session.c.unmanaged && !r->own_data &&
-	    !r->other_cluster)
-		rc = recovery_unmanaged_check(r, name, fd, &v.manifest, e);
-	if (rc == 0 && !r->session.c.unmanaged && !r->own_data)
-		rc = check_cluster(r, name, e);
-	if (rc == 0)
-		rc = recovery_keys_check(r, fd, &v.sum, e);
-	if (rc == 0) {
-		r->revision = v.sum.revision;
-		r->image_bytes = v.image_bytes;
-		r->status_hash = v.sum.status_hash;
-		r->keys = v.sum.rows.served_keys;
-		clock_format_compact(clock_wall_ns(), now);
-		(void)snprintf(r->id, sizeof(r->id),
-		               "%s-r%" PRIu64 "-%08" PRIx32, now,
-		               v.sum.revision, v.hash_kv);
-	}
-	verify_clear(&v);
-	(void)close(fd);
-	return rc;
+	if (unmanaged && !r->own_data && !r->other_cluster &&
+	    recovery_unmanaged_check(r, name, r->file, &v->manifest, e) < 0)
+		return -1;
+	if (!unmanaged && !r->own_data && check_cluster(r, name, e) < 0)
+		return -1;
+	if (recovery_keys_check(r, r->file, &v->sum, e) < 0)
+		return -1;
+	r->revision = v->sum.revision;
+	r->image_bytes = v->image_bytes;
+	r->status_hash = v->sum.status_hash;
+	r->keys = v->sum.rows.served_keys;
+	clock_format_compact(clock_wall_ns(), now);
+	(void)snprintf(r->id, sizeof(r->id), "%s-r%" PRIu64 "-%08" PRIx32, now,
+	               v->sum.revision, v->hash_kv);
+	return 0;
 }
 
 int recovery_source_check_current(struct recovery *r, struct err *e)
@@ -620,29 +335,9 @@ int recovery_source_check_current(struct recovery *r, struct err *e)
 	                r->session.c.unmanaged ? "doctor" : "cluster status");
 }
 
-void recovery_source_pass(struct recovery *r)
+int recovery_source(struct recovery *r, const char *arg, struct err *e)
 {
-	strvec_add(&r->bad, "%s %s", r->where, r->name);
-	close_source(r);
-}
-
-int recovery_source(struct recovery *r, const char *name, struct err *e)
-{
-	if (r->path[0] == '\0' && recovery_source_fetch(r, name, e) < 0)
+	if (r->file < 0 && recovery_source_fetch(r, arg, e) < 0)
 		return -1;
-	return verify(r, name, e);
-}
-
-int recovery_source_newer(struct recovery *r, struct err *e)
-{
-	struct snapshots all = { .bad = &r->bad };
-	const struct snapshots_one *from;
-	int rc = -1;
-
-	close_source(r);
-	if (snapshots_read(&all, &r->session, e) == 0 &&
-	    snapshots_search(&all, &r->session, CATALOG_LATEST, &from, e) == 0)
-		rc = fetch_newer(r, &all, from, e);
-	snapshots_clear(&all);
-	return rc != 0 ? rc : verify(r, "the latest state", e);
+	return recovery_source_check(r, e);
 }

@@ -11,6 +11,7 @@
 #include "restore/cluster/recovery.h"
 #include "util/base/progress.h"
 #include "util/base/wait.h"
+#include "util/files/tempfile.h"
 
 enum { LISTED_MAX = 8, QUERIED_MAX_BYTES = 64 << 20 };
 
@@ -127,7 +128,8 @@ int recovery_survivor_check_idle(struct recovery *r, struct err *e)
 /* ---- fetching its data ---- */
 
 struct download {
-	struct atomic_file *to;
+	struct tempfile to;
+	uint64_t size;
 	struct progress bar;
 };
 
@@ -145,26 +147,28 @@ static int on_data(void *arg, const void *data, size_t len, struct err *e)
 	struct download *t = arg;
 
 	progress_add(&t->bar, len);
-	return atomic_file_write(t->to, data, len, e);
+	t->size += len;
+	return tempfile_write(&t->to, t->size - len, data, len, e);
 }
 
 int recovery_survivor_fetch(struct recovery *r, const struct fleet_host *h,
                             struct err *e)
 {
-	struct download t = { .to = &r->stage, .bar = PROGRESS_INIT };
+	struct download t = { .to = TEMPFILE_INIT, .bar = PROGRESS_INIT };
 	const struct snapshot_stream_sink sink = {
 		.size = on_size, .data = on_data, .arg = &t,
 	};
 	struct etcd_maintenance_snapshot got;
 	struct etcd_client *c = member_client(h, &r->session.id, e);
-	int rc = c == NULL ? -1
+	int rc = c == NULL || tempfile_open(&t.to, tempfile_dir(), e) < 0 ? -1
 	         : etcd_maintenance_snapshot(c, 0, &sink, &got, e);
 
 	progress_end(&t.bar);
 	etcd_client_free(c);
-	return rc == 0 ? atomic_file_write(&r->stage, got.digest,
-	                                   sizeof(got.digest), e)
-	               : -1;
+	if (rc == 0)
+		rc = tempfile_write(&t.to, t.size, got.digest,
+		                    sizeof(got.digest), e);
+	return tempfile_keep(&t.to, rc, &r->file, e);
 }
 
 /* ---- changes since the snapshot ---- */

@@ -3,6 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/catalog/timeline_select.h"
+#include "cluster/backups/cluster_backups.h"
 #include "restore/cluster/recovery.h"
 #include "restore/conf/settings.h"
 #include "util/age/age_identity.h"
@@ -94,20 +96,25 @@ static _Bool add_identities(struct buf *out, const char *identity)
 }
 
 static int report_command(const struct recovery *r, const struct settings *s,
-                          const struct snapshots *all,
+                          const struct catalog *all, const struct timelines *t,
                           const struct timelines_one *old, struct err *e)
 {
 	const struct reporter *events = &r->session.events;
 	struct buf command = BUF_INIT(BUF_MAX_LINE);
-	const struct snapshots_one *base;
+	const struct catalog_entry *base =
+		catalog_newest_on(all, t, old, CATALOG_ELIGIBLE);
 	char id[TIMELINE_TEXT];
 	/* Without a recorded ID, only a file names the timeline reliably. */
 	const char *timeline = old->id.number > 0 ? timeline_format(old->id, id)
 	                                          : old->newest->name;
+	const struct timeline_select_request request = { .name = timeline };
 	_Bool has_keys;
 	int rc;
 
-	if (snapshots_select(all, timeline, &base, e) < 0)
+	if (base == NULL)
+		return err_set(e, ERR_REFUSED, "the old data has no verified "
+		               "snapshot");
+	if (timeline_select(t, &request, &old, e) < 0)
 		return -1;
 	buf_puts(&command, "lifeboat restore cluster");
 	if (s->ssh == NULL && strcmp(s->cluster_yml, "cluster.yml") != 0)
@@ -135,18 +142,20 @@ static int report_command(const struct recovery *r, const struct settings *s,
 void recovery_undo_report(struct recovery *r, const struct settings *s)
 {
 	struct fleet *f = &r->session.fleet;
-	struct snapshots all = SNAPSHOTS_INIT;
+	struct backup_set *all = NULL;
 	struct timelines t = TIMELINES_INIT;
 	const struct timelines_one *old = NULL;
 	struct err why = ERR_INIT;
 
 	fleet_clear_errors(f);
 	if (fleet_all(f, CONFIG_ETCD, read_old_cluster, r, &why) == 0 &&
-	    snapshots_read(&all, &r->session, &why) == 0 &&
+	    cluster_backups_list(&all, &r->session, BACKUP_SET_HOSTS,
+	                         &why) == 0 &&
 	    fleet_failure(f, CONFIG_ETCD, &why) == 0 &&
-	    snapshots_timelines(&all, &t, &why) == 0)
+	    catalog_timelines(&all->snapshots, &t, &why) == 0)
 		old = find_timeline(r, &t, &why);
-	if (old == NULL || report_command(r, s, &all, old, &why) < 0) {
+	if (old == NULL ||
+	    report_command(r, s, &all->snapshots, &t, old, &why) < 0) {
 		err_join_hints(&why);
 		reporter_warn(&r->session.events, "undo", "cannot name the "
 		              "command: %.150s; 'lifeboat rescue' can make a "
@@ -154,5 +163,5 @@ void recovery_undo_report(struct recovery *r, const struct settings *s)
 		              "etcd's data directory", why.text, r->id);
 	}
 	timelines_clear(&t);
-	snapshots_clear(&all);
+	backup_set_free(all);
 }

@@ -20,12 +20,6 @@ static _Bool rebuilds(const struct recovery *r)
 	return r->command == RECOVERY_REBUILD;
 }
 
-/* With a recovery target, the snapshot name is optional. */
-static const char *snapshot_of(const struct settings *s)
-{
-	return s->snapshot != NULL ? s->snapshot : CATALOG_LATEST;
-}
-
 /* ---- rollback ---- */
 
 /* The end of a hint, which offers --abort only if it would be accepted. */
@@ -172,7 +166,7 @@ static int resume(struct recovery *r, const char *snapshot, struct err *e)
 	char id[sizeof(r->id)];
 
 	(void)snprintf(id, sizeof(id), "%s", r->id);
-	if ((strcmp(snapshot, "latest") != 0 || pitr_is_asked(&r->target) ||
+	if ((backup_ref_name(snapshot) != NULL || pitr_is_asked(&r->target) ||
 	     r->target.timeline != NULL) &&
 	    recovery_source(r, snapshot, e) < 0)
 		return err_hint(e, "the restore '%s' is unfinished; restoring "
@@ -256,8 +250,8 @@ static int restore(struct recovery *r, const struct settings *s, struct err *e)
 			return -1;
 		r->task = RECOVERY_NEW;
 	}
-	if ((r->task == RECOVERY_NEW ? begin(r, snapshot_of(s), e)
-	                             : resume(r, snapshot_of(s), e)) < 0)
+	if ((r->task == RECOVERY_NEW ? begin(r, s->snapshot, e)
+	                             : resume(r, s->snapshot, e)) < 0)
 		return -1;
 	reporter_step(&r->session.events, "etcd");
 	/* Clients may have written to the data of an earlier run, so only the
@@ -299,7 +293,7 @@ static int dry_run(struct recovery *r, const struct settings *s, struct err *e)
 {
 	if (s->abort)
 		return is_only_stopped(r) ? 0 : check_rollback(r, e);
-	if (check_nothing_pending(r, e) < 0 || begin(r, snapshot_of(s), e) < 0)
+	if (check_nothing_pending(r, e) < 0 || begin(r, s->snapshot, e) < 0)
 		return -1;
 	recovery_stage_drop(r);
 	return fleet_failure(&r->session.fleet, CONFIG_ETCD, e);
@@ -344,13 +338,13 @@ static int read_keys(struct recovery *r, const struct settings *s,
 	if (state_file_read(s->cluster_yml, &r->session.state, path, &why) == 0)
 		return 0;
 	path[0] = '\0';
-	if (rebuilds(r) && why.kind == ERR_MISSING)
-		return recovery_source_fetch(r, snapshot_of(s), e) < 0 ? -1
-		       : state_recover(&(struct snapshot_file){
+	*e = why;
+	if (!rebuilds(r) || why.kind != ERR_MISSING ||
+	    recovery_source_fetch(r, s->snapshot, e) < 0)
+		return -1;
+	return state_recover(&(struct snapshot_file){
 		.path = r->path, .label = "the snapshot",
 	}, NULL, &r->session.state, e);
-	*e = why;
-	return -1;
 }
 
 /* Refuse a rebuild unless all hosts are empty. Hosts with an interrupted

@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "backup/verify/drill_failure.h"
-#include "cluster/backups/snapshots_mark.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/rollout/component_health.h"
 #include "db/etcd/etcd_digest.h"
@@ -226,45 +225,61 @@ static int drill_one(struct drill *j, struct err *e)
 	return rc;
 }
 
-/* Test the named snapshot. For "latest", try one after another until etcd
- * starts. recovery_source() marks those that fail verification. */
-static int drill_newest(struct drill *j, const char *name, struct err *e)
+/* Returns false unless "latest" now selects another snapshot. */
+static _Bool exclude_snapshot(const struct recovery *r)
 {
-	_Bool any = strcmp(name, "latest") == 0;
+	const struct catalog_entry *en = backup_set_entry(r->ref.set, &r->from);
+	struct catalog *all = &r->ref.set->snapshots;
+
+	if (en == NULL || !catalog_is_usable(en))
+		return 0;
+	all->entries[en - all->entries].excluded = 1;
+	return 1;
+}
+
+/* Test the named snapshot. For "latest", try one after another until etcd
+ * starts. Those that fail verification are marked when they are opened. */
+static int drill_newest(struct drill *j, struct err *e)
+{
+	struct recovery *r = &j->r;
 	struct err why = ERR_INIT;
 
 	for (;;) {
-		int rc = recovery_source(&j->r, name, &why);
-
 		j->data_fault = 0;
-		if (rc == 0 && (rc = drill_one(j, &why)) == 0)
+		if (backup_ref_file(&r->ref, &r->from, &why) == 0 &&
+		    recovery_source_open_file(r, &why) == 0 &&
+		    recovery_source_check(r, &why) == 0 &&
+		    drill_one(j, &why) == 0)
 			return 0;
 		if (j->failed == 0)
 			*e = why;
-		if (j->r.name[0] == '\0' ||
-		    !drill_failure_is_blamed(&why, j->data_fault))
+		if (r->ref.kind != BACKUP_NEWEST ||
+		    !drill_failure_is_blamed(&why, j->data_fault) ||
+		    ++j->failed == TRIES || !exclude_snapshot(r))
 			return -1;
-		if (!any || ++j->failed == TRIES)
-			return -1;
-		reporter_warn(&j->r.session.events, j->r.name,
+		reporter_warn(&r->session.events, r->from.name,
 		              "etcd cannot start from this snapshot: %.*s",
 		              (int)strcspn(why.text, "\n"), why.text);
-		recovery_source_pass(&j->r);
 	}
 }
 
 /* The latest snapshot passed. Now test it with the change log replayed. */
 static int drill_changes(struct drill *j, struct err *e)
 {
-	uint64_t from = j->r.revision;
-	int rc = recovery_source_newer(&j->r, e);
+	struct recovery *r = &j->r;
+	const uint64_t from = r->revision;
+	struct pitr_plan plan;
+	const int rc = pitr_plan(r->ref.set, NULL, &plan, e);
 
-	if (rc == 0)
-		rc = drill_one(j, e);
-	if (rc == 0)
-		j->replayed = j->r.revision - from;
-	if (rc >= 0)
+	/* The snapshots of other programs have no change log. */
+	if (rc < 0 ? e->kind == ERR_MISSING
+	           : plan.revision <= from && plan.incomplete.kind == ERR_NONE)
 		return 0;
+	if (rc == 0 && recovery_source_open(r, r->target, e) == 0 &&
+	    recovery_source_check(r, e) == 0 && drill_one(j, e) == 0) {
+		j->replayed = r->revision - from;
+		return 0;
+	}
 	if (e->kind == ERR_STOPPED)
 		return -1;
 	return err_wrap(e, "the snapshot passed, but replaying its change log "
@@ -307,7 +322,6 @@ int restore_cmd_drill(void *config, int argc, char **argv)
 	const struct fleet_options o = {
 		.roles = CONFIG_ETCD, .stop = interrupt_by_signal(),
 	};
-	const char *name = s->snapshot != NULL ? s->snapshot : CATALOG_LATEST;
 	struct drill j = { .r = RECOVERY_INIT };
 	struct err e = ERR_INIT;
 	int rc;
@@ -330,19 +344,20 @@ int restore_cmd_drill(void *config, int argc, char **argv)
 	if (rc == 0)
 		rc = member_find(&j.r.session, j.h, &j.etcd, &e);
 	if (rc == 0)
-		rc = drill_newest(&j, name, &e);
+		rc = recovery_source_find(&j.r, s->snapshot, &e);
+	if (rc == 0)
+		rc = drill_newest(&j, &e);
 	/* The snapshot may have been marked as damaged before. */
-	if (rc == 0 && s->snapshot != NULL && j.r.name[0] != '\0')
-		snapshots_mark_intact(&j.r.session, j.r.from, j.r.name);
-	if (rc == 0 && j.failed == 0 && strcmp(name, CATALOG_LATEST) == 0)
+	if (rc == 0 && j.r.ref.kind == BACKUP_NAME)
+		recovery_source_mark(&j.r, &j.r.from, NULL);
+	if (rc == 0 && j.failed == 0 && j.r.ref.kind == BACKUP_NEWEST)
 		rc = drill_changes(&j, &e);
 	if (rc == 0 && (s->json || !s->quiet))
 		rc = print_result(&j, s->json, &e);
 	if (rc == 0 && j.failed > 0)
 		rc = err_set(&e, ERR_CORRUPT,
 		             "etcd cannot start from the newest snapshot; the "
-		             "newest usable one is '%s' on %s",
-		             j.r.name, j.r.where);
+		             "newest usable one is '%s'", j.r.from.label);
 	recovery_clear(&j.r);
 	return rc == 0 ? 0 : restore_fail(&e);
 }

@@ -23,7 +23,9 @@ main() {
 	fi
 	# A power cut leaves the directory of a process that no longer exists.
 	for old in "$prefix".[0-9]*; do
-		[ "${old##*.}" != $$ ] && [ -d "/proc/${old##*.}" ] || remove "$old"
+		if [ "${old##*.}" = $$ ] || [ ! -d "/proc/${old##*.}" ]; then
+			remove "$old"
+		fi
 	done
 	trap 'remove "$prefix.$$"' EXIT
 	trap 'exit 1' HUP INT PIPE TERM

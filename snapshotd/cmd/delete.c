@@ -7,8 +7,8 @@
 
 #include "backup/archive/name.h"
 #include "backup/changelog/recovery_loss.h"
+#include "backup/retention/prune_scope.h"
 #include "snapshotd/conf/destinations.h"
-#include "snapshotd/work/prune_scope.h"
 #include "snapshotd/work/repository.h"
 #include "snapshotd/work/selection.h"
 #include "util/base/escape.h"
@@ -144,8 +144,6 @@ static int find_loss(struct deletion *d, struct err *e)
 
 	if (rc == 0)
 		recovery_loss_find(&points, d->chosen, &d->lost);
-	if (points.damage.kind != ERR_NONE)
-		warnx("warning: %s", points.damage.text);
 	recovery_points_clear(&points);
 	return rc;
 }

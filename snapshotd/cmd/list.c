@@ -26,17 +26,6 @@ static const char *state_of(const struct catalog_entry *en)
 	       : catalog_word(en->kind);
 }
 
-/* Return the wording that earlier releases used in the JSON field "spared",
- * which scripts may depend on. */
-static const char *legacy_exemption(const char *reason)
-{
-	if (reason != NULL && strcmp(reason, PRUNE_SCOPE_BEFORE_RESTORE) == 0)
-		return "of before a restore";
-	if (reason != NULL && strcmp(reason, PRUNE_SCOPE_OTHER_CLUSTER) == 0)
-		return "of another cluster";
-	return reason;
-}
-
 /* Each node numbers its timelines itself. "nodeTimeline" is that ID, as stored
  * in the file; "timeline" is the ID of the group that the files of all nodes
  * were merged into (timelines.h). */
@@ -94,7 +83,7 @@ static int print_json(const struct settings *s, const struct prune_scope *scope,
 		jsonout_u64(&o, "differentMembers", en->different);
 		jsonout_bool(&o, "pinned", en->pinned);
 		jsonout_str(&o, "retentionExemption", exempt);
-		jsonout_str(&o, "spared", legacy_exemption(exempt));
+		jsonout_str(&o, "spared", prune_scope_spared(exempt));
 		jsonout_str(&o, "note", en->note);
 		jsonout_end(&o);
 	}

@@ -12,15 +12,7 @@
 const char *prune_plan_exemption(const struct settings *s,
                                  const struct prune_scope *scope, size_t i)
 {
-	const struct catalog_entry *en = &scope->list->entries[i];
-	const char *reason = prune_scope_exemption(scope, i);
-
-	if (reason != NULL || !en->ours)
-		return reason;
-	if (name_is_given(en->name) && !s->delete_named)
-		return "named";
-	return prune_scope_marks_start(scope, i) ? "first of its timeline"
-	                                         : NULL;
+	return prune_scope_reason(scope, i, s->delete_named);
 }
 
 static void add_entry(struct prune_plan *plan,

@@ -7,9 +7,9 @@
 #ifndef SNAPSHOTD_PRUNE_PLAN_H
 #define SNAPSHOTD_PRUNE_PLAN_H
 
+#include "backup/retention/prune_scope.h"
 #include "backup/retention/retention.h"
 #include "snapshotd/conf/settings.h"
-#include "snapshotd/work/prune_scope.h"
 
 struct prune_plan {
 	struct prune_scope scope;

@@ -81,7 +81,7 @@ lost_leader() { etcdctl endpoint status -w fields | grep -qx '"Leader" : 0'; }
 	MOCK_UNREACHABLE="$h1 $h2 $h3" run -0 --separate-stderr \
 		"$bin/lifeboat" log --json --cluster cluster.yml
 	[ "$output" = "$(cat want)" ]
-	[[ $stderr == *"no change log was found on the hosts; reading "* ]]
+	[[ $stderr == *"cannot list $h1, which may have newer backups"* ]]
 }
 
 @test "doctor examines the members and files of a cluster.yml" {
@@ -115,4 +115,23 @@ lost_leader() { etcdctl endpoint status -w fields | grep -qx '"Leader" : 0'; }
 	rule "$h3 wait .* doctor" "exit: 3, stdout: $(report_of damaged)"
 	MOCK_UNREACHABLE=$h1 run -3 "$bin/lifeboat" doctor
 	[[ $output == *"next "*"    lifeboat restore cluster latest --dry-run"* ]]
+}
+
+@test "a restore without the key says once that the snapshot is encrypted" {
+	command -v age-keygen >/dev/null || skip "age is not installed"
+	add_control_plane
+	start_etcd
+	age-keygen -o key 2>/dev/null
+	rm "$MOCK_DIR"/snapshots/*
+	"$bin/lifeboat" snapshot save one --dir "$MOCK_DIR/snapshots" \
+		--endpoints "$ETCDCTL_ENDPOINTS" --recipients "$(age-keygen -y key)"
+	kill -KILL "${started[-1]}"
+	unset MOCK_UNREACHABLE
+	for target in one latest 'one --revision 2' '--revision 2'; do
+		# shellcheck disable=SC2086  # several words
+		run -4 "$bin/lifeboat" restore cluster $target --dry-run
+		[ "$(grep -c 'is encrypted' <<<"$output")" -eq 1 ]
+		[[ $output == *--identity* && $output != */proc/* ]]
+	done
+	run -0 "$bin/lifeboat" restore cluster latest --dry-run --identity key
 }

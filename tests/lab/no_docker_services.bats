@@ -228,7 +228,7 @@ balancer_pid() { on "$1" systemctl show --value -p MainPID lifeboat-balancer; } 
 	run -0 provision snapshot save --name uploaded
 	on m1 rm /opt/rke/etcd-snapshots/uploaded.tar.zst
 	run -0 provision snapshot fetch uploaded
-	[[ $output == *" from s3://backups/prod, verified" ]]
+	[[ $output == *" from s3://backups/prod/uploaded.tar.zst"* ]]
 	eventually sh -c "find store -type f -path '*.changes*' | grep ."
 	eventually on m1 "journalctl -u $daemon | grep -E ' copied .* snapshots=[1-9]'"
 }

@@ -43,6 +43,11 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 	create a-before-the-outage
 	damage m2
 	damage m3
+	expect 0 snapshot list --ssh "$ssh_hosts"
+	[[ $output == *-m1-* && $output == *-m2-* && $output == *-m3-* ]]
+	expect 0 get latest secrets/login -n shop --ssh "$ssh_hosts" "${identity[@]}"
+	[[ $output == *"$(printf password-of-shop | base64)"* ]]
+	on m1 '! ls -d /var/lib/lifeboat-reader.*'
 
 	kill_after 'kube-scheduler starting' 0 "${restore_cluster[@]}"
 	create b-after-a-kill

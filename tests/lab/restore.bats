@@ -76,7 +76,7 @@ await_status() { # CODE TEXT [FILE]
 	[[ $output == *"configmaps/default/after"* ]]
 	[[ $output == *"no service was stopped"* ]]
 	run -6 restore cluster --snapshot none
-	[[ $output == *"snapshot 'none' not found on the hosts"* ]]
+	[[ $output == *"no snapshot 'none' in "* ]]
 	cp cluster.yml other.yml
 	provision cert create other.yml
 	provision snapshot fetch one
@@ -343,7 +343,7 @@ raise_alarm() { # MEMBER-ID
 	await_status 0 "changes at risk   192.168.0.13: "
 	[[ $output == *"recovery window   from "* ]]
 	run -6 restore cluster --at '2020-01-01 00:00'
-	[[ $output == *"is outside the recovery window"*"the recovery window is from "* ]]
+	[[ $output == *"is outside the recovery window"*"the change log of "*" covers "* ]]
 	run -0 --separate-stderr "$lab" ssh rke@m2 docker exec \
 		etcd-rolling-snapshots lifeboat-restore log latest namespaces
 	read -r day time _ < <(grep 'namespaces/lost  is being deleted' <<<"$output")
@@ -498,11 +498,7 @@ rebuild() { restore rebuild "$@"; }
 	[[ $output == *"pass --identity FILE"* ]]
 	# The cluster.yml and the bucket that it names are sufficient.
 	last=(--snapshot ../last.tar.zst.age)
-	if [ -d ../store ]; then
-		run -4 rebuild --snapshot latest --identity ../admin.key
-		[[ $output == *"before a restore"*"'last.tar.zst.age'"*"--at latest"* ]]
-		last=(--snapshot last --at latest)
-	fi
+	[ ! -d ../store ] || last=(--snapshot last --at latest)
 	run --separate-stderr rebuild "${last[@]}" --identity ../admin.key
 	echo "$stderr" >&2
 	[ "$status" -eq 0 ]

@@ -217,7 +217,7 @@ settings() { grep . /proc/sys/kernel/{panic*,keys/root*} /proc/sys/vm/{over,pani
 	tar --zstd -xOf latest.tar.zst cluster.yml | cmp - cluster.yml
 	tar --zstd -xOf latest.tar.zst cluster.state | cmp - cluster.lifeboat
 	run -6 provision snapshot fetch none
-	[[ $output == *"snapshot 'none' not found on the hosts"* ]]
+	[[ $output == *"no snapshot 'none' in "* ]]
 	# Snapshot commands do not need the workers.
 	"$lab" cut w1
 	run -0 provision snapshot save --name worker-away
@@ -242,8 +242,8 @@ settings() { grep . /proc/sys/kernel/{panic*,keys/root*} /proc/sys/vm/{over,pani
 	done
 	run -0 provision snapshot list
 	[[ $output == *"s3://backups/prod  before.tar.zst "*" verified "* ]]
-	run -0 provision snapshot fetch before --output stored.tar.zst
-	[[ $output == "stored.tar.zst: "*" from s3://backups/prod, verified" ]]
+	run -0 --separate-stderr provision snapshot fetch before --output stored.tar.zst
+	[[ $output == "stored.tar.zst: "*" from s3://backups/prod/before.tar.zst" ]]
 	# RKE's --folder option selects another prefix.
 	run -0 provision snapshot save --name apart --s3 --folder apart
 	run -0 provision snapshot list --s3-endpoint 192.168.0.10:1

@@ -19,7 +19,7 @@ drill_fails() { # ROUND ON MEMBERS
 	drill_fails 1 "start lifeboat-drill" 'exit: 2'
 	[ "$status" -eq 3 ]
 	[[ $output == *"exits right after starting"*"the newest usable one is"* ]]
-	run ! requested ' remark '
+	run ! requested ' verify '
 }
 
 @test "Docker errors and a killed etcd do not mark the snapshot as damaged" {
@@ -30,7 +30,7 @@ drill_fails() { # ROUND ON MEMBERS
 		[ "$status" -ne 0 ]
 		[ "$status" -ne 3 ]
 		[[ $output == *"$message"* ]]
-		run ! requested ' remark '
+		run ! requested ' verify '
 	done <<-'END'
 	inspect lifeboat-drill|status: 404|injected failure
 	inspect lifeboat-drill|status: 500|injected failure

@@ -19,7 +19,7 @@ files() {
 # Requests that change a host.  A restore's dry run may stage data of its own.
 changes() {
 	local own='lifeboat-(lock|lease\.[^ ]+) hold|lifeboat-onhost[-.][^ ]+'
-	local harmless='list|way|look|kubeadm look|swap list'
+	local harmless='backups|look|kubeadm look|swap list'
 	local staging='(swap (begin|drop)|data-dir) .*-dry'
 
 	grep -vE "^[^ ]+ (version|info|image|import|list|inspect) " \

@@ -14,3 +14,13 @@ load mock/hosts
 		--until 2026-12-26T15:52:59.600Z --cluster cluster.yml
 	[[ $output == *"configmaps/c4"$'\n'"2 added, 0 removed, 0 changed" ]]
 }
+
+@test "a signal during a download leaves no container on the host" {
+	rule ' archive lifeboat-onhost' 'hold: "never"'
+	"$bin/lifeboat" ls one --cluster cluster.yml >/dev/null 2>&1 3>&- &
+	started+=("$!")
+	await requested ' archive lifeboat-onhost'
+	kill "$!"
+	exits "$!" 1
+	await lacks "$h1" lifeboat
+}

@@ -32,12 +32,12 @@ saves() { # HOST EXIT-CODE VERDICT RESULT...
 }
 
 @test "the snapshots of a host that cannot be queried are unknown" {
-	rule "^$h3 create .* list " 'status: 500'
+	rule "^$h3 create .* backups " 'status: 500'
 	run -1 provision snapshot list
 	[ "$(grep -c ' one.tar.zst ' <<<"$output")" -eq 2 ]
 	[[ ${lines[-1]} == *"the list is incomplete: 1 of 3 etcd hosts"* ]]
 	run -0 provision snapshot fetch latest
-	[[ $output == *"a newer snapshot may exist"* ]]
+	[[ $output == *"cannot list $h3, which may have newer backups"* ]]
 	run -1 provision snapshot fetch other
-	[[ ${lines[-1]} == *"1 of the etcd hosts could not be queried" ]]
+	[[ ${lines[-1]} == *"1 of the 3 locations could not be listed"* ]]
 }

@@ -26,7 +26,7 @@ setup() {
 	[ -z "$output" ]
 	[[ $stderr == *"Connection refused"*"the snapshots on the hosts are unknown"* ]]
 	run -1 "$provision" snapshot fetch latest
-	[[ $output == *"1 of the etcd hosts could not be queried" ]]
+	[[ $output == *"Connection refused"* && $output != *"no verified snapshot"* ]]
 	run -1 "$provision" snapshot save
 	[[ $output == *"1 of 1 hosts took no snapshot" ]]
 }

@@ -120,9 +120,10 @@ static _Bool conflict(const struct timelines *t, const struct timelines_item *a,
 	if (!a->is_log)
 		return snapshots_conflict(t, a, b);
 	/* A node logs each revision of a timeline only once, so its change logs
-	 * are from different timelines if their revisions overlap. */
+	 * are from different timelines if their revisions overlap, unless they
+	 * are copies in two stores. */
 	return a->first < b->last && b->first < a->last &&
-	       strcmp(a->node, b->node) == 0;
+	       strcmp(a->node, b->node) == 0 && strcmp(a->name, b->name) != 0;
 }
 
 /* ---- grouping ---- */

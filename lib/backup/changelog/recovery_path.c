@@ -23,7 +23,9 @@ static _Bool is_better_base(const struct recovery_points *m,
 		return trusted;
 	if (a->verdict != b->verdict)
 		return a->verdict == VERDICT_VERIFIED;
-	return a->revision > b->revision;
+	/* Of two copies, the later one is in the nearer store. */
+	return a->revision > b->revision ||
+	       (a->revision == b->revision && strcmp(a->name, b->name) == 0);
 }
 
 static const struct catalog_entry *find_base(

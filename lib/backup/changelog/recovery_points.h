@@ -23,10 +23,9 @@ struct recovery_points {
 	struct changelog_index changes;
 	struct recovery_points_faults faults;
 	struct timelines timelines;     /* of the snapshots and logs */
-	struct err damage;              /* the first damage found, if any */
 };
 #define RECOVERY_POINTS_INIT { .changes = CHANGELOG_INDEX_INIT, \
-	.damage = ERR_INIT, .timelines = TIMELINES_INIT }
+	.timelines = TIMELINES_INIT }
 
 /* `snapshots` is the catalog of `s`; both are borrowed. Call
  * recovery_points_clear() even on failure. */
@@ -61,34 +60,10 @@ struct recovery_points_request {
 	                                 * choose one */
 	uint64_t cluster_id;            /* 0: any */
 	const char *timeline;           /* as in timeline_select.h, or NULL */
-	uint64_t chain;                 /* this chain ID alone; 0: any */
 };
 
 /* Return true if the request names neither a time nor a revision. */
 _Bool recovery_points_wants_newest(const struct recovery_points_request *w);
-
-struct recovery_points_path {
-	const struct timelines_one *timeline;   /* NULL: there is none */
-	const struct changelog_index_chain *chain; /* NULL: there is none */
-	/* NULL if the request set `from` */
-	const struct catalog_entry *base;
-	/* The changes in this range were read and are intact. The requested
-	 * point is at `to`, or for a time possibly just before it. */
-	uint64_t from, to;
-	/* For a request by time: the changes that were received after that
-	 * time, but may have happened before it. A chain without any is
-	 * preferred. */
-	struct changelog_reader_late late;
-};
-
-/* Find the path to the requested point. If one node's change log is damaged,
- * another node's is used; failing that, the newest point is the last one before
- * the damage. `m->damage` then has a warning. Fails as timeline_select() does,
- * and if an unreadable change log might contain the requested point. */
-int recovery_points_find(struct recovery_points *m,
-                         const struct recovery_points_request *w,
-                         struct recovery_points_path *out, struct err *e)
-	MUST_USE;
 
 /* ---- recovery windows ---- */
 
@@ -125,15 +100,5 @@ void recovery_points_print_json(const struct recovery_points_spans *s,
                                 const char *key, struct jsonout *o);
 int recovery_points_parse(struct recovery_points_spans *s,
                           const struct json *list, struct err *e) MUST_USE;
-
-/* Describe a path as JSON, for a caller that then downloads the files. The
- * object has the recovery windows of `s` as "moments", and any "damage". If a
- * path exists, it has the "snapshot", the change log "files", the "revision"
- * that they reach, their "chain" ID, and whether the combination is "trusted".
- * "late" means that the revision at the requested time is uncertain. A request
- * that timeline_select() refuses gives "refused". */
-int recovery_points_print_path(struct store *s, const struct catalog *snapshots,
-                               const struct recovery_points_request *w,
-                               struct buf *out, struct err *e) MUST_USE;
 
 #endif

@@ -160,14 +160,8 @@ static int read_index(struct pitr_run *j, struct err *e)
 {
 	struct changelog_index *l = &j->set->points.changes;
 
-	if (j->m->changes != NULL &&
-	    changelog_index_add(l, j->m->changes, e) < 0)
-		return -1;
 	if (backup_set_index(j->set, j->identity, e) < 0)
 		return -1;
-	for (size_t i = 0; j->m->changes != NULL && i < l->count; i++)
-		if (l->files[l->chains[i].first].head.chain == j->m->chain)
-			j->request.timeline = l->files[l->chains[i].first].name;
 	/* Building a database takes several passes over the change log. */
 	l->downloads = !j->streams;
 	if (j->m->out_highest != NULL)

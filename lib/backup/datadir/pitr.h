@@ -21,12 +21,6 @@ struct pitr {
 	                                 * from the snapshot itself */
 	_Bool whole;                    /* return an archive that includes the
 	                                 * snapshot's other entries */
-	struct store *changes;          /* holds the change log; NULL: the
-	                                 * snapshot's own store */
-	/* If `changes` is set: the ID of the chain of change logs to use from
-	 * that store, and the result of recovery_points_is_trusted() for it. */
-	uint64_t chain;
-	_Bool trusted;
 	/* If set, and the store is listed to find the target, this receives the
 	 * highest revision of any timeline there. */
 	uint64_t *out_highest;

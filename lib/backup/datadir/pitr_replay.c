@@ -28,8 +28,6 @@ int pitr_replay_load(struct pitr_run *j, struct err *e)
  * together.  Rows that differ are refused in any case. */
 static _Bool is_trusted(const struct pitr_run *j)
 {
-	if (j->m->changes != NULL)
-		return j->m->trusted;
 	return (!j->latest && j->m->timeline != NULL) ||
 	       recovery_points_is_trusted(&j->set->points, j->timeline,
 	                                  j->path.parts[0].chain);
@@ -39,7 +37,7 @@ static void hint_override(const struct pitr_run *j, char *out, size_t size)
 {
 	char id[TIMELINE_TEXT] = "ID";
 
-	if (j->m->changes == NULL && j->path.timeline != NULL)
+	if (j->path.timeline != NULL)
 		(void)timeline_format(j->path.timeline->id, id);
 	(void)snprintf(out, size, "if you know that they belong together, name "
 	               "the snapshot of revision %" PRIu64 " and add --timeline"
@@ -133,7 +131,7 @@ int pitr_replay_run(struct pitr_run *j, struct err *e)
 			m->changes.opened = i;
 			return recovery_faults_exclude_log(m, e);
 		}
-	if (rc < 0 && j->m->changes == NULL)
+	if (rc < 0)
 		return err_wrap(e, "'%s'", j->ref->text);
 	return rc;
 }

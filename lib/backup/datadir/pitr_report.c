@@ -55,8 +55,7 @@ static void report_choice(const struct pitr_run *j)
 
 	if (p->time_ms != 0)
 		time_parse_format(p->time_ms, when);
-	if (j->set->points.timelines.count > 1 && j->path.timeline != NULL &&
-	    j->m->changes == NULL)
+	if (j->set->points.timelines.count > 1 && j->path.timeline != NULL)
 		(void)timeline_format(j->path.timeline->id, id);
 	if (p->next.main != 0) {
 		change_summary_read(&c, &p->next, p->record.data,

@@ -17,7 +17,6 @@ int pitr_request(const struct pitr *m, struct recovery_points_request *out,
 {
 	*out = (struct recovery_points_request){
 		.revision = m->revision, .timeline = m->timeline,
-		.chain = m->chain,
 	};
 	if (m->at != NULL && m->revision != 0)
 		return err_set(e, ERR_USAGE,

@@ -51,9 +51,6 @@ static int connect_hosts(struct session *s, const struct locator *l,
 
 	s->store = f->store;
 	s->events.quiet = l->quiet;
-	if (f->ssh != NULL && f->cluster != NULL)
-		return err_set(e, ERR_USAGE, "--ssh cannot be combined with "
-		               "--cluster");
 	if (f->ssh != NULL)
 		return unmanaged_connect(s, f->ssh, &options, e);
 	return session_open(s, backup_flags_cluster(l), &options, e);

@@ -5,6 +5,10 @@
 #include "cluster/plan/node_files_s3.h"
 #include "util/process/interrupt_scope.h"
 
+/* Snapshots that are this many seconds apart count as equally recent, because
+ * hosts may start them at different times. */
+enum { SAME_SLOT_S = 300 };
+
 static int query_hosts(struct backup_set *s, struct err *e)
 {
 	struct session *session = s->hooks.arg;
@@ -44,4 +48,46 @@ int cluster_backups_add(struct backup_set *s, struct session *session,
 		return -1;
 	bucket->open_shared = open_bucket;
 	return 0;
+}
+
+int cluster_backups_list(struct backup_set **out, struct session *session,
+                         enum backup_set_scope scope, struct err *e)
+{
+	if (backup_set_new(out, "the hosts", NULL, e) < 0 ||
+	    cluster_backups_add(*out, session, e) < 0)
+		return -1;
+	return backup_set_read(*out, scope, e);
+}
+
+const char *cluster_backups_where(const struct backup_set *s,
+                                  const struct catalog_entry *en)
+{
+	const struct backup_set_member *m = s->members;
+
+	while (m->store != en->store)
+		m++;
+	return m->address != NULL ? m->address : m->label;
+}
+
+size_t cluster_backups_count_current(const struct backup_set *s,
+                                     const struct catalog_entry *as)
+{
+	size_t n = 0;
+
+	for (size_t k = 0; k < s->count && s->members[k].address != NULL; k++)
+		for (size_t i = 0; i < s->snapshots.count; i++) {
+			const struct catalog one = {
+				s->snapshots.entries + i, 1,
+			};
+			const struct catalog_entry *en =
+				catalog_newest(&one, CATALOG_ELIGIBLE, NULL);
+
+			if (en != NULL && en->store == s->members[k].store &&
+			    en->history == as->history &&
+			    en->taken + SAME_SLOT_S >= as->taken) {
+				n++;
+				break;
+			}
+		}
+	return n;
 }

@@ -22,7 +22,7 @@ struct host_store {
 	struct json *listing;
 	const char *directory;          /* these two are part of the listing */
 	const struct json *files;
-	/* The last snapshot that was downloaded; commands open it repeatedly. */
+	/* The last downloaded snapshot; commands open it repeatedly. */
 	struct tempfile kept;
 	char kept_name[STORE_NAME_MAX + 1];
 };
@@ -87,7 +87,9 @@ static int read_catalog(struct catalog *out, struct store *s, struct err *e)
 		if (host_listing_entry(json_item(own->files, out->count),
 		                       &out->entries[out->count], e) < 0) {
 			catalog_clear(out);
-			return agent_bad_response(own->h, e);
+			(void)agent_bad_response(own->h, e);
+			own->h->err = *e;
+			return -1;
 		}
 	}
 	return 0;

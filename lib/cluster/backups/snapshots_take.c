@@ -3,8 +3,9 @@
 
 #include <stdio.h>
 
-#include "cluster/backups/snapshots.h"
+#include "backup/source/location.h"
 #include "cluster/hosts/agent.h"
+#include "cluster/plan/node_files_s3.h"
 
 struct request {
 	struct session *session;
@@ -60,7 +61,7 @@ static int take(struct fleet_host *h, void *arg, struct err *e)
 	struct memtar files = MEMTAR_INIT;
 	const struct agent o = {
 		.program = "lifeboat-snapshotd", .args = args,
-		.directory = SNAPSHOTS_DIR, .files = &files,
+		.directory = LOCATION_DIR, .files = &files,
 	};
 	int rc;
 

@@ -37,7 +37,6 @@ struct config_host {
 	_Bool resolved;                 /* the host uses systemd-resolved */
 	/* Discovered settings that override Lifeboat's own; NULL if unset. */
 	const char *peer_urls;          /* of the etcd member */
-	const char *snapshot_dir;       /* "" if the host has none */
 	const char *api_name;           /* in the API server's certificate */
 };
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/backups/snapshots.h"
+#include "backup/source/location.h"
 #include "cluster/engine/component.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/kube/drain.h"
@@ -250,7 +250,7 @@ static int stop_member(struct fleet_host *h, void *arg, struct err *e)
 		return -1;
 	if (m.has_container) {
 		warn_if_remains(p->session, h, m.is.data);
-		warn_if_remains(p->session, h, SNAPSHOTS_DIR);
+		warn_if_remains(p->session, h, LOCATION_DIR);
 	}
 	return 0;
 }
@@ -278,7 +278,7 @@ static int clear(struct fleet_host *h, void *arg, struct err *e)
 	char old[ETCD_PATHS_PATH + sizeof(DIR_SWAP_AREA)];
 	struct member m;
 
-	warn_if_remains(c->session, h, SNAPSHOTS_DIR);
+	warn_if_remains(c->session, h, LOCATION_DIR);
 	if ((h->node->roles & CONFIG_ETCD) != 0) {
 		if (member_find(c->session, h, &m, e) < 0)
 			return -1;

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "cluster/backups/snapshots.h"
+#include "backup/source/location.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/network_plugin.h"
 #include "cluster/engine/component.h"
@@ -161,7 +161,7 @@ static void begin_dirs(const struct uninstall *c, struct strvec *out)
 	}
 	/* The snapshots may be stored on etcd's disk, below its directory. */
 	if (!c->purge)
-		strvec_add(out, "--spare=" SNAPSHOTS_DIR);
+		strvec_add(out, "--spare=" LOCATION_DIR);
 }
 
 /* ---- images ---- */

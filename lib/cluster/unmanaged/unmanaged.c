@@ -76,7 +76,6 @@ static int describe_node(struct unmanaged *u, size_t i, struct err *e)
 	(void)snprintf(n->name, sizeof(n->name), "%s",
 	               json_text_at(j, "hostname"));
 	n->host.peer_urls = json_text_at(j, "etcd.peerUrls");
-	n->host.snapshot_dir = json_text_at(j, "snapshotDir");
 	/* kubeadm's certificates are not valid for "localhost". */
 	n->host.api_name = "kubernetes";
 	return 0;

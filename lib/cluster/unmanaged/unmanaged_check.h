@@ -13,7 +13,7 @@
  *	api             bindAddress, port, address, etcdServers
  *	admin           ca, cert, key
  *	certificates    a map from paths to the certificates in use
- *	daemon, snapshotDir
+ *	daemon
  *
  * The checks fail with ERR_REFUSED, or with ERR_USAGE for contradicting
  * options. */

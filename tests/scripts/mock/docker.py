@@ -74,14 +74,9 @@ def output_of(args):
     """What one of Lifeboat's programs prints."""
     if args[:2] == ["swap", "list"]:
         return read("restores.json") or "[]"
-    if args[:1] == ["list"]:
+    if args[:1] == ["backups"]:
         return subprocess.check_output(
-            [BUILD + "/lifeboat-snapshotd", *args[:2], "--dir=snapshots"],
-            text=True)
-    if args[:1] in (["way"], ["backups"]):
-        return subprocess.check_output(
-            [BUILD + "/lifeboat-onhost", args[0], "snapshots", *args[2:]],
-            text=True)
+            [BUILD + "/lifeboat-onhost", "backups", "snapshots"], text=True)
     if args[:1] in (["data-dir"], ["ask"]):
         with open("content.json") as f:
             return f.read()

@@ -120,7 +120,7 @@ static void a_restore_checks_every_member_first(void **state)
 	world.hosts[ETCD3].troubles = STAGES_OTHER_DATA;
 	scenario_expect_no_change(RESTORE, EXIT_DAMAGED, "staged data differs");
 	world.hosts[ETCD3].troubles = 0;
-	scenario_options.fail_at = "[\"list\",";
+	scenario_options.fail_at = "[\"backups\",";
 	scenario_expect_no_change("restore cluster latest", 1, "192.0.2.2");
 }
 

@@ -146,7 +146,7 @@ static void has_the_host_record_the_damage(void **state)
 	             "bs=1 seek=200 conv=notrunc status=none");
 	scenario_expect_no_change("restore cluster " SNAPSHOT " --dry-run",
 	                          EXIT_DAMAGED, "does not mark the snapshot");
-	scenario_expect("restore cluster " SNAPSHOT, EXIT_DAMAGED, "skips");
+	scenario_expect("restore cluster " SNAPSHOT, EXIT_DAMAGED, "damaged");
 	assert_int_equal(world.hosts[1].snapshots_verified, 1);
 }
 
@@ -168,9 +168,11 @@ static void restores_a_name_a_revision_or_a_time(void **state)
 	expect_revision("--at 2026-12-26T15:53:04Z", 27);
 	expect_revision("--at latest", 32);
 	scenario_expect_no_change("restore cluster --revision 33", EXIT_MISSING,
-	                          "the recovery window is");
+	                          "(revision 32)");
 	scenario_expect_no_change("restore cluster other", EXIT_MISSING,
-	                          "not found");
+	                          "'other'");
+	scenario_expect_no_change("restore cluster 2026", EXIT_MISSING,
+	                          "did you mean '" SNAPSHOT);
 }
 
 static void refuses_latest_while_etcd_has_quorum(void **state)
@@ -181,6 +183,42 @@ static void refuses_latest_while_etcd_has_quorum(void **state)
 	                          "etcd still has quorum");
 	scenario_expect_no_change("restore cluster latest --dir host0",
 	                          EXIT_REFUSED, "etcd still has quorum");
+}
+
+static void a_file_named_latest_is_restored_only_by_its_path(void **state)
+{
+	(void)state;
+	give_samples(0, "changes", "cp ../sample.db ../latest");
+	scenario_expect_no_change("restore cluster latest", EXIT_REFUSED,
+	                          "give ./latest");
+	expect_revision("./latest", 8);
+	expect_revision("--at latest", 32);
+	assert_int_equal(remove("latest"), 0);
+}
+
+static void a_damaged_base_is_recorded_and_replaced(void **state)
+{
+	(void)state;
+	give_samples(0, "changes", "printf xxxx | dd of=" SNAPSHOT ".tar.zst "
+	             "bs=1 seek=200 conv=notrunc status=none");
+	give_samples(1, "changes", "rm *.changes");
+	expect_revision(SNAPSHOT, 1);
+	scenario_expect("restore cluster --revision 20", 0, "to revision 20;");
+	assert_non_null(checks_output_has("/proc/"));
+	assert_int_equal(world.hosts[0].snapshots_verified, 1);
+	scenario_assert(checks_cluster_runs);
+}
+
+static void a_change_log_that_fails_is_not_left_out_unasked(void **state)
+{
+	(void)state;
+	give_samples(1, "changes", "true");
+	lose_quorum(20);
+	scenario_options.fail_at = ".changes";
+	scenario_expect("restore cluster latest --dry-run", 1, "--accept-loss");
+	scenario_options.fail_at = ".changes";
+	scenario_expect("restore cluster latest --dry-run --accept-loss", 0,
+	                "live etcd data revision 20");
 }
 
 static void latest_is_the_longest_change_log(void **state)
@@ -240,7 +278,7 @@ static void a_host_that_cannot_be_listed_is_not_skipped(void **state)
 	(void)state;
 	give_samples(1, "changes", "true");
 	lose_quorum(1);
-	scenario_options.fail_at = "[\"list\",";
+	scenario_options.fail_at = "[\"backups\",";
 	scenario_expect_no_change("restore cluster latest", 1, "192.0.2.1");
 }
 
@@ -251,8 +289,9 @@ static void latest_is_on_the_current_timeline(void **state)
 	give_samples(0, "restored", "true");
 	lose_quorum(1);
 	/* These old files have no timeline ID that would connect them. */
-	expect_revision("latest", 3);
-	assert_null(checks_output_has("the snapshot without the changes"));
+	scenario_expect("restore cluster latest --dry-run", EXIT_REFUSED,
+	                "--timeline 0-cd810762");
+	expect_revision("latest --accept-loss", 3);
 	expect_revision("20261226T175238Z-n1-r000000000003 --at latest "
 	                "--timeline 0-cd810762", 8);
 	expect_revision("--timeline 0-c393a9c8", 10);
@@ -266,14 +305,12 @@ static void refuses_a_revision_that_hosts_have_on_two_timelines(void **state)
 	give_samples(0, "restored", "rm *175238Z*");
 	give_samples(1, "restored", "rm *175230Z* *175231Z*");
 	scenario_expect_no_change("restore cluster --revision 6", EXIT_REFUSED,
-	                          "the target is ambiguous");
+	                          "revision 6 is ambiguous");
 }
 
 static const char *has_the_newest_data(void)
 {
-	/* It may fall back to an older state, but never in silence. */
-	return checks_output_has("revision 32;") == NULL ? NULL
-	       : checks_output_has("warning: cannot read the change log");
+	return checks_output_has("revision 32;");
 }
 
 static void choosing_the_source_survives_every_fault(void **state)
@@ -297,6 +334,9 @@ int main(void)
 		SCENARIO(has_the_host_record_the_damage),
 		SCENARIO(restores_a_name_a_revision_or_a_time),
 		SCENARIO(refuses_latest_while_etcd_has_quorum),
+		SCENARIO(a_file_named_latest_is_restored_only_by_its_path),
+		SCENARIO(a_damaged_base_is_recorded_and_replaced),
+		SCENARIO(a_change_log_that_fails_is_not_left_out_unasked),
 		SCENARIO(latest_is_the_longest_change_log),
 		SCENARIO(latest_is_a_survivor_with_newer_data),
 		SCENARIO(a_survivor_must_reach_the_change_log),

@@ -1,5 +1,7 @@
 /* unmanaged_test.c - commands with --ssh leave the hosts' configuration as it
  * was, wherever they fail or are killed. */
+#include <stdlib.h>
+
 #include "tests/unit/support/fake/checks.h"
 #include "util/base/wait.h"
 
@@ -423,9 +425,19 @@ static void a_replacement_without_quorum_suggests_a_restore(void **state)
 
 #define TEST(name) cmocka_unit_test_setup(name, reset)
 
+static void an_omitted_target_is_not_a_file_named_latest(void **state)
+{
+	(void)state;
+	assert_int_equal(system("cp sample.db latest"), 0);
+	scenario_expect_no_change("restore cluster --other-cluster" SSH,
+	                          EXIT_MISSING, "no verified snapshot");
+	assert_int_equal(system("rm latest"), 0);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(an_omitted_target_is_not_a_file_named_latest),
 		TEST(a_rollback_restarts_the_api_servers),
 		TEST(a_rollback_without_quorum_puts_all_manifests_back),
 		TEST(a_rollback_does_not_wait_for_an_impossible_quorum),

@@ -19,7 +19,8 @@ struct cluster {
 	struct status_host hosts[2];
 	struct divergence_one etcd[2];
 	struct nodes_one seen[2];
-	struct snapshots_one snapshot;
+	struct backup_set backups;
+	struct catalog_entry snapshot;
 	struct status_collect l;
 };
 
@@ -69,7 +70,7 @@ static void set_up(struct cluster *c)
 			.is = { .member_id = i + 1, .leader_id = 1 },
 		};
 	}
-	c->snapshot = (struct snapshots_one){ .taken = now - 3600 };
+	c->snapshot = (struct catalog_entry){ .taken = now - 3600 };
 	c->l.session.c.file = file;
 	c->l.session.c.nodes = c->nodes;
 	c->l.session.c.count = 2;
@@ -80,6 +81,7 @@ static void set_up(struct cluster *c)
 	c->l.has_api = 1;
 	c->l.nodes.list = c->seen;
 	c->l.nodes.count = 2;
+	c->l.backups = &c->backups;
 	c->l.newest = &c->snapshot;
 	c->l.first_end = now + 365 * DAY_S;
 }
@@ -241,12 +243,12 @@ static void unknown_is_not_reported_as_none(void **state)
 
 	(void)state;
 	set_up(&c);
-	c.l.snapshots.unknown = 1;
+	c.backups.unknown = 1;
 	expect(&c, "snapshots are unknown on 1 of 2 etcd hosts\n");
 	c.l.newest = NULL;
 	expect(&c, "snapshots are unknown on 1 of 2 etcd hosts\n"
 	       "there is no verified snapshot on the other hosts\n");
-	c.l.snapshots.unknown = 2;
+	c.backups.unknown = 2;
 	c.l.has_api = c.fleet[0].up = c.fleet[1].up = 0;
 	expect(&c, "the state of the API servers and nodes is unknown: ...\n"
 	       "snapshots are unknown: no etcd host could be queried\n");

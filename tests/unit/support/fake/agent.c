@@ -6,11 +6,12 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "backup/changelog/recovery_points.h"
-#include "backup/store/local_store.h"
+#include "backup/source/location.h"
 #include "backup/verify/verify.h"
+#include "cluster/backups/host_listing.h"
 #include "servers.h"
 #include "util/files/file.h"
+#include "util/formats/json_edit.h"
 
 #define DATA_DIR "/var/lib/etcd"
 
@@ -309,37 +310,27 @@ static int build_data_dir(struct program *p)
 
 /* ---- snapshots ---- */
 
-static int find_recovery_path(struct program *p)
+static int list_backups(struct program *p)
 {
-	const struct recovery_points_request w = {
-		.at_ms = strtoll(p->args[2], NULL, 10),
-		.revision = strtoull(p->args[3], NULL, 10),
-		.from = strtoull(p->args[4], NULL, 10),
-		.cluster_id = strtoull(p->args[5], NULL, 10),
-		.timeline = p->args[6][0] != '\0' ? p->args[6] : NULL,
-	};
-	struct catalog list = CATALOG_INIT;
+	const char *dir = p->host->snapshot_dir;
 	struct err e = ERR_INIT;
-	struct store *s = NULL;
-	int status = 0;
+	struct json *j = NULL;
 
-	if (local_store_open(&s, p->host->snapshot_dir, &e) < 0 ||
-	    catalog_read(&list, s, &e) < 0 ||
-	    recovery_points_print_path(s, &list, &w, &p->output, &e) < 0)
-		status = fail(p, e.kind, e.text);
-	catalog_clear(&list);
-	store_close(s);
-	return status;
+	if (host_listing_print(dir != NULL ? dir : "", &p->output, &e) < 0 ||
+	    json_parse_buf(&j, &p->output, &e) < 0 ||
+	    json_edit_set_text(j, "directory", LOCATION_DIR, &e) < 0)
+		return fail(p, e.kind, e.text);
+	buf_clear(&p->output);
+	json_print(j, &p->output, 0);
+	json_free(j);
+	return 0;
 }
 
 static int run_snapshotd(struct program *p)
 {
 	struct host *h = p->host;
 
-	if (is(p->args[0], "list")) {
-		buf_puts(&p->output,
-		         h->snapshot_list != NULL ? h->snapshot_list : "[]");
-	} else if (is(p->args[0], "verify")) {
+	if (is(p->args[0], "verify")) {
 		h->snapshots_verified++;
 	} else if ((h->troubles & SNAPSHOT_FAILS) != 0 ||
 	           !world_is_healthy(h, "etcd")) {
@@ -378,8 +369,8 @@ int agent_serve(struct program *p)
 		return clean(p);
 	if (is(command, "look"))
 		return print_facts(p);
-	if (is(command, "way"))
-		return find_recovery_path(p);
+	if (is(command, "backups"))
+		return list_backups(p);
 	/* The host has no custom files, firewall or network to clean up. */
 	if (is(command, "custom"))
 		buf_puts(&p->output, "[]");

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cluster/backups/snapshots.h"
+#include "backup/source/location.h"
 #include "servers.h"
 #include "util/base/clock.h"
 #include "util/files/file.h"
@@ -198,7 +198,7 @@ static int download(struct request *r)
 	if (world_is_below(path, "/host"))
 		path += strlen("/host");
 	base = strrchr(path, '/') + 1;
-	if (world_is_below(path, SNAPSHOTS_DIR) && r->host->snapshot_dir)
+	if (world_is_below(path, LOCATION_DIR) && r->host->snapshot_dir)
 		add_snapshot(&tar, r->host, base);
 	EACH(f, r->host->files)
 		if (f->path != NULL && world_is_below(f->path, path))

@@ -607,7 +607,6 @@ void scenario_give_snapshots(struct host *h, const char *directory)
 	(void)scenario_run(world_text("snapshot list --json --dir %s",
 	                              directory));
 	h->snapshot_dir = world_text("%s", directory);
-	h->snapshot_list = last_output;
 }
 
 int scenario_setup(void **state)

@@ -2,7 +2,6 @@
  * components. */
 #include <string.h>
 
-#include "cluster/backups/snapshots.h"
 #include "cluster/config/kubeadm.h"
 #include "servers.h"
 #include "util/formats/jsonout.h"
@@ -95,8 +94,6 @@ static int print_survey(struct program *p)
 	jsonout_bool(&o, "kubelet", 1);
 	jsonout_bool(&o, "stopped", stopped);
 	jsonout_bool(&o, "daemon", etcd->name != NULL);
-	if (h->snapshot_dir != NULL)
-		jsonout_str(&o, "snapshotDir", SNAPSHOTS_DIR);
 	if (etcd->name != NULL)
 		put_etcd(&o, h, etcd);
 	if (world_kubeadm(h, "kube-apiserver")->live.name != NULL) {

@@ -120,7 +120,6 @@ struct host {
 	struct swap swaps[SWAPS];
 	const char *encryption;         /* of an unmanaged API server */
 	const char *snapshot_dir;       /* a local directory, or NULL */
-	const char *snapshot_list;      /* its listing in JSON */
 	unsigned snapshots_taken, snapshots_verified;
 };
 

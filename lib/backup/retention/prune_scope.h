@@ -4,8 +4,8 @@
  * addresses get the ID of the cluster that was lost. The store's own catalog is
  * therefore grouped into timelines, and the snapshot directory only selects one
  * of them. A file is outside the scope whenever the evidence is in doubt. */
-#ifndef SNAPSHOTD_PRUNE_SCOPE_H
-#define SNAPSHOTD_PRUNE_SCOPE_H
+#ifndef RETENTION_PRUNE_SCOPE_H
+#define RETENTION_PRUNE_SCOPE_H
 
 #include "backup/catalog/catalog.h"
 
@@ -52,5 +52,10 @@ const char *prune_scope_exemption(const struct prune_scope *s, size_t i);
  * it, a new cluster that has outgrown a lost one would look like its
  * continuation. */
 _Bool prune_scope_marks_start(const struct prune_scope *s, size_t i);
+/* Return why the retention rules do not apply to the snapshot, or NULL. */
+const char *prune_scope_reason(const struct prune_scope *s, size_t i,
+                               _Bool deletes_named);
+/* Return the released wording of a reason, for the JSON field "spared". */
+const char *prune_scope_spared(const char *reason);
 
 #endif

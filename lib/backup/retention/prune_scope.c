@@ -1,8 +1,9 @@
 /* prune_scope.c - find this node's timeline among the files of a store. */
-#include "snapshotd/work/prune_scope.h"
+#include "backup/retention/prune_scope.h"
 
 #include <string.h>
 
+#include "backup/archive/name.h"
 #include "backup/catalog/recency.h"
 #include "backup/catalog/timeline_select.h"
 #include "backup/retention/retention.h"
@@ -232,4 +233,26 @@ _Bool prune_scope_marks_start(const struct prune_scope *s, size_t i)
 		accepts &= all[k].origin != TIMELINE_ACCEPTED;
 	}
 	return starts || accepts;
+}
+
+const char *prune_scope_reason(const struct prune_scope *s, size_t i,
+                               _Bool deletes_named)
+{
+	const struct catalog_entry *en = &s->list->entries[i];
+	const char *reason = prune_scope_exemption(s, i);
+
+	if (reason != NULL || !en->ours)
+		return reason;
+	if (name_is_given(en->name) && !deletes_named)
+		return "named";
+	return prune_scope_marks_start(s, i) ? "first of its timeline" : NULL;
+}
+
+const char *prune_scope_spared(const char *reason)
+{
+	if (reason != NULL && strcmp(reason, PRUNE_SCOPE_BEFORE_RESTORE) == 0)
+		return "of before a restore";
+	if (reason != NULL && strcmp(reason, PRUNE_SCOPE_OTHER_CLUSTER) == 0)
+		return "of another cluster";
+	return reason;
 }
