@@ -167,8 +167,8 @@ static int fail_empty(struct listing *j, const char *path, struct err *e)
 	if (j->pick.space == NULL || j->pick.word[0] != '\0')
 		return -1;
 	return err_hint(e, "if the namespace was deleted, 'lifeboat undelete "
-	                "-n %.63s' recovers it from the same location",
-	                j->pick.space);
+	                "-n %.63s' recovers it; add the location and key "
+	                "options that you gave here", j->pick.space);
 }
 
 int restore_cmd_ls(void *config, int argc, char **argv)

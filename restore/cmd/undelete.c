@@ -64,7 +64,7 @@ static void warn_half_deleted(const struct undelete *j,
 		(void)fprintf(stderr, "hint: use an earlier snapshot, or the "
 		              "revision before the first 'is being deleted' in "
 		              "'lifeboat log %s namespaces/%s'\n",
-		              j->m.d.in.path, name);
+		              j->q.refs[0].text, name);
 }
 
 static void check_namespaces(struct undelete *j)

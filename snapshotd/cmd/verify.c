@@ -126,20 +126,25 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 		(void)close(fd);
 }
 
-static void check_all(struct batch *b, const struct backup_set *set)
+/* Returns the number of snapshots. */
+static size_t check_all(struct batch *b, const struct backup_set *set)
 {
+	size_t count = 0;
+
 	for (size_t i = 0; i < set->snapshots.count && !settings_stop; i++) {
 		const struct catalog_entry *en = &set->snapshots.entries[i];
 		struct target t = { .entry = en };
 
+		if (!catalog_is_snapshot(en) && !catalog_is_unknown(en) &&
+		    en->kind != CATALOG_DAMAGED)
+			continue;
 		backup_set_file(set, en->store, en->name, &t.file);
-		if (catalog_is_snapshot(en) || catalog_is_unknown(en) ||
-		    en->kind == CATALOG_DAMAGED)
-			check_one(b, set->count > 1 ? t.file.label : en->name,
-			          &t);
+		check_one(b, set->count > 1 ? t.file.label : en->name, &t);
+		count++;
 	}
 	if (set->unknown > 0)
 		note_error(b, ERR_REMOTE);
+	return count;
 }
 
 /* A location, or no argument, stands for all of its snapshots. */
@@ -157,7 +162,14 @@ static int check_argument(struct batch *b, const char *arg, struct err *e)
 	    (ref->is_location && backup_set_list(ref->set, e) < 0))
 		return -1;
 	if (ref->is_location) {
-		check_all(b, ref->set);
+		if (check_all(b, ref->set) > 0)
+			return 0;
+		(void)err_set(e, ERR_MISSING, "no snapshots in '%.400s'",
+		              ref->set->label);
+		if (arg != NULL || l->hosts != NULL)
+			return -1;
+		/* Scripts verify the directory before its first snapshot. */
+		warnx("warning: %s", e->text);
 		return 0;
 	}
 	if (backup_ref_file(ref, &t.file, e) < 0 ||
