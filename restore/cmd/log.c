@@ -257,9 +257,9 @@ static int check_options(const struct settings *s, struct err *e)
 }
 
 /* A snapshot only stands for its location, but it has to exist. */
-static int find_log(struct query *j, const struct backup_ref *ref,
-                    struct err *e)
+static int find_log(struct query *j, const struct query_args *q, struct err *e)
 {
+	const struct backup_ref *ref = &q->refs[0];
 	struct snapshot_file file;
 
 	j->walk.set = j->keys.backups.set = ref->set;
@@ -268,8 +268,10 @@ static int find_log(struct query *j, const struct backup_ref *ref,
 	if (ref->set == NULL)
 		return err_set(e, ERR_MISSING, "cannot open '%s' or its "
 		               "directory", ref->text);
-	if (ref->set->announces && ref->kind == BACKUP_NEWEST)
-		notice_send(print_notice, "using the change logs in %s",
+	/* All logs are read, so only the location can have been a choice. */
+	if (q->locator.is_implicit &&
+	    (q->given == 0 || ref->set == q->locator.hosts))
+		notice_send(print_notice, "using the change logs of %s",
 		            ref->set->label);
 	return ref->kind == BACKUP_NAME ? backup_ref_file(ref, &file, e) : 0;
 }
@@ -291,7 +293,7 @@ static int prepare(struct query *j, struct query_args *q, struct err *e)
 	j->previous.keys.prefix = j->pick.prefix;
 	j->previous.keys.filter =
 		selector_filter_for(&j->pick, SELECTOR_FILTER_MATCHES);
-	return find_log(j, q->refs, e);
+	return find_log(j, q, e);
 }
 
 int restore_cmd_log(void *config, int argc, char **argv)

@@ -157,6 +157,8 @@ static int check_argument(struct batch *b, const char *arg, struct err *e)
 	/* A stored snapshot takes precedence over a file of the same name. */
 	l->is_implicit = arg != NULL && l->dir != NULL &&
 	                 l->destination == NULL &&
+	                 (access(arg, F_OK) == 0 ||
+	                  location_is_destination(&l->options, arg, e) == 1) &&
 	                 !locator_has_snapshot(l, arg, 0);
 	if (selection_find(&b->sel, arg, e) < 0 ||
 	    (ref->is_location && backup_set_list(ref->set, e) < 0))

@@ -164,7 +164,7 @@ no_leader() { [ "$(leader_of "$1")" = 0 ]; }
 		[ "$(results "$folder/bad.tar.zst" | grep -c different)" -eq 2 ]
 		[ "$verdict" = diverged ]
 		[[ "$stderr" == *"lifeboat-snapshotd: members hold different data; the snapshot is kept and marked diverged" ]]
-		run -0 "$snapshotd" verify --dir "$folder" latest
+		run -0 --separate-stderr "$snapshotd" verify --dir "$folder" latest
 		[[ "$output" == "latest: "*" verified: "* ]]
 		# A follower is read before the leader, and is then outvoted.
 		snap_to $bad "$(leader)"

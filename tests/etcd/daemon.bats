@@ -417,7 +417,7 @@ has_watchdog_pings() { # TIMES
 	echo "dir: $folder" >"$D/places.yml"
 	export LIFEBOAT_PLACES=$D/places.yml
 	run -0 "$restore" status latest
-	[[ $output == "latest: a Lifeboat archive"* ]]
+	[[ $output == "$folder/before-lunch.tar.zst: a Lifeboat archive"* ]]
 	run -0 "$restore" diff before-u latest
 	run -2 "$restore" status before
 	run -6 "$restore" status nothing

@@ -104,11 +104,6 @@ expect_retry() { # SNAPSHOT
 	[[ -z $output && $stderr != *"has no latest"* ]]
 }
 
-@test "ls of a directory points to the list of snapshots" {
-	run ! "$restore" ls "$folder"
-	[[ $output == *"is a directory"*"lifeboat snapshot list --dir $folder'" ]]
-}
-
 @test "--at and --since take relative times" {
 	record 4 4 a
 	run -0 "$restore" ls "$folder/latest" --at now

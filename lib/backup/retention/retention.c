@@ -425,11 +425,12 @@ static void redate(struct ranked *order, size_t count, int64_t now)
 {
 	for (int64_t next = now; count-- > 0; ) {
 		struct retention_entry *r = order[count].entry;
+		const int64_t date = taken(r);
 
-		if (recency_is_future(r->stored, taken(r)) &&
+		if (recency_is_future(r->stored, date) &&
 		    !recency_is_future(r->stored, next))
 			r->time = r->stored;
-		next = taken(r);
+		next = date;
 	}
 }
 

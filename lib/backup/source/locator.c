@@ -270,7 +270,7 @@ static int find_path(struct locator *l, const char *path,
 		return find_file(l, path, out, e);
 	}
 	/* A missing "etcd.db" must not select "etcd.db.old". */
-	if (has_extension(name))
+	if (has_extension(name) || (l->legacy && !is_latest))
 		return find_file(l, path, out, e);
 	if (find_in_parent(l, DIRECTORY, path, out, e) == 0)
 		return 0;
