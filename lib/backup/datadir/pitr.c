@@ -1,9 +1,49 @@
 /* pitr.c - try the paths to a recovery target until one works. */
 #include "backup/datadir/pitr.h"
 
+#include <string.h>
+
 #include "backup/changelog/recovery_faults.h"
 #include "backup/datadir/pitr_run.h"
+#include "util/base/clock.h"
 #include "util/base/escape.h"
+
+/* ---- the target ---- */
+
+_Bool pitr_is_asked(const struct pitr *m)
+{
+	return m->at != NULL || m->revision != 0;
+}
+
+int pitr_request(const struct pitr *m, struct recovery_points_request *out,
+                 struct err *e)
+{
+	*out = (struct recovery_points_request){
+		.revision = m->revision, .timeline = m->timeline,
+	};
+	if (m->at != NULL && m->revision != 0)
+		return err_set(e, ERR_USAGE,
+		               "--at and --revision cannot be combined");
+	/* The change log always ends slightly before now. */
+	if (m->at == NULL || strcmp(m->at, CATALOG_LATEST) == 0 ||
+	    strcmp(m->at, TIME_PARSE_NOW) == 0)
+		return 0;
+	return time_parse(m->at, clock_wall_ns() / CLOCK_MS, &out->at_ms,
+	                  e);
+}
+
+int pitr_fix_time(struct pitr *m, char text[TIME_PARSE_TEXT], struct err *e)
+{
+	struct recovery_points_request request;
+
+	if (pitr_request(m, &request, e) < 0)
+		return -1;
+	if (request.at_ms != 0) {
+		time_parse_format(request.at_ms, text);
+		m->at = text;
+	}
+	return 0;
+}
 
 /* ---- one attempt, which may return RECOVERY_FAULTS_AGAIN ---- */
 
@@ -128,7 +168,9 @@ static int choose_base(struct pitr_run *j, struct err *e)
 	char shown[ESCAPE_MAX];
 
 	if (j->ref->kind != BACKUP_NEWEST && only_timeline)
-		return pitr_refuse_timeline(j->ref->text, e);
+		return err_set(e, ERR_USAGE, "--timeline requires --at or "
+		               "--revision, or 'latest' instead of '%s'",
+		               j->ref->text);
 	if (j->ref->kind != BACKUP_NEWEST)
 		return backup_ref_file(j->ref, &j->base, e);
 	if (list_latest(j->set, &foreign, e) < 0)

@@ -38,11 +38,6 @@ int pitr_request(const struct pitr *m, struct recovery_points_request *out,
  * time such as "10m" does not move while the command runs. */
 int pitr_fix_time(struct pitr *m, char text[TIME_PARSE_TEXT], struct err *e)
 	MUST_USE;
-/* Set ERR_MISSING: the target is outside the recovery window of `where`. */
-int pitr_miss(const struct recovery_points_request *w, const char *where,
-              struct err *e);
-/* Set ERR_USAGE: --timeline alone cannot be used with the snapshot `name`. */
-int pitr_refuse_timeline(const char *name, struct err *e);
 
 /* Open the snapshot of `ref` like snapshot_file_open() or, if there is a
  * recovery target, build the database at that target.  `file` receives the

@@ -108,6 +108,20 @@ void pitr_report_result(struct pitr_run *j)
 
 /* ---- failures ---- */
 
+static int set_missed(const struct recovery_points_request *w,
+                      const char *where, struct err *e)
+{
+	char asked[TIME_PARSE_TEXT] = "the latest state";
+
+	if (w->revision != 0)
+		(void)snprintf(asked, sizeof(asked), "revision %" PRIu64,
+		               w->revision);
+	else if (w->at_ms != 0)
+		time_parse_format(w->at_ms, asked);
+	return err_set(e, ERR_MISSING, "%s: %s is outside the recovery window",
+	               where, asked);
+}
+
 static int fail_outside(const struct pitr_run *j, struct err *e)
 {
 	const char *path = j->ref->text;
@@ -123,7 +137,7 @@ static int fail_outside(const struct pitr_run *j, struct err *e)
 		                "'lifeboat daemon run' records one");
 	}
 	(void)snprintf(where, sizeof(where), "'%.290s'", path);
-	(void)pitr_miss(&j->request, where, e);
+	(void)set_missed(&j->request, where, e);
 	if (l->count == 0)
 		return err_hint(e, "no change log is stored with the snapshot; "
 		                "'lifeboat daemon run' records one");
