@@ -61,7 +61,7 @@ expect() { # NAMES ARG...
 	expect "shop a b" namespace shop -A --revision 4
 	expect "shop a b" cm -n shop --revision 4
 	expect "shop b" cm/b
-	[[ $stderr == "configmaps/b in namespace 'shop' was deleted at "* ]]
+	[[ $stderr == "using "*$'\n'"configmaps/b in namespace 'shop' was deleted at "* ]]
 	run -6 --separate-stderr lifeboat undelete -n shpo
 	[[ -z $output && $stderr == *"'shpo' is not in the change log or in any"* ]]
 

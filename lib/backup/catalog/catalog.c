@@ -1,30 +1,19 @@
-/* catalog.c - list, classify and select the snapshots in a store. */
+/* catalog.c - list and select the snapshots in a store. */
 #include "backup/catalog/catalog.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "backup/archive/archive_in.h"
-#include "backup/archive/archive_index.h"
-#include "backup/archive/manifest_parse.h"
 #include "backup/archive/name.h"
-#include "backup/catalog/consistency.h"
-#include "backup/catalog/consistency_pending.h"
+#include "backup/catalog/classify.h"
 #include "backup/catalog/dated_series.h"
 #include "backup/catalog/recency.h"
-#include "backup/catalog/sidecar.h"
 #include "backup/catalog/timeline_select.h"
-#include "backup/store/local_store.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/base/str.h"
 #include "util/base/suggest.h"
-#include "util/files/atomic_file.h"
-
-/* The number of bytes to fetch from each end of a remote file. */
-enum { PROBE_BYTES = 64 << 10 };
 
 static const struct {
 	const char *word;
@@ -51,311 +40,9 @@ _Bool catalog_is_snapshot(const struct catalog_entry *en)
 	return kinds[en->kind].usable;
 }
 
-static _Bool has_snapshot_name(const struct catalog_entry *en)
-{
-	return name_stem(en->name) < strlen(en->name) ||
-	       str_has_suffix(en->name, "_etcd");
-}
-
 _Bool catalog_is_unknown(const struct catalog_entry *en)
 {
-	return en->kind == CATALOG_UNREADABLE && has_snapshot_name(en);
-}
-
-static void note(struct catalog_entry *en, enum catalog_kind kind,
-                 enum verdict verdict, const char *text)
-{
-	en->kind = kind;
-	en->verdict = verdict;
-	(void)snprintf(en->note, sizeof(en->note), "%.*s",
-	               (int)strcspn(text, "\n"), text);
-}
-
-static void mark_foreign(struct catalog_entry *en, const char *text)
-{
-	note(en, CATALOG_FOREIGN, VERDICT_NOT_UNDERSTOOD, text);
-}
-
-/* Classify an entry after an error. A system error makes it unreadable, and a
- * refusal makes it foreign. It counts as damaged only if Lifeboat wrote it or
- * it is named like a snapshot. */
-static void classify_error(struct catalog_entry *en, const struct err *e)
-{
-	if (e->kind == ERR_SYS)
-		note(en, CATALOG_UNREADABLE, VERDICT_NOT_CHECKED, e->text);
-	else if (e->kind == ERR_REFUSED)
-		mark_foreign(en, e->text);
-	else if (en->ours || has_snapshot_name(en))
-		note(en, CATALOG_DAMAGED, VERDICT_DAMAGED, e->text);
-	else
-		mark_foreign(en, "not a snapshot");
-}
-
-static void from_manifest(struct catalog_entry *en, enum catalog_kind kind,
-                          const struct manifest *m)
-{
-	int64_t t;
-
-	en->kind = kind;
-	en->ours = 1;
-	en->timeline = m->timeline;
-	en->origin = m->origin;
-	en->timeline_differs = m->timeline_differs;
-	en->revision = m->revision;
-	en->revision_crc = m->revision_crc;
-	en->kube_uid_crc = m->kube_uid_crc;
-	en->raft_index = m->raft_index;
-	en->keys = m->live_keys;
-	if (m->hash_revision == m->revision) {
-		en->hash = m->hash;
-		en->hash_compact_revision = m->hash_compact_revision;
-	}
-	en->image_bytes = m->image_size;
-	en->cluster_id = en->history = m->cluster_id;
-	en->verdict = m->verdict;
-	en->early = manifest_is_deferred(m);
-	en->quorum = consistency_is_quorum(consistency_count(m, MANIFEST_EQUAL),
-	                                   m->member_count);
-	en->different = consistency_count(m, MANIFEST_DIFFERENT);
-	consistency_describe(m, en->note, sizeof(en->note));
-	if (m->node != NULL)
-		(void)snprintf(en->node, sizeof(en->node), "%s", m->node);
-	if (m->started != NULL && name_time(m->started, &t) != NULL) {
-		en->taken = t;
-		en->taken_by = CATALOG_BY_MANIFEST;
-	}
-}
-
-/* An archive from another program is a snapshot if its first entry is a
- * database. */
-static void inspect_packed(struct catalog_entry *en, int fd)
-{
-	struct archive_in *a = NULL;
-	const struct tar_entry *p = NULL;
-	struct err e = ERR_INIT;
-	int rc = archive_in_open(&a, fd, &e);
-
-	if (rc == 0 && archive_in_form(a) == FILE_TYPE_DB_PACKED) {
-		note(en, CATALOG_DATABASE, VERDICT_NOT_CHECKED, "compressed");
-		archive_in_close(a);
-		return;
-	}
-	if (rc == 0)
-		rc = archive_in_next(a, &p, &e);
-	if (rc < 0 && e.kind != ERR_CORRUPT)
-		classify_error(en, &e);
-	else if (rc < 0 || p->role == TAR_ENTRY_DATABASE)
-		note(en, CATALOG_NO_INDEX, VERDICT_NOT_CHECKED,
-		     "truncated or repacked; run 'lifeboat snapshot verify'");
-	else
-		mark_foreign(en, "archive from another program; check it with "
-		             "'lifeboat snapshot verify NAME'");
-	archive_in_close(a);
-}
-
-static void inspect_archive(struct catalog_entry *en, int fd)
-{
-	struct manifest m = MANIFEST_INIT;
-	struct err e = ERR_INIT;
-
-	if (manifest_parse_fast(&m, fd, &e) == 0) {
-		from_manifest(en, CATALOG_ARCHIVE, &m);
-	} else if (e.kind == ERR_MISSING) {
-		inspect_packed(en, fd);
-	} else if (e.kind == ERR_REFUSED) {
-		/* A newer version of Lifeboat wrote this archive. */
-		note(en, CATALOG_ARCHIVE, VERDICT_NOT_UNDERSTOOD, e.text);
-	} else {
-		en->ours = e.kind == ERR_CORRUPT;
-		classify_error(en, &e);
-	}
-	manifest_clear(&m);
-}
-
-/* In a zip that Lifeboat wrote, the manifest is the last entry. */
-static int inspect_members(struct catalog_entry *en, struct archive_in *a,
-                           struct err *e)
-{
-	struct manifest m = MANIFEST_INIT;
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	const struct tar_entry *p = NULL;
-	int rc;
-
-	while ((rc = archive_in_next(a, &p, e)) == 0 && p != NULL) {
-		if (p->role == TAR_ENTRY_DATABASE)
-			note(en, archive_in_form(a) == FILE_TYPE_RKE_ZIP
-			     ? CATALOG_RKE_ZIP : CATALOG_DATABASE,
-			     VERDICT_NOT_CHECKED, "");
-		else if (p->role == TAR_ENTRY_MANIFEST &&
-		         en->kind == CATALOG_RKE_ZIP &&
-		         archive_in_slurp(a, &text, e) == 0 &&
-		         manifest_parse(&m, text.data, text.len, e) == 0)
-			from_manifest(en, CATALOG_RKE_ZIP, &m);
-	}
-	manifest_clear(&m);
-	buf_close(&text);
-	return rc;
-}
-
-static void inspect_zip(struct catalog_entry *en, int fd)
-{
-	struct archive_in *a = NULL;
-	struct err e = ERR_INIT;
-
-	mark_foreign(en, "a zip without a snapshot");
-	if (archive_in_open(&a, fd, &e) < 0 ||
-	    inspect_members(en, a, &e) < 0)
-		classify_error(en, &e);
-	archive_in_close(a);
-}
-
-static void inspect_content(struct catalog_entry *en, int fd, _Bool remote)
-{
-	enum file_type form;
-	struct err e = ERR_INIT;
-
-	if (file_type_recognise(fd, &form, &e) < 0)
-		classify_error(en, &e);
-	else if (form == FILE_TYPE_RKE_ZIP && remote)
-		note(en, CATALOG_RKE_ZIP, VERDICT_NOT_CHECKED,
-		     "remote zip files are not inspected");
-	else if (form == FILE_TYPE_TAR_ZSTD || form == FILE_TYPE_ENCRYPTED)
-		inspect_archive(en, fd);
-	else if (form == FILE_TYPE_RKE_ZIP)
-		inspect_zip(en, fd);
-	else if (form == FILE_TYPE_DB)
-		note(en, CATALOG_DATABASE, VERDICT_NOT_CHECKED, "");
-	else if (form == FILE_TYPE_DB_BARE)
-		note(en, CATALOG_BARE, VERDICT_NOT_CHECKED, "");
-	else
-		inspect_packed(en, fd);
-}
-
-/* Fetch both ends of the file, and fetch more if the manifest is unusually
- * long. */
-static int open_ends(struct store *s, const struct store_item *i, int *out_fd,
-                     struct err *e)
-{
-	uint64_t want;
-	int fd;
-
-	if (store_open_ends(s, i, PROBE_BYTES, &fd, e) < 0)
-		return -1;
-	want = archive_index_reach(fd, i->size);
-	if (want > PROBE_BYTES && s->remote) {
-		(void)close(fd);
-		return store_open_ends(s, i, (size_t)want, out_fd, e);
-	}
-	*out_fd = fd;
-	return 0;
-}
-
-/* Apply the verification record. A corrupt record is reported but does not make
- * the snapshot damaged. An unreadable one may record damage, so the verdict is
- * unknown. */
-static void apply_sidecar(struct catalog_entry *en, struct store *s, int fd)
-{
-	const struct sidecar_finding *why;
-	struct err e = ERR_INIT;
-	char at[CLOCK_TEXT];
-	struct sidecar r;
-
-	if (sidecar_read(&r, s, en->name, &e) < 0) {
-		if (e.kind != ERR_MISSING && e.kind != ERR_CORRUPT) {
-			note(en, CATALOG_UNREADABLE, VERDICT_NOT_CHECKED,
-			     e.text);
-			en->ours = 0;   /* retention must leave it alone */
-		} else if (e.kind == ERR_CORRUPT && en->note[0] == '\0') {
-			note(en, en->kind, en->verdict, e.text);
-		}
-		return;
-	}
-	if (!sidecar_matches(&r, fd, en->size))
-		return;
-	en->restored = r.restored != 0;
-	en->history = recency_history(en->cluster_id, en->restored);
-	en->verdict = sidecar_judge(&r, en->verdict, &why);
-	if (why != &r.damage)
-		en->compared = en->verdict;
-	if (why == &r.compared) {
-		en->quorum |= why->quorum;
-		en->different = why->different;
-	}
-	if (why == NULL ||
-	    (en->verdict == VERDICT_VERIFIED && en->different == 0))
-		return;
-	clock_format_utc(why->at * CLOCK_NS, at);
-	(void)snprintf(en->note, sizeof(en->note), "%s (%s, %.10s)", why->text,
-	               why->by, at);
-}
-
-/* Classify a file that is not an auxiliary file. Returns false if it was not
- * found. */
-static _Bool inspect_file(struct catalog_entry *en, const struct store_item *i,
-                          struct store *s)
-{
-	struct err e = ERR_INIT;
-	struct name n;
-	int fd;
-
-	if (name_parse(en->name, &n)) {
-		en->taken = n.time;
-		en->taken_by = CATALOG_BY_NAME;
-		en->revision = n.revision;
-		(void)snprintf(en->node, sizeof(en->node), "%s", n.node);
-	}
-	if (open_ends(s, i, &fd, &e) < 0) {
-		note(en, CATALOG_UNREADABLE, VERDICT_NOT_CHECKED, e.text);
-		return e.kind != ERR_MISSING;
-	}
-	inspect_content(en, fd, s->remote);
-	en->compared = en->verdict;
-	if (en->sidecar_size > 0 && catalog_has_verdict(en))
-		apply_sidecar(en, s, fd);
-	(void)close(fd);
-	return 1;
-}
-
-/* Recognise auxiliary files: locks, pins, verification records, change logs,
- * and the state of drills and consistency checks. */
-static _Bool is_helper(const char *name)
-{
-	struct name n;
-
-	return name_parse_changelog(name, &n) || local_store_is_pin(name) ||
-	       store_is_sidecar(name, NULL) || consistency_pending_is(name) ||
-	       (name[0] == '.' && (str_has_suffix(name, ".lock") ||
-	                           str_has_suffix(name, ".lifeboat-part") ||
-	                           strcmp(name, TIMELINE_STATE_FILE) == 0 ||
-	                           strcmp(name, ".drill.json") == 0));
-}
-
-/* Returns false if the file was not found; the entry is then unreadable. */
-static _Bool fill(struct catalog_entry *en, const struct store_item *i,
-                  struct store *s)
-{
-	(void)memcpy(en->name, i->name, sizeof(en->name));
-	en->size = i->size;
-	en->mtime = en->taken = i->mtime;
-	en->taken_by = CATALOG_BY_MTIME;
-	en->pinned = i->pinned;
-	en->sidecar_size = i->sidecar_size;
-	en->verdict = en->compared = VERDICT_NOT_UNDERSTOOD;
-	if (is_helper(i->name))
-		en->kind = CATALOG_HELPER;
-	else if (i->type == STORE_DIR)
-		mark_foreign(en, "a directory");
-	else if (i->type == STORE_LINK)
-		mark_foreign(en, "a symbolic link (not followed)");
-	else if (i->type == STORE_SPECIAL)
-		mark_foreign(en, "not a regular file");
-	else if (atomic_file_is_leftover(i->name))
-		en->kind = CATALOG_LEFTOVER;
-	else if (str_has_suffix(i->name, ".part"))
-		mark_foreign(en, "incomplete file from another program");
-	else
-		return inspect_file(en, i, s);
-	return 1;
+	return en->kind == CATALOG_UNREADABLE && classify_is_named(en);
 }
 
 static int by_time(const void *a, const void *b)
@@ -415,13 +102,12 @@ static int read_listing(struct catalog *c, struct store *s,
 		return err_nomem(e);
 	}
 	for (size_t i = 0; known == NULL && i < l.count; i++)
-		if (!is_helper(l.items[i].name))
-			store_expect(s, &l.items[i], PROBE_BYTES, PROBE_BYTES);
+		classify_expect(s, &l.items[i]);
 	for (size_t i = 0; i < l.count; i++) {
 		struct catalog_entry en = { .size = 0 };
 
 		if ((known != NULL && fill_known(&en, &l.items[i], known)) ||
-		    fill(&en, &l.items[i], s) || strvec_has(gone, en.name)) {
+		    classify(&en, &l.items[i], s) || strvec_has(gone, en.name)) {
 			en.store = s;
 			c->entries[c->count++] = en;
 		} else {
@@ -467,7 +153,7 @@ int catalog_read_one(struct catalog_entry *out, struct store *s,
 	if (store_stat(s, name, &i, e) < 0)
 		return -1;
 	*out = (struct catalog_entry){ .store = s };
-	if (!fill(out, &i, s))
+	if (!classify(out, &i, s))
 		return err_set(e, ERR_MISSING, "%s", out->note);
 	return 0;
 }
@@ -617,7 +303,7 @@ int catalog_choose(const struct catalog *c, const char *name, const char *where,
  * file is judged by its name. */
 static _Bool may_be_ours(const struct catalog_entry *en)
 {
-	return en->ours || (catalog_has_verdict(en) && has_snapshot_name(en) &&
+	return en->ours || (catalog_has_verdict(en) && classify_is_named(en) &&
 	                    !name_is_k3s(en->name));
 }
 
@@ -776,6 +462,7 @@ const struct catalog_entry *catalog_newest_on(const struct catalog *c,
                                               const struct timelines_one *one,
                                               unsigned verdicts)
 {
+	const int64_t now = t->now_ms / 1000;
 	const struct catalog_entry *found = NULL;
 
 	for (size_t i = 0; i < c->count; i++) {
@@ -784,7 +471,9 @@ const struct catalog_entry *catalog_newest_on(const struct catalog *c,
 		if (t->items[i].timeline == one && en->ours &&
 		    catalog_is_usable(en) &&
 		    (verdicts & verdict_bits(en)) != 0 &&
-		    (found == NULL || en->revision >= found->revision))
+		    (found == NULL || en->revision > found->revision ||
+		     (en->revision == found->revision &&
+		      !recency_is_newer(found->taken, en->taken, now))))
 			found = en;
 	}
 	return found;
