@@ -56,6 +56,7 @@ JSON_INTERNAL = (
     "lib/cluster/hosts/service_pod.c",
     "lib/cluster/hosts/service_spec.c",
     "lib/backup/changelog/recovery_points.c",
+    "lib/cluster/backups/host_listing.c",
     "lib/cluster/certs/pki.c",
     "lib/cluster/certs/state*.c",
     "lib/cluster/config/yaml_json.c",

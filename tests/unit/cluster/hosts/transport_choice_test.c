@@ -27,7 +27,7 @@ static int open_host(struct err *e)
 {
 	const struct config c = { .unmanaged = 1 };
 	const struct config_node node = { .address = "127.0.0.1" };
-	struct fleet_host h = { .config = &c, .node = &node };
+	struct fleet_host h = { .config = &c, .node = &node, .exclusive = 1 };
 	int rc;
 
 	transport_choice_default(&h);
