@@ -332,12 +332,16 @@ static int fail_no_log(const struct log_walk *w, struct err *e)
 {
 	if (changelog_index_check_skipped(&w->points.changes, e) < 0)
 		return -1;
-	if (w->points.changes.count > 0)
-		return err_set(e, ERR_MISSING,
-		               "'%s' has no change log for timeline %s",
-		               w->set->label, w->timeline);
+	if (w->points.changes.count > 0) {
+		(void)err_set(e, ERR_MISSING,
+		              "'%s' has no change log for timeline %s",
+		              w->set->label, w->timeline);
+		return backup_set_miss(w->set, e);
+	}
 	(void)err_set(e, ERR_MISSING, "'%s' has no change log",
 	              w->set->label);
+	if (w->set->unknown > 0)
+		return backup_set_miss(w->set, e);
 	return err_hint(e, "'lifeboat daemon run' records one next to its "
 	                "snapshots");
 }

@@ -13,6 +13,9 @@ load mock/hosts
 	run -0 "$bin/lifeboat" diff latest latest --revision 3 \
 		--until 2026-12-26T15:52:59.600Z --cluster cluster.yml
 	[[ $output == *"configmaps/c4"$'\n'"2 added, 0 removed, 0 changed" ]]
+	# A host that is down may have a later revision.
+	MOCK_UNREACHABLE=$h2 run -1 "$bin/lifeboat" ls --revision 33 \
+		--cluster cluster.yml
 }
 
 @test "a signal during a download leaves no container on the host" {

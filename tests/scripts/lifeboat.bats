@@ -129,7 +129,7 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 		rm -r out
 	done
 	expect 0 "pinned one.tar.zst" lifeboat snapshot pin nas:latest -c c.yml
-	[[ $output == *"using the newest snapshot, one.tar.zst"* ]]
+	[[ $output == *"using the newest snapshot, nas:one.tar.zst"* ]]
 	expect 0 "unpinned one.tar.zst" lifeboat snapshot unpin s/one.tar.zst
 	expect 0 one lifeboat snapshot ls s
 	expect 0 one lifeboat snapshot list nas -c c.yml
@@ -137,7 +137,7 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	echo 'not a snapshot' >one
 	expect 0 "" lifeboat snapshot verify one --cluster cluster.yml
 	rm one
-	expect 6 "'one (from the hosts)'" lifeboat ls one pods --cluster cluster.yml
+	expect 6 "using $h1:one.tar.zst" lifeboat ls one pods --cluster cluster.yml
 	expect 2 "cannot be combined" lifeboat ls one -d s --cluster cluster.yml
 	expect 6 "snapshot directory 'gone' does not exist" lifeboat ls latest -d gone
 	expect 6 "there is also no snapshot 'eno' in 's'" lifeboat ls eno -c c.yml
@@ -171,7 +171,7 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	lifeboat log --dir "$MOCK_DIR/snapshots" 2>&1 | sed '$d' >want
 	[ "$(grep -c '^--- ' want)" -eq 2 ]
 	lifeboat log --cluster cluster.yml 2>&1 | sed '$d' | diff want -
-	MOCK_UNREACHABLE=$h1 expect 0 "the change logs on one host are unknown" \
+	MOCK_UNREACHABLE=$h1 expect 0 "cannot list $h1, which may have newer" \
 		lifeboat log latest --cluster cluster.yml
 	[[ $output == *"$(cat want)"* ]]
 	expect 0 "" lifeboat log --cluster cluster.yml --accept-new-hosts

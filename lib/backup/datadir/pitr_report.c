@@ -196,7 +196,8 @@ int pitr_report_unreachable(struct pitr_run *j, struct err *e)
 		return -1;
 	if (j->latest)
 		j->from = timeline->newest->last;
-	return fail_outside(j, e);
+	(void)fail_outside(j, e);
+	return backup_set_miss(j->set, e);
 }
 
 int pitr_report_incomplete(const struct pitr_run *j, struct err *e)

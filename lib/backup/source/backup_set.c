@@ -256,6 +256,11 @@ int backup_set_find(struct backup_set *s, const char *name,
 		return -1;
 	if (catalog_choose_to_read(&s->snapshots, name, s->label, out, e) == 0)
 		return 0;
+	return backup_set_miss(s, e);
+}
+
+int backup_set_miss(const struct backup_set *s, struct err *e)
+{
 	if (e->kind != ERR_MISSING || s->unknown == 0)
 		return -1;
 	e->kind = ERR_REMOTE;

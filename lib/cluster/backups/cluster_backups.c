@@ -1,6 +1,8 @@
 /* cluster_backups.c - build the backup set of a cluster. */
 #include "cluster/backups/cluster_backups.h"
 
+#include <stdio.h>
+
 #include "cluster/backups/host_store.h"
 #include "cluster/plan/node_files_s3.h"
 #include "util/process/interrupt_scope.h"
@@ -34,6 +36,8 @@ int cluster_backups_add(struct backup_set *s, struct session *session,
 	char url[NODE_FILES_S3_ADDRESS];
 	struct backup_set_member *bucket;
 
+	if (session->file != NULL)
+		(void)snprintf(s->label, sizeof(s->label), "%s", session->file);
 	s->hooks.prepare = query_hosts;
 	s->hooks.arg = session;
 	for (size_t i = 0; i < f->count; i++)
