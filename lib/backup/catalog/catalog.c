@@ -107,7 +107,8 @@ static int read_listing(struct catalog *c, struct store *s,
 		struct catalog_entry en = { .size = 0 };
 
 		if ((known != NULL && fill_known(&en, &l.items[i], known)) ||
-		    classify(&en, &l.items[i], s) || strvec_has(gone, en.name)) {
+		    classify(&en, &l.items[i], s) ||
+		    strvec_has(gone, en.name)) {
 			en.store = s;
 			c->entries[c->count++] = en;
 		} else {
