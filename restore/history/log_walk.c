@@ -5,8 +5,10 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "backup/catalog/timeline_select.h"
+#include "backup/changelog/recovery_clock.h"
 #include "backup/changelog/recovery_faults.h"
 #include "backup/changelog/recovery_unusable.h"
 #include "util/base/clock.h"
@@ -408,6 +410,39 @@ static int report_damage(struct log_walk *w, struct err *e)
 	return 0;
 }
 
+/* Each revision is read from one node only, so a wrong clock would move changes
+ * into or out of the period.  Leave out the node that the others outvote. */
+static int check_clocks(struct log_walk *w, const struct timelines_one *one,
+                        int64_t at_ms, struct err *e)
+{
+	struct changelog_index *l = &w->points.changes;
+	struct recovery_clock clock;
+	size_t kept = 0;
+	int rc;
+
+	if (at_ms == 0 || at_ms == INT64_MAX)
+		return 0;
+	do
+		rc = recovery_clock_choose(&w->points, one, at_ms, &clock, e);
+	while (rc == RECOVERY_FAULTS_AGAIN);
+	if (rc < 0 && e->kind != ERR_REFUSED)
+		return -1;
+	if (rc < 0)
+		notify(w, "warning: the nodes' clocks disagree, so changes may "
+		       "be missing from this period; use --from-revision");
+	if (rc < 0 || clock.outvoted == NULL)
+		return 0;
+	notify(w, "warning: the clock of %s disagrees with the other nodes, so "
+	       "its change log is not used", clock.outvoted);
+	for (size_t i = 0; i < l->count; i++)
+		if (recovery_points_timeline(&w->points,
+		                             &l->chains[i]) != one ||
+		    strcmp(l->chains[i].node, clock.outvoted) != 0)
+			l->chains[kept++] = l->chains[i];
+	l->count = kept;
+	return 0;
+}
+
 static int read_index(struct log_walk *w, struct err *e)
 {
 	w->points = (struct recovery_points)RECOVERY_POINTS_INIT;
@@ -442,6 +477,13 @@ int log_walk_open(struct log_walk *w, const struct log_walk_visitor *v,
 		return -1;
 	if (report_damage(w, e) < 0)
 		return -1;
+	for (size_t i = 0; i < w->points.timelines.count; i++) {
+		const struct timelines_one *one = w->points.timelines.list[i];
+
+		if (check_clocks(w, one, w->range.since_ms, e) < 0 ||
+		    check_clocks(w, one, w->range.until_ms, e) < 0)
+			return -1;
+	}
 	sort_chains(&w->points.changes);
 	return 0;
 }

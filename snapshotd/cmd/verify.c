@@ -4,15 +4,19 @@
 
 #include <err.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "backup/archive/snapshot_file.h"
 #include "backup/changelog/changelog_verify.h"
+#include "backup/changelog/recovery_path.h"
+#include "backup/changelog/recovery_unusable.h"
 #include "backup/keys/key_verify.h"
 #include "backup/verify/verify_print.h"
 #include "backup/verify/verify_record.h"
 #include "snapshotd/work/selection.h"
 #include "util/base/progress.h"
+#include "util/base/str.h"
 #include "util/cli/cli.h"
 #include "util/files/tempfile.h"
 
@@ -52,6 +56,35 @@ static void record(const struct target *t, const struct verify_report *r,
 		      e.text);
 }
 
+/* After a timeline's newest snapshot, intact files are not enough: a recovery
+ * must reach the last change.  Fails with the reason if it would not. */
+static int check_reach(struct backup_set *set, const struct catalog_entry *en,
+                       struct err *e)
+{
+	struct recovery_points *m = &set->points;
+	const struct timelines_one *timeline =
+		m->timelines.items[en - set->snapshots.entries].timeline;
+	const struct recovery_points_request w = {
+		.from = en->revision, .timeline = en->name,
+	};
+	struct recovery_path path = RECOVERY_PATH_INIT;
+	int rc;
+
+	if (timeline == NULL || timeline->abandoned || !catalog_is_usable(en) ||
+	    en->revision < timeline->newest->last)
+		return 0;
+	if (set->keys.count == 0)
+		m->changes.own = NULL;
+	rc = recovery_path_find(m, &w, &path, e);
+	m->changes.own = &set->keys;
+	if (rc == 0)
+		rc = recovery_unusable_check_newest(
+			m, timeline, path.found ? path.point.revision
+			                        : en->revision, 1, e);
+	recovery_path_clear(&path);
+	return rc;
+}
+
 /* Verify the change log from this snapshot up to the next one. */
 static int check_changes(struct batch *b, const struct catalog_entry *en,
                          const struct row_index *rows, struct verify_report *r,
@@ -67,8 +100,15 @@ static int check_changes(struct batch *b, const struct catalog_entry *en,
 		return err_wrap(e, "the change log after the snapshot");
 	r->changes.result = p.result;
 	(void)snprintf(r->changes.note, sizeof(r->changes.note), "%s", p.note);
-	if (p.result == MANIFEST_FAILED)
+	if (p.result == MANIFEST_FAILED) {
 		note_error(b, ERR_CORRUPT);
+	} else if (check_reach(set, en, e) < 0) {
+		r->changes.result = MANIFEST_FAILED;
+		(void)err_wrap(e, "the newest state cannot be recovered");
+		str_copy_upto(r->changes.note, sizeof(r->changes.note), e->text,
+		              strcspn(e->text, "\n"));
+		note_error(b, e->kind);
+	}
 	return 0;
 }
 

@@ -142,3 +142,14 @@ only_m1() { rm -r "$files"/{,.,.pieces/}*-m[23]-*; }
 	until_true grep -qw "$LAST" "$D/followed"
 	at_most 420 100
 }
+
+@test "a missing first segment does not hide the later ones" {
+	rm "$files"/.*-m1-*.first
+	snap_store
+	for each in "$files" s3://bucket/a; do reaches "$LAST" "$each"; done
+	only_m1
+	for each in "$files" s3://bucket/a; do
+		run -3 "$lifeboat" ls "$each/latest" ns "${key[@]}"
+		[[ $output == *"first segment is missing"*"--revision $((LAST - 3600))"* ]]
+	done
+}

@@ -30,6 +30,11 @@ put() { # NAME
 		"{\"apiVersion\":\"v1\",\"kind\":\"ConfigMap\",\"metadata\":{\"name\":\"$1\"}}"
 }
 
+follow() { # MEMBER FIRST LAST NODE [WRAPPER...]
+	"${@:5}" "$etcd_root/${BUILD:-build}/tests/etcd/follow" "$(etcd_url "$1")" \
+		"$folder" "${@:2:3}"
+}
+
 @test "one node's damaged or undecryptable files block no command" {
 	for node in a b; do
 		mkdir $node
@@ -82,8 +87,7 @@ put() { # NAME
 	for revision in 3 4; do
 		save --node a
 		put r$revision
-		"$etcd_root/${BUILD:-build}/tests/etcd/follow" "$(etcd_url live)" "$folder" \
-			$revision $revision a
+		follow live $revision $revision a
 	done
 	chmod 0 "$folder"/*3.changes
 	run -0 "${reader[@]}" lifeboat ls latest
@@ -104,9 +108,53 @@ put() { # NAME
 		'snapshot extract latest parts' 'snapshot verify latest' 'snapshot pin latest'; do
 		# shellcheck disable=SC2086  # several words
 		run -4 lifeboat $command
+		[[ $command != *extract* || $output == *"has no --timeline"* ]]
 		[[ $output == *"several clusters"*"of node new, 0 keys"* ]]
 	done
 	[[ $output =~ --timeline\ ([0-9a-f-]+):\ \'full ]]
 	run -0 lifeboat ls latest --timeline "${BASH_REMATCH[1]}"
 	[[ $output == *kept* ]]
+}
+
+@test "latest is refused if new nodes have left only change logs" {
+	save --node a
+	start replacement
+	etcd_ctl_at replacement put later 1
+	follow replacement 2 2 a
+	run -4 lifeboat ls latest
+	[[ $output =~ no\ usable\ snapshot.*--timeline\ ([0-9a-f-]+) ]]
+	run -0 lifeboat ls latest --timeline "${BASH_REMATCH[1]}"
+	[[ $output == *kept* ]]
+}
+
+@test "verify fails until a snapshot follows a gap" {
+	save --node a
+	put missed                              # 3
+	put recorded
+	follow live 4 4 a
+	run -4 lifeboat snapshot verify latest
+	[[ $output == *"newest state cannot be recovered"*gap* ]]
+	save --node a
+	lifeboat snapshot verify
+}
+
+@test "a slow clock does not hide changes from log" {
+	local pids=() since
+
+	snap_need_preload
+	save --node a
+	for node in a b c; do
+		[ $node = a ] && offset=-120 || offset=+0
+		follow live 3 4 $node env FAKETIME_DONT_FAKE_MONOTONIC=1 faketime -f $offset 3>&- &
+		pids+=($!)
+	done
+	put before
+	for node in a b c; do until_true compgen -G "$folder/*-$node-*.changes"; done
+	sleep 1
+	since=$(date +%s)
+	sleep 2.1                               # more than the clocks' tolerance
+	put wanted
+	wait "${pids[@]}"
+	run -0 lifeboat log --since "$since"
+	[[ $output == *"clock of a disagrees"*wanted* ]]
 }

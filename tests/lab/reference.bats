@@ -45,7 +45,8 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 	damage m3
 	expect 0 snapshot list --ssh "$ssh_hosts"
 	[[ $output == *-m1-* && $output == *-m2-* && $output == *-m3-* ]]
-	expect 0 get latest secrets/login -n shop --ssh "$ssh_hosts" "${identity[@]}"
+	expect 0 get latest secrets/login -n shop --show-secrets \
+		--ssh "$ssh_hosts" "${identity[@]}"
 	[[ $output == *"$(printf password-of-shop | base64)"* ]]
 	on m1 '! ls -d /var/lib/lifeboat-reader.*'
 

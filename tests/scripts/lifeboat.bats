@@ -142,10 +142,10 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 6 "snapshot directory 'gone' does not exist" lifeboat ls latest -d gone
 	expect 6 "there is also no snapshot 'eno' in 's'" lifeboat ls eno -c c.yml
 	expect 6 "cannot open 'gone/file'" lifeboat log gone/file
-	expect 2 "'tape' is not defined" lifeboat ls latest --destination tape -c c.yml
+	expect 2 "unknown destination 'tape'" lifeboat ls latest --destination tape -c c.yml
 	expect 2 "neither a directory nor a URL" lifeboat ls latest --destination "file://$PWD/s"
 	TMPDIR=gone expect 1 "set TMPDIR" lifeboat ls s/one.tar.zst
-	expect 2 "different locations" lifeboat snapshot pin s/one nas:one -c c.yml
+	expect 2 "different locations" lifeboat snapshot delete s/one nas:one -c c.yml
 }
 
 @test "a key or a namespace given as a snapshot gets a hint" {

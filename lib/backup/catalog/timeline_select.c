@@ -184,10 +184,30 @@ find_dissent(const struct timelines *t, const struct timelines_one *current)
 	return NULL;
 }
 
+/* New nodes have no ID in common with those that they replace.  If only their
+ * change logs are usable, nothing but the time shows that `current` ended. */
+static const struct timelines_one *
+find_bare_successor(const struct timelines *t,
+                    const struct timelines_one *current)
+{
+	for (size_t i = t->count; i-- > 0; ) {
+		const struct timelines_one *one = t->list[i];
+
+		if (one->newest == NULL && !one->abandoned &&
+		    one->until_ms > current->until_ms &&
+		    !recency_is_future(one->from_ms / 1000, t->now_ms / 1000) &&
+		    !recency_is_future(current->until_ms / 1000,
+		                       one->from_ms / 1000))
+			return one;
+	}
+	return NULL;
+}
+
 static int check_current(const struct timelines *t,
                          const struct timelines_one *one, struct err *e)
 {
 	const struct timelines_item *dissent = find_dissent(t, one);
+	const struct timelines_one *later = find_bare_successor(t, one);
 	char id[TIMELINE_TEXT];
 
 	if (timeline_select_check_loss(t, e) < 0)
@@ -198,6 +218,14 @@ static int check_current(const struct timelines *t,
 		              "snapshot yet", timeline_format(one->id, id));
 		hint_earlier(t, one, e);
 		return -1;
+	}
+	if (later != NULL) {
+		(void)err_set(e, ERR_REFUSED, "the newest backups have no "
+		              "usable snapshot; they are from a restored etcd "
+		              "or from another cluster");
+		hint_timeline(later, e);
+		return err_hint(e, "for the state before them, use --timeline "
+		                "%s", timeline_format(one->id, id));
 	}
 	if (dissent == NULL)
 		return 0;

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/store/segments.h"
 #include "backup/store/store_window.h"
 #include "util/base/array.h"
 #include "util/files/file.h"
@@ -337,6 +338,21 @@ int changelog_index_relink(struct changelog_index *l, struct err *e)
 	return 0;
 }
 
+static int skip_orphans(struct changelog_index *l, struct store *s,
+                        const struct store_list *all, struct err *e)
+{
+	struct store_list orphans = STORE_LIST_INIT;
+	struct err why = ERR_INIT;
+	int rc = segments_find_orphans(s, all, &orphans, e);
+
+	(void)err_set(&why, ERR_CORRUPT, "its first segment is missing; the "
+	              "others are in " SEGMENTS_DIR);
+	for (size_t i = 0; rc == 0 && i < orphans.count; i++)
+		rc = changelog_index_skip(l, s, orphans.items[i].name, &why, e);
+	store_list_clear(&orphans);
+	return rc;
+}
+
 int changelog_index_add(struct changelog_index *l, struct store *s,
                         struct err *e)
 {
@@ -350,6 +366,8 @@ int changelog_index_add(struct changelog_index *l, struct store *s,
 			             0);
 	for (size_t i = 0; rc == 0 && i < all.count; i++)
 		rc = add_file(l, s, &all.items[i], e);
+	if (rc == 0)
+		rc = skip_orphans(l, s, &all, e);
 	store_list_clear(&all);
 	l->sources++;
 	return rc;

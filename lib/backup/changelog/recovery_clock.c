@@ -236,6 +236,15 @@ static int decide(struct vote *v, struct recovery_clock *out, struct err *e)
 	if (winner == NULL)
 		return refuse(v, e);
 	*out = winner->clock;
+	/* A slow clock's log ends before the time, yet has later revisions. */
+	for (size_t i = 0; i < v->count; i++) {
+		const struct changelog_index_chain *c =
+			v->voters[i].clock.chain;
+
+		if (c->until_ms < v->at_ms - BEFORE_MS &&
+		    c->last > winner->reading.highest)
+			out->outvoted = c->node;
+	}
 	return 0;
 }
 

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "backup/catalog/recency.h"
+#include "backup/store/segments.h"
 #include "util/files/file.h"
 
 /* ---- placing a file by its name ---- */
@@ -176,7 +177,9 @@ static _Bool log_may_be_later(const struct newest *n, struct store *store,
 
 	if (r.last <= n->revision)
 		return 0;
-	if (is_damaged && store_open(store, name, &fd, &unreadable) == 0) {
+	if (is_damaged &&
+	    (store_open(store, name, &fd, &unreadable) == 0 ||
+	     segments_open_last(store, name, &fd, &unreadable) == 0)) {
 		was_read = find_last_section(fd, &s, &rest);
 		(void)close(fd);
 	}

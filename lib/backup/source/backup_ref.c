@@ -73,8 +73,13 @@ int backup_ref_file(const struct backup_ref *ref, struct snapshot_file *out,
 	found = find_unlisted(ref, out, e);
 	if (found != 0)
 		return found < 0 ? -1 : 0;
-	if (backup_set_find(ref->set, ref->name, &en, e) < 0)
+	if (backup_set_find(ref->set, ref->name, &en, e) < 0) {
+		if (e->kind == ERR_REFUSED && ref->kind == BACKUP_NEWEST &&
+		    ref->set->is_listed && ref->set->announces)
+			(void)err_wrap(e, "name a snapshot, since this command "
+			               "has no --timeline");
 		return -1;
+	}
 	backup_set_file(ref->set, en->store, en->name, out);
 	report(ref, en, out->label);
 	return 0;

@@ -179,7 +179,8 @@ int location_open(struct store **out, const struct location_options *o,
 	if (rc == 0)
 		rc = err_set(e, ERR_USAGE, "unknown destination '%.200s': use "
 		             "a name from 'destinations' in snapshotd.yml, a "
-		             "path or a URL", text);
+		             "URL, or a path with a slash, such as ./%.100s",
+		             text, text);
 	else if (rc == 1)
 		rc = destination_open(out, &dest, NULL, o->stop, e);
 	destination_clear(&dest);

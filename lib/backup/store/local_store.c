@@ -166,7 +166,7 @@ static int list_segments(struct store *s, const char *directory,
 
 	if (parent >= 0) {
 		str_copy_upto(name, sizeof(name), inner, strcspn(inner, "/"));
-		dir = openat(parent, name, flags);
+		dir = openat(parent, name[0] != '\0' ? name : ".", flags);
 	}
 	if (dir >= 0) {
 		rc = list_directory(dir, out, e);

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/store/segments.h"
 #include "util/base/clock.h"
 #include "util/base/str.h"
 #include "util/net/url.h"
@@ -83,6 +84,17 @@ static void add_item(struct listing *j)
 	j->etag[0] = j->version[0] = '\0';
 }
 
+/* Subdirectories are listed only where each stands for a file's segments. */
+static void on_prefix(struct listing *j, const char *text)
+{
+	copy_name(j, text);
+	if (!str_has_suffix(j->prefix, SEGMENTS_DIR "/") ||
+	    !str_has_suffix(j->key, "/"))
+		return;
+	j->key[strlen(j->key) - 1] = '\0';
+	add_item(j);
+}
+
 /* `field` is the path below the element of an object. */
 static void on_field(struct listing *j, const char *field, const char *text)
 {
@@ -111,7 +123,7 @@ static void on_name(void *arg, const char *path, const char *text)
 
 	j->one.deleted = strcmp(path, "DeleteMarker") == 0;
 	if (strcmp(path, "CommonPrefixes/Prefix") == 0)
-		copy_name(j, text);
+		on_prefix(j, text);
 	else if ((field = str_skip_prefix(path, "Contents")) != NULL ||
 	         (field = str_skip_prefix(path, "Version")) != NULL ||
 	         (field = str_skip_prefix(path, "DeleteMarker")) != NULL)

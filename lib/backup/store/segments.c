@@ -321,6 +321,101 @@ int segments_open(struct store *s, const char *name, int *out_fd, struct err *e)
 	return tempfile_keep(&t, rc, out_fd, e);
 }
 
+/* ---- orphans ---- */
+
+/* Fails with ERR_MISSING if there is no segment after the first. */
+static int find_last(struct store *s, const char *name, struct segment *out,
+                     struct err *e)
+{
+	struct store_list all = STORE_LIST_INIT;
+	char path[SEGMENTS_PATH];
+	int rc = 0;
+
+	*out = (struct segment){ .at = 0 };
+	(void)snprintf(path, sizeof(path), SEGMENTS_DIR "/%s/", name);
+	if (segments_are_possible(s, name))
+		rc = s->ops->list_segments(s, path, &all, e);
+	for (size_t i = 0; i < all.count; i++)
+		if (offset_of(&all.items[i]) > out->at)
+			*out = (struct segment){
+				offset_of(&all.items[i]), all.items[i].size,
+			};
+	store_list_clear(&all);
+	if (rc == 0 && out->at == 0)
+		return err_set(e, ERR_MISSING, "'%s' has no segments", name);
+	return rc;
+}
+
+/* Returns 1 for an orphan.  The file may also be newer than the listing.  One
+ * that is older than all other change logs is what a prune has left. */
+static int is_orphan(struct store *s, const struct store_list *files,
+                     const char *name, struct err *e)
+{
+	struct store_item item;
+	const char *oldest = NULL;
+	struct segment last;
+
+	for (size_t i = 0; i < files->count; i++) {
+		const char *other = files->items[i].name;
+
+		if (strcmp(other, name) == 0)
+			return 0;
+		if (oldest == NULL && str_has_suffix(other, LOG))
+			oldest = other;
+	}
+	if (!segments_are_possible(s, name) ||
+	    (oldest != NULL && strcmp(name, oldest) < 0) ||
+	    store_stat(s, name, &item, e) == 0)
+		return 0;
+	if (e->kind == ERR_MISSING && find_last(s, name, &last, e) == 0)
+		return 1;
+	return e->kind == ERR_MISSING ? 0 : -1;
+}
+
+int segments_find_orphans(struct store *s, const struct store_list *files,
+                          struct store_list *out, struct err *e)
+{
+	struct err why = ERR_INIT;
+	size_t count = 0;
+	int rc = 0;
+
+	if (s->ops->list_segments != NULL &&
+	    s->ops->list_segments(s, SEGMENTS_DIR "/", out, &why) < 0 &&
+	    why.kind != ERR_MISSING)
+		rc = -1;
+	for (size_t i = 0; rc >= 0 && i < out->count; i++) {
+		rc = is_orphan(s, files, out->items[i].name, &why);
+		if (rc > 0)
+			out->items[count++] = out->items[i];
+	}
+	out->count = count;
+	if (rc >= 0)
+		return 0;
+	*e = why;
+	return -1;
+}
+
+int segments_open_last(struct store *s, const char *name, int *out_fd,
+                       struct err *e)
+{
+	struct buf data = BUF_INIT(STORE_READ_MAX);
+	struct tempfile t = TEMPFILE_INIT;
+	char path[SEGMENTS_PATH];
+	struct segment last;
+	int rc;
+
+	if (find_last(s, name, &last, e) < 0)
+		return -1;
+	segments_path(name, last.at, path);
+	rc = s->ops->range(s, path, 0, last.len, &data, e);
+	if (rc == 0)
+		rc = tempfile_open(&t, NULL, e);
+	if (rc == 0)
+		rc = tempfile_write(&t, 0, data.data, data.len, e);
+	buf_close(&data);
+	return tempfile_keep(&t, rc, out_fd, e);
+}
+
 /* ---- deleting ---- */
 
 static int remove_some(struct store *s, const struct segments *f, size_t from,

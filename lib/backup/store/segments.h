@@ -12,7 +12,7 @@
  * segments, so that it sees damage instead of a shorter file.
  *
  * The functions that read fail with ERR_MISSING if the file has no segments, or
- * if they have been merged. Only store.c and the backends use this module. */
+ * if they have been merged. */
 #ifndef STORE_SEGMENTS_H
 #define STORE_SEGMENTS_H
 
@@ -45,5 +45,13 @@ int segments_read_tail(struct store *s, const char *name,
                        struct store_reader *r, struct err *e) MUST_USE;
 /* Delete all segments. Returns 1, or 0 if there are none, or -1. */
 int segments_remove(struct store *s, const char *name, struct err *e) MUST_USE;
+
+/* An orphan is a file of which only later segments exist.  Find those that the
+ * listing `files` lacks.  Call store_list_clear() even on failure. */
+int segments_find_orphans(struct store *s, const struct store_list *files,
+                          struct store_list *out, struct err *e) MUST_USE;
+/* Open the last segment of an orphan. */
+int segments_open_last(struct store *s, const char *name, int *out_fd,
+                       struct err *e) MUST_USE;
 
 #endif
