@@ -148,6 +148,8 @@ only_m1() { rm -r "$files"/{,.,.pieces/}*-m[23]-*; }
 	snap_store
 	for each in "$files" s3://bucket/a; do reaches "$LAST" "$each"; done
 	only_m1
+	etcd_kill store                         # it caches its listings
+	snap_store
 	for each in "$files" s3://bucket/a; do
 		run -3 "$lifeboat" ls "$each/latest" ns "${key[@]}"
 		[[ $output == *"first segment is missing"*"--revision $((LAST - 3600))"* ]]
