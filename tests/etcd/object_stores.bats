@@ -56,6 +56,7 @@ matches_local() { # NAME
 }
 
 @test "a copy succeeds although the store is busy or loses a response" {
+	long "it waits for many retries"
 	start_minio
 	for each in busy late lost halting mute cut locked; do
 		start_peer $each

@@ -71,6 +71,7 @@ refused() { # EXIT TEXT
 }
 
 @test "SSH works with another port, a bastion host, an agent or an inline key" {
+	long "one check for each way to connect"
 	"$lab" ssh root@w1 "/usr/sbin/sshd -p 2222
 		iptables -I INPUT -s 192.168.0.10 -p tcp --dport 22 -j DROP"
 	sed -i 's/hostname_override: w1/&, port: 2222/' cluster.yml
@@ -222,6 +223,7 @@ other_docker() { # OLD NEW...
 }
 
 @test "an unreachable host and an invalid image archive are reported" {
+	long "it waits for timeouts"
 	"$lab" kill w1
 	refused 1 "all hosts must be reachable to create a cluster"
 	"$lab" start w1
