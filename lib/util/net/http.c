@@ -77,15 +77,16 @@ static CURLM *new_multi(void)
 	return m;
 }
 
-/* Return a copy of `path` if libcurl can read the file again. Without it,
+/* Remember `path` if libcurl can read the file again. Without it,
  * `shares_ca` has no effect. */
-static char *copy_if_regular(const char *path)
+static int keep_ca_file(struct http *h, const char *path, struct err *e)
 {
 	struct stat st;
 
 	if (path == NULL || stat(path, &st) < 0 || !S_ISREG(st.st_mode))
-		return NULL;
-	return strdup(path);
+		return 0;
+	h->ca_file = strdup(path);
+	return h->ca_file == NULL ? err_nomem(e) : 0;
 }
 
 struct http *http_new(const struct http_options *o, struct err *e)
@@ -112,8 +113,9 @@ struct http *http_new(const struct http_options *o, struct err *e)
 	if (h->id.ca.len == 0)
 		h->ca_bundle = ca_bundle_find(
 			curl_version_info(CURLVERSION_NOW)->cainfo);
-	h->ca_file = copy_if_regular(h->id.ca.len > 0 ? o->ca_file
-	                                              : h->ca_bundle);
+	if (keep_ca_file(h, h->id.ca.len > 0 ? o->ca_file : h->ca_bundle,
+	                 e) < 0)
+		goto fail;
 	return h;
 fail:
 	http_free(h);
