@@ -30,11 +30,13 @@ struct s3_cache_object {
 	TAILQ_ENTRY(s3_cache_object) all, filled, queue;
 };
 
+TAILQ_HEAD(s3_cache_list, s3_cache_object);
+
 struct s3_cache {
 	void *by_key;                   /* for tsearch() */
 	/* All objects; those with bytes, least recently used first; and those
 	 * that will be read, in that order. */
-	TAILQ_HEAD(, s3_cache_object) all, filled, queue;
+	struct s3_cache_list all, filled, queue;
 	size_t bytes;
 	_Bool keeps_bytes;              /* set by s3_cache_expect() */
 };

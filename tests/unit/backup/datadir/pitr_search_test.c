@@ -189,7 +189,8 @@ static void logs_with_different_data_are_not_joined(void **state)
 static void an_earlier_state_must_be_requested(void **state)
 {
 	for (enum fault f = MISSING; f <= WRONG_KEY; f++)
-		for (int in_last = 0; in_last <= (f != MISSING); in_last++) {
+		for (int in_last = 0; in_last < (f == MISSING ? 1 : 2);
+		     in_last++) {
 			assert_int_equal(reset(state), 0);
 			RECORD("a", 0, INTACT, f, in_last ? MISSING : INTACT);
 			RECORD("b", 0, INTACT, MISSING, MISSING);
