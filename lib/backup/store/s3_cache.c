@@ -115,7 +115,7 @@ void s3_cache_begin_listing(struct s3_cache *c, const char *prefix)
 {
 	struct s3_cache_object *o;
 
-	TAILQ_FOREACH(o, &c->all, all) {
+	for (o = TAILQ_FIRST(&c->all); o != NULL; o = TAILQ_NEXT(o, all)) {
 		const char *name = str_skip_prefix(o->key, prefix);
 
 		o->unlisted = name != NULL && strchr(name, '/') == NULL;
