@@ -189,7 +189,16 @@ static const char *span(int64_t s, char out[24])
 RETENTION_RULES(X)
 #undef X
 
-/* Keep the newest round in each of the last `many` periods. `period` formats
+/* Do at least two clocks agree on the date of the round at `first`? */
+static _Bool is_confirmed(const struct series *l, size_t first)
+{
+	return first + 1 < round_end(l, first) &&
+	       l->v[first].time - l->v[first + 1].time <= RETENTION_ROUND_S &&
+	       !retention_is_same_node(l->v[first].node, l->v[first + 1].node);
+}
+
+/* Keep the newest round in each of the last `many` periods. A single snapshot
+ * may be misdated, so also keep the newest confirmed round. `period` formats
  * the name of the period that contains a time. */
 static void keep_periods(struct series *l, uint64_t many,
                          size_t (*period)(const struct tm *tm, char *out,
@@ -197,6 +206,7 @@ static void keep_periods(struct series *l, uint64_t many,
 {
 	char last[sizeof(l->v->rule)] = "", name[sizeof(l->v->rule)];
 	size_t end = 0;
+	_Bool has_confirmed = 0;
 
 	l->by_period |= many > 0;
 	for (size_t i = 0; i < l->n; i++) {
@@ -212,6 +222,11 @@ static void keep_periods(struct series *l, uint64_t many,
 			many--;
 			(void)strcpy(last, name);
 			end = round_end(l, i);
+			has_confirmed = 0;
+		}
+		if (!has_confirmed && is_confirmed(l, i)) {
+			end = round_end(l, i);
+			has_confirmed = 1;
 		}
 		if (i < end)
 			(void)strcpy(l->v[i].rule, name);

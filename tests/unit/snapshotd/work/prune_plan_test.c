@@ -263,6 +263,24 @@ static void a_wrong_clock_neither_adds_nor_keeps_rounds(void **state)
 	}
 }
 
+/* A copy that was written again no longer shows when it first arrived. */
+static void a_lone_snapshot_does_not_end_its_day(void **state)
+{
+	struct cluster c = { .series = 10, .revision = 100 };
+
+	(void)state;
+	rules = (struct retention_rules){ .daily = 3 };
+	run_rounds(&c, 1);
+	c.skew_s[1] = -7 * HOUR;
+	run_rounds(&c, 1);
+	files[NODES].mtime += 11 * HOUR;
+	c.skew_s[1] = 0;
+	run_rounds(&c, 3);
+	assert_int_equal(files[NODES - 1].taken, START + 12 * HOUR + 40);
+	run_rounds(&c, 2);
+	assert_int_equal(bucket.count, 3 * NODES);
+}
+
 static void last_node_prunes_alone_but_not_after_a_jump(void **state)
 {
 	struct cluster c = { .series = 10, .revision = 100 };
@@ -290,6 +308,7 @@ int main(void)
 		TEST(unreadable_start_does_not_join_timelines),
 		TEST(one_wrong_clock_deletes_nothing),
 		TEST(a_wrong_clock_neither_adds_nor_keeps_rounds),
+		TEST(a_lone_snapshot_does_not_end_its_day),
 		TEST(last_node_prunes_alone_but_not_after_a_jump),
 	};
 
