@@ -401,6 +401,8 @@ static int find_timeline(struct capture *f, struct err *e)
 		.dir = f->task->settings->dir, .client = f->client,
 		.endpoint = f->endpoint, .log = &f->last,
 		.log_differs = f->chain == CHAIN_DIVERGED,
+		.will_compare = f->chain == CHAIN_CONTINUES &&
+		                f->last.last_crc != 0,
 	};
 
 	return timeline_follow_find(&t, &f->recorder.o.timeline,
@@ -415,7 +417,7 @@ int capture_resume(struct capture *f, struct err *e)
 		return 0;
 	if (capture_watch_checkpoint(f, e) < 0 || resume(f, e) < 0)
 		return -1;
-	/* If resume() found that etcd's history differs from the change log,
-	 * determine the timeline again with that knowledge. */
-	return f->chain == CHAIN_DIVERGED ? find_timeline(f, e) : 0;
+	/* Unless etcd's rows continue the change log, determine the timeline
+	 * again with that knowledge. */
+	return f->chain != CHAIN_CONTINUES ? find_timeline(f, e) : 0;
 }

@@ -53,7 +53,8 @@ int timeline_follow_find(const struct timeline_follow *f,
 	if (timeline_is_set(seen) && s.cluster_id == cluster_id &&
 	    now.revision >= reached && !timeline_contradicts(s.position, now) &&
 	    !(own_log && f->log_differs) &&
-	    !timeline_state_has_returned(&s, reached, now)) {
+	    ((own_log && f->will_compare) ||
+	     !timeline_state_has_returned(&s, reached, now))) {
 		*out = seen;
 		*out_resumed = s.resumed;
 		return 0;

@@ -50,6 +50,12 @@ static _Bool rows_differ(const struct take_facts *f, const struct manifest *m,
 	return expected != 0 && crc != 0 && crc != expected;
 }
 
+static _Bool rows_match(const struct take_facts *f, const struct manifest *m,
+                        uint64_t revision, uint32_t expected)
+{
+	return expected != 0 && revision_crc(f, m, revision) == expected;
+}
+
 static struct timeline_position position(const struct manifest *m)
 {
 	return (struct timeline_position){ m->revision, m->raft_index };
@@ -63,11 +69,13 @@ static _Bool is_new_timeline(const struct timeline_stamp *s,
 
 	if (!timeline_is_set(old->id) || old->cluster_id != m->cluster_id ||
 	    f->confirmed_revision < reached(s) ||
-	    timeline_state_has_returned(old, reached(s), position(m)))
+	    timeline_contradicts(old->position, position(m)) ||
+	    rows_differ(f, m, old->position.revision, old->revision_crc) ||
+	    rows_differ(f, m, s->logged, s->logged_crc))
 		return 1;
-	return timeline_contradicts(old->position, position(m)) ||
-	       rows_differ(f, m, old->position.revision, old->revision_crc) ||
-	       rows_differ(f, m, s->logged, s->logged_crc);
+	return timeline_state_has_returned(old, reached(s), position(m)) &&
+	       !rows_match(f, m, old->position.revision, old->revision_crc) &&
+	       !rows_match(f, m, s->logged, s->logged_crc);
 }
 
 /* Return true if the snapshot contains the last revision of an earlier
@@ -80,8 +88,8 @@ static _Bool has_earlier_data(const struct timeline_stamp *s,
 	for (size_t i = 0; i < s->snapshots->count; i++) {
 		const struct catalog_entry *en = &s->snapshots->entries[i];
 
-		if (en->revision_crc != 0 && en->origin != TIMELINE_RESET &&
-		    en->revision_crc == revision_crc(f, m, en->revision))
+		if (en->origin != TIMELINE_RESET &&
+		    rows_match(f, m, en->revision, en->revision_crc))
 			return 1;
 	}
 	return 0;

@@ -40,8 +40,8 @@ int timeline_state_begin(struct timeline_state *s, uint64_t reached,
 /* Is etcd, now at `p`, back on the preceding timeline? That happens if its old
  * data directory is mounted again, or if the watched member was damaged and has
  * been replaced. Only revisions and Raft indexes are compared, because
- * compaction may have removed the rows. `reached` is as for
- * timeline_state_begin(). */
+ * compaction may have removed the rows. If the caller can compare rows, they
+ * take precedence. `reached` is as for timeline_state_begin(). */
 _Bool timeline_state_has_returned(const struct timeline_state *s,
                                   uint64_t reached, struct timeline_position p);
 /* Store `*s` durably if the record still has the ID `seen`, and return 0.

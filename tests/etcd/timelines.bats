@@ -240,6 +240,28 @@ wipe() {
 	is "a b c d" "$folder/latest"
 }
 
+@test "an emptied etcd that outgrows the lost data unobserved has not returned to it" {
+	put a b c d e f
+	save
+	wipe
+	put k1
+	start_daemon
+	until_true has_snapshots 2
+	put k2
+	until_true is_logged k2
+	stop_daemon
+	put k{3..20}
+	cp -a "$folder" "$D/copy"
+
+	folder=$D/copy save
+	[[ $stderr == *"etcd lost its data"* ]]
+	start_daemon
+	until_true is_logged k20
+	run ! logged changes-missed
+	metric_is data_lost 1
+	is "a b c d e f" "$folder/latest" --timeline 1
+}
+
 @test "the operator can accept a reset" {
 	mkdir "$D/nas"
 	put a b c
