@@ -120,7 +120,7 @@ static int run(const struct settings *s, const struct rescue_options *options,
 	return rescue_has_loss(o.report) ? fail_with_loss(s, &o, e) : 0;
 }
 
-/* An argument that is no existing path names a snapshot.  Move those from
+/* An argument that is not an existing path names a snapshot.  Move those from
  * `argv` to `stored`. */
 static int find_snapshots(struct locator *l, int argc, char **argv,
                           struct snapshot_file *stored,

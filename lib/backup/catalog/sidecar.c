@@ -256,16 +256,24 @@ static int load_record(struct store *s, const char *name, struct sidecar *out,
 	return 0;
 }
 
+static int begin_update(struct store *s, const char *name, struct sidecar *out,
+                        struct err *e)
+{
+	if (load_record(s, name, out, e) == 0)
+		return 0;
+	(void)err_wrap(e, "cannot update the verification record of '%s'",
+	               name);
+	return -1;
+}
+
 int sidecar_add(struct store *s, const char *name,
                 const struct sidecar_finding *f, struct err *e)
 {
 	struct sidecar_finding *at;
 	struct sidecar r;
 
-	if (load_record(s, name, &r, e) < 0)
-		return err_wrap(e,
-		                "cannot update the verification record of '%s'",
-		                name);
+	if (begin_update(s, name, &r, e) < 0)
+		return -1;
 	at = f->verdict == VERDICT_DAMAGED ? &r.damage : &r.compared;
 	*at = *f;
 	copy_text(at->text, sizeof(at->text), f->text);
@@ -278,10 +286,8 @@ int sidecar_restored(struct store *s, const char *name, struct err *e)
 {
 	struct sidecar r;
 
-	if (load_record(s, name, &r, e) < 0)
-		return err_wrap(e,
-		                "cannot update the verification record of '%s'",
-		                name);
+	if (begin_update(s, name, &r, e) < 0)
+		return -1;
 	if (r.restored != 0)
 		return 0;
 	r.restored = clock_wall_ns() / CLOCK_NS;
@@ -292,10 +298,8 @@ int sidecar_clear_damage(struct store *s, const char *name, struct err *e)
 {
 	struct sidecar r;
 
-	if (load_record(s, name, &r, e) < 0)
-		return err_wrap(e,
-		                "cannot update the verification record of '%s'",
-		                name);
+	if (begin_update(s, name, &r, e) < 0)
+		return -1;
 	/* This also removes a stale record of an earlier file with this
 	 * name. */
 	if (r.compared.by[0] == '\0' && r.restored == 0)

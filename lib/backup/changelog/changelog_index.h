@@ -101,7 +101,7 @@ int changelog_index_head(struct store *s, const struct store_item *i,
 int changelog_index_read(struct changelog_index *l, struct store *s,
                          struct err *e) MUST_USE;
 /* The two steps of changelog_index_read(), for several stores: add each, then
- * find the chains.  A chain lies in one store. */
+ * find the chains.  A chain never spans stores. */
 int changelog_index_add(struct changelog_index *l, struct store *s,
                         struct err *e) MUST_USE;
 int changelog_index_link(struct changelog_index *l, struct err *e) MUST_USE;

@@ -92,7 +92,7 @@ int database_extract_inspect(struct database_extract *in, struct err *e)
  * describes the database. A database that has lost data (member_db.h) counts as
  * damaged unless the loss is accepted. */
 int database_extract_judge(struct database_extract *in, struct err *e) MUST_USE;
-/* After any failure `why`: if it lies with the snapshot, and others may replace
+/* After any failure `why`: if the snapshot caused it, and others may replace
  * that, return true.  The caller then closes `in` and starts again. */
 _Bool database_extract_reject(const struct database_extract *in,
                               const struct backup_ref *ref,
