@@ -23,8 +23,8 @@ static int verify_copy(const struct atomic_file *file, const char *name,
 	int rc = verify_file(file->fd, &options, &report, e);
 
 	if (rc == 0 && !report.ok)
-		rc = err_set(e, ERR_CORRUPT, "snapshot '%s' is %s; no file was "
-		             "written", name, verdict_word(report.verdict));
+		rc = err_set(e, ERR_CORRUPT, "snapshot '%s' is %s, and was not "
+		             "saved", name, verdict_word(report.verdict));
 	verify_clear(&report);
 	return rc;
 }
@@ -42,6 +42,7 @@ static void output_path(const char *output, const char *name,
 		(void)snprintf(out, PATH_MAX, "%s", output);
 }
 
+/* Returns 1 if the snapshot is at fault, and -1 if the output is. */
 static int save(const struct snapshot_file *from, const char *output,
                 struct err *e)
 {
@@ -50,12 +51,16 @@ static int save(const struct snapshot_file *from, const char *output,
 	int fd, rc = -1;
 
 	if (snapshot_file_open(from, NULL, &fd, e) < 0)
-		return -1;
+		return 1;
 	output_path(output, from->name, path);
 	if (atomic_file_open_path(&to, path, 0600, e) < 0 ||
-	    snapshot_file_copy(fd, &to, e) < 0 ||
-	    verify_copy(&to, from->label, e) < 0 ||
-	    atomic_file_publish_as(&to, to.name, e) < 0)
+	    snapshot_file_copy(fd, &to, e) < 0)
+		goto out;
+	if (verify_copy(&to, from->label, e) < 0) {
+		rc = 1;
+		goto out;
+	}
+	if (atomic_file_publish_as(&to, to.name, e) < 0)
 		goto out;
 	(void)printf("%s: %s from %s\n", path,
 	             units_format_bytes(to.size, size),
@@ -67,12 +72,26 @@ out:
 	return rc;
 }
 
+static int fetch(const struct backup_ref *ref, const char *output,
+                 struct err *e)
+{
+	struct snapshot_file from;
+	int rc;
+
+	if (backup_ref_file(ref, &from, e) < 0)
+		return -1;
+	do
+		rc = save(&from, output, e);
+	while (rc > 0 && backup_ref_next_copy(ref, &from, e));
+	return rc == 0 ? 0 : -1;
+}
+
 int provision_cmd_fetch(void *config, int argc, char **argv)
 {
 	static char here[] = BACKUP_FLAGS_CLUSTER;
 	const struct settings *s = config;
 	struct backup_flags flags = s->backups;
-	struct snapshot_file from;
+	struct backup_ref ref;
 	struct err e = ERR_INIT;
 	struct locator l;
 	int rc;
@@ -84,9 +103,9 @@ int provision_cmd_fetch(void *config, int argc, char **argv)
 	flags.store = &s->store;
 	l = backup_flags_locator(&flags, 0, cli_notice);
 	(void)interrupt_by_signal();
-	rc = locator_find_file(&l, argv[0], &from, &e);
+	rc = locator_find(&l, argv[0], &ref, &e);
 	if (rc == 0)
-		rc = save(&from, argc > 1 ? argv[1] : s->output, &e);
+		rc = fetch(&ref, argc > 1 ? argv[1] : s->output, &e);
 	locator_close(&l);
 	return rc == 0 ? 0 : provision_fail(&e);
 }

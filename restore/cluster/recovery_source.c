@@ -177,7 +177,7 @@ static _Bool tries_another(const struct recovery *r, const struct err *why)
 {
 	return (why->kind != ERR_REFUSED || r->identity != NULL ||
 	        r->ref.kind == BACKUP_NEWEST) &&
-	       pitr_reject(&r->ref, &r->from, why);
+	       backup_ref_reject(&r->ref, &r->from, why);
 }
 
 int recovery_source_open(struct recovery *r, struct pitr target, struct err *e)

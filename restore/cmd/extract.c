@@ -102,14 +102,54 @@ static void name_node(int fd)
 	manifest_clear(&m);
 }
 
-static int unpack(const struct settings *s, const struct snapshot_file *file,
+static int read_through(int fd, struct err *e)
+{
+	struct archive_in *a = NULL;
+	const struct tar_entry *p = NULL;
+	const void *data;
+	int rc = archive_in_open(&a, fd, e);
+
+	while (rc == 0 && (rc = archive_in_next(a, &p, e)) == 0 && p != NULL)
+		for (size_t len = 1; rc == 0 && len > 0; )
+			if (archive_in_read(a, &data, &len, e) < 0 ||
+			    interrupt_check(e) < 0)
+				rc = -1;
+	archive_in_close(a);
+	return rc;
+}
+
+/* Find damage before any file is written, so that two copies are never mixed.
+ * The last copy is opened even if it is damaged: some files may be intact. */
+static int open_best(const struct backup_ref *ref, const char *identity,
+                     struct snapshot_file *file, int *out_fd, struct err *e)
+{
+	if (backup_ref_file(ref, file, e) < 0)
+		return -1;
+	for (;;) {
+		if (snapshot_file_open(file, identity, out_fd, e) < 0) {
+			if (!backup_ref_next_copy(ref, file, e))
+				return -1;
+			continue;
+		}
+		if (ref->kind == BACKUP_FILE || read_through(*out_fd, e) == 0)
+			return 0;
+		(void)err_wrap(e, "'%s'", file->label);
+		if (e->kind != ERR_CORRUPT ||
+		    !backup_ref_next_copy(ref, file, e))
+			return 0;
+		(void)close(*out_fd);
+	}
+}
+
+static int unpack(const struct settings *s, const struct backup_ref *ref,
                   const char *dir, struct err *e)
 {
 	struct archive_in *a = NULL;
 	const struct tar_entry *p = NULL;
 	struct strvec seen = STRVEC_INIT;
 	_Bool created = 0;
-	int fd = -1, rc = snapshot_file_open(file, s->identity, &fd, e);
+	struct snapshot_file file;
+	int fd = -1, rc = open_best(ref, s->identity, &file, &fd, e);
 
 	if (rc < 0)
 		return -1;
@@ -134,20 +174,20 @@ static int unpack(const struct settings *s, const struct snapshot_file *file,
 	if (rc < 0 && created)
 		(void)rmdir(dir);       /* fails if files were extracted */
 	return rc == 0 || e->kind == ERR_REFUSED || e->kind == ERR_STOPPED ? rc
-	       : err_wrap(e, "'%s'", file->label);
+	       : err_wrap(e, "'%s'", file.label);
 }
 
 int restore_cmd_extract(void *config, int argc, char **argv)
 {
 	struct locator l = settings_locator(config);
-	struct snapshot_file file;
+	struct backup_ref ref;
 	struct err e = ERR_INIT;
 	int rc = 0;
 
 	(void)argc;
 	(void)interrupt_by_signal();
-	if (locator_find_file(&l, argv[0], &file, &e) < 0 ||
-	    unpack(config, &file, argv[1], &e) < 0)
+	if (locator_find(&l, argv[0], &ref, &e) < 0 ||
+	    unpack(config, &ref, argv[1], &e) < 0)
 		rc = restore_fail(&e);
 	locator_close(&l);
 	interrupt_end();

@@ -60,12 +60,12 @@ lost_leader() { etcdctl endpoint status -w fields | grep -qx '"Leader" : 0'; }
 	[[ $output != *"no API server responds"* ]]
 }
 
-@test "log reads the bucket if no host can be reached" {
+start_bucket() { # FILE...
 	store=$("$root/scripts/object-store" --list) ||
 		skip "there is no object store; see scripts/object-store"
 	port=$(etcd_ports 1)
 	mkdir -p store/bucket
-	cp "$root"/tests/data/released/6c1e28a/changes/* store/bucket
+	cp "$@" store/bucket
 	make_pki "$PWD/pki"
 	RCLONE_CONFIG=rclone.conf "$store/rclone" serve s3 --addr "127.0.0.1:$port" \
 		--auth-key known,secret --cert pki/server.crt --key pki/server.key \
@@ -76,6 +76,25 @@ lost_leader() { etcdctl endpoint status -w fields | grep -qx '"Leader" : 0'; }
 		endpoint: '127.0.0.1:$port', bucket_name: bucket, access_key: known,
 		secret_key: secret, custom_ca: $(jq -Rs . pki/ca.crt)}}}}" |
 		tr '\t' ' ' >>cluster.yml
+}
+
+@test "a snapshot that is damaged on all hosts is read from the bucket" {
+	start_bucket "$MOCK_DIR/snapshots/one.tar.zst"
+	printf damage | dd of="$MOCK_DIR/snapshots/one.tar.zst" bs=1 seek=600 conv=notrunc
+	revision=$(jq .revision "$MOCK_DIR/content.json")
+	for command in 'snapshot fetch one fetched' 'snapshot extract one extracted' \
+		'ls one' "restore data-dir one --revision $revision --data-dir data"; do
+		# shellcheck disable=SC2086  # a list of words
+		run -0 "$bin/lifeboat" $command --cluster cluster.yml
+		[[ $output == *warning:*"using s3://bucket/one.tar.zst"* ]]
+	done
+	cmp fetched "$archive"
+	"$bin/lifeboat" snapshot extract "$archive" intact
+	diff -r extracted intact
+}
+
+@test "log reads the bucket if no host can be reached" {
+	start_bucket "$root"/tests/data/released/6c1e28a/changes/*
 	"$bin/lifeboat" log --json store/bucket >want
 	[ -s want ]
 	MOCK_UNREACHABLE="$h1 $h2 $h3" run -0 --separate-stderr \

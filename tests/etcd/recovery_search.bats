@@ -80,6 +80,25 @@ follow() { # MEMBER FIRST LAST NODE [WRAPPER...]
 	[[ $output == *--identity* ]]
 }
 
+@test "fetch and extract replace the newest snapshot only with one of its revision" {
+	damage() { printf xxxx | dd of="$folder/$1.tar.zst" bs=1 seek=300 conv=notrunc; }
+	save --name a-older --node a
+	put later
+	save --name b-twin --node b
+	save --name c-newest --node c
+	damage c-newest
+	for command in fetch extract; do
+		run -0 lifeboat snapshot $command latest $command
+		[[ $output == *warning:*c-newest*"using $folder/b-twin"* ]]
+	done
+	cmp fetch "$folder/b-twin.tar.zst"
+	[ "$(jq -r .node extract/manifest.json)" = b ]
+	damage b-twin
+	run -3 lifeboat snapshot extract latest partial
+	run -3 lifeboat snapshot fetch latest none
+	[[ $output == *"name it: 'a-older.tar.zst'"* && ! -e none ]]
+}
+
 @test "an unreadable change log blocks only the requests that need it" {
 	local reader=()
 

@@ -424,7 +424,7 @@ _Bool database_extract_reject(const struct database_extract *in,
                               const struct err *why)
 {
 	return in->is_stored && in->has_failed &&
-	       pitr_reject(ref, &in->file, why);
+	       backup_ref_reject(ref, &in->file, why);
 }
 
 void database_extract_warnings(const struct database_extract *in,

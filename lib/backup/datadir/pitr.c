@@ -47,31 +47,13 @@ int pitr_fix_time(struct pitr *m, char text[TIME_PARSE_TEXT], struct err *e)
 
 /* ---- one attempt, which may return RECOVERY_FAULTS_AGAIN ---- */
 
-_Bool pitr_reject(const struct backup_ref *ref,
-                  const struct snapshot_file *file, const struct err *why)
-{
-	struct backup_set *s = ref->set;
-	const struct catalog_entry *copy, *en =
-		ref->kind != BACKUP_FILE ? backup_set_entry(s, file) : NULL;
-	struct err none = ERR_INIT;     /* the caller then reports `why` */
-
-	if (en == NULL || !catalog_is_usable(en) ||
-	    !recovery_faults_exclude_snapshot(&s->points, &s->snapshots, en,
-	                                      why))
-		return 0;
-	/* Hosts may have different snapshots under one name. */
-	return ref->kind == BACKUP_NEWEST ||
-	       (catalog_choose(&s->snapshots, ref->name, "", &copy,
-	                       &none) == 0 && catalog_is_usable(copy) &&
-	        copy->cluster_id == en->cluster_id &&
-	        copy->revision == en->revision);
-}
-
 static int load(struct pitr_run *j, struct err *e)
 {
 	if (pitr_replay_load(j, e) == 0)
 		return 0;
-	return pitr_reject(j->ref, &j->base, e) ? RECOVERY_FAULTS_AGAIN : -1;
+	if (backup_ref_reject(j->ref, &j->base, e))
+		return RECOVERY_FAULTS_AGAIN;
+	return -1;
 }
 
 static int find_path(struct pitr_run *j, struct err *e)
@@ -126,9 +108,11 @@ static int try_named(struct pitr_run *j, struct err *e)
 	const struct catalog_entry *en = backup_set_entry(j->set, &j->base);
 	const int rc = load(j, e);
 
-	if (rc == RECOVERY_FAULTS_AGAIN &&
-	    backup_ref_file(j->ref, &j->base, e) < 0)
-		return -1;
+	if (rc == RECOVERY_FAULTS_AGAIN) {
+		recovery_faults_report(&j->set->points, j->notice, NULL);
+		if (backup_ref_file(j->ref, &j->base, e) < 0)
+			return -1;
+	}
 	if (rc != 0)
 		return rc;
 	j->request.from = j->from;
@@ -221,9 +205,7 @@ static int search(struct pitr_run *j, struct err *e)
 		return -1;
 	if (!j->latest && !pitr_is_asked(j->m))
 		return 0;
-	if (read_index(j, e) < 0)
-		return -1;
-	for (;;) {
+	while (read_index(j, e) == 0) {
 		const int rc = j->latest ? try_latest(j, e) : try_named(j, e);
 
 		if (rc != RECOVERY_FAULTS_AGAIN)
@@ -231,6 +213,7 @@ static int search(struct pitr_run *j, struct err *e)
 		database_close(j->d);
 		*j->d = settings;
 	}
+	return -1;
 }
 
 /* Reach the target.  Unless that sets `j->fd` or fills `j->d->subset`, the
@@ -273,7 +256,7 @@ int pitr_open(const struct pitr *m, const struct backup_ref *ref,
 		if (j.fd >= 0 || m->skips_download ||
 		    snapshot_file_open(file, identity, out_fd, e) == 0)
 			return 0;
-	} while (pitr_reject(ref, file, e));
+	} while (backup_ref_reject(ref, file, e));
 	return -1;
 }
 

@@ -42,16 +42,11 @@ int pitr_fix_time(struct pitr *m, char text[TIME_PARSE_TEXT], struct err *e)
 /* Open the snapshot of `ref` like snapshot_file_open() or, if there is a
  * recovery target, build the database at that target.  `file` receives the
  * snapshot that was used.  The selected revision and any warnings are passed to
- * `notice`.  ERR_MISSING describes the recovery window. */
+ * `notice`.  ERR_MISSING describes the recovery window.  A snapshot that needs
+ * no replay is returned unread; see backup_ref_reject(). */
 int pitr_open(const struct pitr *m, const struct backup_ref *ref,
               const char *identity, notice_fn notice,
               struct snapshot_file *file, int *out_fd, struct err *e) MUST_USE;
-
-/* A snapshot that needs no replay is returned unread.  If reading `file` then
- * fails with `why`, call this: it excludes the file from the set's searches,
- * and returns true if pitr_open() should be called again. */
-_Bool pitr_reject(const struct backup_ref *ref,
-                  const struct snapshot_file *file, const struct err *why);
 
 /* The pointers are valid until the set is searched again. */
 struct pitr_plan {

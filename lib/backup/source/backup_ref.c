@@ -4,6 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/changelog/recovery_faults.h"
+
 struct backup_ref backup_ref_in(struct backup_set *s, const char *name)
 {
 	return (struct backup_ref){
@@ -83,4 +85,66 @@ int backup_ref_file(const struct backup_ref *ref, struct snapshot_file *out,
 	backup_set_file(ref->set, en->store, en->name, out);
 	report(ref, en, out->label);
 	return 0;
+}
+
+/* ---- after a failure ---- */
+
+/* Find the file that `ref` selects now, or return NULL. */
+static const struct catalog_entry *find_next(const struct backup_ref *ref)
+{
+	struct err none = ERR_INIT;     /* the caller reports the first error */
+	const struct catalog_entry *en;
+
+	if (catalog_choose_to_read(&ref->set->snapshots, ref->name, "", &en,
+	                           &none) < 0 || !catalog_is_usable(en))
+		return NULL;
+	return en;
+}
+
+/* Hosts may have different snapshots under one name. */
+static _Bool is_copy(const struct catalog_entry *en,
+                     const struct catalog_entry *of)
+{
+	return en != NULL && en->cluster_id == of->cluster_id &&
+	       en->revision == of->revision &&
+	       (en->hash == of->hash ||
+	        en->hash_compact_revision != of->hash_compact_revision);
+}
+
+_Bool backup_ref_reject(const struct backup_ref *ref,
+                        const struct snapshot_file *file, const struct err *why)
+{
+	struct backup_set *s = ref->set;
+	const struct catalog_entry *en =
+		ref->kind != BACKUP_FILE ? backup_set_entry(s, file) : NULL;
+	struct catalog_entry failed;
+
+	if (en == NULL || !catalog_is_usable(en) ||
+	    !recovery_faults_exclude_snapshot(&s->points, &s->snapshots, en,
+	                                      why))
+		return 0;
+	failed = *en;
+	return ref->kind == BACKUP_NEWEST || is_copy(find_next(ref), &failed) ||
+	       (backup_set_widen(s) && is_copy(find_next(ref), &failed));
+}
+
+_Bool backup_ref_next_copy(const struct backup_ref *ref,
+                           struct snapshot_file *file, struct err *why)
+{
+	struct backup_set *s = ref->set;
+	const struct catalog_entry *next =
+		backup_ref_reject(ref, file, why) ? find_next(ref) : NULL;
+
+	if (next == NULL)
+		return 0;
+	if (!is_copy(next, backup_set_entry(s, file))) {
+		(void)err_hint(why, "to accept an earlier snapshot, name it: "
+		               "'%s'", next->name);
+		return 0;
+	}
+	recovery_faults_report(&s->points, s->notice, NULL);
+	backup_set_file(s, next->store, next->name, file);
+	notice_send(s->notice, "using %s, which has the same revision",
+	            file->label);
+	return 1;
 }

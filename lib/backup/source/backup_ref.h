@@ -35,5 +35,15 @@ const char *backup_ref_name(const char *word);
  * user is told of the choice, unless the reference leaves none. */
 int backup_ref_file(const struct backup_ref *ref, struct snapshot_file *out,
                     struct err *e) MUST_USE;
+/* Call this if reading `file` has failed with `why`.  It excludes the file from
+ * the set's searches, and returns true if another search may succeed.  The
+ * set's entries and index can become invalid. */
+_Bool backup_ref_reject(const struct backup_ref *ref,
+                        const struct snapshot_file *file,
+                        const struct err *why);
+/* The same for a result of backup_ref_file(), which is replaced with another
+ * file of the same revision.  Returns false if there is none. */
+_Bool backup_ref_next_copy(const struct backup_ref *ref,
+                           struct snapshot_file *file, struct err *why);
 
 #endif

@@ -189,6 +189,23 @@ int backup_set_list(struct backup_set *s, struct err *e)
 	return 0;
 }
 
+_Bool backup_set_widen(struct backup_set *s)
+{
+	const struct recovery_points_faults faults = s->points.faults;
+	struct err e = ERR_INIT;
+
+	if (s->scope != BACKUP_SET_HOSTS || find_shared(s) == NULL)
+		return 0;
+	forget_index(s);
+	s->points.faults = faults;
+	s->scope = BACKUP_SET_ALL;
+	if (list_member(s, &s->members[s->count - 1], &e) == 0 &&
+	    backup_set_list(s, &e) == 0)
+		return 1;
+	notice_send(s->notice, "warning: %s", e.text);
+	return 0;
+}
+
 static int index_member(const struct backup_set *s,
                         const struct backup_set_member *m,
                         struct changelog_index *l, struct err *e)

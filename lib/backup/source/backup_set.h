@@ -82,6 +82,9 @@ int backup_set_list(struct backup_set *s, struct err *e) MUST_USE;
  * invalidates the entries and the index, but does not query the hosts again. */
 int backup_set_read(struct backup_set *s, enum backup_set_scope scope,
                     struct err *e) MUST_USE;
+/* Add the bucket to a listing of the hosts alone, and return whether that was
+ * done.  It invalidates the entries and the index, but keeps the exclusions. */
+_Bool backup_set_widen(struct backup_set *s);
 /* Do the hosts have usable snapshots, but none of that cluster? */
 _Bool backup_set_is_foreign(const struct backup_set *s, uint64_t cluster_id);
 /* Also fill `s->points`.  `identity` decrypts the change logs, or is NULL. */
