@@ -130,12 +130,26 @@ static int check_head(struct shipper *s, const struct store_item *remote,
 	                "unique 'node'");
 }
 
+/* The local file may replace uploaded bytes only if it is still intact. */
+static int check_original(int fd, uint64_t sent, struct err *e)
+{
+	struct changelog_reader_extent own;
+
+	if (changelog_reader_check(fd, &own, e) < 0)
+		return -1;
+	if (!own.damaged && own.size + own.rest >= sent)
+		return 0;
+	return err_set(e, ERR_CORRUPT, "the local file is damaged; check the "
+	               "disk");
+}
+
 static int read_progress(struct shipper *s, struct file *f, int fd,
                          uint64_t size, struct err *e)
 {
 	const struct store_item *remote = find(f->name, s->remote.items,
 	                                       s->remote.count,
 	                                       sizeof(*remote));
+	struct err damage = ERR_INIT;   /* the copy then stays as it is */
 	struct store_item item;
 
 	f->known = 1;
@@ -154,7 +168,8 @@ static int read_progress(struct shipper *s, struct file *f, int fd,
 	if (remote->in_pieces)
 		f->sent = item.size;
 	/* The last block may not have reached the remote disk: resend it. */
-	else if (!store_uses_segments(s->to))
+	else if (!store_uses_segments(s->to) &&
+	         check_original(fd, 0, &damage) == 0)
 		f->sent = f->sent > STORE_BYTES_MAX + CHANGELOG_FORMAT_HEAD
 		          ? f->sent - STORE_BYTES_MAX : CHANGELOG_FORMAT_HEAD;
 	return 0;
@@ -199,7 +214,8 @@ static void join(struct shipper *s, const struct file *f, int fd)
 	const struct destination *p = s->task->dest;
 	struct err e = ERR_INIT;
 
-	if (store_join(s->to, f->name, fd, !p->append_only, &e) < 0)
+	if (check_original(fd, f->sent, &e) < 0 ||
+	    store_join(s->to, f->name, fd, !p->append_only, &e) < 0)
 		log_say(LOG_WARN_LINE, "pieces-stay",
 		        LOG_TEXT("place", destination_name(p)),
 		        LOG_TEXT("file", f->name), LOG_TEXT("error", e.text),

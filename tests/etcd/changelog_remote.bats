@@ -179,6 +179,25 @@ has_no_pieces() { [ -z "$(find "$1" -type f -path "*${2##*/}?*")" ]; } # DESTINA
 	[ -z "$(newest "$D/nas")" ]
 }
 
+@test "damage to a local log never replaces its intact copies" {
+	snap_store
+	set_destinations "{at: $D/nas, name: nas}" \
+		"{at: 's3://bucket/a', name: s3, changes_every: 300ms}"
+	daemon
+	until_true taken 1
+	for key in one two three; do until_true is_recorded "$(put $key 1)"; done
+	stop_daemon
+	corrupt "$(newest)"
+	daemon
+	until_true logged 'pieces-stay.*damaged'
+	put four 1
+	for place in nas s3; do
+		until_true has $place:latest four
+		has $place:latest two --revision 3
+		run -0 "$snapshotd" verify --config "$D/c.yml" --place $place
+	done
+}
+
 @test "an unavailable destination blocks no other, and catches up later" {
 	mkdir "$D/other"
 	set_destinations "{at: $D/nas, name: nas}" "{at: $D/other, name: other}"
