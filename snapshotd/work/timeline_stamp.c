@@ -78,10 +78,30 @@ static _Bool is_new_timeline(const struct timeline_stamp *s,
 	       !rows_match(f, m, s->logged, s->logged_crc);
 }
 
-/* Return true if the snapshot contains the last revision of an earlier
- * snapshot, which shows that etcd was restored. Ignore earlier snapshots of an
- * etcd that had restarted empty. */
+/* Compaction removes the rows that two snapshots had in common. A Kubernetes
+ * cluster still has its UID. Another etcd whose restore was rolled back keeps
+ * its cluster ID and most of its keys, and continues its Raft log. */
+static _Bool descends_from(const struct catalog_entry *en,
+                           const struct timeline_state *state,
+                           const struct manifest *m)
+{
+	const struct timeline_position then = { en->revision, en->raft_index };
+
+	if (en->kube_uid_crc != 0 || m->kube_uid_crc != 0)
+		return en->kube_uid_crc == m->kube_uid_crc;
+	return timeline_precedes(en->timeline, state->id) &&
+	       state->id.number - en->timeline.number > 1 &&
+	       en->cluster_id == m->cluster_id &&
+	       (int64_t)en->revision <= m->hash_compact_revision &&
+	       !timeline_contradicts(then, position(m)) &&
+	       !timeline_is_reset(m->revision, m->live_keys, en->revision,
+	                          state->earlier_keys);
+}
+
+/* Return true if the snapshot continues the data of an earlier one, which shows
+ * that etcd was restored. Ignore those of an etcd that had restarted empty. */
 static _Bool has_earlier_data(const struct timeline_stamp *s,
+                              const struct timeline_state *state,
                               const struct take_facts *f,
                               const struct manifest *m)
 {
@@ -89,7 +109,8 @@ static _Bool has_earlier_data(const struct timeline_stamp *s,
 		const struct catalog_entry *en = &s->snapshots->entries[i];
 
 		if (en->origin != TIMELINE_RESET &&
-		    rows_match(f, m, en->revision, en->revision_crc))
+		    (rows_match(f, m, en->revision, en->revision_crc) ||
+		     descends_from(en, state, m)))
 			return 1;
 	}
 	return 0;
@@ -121,7 +142,7 @@ static enum timeline_origin find_origin(const struct timeline_stamp *s,
 {
 	if (state->id.number == 1)
 		return TIMELINE_UNKNOWN;
-	if (timeline_is_seeded(position(m)) || has_earlier_data(s, f, m))
+	if (timeline_is_seeded(position(m)) || has_earlier_data(s, state, f, m))
 		return TIMELINE_RESTORE;
 	if (timeline_is_reset(state->position.revision, m->live_keys,
 	                      state->earlier_revision, state->earlier_keys))

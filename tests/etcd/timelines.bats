@@ -310,6 +310,45 @@ wipe() {
 	is "a b c d e f" "$folder/latest"
 }
 
+# Roll back a restore that raised the revision.  No snapshot has a revision in
+# common with the old data, which is compacted.
+check_rollback() {
+	data=$(etcd_home m)/data
+	put a
+	save
+	put b c
+	"$probe" "${to[@]}" compact 4
+	etcd_stop m
+	mv "$data" "$D/old"
+	"$restore" data-dir "$folder/latest" --data-dir "$data" \
+		--bump-revision 1000000 --mark-compacted
+	etcd_relaunch m
+	etcd_wait m
+	put aborted
+	save --allow-lower-revision --new-cluster
+	[ "$status" -eq 0 ]
+	etcd_stop m
+	rm -r "$data"
+	mv "$D/old" "$data"
+	etcd_relaunch m
+	etcd_wait m
+	put d
+	save --allow-lower-revision --new-cluster
+	[ "$status" -eq 0 ]
+	[[ $stderr != *"etcd lost its data"* ]]
+	[[ $(keys_of "$folder/latest") == *"a b c d" ]]
+}
+
+@test "a rollback to compacted data is not data loss" {
+	check_rollback
+}
+
+@test "a rollback to a compacted Kubernetes cluster is not data loss" {
+	etcd_ctl_at m put /registry/namespaces/kube-system \
+		'{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"kube-system","uid":"u1"}}'
+	check_rollback
+}
+
 @test "the change log of a node that returns to its timeline needs no snapshot" {
 	data=$(etcd_home m)/data
 	mkdir "$D/nas"

@@ -503,12 +503,13 @@ static void infer_origin(const struct timelines *t, size_t at)
 	const struct timelines_item *first = one->oldest;
 	const struct timelines_one *before = NULL;
 
-	/* Find the preceding timeline. Check the start times too, because a
+	/* Find the preceding timeline. Check the times and IDs too, because a
 	 * resumed timeline is listed after one that began later. A second empty
 	 * restart does not undo the first, so skip those that began empty. */
 	for (size_t i = 0; i < at; i++)
 		if (timelines_share_hosts(t, t->list[i], one) &&
 		    t->list[i]->from_ms <= one->from_ms &&
+		    !timeline_precedes(one->id, t->list[i]->id) &&
 		    t->list[i]->origin != TIMELINE_RESET &&
 		    t->list[i]->newest != NULL)
 			before = t->list[i];
