@@ -129,9 +129,30 @@ static _Bool is_later(const struct newest *n, uint64_t revision, int64_t ms)
 	return !recency_is_future(ms / 1000, t->now_ms / 1000);
 }
 
-/* Find the last intact section header, and the number of bytes after its
- * payload.  `s` is unchanged if there is none.  Returns false on failure. */
-static _Bool find_last_section(int fd, struct changelog_format_section *s,
+/* A log that is still being written is judged as it was listed, like the intact
+ * ones.  Otherwise it would always seem to be ahead of them. */
+static uint64_t listed_size(const struct changelog_index *l, struct store *s,
+                            const char *name)
+{
+	struct err unknown = ERR_INIT;
+	struct store_item item;
+
+	for (size_t i = 0; i < l->n_files; i++) {
+		const struct changelog_index_file *f = &l->files[i];
+
+		if (f->store == s && strcmp(f->name, name) == 0)
+			return f->in_pieces ? UINT64_MAX : f->size;
+	}
+	if (store_stat(s, name, &item, &unknown) < 0 || item.in_pieces)
+		return UINT64_MAX;
+	return item.size;
+}
+
+/* Find the last intact section header in the first `size` bytes, and the number
+ * of bytes after its payload.  `s` is unchanged if there is none.  Returns
+ * false on failure. */
+static _Bool find_last_section(int fd, uint64_t size,
+                               struct changelog_format_section *s,
                                int64_t *out_rest)
 {
 	enum { STEP = 32 << 10 };
@@ -142,12 +163,16 @@ static _Bool find_last_section(int fd, struct changelog_format_section *s,
 	*out_rest = INT64_MAX;
 	if (fstat(fd, &st) < 0)
 		return 0;
+	if ((uint64_t)st.st_size > size)
+		st.st_size = (off_t)size;
 	for (int64_t at = st.st_size / STEP * STEP; at >= 0; at -= STEP) {
 		ssize_t n = file_read_at(fd, block, sizeof(block),
 		                         (uint64_t)at);
 
 		if (n < 0)
 			return 0;
+		if (n > st.st_size - at)
+			n = st.st_size - at;
 		for (; n >= CHANGELOG_FORMAT_SECTION; n--)
 			if (changelog_format_get_section(
 				&found, block + n - CHANGELOG_FORMAT_SECTION)) {
@@ -180,7 +205,8 @@ static _Bool log_may_be_later(const struct newest *n, struct store *store,
 	if (is_damaged &&
 	    (store_open(store, name, &fd, &unreadable) == 0 ||
 	     segments_open_last(store, name, &fd, &unreadable) == 0)) {
-		was_read = find_last_section(fd, &s, &rest);
+		was_read = find_last_section(fd, listed_size(l, store, name),
+		                             &s, &rest);
 		(void)close(fd);
 	}
 	if (is_later(n, s.last, s.time_ms))

@@ -200,6 +200,19 @@ int pitr_report_unreachable(struct pitr_run *j, struct err *e)
 	return backup_set_miss(j->set, e);
 }
 
+/* Nodes upload in turn, so an intact log that ends this recently may be about
+ * to overtake the unusable one. */
+static void hint_at_repetition(const struct pitr_run *j, struct err *e)
+{
+	enum { RECENT_MS = 60000 };
+	const struct changelog_index_chain *c = recovery_path_end(&j->path);
+
+	if (c != NULL && !c->damaged &&
+	    j->set->points.timelines.now_ms - c->until_ms < RECENT_MS)
+		(void)err_hint(e, "if %s is still recording changes, repeat "
+		               "the command", c->node);
+}
+
 int pitr_report_incomplete(const struct pitr_run *j, struct err *e)
 {
 	const struct recovery_path *p = &j->path;
@@ -211,9 +224,11 @@ int pitr_report_incomplete(const struct pitr_run *j, struct err *e)
 	                                                   : p->incomplete.kind,
 	              "cannot recover the newest state: %.320s",
 	              p->incomplete.text);
-	return err_hint(e, "to accept an earlier state, use --revision %" PRIu64
-	                "%s%s%s", p->point.revision,
-	                several ? " --timeline " : "",
-	                several ? timeline_format(p->timeline->id, id) : "",
-	                j->m->at != NULL ? " instead of --at" : "");
+	(void)err_hint(e, "to accept an earlier state, use --revision %" PRIu64
+	               "%s%s%s", p->point.revision,
+	               several ? " --timeline " : "",
+	               several ? timeline_format(p->timeline->id, id) : "",
+	               j->m->at != NULL ? " instead of --at" : "");
+	hint_at_repetition(j, e);
+	return -1;
 }

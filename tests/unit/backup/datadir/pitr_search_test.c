@@ -31,6 +31,7 @@ enum fault { INTACT, MISSING, HEADER, SECTION, WRONG_KEY, OTHER_DATA };
 static char messages[8192];
 static uint64_t cluster_id;
 static struct err e;
+static const char *after_listing;       /* a shell command, or NULL */
 
 static void note(const char *text)
 {
@@ -120,6 +121,11 @@ static uint64_t recover(struct pitr target)
 	ref = backup_ref_in(set, NULL);
 	d.in.identity = tempdir_path("key");
 	d.in.target = target;
+	if (after_listing != NULL) {
+		assert_int_equal(backup_set_index(set, d.in.identity, &e), 0);
+		assert_int_equal(system(after_listing), 0);
+		after_listing = NULL;
+	}
 	if (database_open(&d, &ref, &(struct keyspace_options){ 0 }, note,
 	                  &e) == 0 && database_done(&d, &e) == 0) {
 		revision = d.view.revision;
@@ -202,6 +208,21 @@ static void an_earlier_state_must_be_requested(void **state)
 		}
 }
 
+static void a_damaged_log_may_grow_after_the_listing(void **state)
+{
+	(void)state;
+	RECORD("a", 0, INTACT, INTACT, SECTION);
+	RECORD("b", 0, INTACT);
+	/* Remove about half of a's last file, and one section of b's. */
+	assert_int_equal(system("cd \"$TMPDIR\" && cp *-a-*22.changes whole && "
+	                        "truncate -s 500 *-a-*22.changes && "
+	                        "truncate -s -1 *-b-*22.changes"), 0);
+	after_listing = "cd \"$TMPDIR\" && cp whole *-a-*22.changes";
+	assert_int_equal(RECOVER(0), LAST - 1);
+	assert_int_equal(RECOVER(0), 0);
+	expect_message("use --revision 30\n");
+}
+
 static void a_time_follows_the_majority_of_clocks(void **state)
 {
 	for (int error_s = -8; error_s <= 8; error_s += 16) {
@@ -236,6 +257,7 @@ int main(void)
 		TEST(nodes_fill_each_others_gaps),
 		TEST(logs_with_different_data_are_not_joined),
 		TEST(an_earlier_state_must_be_requested),
+		TEST(a_damaged_log_may_grow_after_the_listing),
 		TEST(a_time_follows_the_majority_of_clocks),
 		TEST(a_wrong_clock_does_not_win_by_surviving),
 	};
