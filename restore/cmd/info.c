@@ -170,6 +170,17 @@ static void print_totals(const char *title, const struct tally *t)
 	}
 }
 
+/* etcd may record the name of a member that joined later only in its v2
+ * store. */
+static const char *member_label(const struct json *m)
+{
+	const char *name = json_text(json_member(m, "name"));
+
+	if (name == NULL)
+		name = json_text(json_item(json_member(m, "peerURLs"), 0));
+	return name != NULL ? name : "?";
+}
+
 static void print_members(const struct db_check *im)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
@@ -184,10 +195,8 @@ static void print_members(const struct db_check *im)
 	buf_puts(&text, "}");
 	if (json_parse_buf(&all, &text, &ignored) == 0)
 		while (json_each(all, &it, &m) != NULL) {
-			const char *name = json_text(json_member(m, "name"));
-
-			(void)printf("%s%s", between, name == NULL ? "?"
-			             : escape_name(name, shown));
+			(void)printf("%s%s", between,
+			             escape_name(member_label(m), shown));
 			between = ", ";
 		}
 	if (between[0] == ',')
@@ -241,7 +250,8 @@ static void print_text(const struct info *j)
 	units_format_bytes(j->bytes, live);
 	clock_format_utc(j->file.taken * CLOCK_NS, taken);
 	(void)printf("%s: %s\n", escape_name(j->d.in.path, shown),
-	             file_type_text(j->d.in.form));
+	             j->d.in.is_stored ? file_type_text(j->d.in.form)
+	                               : "replayed to the revision below");
 	(void)printf("  taken         %s%s; %s\n", taken,
 	             j->file.taken_by == CATALOG_BY_MTIME
 	             ? " (file modification time)" : "", condition_of(j));

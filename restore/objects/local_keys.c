@@ -49,7 +49,8 @@ static void load_host(struct key_set *k)
 	key_set_init(k, "this host");
 	if (distro_find(NULL, &d, &why) != 1 || d.encryption_config[0] == '\0')
 		key_set_unknown(k, "no encryption configuration was found on "
-		                "this host; give it with --encryption-config");
+		                "this host; give the one that the API server "
+		                "will use with --encryption-config");
 	else if (load_file(k, d.encryption_config, &why) < 0)
 		key_set_unknown(k, why.text);
 }

@@ -67,6 +67,7 @@ follow() { # MEMBER FIRST LAST NODE [WRAPPER...]
 			# shellcheck disable=SC2086  # several words
 			run -0 lifeboat $command -i $node.key
 			[[ $output == *"warning: "*newest.tar.zst*"change log of $node"*"revision 4 "* ]]
+			[[ $command != *info* || $output == *": replayed to the revision"* ]]
 		done
 		run -0 lifeboat ls $node.db
 		[[ $output == *kept* && $output != *gone* ]]

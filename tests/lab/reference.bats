@@ -23,6 +23,8 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 	await is_off_site shop
 	expect 4 ls latest secrets -n shop "${bucket[@]}"
 	[[ $output == *--identity* ]]
+	expect 0 snapshot info "${bucket[@]}" "${identity[@]}"
+	grep -E '^  members +[^?]+, [^?]+, [^?]+$' <<<"$output"
 }
 
 @test "a deleted namespace is recovered from the bucket" {
@@ -101,6 +103,25 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 	runs forum
 	[ "$(revision_of namespace/forum)" -gt "$seen" ]
 	await is_off_site forum
+}
+
+@test "--abort returns to compacted data, and the backups continue from there" {
+	long "another restore"
+	on m1 lifeboat snapshot save aborted
+	deploy chat
+	on m1 tar -C /etc/kubernetes/pki -c etcd | tar -x
+	"$lab" run curl -fsS --cacert etcd/ca.crt --cert etcd/peer.crt --key etcd/peer.key \
+		-d "{\"revision\": $(revision_of namespace/chat), \"physical\": true}" \
+		"https://$(address_of m1):2379/v3/kv/compaction"
+	await is_off_site chat
+	interrupt_after 'snapshot  *taking one' "${restore_cluster[@]}" aborted
+	create e-moved-aside
+	expect 0 restore cluster --ssh "$ssh_hosts" --abort
+	runs chat
+	deploy news
+	await is_off_site news
+	is_off_site chat
+	for host in m1 m2 m3; do await on $host lifeboat status; done
 }
 
 # Succeed if the newest snapshot in the bucket has this key for Secrets.
