@@ -184,13 +184,22 @@ static void print_summary(const struct table *t, const struct catalog *list)
 	(void)printf("the newest verified one is %s old\n", age);
 }
 
-static void print_windows(const struct recovery_points *m)
+static void print_window(const struct recovery_points *m,
+                         const struct timelines_one *one)
 {
+	const struct changelog_index *l = &m->changes;
+	struct recovery_points_spans spans = { .count = 0 };
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	struct recovery_points_spans spans;
+	char id[TIMELINE_TEXT];
 
-	recovery_points_spans(m, &spans);
+	for (size_t i = 0; i < l->count; i++)
+		if (recovery_points_timeline(m, &l->chains[i]) == one)
+			recovery_points_add_chain(m, &l->chains[i], NULL,
+			                          &spans);
 	recovery_points_print(&spans, &text);
+	if (text.len > 0 && m->timelines.count > 1)
+		buf_printf(&text, " (timeline %s)",
+		           timeline_format(one->id, id));
 	if (text.len > 0)
 		(void)printf("recovery window: %s\n", text.data);
 	buf_close(&text);
@@ -279,7 +288,8 @@ static int print_report(const struct settings *s, struct backup_set *set,
 	if (backup_set_index(set, NULL, e) < 0)
 		return -1;
 	print_table(s, scope, &set->points);
-	print_windows(&set->points);
+	for (size_t i = 0; i < set->points.timelines.count; i++)
+		print_window(&set->points, set->points.timelines.list[i]);
 	print_warnings(&set->points);
 	return 0;
 }

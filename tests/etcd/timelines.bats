@@ -238,6 +238,13 @@ wipe() {
 	etcd_relaunch m
 	until_true metric_is data_lost 0
 	is "a b c d" "$folder/latest"
+	# The restore changed the cluster ID, but the first window remains.
+	put e
+	until_true is "a b c d e" "$folder/latest"
+	"$snapshotd" list --dir "$folder" >"$D/list"
+	grep '^recovery window: from .*(timeline 1-' "$D/list"
+	grep "^recovery window: from .*(timeline $(listed '.[-1].timeline'))" "$D/list"
+	is "a b c d" "$folder/latest" --timeline 1
 }
 
 @test "an emptied etcd that outgrows the lost data unobserved has not returned to it" {
