@@ -5,6 +5,7 @@
 #include <err.h>
 #include <stdio.h>
 
+#include "backup/store/local_store.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/work/pin_copy.h"
 #include "snapshotd/work/repository.h"
@@ -32,6 +33,25 @@ static void set_pin_of_copy(const struct destination *p, const char *name,
 		      "later: %s", pinned ? "pin" : "unpin",
 		      destination_name(p), e.text);
 	store_close(store);
+}
+
+/* The unpinned file may be in another directory than the snapshot directory
+ * `dir`, whose own pin must continue to protect the copies. */
+static _Bool may_unpin_copies(const char *dir, const char *name)
+{
+	struct store_item own = { .pinned = 0 };
+	struct store *store = NULL;
+	struct err e = ERR_INIT;
+	int rc = local_store_open(&store, dir, &e);
+
+	if (rc == 0)
+		rc = store_stat(store, name, &own, &e);
+	store_close(store);
+	if (rc == 0 ? !own.pinned : e.kind == ERR_MISSING)
+		return 1;
+	warnx("warning: the copies in the destinations keep their pins: %s",
+	      rc < 0 ? e.text : "the snapshot directory has a pin too");
+	return 0;
 }
 
 static int set_pin(const struct selection *sel, _Bool pinned, struct err *e)
@@ -68,7 +88,10 @@ static int set_pin(const struct selection *sel, _Bool pinned, struct err *e)
 	             escape_name(en->name, shown));
 	/* An unreachable destination must not block the daemon. */
 	lock_drop(&lock);
-	for (size_t i = 0; s->dest == NULL && i < s->dests.count; i++)
+	if (s->dest != NULL || s->dests.count == 0 ||
+	    (!pinned && !may_unpin_copies(sel->flags.dir, en->name)))
+		goto out;
+	for (size_t i = 0; i < s->dests.count; i++)
 		set_pin_of_copy(destinations_at(s, i), en->name, pinned);
 out:
 	lock_drop(&lock);

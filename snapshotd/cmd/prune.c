@@ -83,6 +83,21 @@ static int make_plan(const struct settings *s, struct repository *repo,
 	return err_hint(e, "run this command on an etcd host of the cluster");
 }
 
+/* The rules of the snapshot directory must not replace a destination's. */
+static int check_directory(const struct settings *s, struct err *e)
+{
+	const struct destination *p = destinations_of_dir(s, s->dir);
+
+	if (p == NULL || (!p->append_only && !retention_has_rules(&p->keep)))
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "cannot prune '%s' as a snapshot "
+	              "directory: destination '%s' %s", s->dir,
+	              destination_name(p), p->append_only ? "is append_only"
+	              : "has its own retention rules");
+	return p->append_only ? -1
+	       : err_hint(e, "select it with --destination instead of --dir");
+}
+
 static int prune(const struct settings *s, struct err *e)
 {
 	struct repository repo = REPOSITORY_INIT;
@@ -90,6 +105,8 @@ static int prune(const struct settings *s, struct err *e)
 	uint64_t removed = 0;
 	int rc = -1;
 
+	if (s->dest == NULL && check_directory(s, e) < 0)
+		return -1;
 	if (!s->dry_run && s->dest == NULL &&
 	    repository_lock(&repo.lock, s->dir, REPOSITORY_PRUNE, e) < 0)
 		return -1;

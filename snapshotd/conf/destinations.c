@@ -12,9 +12,30 @@ const struct destination *destinations_at(const struct settings *s, size_t i)
 	return (const struct destination *)s->dests.list + i;
 }
 
+/* The configured path is not accessed, because an NFS mount may hang. */
+static _Bool is_at(const struct destination *p, const char *where)
+{
+	char real[PATH_MAX];
+
+	return p->at != NULL &&
+	       (destination_compare_urls(p->at, where) == 0 ||
+	        (realpath(where, real) != NULL &&
+	         destination_compare_urls(p->at, real) == 0));
+}
+
+const struct destination *destinations_of_dir(const struct settings *s,
+                                              const char *dir)
+{
+	for (size_t i = 0; i < s->dests.count; i++)
+		if (is_at(destinations_at(s, i), dir))
+			return destinations_at(s, i);
+	return NULL;
+}
+
 int destinations_find(const struct settings *s, char *word,
                       struct destination *out, struct err *e)
 {
+	const struct destination *same_dir;
 	size_t same_url = 0;
 
 	for (size_t i = 0; i < s->dests.count; i++) {
@@ -37,7 +58,9 @@ int destinations_find(const struct settings *s, char *word,
 		return err_set(e, ERR_USAGE, "unknown destination '%.200s': "
 		               "use a name from 'destinations' in the "
 		               "configuration, a path or a URL", word);
-	*out = (struct destination){ .at = word };
+	same_dir = destinations_of_dir(s, word);
+	*out = same_dir != NULL ? *same_dir
+	                        : (struct destination){ .at = word };
 	return 0;
 }
 

@@ -9,6 +9,9 @@ enum { DESTINATIONS_MAX = 16 };
 
 /* Return the i-th configured destination. */
 const struct destination *destinations_at(const struct settings *s, size_t i);
+/* Return the configured destination that the path `dir` leads to, or NULL. */
+const struct destination *destinations_of_dir(const struct settings *s,
+                                              const char *dir);
 /* Look up `word` as a destination name, or else use it as a path or URL. `out`
  * borrows from `s` or `word`. */
 int destinations_find(const struct settings *s, char *word,

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <string.h>
 
+#include "snapshotd/conf/destinations.h"
 #include "snapshotd/work/repository.h"
 
 void selection_init(struct selection *sel, const struct settings *s)
@@ -49,12 +50,20 @@ int selection_find(struct selection *sel, const char *arg, struct err *e)
 int selection_find_snapshot(struct selection *sel, const char *arg,
                             struct err *e)
 {
+	const struct destination *p;
+
 	if (selection_find(sel, arg, e) < 0)
 		return -1;
-	if (!sel->ref.is_location)
-		return 0;
-	return err_set(e, ERR_USAGE, "'%.300s' is a location; add the name of "
-	               "a snapshot", arg);
+	if (sel->ref.is_location)
+		return err_set(e, ERR_USAGE, "'%.300s' is a location; add the "
+		               "name of a snapshot", arg);
+	p = sel->s.dest == NULL ? destinations_of_dir(&sel->s, sel->s.dir)
+	                        : NULL;
+	if (p != NULL) {
+		sel->s.dest = p->name != NULL ? p->name : p->at;
+		sel->s.dir = sel->flags.dir;
+	}
+	return 0;
 }
 
 void selection_close(struct selection *sel)

@@ -19,7 +19,8 @@ void selection_init(struct selection *sel, const struct settings *s);
 /* Parse `arg`, which may be NULL, like locator_find(). */
 int selection_find(struct selection *sel, const char *arg,
                    struct err *e) MUST_USE;
-/* Like selection_find(), but a location without a name is an error. */
+/* Like selection_find(), for commands that change the store.  A location
+ * without a name is an error, and the path of a destination sets `dest`. */
 int selection_find_snapshot(struct selection *sel, const char *arg,
                             struct err *e) MUST_USE;
 void selection_close(struct selection *sel);

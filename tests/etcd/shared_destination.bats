@@ -143,3 +143,29 @@ pinned_copies() {
 	until_true logged copied
 	[ "$(pinned_copies)" = "a.tar.zst b.tar.zst c.tar.zst" ]
 }
+
+@test "a destination keeps its pins and rules when it is named by a path" {
+	echo "dir: $folder" >>snapshotd.yml
+	for name in a b c; do
+		lifeboat snapshot save $name "${to[@]}"
+	done
+	cp -a "$folder" other
+	lifeboat snapshot pin nas:a b other/b c nas/c
+	lifeboat snapshot unpin a other/b c
+	[ "$(pinned_copies)" = "a.tar.zst b.tar.zst c.tar.zst" ]
+	lifeboat snapshot unpin nas/a nas/b nas:c
+	run -4 lifeboat snapshot delete nas/b
+	[[ $output == *"pinned in '$folder'"* ]]
+
+	sed -i 's/name: nas/&, retention: {count: 9}/' snapshotd.yml
+	run -4 lifeboat snapshot prune --delete-named --dir nas
+	lifeboat snapshot prune --delete-named --destination ./nas
+	sed -i 's/name: nas/&, append_only: true/' snapshotd.yml
+	for command in 'delete nas/a' 'delete a --dir nas' 'delete a --destination ./nas' \
+		'prune --dir nas' 'prune --destination ./nas'; do
+		# shellcheck disable=SC2086
+		run -4 lifeboat snapshot $command
+		[[ $output == *append_only* ]]
+	done
+	lifeboat snapshot verify nas:{a,b,c}
+}
