@@ -38,6 +38,16 @@ take() { # FILE VALUE
 	touch -d '1 hour ago' cron/*.db
 	run -6 "$lifeboat" ls cron/latest
 	[[ $output == *"modification times"* ]]
+
+	for name in m prod- prod0; do
+		mkdir $name
+		cp cron/*.db "$name/2026-12-01T03h00-${name}1.db"
+		cp cron/*.db "$name/2026-12-02T04h10-${name}1.db"
+		"$lifeboat" ls ./$name/latest cm -n shop
+		cp cron/*.db "$name/2026-12-02T04h10-${name}2.db"
+		run -6 "$lifeboat" ls ./$name/latest cm -n shop
+		[[ $output == *"different clusters"* ]]
+	done
 }
 
 @test "an armored tarball with many other files is verified and restored" {

@@ -21,9 +21,20 @@ static _Bool starts_date(const char *at)
 	       (digits == 10 && at[0] == '1');
 }
 
+/* Is the number after a date part of a name, as in "m1", "prod-2" or "prod02"?
+ * The fields of a date are padded, and at most one letter separates them. */
+static _Bool is_in_name(const char *at)
+{
+	const size_t digits = strspn(at, "0123456789");
+	const int letters = (isalpha((unsigned char)at[-1]) != 0) +
+	                    (isalpha((unsigned char)at[-2]) != 0);
+
+	return (digits == 1 && letters > 0) || (digits == 2 && letters == 2);
+}
+
 static void parse(const struct catalog_entry *en, struct dated_name *out)
 {
-	_Bool in_date = 0, in_number = 0;
+	_Bool in_date = 0;
 	char *dot;
 
 	(void)memcpy(out->stem, en->name, sizeof(out->stem));
@@ -32,11 +43,14 @@ static void parse(const struct catalog_entry *en, struct dated_name *out)
 	                    " ", dot))
 		*dot = '\0';
 	(void)memcpy(out->pattern, out->stem, sizeof(out->pattern));
-	for (char *at = out->pattern; *at != '\0'; at++) {
-		in_date |= !in_number && starts_date(at);
-		in_number = isdigit((unsigned char)*at) != 0;
-		if (in_date && in_number)
-			*at = '/';
+	for (char *at = out->pattern; *at != '\0'; ) {
+		const size_t digits = strspn(at, "0123456789");
+
+		if (in_date ? !is_in_name(at) : starts_date(at)) {
+			in_date = 1;
+			(void)memset(at, '/', digits);
+		}
+		at += digits > 0 ? digits : 1;
 	}
 }
 

@@ -2,8 +2,8 @@
  *
  * Such files have no manifest, so only their names show that they belong to one
  * cluster.  The names must be equal up to a date that starts with the year, or
- * a Unix time, and differ only in digits after that.  Their order must agree
- * with the modification times. */
+ * a Unix time, and differ only in digits after that, except those of a name
+ * such as "prod2".  Their order must agree with the modification times. */
 #ifndef CATALOG_DATED_SERIES_H
 #define CATALOG_DATED_SERIES_H
 
