@@ -203,7 +203,9 @@ static int drop(struct fleet_host *h, void *arg, struct err *e)
 		reporter_warn(&r->session.events, h->node->address,
 		              "the restored data and any writes to it are kept "
 		              "in '%s/" DIR_SWAP_AREA "/%s" DIR_SWAP_KEPT
-		              "/old' until 'lifeboat restore cleanup'",
+		              "/old' until 'lifeboat restore cleanup'; to "
+		              "recover objects from it, run 'lifeboat rescue' "
+		              "as undo-restore.md in the manual describes",
 		              own->etcd.is.data, r->id);
 	buf_close(&output);
 	return rc;

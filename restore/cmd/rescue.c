@@ -6,8 +6,8 @@
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "backup/rescue/rescue.h"
 #include "restore/cmd/data_dir_report.h"
@@ -32,7 +32,11 @@ static void format_next_steps(const char *file, struct buf *b)
 	/* A bare name would be looked up among the snapshots. */
 	(void)snprintf(path, sizeof(path), "%s%s",
 	               strchr(file, '/') == NULL ? "./" : "", file);
-	buf_puts(b, "\nTo restore a cluster that has a cluster.yml:\n"
+	buf_puts(b, "\nTo print the manifests of one namespace:\n"
+	         "  lifeboat undelete ");
+	shell_quote(b, path);
+	buf_puts(b, " -n NAMESPACE\n"
+	         "To restore a cluster that has a cluster.yml:\n"
 	         "  lifeboat restore cluster ");
 	shell_quote(b, path);
 	buf_puts(b, "\nFor kubeadm or kubespray, add --ssh HOST1,HOST2,HOST3.\n"

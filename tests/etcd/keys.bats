@@ -198,3 +198,21 @@ stop_daemon() { kill "$daemon"; snap_wait; }
 	sed -i 's/providers: \[/&identity: {}, /' "$config"
 	"$lifeboat" snapshot export "$folder/latest" out --encryption-config "$config"
 }
+
+@test "a Secret is recovered from rolled-back data with the keys in the backups" {
+	# shellcheck source=tests/etcd/pages.sh
+	source "$BATS_TEST_DIRNAME/pages.sh"
+	configure key 1
+	write_secret late key 1
+	etcd_ctl_at one snapshot save flushed.db
+	for copy in m1 m2 m3; do cp -a "$(etcd_home one)/data" $copy; done
+	etcd_ctl_at one del /registry/secrets/default/late
+	save --config daemon.yml
+	rm -r host
+
+	page docs/undo-restore.md 'Recover writes after a rollback' | tr -d '\0' |
+		sed 's/-n shop/-n default --dir far -i age.key/' >steps
+	PATH=${lifeboat%/*}:$PATH run -0 bash -e steps
+	[[ $output == *"lifeboat undelete ./rolled-back.tar.zst -n "*"1 added"* ]]
+	grep data1000 shop.yml
+}

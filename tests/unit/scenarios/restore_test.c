@@ -544,7 +544,8 @@ static void abort_keeps_new_writes_until_the_cleanup(void **state)
 	(void)state;
 	fail_and_write("/kube-scheduler/start");
 	scenario_options.invariant = keeps_old_data;
-	scenario_expect(ABORT, 0, "-rolled-back/old' until");
+	scenario_expect(ABORT, 0, "-rolled-back/old' until 'lifeboat restore "
+	                "cleanup'; to recover objects from it");
 	scenario_assert(is_rolled_back);
 	scenario_expect(RESTORE, 0, "the cluster is restored");
 	scenario_options.invariant = NULL;
