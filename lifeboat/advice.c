@@ -26,8 +26,8 @@ static const struct {
 	  "key" },
 };
 
-/* Options that the lifeboat command replaces.  `commands` lists the first words
- * of the commands to which a hint applies; NULL means all. */
+/* Options that the lifeboat command replaces.  `commands` lists the first or
+ * last words of the commands to which a hint applies; NULL means all. */
 static const struct {
 	const char *option, *commands, *hint;
 } option_hints[] = {
@@ -41,7 +41,7 @@ static const struct {
 	  "run 'lifeboat daemon check'" },
 	{ "--listen", "cluster",
 	  "use --port" },
-	{ "--output", "snapshot",
+	{ "--output", "fetch export extract",
 	  "give the output path as the second argument" },
 	{ "--namespace", "snapshot",
 	  "-n selects a namespace; a snapshot's name is an argument" },
@@ -114,14 +114,20 @@ static _Bool is_in_group(const struct cli *cli, const char *groups)
 	return cli->group != NULL && cli_has_word(groups, cli->group);
 }
 
+static _Bool applies_to(const struct cli *cli, const char *commands)
+{
+	return commands == NULL || is_in_group(cli, commands) ||
+	       (cli->cmd != NULL &&
+	        cli_has_word(commands, last_word(cli->cmd->name)));
+}
+
 static _Bool advise_option(const struct cli *cli, const char *option,
                            struct err *e)
 {
 	for (size_t i = 0; i < sizeof(option_hints) / sizeof(option_hints[0]);
 	     i++)
 		if (strcmp(option_hints[i].option, option) == 0 &&
-		    (option_hints[i].commands == NULL ||
-		     is_in_group(cli, option_hints[i].commands))) {
+		    applies_to(cli, option_hints[i].commands)) {
 			(void)err_hint(e, "%s", option_hints[i].hint);
 			return 1;
 		}

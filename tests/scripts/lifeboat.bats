@@ -96,6 +96,11 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 2 "'lifeboat cluster up'" lifeboat up
 	expect 2 "did you mean 'snapshot list'?" lifeboat snapshot lsit
 	expect 2 "as the first argument" lifeboat restore cluster --snapshot latest
+	expect 2 "as the second argument" lifeboat snapshot fetch one -o dir/
+	expect 2 "takes no option '--keep'" lifeboat snapshot list --keep
+	run -2 "$bin/lifeboat" snapshot list -o wide
+	[[ $output == *"takes no option '--output'"* && $output != *"second argument"* ]]
+	expect 2 "is not one of" lifeboat get cm -o dir/
 	expect 2 "use --cluster" lifeboat cluster up --config cluster.yml
 	expect 2 "use --cluster" lifeboat cluster up cluster.yml
 	expect 2 "'lifeboat snapshot list'" restore list

@@ -88,6 +88,14 @@ static int unknown_option(const struct cli *cli, const char *word,
 	               "'--%s'?", option, guess);
 }
 
+/* Only other commands have this option.  bind_word() reports that, so its value
+ * is not checked. */
+static _Bool is_foreign(const struct cli *cli, const struct cli_opt *o)
+{
+	return cli->cmd != NULL &&
+	       find_in(cli->program, cli->cmd, o->name) != o;
+}
+
 /* `name` is the long name as it was typed, or "" for a letter. */
 static int add_word(struct cli *cli, const struct cli_opt *o, const char *name,
                     const char *value, struct err *e)
@@ -101,7 +109,7 @@ static int add_word(struct cli *cli, const struct cli_opt *o, const char *name,
 			return err_set(e, ERR_USAGE, "--%s is the former name "
 			               "of --%s; give only one of them",
 			               o->alias, o->name);
-	if (cli_value_set(o, NULL, value, e) < 0)
+	if (!is_foreign(cli, o) && cli_value_set(o, NULL, value, e) < 0)
 		return err_wrap(e, "--%s", w.name);
 	w.value = strdup(value);
 	if (w.value == NULL)
@@ -151,7 +159,8 @@ static int parse_option(struct cli *cli, int argc, char **argv, struct err *e)
 	o = find(cli, argv[0], name);
 	if (o == NULL)
 		return unknown_option(cli, argv[0], name, e);
-	if (equals == NULL && o->type == CLI_FLAG)
+	if (equals == NULL &&
+	    (o->type == CLI_FLAG || (argc < 2 && is_foreign(cli, o))))
 		return add_word(cli, o, name, "true", e) < 0 ? -1 : 1;
 	if (equals == NULL && argc < 2)
 		return err_set(e, ERR_USAGE, "--%s needs a value", o->name);
@@ -342,7 +351,7 @@ static int bind_word(const struct cli *cli, struct cli_word *w, struct err *e)
 	const struct cli_opt *o = cli_find_option(p, cli->handler, w->name);
 	const char *other = "cluster";
 
-	if (find_in(p, cli->cmd, w->name) != w->opt)
+	if (is_foreign(cli, w->opt))
 		return foreign_option(cli, w->name, e);
 	if (o == NULL && cli->handler == &cli->cmd->handler)
 		return err_set(e, ERR_USAGE, "--%s needs --cluster", w->name);
