@@ -92,6 +92,7 @@ static void on_prefix(struct listing *j, const char *text)
 	    !str_has_suffix(j->key, "/"))
 		return;
 	j->key[strlen(j->key) - 1] = '\0';
+	j->one.is_prefix = 1;
 	add_item(j);
 }
 

@@ -16,6 +16,7 @@ struct s3_list_item {
 	uint64_t size;
 	int64_t mtime_ms;               /* since 1970; 0: unknown */
 	_Bool deleted;                  /* this version is a delete marker */
+	_Bool is_prefix;                /* a directory of segments */
 };
 
 typedef int (*s3_list_visit)(void *arg, const struct s3_list_item *i,

@@ -61,7 +61,7 @@ static int add_version(void *arg, const struct s3_list_item *i, struct err *e)
 	struct history *h = arg;
 	struct version *v;
 
-	if (i->mtime_ms == 0 || i->version[0] == '\0')
+	if (!i->is_prefix && (i->mtime_ms == 0 || i->version[0] == '\0'))
 		return err_set(e, ERR_REMOTE, "the listing has no version ID "
 		               "or no time for '%.200s'", i->key);
 	if (i->mtime_ms > h->at_ms)
