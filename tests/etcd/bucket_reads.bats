@@ -119,6 +119,38 @@ only_m1() { rm -r "$files"/{,.,.pieces/}*-m[23]-*; }
 	[ "$(jq -r '.[0].verdict' <<<"$output")" = damaged ]
 }
 
+@test "parts of two versions of an object are never joined" {
+	set -- "$files"/*.age
+	"$lifeboat" snapshot extract "$1" "$D/parts" "${key[@]}"
+	object=$D/store/bucket/etcd.db
+	{ head -c -32 "$D/parts/db"; printf %32s old; } >"$object"
+	touch -d '1 hour ago' "$object"
+	serve_bucket
+	# The listing fetches both ends, and the third request the rest.
+	before_get "$object" "mv $D/parts/db $object"
+	sed -i "2i [ \$(grep -c GET $D/requests) -eq 2 ] || exit 0" "$D/hook"
+	run -0 "$lifeboat" snapshot fetch s3://bucket/etc "$D/fetched"
+	[ ! -e "$D/hook" ]
+	cmp "$object" "$D/fetched"
+}
+
+@test "another node's files replace archived ones, and an earlier state never does" {
+	ARCHIVED='-m[12]-.*age$|-m3-.*changes$' serve_bucket
+	reaches "$LAST" s3://bucket/a
+	[[ $stderr == *"warning: "*InvalidObjectState* ]]
+	set -- "$files"/*-m3-*.age
+	rm "$2"
+	run ! "$lifeboat" ls s3://bucket/a/latest ns "${key[@]}"
+	[[ $output == *"cannot recover the newest state"*InvalidObjectState* ]]
+}
+
+@test "AWS_CONFIG_FILE can be /dev/null" {
+	serve_bucket
+	printf '%s\n' '[default]' aws_{access_key_id,secret_access_key}=known >"$D/keys"
+	env -u AWS_ACCESS_KEY_ID -u AWS_PROFILE AWS_SHARED_CREDENTIALS_FILE="$D/keys" \
+		AWS_CONFIG_FILE=/dev/null "$lifeboat" snapshot list s3://bucket/empty
+}
+
 @test "damage before the last segments is found when they are replayed" {
 	only_m1
 	serve_bucket

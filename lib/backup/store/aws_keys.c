@@ -86,6 +86,9 @@ static int read_shared(const char *variable, const char *name,
 	else
 		(void)snprintf(path, PATH_SIZE, "%s/.aws/%s",
 		               home == NULL ? "" : home, name);
+	/* This is the usual way to make the AWS tools ignore the file. */
+	if (strcmp(path, "/dev/null") == 0)
+		return 0;
 	return file_read(path, out, e) < 0 && e->kind != ERR_MISSING ? -1 : 0;
 }
 

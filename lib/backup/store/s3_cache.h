@@ -25,6 +25,7 @@ struct s3_cache_object {
 	uint64_t size;
 	int64_t mtime;
 	char sha256[DIGEST_HEX + 1];    /* from the metadata, or "" */
+	char served[S3_LIST_ETAG];      /* the content's tag in a GET, or "" */
 	struct s3_cache_end head, tail; /* they never overlap */
 	_Bool unlisted;                 /* not yet seen in this listing */
 	TAILQ_ENTRY(s3_cache_object) all, filled, queue;

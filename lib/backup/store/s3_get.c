@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "backup/store/s3_versions.h"
+#include "util/base/str.h"
 #include "util/net/http_header.h"
 
 /* A batch must not evict what the reader has yet to use. */
@@ -186,15 +187,30 @@ static int report_replaced(const struct s3_get *g, const char *key,
 	               "was being read", key, s3_name(g->s3));
 }
 
+/* Objects that other programs wrote have no checksum. Their ETag is compared
+ * only between downloads, because some servers list it differently. */
+static const char *content_tag(const struct s3_get_head *h)
+{
+	const char *weak = str_skip_prefix(h->etag, "W/");
+
+	if (h->sha256[0] != '\0')
+		return h->sha256;
+	return weak != NULL ? weak : h->etag;
+}
+
+static _Bool differ(const char *a, const char *b)
+{
+	return a[0] != '\0' && b[0] != '\0' && strcmp(a, b) != 0;
+}
+
 /* Fails with ERR_BUSY if the cache's entry is outdated. */
 static int accept_response(struct s3_get *g, const struct request *q,
                            struct err *e)
 {
 	struct s3_cache_object *o = q->o;
-	const char *sha256 = q->head.sha256;
+	const char *sha256 = q->head.sha256, *tag = content_tag(&q->head);
 
-	if (q->resized || (o->sha256[0] != '\0' && sha256[0] != '\0' &&
-	                   strcmp(o->sha256, sha256) != 0))
+	if (q->resized || differ(o->sha256, sha256) || differ(o->served, tag))
 		return report_replaced(g, o->key, e);
 	if (q->call.out->len != q->to - q->from)
 		return err_set(e, ERR_REMOTE, "'%s' sent %zu bytes of '%s' "
@@ -203,6 +219,7 @@ static int accept_response(struct s3_get *g, const struct request *q,
 		               q->to - q->from);
 	if (sha256[0] != '\0')
 		(void)memcpy(o->sha256, sha256, sizeof(o->sha256));
+	(void)snprintf(o->served, sizeof(o->served), "%s", tag);
 	s3_cache_keep(&g->cache, o, q->from, q->call.out->data,
 	              q->call.out->len);
 	return 0;

@@ -10,13 +10,16 @@ sequence of requests, up to this one, in which each began after the response to 
 one before.  Removing LOG resets the depth and the repeated bytes.
 
 If the program in the variable BEFORE_GET exists, it runs before each GET of an
-object, with the object's path as its argument.
+object, with the object's path as its argument.  Objects whose keys match the
+pattern in ARCHIVED are in an archive storage class.  Files named *.db have no
+checksum in their metadata, as if another program had uploaded them.
 """
 import asyncio
 import contextlib
 import functools
 import hashlib
 import os
+import re
 import subprocess
 import sys
 import time
@@ -78,10 +81,16 @@ class Server:
         if not path.is_file():
             self.record(depth, method, key)
             return writer.write(response_head(404, 0))
+        if method == 'GET' and re.search(os.environ.get('ARCHIVED', '^$'), key):
+            self.record(depth, method, key)
+            body = b'<Error><Code>InvalidObjectState</Code></Error>'
+            return writer.write(response_head(403, len(body)) + body)
         stat = path.stat()
         start, end = 0, stat.st_size
-        headers = [f'ETag: {etag(stat)}', f'x-amz-meta-sha256: {sha256(path, etag(stat))}',
+        headers = [f'ETag: {etag(stat)}',
                    f'Last-Modified: {formatdate(stat.st_mtime, usegmt=True)}']
+        if path.suffix != '.db':
+            headers.append(f'x-amz-meta-sha256: {sha256(path, etag(stat))}')
         if wanted:
             start, last = map(int, wanted.removeprefix('bytes=').split('-'))
             end = min(end, last + 1)
