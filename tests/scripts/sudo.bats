@@ -182,6 +182,25 @@ nothing_is_left() { [ -z "$(host 'ls -A /var/lib')$(ls -A "$TMPDIR")" ]; }
 	nothing_is_left
 }
 
+@test "a copy of a bucket on a host is read with its segments" {
+	add_backups
+	lifeboat snapshot export latest whole.db --ssh 192.0.2.1
+	host 'cd /srv/backups; log=$(echo *.changes); mkdir -p .pieces/$log
+		head -c 500 $log >.$log.first
+		head -c 1100 $log | tail -c +501 >.pieces/$log/000000000500
+		tail -c +1001 $log >.pieces/$log/000000001000
+		echo stray >.pieces/$log/000000001400.part
+		rm $log'
+	run -0 lifeboat snapshot export latest joined.db --ssh 192.0.2.1
+	[[ $output == *"revision 32"* && $output != *unusable* ]]
+	cmp whole.db joined.db
+	host 'mv /srv/backups/.*.first /tmp'
+	run -3 lifeboat snapshot export latest older.db --ssh 192.0.2.1
+	[[ $output == *"first segment is missing"* ]]
+	host 'mv /tmp/.*.first /srv/backups; rm /srv/backups/.pieces/*/*500'
+	run -3 lifeboat snapshot export latest older.db --ssh 192.0.2.1
+}
+
 @test "a host records the damage that --ssh finds, and its repair" {
 	add_backups
 	host 'cd /srv/backups; cp *.zst /tmp

@@ -83,6 +83,21 @@ static void put_entry(struct jsonout *o, const struct catalog_entry *in,
 		put_content(o, in, in->size, 0);
 }
 
+/* The reader finds the faults of the listed files itself. */
+static void put_orphans(struct jsonout *o, const struct catalog *all,
+                        const struct changelog_index *logs)
+{
+	jsonout_list(o, "orphans");
+	for (size_t i = 0; i < logs->n_skipped; i++) {
+		if (catalog_find(all, logs->skipped[i].name) != NULL)
+			continue;
+		jsonout_object(o, NULL);
+		jsonout_str(o, "name", logs->skipped[i].name);
+		jsonout_end(o);
+	}
+	jsonout_end(o);
+}
+
 int host_listing_print(const char *dir, struct buf *out, struct err *e)
 {
 	struct changelog_index logs = CHANGELOG_INDEX_INIT;
@@ -104,6 +119,7 @@ int host_listing_print(const char *dir, struct buf *out, struct err *e)
 		jsonout_end(&o);
 	}
 	jsonout_end(&o);
+	put_orphans(&o, &all, &logs);
 	jsonout_end(&o);
 	rc = buf_check(out, e);
 out:

@@ -7,10 +7,9 @@
 #include <string.h>
 
 #include "backup/source/location.h"
-#include "cluster/backups/download.h"
+#include "cluster/backups/host_file.h"
 #include "cluster/backups/host_listing.h"
 #include "cluster/hosts/agent.h"
-#include "util/base/progress.h"
 #include "util/base/str.h"
 #include "util/files/tempfile.h"
 #include "util/formats/json_lookup.h"
@@ -95,6 +94,28 @@ static int read_catalog(struct catalog *out, struct store *s, struct err *e)
 	return 0;
 }
 
+static const struct json *orphans_of(const struct store *s)
+{
+	return json_member(((const struct host_store *)s)->listing, "orphans");
+}
+
+static int skip_orphans(struct changelog_index *l, struct store *s,
+                        struct err *e)
+{
+	const struct json *all = orphans_of(s);
+	struct err why = ERR_INIT;
+
+	(void)err_set(&why, ERR_CORRUPT, "its first segment is missing on %s",
+	              ((struct host_store *)s)->h->node->address);
+	for (size_t i = 0; i < json_count(all); i++) {
+		const char *name = json_text_at(json_item(all, i), "name");
+
+		if (changelog_index_skip(l, s, name, &why, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
 static int add_logs(struct changelog_index *l, struct store *s, struct err *e)
 {
 	const size_t first = l->n_files;
@@ -112,7 +133,7 @@ static int add_logs(struct changelog_index *l, struct store *s, struct err *e)
 		    host_listing_extent(extent, &f->intact, e) < 0)
 			return -1;
 	}
-	return 0;
+	return skip_orphans(l, s, e);
 }
 
 /* Without a cluster.yml, the agent finds the directory. */
@@ -144,42 +165,17 @@ int host_store_query(struct fleet_host *h, void *set, struct err *e)
 
 /* ---- reading ---- */
 
-struct transfer {
-	struct tempfile *to;
-	uint64_t size;
-	struct progress bar;
-};
-
-static int write_chunk(void *arg, const void *data, size_t len, struct err *e)
-{
-	struct transfer *t = arg;
-
-	progress_add(&t->bar, len);
-	t->size += len;
-	return tempfile_write(t->to, t->size - len, data, len, e);
-}
-
 static int fetch(struct host_store *own, const char *name, struct tempfile *to,
                  struct err *e)
 {
-	struct transfer t = { .to = to };
-	char path[PATH_MAX];
-	const struct download d = {
-		.path = path, .write = write_chunk, .arg = &t,
-	};
-	struct interrupt_scope signals;
 	struct store_item item = { .size = 0 };
-	int rc;
 
-	if (stat_file(&own->s, name, &item, e) < 0 ||
-	    tempfile_open(to, tempfile_dir(), e) < 0)
+	if (json_lookup_item(orphans_of(&own->s), "name", name) == NULL &&
+	    stat_file(&own->s, name, &item, e) < 0)
 		return -1;
-	(void)snprintf(path, sizeof(path), "%s/%s", own->directory, name);
-	interrupt_scope_begin(&signals, own->h->stop);
-	progress_start_brief(&t.bar, 2, "fetch", item.size, 0);
-	rc = download_run(own->h, &d, e);
-	progress_end(&t.bar);
-	return interrupt_scope_end(&signals, rc, e);
+	return host_file_fetch(&(struct host_file){
+		own->h, own->directory, name, item.size,
+	}, to, e);
 }
 
 /* Open the bytes of an auxiliary file that are in the listing, or else all. */
