@@ -184,6 +184,19 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 2 "cannot be combined" lifeboat log -d . --cluster cluster.yml
 }
 
+@test "log --follow asks a host again after a failed listing" {
+	cp "$root"/tests/data/released/6c1e28a/changes/* "$MOCK_DIR/snapshots"
+	rm "$MOCK_DIR/snapshots/one.tar.zst"
+	rule "$h1 create .* backups" 'status: 500, times: 1'
+	fake_clock
+	advance '+0 x5'
+	LD_PRELOAD=$faketime "$bin/lifeboat" log --follow --cluster cluster.yml \
+		>"$BATS_TEST_TMPDIR/log.out" 2>&1 3>&- &
+	started+=("$!")
+	await requested "$h1 wait .* backups"
+	printed log "cannot list $h1"
+}
+
 @test "next to a cluster.yml, queries reach the hosts by themselves" {
 	echo 'dir: gone' >c.yml
 	export LIFEBOAT_CONFIG=$PWD/c.yml

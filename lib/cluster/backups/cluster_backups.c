@@ -16,6 +16,9 @@ static int query_hosts(struct backup_set *s, struct err *e)
 	struct session *session = s->hooks.arg;
 	struct interrupt_scope signals;
 
+	/* `log --follow` lists repeatedly, and a failure may be temporary. */
+	if (s->unknown > 0)
+		fleet_clear_errors(&session->fleet);
 	interrupt_scope_begin(&signals, session->fleet.options.stop);
 	(void)fleet_each(&session->fleet, CONFIG_ETCD, host_store_query, s);
 	return interrupt_scope_end(&signals, 0, e);
