@@ -197,6 +197,27 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	printed log "cannot list $h1"
 }
 
+# Docker sends one path for each request, so each file that is read costs a call.
+@test "a reader lists each host once, and downloads only the files that it needs" {
+	rm "$MOCK_DIR"/snapshots/*
+	cp "$root"/tests/data/released/6c1e28a/changes/* "$MOCK_DIR/snapshots"
+	makes_calls() { # COUNT ARG...
+		clear_log
+		lifeboat "${@:2}" --cluster cluster.yml
+		requested ' create ' | grep -v -e lease | tee calls
+		[ "$(grep -c ' backups ' calls)" -eq 3 ]
+		[ "$(wc -l <calls)" -eq "$1" ]
+	}
+	makes_calls 3 snapshot list
+	makes_calls 4 snapshot fetch latest
+	makes_calls 4 log
+	makes_calls 5 snapshot export latest out.db
+	# Only verify reads the change log of every host.
+	makes_calls 7 snapshot verify latest
+	rm "$MOCK_DIR"/snapshots/*.changes
+	makes_calls 4 snapshot verify latest
+}
+
 @test "next to a cluster.yml, queries reach the hosts by themselves" {
 	echo 'dir: gone' >c.yml
 	export LIFEBOAT_CONFIG=$PWD/c.yml
