@@ -197,7 +197,7 @@ static const struct cli_cmd commands[] = {
 	  "use '--safe-revision now'. Here, --bump-revision implies "
 	  "--mark-compacted." },
 	{ .name = "snapshot fetch", .args = "SNAPSHOT [FILE|DIR]",
-	  .min_args = 1, .max_args = 2, .check = usage_fetch,
+	  .min_args = 1, .max_args = 2,
 	  .handler = { &provision_schema, provision_cmd_fetch,
 		LOCATION "cluster/source " SSH "timeout-factor " S3_FLAGS_IDS },
 	  .help = "download a snapshot",

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "backup/source/backup_ref.h"
-#include "cluster/plan/s3_flags.h"
 #include "util/base/str.h"
 #include "util/formats/yaml.h"
 
@@ -92,16 +91,4 @@ int usage_list(const struct cli *cli, struct err *e)
 		return 0;
 	return err_set(e, ERR_USAGE, "'%.300s' cannot be combined with --%s",
 	               cli->args[0], other);
-}
-
-/* A URL would be opened without the endpoint and the keys of these options. */
-int usage_fetch(const struct cli *cli, struct err *e)
-{
-	const char *option = cli_first_typed(cli, S3_FLAGS_IDS);
-
-	if (option == NULL || (strchr(cli->args[0], '/') == NULL &&
-	                       !cli_first_typed(cli, "dir destination")))
-		return 0;
-	return err_set(e, ERR_USAGE, "--%s applies only to a snapshot name in "
-	               "a cluster", option);
 }

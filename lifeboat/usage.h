@@ -7,9 +7,8 @@
 
 /* Check --config and --print-config, for every command. */
 int usage_config(const struct cli *cli, struct err *e) MUST_USE;
-/* The `check` of 'snapshot save', 'snapshot list' and 'snapshot fetch'. */
+/* The `check` of 'snapshot save' and 'snapshot list'. */
 int usage_save(const struct cli *cli, struct err *e) MUST_USE;
 int usage_list(const struct cli *cli, struct err *e) MUST_USE;
-int usage_fetch(const struct cli *cli, struct err *e) MUST_USE;
 
 #endif

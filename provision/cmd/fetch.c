@@ -2,6 +2,7 @@
 #include "provision/cmd/commands.h"
 
 #include <stdio.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -86,6 +87,22 @@ static int fetch(const struct backup_ref *ref, const char *output,
 	return rc == 0 ? 0 : -1;
 }
 
+/* Elsewhere they would be ignored, and another snapshot would be saved. */
+static int check_s3_options(const struct settings *s, const struct locator *l,
+                            const char *arg, struct err *e)
+{
+	const char *option = cli_first_typed(s->cli, S3_FLAGS_IDS);
+
+	if (option == NULL ||
+	    (l->add_hosts != NULL && strchr(arg, '/') == NULL &&
+	     !locator_is_elsewhere(l, arg)))
+		return 0;
+	(void)err_set(e, ERR_USAGE, "--%s applies only to a snapshot name in "
+	              "a cluster", option);
+	return err_hint(e, "give a name and --cluster FILE, or a URL such as "
+	                "s3://BUCKET/PREFIX/latest without the S3 options");
+}
+
 int provision_cmd_fetch(void *config, int argc, char **argv)
 {
 	static char here[] = BACKUP_FLAGS_CLUSTER;
@@ -103,7 +120,9 @@ int provision_cmd_fetch(void *config, int argc, char **argv)
 	flags.store = &s->store;
 	l = backup_flags_locator(&flags, 0, cli_notice);
 	(void)interrupt_by_signal();
-	rc = locator_find(&l, argv[0], &ref, &e);
+	rc = check_s3_options(s, &l, argv[0], &e);
+	if (rc == 0)
+		rc = locator_find(&l, argv[0], &ref, &e);
 	if (rc == 0)
 		rc = fetch(&ref, argc > 1 ? argv[1] : s->output, &e);
 	locator_close(&l);

@@ -189,7 +189,7 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	rm "$MOCK_DIR/snapshots/one.tar.zst"
 	rule "$h1 create .* backups" 'status: 500, times: 1'
 	fake_clock
-	advance '+0 x5'
+	advance '+0 x10'
 	LD_PRELOAD=$faketime "$bin/lifeboat" log --follow --cluster cluster.yml \
 		>"$BATS_TEST_TMPDIR/log.out" 2>&1 3>&- &
 	started+=("$!")
@@ -238,6 +238,17 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	wait $!
 	printed ls configmaps/c14
 	[ -z "$(ls -A "$TMPDIR")" ]
+}
+
+@test "fetch refuses S3 options unless it reads a cluster" {
+	hide_cluster
+	echo "{dir: $MOCK_DIR/snapshots, destinations: [{name: nas, url: $PWD}]}" >c.yml
+	cp "$archive" one.tar.zst
+	for name in one nas:one ./one.tar.zst; do
+		expect 2 "--bucket-name applies only" \
+			lifeboat snapshot fetch "$name" copy -c c.yml --bucket-name other
+	done
+	[ ! -e copy ]
 }
 
 @test "fetch writes neither a damaged snapshot nor over a file" {
