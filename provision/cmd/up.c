@@ -273,7 +273,7 @@ static void grant_early(struct up *u)
 {
 	struct err ignored = ERR_INIT;
 
-	if (u->session.k.engine == ENGINE_KUBEADM &&
+	if (engine_traits(u->session.k.engine)->uses_kubeadm_settings &&
 	    kubeadm_is_plain(&u->session.c))
 		(void)!kubelet_rbac_put(&u->session, &u->rollout.changed,
 		                        &ignored);

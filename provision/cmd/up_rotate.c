@@ -105,7 +105,7 @@ static int change_tokens(const struct rotation *j, struct err *e)
 static _Bool wants_etcd_ca(const struct session *session)
 {
 	return config_bool(&session->c, "services.etcd.own_ca") ||
-	       engine_of(session->k.engine)->needs_etcd_ca;
+	       engine_traits(session->k.engine)->needs_etcd_ca;
 }
 
 static int separate_etcd_ca(const struct rotation *j, struct err *e)
@@ -148,7 +148,7 @@ int up_rotate_change(struct session *session, const struct settings *s,
 	j.path = path;
 	if (certs != UP_KEEP && certs != UP_PREPARE && change_certs(&j, e) < 0)
 		return -1;
-	if (certs == UP_KEEP || engine_of(session->k.engine)->needs_etcd_ca)
+	if (certs == UP_KEEP || engine_traits(session->k.engine)->needs_etcd_ca)
 		return separate_etcd_ca(&j, e);
 	return 0;
 }

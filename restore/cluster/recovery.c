@@ -196,7 +196,7 @@ static int inspect_host(struct fleet_host *h, void *arg, struct err *e)
 static const char *last_component(const struct recovery *r,
                                   const struct fleet_host *h)
 {
-	if (engine_of(r->session.k.engine)->runs_kube_proxy)
+	if (engine_traits(r->session.k.engine)->runs_kube_proxy)
 		return "kube-proxy";
 	if ((h->node->roles & CONFIG_CONTROL) != 0)
 		return "kube-scheduler";

@@ -116,7 +116,7 @@ static int restart(struct recovery *r, struct fleet_host *h, const char *name,
 		return component_start(h, name, e);
 	/* Leave a kube-proxy that was migrated to kubeadm alone. */
 	if (!runs &&
-	    (!exists || (!engine_of(r->session.k.engine)->runs_kube_proxy &&
+	    (!exists || (!engine_traits(r->session.k.engine)->runs_kube_proxy &&
 	                 !desired_is_component(name))))
 		return 0;
 	reporter_change(&r->session.events, h->node->address, name, "starting");

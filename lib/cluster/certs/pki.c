@@ -9,6 +9,7 @@
 #include "cluster/certs/encryption_rotate.h"
 #include "cluster/certs/key_pool.h"
 #include "cluster/config/cidr.h"
+#include "cluster/config/engine_traits.h"
 #include "cluster/config/kubeadm.h"
 #include "util/base/array.h"
 #include "util/base/clock.h"
@@ -376,7 +377,8 @@ static _Bool is_shared(const struct issuer *j, const char *own)
 {
 	char why[160];
 
-	return j->s->engine == ENGINE_RKE && state_get(j->s, own) == NULL &&
+	return engine_traits(j->s->engine)->shares_kubelet_cert &&
+	       state_get(j->s, own) == NULL &&
 	       state_get(j->s, "kube-node") != NULL &&
 	       !is_stale(j, "kube-node", NULL, why);
 }

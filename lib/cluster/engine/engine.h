@@ -6,7 +6,7 @@
 #ifndef ENGINE_ENGINE_H
 #define ENGINE_ENGINE_H
 
-#include "cluster/config/engine_id.h"
+#include "cluster/config/engine_traits.h"
 #include "cluster/engine/file_contents.h"
 #include "cluster/hosts/fleet.h"
 #include "cluster/hosts/reporter.h"
@@ -36,12 +36,6 @@ struct engine_change {
 enum engine_presence { ENGINE_ABSENT, ENGINE_STOPPED, ENGINE_ACTIVE };
 
 struct engine {
-	_Bool has_static_pods;          /* for etcd and the control plane */
-	/* Hosts get the agent on connecting, and use their own tools and CNI
-	 * plugins instead of those in an image. */
-	_Bool is_native;
-	_Bool runs_kube_proxy;          /* as a component, not as an addon */
-	_Bool needs_etcd_ca;            /* one that signs only for etcd */
 	unsigned poll_ms;               /* between two checks for a crash */
 	const char *takeover;           /* reports a change to this engine */
 	/* A component is active if it runs or will be restarted. */

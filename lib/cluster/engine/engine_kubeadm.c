@@ -136,8 +136,7 @@ static int apply(const struct engine_change *c, struct err *e)
 }
 
 const struct engine engine_kubeadm = {
-	.has_static_pods = 1, .is_native = 1, .takeover = "handing over",
-	.needs_etcd_ca = 1,
+	.takeover = "handing over",
 	.poll_ms = 4000,                /* each check is an agent call */
 	.find = find, .has = has, .stage = stage,
 	.apply = apply, .undo = undo, .read = read_component,

@@ -175,7 +175,7 @@ static int apply(const struct engine_change *c, struct err *e)
 }
 
 const struct engine engine_rke = {
-	.runs_kube_proxy = 1, .poll_ms = 1000, .takeover = "taking back",
+	.poll_ms = 1000, .takeover = "taking back",
 	.find = find, .has = has, .apply = apply,
 	.undo = undo, .read = read_container, .crash_log = crash_log,
 	.start = start, .stop = stop, .pause = pause_container,

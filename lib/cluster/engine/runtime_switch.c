@@ -14,7 +14,7 @@ const char *runtime_switch_of(struct engine_cluster cluster,
 	const char *flag = service_settings_kubelet_flag(
 		cluster.c, n, "container-runtime-endpoint");
 
-	if (cluster.k->engine == ENGINE_KUBEADM)
+	if (engine_traits(cluster.k->engine)->uses_kubeadm_settings)
 		return kubeadm_runtime(cluster.c, n);
 	return flag[0] != '\0' ? flag : KUBEADM_DOCKER;
 }

@@ -1,6 +1,7 @@
 /* transport_choice.c - choose between Docker and sudo for a host. */
 #include "cluster/hosts/transport_choice.h"
 
+#include "cluster/config/engine_traits.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/hosts/host_paths.h"
 #include "cluster/hosts/host_probe.h"
@@ -83,6 +84,7 @@ static int open_balancer(struct fleet_host *h, struct err *e)
 
 int transport_choice_open(struct fleet_host *h, struct err *e)
 {
+	const _Bool allows_sudo = !engine_traits(h->engine)->needs_docker;
 	struct host_probe host = { .has_docker = 1 };
 	_Bool known;
 
@@ -90,22 +92,22 @@ int transport_choice_open(struct fleet_host *h, struct err *e)
 		return open_unmanaged(h, e);
 	if (h->node->roles == CONFIG_BALANCER)
 		return open_balancer(h, e);
-	known = h->engine == ENGINE_KUBEADM && probe(h, &host);
+	known = allows_sudo && probe(h, &host);
 	if (known && host.has_services)
 		return open_sudo(h, e);
 	if (h->transport->open(h, e) == 0) {
-		h->probe_failed = h->engine == ENGINE_KUBEADM && !known &&
+		h->probe_failed = allows_sudo && !known &&
 		                  ssh_exec_is_available(h);
 		return 0;
 	}
 	if (e->kind == ERR_STOPPED || (!known && !probe(h, &host)))
 		return -1;
-	if (h->engine == ENGINE_KUBEADM && host.has_services)
+	if (allows_sudo && host.has_services)
 		return open_sudo(h, e);
 	/* The probe does not know where such a Docker is installed. */
 	if (host.has_docker || ssh_config_has_docker_socket(h->node))
 		return -1;
-	return h->engine == ENGINE_KUBEADM ? open_sudo(h, e) : refuse_rke(h, e);
+	return allows_sudo ? open_sudo(h, e) : refuse_rke(h, e);
 }
 
 int transport_choice_confirm(struct fleet_host *h, struct err *e)

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/config/engine_traits.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/plan/kubeadm_patch.h"
 #include "cluster/plan/node_files.h"
@@ -105,6 +106,7 @@ int custom_files_plan_request(const struct config *c,
                               struct custom_files_plan_request *out,
                               struct err *e)
 {
+	const struct engine_traits *engine = engine_traits(k->engine);
 	struct builder b = { .out = out };
 	struct desired d = { .count = 0 };
 	struct node_files managed = NODE_FILES_INIT;
@@ -115,7 +117,7 @@ int custom_files_plan_request(const struct config *c,
 	if (desired_node(c, k, node, &d, e) < 0 ||
 	    node_files_list(c, k, node, &d, &managed, e) < 0)
 		goto out;
-	if (k->engine == ENGINE_KUBEADM)
+	if (engine->uses_kubeadm_pki)
 		node_files_kubeadm_list(&b.skip);
 	for (size_t i = 0; i < managed.count; i++)
 		strvec_add(&b.skip, "%s%s", config_prefix(c),
@@ -124,8 +126,8 @@ int custom_files_plan_request(const struct config *c,
 		if (desired_is_component(d.list[i].name) &&
 		    strcmp(d.list[i].name, "kubelet") != 0)
 			add_container(&b, &d.list[i]);
-	if (k->engine == ENGINE_KUBEADM || out->files > 0)
-		join(&b, k->engine == ENGINE_KUBEADM, &out->words);
+	if (engine->has_static_pods || out->files > 0)
+		join(&b, engine->has_static_pods, &out->words);
 	out->words.failed |= b.skip.failed || b.words.failed;
 	rc = strvec_check(&out->words, e);
 out:

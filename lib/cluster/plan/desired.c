@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cluster/config/engine_traits.h"
 #include "cluster/plan/desired_builder.h"
 
 /* RKE's service-sidekick container never runs. Its volume provides the
@@ -27,7 +28,7 @@ static int build(const struct config *c, const struct k8s_release *k,
 	*out = (struct desired){ .count = 0 };
 	if ((p.node->roles & CONFIG_ETCD) != 0)
 		desired_etcd(&p);
-	if (k->engine == ENGINE_RKE)
+	if (!engine_traits(k->engine)->is_native)
 		add_sidekick(&p);
 	if ((p.node->roles & CONFIG_CONTROL) != 0)
 		desired_control(&p);

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cluster/certs/pki.h"
+#include "cluster/config/engine_traits.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/service_settings.h"
 #include "cluster/plan/desired_kubeadm.h"
@@ -79,7 +80,8 @@ void desired_builder_cloud(const struct desired_builder *p,
 void desired_builder_flags(const struct desired_builder *p,
                            const char *component, struct strvec *flags)
 {
-	if (p->k->engine == ENGINE_RKE || !kubeadm_is_plain(p->c))
+	if (!engine_traits(p->k->engine)->uses_kubeadm_settings ||
+	    !kubeadm_is_plain(p->c))
 		k8s_release_flags(p->k, component, flags);
 	else if (strcmp(component, "kube-apiserver") == 0)
 		strvec_set(flags, "enable-admission-plugins",
@@ -157,7 +159,7 @@ void desired_builder_finish(const struct desired_builder *p,
 {
 	struct strvec more = STRVEC_INIT;
 
-	if (p->k->engine == ENGINE_KUBEADM) {
+	if (engine_traits(p->k->engine)->has_static_pods) {
 		desired_kubeadm_begin(p, d, flags);
 		to = &d->args;
 	}
@@ -172,7 +174,7 @@ void desired_builder_finish(const struct desired_builder *p,
 	d->args.failed |= flags->failed || more.failed;
 	strvec_clear(&more);
 	strvec_clear(flags);
-	if (p->k->engine == ENGINE_KUBEADM)
+	if (engine_traits(p->k->engine)->has_static_pods)
 		desired_kubeadm_end(d);
 }
 

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cluster/certs/pki.h"
+#include "cluster/config/engine_traits.h"
 #include "cluster/plan/desired_builder.h"
 
 static void set_all(struct strvec *flags, const char *const (*pairs)[2],
@@ -206,7 +207,7 @@ static void add_api(const struct desired_builder *p)
 	desired_builder_finish(p, d, "kube-api", &flags, &d->entrypoint);
 	(void)snprintf(d->health, sizeof(d->health),
 	               "https://localhost:6443/%s",
-	               p->k->engine == ENGINE_KUBEADM ? "readyz" : "healthz");
+	               engine_traits(p->k->engine)->api_health_path);
 }
 
 /* Since 1.22, the scheduler and controller manager also use the kubeconfig to

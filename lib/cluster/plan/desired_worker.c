@@ -4,6 +4,7 @@
 
 #include "cluster/certs/pki.h"
 #include "cluster/config/cidr.h"
+#include "cluster/config/engine_traits.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/service_settings.h"
 #include "cluster/plan/desired_builder.h"
@@ -280,15 +281,14 @@ static void add_nginx(const struct desired_builder *p)
 
 void desired_worker(const struct desired_builder *p)
 {
-	_Bool has_endpoint = p->k->engine == ENGINE_KUBEADM &&
-	                kubeadm_is_plain(p->c) &&
-	                config_find(p->c, "kubeadm.control_plane_endpoint") !=
-	                NULL;
+	const struct engine_traits *engine = engine_traits(p->k->engine);
+	const _Bool has_endpoint =
+		engine->uses_kubeadm_settings && kubeadm_is_plain(p->c) &&
+		config_find(p->c, "kubeadm.control_plane_endpoint") != NULL;
 
 	if ((p->node->roles & CONFIG_CONTROL) == 0 && !has_endpoint)
 		add_nginx(p);
 	add_kubelet(p);
-	if (p->k->engine == ENGINE_RKE ||
-	    config_bool(p->c, "kubeadm.kube_proxy"))
+	if (engine->runs_kube_proxy || config_bool(p->c, "kubeadm.kube_proxy"))
 		add_proxy(p);
 }

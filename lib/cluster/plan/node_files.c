@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "cluster/certs/pki.h"
+#include "cluster/config/engine_traits.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/plan/desired_builder.h"
 #include "cluster/plan/node_files_cloud.h"
@@ -236,7 +237,8 @@ static int add_file(const struct lister *j, const char *path, const char *owner,
 	    (str_has_prefix(path, KUBEADM_PKI "kubelet.") &&
 	     !config_kubelet_certs(j->text.c, &j->text.c->hardening)))
 		return 0;
-	if (j->text.k->engine == ENGINE_KUBEADM && node_files_kubeadm_has(path))
+	if (engine_traits(j->text.k->engine)->uses_kubeadm_pki &&
+	    node_files_kubeadm_has(path))
 		rc = add_kubeadm(j, path, e);
 	else if (is_kubeconfig(path))
 		rc = add_kubeconfig(j, path, e);

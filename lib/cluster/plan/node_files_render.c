@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "cluster/config/engine_traits.h"
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/yaml_json.h"
 #include "cluster/plan/desired_builder.h"
@@ -236,7 +237,7 @@ static void write_keys(const struct node_files_render *t, struct buf *out)
 	char cert[160];
 
 	desired_builder_etcd_cert(t->node, cert);
-	if (t->k->engine == ENGINE_KUBEADM)
+	if (engine_traits(t->k->engine)->uses_kubeadm_pki)
 		buf_puts(out, "cacert: " KUBEADM_PKI "etcd/ca.crt\n"
 		         "cert: " KUBEADM_PKI "etcd/server.crt\n"
 		         "key: " KUBEADM_PKI "etcd/server.key\n");

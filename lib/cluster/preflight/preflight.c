@@ -120,7 +120,7 @@ static int read_all(struct fleet_host *h, void *arg, struct err *e)
 	struct facts *f = &j->of[h->number];
 
 	if (read_system(h, f, e) < 0 || find_components(h, f, e) < 0 ||
-	    (h->engine == ENGINE_RKE &&
+	    (!engine_traits(h->engine)->has_static_pods &&
 	     ownership_kubeadm(h, &f->kubeadm, e) < 0))
 		return -1;
 	return read_host_facts(j, h, e);
@@ -286,7 +286,7 @@ static void check_driver(const struct preflight *j, size_t host,
 	const char *want = config_text(j->f->c, "services.kubelet.extra_args."
 	                               "cgroup-driver");
 
-	if (!engine_of(j->k->engine)->is_native && have[0] != '\0' &&
+	if (!engine_traits(j->k->engine)->is_native && have[0] != '\0' &&
 	    want[0] != '\0' && strcmp(have, want) != 0)
 		note(j, host, DIAG_WARNING, "the kubelet uses Docker's cgroup "
 		     "driver, %s; cgroup-driver in extra_args (%s) is ignored",
@@ -351,7 +351,7 @@ static void check_tools(const struct preflight *j, size_t host,
 	const struct transport_facts *d = &j->of[host].system;
 	char text[PREFLIGHT_TEXT];
 
-	if (!engine_of(j->k->engine)->is_native &&
+	if (!engine_traits(j->k->engine)->is_native &&
 	    preflight_old_tools(d, j->k, text))
 		note(j, host, level, "%s", text);
 	/* Kubelets up to 1.18 use Docker's newest API version. Since Docker 25,
@@ -475,7 +475,7 @@ int preflight_run(struct session *session, _Bool check_exposure,
 	preflight_ports_free(j.f);
 	(void)fleet_each(j.f, ~0U, read_all, &j);
 	preflight_ports_check(j.f, check_exposure, notes);
-	if (engine_of(j.k->engine)->is_native)
+	if (engine_traits(j.k->engine)->is_native)
 		preflight_kubeadm_check(j.f, j.k, 0, notes);
 	for (size_t i = 0; i < j.f->count; i++) {
 		note_failure(&j, i);

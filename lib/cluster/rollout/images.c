@@ -278,7 +278,7 @@ int images_host(struct fleet_host *h, void *arg, struct err *e)
 			rc = images_one(h, im, one->image, &sent, e);
 	}
 	/* RKE's kubelets need their own pause image to start pods. */
-	if (rc == 0 && engine_of(im->k->engine)->has_static_pods)
+	if (rc == 0 && engine_traits(im->k->engine)->has_static_pods)
 		rc = send_kubeadm_images(h, im, &pod_images, &sent, e);
 	else if (rc == 0)
 		rc = images_one(h, im, im->k->images[K8S_RELEASE_PAUSE], &sent,

@@ -121,7 +121,7 @@ static int begin_turn(struct update *j, struct fleet_host *h, struct err *e)
 
 	/* With kubeadm, the control plane depends on the kubelets of its
 	 * nodes. */
-	t->alone = engine_of(h->engine)->has_static_pods &&
+	t->alone = engine_traits(h->engine)->has_static_pods &&
 	           h->node->roles != CONFIG_WORKER;
 	if (t->alone)
 		(void)pthread_mutex_lock(&j->cp_lock);

@@ -75,7 +75,7 @@ static int deploy_all(struct rollout *r, unsigned roles, struct deploy *p,
 static _Bool blocks_kubelet(const struct session *session,
                             const struct fleet_host *h)
 {
-	return engine_of(h->engine)->has_static_pods &&
+	return engine_traits(h->engine)->has_static_pods &&
 	       config_count(&session->c, CONFIG_ETCD) < 3;
 }
 

@@ -118,7 +118,7 @@ static void describe(const struct setup *setup, struct desired_container *d)
 	*d = (struct desired_container){
 		.name = NAME, .host_network = 1, .privileged = 1, .runs = 1,
 	};
-	if (engine_of(setup->r->session->k.engine)->is_native) {
+	if (engine_traits(setup->r->session->k.engine)->is_native) {
 		/* The kubeadm images lack the required tools, so use the
 		 * host's. */
 		(void)snprintf(d->image, sizeof(d->image), DESIRED_OWN_IMAGE);
@@ -260,7 +260,7 @@ int route_network_rollout(struct rollout *r, struct err *e)
 		.deploy = { .session = r->session },
 	};
 	_Bool ours = 0;
-	int rc = r->session->k.engine == ENGINE_KUBEADM &&
+	int rc = engine_traits(r->session->k.engine)->uses_kubeadm_settings &&
 	         kubeadm_has_no_range(&r->session->c)
 	         ? nodes_read(&setup.nodes, r->session, e)
 	         : nodes_wait(&setup.nodes, r->session, NODES_RANGED, NULL,

@@ -84,7 +84,7 @@ static int clean_network(struct fleet_host *h, const struct uninstall *c,
 	};
 	char id[IMAGE_STORE_ID];
 
-	if (engine_of(h->engine)->is_native)
+	if (engine_traits(h->engine)->is_native)
 		return agent_shell(h, clean_network_script, args + 3, e);
 	if (h->images->find(h, o.image, id, e) < 0)
 		return e->kind == ERR_MISSING ? 0 : -1;
@@ -112,7 +112,7 @@ static void add_dirs(const struct uninstall *c, struct strvec *out)
 		strvec_add(out, "%s", others[i]);
 	/* With kubeadm, the CNI plugins belong to a system package and are
 	 * kept. */
-	if (!engine_of(c->session->k.engine)->is_native)
+	if (!engine_traits(c->session->k.engine)->is_native)
 		strvec_add(out, "/opt/cni");
 	if (c->keep_old_data)
 		strvec_add(out, "--spare=%s/var/lib/etcd/" DIR_SWAP_AREA,
@@ -156,7 +156,7 @@ static void begin_dirs(const struct uninstall *c, struct strvec *out)
 	if (c->keep_owner) {
 		strvec_add(out, "--keep");
 		strvec_add(out, "%s%s", config_prefix(&c->session->c),
-		           c->session->k.engine == ENGINE_KUBEADM
+		           engine_traits(c->session->k.engine)->uses_kubeadm_pki
 		           ? KUBEADM_PKI "ca.crt" : OWNERSHIP_CA);
 	}
 	/* The snapshots may be stored on etcd's disk, below its directory. */

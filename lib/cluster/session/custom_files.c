@@ -76,7 +76,7 @@ static int scan(struct host_files *n, struct fleet_host *h,
 	if (n->request.words.count == 0)
 		return 0;
 	/* Hosts of a kubeadm cluster got the image when they were connected. */
-	if ((engine_of(h->engine)->is_native ||
+	if ((engine_traits(h->engine)->is_native ||
 	     agent_bundle_send(h, &image, e) == 0) &&
 	    run(h, "scan", &n->request.words, NULL, &list, e) == 0)
 		rc = custom_files_scan_read(&n->found, list, e);

@@ -135,7 +135,7 @@ static int fetch(struct fleet_host *h, const char *path, struct buf *tar,
 	/* With kubeadm, read through the agent: the host may have no container
 	 * that mounts the path, or only ones that mount the old files. */
 	(void)snprintf(there, sizeof(there), AGENT_ROOT "%s", path);
-	if (engine_of(h->engine)->is_native)
+	if (engine_traits(h->engine)->is_native)
 		return h->transport->read(h, NULL, there, &to, e);
 	for (int i = 0; i < 3 && rc < 0; i++) {
 		buf_clear(tar);
@@ -269,7 +269,7 @@ int file_sync_files(struct fleet_host *h, struct file_sync *in,
 	/* Let the agent compare the files on the host. Downloading the
 	 * directory could be slow, because kubeadm may keep full copies of the
 	 * etcd data in it. */
-	if (engine_of(h->engine)->is_native) {
+	if (engine_traits(h->engine)->is_native) {
 		rc = send(h, &l, in->plugins, &changed, e);
 		if (changed)
 			report(h, in);

@@ -36,7 +36,7 @@ static int check_kubeadm(const struct session *session, struct fleet_host *h,
 {
 	const char *file = NULL;
 
-	if (session->state.engine == ENGINE_RKE &&
+	if (!engine_traits(session->state.engine)->has_static_pods &&
 	    ownership_kubeadm(h, &file, e) < 0)
 		return -1;
 	if (file == NULL)

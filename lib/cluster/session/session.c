@@ -96,7 +96,7 @@ static int inspect_host(struct fleet_host *h, void *arg, struct err *e)
 		               facts.architecture);
 	if (rc == 0 && h->exclusive)
 		rc = h->transport->remove_orphans(h, &s->events, e);
-	if (rc == 0 && engine_of(h->engine)->is_native)
+	if (rc == 0 && engine_traits(h->engine)->is_native)
 		rc = agent_bundle_send(h, &s->own, e) < 0 ||
 		     transport_choice_confirm(h, e) < 0 ? -1
 		     : kubeadm_host_look(h, &look, e);
