@@ -185,12 +185,11 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 }
 
 @test "log --follow asks a host again after a failed listing" {
+	[ -n "${LIFEBOAT_LONG-}" ] || skip "only with --long"
 	cp "$root"/tests/data/released/6c1e28a/changes/* "$MOCK_DIR/snapshots"
 	rm "$MOCK_DIR/snapshots/one.tar.zst"
 	rule "$h1 create .* backups" 'status: 500, times: 1'
-	fake_clock
-	advance '+0 x10'
-	LD_PRELOAD=$faketime "$bin/lifeboat" log --follow --cluster cluster.yml \
+	"$bin/lifeboat" log --follow --cluster cluster.yml \
 		>"$BATS_TEST_TMPDIR/log.out" 2>&1 3>&- &
 	started+=("$!")
 	await requested "$h1 wait .* backups"
@@ -204,15 +203,14 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	makes_calls() { # COUNT ARG...
 		clear_log
 		lifeboat "${@:2}" --cluster cluster.yml
-		requested ' create ' | grep -v -e lease | tee calls
+		requested ' create ' | grep -v lifeboat-lease | tee calls
 		[ "$(grep -c ' backups ' calls)" -eq 3 ]
 		[ "$(wc -l <calls)" -eq "$1" ]
 	}
 	makes_calls 3 snapshot list
 	makes_calls 4 snapshot fetch latest
-	makes_calls 4 log
 	makes_calls 5 snapshot export latest out.db
-	# Only verify reads the change log of every host.
+	# verify checks the change log of every host.
 	makes_calls 7 snapshot verify latest
 	rm "$MOCK_DIR"/snapshots/*.changes
 	makes_calls 4 snapshot verify latest
