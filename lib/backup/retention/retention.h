@@ -12,7 +12,8 @@
  *   newest `at_least` rounds are kept regardless of age.
  * - `count` keeps that many of the newest rounds. Hourly, daily, weekly and
  *   monthly keep the newest round of that many hours, days, ISO weeks and
- *   months (UTC), skipping periods without a snapshot.
+ *   months (UTC), skipping periods without a snapshot. They also keep the
+ *   period's newest round that two nodes have.
  * - For `age_ms`, the age is the sum of the intervals from now back through
  *   the verified snapshots, each capped at age_ms / at_least. A clock jump or
  *   a long outage therefore cannot expire all snapshots at once: each new
@@ -21,7 +22,8 @@
  * - A snapshot dated in the future (recency.h) is kept and reported, but not
  *   counted. Once its date has passed, the normal rules apply.
  * - A snapshot that is dated before one with a lower revision may come from a
- *   slow clock. Both are kept as long as the next higher revision is.
+ *   slow clock. Both are kept as long as the next higher revision is. One
+ *   that was stored long after its date is kept if either time keeps it.
  * - Unproven and unchecked snapshots are kept while they are younger than
  *   age_ms, or fewer than `at_least` verified ones are newer.
  * - Diverged and damaged snapshots are reported and kept as evidence, for
@@ -99,8 +101,8 @@ _Bool retention_has_rules(const struct retention_rules *r);
 /* Fill in the plan for `n` entries in any order, without reordering them. The
  * caller should delete the oldest first, so that an interrupted run leaves the
  * newer ones. Planning again afterwards deletes nothing more. Fails, with the
- * entries unchanged, on a negative age or time (ERR_USAGE) or when out of
- * memory. */
+ * entries unchanged, on a negative age or time (ERR_USAGE). After any other
+ * failure, the plan must not be used. */
 int retention_plan(struct retention_entry *v, size_t n,
                    const struct retention_rules *r, int64_t now,
                    struct retention_sum *out, struct err *e) MUST_USE;
