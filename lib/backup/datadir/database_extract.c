@@ -113,6 +113,17 @@ static int open_file(struct database_extract *in, _Bool skip_hash_check,
 	return database_extract_is_plain(in) ? check_unused(in, e) : 0;
 }
 
+/* The replay has verified the checksums of its inputs.  Its result needs no
+ * digest, because it is never copied, but its structure is still checked. */
+static int open_in_place(struct database_extract *in, struct err *e)
+{
+	if (open_archive(in, e) < 0 || find_database(in, 1, e) < 0)
+		return -1;
+	in->is_in_place = in->has_digest = 1;
+	in->form = FILE_TYPE_DB;
+	return 0;
+}
+
 /* The threads of a stream use the store, so stop them before the caller handles
  * a failure. Returns `rc`. */
 static int stop_if_failed(struct database_extract *in, int rc)
@@ -164,6 +175,8 @@ int database_extract_open(struct database_extract *in,
 	if (pitr_open(&in->target, ref, in->identity, in->notice, &in->file,
 	              &in->fd, e) < 0)
 		return -1;
+	if (in->fd >= 0 && in->target.into != NULL)
+		return open_in_place(in, e);
 	if (in->fd >= 0)
 		return open_file(in, skip_hash_check, e);
 	in->is_stored = 1;
@@ -181,6 +194,11 @@ int database_extract_open_file(struct database_extract *in,
 
 /* ---- copying ---- */
 
+static _Bool needs_digest(const struct database_extract *in)
+{
+	return !in->checks_status_hash && !in->is_in_place;
+}
+
 static int start_check(struct database_extract *in, _Bool copies,
                        struct err *e)
 {
@@ -191,7 +209,7 @@ static int start_check(struct database_extract *in, _Bool copies,
 	if (db_check_open(&in->image, in->image_size, in->has_digest,
 	                  in->spill_dir, e) < 0)
 		return -1;
-	if (in->checks_status_hash)
+	if (!needs_digest(in))
 		return 0;
 	/* A thread that also writes the database has no time left to hash. */
 	if (copies)
@@ -211,7 +229,7 @@ static int feed(struct database_extract *in, const unsigned char *data,
 	if (interrupt_check(e) < 0)
 		return -1;
 	progress_add(&bar, n);
-	if (!in->checks_status_hash)
+	if (needs_digest(in))
 		archive_in_hash(in->archive, &in->hasher, data, n);
 	if (out != NULL && outfile_append(out, data, n, e) < 0)
 		return -1;
@@ -263,7 +281,7 @@ int database_extract_copy(struct database_extract *in, struct outfile *out,
 	int rc = start_check(in, 1, e);
 
 	if (rc == 0)
-		rc = read_all(in, out, e);
+		rc = read_all(in, in->is_in_place ? NULL : out, e);
 	database_extract_hide_bar();
 	return stop_if_failed(in, rc) < 0 ? add_damage_hint(in, e) : 0;
 }
@@ -339,8 +357,9 @@ static int check_unchanged(const struct database_extract *in, struct err *e)
 {
 	struct stat now;
 
-	/* A streamed file is read only once, and is covered by checksums. */
-	if (in->source != NULL)
+	/* A streamed file is read only once, and is covered by checksums.  On a
+	 * network share, write-back may change the time of our own file. */
+	if (in->source != NULL || in->is_in_place)
 		return 0;
 	if (fstat(in->fd, &now) < 0)
 		return err_sys(e, "cannot stat '%s'", in->path);
@@ -369,6 +388,8 @@ static int check_digest(struct database_extract *in, struct err *e)
 
 	if (in->checks_status_hash)
 		return check_status_hash(in, e);
+	if (!needs_digest(in))
+		return 0;
 	if (digest_thread_finish(&in->hasher, sum, e) < 0)
 		return -1;
 	if (!in->has_digest || memcmp(in->digest, sum, DIGEST_LEN) == 0)

@@ -30,6 +30,7 @@ struct database_extract {
 	_Bool reports_losses;           /* the caller reports lost data
 	                                 * itself */
 	_Bool is_stored;                /* `file` is read without a replay */
+	_Bool is_in_place;              /* a replay wrote to `target.into` */
 	_Bool has_failed;               /* reading or checking it */
 	int fd;                         /* -1 if `source` is set */
 	struct archive_source *source;
@@ -73,7 +74,8 @@ int database_extract_open_file(struct database_extract *in,
                                int scratch, struct err *e) MUST_USE;
 /* Is the input a plain database rather than an archive? */
 _Bool database_extract_is_plain(const struct database_extract *in);
-/* Copy the database to the empty file `out` while checking it. */
+/* Copy the database to the empty file `out` while checking it.  With
+ * `is_in_place`, the file already has it, and it is only checked. */
 int database_extract_copy(struct database_extract *in, struct outfile *out,
                           struct err *e) MUST_USE;
 /* Check the database, and offer its rows to `subset` instead of copying it.

@@ -27,6 +27,9 @@ struct pitr {
 	/* If a snapshot is used as it is, pitr_open() sets *out_fd to -1
 	 * instead of opening it. */
 	_Bool skips_download;
+	/* If set, a replay writes to this empty file instead of a temporary
+	 * one, and adds no digest.  Not for `whole`. */
+	const int *into;
 };
 
 /* Is a time or a revision set? */

@@ -1,4 +1,5 @@
 /* pitr_replay.c - build the database from the files of a recovery path. */
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -64,23 +65,39 @@ static _Bool later_file(void *arg, struct changelog_reader_input *out)
 	return 0;
 }
 
-static int write_database(struct pitr_run *j, const struct replay_options *o,
-                          struct err *e)
+static int write_to(struct pitr_run *j, const struct replay_options *o, int fd,
+                    struct err *e)
 {
-	struct tempfile t = TEMPFILE_INIT;
+	const _Bool is_temporary = j->m->into == NULL;
 	struct outfile out = OUTFILE_INIT;
-	int rc = tempfile_open(&t, tempfile_dir(), e);
+	int rc = outfile_open(&out, fd, 0, "database", e);
 
-	if (rc == 0)
-		rc = outfile_open(&out, t.fd, 0, "database", e);
-	out.lazy = 1;
+	out.lazy = is_temporary;
 	if (rc == 0)
 		rc = replay_write(o, &out, e);
 	if (rc == 0)
 		rc = database_done(j->d, e);
 	if (rc == 0)
-		rc = database_rewrite_add_digest(&out, e);
+		rc = is_temporary ? database_rewrite_add_digest(&out, e)
+		                  : outfile_flush(&out, e);
 	outfile_close(&out);
+	return rc;
+}
+
+/* A replay reads the change log before it writes, so the caller's file is still
+ * empty if the search continues with other files. */
+static int write_database(struct pitr_run *j, const struct replay_options *o,
+                          struct err *e)
+{
+	struct tempfile t = TEMPFILE_INIT;
+	int rc = 0;
+
+	if (j->m->into == NULL)
+		rc = tempfile_open(&t, tempfile_dir(), e);
+	else if ((t.fd = fcntl(*j->m->into, F_DUPFD_CLOEXEC, 0)) < 0)
+		rc = err_sys(e, "cannot open the database");
+	if (rc == 0)
+		rc = write_to(j, o, t.fd, e);
 	return tempfile_keep(&t, rc, &j->fd, e);
 }
 
