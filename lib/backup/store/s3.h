@@ -19,7 +19,7 @@ enum s3_style {
 
 /* Request bodies are held in memory so that they can be resent. */
 enum { S3_BODY_MAX = 16 << 20 };
-enum { S3_PARALLEL = 64 };
+enum { S3_PARALLEL = 96 };
 
 struct s3_options {
 	/* "s3.example.org:9000", with "http://" to disable TLS; NULL: AWS. */

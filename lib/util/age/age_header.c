@@ -169,11 +169,25 @@ int age_header_end(const struct age_note *note,
 	return buf_check(out, e);
 }
 
+/* A header is mostly base64, which has no '-', so this is many times faster
+ * than memmem().  `len` is at least 1. */
+static const char *find_last_line(const char *text, size_t len)
+{
+	const char *const end = text + len;
+
+	for (const char *at = text + 1;
+	     (at = memchr(at, END[0], (size_t)(end - at))) != NULL; at++)
+		if (at[-1] == '\n' && (size_t)(end - at) >= strlen(END) &&
+		    memcmp(at, END, strlen(END)) == 0)
+			return at;
+	return NULL;
+}
+
 size_t age_header_length(const char *text, size_t len)
 {
 	const char *end = len < sizeof(VERSION) ||
 	                  memcmp(text, VERSION, sizeof(VERSION) - 1) != 0 ? NULL
-	                  : memmem(text, len, "\n" END, sizeof(END));
+	                  : find_last_line(text, len);
 
 	end = end == NULL ? NULL
 	      : memchr(end + 1, '\n', len - (size_t)(end + 1 - text));

@@ -1,8 +1,6 @@
 /* base64.c - base64 encoding and strict decoding. */
 #include "util/base/base64.h"
 
-#include <string.h>
-
 /* The URL-safe alphabet differs only in its last two characters. */
 #define ALNUM "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
 
@@ -26,22 +24,32 @@ void base64_encode(struct buf *out, const void *data, size_t len, _Bool url)
 	}
 }
 
+/* The value of each ASCII character, or -1. */
+static const signed char values[128] = {
+	-1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1,
+	-1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1,
+	-1, -1, -1, -1, -1, -1, -1, -1, -1, -1, -1, 62, -1, -1, -1, 63,
+	52, 53, 54, 55, 56, 57, 58, 59, 60, 61, -1, -1, -1, -1, -1, -1,
+	-1,  0,  1,  2,  3,  4,  5,  6,  7,  8,  9, 10, 11, 12, 13, 14,
+	15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, -1, -1, -1, -1, -1,
+	-1, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 36, 37, 38, 39, 40,
+	41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, -1, -1, -1, -1, -1,
+};
+
 _Bool base64_decode(const char *text, size_t len, unsigned char *out,
                     size_t size, size_t *out_len)
 {
-	static const char alphabet[] = ALNUM "+/";
 	unsigned v = 0;
 	size_t n = 0;
 
 	if (len % 4 == 1 || len / 4 * 3 + len % 4 * 3 / 4 > size)
 		return 0;
 	for (size_t i = 0; i < len; i++) {
-		const char *at = text[i] == '\0' ? NULL
-		                 : strchr(alphabet, text[i]);
+		const unsigned char c = (unsigned char)text[i];
 
-		if (at == NULL)
+		if (c >= sizeof(values) || values[c] < 0)
 			return 0;
-		v = v << 6 | (unsigned)(at - alphabet);
+		v = v << 6 | (unsigned char)values[c];
 		if (i % 4 > 0)
 			out[n++] = (unsigned char)(v >> (6 - i % 4 * 2));
 	}

@@ -73,7 +73,7 @@ static CURLM *new_multi(void)
 	CURLM *m = curl_multi_init();
 
 	if (m != NULL)
-		(void)curl_multi_setopt(m, CURLMOPT_MAXCONNECTS, 80L);
+		(void)curl_multi_setopt(m, CURLMOPT_MAXCONNECTS, 112L);
 	return m;
 }
 
