@@ -172,6 +172,8 @@ static int run(struct exporter *x, struct err *e)
 	    write_database(x, e) < 0 || inspect_keys(x, e) < 0 ||
 	    add_digest(x, e) < 0 || read_back(x, e) < 0)
 		return -1;
+	/* A network share may refuse to rename a file that is mapped. */
+	database_extract_close(&x->in);
 	return publish(x, e);
 }
 
