@@ -14,22 +14,26 @@
 # peers must present certificates from DIR/pki, which is created if it is
 # missing. Variables avoid the prefix ETCD_, because etcd reads options from the
 # environment.
+#
+# The helpers that tests call most often avoid starting other programs.
 etcd_root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
 etcd_wait_s=60
 export LIFEBOAT_HOST_ROOT=off   # never discover an etcd of this machine
 
-# Skip the current test unless `scripts/check --long` runs it.
-long() { # [REASON]
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long${1:+: $1}"
-}
+# shellcheck source=tests/common.bash
+source "$etcd_root/tests/common.bash"
 
 # ---- directories and versions
 
 etcd_setup() {
+	local list
+
 	etcd_dir=$(mktemp -d "${TMPDIR:-/tmp}/lifeboat-etcd.XXXXXX") || return 1
 	mkdir "$etcd_dir/servers"
-	etcd_list >"$etcd_dir/.versions" &&
-		mv "$etcd_dir/.versions" "$etcd_dir/versions"
+	# The tests of a file share the list.
+	list=${BATS_FILE_TMPDIR:-$etcd_dir}/.etcd-versions
+	[ -s "$list" ] || etcd_list >"$list" || true
+	cp "$list" "$etcd_dir/versions"
 	if [ -z "${BATS_VERSION-}" ]; then
 		trap etcd_teardown EXIT
 		trap 'exit 130' INT TERM HUP
@@ -106,12 +110,14 @@ etcd_versions() {
 
 # Print the directory with etcd, etcdctl and (if it exists) etcdutl of VERSION.
 etcd_bin() { # VERSION
-	local version directory
+	local list line=$'\n'"$1 "
 
-	while read -r version directory; do
-		[ "$version" != "$1" ] || { echo "$directory"; return 0; }
-	done < <(etcd_list)
-	return 1
+	if [ -e "${etcd_dir-}/versions" ]; then
+		list=$'\n'$(<"$etcd_dir/versions")
+	else
+		list=$'\n'$(etcd_list)
+	fi
+	[[ $list =~ "$line"([^[:cntrl:]]+) ]] && echo "${BASH_REMATCH[1]}"
 }
 
 # ---- ports and keys
@@ -206,10 +212,15 @@ make_pki() { # DIR
 
 # ---- processes, identified by PID and start time
 
-# Print field N of the record of server NAME: pid, start, home, version, url.
+# Read the record of server NAME into the caller's array $record. From index 1,
+# its fields are: pid, start, home, version, url.
+etcd_record() { mapfile -t -O 1 record 2>/dev/null <"$etcd_dir/servers/$1"; }
+
+# Print field N of the record of server NAME.
 etcd_noted() { # NAME N
-	[ -e "$etcd_dir/servers/$1" ] || return 1
-	sed -n "${2}p" "$etcd_dir/servers/$1"
+	local record
+
+	etcd_record "$1" && echo "${record[$2]-}"
 }
 
 proc_start() { # PID: print its start time; fail if it has exited
@@ -223,10 +234,10 @@ proc_start() { # PID: print its start time; fail if it has exited
 }
 
 etcd_alive() { # NAME
-	local pid start now
+	local record now
 
-	pid=$(etcd_noted "$1" 1) && start=$(etcd_noted "$1" 2) &&
-		now=$(proc_start "$pid") && [ "$now" = "$start" ]
+	etcd_record "$1" && now=$(proc_start "${record[1]}") &&
+		[ "$now" = "${record[2]}" ]
 }
 
 etcd_signal() { # NAME SIGNAL
@@ -434,16 +445,15 @@ etcd_util() { # VERSION ARG...
 # Run the matching etcdctl against a server, with a client certificate if
 # needed.
 etcd_ctl_at() { # NAME ARG...
-	local version url pki tls=()
+	local record pki tls=()
 
-	version=$(etcd_noted "$1" 4) && url=$(etcd_url "$1") || return 1
-	pki=$(dirname "$(etcd_home "$1")")/pki
-	case $url in
-	https:*) tls=(--cacert "$pki/ca.crt" --cert "$pki/client.crt"
-		--key "$pki/client.key") ;;
-	esac
-	shift
-	etcd_ctl "$version" --endpoints "$url" "${tls[@]}" "$@"
+	etcd_record "$1" || return 1
+	[[ ${record[5]} != https:* ]] || {
+		pki=${record[3]%/*}/pki
+		tls=(--cacert "$pki/ca.crt" --cert "$pki/client.crt"
+			--key "$pki/client.key")
+	}
+	etcd_ctl "${record[4]}" --endpoints "${record[5]}" "${tls[@]}" "${@:2}"
 }
 
 # Put a random value of BYTES bytes. etcdctl cannot send more than 2 MiB.

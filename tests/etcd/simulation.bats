@@ -32,7 +32,7 @@ work() { # PORT...
 	local count=3 i ports pids=()
 
 	snap_need_preload
-	libfaketime=$(find /usr/lib -name libfaketimeMT.so.1 | head -n 1)
+	libfaketime=$(faketime_library libfaketimeMT.so.1)
 	[ -n "$libfaketime" ] || skip "libfaketime is not installed"
 	etcd_installed >/dev/null
 	# A seed uses the same etcd version with and without LIFEBOAT_LONG.

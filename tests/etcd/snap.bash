@@ -154,7 +154,7 @@ snap_faketime() { # OFFSET COMMAND...
 	local lib
 
 	snap_need_preload
-	lib=$(find /usr/lib -name libfaketime.so.1 | head -n 1)
+	lib=$(faketime_library libfaketime.so.1)
 	[ -n "$lib" ] || skip "libfaketime is not installed"
 	ASAN_OPTIONS=verify_asan_link_order=0 LD_PRELOAD=$lib \
 		FAKETIME_FORCE_MONOTONIC_FIX=0 \

@@ -427,7 +427,7 @@ release() { k -n shop patch "$1" -p '{"metadata":{"finalizers":null}}'; }
 	local factor clock
 
 	long
-	clock=$(find /usr/lib -name libfaketimeMT.so.1 | head -n 1)
+	clock=$(faketime_library libfaketimeMT.so.1)
 	[ -n "$clock" ] || skip "libfaketime is not installed"
 	kube_start a "$(kube_versions | tail -n 1)"
 	k create namespace shop

@@ -22,6 +22,8 @@ kube_setup() {
 	[ -n "$(kube_versions)" ] ||
 		skip "no Kubernetes is installed: run scripts/kube-versions"
 	etcd_setup
+	# Fewer garbage collections save a quarter of the API server's start-up.
+	export GOGC=400
 	# shellcheck disable=SC2034  # for the tests
 	restore=$kube_root/${BUILD:-build}/lifeboat-restore
 }
@@ -96,6 +98,7 @@ kube_start_api() { # NAME VERSION DIR PORT [ARG...]
 	# Older versions also listen without TLS, on a fixed port.
 	! kube_before "$2" 1.20 || old=(--insecure-port=0)
 	mkdir -p "$3/api"
+	ln -sf "$bin/kubectl" "$3/kubectl"
 	etcd_run "$1-api" "$2" "$3/api" "https://127.0.0.1:$4" \
 		"$bin/kube-apiserver" --etcd-servers="$(etcd_url "$1")" \
 		--bind-address=127.0.0.1 --secure-port="$4" \
@@ -150,14 +153,16 @@ kube_start() { # NAME VERSION [OPTION...]
 kube_wait() { # NAME: until its API server is ready
 	local end=$((SECONDS + kube_wait_s))
 
-	until kube_ctl "$1" --request-timeout=5s get --raw /readyz &&
+	# curl needs a fraction of kubectl's CPU time.
+	until curl -fs -m 5 --noproxy '*' --cacert "$etcd_dir/$1/pki/ca.crt" \
+		-H 'Authorization: Bearer test-token' "$(etcd_url "$1-api")/readyz" &&
 		kube_ctl "$1" get namespace default; do
 		if ! etcd_alive "$1-api" || [ $SECONDS -ge $end ]; then
 			echo "the API server '$1' does not become ready:" >&2
 			tail -n 8 "$etcd_dir/$1/api/log" >&2
 			return 1
 		fi
-		sleep 0.2
+		sleep 0.5
 	done >/dev/null 2>&1
 }
 
@@ -172,10 +177,7 @@ kube_stop() { # NAME
 
 # kubectl of the server's own version.
 kube_ctl() { # NAME ARG...
-	local version
-
-	version=$(etcd_noted "$1-api" 4) || return 1
-	"$(kube_bin "$version")/kubectl" --kubeconfig "$etcd_dir/$1/kubeconfig" \
+	"$etcd_dir/$1/kubectl" --kubeconfig "$etcd_dir/$1/kubeconfig" \
 		--cache-dir "$etcd_dir/$1/cache" "${@:2}" 3>&-
 }
 

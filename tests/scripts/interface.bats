@@ -3,6 +3,7 @@
 # shellcheck disable=SC2154  # set by run
 
 setup() {
+	load ../common
 	bats_require_minimum_version 1.5.0
 	root=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 	bin=${BIN:-$root/build}

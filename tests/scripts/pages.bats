@@ -37,6 +37,7 @@ docs/undo-restore.md|Roll back an interrupted restore|tests/lab/restore.bats
 docs/upgrade.md|Upgrade the cluster|tests/lab/newest.bats'
 
 setup() {
+	load ../common
 	bats_require_minimum_version 1.5.0
 	root=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 	# shellcheck source=tests/etcd/pages.sh

@@ -3,6 +3,7 @@
 # shellcheck disable=SC2016  # the backquotes are Markdown
 
 setup() {
+	load ../common
 	bats_require_minimum_version 1.5.0
 	cd "$BATS_TEST_DIRNAME/../.." || return 1
 	pages=(ARCHITECTURE.md docs/contributing.md)

@@ -23,6 +23,7 @@ setup_file() {
 }
 
 setup() {
+	load ../common
 	bats_require_minimum_version 1.5.0
 	started=()
 	"${namespaces[@]}" --mount-proc true 2>/dev/null ||

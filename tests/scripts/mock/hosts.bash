@@ -28,6 +28,7 @@ setup_file() {
 # Start the hosts, and enter an operator's directory.
 setup() {
 	bats_require_minimum_version 1.5.0
+	load ../common
 	export MOCK_DIR=$BATS_TEST_TMPDIR/mock
 	PATH=$root/tests/scripts/mock:$PATH
 	mkdir -p "$MOCK_DIR/snapshots"
@@ -94,7 +95,7 @@ await() { # COMMAND...
 fake_clock() {
 	local lib
 
-	lib=$(find /usr/lib -name libfaketimeMT.so.1 | head -n 1)
+	lib=$(faketime_library libfaketimeMT.so.1)
 	[ -n "$lib" ] || skip "libfaketime is not installed"
 	advance +0
 	export FAKETIME_TIMESTAMP_FILE=$MOCK_DIR/clock FAKETIME_NO_CACHE=1 \

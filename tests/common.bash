@@ -1,0 +1,24 @@
+# shellcheck shell=bash
+# Functions for all bats tests.  Source this file before other helpers.
+
+# Bats records a stack trace before every command, which costs more than most of
+# the programs that a test runs.  Limit that to the functions defined so far, which
+# include those of the test file.  A failure in a helper that is sourced later is
+# reported at the line that called it.
+limit_tracing() {
+	declare -F "${BATS_TEST_NAME-}" >/dev/null || return 0
+	# shellcheck disable=SC2046  # a list of names
+	declare -ft $(compgen -A function -X run)
+	set +o functrace
+}
+limit_tracing
+
+# Skip the current test unless `scripts/check --long` runs it.
+long() { # [REASON]
+	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long${1:+: $1}"
+}
+
+# Print the path of a libfaketime library, or nothing if it is not installed.
+faketime_library() { # FILE
+	find /usr/lib{,/*}/faketime -name "$1" -print -quit 2>/dev/null || true
+}
