@@ -311,11 +311,12 @@ hashed() {
 	probe holds 2 1 10
 	[ "$status" -eq 0 ]
 
-	for i in {1..70}; do etcd_put_noise m "noise$i" 1000000; done
+	probe fill 70 1000000
+	[ "$output" = revision=73 ]
 	before=$(hashed)
-	probe holds 73 1 81
+	probe holds 73 1 71
 	[ "$status" -eq 0 ]
-	probe holds 73 1 80
+	probe holds 73 1 70
 	[ "$status" -eq 3 ]
 	[ "$before" -gt 0 ]
 	[ "$(hashed)" -eq "$before" ]

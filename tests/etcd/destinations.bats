@@ -236,7 +236,10 @@ in_bucket() { "$restore" ls s3://bucket/latest 2>&1 | grep -q "$1"; } # KEY
 }
 
 @test "a large snapshot is uploaded in parts" {
-	for i in {1..20}; do etcd_put_noise one "noise-$i" 1000000; done
+	# The shared server stays small for the other tests.
+	etcd_start large "$(etcd_versions | tail -n 1)" "$etcd_dir" --unsafe-no-fsync
+	snap_to large
+	for i in {1..20}; do etcd_put_noise large "noise-$i" 1000000; done
 	snap_store
 	save --to s3://bucket
 	[ "$status" -eq 0 ]

@@ -43,7 +43,12 @@ setup() {
 	root=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 	provision=${PROVISION:-$root/build/lifeboat-provision}
 	cas=$BATS_FILE_TMPDIR
+	# The RSA keys of a cluster take seconds to generate.
+	key_type=()
+	[ -n "${LIFEBOAT_LONG-}" ] || key_type=(--key-type ecdsa-p256)
 	cd "$BATS_TEST_TMPDIR" || return 1
+	# Each openssl command would otherwise parse all of the system's CAs.
+	export SSL_CERT_FILE=/dev/null
 	# shellcheck source=tests/etcd/lib.sh
 	source "$root/tests/etcd/lib.sh"
 	cat >cluster.yml <<-'END'
@@ -58,15 +63,15 @@ teardown() { [ -z "${etcd_dir-}" ] || etcd_teardown; }
 
 # Write each certificate and key in the state to a file.
 unpack() { # DIR
-	local n
+	local name text
 
 	mkdir "$1"
-	for n in $(jq -r '.certificates | keys[]' cluster.lifeboat); do
-		jq -j --arg n "$n" '.certificates[$n].cert' \
-			cluster.lifeboat >"$1/$n.pem"
-		jq -j --arg n "$n" '.certificates[$n].key' \
-			cluster.lifeboat >"$1/$n-key.pem"
-	done
+	jq -j '.certificates | to_entries[] |
+		(.key, .value.cert, .key + "-key", .value.key) + "|"' \
+		cluster.lifeboat >"$1.all"
+	while read -r -d '|' name && IFS= read -r -d '|' text; do
+		printf %s "$text" >"$1/$name.pem"
+	done <"$1.all"
 }
 
 # Check with openssl that each certificate fits its purpose and its key.
@@ -122,7 +127,7 @@ verify_with_etcd() { # DIR
 }
 
 @test "RSA certificates work with openssl and etcd, and are created only once" {
-	run -0 "$provision" cert create --dry-run
+	run -0 "$provision" cert create --dry-run "${key_type[@]}"
 	[ "${lines[0]}" = "kube-ca                            it is missing" ]
 	[ "${lines[-1]}" = "not written: cluster.lifeboat" ]
 	[ "$(ls -A)" = cluster.yml ]
@@ -176,7 +181,7 @@ verify_with_etcd() { # DIR
 	openssl x509 -in "$cas/other.crt" -outform DER -out ca.der
 	openssl pkey -in "$cas/other.key" -outform DER -out key.der
 	run -0 --separate-stderr "$provision" cert create --ca-cert ca.der \
-		--ca-key key.der
+		--ca-key key.der "${key_type[@]}"
 	[ -z "$stderr" ]
 	unpack pem
 	verify_certs pem
@@ -201,7 +206,7 @@ written: cluster.lifeboat" ]
 
 @test "concurrent runs lose no keys" {
 	for i in 1 2 3 4 5 6; do
-		"$provision" cert create >"out$i" 2>&1 3>&- &
+		"$provision" cert create "${key_type[@]}" >"out$i" 2>&1 3>&- &
 	done
 	wait
 	# One run wrote the state; the others hit the lock or had nothing to do.
@@ -305,7 +310,7 @@ hint: chmod 600" --ca-cert "$cas/chain.pem" --ca-key "$cas/locked.key" \
 hint: append it" --ca-cert "$cas/issuing.crt" --ca-key "$cas/issuing.key"
 	cat "$cas"/{narrow,root}.crt >narrow.pem
 	refused 4 "certificate 'kube-apiserver': the CA is not allowed to issue this certificate: permitted subtree violation
-hint: " --ca-cert narrow.pem --ca-key "$cas/narrow.key"
+hint: " --ca-cert narrow.pem --ca-key "$cas/narrow.key" "${key_type[@]}"
 	refused 2 "--ca-cert and --ca-key must be used together" --ca-cert narrow.pem
 	"$provision" cert create --key-type ecdsa-p256
 	run -4 "$provision" cert create --ca-cert "$cas/other.crt" \
@@ -325,7 +330,8 @@ hint: store it in a file with mode 600, and pass --ca-passphrase-file" ]
 	export cas provision
 	# shellcheck disable=SC2016  # for the inner shell
 	{ sleep 1; echo sesame; sleep 1; } | script -qec '"$provision" cert create \
-		--ca-cert "$cas/chain.pem" --ca-key "$cas/locked.key"' log >/dev/null
+		--ca-cert "$cas/chain.pem" --ca-key "$cas/locked.key" '"${key_type[*]}" \
+		log >/dev/null
 	grep "passphrase for '$cas/locked.key': " log
 	[ -e cluster.lifeboat ]
 }
@@ -353,7 +359,7 @@ hint: the state file is stored next to 'cluster.yml': make that directory writab
 # Names are quoted so that kubectl can read them, whatever they contain.
 @test "kubeconfig creates credentials for a user, valid for the given days" {
 	echo "cluster_name: 'a \"b\": c'" >>cluster.yml
-	"$provision" cert create >/dev/null
+	"$provision" cert create "${key_type[@]}" >/dev/null
 	(umask 077 && "$provision" kubeconfig --user 'anna "x"' \
 		--group dev,ops --days 7 >anna.yml) 2>warnings
 	[ ! -s warnings ]

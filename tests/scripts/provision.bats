@@ -6,6 +6,7 @@
 setup_file() { bats_require_minimum_version 1.5.0; }
 
 setup() {
+	load ../common
 	root=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
 	provision=${PROVISION:-$root/build/lifeboat-provision}
 	cd "$BATS_TEST_TMPDIR" || return 1
@@ -127,7 +128,7 @@ hint: run 'lifeboat cluster check --cluster cluster.yml' for details" ]
 	"$provision" check | grep ' 0 warnings'
 	echo 'private_registries: [{url: r, user: u, password: p}]' >>cluster.yml
 	echo "kubernetes_version: v1.20.15-rancher2-1" >>cluster.yml
-	"$provision" cert create >/dev/null
+	"$provision" cert create --key-type ecdsa-p256 >/dev/null
 	chmod 640 cluster.lifeboat
 	run -0 "$provision" check
 	[[ $output == *"others can read the keys in 'cluster.yml': run 'chmod 600 cluster.yml'"* ]]
