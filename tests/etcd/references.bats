@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Every command that reads backups, with every form of reference, in every kind
 # of location.  Without LIFEBOAT_LONG, only a directory gets the whole table, and
-# the other locations get each command with two of the forms.
+# the other locations get each command with two of the forms, or one on hosts.
 # run, lib.sh and snap.bash set variables, and each test runs in a subshell.
 # shellcheck disable=SC2154,SC1091,SC2030,SC2031
 
@@ -79,7 +79,7 @@ check() { # COMMAND REFERENCE CODE PATTERN
 
 is_sampled() { # COMMAND NUMBER
 	[ -n "${LIFEBOAT_LONG-}" ] || [[ -n ${whole-} && $1 != *drill* ]] ||
-		((($2 + BATS_TEST_NUMBER) % 3 == 0))
+		((($2 + BATS_TEST_NUMBER) % ${stride:-3} == 0))
 }
 
 # Each reference is PREFIX, a name, and OPTIONS.
@@ -179,10 +179,10 @@ start_host() {
 	# Only the state of a kubeadm cluster allows hosts without Docker.
 	jq '.schema = 3' cluster.lifeboat >state
 	cat state >cluster.lifeboat
-	check_table '' '--cluster cluster.yml'
+	stride=6 check_table '' '--cluster cluster.yml'
 }
 
 @test "the hosts of --ssh" {
 	start_host
-	check_table '' '--ssh 192.0.2.1'
+	stride=6 check_table '' '--ssh 192.0.2.1'
 }

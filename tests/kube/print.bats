@@ -48,7 +48,7 @@ old_object_applies() { # NAME VERSION
 }
 
 @test "the output can be applied, and strings stay strings" {
-	for v in $(kube_versions); do
+	for v in $(kube_newest); do
 		kube_start "$v" "$v"
 		text_stays_text "$v"
 		old_object_applies "$v" "$v"

@@ -47,9 +47,12 @@ start_shop() { # VERSION
 }
 
 @test "a complete application is recovered with its volumes" {
-	local version
+	local version versions
 
-	for version in $(kube_versions); do
+	versions=$(kube_versions)
+	# apply.bats recovers an application with the newest version.
+	[ -n "${LIFEBOAT_LONG-}" ] || versions=$(head -n 1 <<<"$versions")
+	for version in $versions; do
 		echo "Kubernetes $version"
 		start_shop "$version"
 		kube_save a "$PWD/a.db"

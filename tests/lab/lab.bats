@@ -10,6 +10,8 @@ setup_file() {
 }
 teardown_file() { "$lab" down; }
 
+setup() { load ../common; }
+
 # Print the test machine's links and its routes to the hosts. No packet is sent.
 machine() {
 	ip -br link | cut -d' ' -f 1
@@ -59,6 +61,7 @@ responds() { "$lab" ssh "$1" true 2>/dev/null; }
 }
 
 @test "a container of each image starts" {
+	long "restore.bats runs a cluster from the images"
 	run -0 "$lab" ssh m1 docker images --format '{{.Repository}}:{{.Tag}}'
 	tags=$(sort -V <<<"$output")
 	start() { # IMAGE COMMAND...
@@ -82,6 +85,7 @@ responds() { "$lab" ssh "$1" true 2>/dev/null; }
 }
 
 @test "cut, heal, kill, start, fill and wipe work" {
+	long "two more starts of a host"
 	"$lab" cut m2
 	run ! "$lab" run ssh -o ConnectTimeout=1 m2 true
 	[[ "$("$lab" status)" == *'192.168.0.12  cut'* ]]
@@ -118,6 +122,7 @@ responds() { "$lab" ssh "$1" true 2>/dev/null; }
 }
 
 @test "hosts are removed after their owner process exits" {
+	long "another lab"
 	"$lab" down
 	sleep 60 &
 	"$lab" up --for $! --masters 1 --workers 0
@@ -129,7 +134,7 @@ responds() { "$lab" ssh "$1" true 2>/dev/null; }
 }
 
 @test "a new lab starts after all processes of the last one were killed" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long"
+	long
 	"$lab" up --masters 2 --workers 0
 	"$lab" ssh m1 docker run -d lifeboat-lab/pause:3.2
 	find /sys/fs/cgroup/pids -path "*/lb$slot-*" -name cgroup.procs \

@@ -55,9 +55,9 @@ why() { # <log
 	TEST "quick" { true; }
 	TEST "never done" { sleep 1000; }
 	END
-	run_tests 1 --limit 1 ./slow slow.bats
-	[[ $output == *"not ok 0 ./slow: ended after 1 seconds"* ]]
-	[[ $output == *"not ok 0 slow.bats: ended after 1 seconds, in never done"* ]]
+	run_tests 1 --limit 4 ./slow slow.bats
+	[[ $output == *"not ok 0 ./slow: ended after 4 seconds"* ]]
+	[[ $output == *"not ok 0 slow.bats: ended after 4 seconds, in never done"* ]]
 	ended "$(cat slow.pid)"
 }
 
@@ -104,7 +104,7 @@ why() { # <log
 @test "parallel jobs get separate slots, and SIGINT is not ignored" {
 	# shellcheck disable=SC2016  # for the program
 	program slot <<<'echo "slot $LIFEBOAT_SLOT"; sleep "$1"'
-	run_tests 0 --jobs 2 "./slot 0.6" "./slot 0.1" "./slot 0.1" "./slot 0.1"
+	run_tests 0 --jobs 2 "./slot 3" "./slot 0.1" "./slot 0.1" "./slot 0.1"
 	[ "$(grep -c 'slot 0' <<<"$output")" -eq 1 ]
 	[ "$(grep -c 'slot 1' <<<"$output")" -eq 3 ]
 	program interrupted <<<'trap "echo told; exit 0" INT; kill -INT $$'
