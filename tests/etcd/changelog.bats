@@ -292,6 +292,7 @@ log_matches_etcd() {
 }
 
 @test "a mass delete is recorded, even as the last revision before a restart" {
+	long "100,000 keys"
 	serve "$(etcd_versions | tail -n 1)"
 	snap_to m
 	probe fill 100000 0

@@ -246,6 +246,7 @@ learner_responds() {
 }
 
 @test "a learner is neither read nor counted" {
+	long "another cluster, with four members"
 	for v in $(etcd_versions); do
 		start_three "$v"
 		etcd_add_learner "$v" "$etcd_dir/c-$v" https

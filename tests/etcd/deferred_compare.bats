@@ -171,6 +171,7 @@ change_value() { # NAME TEXT
 }
 
 @test "a member with different data is detected by its compaction hash" {
+	long "another large database"
 	start_three "$(versions_with_hashes | tail -n 1)"
 	etcd_ctl_at m1 put canary THE-VALUE-THAT-CHANGES
 	etcd_stop m2

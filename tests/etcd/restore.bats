@@ -281,6 +281,7 @@ churn() { # NAME ROUNDS SEED VERSION
 @test "etcd keeps working on a database from which a bump removed the history" {
 	local v dir=$etcd_dir/bump name
 
+	long "the test above also restores with a bump"
 	for v in $(etcd_versions); do
 		mkdir "$dir"
 		etcd_start src "$v" "$dir/source" --unsafe-no-fsync

@@ -86,6 +86,7 @@ has_every_write() {
 }
 
 @test "a snapshot that no WAL continues does not hide lost keys" {
+	long "another cluster"
 	prepare
 	give_member "$h1" m1
 	grep -abo key5 "$MOCK_DIR/$h1/var/lib/etcd/member/snap/db" >offsets

@@ -121,6 +121,7 @@ wipe() {
 }
 
 @test "the snapshot after a restore waits longer for a larger database" {
+	long "a large database"
 	start_daemon
 	until_true has_snapshots 1
 	"$probe" "${to[@]}" fill 400 100000

@@ -112,6 +112,7 @@ other_docker() { # OLD NEW...
 }
 
 @test "a host with another CPU architecture is refused" {
+	long "scripts/architecture.bats covers the logic"
 	other_docker '"Arch":"amd64"' '"Arch":"arm64"'
 	message="the host's CPU architecture is arm64, but the local Lifeboat binaries, which must run there, are built for amd64"
 	run -2 provision check --hosts
