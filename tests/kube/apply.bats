@@ -25,7 +25,7 @@ eventually() { # COMMAND...
 
 	until "$@"; do
 		[ $SECONDS -lt $end ] || return 1
-		sleep 0.2
+		sleep 0.5
 	done
 }
 

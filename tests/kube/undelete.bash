@@ -21,7 +21,7 @@ until_prints() { # TEXT COMMAND...
 	for ((i = 0; i < 100; i++)); do
 		got=$("$@" 2>last) || true
 		[ "$got" != "$want" ] || return 0
-		sleep 0.2
+		sleep 0.5
 	done
 	printf '%s\nprints\n%s\nin place of\n%s\n' "$*" "$got" "$want"
 	cat last
