@@ -8,9 +8,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "db/mvcc/fingerprint.h"
 #include "util/base/digest.h"
 #include "util/base/executable.h"
 #include "util/base/proc.h"
+#include "util/files/file.h"
 #include "util/net/ca_bundle.h"
 #include "util/pack/tarball.h"
 
@@ -150,14 +152,21 @@ static void add_cas(struct agent_bundle *o)
 
 /* ---- the digest ---- */
 
+/* The digest only tells the operator's own builds apart.  Every command needs
+ * it, so it covers a fast hash of each piece instead of all bytes. */
 static int digest_file(struct digest *d, const char *path, struct err *e)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC), rc = 0;
 	char piece[PIECE];
 	ssize_t n = -1;
 
-	while (fd >= 0 && (n = read(fd, piece, sizeof(piece))) > 0)
-		digest_update(d, piece, (size_t)n);
+	for (uint64_t at = 0;
+	     fd >= 0 && (n = file_read_at(fd, piece, PIECE, at)) > 0;
+	     at += (uint64_t)n) {
+		const uint64_t hash = fingerprint_of(0, piece, (size_t)n);
+
+		digest_update(d, &hash, sizeof(hash));
+	}
 	if (n < 0)
 		rc = err_sys(e, "cannot read '%s'", path);
 	if (fd >= 0)
