@@ -173,9 +173,11 @@ static int restart_old(struct recovery *r, struct err *e)
 	(void)fleet_each(f, CONFIG_ETCD, await_member, &m);
 	if (r->task == RECOVERY_UNDO)
 		reporter_warn(&r->session.events, "nodes", "if the API has "
-		              "served the restored data, run 'systemctl "
-		              "restart kubelet' on any nodes that --ssh did "
-		              "not name, because the revision goes back");
+		              "served the restored data, the revision goes "
+		              "back: run 'systemctl restart kubelet' on any "
+		              "nodes that --ssh did not name, and restart "
+		              "the Pods that watch the API, such as "
+		              "kube-proxy");
 	if (quorum_has_leader(&r->session))
 		return recovery_restart(r, e);
 	reporter_warn(&r->session.events, "etcd", "it has no quorum with the "

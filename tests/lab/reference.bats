@@ -117,6 +117,7 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 	interrupt_after 'snapshot  *taking one' "${restore_cluster[@]}" aborted
 	create e-moved-aside
 	expect 0 restore cluster --ssh "$ssh_hosts" --abort
+	on w1 "$(grep -oP "goes back: run '\K[^']+" <<<"$output")"
 	runs chat
 	deploy news
 	await is_off_site news
