@@ -152,6 +152,29 @@ key_is_off_site() { # KEY
 	runs shop
 }
 
+@test "damage to a log that is being written affects neither the others nor its copy" {
+	long "a restart of a daemon"
+	deploy docs
+	await is_off_site docs
+	await api delete namespace docs --ignore-not-found --timeout 30s
+	log=$(on m2 'ls /opt/rke/etcd-snapshots/*.changes' | tail -n 1)
+	end=$(on m2 stat -c %s "$log")
+	sleep 30                                # three uploads
+	on m2 "printf damaged | dd of=$log bs=1 seek=$((end - 20)) conv=notrunc"
+	# A change may arrive between the listings of two hosts.
+	undelete=(undelete -n docs --ssh "$ssh_hosts" "${identity[@]}"
+		--apply --yes --kubeconfig admin.conf)
+	expect 0 "${undelete[@]}" || {
+		[[ $output == *"repeat the command"* ]]
+		expect 0 "${undelete[@]}"
+	}
+	runs docs
+	on m2 systemctl restart lifeboat-snapshotd
+	deploy faq
+	await is_off_site faq
+	expect 0 snapshot verify "${bucket[@]}" "${identity[@]}"
+}
+
 @test "the API and the backups continue without the first node" {
 	long "a lost node"
 	"$lab" kill m1

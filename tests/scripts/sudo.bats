@@ -124,6 +124,16 @@ agents_are_gone() { ! host 'pgrep -f "[l]ifeboat-onhost"' >/dev/null; }
 	run ! grep sudo "$MOCK_DIR/commands"
 }
 
+@test "a build that differs in one byte gets its own bundle" {
+	mkdir other
+	for byte in a b b; do
+		cp "$BATS_TEST_DIRNAME/../../${BUILD:-build}"/lifeboat{,-onhost} other
+		printf %s $byte >>other/lifeboat-onhost
+		other/lifeboat snapshot list --cluster cluster.yml
+	done
+	[ "$(host 'ls /var/lib/lifeboat/bundles' | wc -l)" -eq 2 ]
+}
+
 @test "a lifeboat that the user installed is kept" {
 	add_program lifeboat 'echo own'
 	run -0 lifeboat restore cleanup
