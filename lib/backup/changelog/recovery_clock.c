@@ -190,8 +190,7 @@ static int hold_vote(struct vote *v, _Bool all, struct err *e)
 	int rc = 0;
 
 	for (size_t i = 0; rc == 0 && i < v->count; i++)
-		if (!v->voters[i].votes &&
-		    (all || v->voters[i].distance_ms == 0))
+		if (all || v->voters[i].distance_ms == 0)
 			rc = admit(v, &v->voters[i], e);
 	for (size_t i = 0; rc == 0 && i < v->count; i++)
 		if (v->voters[i].distance_ms == 0)
@@ -227,9 +226,9 @@ static int decide(struct vote *v, struct recovery_clock *out, struct err *e)
 		covering += v->voters[i].distance_ms == 0;
 	if (covering == 0)
 		return 0;
-	rc = hold_vote(v, 0, e);
-	if (rc == 0 && (covering == 1 || find_winner(v) == NULL))
-		rc = hold_vote(v, 1, e);
+	/* The other logs can cast doubt on a single clock.  They break no tie,
+	 * because a clock may have jumped since they were written. */
+	rc = hold_vote(v, covering == 1, e);
 	if (rc != 0)
 		return rc;
 	winner = find_winner(v);

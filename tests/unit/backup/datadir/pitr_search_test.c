@@ -249,6 +249,17 @@ static void a_wrong_clock_does_not_win_by_surviving(void **state)
 	}
 }
 
+/* The clock of a may have jumped after c stopped. */
+static void a_node_that_had_stopped_breaks_no_tie(void **state)
+{
+	(void)state;
+	RECORD("a", 8, INTACT);
+	RECORD("b", 0, INTACT);
+	RECORD("c", 8, INTACT, MISSING, MISSING);
+	assert_int_equal(recover_at(27), 0);
+	expect_message("clocks disagree");
+}
+
 #define TEST(name) cmocka_unit_test_setup(name, reset)
 
 int main(void)
@@ -260,6 +271,7 @@ int main(void)
 		TEST(a_damaged_log_may_grow_after_the_listing),
 		TEST(a_time_follows_the_majority_of_clocks),
 		TEST(a_wrong_clock_does_not_win_by_surviving),
+		TEST(a_node_that_had_stopped_breaks_no_tie),
 	};
 
 	return cmocka_run_group_tests(tests, setup, tempdir_remove);
