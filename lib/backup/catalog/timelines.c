@@ -55,11 +55,28 @@ static _Bool is_inverted(const struct timelines_item *a,
 	       a->raft_index > b->raft_index;
 }
 
+/* Has the node of `it` gone past `other`, in both time and Raft index, without
+ * leaving its timeline? */
+static _Bool overtakes(const struct timelines *t,
+                       const struct timelines_item *it,
+                       const struct timelines_item *other)
+{
+	for (size_t i = 0; timeline_is_set(it->id) && i < t->item_count; i++) {
+		const struct timelines_item *next = &t->items[i];
+
+		if (next->usable && timeline_is_same(next->id, it->id) &&
+		    next->from_ms > other->from_ms &&
+		    next->raft_index >= other->raft_index)
+			return 1;
+	}
+	return 0;
+}
+
 /* Return true if the later snapshot has less than half the Raft index of the
  * earlier one, which indicates a restore. A node added after the restore has no
  * record of the old timeline, so only the time distinguishes its first snapshot
  * from an early one of that timeline. A date that the node's other snapshots
- * contradict is no evidence. */
+ * contradict is no evidence, and neither is one that both nodes went past. */
 static _Bool log_restarted(const struct timelines *t,
                            const struct timelines_item *earlier,
                            const struct timelines_item *later)
@@ -71,7 +88,7 @@ static _Bool log_restarted(const struct timelines *t,
 		if (is_inverted(earlier, &t->items[i]) ||
 		    is_inverted(&t->items[i], later))
 			return 0;
-	return 1;
+	return !overtakes(t, earlier, later) || !overtakes(t, later, earlier);
 }
 
 static _Bool snapshots_conflict(const struct timelines *t,

@@ -115,6 +115,27 @@ static void a_later_timeline_wins_against_the_clock(void **state)
 	assert_ptr_equal(all.list[0], timeline_of("old"));
 }
 
+static void a_corrected_clock_is_no_restore(void **state)
+{
+	struct file files[] = {
+		{ "a1", "a", { 1, 1 }, 400, 6, 5, 50, 0 },
+		{ "misdated", "b", { 2, 1 }, 500, 110, 5, 9000, 0 },
+		{ "b2", "b", { 2, 1 }, 600, 220, 5, 2, 0 },
+		{ "a2", "a", { 1, 1 }, 610, 230, 5, 2, 0 },
+	};
+
+	(void)state;
+	GROUP(files);
+	assert_int_equal(all.count, 1);
+	/* A copy that was restored next to the running cluster. */
+	group(files, 3);
+	assert_int_equal(all.count, 2);
+	/* A restored cluster that has overtaken the lost one. */
+	files[2].hours_ago = 60;
+	GROUP(files);
+	assert_int_equal(all.count, 2);
+}
+
 static void raft_index_separates_a_new_node(void **state)
 {
 	static const struct file files[] = {
@@ -366,6 +387,7 @@ int main(void)
 		cmocka_unit_test(ids_are_parsed_strictly),
 		cmocka_unit_test(nodes_of_one_history_share_a_timeline),
 		cmocka_unit_test(a_later_timeline_wins_against_the_clock),
+		cmocka_unit_test(a_corrected_clock_is_no_restore),
 		cmocka_unit_test(raft_index_separates_a_new_node),
 		cmocka_unit_test(data_loss_is_found_in_files_without_an_origin),
 		cmocka_unit_test(a_timeline_without_a_snapshot_is_not_skipped),
