@@ -87,11 +87,12 @@ def requests_on(site, timeline):
         state = timeline.states[revision]
         yield Request((*select, '--revision', revision), state, revision in reached)
         # Two good clocks that saw this round and the next one date the pause between them.
+        # A daemon continues its log only if it can compare the last revision with etcd.
         this, following = ({file.node for file, _ in points if file.time == t and not file.misdated}
                            for t in (time, time + INTERVAL_H * HOUR))
         if witnesses := this & following:
             yield Request((*select, '--at', time + INTERVAL_H * HOUR // 2), state,
-                          len(witnesses) > 1)
+                          len(witnesses) > 1 and revision not in timeline.erased)
 
 
 def looks_foreign(site, timeline):

@@ -26,6 +26,7 @@ class Timeline:
         self.timings = {}       # revision -> Timing
         self.checkpoints = []
         self.may_be_lost = set()        # compacted before they were stored
+        self.erased = set()     # a compaction at them has removed their deletions
         self.unobserved = {}    # revision -> when the killed daemon was restarted
         self.revoked = set()    # IDs of leases
 
@@ -78,6 +79,8 @@ class Timeline:
 
     def compact(self, revision):
         self.may_be_lost.update(range(self.stored + 1, revision + 1))
+        if self.states.get(revision - 1, {}).keys() - self.states.get(revision, {}).keys():
+            self.erased.add(revision)
 
 
 def summary(state):
