@@ -69,6 +69,16 @@ static void put_content(struct jsonout *o, const struct catalog_entry *en,
 	(void)close(fd);
 }
 
+/* Is the size in the catalog certainly that of the whole file? */
+static _Bool is_whole(const struct catalog_entry *en)
+{
+	struct err unknown = ERR_INIT;
+	struct store_item item;
+
+	return store_stat(en->store, en->name, &item, &unknown) == 0 &&
+	       !item.in_pieces;
+}
+
 static void put_entry(struct jsonout *o, const struct catalog_entry *in,
                       const struct changelog_index *logs)
 {
@@ -76,11 +86,13 @@ static void put_entry(struct jsonout *o, const struct catalog_entry *in,
 
 	ENTRY_TEXTS(PUT_TEXT)
 	ENTRY_NUMBERS(PUT_NUMBER)
-	if (name_parse_changelog(in->name, &parsed))
+	if (name_parse_changelog(in->name, &parsed)) {
+		jsonout_bool(o, "segments", !is_whole(in));
 		put_content(o, in, CHANGELOG_FORMAT_HEAD,
 		            ends_chain(logs, in->name));
-	else if (store_is_sidecar(in->name, NULL))
+	} else if (store_is_sidecar(in->name, NULL)) {
 		put_content(o, in, in->size, 0);
+	}
 }
 
 /* The reader finds the faults of the listed files itself. */

@@ -3,6 +3,7 @@
  * The JSON has the "directory" and a list of its "files".  Each is a catalog
  * entry.  "start" is the header of a change log, or a whole verification
  * record, in hex.  The last change log of a chain also has its "extent".
+ * With "segments", its size may be only that of the first segment.
  * "orphans" names the change logs that lack their first segment (segments.h).
  * Docker logs the agent's output, so none of etcd's data may be added. */
 #ifndef BACKUPS_HOST_LISTING_H

@@ -43,6 +43,7 @@ static int read_item(const struct json *file, struct store_item *out,
 		return -1;
 	*out = (struct store_item){
 		.size = en.size, .mtime = en.mtime, .pinned = en.pinned,
+		.in_pieces = json_lookup_flag(file, "segments"),
 	};
 	(void)memcpy(out->name, en.name, sizeof(out->name));
 	return 0;
