@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "backup/catalog/recency.h"
+
 /* Working clocks differ by less than this, and a restore takes longer. */
 enum { SKEW_MS = 10000 };
 
@@ -36,6 +38,40 @@ static int64_t edge_ms(const struct timelines *t,
 	if (it == NULL)
 		it = first;
 	return last ? it->until_ms : it->from_ms;
+}
+
+/* Do two nodes date a lower revision of its timeline after the file's end? */
+static _Bool is_backdated(const struct timelines *t,
+                          const struct timelines_item *it)
+{
+	const char *witness = NULL;
+
+	for (size_t i = 0; i < t->item_count; i++) {
+		const struct timelines_item *w = &t->items[i];
+
+		if (w->timeline != it->timeline || w->first >= it->last ||
+		    !recency_is_future(w->from_ms / 1000, it->until_ms / 1000))
+			continue;
+		if (witness != NULL && strcmp(witness, w->node) != 0)
+			return 1;
+		witness = w->node;
+	}
+	return 0;
+}
+
+int64_t timeline_lineage_start_ms(const struct timelines *t,
+                                  const struct timelines_one *one)
+{
+	const struct timelines_item *first = find_edge(t, one, 0, NULL);
+
+	for (size_t i = 0; i < t->item_count; i++) {
+		const struct timelines_item *it = &t->items[i];
+
+		if (it->timeline == one && strcmp(it->node, first->node) == 0 &&
+		    is_backdated(t, it))
+			return edge_ms(t, one, 0);
+	}
+	return first->from_ms;
 }
 
 _Bool timeline_lineage_is_after(const struct timelines *t,

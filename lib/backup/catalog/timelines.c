@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "backup/catalog/recency.h"
+#include "backup/catalog/timeline_lineage.h"
 #include "util/base/array.h"
 #include "util/base/crc32c.h"
 
@@ -436,9 +437,11 @@ static void swap(struct timelines *t, size_t i, size_t k)
 /* Sort by time, and then correct the order wherever a clock was wrong. */
 static void sort(struct timelines *t)
 {
+	for (size_t i = 0; i < t->count; i++)
+		t->list[i]->order_ms = timeline_lineage_start_ms(t, t->list[i]);
 	for (size_t i = 1; i < t->count; i++)
 		for (size_t k = i; k > 0 &&
-		     t->list[k]->from_ms < t->list[k - 1]->from_ms; k--)
+		     t->list[k]->order_ms < t->list[k - 1]->order_ms; k--)
 			swap(t, k, k - 1);
 	for (size_t i = 0; i < t->count; i++)
 		for (size_t k = i + 1; k < t->count; k++)
@@ -525,7 +528,7 @@ static void infer_origin(const struct timelines *t, size_t at)
 	 * restart does not undo the first, so skip those that began empty. */
 	for (size_t i = 0; i < at; i++)
 		if (timelines_share_hosts(t, t->list[i], one) &&
-		    t->list[i]->from_ms <= one->from_ms &&
+		    t->list[i]->order_ms <= one->order_ms &&
 		    !timeline_precedes(one->id, t->list[i]->id) &&
 		    t->list[i]->origin != TIMELINE_RESET &&
 		    t->list[i]->newest != NULL)

@@ -53,6 +53,7 @@ struct timelines_one {
 	uint64_t cluster_id;
 	uint64_t first, last;           /* revisions */
 	int64_t from_ms, until_ms;
+	int64_t order_ms;               /* `from_ms` without a slow clock */
 	/* The usable snapshots with the lowest and the highest revision, or
 	 * NULL. */
 	const struct timelines_item *oldest, *newest;

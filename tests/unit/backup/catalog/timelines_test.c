@@ -136,6 +136,24 @@ static void a_corrected_clock_is_no_restore(void **state)
 	assert_int_equal(all.count, 2);
 }
 
+static void one_slow_clock_does_not_reorder_timelines(void **state)
+{
+	static const struct file files[] = {
+		{ "a1", "a", { 1, 1 }, 400, 450, 5, 60, 0 },
+		{ "a2", "a", { 1, 1 }, 900, 990, 5, 50, 0 },
+		{ "b1", "b", { 2, 1 }, 500, 6, 5, 20, 0 },
+		{ "c1", "c", { 3, 1 }, 501, 7, 5, 20, 0 },
+		{ "misdated", "c", { 3, 1 }, 600, 110, 5, 9000, 0 },
+	};
+
+	(void)state;
+	GROUP(files);
+	assert_int_equal(all.count, 2);
+	assert_ptr_equal(all.list[1], timeline_of("b1"));
+	assert_ptr_equal(all.list[1], timeline_of("c1"));
+	assert_int_equal(all.list[1]->origin, TIMELINE_RESTORE);
+}
+
 static void raft_index_separates_a_new_node(void **state)
 {
 	static const struct file files[] = {
@@ -388,6 +406,7 @@ int main(void)
 		cmocka_unit_test(nodes_of_one_history_share_a_timeline),
 		cmocka_unit_test(a_later_timeline_wins_against_the_clock),
 		cmocka_unit_test(a_corrected_clock_is_no_restore),
+		cmocka_unit_test(one_slow_clock_does_not_reorder_timelines),
 		cmocka_unit_test(raft_index_separates_a_new_node),
 		cmocka_unit_test(data_loss_is_found_in_files_without_an_origin),
 		cmocka_unit_test(a_timeline_without_a_snapshot_is_not_skipped),
