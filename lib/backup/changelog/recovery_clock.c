@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/catalog/recency.h"
 #include "backup/changelog/recovery_faults.h"
 
 /* The tolerance.  A section is dated up to half a second after its changes. */
@@ -17,7 +18,9 @@ struct reading {
 
 struct voter {
 	struct recovery_clock clock;
-	int64_t distance_ms;            /* from its chain to the time */
+	/* The part of its chain in which the clock was not set back. */
+	struct changelog_index_chain run;
+	int64_t distance_ms;            /* from that to the time */
 	_Bool votes;
 	struct reading reading;
 	int lead;                       /* nodes that agree, less the others */
@@ -26,27 +29,71 @@ struct voter {
 struct vote {
 	struct recovery_points *m;
 	int64_t at_ms;
-	struct voter *voters;           /* one for each node */
+	struct voter *voters;           /* usually one for each node */
 	size_t count;
 };
 
-/* Represent each node by its chain that is closest to the time. */
-static void add_chain(struct vote *v, const struct changelog_index_chain *c)
+static _Bool has_time_twice(const struct vote *v, const struct voter *earlier,
+                            const struct voter *later)
 {
-	struct voter one = { .clock.chain = c };
+	/* A run that ends in the future is known to be wrong. */
+	return earlier->clock.chain == later->clock.chain &&
+	       earlier->distance_ms == 0 && later->distance_ms == 0 &&
+	       !recency_is_future(earlier->run.until_ms / 1000,
+	                          v->m->timelines.now_ms / 1000);
+}
+
+/* Represent each node by its run that is closest to the time.  A clock that
+ * passed the time twice votes for both results.  Later runs come first. */
+static void add_run(struct vote *v, struct voter one)
+{
+	const struct changelog_index_chain *c = &one.run;
 	size_t i = 0;
 
 	if (v->at_ms < c->from_ms)
 		one.distance_ms = c->from_ms - v->at_ms;
 	else if (v->at_ms > c->until_ms)
 		one.distance_ms = v->at_ms - c->until_ms;
-	while (i < v->count && strcmp(v->voters[i].clock.chain->node,
-	                              c->node) != 0)
+	while (i < v->count && strcmp(v->voters[i].run.node, c->node) != 0)
 		i++;
-	if (i == v->count)
+	if (i == v->count || has_time_twice(v, &one, &v->voters[i]))
 		v->voters[v->count++] = one;
 	else if (one.distance_ms < v->voters[i].distance_ms)
 		v->voters[i] = one;
+}
+
+/* Split the chain wherever a file begins before its predecessor. */
+static int add_chain(struct vote *v, const struct changelog_index_chain *c,
+                     struct err *e)
+{
+	struct voter one = { .clock.chain = c, .run = *c };
+	size_t end = c->first + c->count;
+
+	for (size_t i = end; i-- > c->first; ) {
+		const struct changelog_index_file *f = &v->m->changes.files[i];
+		int rc;
+
+		if (i > c->first && f->head.time_ms >= f[-1].head.time_ms)
+			continue;
+		one.run.first = i;
+		one.run.count = end - i;
+		one.run.after = f->head.after;
+		one.run.from_ms = f->head.time_ms;
+		add_run(v, one);
+		if (i == c->first)
+			break;
+		/* Only the previous file shows when its run ends. */
+		one.run.first = i - 1;
+		one.run.count = 1;
+		one.run.last = f->head.after;
+		rc = recovery_faults_check_log(v->m, &one.run, 0, UINT64_MAX, 0,
+		                               e);
+		if (rc != 0)
+			return rc;
+		one.run.until_ms = f[-1].intact.end_ms;
+		end = i;
+	}
+	return 0;
 }
 
 /* Damage would look like a pause in the changes, so check the files too. */
@@ -74,16 +121,17 @@ static int read_clock(struct recovery_points *m,
 static int admit(struct vote *v, struct voter *one, struct err *e)
 {
 	struct changelog_index *l = &v->m->changes;
+	const struct changelog_index_chain *run = &one->run;
 	struct recovery_clock *c = &one->clock;
 
 	one->votes = 1;
 	if (one->distance_ms == 0 &&
-	    (changelog_index_around(l, c->chain, v->at_ms, c->around, e) < 0 ||
-	     changelog_index_late(l, c->chain, v->at_ms, &c->late, e) < 0))
+	    (changelog_index_around(l, run, v->at_ms, c->around, e) < 0 ||
+	     changelog_index_late(l, run, v->at_ms, &c->late, e) < 0))
 		return recovery_faults_exclude_log(v->m, e);
 	if (v->count == 1)
 		return 0;
-	return read_clock(v->m, c->chain, v->at_ms, &one->reading, e);
+	return read_clock(v->m, run, v->at_ms, &one->reading, e);
 }
 
 static _Bool overlap(struct reading a, struct reading b)
@@ -97,8 +145,8 @@ static _Bool overlap(struct reading a, struct reading b)
 static int compare(struct vote *v, const struct voter *a, const struct voter *b,
                    int *out, struct err *e)
 {
-	const struct changelog_index_chain *x = a->clock.chain;
-	const struct changelog_index_chain *y = b->clock.chain;
+	const struct changelog_index_chain *x = &a->run;
+	const struct changelog_index_chain *y = &b->run;
 	const int64_t at_ms = v->at_ms < y->from_ms ? y->from_ms + BEFORE_MS
 	                                            : y->until_ms - AFTER_MS;
 	struct reading own, other;
@@ -237,8 +285,7 @@ static int decide(struct vote *v, struct recovery_clock *out, struct err *e)
 	*out = winner->clock;
 	/* A slow clock's log ends before the time, yet has later revisions. */
 	for (size_t i = 0; i < v->count; i++) {
-		const struct changelog_index_chain *c =
-			v->voters[i].clock.chain;
+		const struct changelog_index_chain *c = &v->voters[i].run;
 
 		if (c->until_ms < v->at_ms - BEFORE_MS &&
 		    c->last > winner->reading.highest)
@@ -254,17 +301,18 @@ int recovery_clock_choose(struct recovery_points *m,
 	const struct changelog_index *l = &m->changes;
 	struct vote v = {
 		.m = m, .at_ms = at_ms,
-		.voters = calloc(l->count + 1, sizeof(*v.voters)),
+		.voters = calloc(l->n_files + 1, sizeof(*v.voters)),
 	};
-	int rc;
+	int rc = 0;
 
 	if (v.voters == NULL)
 		return err_nomem(e);
 	*out = (struct recovery_clock){ .chain = NULL };
-	for (size_t i = 0; i < l->count; i++)
+	for (size_t i = 0; rc == 0 && i < l->count; i++)
 		if (recovery_points_timeline(m, &l->chains[i]) == timeline)
-			add_chain(&v, &l->chains[i]);
-	rc = decide(&v, out, e);
+			rc = add_chain(&v, &l->chains[i], e);
+	if (rc == 0)
+		rc = decide(&v, out, e);
 	free(v.voters);
 	return rc;
 }

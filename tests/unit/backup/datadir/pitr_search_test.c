@@ -26,7 +26,10 @@
 #define BASE "20261226T155256Z-m1-r000000000001.tar.zst"
 enum { START_S = 1798300376, PER_FILE = 10, FILES = 3, LAST = 31 };
 
-enum fault { INTACT, MISSING, HEADER, SECTION, WRONG_KEY, OTHER_DATA };
+enum fault {
+	INTACT, MISSING, HEADER, SECTION, WRONG_KEY, OTHER_DATA,
+	SLOW, FAST,                     /* the clock, during this file */
+};
 
 static char messages[8192];
 static uint64_t cluster_id;
@@ -75,6 +78,15 @@ static void damage(const char *name, enum fault fault)
 	(void)close(fd);
 }
 
+static int64_t clock_error_ms(enum fault fault)
+{
+	const int64_t day_ms = 86400000;
+
+	if (fault == SLOW)
+		return -day_ms;
+	return fault == FAST ? 36500 * day_ms : 0;
+}
+
 /* Write the change log of a node whose clock is `fast_s` ahead. */
 static void record(const char *node, int fast_s, const enum fault *faults)
 {
@@ -86,8 +98,10 @@ static void record(const char *node, int fast_s, const enum fault *faults)
 	uint64_t revision = 1;
 
 	for (size_t i = 0; i < FILES; i++) {
+		const int64_t error_ms = clock_error_ms(faults[i]);
 		struct changelog_writer *w;
 
+		now_ms += error_ms;
 		o.recipients = faults[i] == INTACT ? PUBLIC : NULL;
 		if (faults[i] == WRONG_KEY)
 			o.recipients = OTHER;
@@ -100,6 +114,7 @@ static void record(const char *node, int fast_s, const enum fault *faults)
 		(void)changelog_writer_revision(w, &o.after_crc);
 		damage(changelog_writer_name(w), faults[i]);
 		changelog_writer_free(w);
+		now_ms -= error_ms;
 	}
 	(void)close(o.dir);
 }
@@ -260,6 +275,25 @@ static void a_node_that_had_stopped_breaks_no_tie(void **state)
 	expect_message("clocks disagree");
 }
 
+static void a_clock_may_be_set_back_between_files(void **state)
+{
+	RECORD("a", 0, INTACT, SLOW, INTACT);
+	assert_int_equal(recover_at(25), 25);
+	assert_int_equal(recover_at(6), 0);
+	expect_message("by the clock of a, etcd was at revision 6");
+	RECORD("b", 0, INTACT);
+	assert_int_equal(recover_at(6), 6);
+
+	assert_int_equal(reset(state), 0);
+	RECORD("a", 0, INTACT, INTACT, SLOW);
+	assert_int_equal(recover_at(16), 16);
+
+	assert_int_equal(reset(state), 0);
+	RECORD("a", 0, INTACT, FAST, INTACT);
+	assert_int_equal(recover_at(6), 6);
+	assert_int_equal(recover_at(25), 25);
+}
+
 #define TEST(name) cmocka_unit_test_setup(name, reset)
 
 int main(void)
@@ -272,6 +306,7 @@ int main(void)
 		TEST(a_time_follows_the_majority_of_clocks),
 		TEST(a_wrong_clock_does_not_win_by_surviving),
 		TEST(a_node_that_had_stopped_breaks_no_tie),
+		TEST(a_clock_may_be_set_back_between_files),
 	};
 
 	return cmocka_run_group_tests(tests, setup, tempdir_remove);
