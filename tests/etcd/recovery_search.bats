@@ -158,6 +158,20 @@ follow() { # MEMBER FIRST LAST NODE [WRAPPER...]
 	lifeboat snapshot verify
 }
 
+@test "a refusal says when another node is about to catch up" {
+	save --node a
+	put both                                # 3
+	follow live 3 3 a
+	put missed
+	put newest
+	follow live 5 5 b
+	run -4 lifeboat ls latest
+	[[ $output == *"if a is still recording changes, repeat"* ]]
+	follow live 5 5 a
+	run -4 lifeboat ls latest
+	[[ $output == *"use --revision 3" ]]
+}
+
 @test "a slow clock does not hide changes from log" {
 	local pids=() since
 

@@ -1,6 +1,7 @@
 /* pitr_report.c - tell the operator what a recovery chose, or why it failed. */
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "backup/changelog/recovery_faults.h"
 #include "backup/changelog/recovery_unusable.h"
@@ -200,6 +201,28 @@ int pitr_report_unreachable(struct pitr_run *j, struct err *e)
 	return backup_set_miss(j->set, e);
 }
 
+static _Bool follows(const char *name, const struct changelog_index_chain *c)
+{
+	struct name n;
+
+	return name_parse_changelog(name, &n) && strcmp(n.node, c->node) == 0 &&
+	       n.revision > c->last;
+}
+
+/* A chain has ended if its node has begun a later file. */
+static _Bool may_grow(const struct changelog_index *l,
+                      const struct changelog_index_chain *c)
+{
+	for (size_t i = 0; i < l->n_skipped; i++)
+		if (follows(l->skipped[i].name, c))
+			return 0;
+	for (size_t i = 0; i < l->count; i++)
+		if (l->chains[i].from_ms > c->from_ms &&
+		    follows(l->files[l->chains[i].first].name, c))
+			return 0;
+	return !c->damaged;
+}
+
 /* Nodes upload in turn, so an intact log that ends this recently may be about
  * to overtake the unusable one. */
 static void hint_at_repetition(const struct pitr_run *j, struct err *e)
@@ -207,7 +230,7 @@ static void hint_at_repetition(const struct pitr_run *j, struct err *e)
 	enum { RECENT_MS = 60000 };
 	const struct changelog_index_chain *c = recovery_path_end(&j->path);
 
-	if (c != NULL && !c->damaged &&
+	if (c != NULL && may_grow(&j->set->points.changes, c) &&
 	    j->set->points.timelines.now_ms - c->until_ms < RECENT_MS)
 		(void)err_hint(e, "if %s is still recording changes, repeat "
 		               "the command", c->node);
