@@ -1,0 +1,25 @@
+/* unmanaged_daemon.h - install or upgrade the backup daemon on a host of --ssh.
+ *
+ * The host runs `lifeboat daemon install` from the agent bundle.  The service
+ * gets its own copy of the program, so it outlasts unmanaged_close(). */
+#ifndef UNMANAGED_UNMANAGED_DAEMON_H
+#define UNMANAGED_UNMANAGED_DAEMON_H
+
+#include "cluster/hosts/fleet.h"
+#include "cluster/hosts/reporter.h"
+#include "cluster/unmanaged/daemon_request.h"
+
+/* Apply `r` to the host, whose etcd must be running.  Blocks until a new
+ * snapshot of that node is in each of its destinations.  After a failure the
+ * host is rolled back; but see r->recovery.  Threads may share `r`, each with
+ * its own host.  `events` receives the changes, and may be NULL. */
+int unmanaged_daemon_install(struct fleet_host *h,
+                             const struct daemon_request *r,
+                             const struct reporter *events,
+                             struct err *e) MUST_USE;
+/* Run only the checks, and get the cluster ID of the host's etcd. */
+int unmanaged_daemon_check(struct fleet_host *h, const struct daemon_request *r,
+                           const struct reporter *events,
+                           uint64_t *out_cluster_id, struct err *e) MUST_USE;
+
+#endif
