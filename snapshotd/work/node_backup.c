@@ -3,123 +3,182 @@
 
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "backup/archive/archive_in.h"
 #include "backup/archive/manifest_parse.h"
 #include "cluster/plan/custom_files_scan.h"
+#include "cluster/plan/node_inspect.h"
 #include "snapshotd/conf/discovery.h"
-#include "util/base/str.h"
-#include "util/files/file.h"
 #include "util/files/rooted.h"
+#include "util/formats/yaml.h"
 
-enum {
-	WARNINGS_MAX = 5,
-	/* Equal files must give an equal tar, whose checksum node_changes.c
-	 * compares.  This is the year 2000, because tar warns about 1970. */
-	MTIME = 946684800,
-};
+enum { WARNINGS_MAX = 5, MISSING_MAX = 3 };
 
-/* The keys come first, so that the size limit never excludes them. */
-static const char *const request[] = {
-	CUSTOM_FILES_SCAN_PATH "/etc/kubernetes/pki",
-	CUSTOM_FILES_SCAN_PATH "/etc/kubernetes/ssl",
-	CUSTOM_FILES_SCAN_PATH "/etc/ssl/etcd/ssl",
-	CUSTOM_FILES_SCAN_PATH "/etc/etcd.env",
-	CUSTOM_FILES_SCAN_PATH "/etc/kubernetes/admin.conf",
-	CUSTOM_FILES_SCAN_PATH "/etc/kubernetes/kubeadm-config.yaml",
-	CUSTOM_FILES_SCAN_PATH "/var/lib/kubelet/config.yaml",
-	CUSTOM_FILES_SCAN_PATH "/var/lib/kubelet/instance-config.yaml",
-	CUSTOM_FILES_SCAN_PATH "/var/lib/kubelet/kubeadm-flags.env",
-	CUSTOM_FILES_SCAN_ALL_PODS, NULL,
-};
+/* ---- the daemon's own files ---- */
 
-static int add_entry(struct memtar *out, const char *name, unsigned type,
-                     const struct state_file_access *access,
-                     const struct buf *text, struct err *e)
+/* Translate a path of this process.  In a container, a file that is not below
+ * the root does not belong to the host. */
+static _Bool to_host(const char *root, const char *path, char out[PATH_MAX])
 {
-	const struct tar_entry entry = {
-		.mode = type | access->mode, .uid = access->uid,
-		.gid = access->gid, .mtime = MTIME,
+	char directory[PATH_MAX] = "";
+	size_t top = strlen(root);
+
+	while (top > 0 && root[top - 1] == '/')
+		top--;
+	if (path == NULL || path[0] == '\0' || strncmp(path, root, top) != 0)
+		return 0;
+	if (path[top] != '/' &&
+	    (top > 0 || getcwd(directory, sizeof(directory)) == NULL))
+		return 0;
+	return snprintf(out, PATH_MAX, "%s%s%s", directory,
+	                path[top] == '/' ? "" : "/", path + top) < PATH_MAX &&
+	       !custom_files_scan_excludes(out);
+}
+
+static int add_named(const char *root, const char *path,
+                     struct node_collect *out, struct err *e)
+{
+	char host[PATH_MAX];
+
+	if (!to_host(root, path, host))
+		return 0;
+	return node_collect_file(root, host, out, e);
+}
+
+/* The file may have been edited since the settings were read from it. */
+static _Bool may_have_secret(const char *config)
+{
+	struct err why = ERR_INIT;
+	struct yaml *y = NULL;
+	_Bool may = yaml_read(&y, config, &why) < 0 ||
+	            yaml_get(yaml_root(y), "ping_url") != NULL;
+
+	yaml_free(y);
+	return may;
+}
+
+static int add_configuration(const struct settings *s, const char *root,
+                             struct node_collect *out, struct err *e)
+{
+	const _Bool encrypted = s->recipients != NULL && s->recipients[0] != 0;
+	const char *config = s->cli != NULL ? s->cli->file : NULL;
+	const struct destination *dests = s->dests.list;
+	const struct {
+		const char *path;
+		_Bool is_secret;
+	} files[] = {
+		{ config, config != NULL && may_have_secret(config) },
+		{ s->etcd.cacert, 0 }, { s->etcd.cert, 0 }, { s->etcd.key, 1 },
+		{ s->peer_cacert, 0 }, { s->peer_cert, 0 }, { s->peer_key, 1 },
+		{ s->etcd.password_file, 1 }, { s->ping_url_file, 1 },
 	};
 
-	return memtar_add(out, name, &entry, text->len > 0 ? text->data : "",
-	                  text->len, e);
+	if (config == NULL)
+		return 0;
+	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++)
+		if ((encrypted || !files[i].is_secret) &&
+		    add_named(root, files[i].path, out, e) < 0)
+			return -1;
+	for (size_t i = 0; i < s->dests.count; i++)
+		if (add_named(root, dests[i].ca, out, e) < 0 ||
+		    (encrypted && add_named(root, dests[i].keys, out, e) < 0))
+			return -1;
+	return 0;
 }
 
-/* Add the file's directory too, if it is what keeps other users out.  `dir` is
- * that of the previous file. */
-static int add_file(struct memtar *out, const struct state_file *f,
-                    const struct buf *text, char dir[STATE_CUSTOM_FILES_PATH],
-                    struct err *e)
-{
-	size_t len = (size_t)(strrchr(f->path, '/') - f->path) + 1;
-	_Bool same = strlen(dir) == len && strncmp(dir, f->path, len) == 0;
-	const char *hidden = str_skip_prefix(f->path + len, DISTRO_STOPPED);
-	char name[2 * STATE_CUSTOM_FILES_PATH];
+/* ---- the node files of a snapshot ---- */
 
-	(void)memcpy(dir, f->path, len);
-	dir[len] = '\0';
-	if (!same && len > 1 && (f->directory.mode & S_IXOTH) == 0 &&
-	    add_entry(out, dir + 1, S_IFDIR, &f->directory,
-	              &(struct buf){ .len = 0 }, e) < 0)
+static const char *root_of(const struct settings *s)
+{
+	const char *root = distro_root(s->host_root);
+
+	return root == NULL || strcmp(root, "/") == 0 ? "" : root;
+}
+
+int node_backup_read(const struct settings *s, struct node_collect *out,
+                     struct err *e)
+{
+	if (!discovery_wants_node_files(s))
+		return 0;
+	if (node_collect_run(root_of(s), out, e) < 0)
 		return -1;
-	(void)snprintf(name, sizeof(name), "%s%s", dir + 1,
-	               hidden != NULL ? hidden : f->path + len);
-	return add_entry(out, name, 0, &f->access, text, e);
+	if (out->files.count == 0)
+		return 0;
+	return add_configuration(s, root_of(s), out, e);
 }
 
-static int add_all(const char *root, const struct custom_files_scan *found,
-                   struct memtar *out, struct manifest *m, struct err *e)
+/* A DaemonSet deliberately does not mount the kubelet's directory, which has
+ * the volumes of all pods.  That causes only a warning. */
+static _Bool is_unmounted(const char *root, const char *path)
 {
-	char dir[STATE_CUSTOM_FILES_PATH] = "";
-	size_t problems = 0;
-	int rc = 0;
+	char local[PATH_MAX];
 
-	for (size_t i = 0; rc == 0 && i < found->count; i++) {
-		const struct custom_files_scan_item *item = &found->list[i];
-		struct buf text = BUF_INIT(STATE_CUSTOM_FILES_BYTES);
-		const char *problem = item->problem;
-		struct err why = ERR_INIT;
-		char path[PATH_MAX];
+	rooted_path(root, NODE_INSPECT_KUBELET_DIR, local);
+	return root[0] != '\0' && access(local, F_OK) < 0 &&
+	       strcmp(path, NODE_INSPECT_KUBELET_CONFIG) == 0;
+}
 
-		rooted_path(root, item->file.path, path);
-		if (item->target[0] != '\0' && file_read(path, &text, &why) < 0)
-			problem = "cannot be read";
-		else if (item->target[0] != '\0')
-			rc = add_file(out, &item->file, &text, dir, e);
-		file_wipe(&text);
-		if (problem[0] != '\0' && problems++ < WARNINGS_MAX)
-			manifest_warn(m, "the node files are incomplete: '%s' "
-			              "%s", item->file.path, problem);
-	}
-	if (problems > WARNINGS_MAX)
+static void note_missing(const char *root, const struct strvec *missing,
+                         struct manifest *m)
+{
+	struct buf list = BUF_INIT(MANIFEST_TEXT);
+	size_t count = 0;
+
+	for (size_t i = 0; i < missing->count; i++)
+		if (!is_unmounted(root, missing->list[i]) &&
+		    count++ < MISSING_MAX)
+			buf_printf(&list, "%s%.200s", count > 1 ? ", " : "",
+			           missing->list[i]);
+	if (count > MISSING_MAX)
+		buf_printf(&list, " and %zu more", count - MISSING_MAX);
+	m->failed |= list.failed;
+	manifest_set(m, &m->files_missing, list.data);
+	if (list.len > 0)
+		manifest_warn(m, "this snapshot cannot rebuild the node: it "
+		              "lacks %s", list.data);
+	buf_close(&list);
+}
+
+static void describe(const struct settings *s, const struct node_collect *c,
+                     struct manifest *m)
+{
+	struct node_inspect_owner owner;
+	char hostname[256];
+
+	for (size_t i = 0; i < c->problems.count && i < WARNINGS_MAX; i++)
+		manifest_warn(m, "the node files are incomplete: %s",
+		              c->problems.list[i]);
+	if (c->problems.count > WARNINGS_MAX)
 		manifest_warn(m, "the node files lack %zu more files",
-		              problems - WARNINGS_MAX);
-	return rc;
+		              c->problems.count - WARNINGS_MAX);
+	if (c->files.count == 0 && c->problems.count == 0) {
+		manifest_warn(m, "this host has no node files to save");
+		return;
+	}
+	note_missing(root_of(s), &c->missing, m);
+	node_inspect_owner(&c->files, &owner);
+	manifest_set(m, &m->files_node, owner.name[0] != '\0' ? owner.name
+	             : settings_node(s, hostname));
+	if (owner.address[0] != '\0')
+		manifest_set(m, &m->files_address, owner.address);
 }
 
 int node_backup_collect(const struct settings *s, struct memtar *out,
                         struct manifest *m, struct err *e)
 {
-	struct custom_files_scan found = CUSTOM_FILES_SCAN_INIT;
-	const char *root = distro_root(s->host_root);
-	struct err why = ERR_INIT;
-	int rc;
+	struct node_collect c = NODE_COLLECT_INIT;
+	int rc = node_backup_read(s, &c, e);
 
-	if (!discovery_wants_node_files(s))
-		return 0;
-	if (root == NULL || strcmp(root, "/") == 0)
-		root = "";
-	if (custom_files_scan_run(root, request, &found, &why) < 0)
-		manifest_warn(m, "the node files are incomplete: %s", why.text);
-	else if (found.count == 0)
-		manifest_warn(m, "this host has no node files to save");
-	rc = add_all(root, &found, out, m, e);
-	custom_files_scan_clear(&found);
-	return rc < 0 || out->tar.len == 0 ? rc : memtar_finish(out, e);
+	if (rc == 0 && discovery_wants_node_files(s))
+		describe(s, &c, m);
+	if (rc == 0 && c.files.count > 0)
+		rc = node_tar_write(&c.files, out, e);
+	node_collect_clear(&c);
+	return rc;
 }
+
+/* ---- copies ---- */
 
 /* The content decides, because a renamed archive is copied like any other. */
 static int has_plaintext_keys(int fd, struct err *e)
@@ -136,8 +195,8 @@ static int has_plaintext_keys(int fd, struct err *e)
 	rc = archive_in_manifest_fast(fd, &text, e);
 	if (rc == 0)
 		rc = manifest_parse(&m, text.data, text.len, e);
-	for (size_t i = 0; rc == 0 && i < m.part_count; i++)
-		rc = tar_entry_role(m.parts[i].name) == TAR_ENTRY_NODE_FILES;
+	if (rc == 0)
+		rc = manifest_find_part(&m, TAR_ENTRY_NAME_NODE_FILES) != NULL;
 	manifest_clear(&m);
 	buf_close(&text);
 	return rc;

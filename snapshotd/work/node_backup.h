@@ -4,12 +4,16 @@
 #define SNAPSHOTD_NODE_BACKUP_H
 
 #include "backup/store/store.h"
+#include "cluster/plan/node_collect.h"
 #include "snapshotd/conf/settings.h"
-#include "util/pack/memtar.h"
 
-/* Put the node files in `out`, as a tar whose names are relative to "/".  It
- * stays empty if the settings ask for none.  A file that cannot be saved is
- * only a warning in `m`, so that the snapshot is still taken. */
+/* Read the host's files, snapshotd.yml and the files that it names.  The
+ * daemon's secrets are included only if snapshots are encrypted.  `out` stays
+ * empty if the settings ask for no node files; clear it in any case. */
+int node_backup_read(const struct settings *s, struct node_collect *out,
+                     struct err *e) MUST_USE;
+/* Put those files in `out`, and describe them in `m`.  A file that cannot be
+ * saved is only recorded there, so that the snapshot is still taken. */
 int node_backup_collect(const struct settings *s, struct memtar *out,
                         struct manifest *m, struct err *e) MUST_USE;
 /* Return 1 if the snapshot `name` must not be copied to a destination, because

@@ -9,7 +9,6 @@
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/work/node_backup.h"
 #include "snapshotd/work/repository.h"
-#include "util/base/str.h"
 #include "util/files/file.h"
 
 struct reader {
@@ -30,33 +29,29 @@ static _Bool contains(const struct buf *text, const char *word)
 	       memmem(text->data, text->len, word, strlen(word)) != NULL;
 }
 
-static int see_node_file(void *arg, const char *name, const struct buf *text,
-                         struct err *e)
-{
-	struct reader *r = arg;
-
-	(void)e;
-	r->out->has_api_server |=
-		str_has_suffix(name, "/manifests/kube-apiserver.yaml");
-	if (contains(text, "EncryptionConfig") || contains(text, "PRIVATE KEY"))
-		digest_update(&r->keys, text->data, text->len);
-	return 0;
-}
-
 static int read_node_files(struct reader *r, const struct settings *s,
                            struct err *e)
 {
-	struct manifest warnings = MANIFEST_INIT;       /* snapshots log them */
+	struct node_collect c = NODE_COLLECT_INIT;      /* snapshots warn */
 	struct memtar files = MEMTAR_INIT;
-	int rc = node_backup_collect(s, &files, &warnings, e);
+	int rc = node_backup_read(s, &c, e);
 
-	if (rc == 0 && files.tar.len > 0 &&
-	    (memtar_each(&files.tar, see_node_file, r, e) < 0 ||
+	r->out->has_api_server = node_tar_find(
+		&c.files, DISTRO_MANIFESTS "kube-apiserver.yaml") != NULL;
+	for (size_t i = 0; i < c.files.count; i++) {
+		const struct buf *text = &c.files.list[i].data;
+
+		if (contains(text, "EncryptionConfig") ||
+		    contains(text, "PRIVATE KEY"))
+			digest_update(&r->keys, text->data, text->len);
+	}
+	if (rc == 0 && c.files.count > 0 &&
+	    (node_tar_write(&c.files, &files, e) < 0 ||
 	     digest_of_hex(files.tar.data, files.tar.len,
 	                   r->out->parts[TAR_ENTRY_NODE_FILES], e) < 0))
 		rc = -1;
 	memtar_clear(&files);
-	manifest_clear(&warnings);
+	node_collect_clear(&c);
 	return rc;
 }
 

@@ -285,7 +285,8 @@ node_files() { # SNAPSHOT
 	echo secret | put /etc/kubernetes/ssl/sa.key
 	file=$(discover snapshot save)
 	run -0 node_files "$file"
-	[[ $output == *"-rw------- "*" 7 "*" etc/kubernetes/pki/sa.key"* ]]
+	[[ $output == *"-rw------- "*" 7 "*" etc/kubernetes/ssl/sa.key"* ]]
+	[[ $output == *" etc/kubernetes/pki -> /etc/kubernetes/ssl"* ]]
 	[[ $output == *" etc/kubernetes/manifests/etcd.yaml"*" opt/enc/keys.yaml"* ]]
 	"$lifeboat" snapshot verify "$file"
 

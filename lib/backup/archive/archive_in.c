@@ -241,9 +241,7 @@ static int start(struct archive_in *a, struct err *e)
 	case FILE_TYPE_RKE_ZIP:
 		return tarball_in_zip(&a->t, a->fd, a->size, e);
 	case FILE_TYPE_ENCRYPTED:
-		(void)err_set(e, ERR_REFUSED, "the snapshot is encrypted");
-		return err_hint(e, "pass --identity FILE with the age secret "
-		                "key of one of its recipients");
+		return encrypted_require_identity(e);
 	default:
 		return 0;
 	}

@@ -110,14 +110,20 @@ void encrypted_close(struct encrypted *x)
 struct source {
 	int fd;
 	uint64_t at;
+	uint64_t gap_at, gap;           /* a range that is skipped */
 };
 
 static int read_sealed(void *arg, void *to, size_t space, size_t *out_len,
                        struct err *e)
 {
 	struct source *f = arg;
-	ssize_t n = file_read_at(f->fd, to, space, f->at);
+	ssize_t n;
 
+	if (f->at == f->gap_at)
+		f->at += f->gap;
+	else if (f->at < f->gap_at && space > f->gap_at - f->at)
+		space = (size_t)(f->gap_at - f->at);
+	n = file_read_at(f->fd, to, space, f->at);
 	if (n < 0)
 		return err_sys(e, "cannot read the encrypted file");
 	f->at += (uint64_t)n;
@@ -230,4 +236,36 @@ int encrypted_open(int fd, const struct age_keys *own, const char *dir,
 	}
 	age_file_close(&a);
 	return tempfile_keep(&t, rc, out_fd, e);
+}
+
+int encrypted_read_from(int fd, const struct age_keys *own, uint64_t from,
+                        struct buf *out, struct err *e)
+{
+	enum { SALT = 16, SEALED = AGE_FILE_CHUNK + AGE_CRYPT_TAG };
+	struct age_file a = AGE_FILE_INIT;
+	struct header s = HEADER_INIT;
+	const unsigned char *data;
+	size_t len;
+	int rc = read_header(&s, fd, e);
+	struct source f = { .fd = fd, .gap_at = s.len + SALT };
+
+	if (from > f.gap_at)
+		f.gap = (from - f.gap_at + SEALED - 1) / SEALED * SEALED;
+	if (rc == 0)
+		rc = age_file_read_from(&a, own, read_sealed, &f, e);
+	/* Each chunk is authenticated on its own, together with its number. */
+	a.number = f.gap / SEALED;
+	while (rc == 0 && (rc = age_file_next(&a, &data, &len, e)) == 0 &&
+	       len > 0)
+		rc = buf_collect(out, data, len, e);
+	age_file_close(&a);
+	header_close(&s);
+	return rc;
+}
+
+int encrypted_require_identity(struct err *e)
+{
+	(void)err_set(e, ERR_REFUSED, "the snapshot is encrypted");
+	return err_hint(e, "pass --identity FILE with the age secret key of "
+	                "one of its recipients");
 }

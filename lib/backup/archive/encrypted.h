@@ -45,5 +45,11 @@ int encrypted_check(int fd, struct err *e) MUST_USE;
  * no key in `own` matches, and with ERR_CORRUPT if the file was modified. */
 int encrypted_open(int fd, const struct age_keys *own, const char *dir,
                    int *out_fd, struct err *e) MUST_USE;
+/* Like encrypted_open(), but append to `out`, and skip the chunks that start
+ * before the offset `from` of the file, which must not be armored. */
+int encrypted_read_from(int fd, const struct age_keys *own, uint64_t from,
+                        struct buf *out, struct err *e) MUST_USE;
+/* Fail with ERR_REFUSED, and ask for the key. */
+int encrypted_require_identity(struct err *e);
 
 #endif

@@ -27,6 +27,9 @@ static void clear_texts(struct manifest *m)
 	free(m->server_version);
 	free(m->cluster_version);
 	free(m->storage_version);
+	free(m->files_node);
+	free(m->files_address);
+	free(m->files_missing);
 	free(m->rescue_verdict);
 }
 
@@ -164,4 +167,13 @@ _Bool manifest_is_deferred(const struct manifest *m)
 		    m->members[i].reason != NULL)
 			return 0;
 	return m->verdict == VERDICT_UNPROVEN && m->member_count > 0;
+}
+
+const struct manifest_part *manifest_find_part(const struct manifest *m,
+                                               const char *name)
+{
+	for (size_t i = 0; i < m->part_count; i++)
+		if (strcmp(m->parts[i].name, name) == 0)
+			return &m->parts[i];
+	return NULL;
 }

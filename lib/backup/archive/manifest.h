@@ -108,6 +108,9 @@ struct manifest {
 
 	struct manifest_part parts[MANIFEST_PARTS];
 	size_t part_count;
+	/* Of the node files: the Kubernetes node that they belong to, and the
+	 * essential files that they lack, as a list for people. */
+	char *files_node, *files_address, *files_missing;
 	enum verdict verdict;           /* unproven, verified or diverged */
 	struct manifest_check checks[MANIFEST_CHECKS];
 	size_t check_count;
@@ -129,6 +132,10 @@ void manifest_clear(struct manifest *m);
  * was deferred, since hashing large members would block clients. Deferred
  * members have no `reason`. */
 _Bool manifest_is_deferred(const struct manifest *m);
+
+/* Return the archive entry with this name, or NULL. */
+const struct manifest_part *manifest_find_part(const struct manifest *m,
+                                               const char *name);
 
 /* Copy `text` (NULL: unknown) into a field of `m`. */
 void manifest_set(struct manifest *m, char **field, const char *text);

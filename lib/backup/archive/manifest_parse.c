@@ -38,6 +38,9 @@ static const struct field texts[] = {
 	{ "etcd.serverVersion", AT(server_version), 0 },
 	{ "etcd.clusterVersion", AT(cluster_version), 0 },
 	{ "etcd.storageVersion", AT(storage_version), 0 },
+	{ "nodeFiles.node", AT(files_node), 0 },
+	{ "nodeFiles.address", AT(files_address), 0 },
+	{ "nodeFiles.missing", AT(files_missing), 0 },
 	{ "rescue.verdict", AT(rescue_verdict), 0 },
 };
 static const struct field numbers[] = {

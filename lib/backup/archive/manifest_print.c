@@ -106,6 +106,13 @@ static void print_checks(struct jsonout *o, const struct manifest *m)
 {
 	char hex[DIGEST_HEX + 1];
 
+	if (m->files_node != NULL) {
+		jsonout_object(o, "nodeFiles");
+		jsonout_str(o, "node", m->files_node);
+		jsonout_str(o, "address", m->files_address);
+		jsonout_str(o, "missing", m->files_missing);
+		jsonout_end(o);
+	}
 	jsonout_list(o, "parts");
 	for (size_t i = 0; i < m->part_count; i++) {
 		jsonout_object(o, NULL);

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "backup/archive/manifest.h"
+#include "backup/catalog/catalog_node.h"
 #include "backup/catalog/timelines.h"
 #include "backup/store/store.h"
 #include "util/base/err.h"
@@ -49,6 +50,7 @@ struct catalog_entry {
 	int64_t taken;                  /* seconds since 1970 */
 	enum catalog_source taken_by;
 	char node[64];                  /* "" when unknown */
+	struct catalog_node files;
 	uint64_t cluster_id;            /* 0 when unknown */
 	/* etcd was restored after this snapshot, and kept its cluster ID. */
 	_Bool restored;

@@ -83,6 +83,7 @@ static void from_manifest(struct catalog_entry *en, enum catalog_kind kind,
 	                                   m->member_count);
 	en->different = consistency_count(m, MANIFEST_DIFFERENT);
 	consistency_describe(m, en->note, sizeof(en->note));
+	catalog_node_read(&en->files, m);
 	if (m->node != NULL)
 		(void)snprintf(en->node, sizeof(en->node), "%s", m->node);
 	if (m->started != NULL && name_time(m->started, &t) != NULL) {

@@ -4,9 +4,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
-#include "backup/archive/manifest_parse.h"
+#include "backup/archive/snapshot_parts.h"
 #include "backup/keys/key_set.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
@@ -16,7 +15,6 @@ enum {
 	 * after another, so the nearest snapshot may lack it. */
 	NEIGHBOURS = 3,
 	MISSES_MAX = 64,
-	MANIFEST_BYTES = 64 << 10,
 };
 
 struct key_search_source {
@@ -88,32 +86,10 @@ static int add_source(const struct request *q, const char *label,
 
 /* ---- reading another snapshot ---- */
 
-/* Avoid a download if the manifest lists no keys.  If it cannot be read, the
- * download reports the error. */
-static _Bool may_have_keys(const struct catalog_entry *en)
-{
-	struct store_item item = { .size = en->size, .mtime = en->mtime };
-	struct manifest m = MANIFEST_INIT;
-	struct err unused = ERR_INIT;
-	_Bool may;
-	int fd;
-
-	(void)memcpy(item.name, en->name, sizeof(item.name));
-	if (store_open_ends(en->store, &item, MANIFEST_BYTES, &fd, &unused) < 0)
-		return 1;
-	may = manifest_parse_fast(&m, fd, &unused) < 0;
-	for (size_t i = 0; !may && i < m.part_count; i++)
-		may = tar_entry_role(m.parts[i].name) == TAR_ENTRY_STATE ||
-		      tar_entry_role(m.parts[i].name) == TAR_ENTRY_NODE_FILES;
-	manifest_clear(&m);
-	(void)close(fd);
-	return may;
-}
-
 static int try_snapshot(const struct request *q, const struct catalog_entry *en,
                         struct err *e)
 {
-	struct database_extract in = DATABASE_EXTRACT_INIT;
+	struct snapshot_parts in;
 	struct err why = ERR_INIT;
 	struct snapshot_file file;
 	int rc;
@@ -121,17 +97,12 @@ static int try_snapshot(const struct request *q, const struct catalog_entry *en,
 	backup_set_file(q->set, en->store, en->name, &file);
 	if (was_tried(q->s, file.label))
 		return 0;
-	in.identity = q->identity;
-	if (may_have_keys(en) &&
-	    (database_extract_open_file(&in, &file, 1, -1, &why) < 0 ||
-	     database_extract_skip(&in, &why) < 0)) {
+	if (snapshot_parts_read(&file, q->identity, &in, &why) < 0)
 		q->s->problem = why;
-		database_extract_close(&in);
-	}
 	rc = interrupt_check(e);
 	if (rc == 0)
 		rc = add_source(q, file.label, in.parts, e);
-	database_extract_close(&in);
+	snapshot_parts_clear(&in);
 	return rc;
 }
 

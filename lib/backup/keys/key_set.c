@@ -9,7 +9,6 @@
 #include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/formats/yaml.h"
-#include "util/pack/memtar.h"
 
 #define FLAG "encryption-provider-config"
 /* A parser's own message may quote a key. */
@@ -90,11 +89,10 @@ static int add_key(struct encryption_config *all,
 	return 0;
 }
 
-static int add_file(void *arg, const char *name, const struct buf *text,
+static int add_file(struct search *s, const char *name, const struct buf *text,
                     struct err *e)
 {
 	static const char kind[] = "EncryptionConfig";
-	struct search *s = arg;
 	struct key_set one;
 	int rc = 0;
 
@@ -111,17 +109,32 @@ static int add_file(void *arg, const char *name, const struct buf *text,
 	return rc;
 }
 
-void key_set_from_node_files(struct key_set *k, const struct buf *tar)
+void key_set_from_node_tar(struct key_set *k, const struct node_tar *t)
 {
 	struct search s = { .all = k };
 	struct err why = ERR_INIT;
+	int rc = 0;
 
-	if (memtar_each(tar, add_file, &s, &why) < 0)
+	for (size_t i = 0; rc == 0 && i < t->count; i++)
+		rc = add_file(&s, t->list[i].path, &t->list[i].data, &why);
+	if (rc < 0)
 		key_set_unknown(k, why.text);
 	else if (k->config.count == 0 && s.has_invalid)
 		key_set_unknown(k, INVALID);
 	else if (k->config.count == 0 && !s.has_api_server)
 		key_set_unknown(k, "the node files have no API server");
+}
+
+void key_set_from_node_files(struct key_set *k, const struct buf *tar)
+{
+	struct node_tar t = NODE_TAR_INIT;
+	struct err why = ERR_INIT;
+
+	if (node_tar_parse(&t, tar->data, tar->len, &why) < 0)
+		key_set_unknown(k, why.text);
+	else
+		key_set_from_node_tar(k, &t);
+	node_tar_clear(&t);
 }
 
 /* ---- snapshots ---- */

@@ -5,6 +5,7 @@
 #ifndef KEYS_KEY_SET_H
 #define KEYS_KEY_SET_H
 
+#include "backup/archive/node_tar.h"
 #include "db/secrets/encryption_config.h"
 
 struct key_set {
@@ -24,6 +25,7 @@ void key_set_from_text(struct key_set *k, const char *text, size_t len);
 void key_set_from_cluster(struct key_set *k, const struct buf *text,
                           _Bool is_custom, const struct yaml_node *cluster_yml);
 /* Load the keys of every EncryptionConfiguration among the node files. */
+void key_set_from_node_tar(struct key_set *k, const struct node_tar *t);
 void key_set_from_node_files(struct key_set *k, const struct buf *tar);
 /* Initialise `k` from a snapshot's entries, indexed by enum tar_entry_role. */
 void key_set_from_snapshot(struct key_set *k, const struct buf *parts);

@@ -248,7 +248,7 @@ int take_snapshot(const struct take_options *o, struct take_result *out,
                   struct err *e)
 {
 	size_t callers_warnings = out->manifest.warning_count;
-	struct manifest discarded;
+	struct manifest discarded, *m = &out->manifest;
 	uint64_t member = 0;
 	int rc = attempt(o, &member, out, e);
 
@@ -258,6 +258,9 @@ int take_snapshot(const struct take_options *o, struct take_result *out,
 	out->manifest = (struct manifest)MANIFEST_INIT;
 	for (size_t i = 0; i < callers_warnings; i++)
 		manifest_warn(&out->manifest, "%s", discarded.warnings[i]);
+	manifest_set(m, &m->files_node, discarded.files_node);
+	manifest_set(m, &m->files_address, discarded.files_address);
+	manifest_set(m, &m->files_missing, discarded.files_missing);
 	manifest_clear(&discarded);
 	return attempt(o, &member, out, e);
 }

@@ -11,7 +11,8 @@
 #include "util/formats/jsonout.h"
 
 /* Both ends run the same release, so the fields travel under their C names. */
-#define ENTRY_TEXTS(X) X(name) X(node) X(note)
+#define ENTRY_TEXTS(X) \
+	X(name) X(node) X(note) X(files.name) X(files.address) X(files.missing)
 #define ENTRY_NUMBERS(X) \
 	X(kind) X(size) X(mtime) X(taken) X(taken_by) X(cluster_id) \
 	X(restored) X(history) X(timeline.series) X(timeline.number) X(origin) \
@@ -145,7 +146,7 @@ out:
 
 #define GET_TEXT(field) \
 	(void)snprintf(out->field, sizeof(out->field), "%s", \
-	               json_text_at(j, #field));
+	               json_text_at(json_member(j, #field), ""));
 #define GET_NUMBER(field) \
 	rc |= json_get_hex(json_member(j, #field), "", &number, e); \
 	out->field = (__typeof__(out->field))number;

@@ -26,6 +26,7 @@ struct scanner {
 	const char *root;
 	struct strvec skip;
 	struct strvec binds;            /* of the current container */
+	struct strvec directories;      /* that all_pods has postponed */
 	size_t bytes;
 	_Bool all_pods;                 /* the control plane is included */
 	struct custom_files_scan *out;
@@ -109,14 +110,17 @@ _Bool custom_files_scan_to_host(const struct strvec *binds, const char *path,
 	return found;
 }
 
-/* Runtime data, the identity of the host, and Lifeboat's own files. */
-static _Bool is_excluded(const struct scanner *s, const char *path)
+_Bool custom_files_scan_excludes(const char *path)
 {
-	return strvec_has(&s->skip, path) ||
-	       is_below_any(path, "/dev /proc /run /sys /var/log /var/run "
+	return is_below_any(path, "/dev /proc /run /sys /var/log /var/run "
 	                    "/var/lib/kubelet /etc/hostname /etc/hosts "
 	                    "/etc/localtime /etc/machine-id /etc/resolv.conf "
 	                    KUBEADM_DIR "lifeboat");
+}
+
+static _Bool is_excluded(const struct scanner *s, const char *path)
+{
+	return strvec_has(&s->skip, path) || custom_files_scan_excludes(path);
 }
 
 /* Mounted directories are saved only if they hold a pod's configuration. */
@@ -376,8 +380,13 @@ static int follow_volume(struct scanner *s, const struct reference *pod,
 		return -1;
 	r.inside = NULL;
 	r.required = 0;
-	return is_config_directory(path) ? visit_directory(s, &r, DEPTH_MAX, e)
-	       : 0;
+	if (!is_config_directory(path))
+		return 0;
+	if (!s->all_pods)
+		return visit_directory(s, &r, DEPTH_MAX, e);
+	if (!is_excluded(s, path) && !strvec_has(&s->directories, path))
+		strvec_add(&s->directories, "%s", path);
+	return strvec_check(&s->directories, e);
 }
 
 static int follow_pod(struct scanner *s, const struct reference *pod,
@@ -519,6 +528,11 @@ static void rooted_entry(const char *root, const char *path, char out[PATH_MAX])
 	(void)snprintf(out + strlen(out), PATH_MAX - strlen(out), "%s", name);
 }
 
+static size_t max_files(const struct scanner *s)
+{
+	return s->all_pods ? 4 * CUSTOM_FILES_SCAN_MAX : CUSTOM_FILES_SCAN_MAX;
+}
+
 /* Read the file into `text`.  Return why it cannot be saved, or NULL. */
 static const char *load(struct scanner *s, const struct reference *r,
                         const struct stat *st,
@@ -528,8 +542,10 @@ static const char *load(struct scanner *s, const struct reference *r,
 	struct err why = ERR_INIT;
 
 	rooted_path(s->root, r->path, path);
-	if (s->out->count == CUSTOM_FILES_SCAN_MAX)
-		return "and all further files exceed the limit of 256 files";
+	if (s->out->count == max_files(s))
+		return s->all_pods
+		       ? "and all further files exceed the limit of 1024 files"
+		       : "and all further files exceed the limit of 256 files";
 	if (st->st_size > STATE_CUSTOM_FILES_BYTES)
 		return "is larger than 1 MiB";
 	if (s->bytes + (size_t)st->st_size > CUSTOM_FILES_SCAN_TOTAL_BYTES)
@@ -586,7 +602,7 @@ static int visit(struct scanner *s, const struct reference *r, struct err *e)
 	struct stat st;
 	int rc;
 
-	if (s->out->count > CUSTOM_FILES_SCAN_MAX ||
+	if (s->out->count > max_files(s) ||
 	    (!r->requested && is_excluded(s, r->path)) ||
 	    custom_files_scan_find(s->out, r->path) != NULL)
 		return 0;
@@ -663,6 +679,19 @@ static int scan_path(struct scanner *s, const char *path, struct err *e)
 	return visit(s, &r, e) < 0 ? -1 : visit_directory(s, &r, DEPTH_MAX, e);
 }
 
+static int scan_pod_directories(struct scanner *s, struct err *e)
+{
+	for (size_t i = 0; i < s->directories.count; i++) {
+		const struct reference r = {
+			.path = s->directories.list[i], .source = MANIFESTS,
+		};
+
+		if (visit_directory(s, &r, DEPTH_MAX, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
 static int scan_word(struct scanner *s, const char *word, struct err *e)
 {
 	const char *value;
@@ -673,6 +702,8 @@ static int scan_word(struct scanner *s, const char *word, struct err *e)
 		return scan_mounts(s, e);
 	if ((value = str_skip_prefix(word, CUSTOM_FILES_SCAN_PATH)) != NULL)
 		return scan_path(s, value, e);
+	if (strcmp(word, CUSTOM_FILES_SCAN_POD_DIRECTORIES) == 0)
+		return scan_pod_directories(s, e);
 	s->all_pods = strcmp(word, CUSTOM_FILES_SCAN_ALL_PODS) == 0;
 	if (s->all_pods || strcmp(word, CUSTOM_FILES_SCAN_PODS) == 0)
 		return scan_pods(s, e);
@@ -694,11 +725,14 @@ int custom_files_scan_run(const char *root, const char *const *request,
 	struct scanner s = { .root = root, .out = out };
 	int rc = 0;
 
-	for (; rc == 0 && *request != NULL; request++)
-		rc = scan_word(&s, *request, e);
+	/* A directory that cannot be listed must not hide the other files. */
+	for (; *request != NULL && (rc == 0 || s.all_pods); request++)
+		if (scan_word(&s, *request, e) < 0)
+			rc = -1;
 	if (rc == 0)
 		rc = strvec_check(&s.skip, e);
 	strvec_clear(&s.skip);
 	strvec_clear(&s.binds);
+	strvec_clear(&s.directories);
 	return rc;
 }

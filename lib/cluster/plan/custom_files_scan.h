@@ -18,7 +18,10 @@
 #define CUSTOM_FILES_SCAN_FILE "file="    /* FLAG=PATH, with a container path */
 #define CUSTOM_FILES_SCAN_MOUNTS "mounts" /* the binds that are single files */
 #define CUSTOM_FILES_SCAN_PODS "pods"     /* static pods other than kubeadm's */
-#define CUSTOM_FILES_SCAN_ALL_PODS "all-pods"     /* kubeadm's, too */
+/* All static pods, and as a later step the directories that they mount.  The
+ * limit on the number of files is then four times as high. */
+#define CUSTOM_FILES_SCAN_ALL_PODS "all-pods"
+#define CUSTOM_FILES_SCAN_POD_DIRECTORIES "pod-directories"
 #define CUSTOM_FILES_SCAN_PATH "path="    /* a host file or directory, if any */
 
 #define CUSTOM_FILES_SCAN_ENCRYPTION_FLAG "--encryption-provider-config"
@@ -46,6 +49,8 @@ struct custom_files_scan {
 int custom_files_scan_run(const char *root, const char *const *request,
                           struct custom_files_scan *out,
                           struct err *e) MUST_USE;
+/* Is this runtime data, the identity of the host, or Lifeboat's own file? */
+_Bool custom_files_scan_excludes(const char *path);
 /* Translate a path in a container to a path on the host.  Return false if no
  * bind covers it. */
 _Bool custom_files_scan_to_host(const struct strvec *binds, const char *path,

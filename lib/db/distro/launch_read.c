@@ -200,21 +200,34 @@ static void add_container(struct launch *l, const struct yaml_node *spec,
 	}
 }
 
+int launch_read_pod_text(struct launch *l, const char *path,
+                         const struct buf *text, const char *container,
+                         struct err *e)
+{
+	const struct yaml_node *spec, *first, *named;
+	struct yaml *file = NULL;
+
+	if (yaml_parse_loose(&file, path, text->data, text->len,
+	                     &(struct yaml_notes){ .report = NULL }, e) < 0)
+		return -1;
+	spec = yaml_get(yaml_root(file), "spec");
+	first = first_in(spec, "containers");
+	named = find_named(first, container);
+	add_container(l, spec, named != NULL ? named : first);
+	yaml_free(file);
+	return 1;
+}
+
 int launch_read_pod(struct launch *l, const char *root, const char *path,
                     const char *container, struct err *e)
 {
-	struct yaml *file = NULL;
-	int found = read_yaml(root, path, &file, e);
+	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+	char local[PATH_MAX];
+	int found = read_text(root, path, local, &text, e);
 
-	if (found == 1) {
-		const struct yaml_node *spec = yaml_get(yaml_root(file),
-		                                        "spec");
-		const struct yaml_node *first = first_in(spec, "containers");
-		const struct yaml_node *named = find_named(first, container);
-
-		add_container(l, spec, named != NULL ? named : first);
-	}
-	yaml_free(file);
+	if (found == 1)
+		found = launch_read_pod_text(l, local, &text, container, e);
+	file_wipe(&text);
 	return found;
 }
 

@@ -15,6 +15,10 @@ int launch_read_exists(const char *root, const char *path,
  * the first. */
 int launch_read_pod(struct launch *l, const char *root, const char *path,
                     const char *container, struct err *e) MUST_USE;
+/* Like launch_read_pod(), for the contents of the manifest. */
+int launch_read_pod_text(struct launch *l, const char *path,
+                         const struct buf *text, const char *container,
+                         struct err *e) MUST_USE;
 /* Ask the host's Docker daemon for a container. */
 int launch_read_docker(struct launch *l, const char *root,
                        const char *container, _Bool *out_running,

@@ -2,6 +2,7 @@
 #include "util/pack/memtar.h"
 
 #include <string.h>
+#include <sys/stat.h>
 
 #include "util/files/file.h"
 #include "util/pack/tarball.h"
@@ -19,6 +20,13 @@ int memtar_add(struct memtar *p, const char *name, const struct tar_entry *part,
 	buf_append(&p->tar, zeros, (TARBALL_BLOCK - len % TARBALL_BLOCK) %
 	           TARBALL_BLOCK);
 	return buf_check(&p->tar, e);
+}
+
+int memtar_add_link(struct memtar *p, const char *name,
+                    const struct tar_entry *part, const char *target,
+                    struct err *e)
+{
+	return tarball_link_header(&p->tar, name, part, target, e);
 }
 
 int memtar_finish(struct memtar *p, struct err *e)
@@ -46,10 +54,10 @@ int memtar_read(void *arg, void *to, size_t cap, size_t *out_len,
 	return 0;
 }
 
-static int pull_rest(void *arg, const void **out_data, size_t *out_len,
-                     struct err *e)
+int memtar_pull(void *arg, const void **out_data, size_t *out_len,
+                struct err *e)
 {
-	struct buf *rest = arg;
+	struct memtar_block *rest = arg;
 
 	(void)e;
 	*out_data = rest->data;
@@ -73,22 +81,27 @@ static int read_file(struct tarball_in *t, struct buf *out, struct err *e)
 	return -1;
 }
 
-int memtar_each(const struct buf *tar, memtar_file_fn take, void *arg,
+int memtar_each(const void *tar, size_t len, memtar_entry_fn take, void *arg,
                 struct err *e)
 {
+	struct memtar_block rest = { tar, len };
 	struct tarball_in *t = NULL;
-	struct buf rest = *tar;
 	struct tar_entry entry;
+	const char *target;
 	_Bool found;
-	int rc = tarball_in_stream(&t, pull_rest, &rest, e);
+	int rc = tarball_in_stream(&t, memtar_pull, &rest, e);
 
-	while (rc == 0 && (rc = tarball_in_next(t, &entry, &found, e)) == 0 &&
+	while (rc == 0 &&
+	       (rc = tarball_in_next_any(t, &entry, &target, &found, e)) == 0 &&
 	       found) {
-		struct buf text = BUF_INIT(tar->len);
+		struct buf text = BUF_INIT(len);
 
-		rc = read_file(t, &text, e);
+		if (target != NULL)
+			rc = buf_collect(&text, target, strlen(target), e);
+		else if (S_ISREG(entry.mode))
+			rc = read_file(t, &text, e);
 		if (rc == 0)
-			rc = take(arg, entry.name, &text, e);
+			rc = take(arg, &entry, &text, e);
 		file_wipe(&text);
 	}
 	tarball_in_free(t);

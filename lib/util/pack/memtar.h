@@ -15,6 +15,9 @@ struct memtar {
 /* Add a file called `name`, with the mode, mtime and owner from `part`. */
 int memtar_add(struct memtar *p, const char *name, const struct tar_entry *part,
                const void *data, size_t len, struct err *e) MUST_USE;
+int memtar_add_link(struct memtar *p, const char *name,
+                    const struct tar_entry *part, const char *target,
+                    struct err *e) MUST_USE;
 /* Append the end-of-archive marker. */
 int memtar_finish(struct memtar *p, struct err *e) MUST_USE;
 /* Wipe and free the archive. */
@@ -29,11 +32,20 @@ struct memtar_reader {
 int memtar_read(void *arg, void *to, size_t cap, size_t *out_len,
                 struct err *e);
 
-/* Pass each regular file of the untrusted archive `tar` to `take`.  Its
- * contents are wiped afterwards. */
-typedef int (*memtar_file_fn)(void *arg, const char *name,
-                              const struct buf *text, struct err *e);
-int memtar_each(const struct buf *tar, memtar_file_fn take, void *arg,
+/* A stream of one block, passed as `arg` to memtar_pull(), which empties it. */
+struct memtar_block {
+	const void *data;
+	size_t len;
+};
+int memtar_pull(void *arg, const void **out_data, size_t *out_len,
+                struct err *e);
+
+/* Pass each entry of an untrusted archive to `take`, as tarball_in_next_any()
+ * describes it.  `data` is a file's contents or a link's target, and is wiped
+ * afterwards. */
+typedef int (*memtar_entry_fn)(void *arg, const struct tar_entry *entry,
+                               const struct buf *data, struct err *e);
+int memtar_each(const void *tar, size_t len, memtar_entry_fn take, void *arg,
                 struct err *e) MUST_USE;
 
 #endif

@@ -94,6 +94,13 @@ static la_ssize_t to_buf(struct archive *a, void *arg, const void *data,
 int tarball_header(struct buf *b, const char *name, const struct tar_entry *p,
                    struct err *e)
 {
+	return tarball_link_header(b, name, p, NULL, e);
+}
+
+int tarball_link_header(struct buf *b, const char *name,
+                        const struct tar_entry *p, const char *target,
+                        struct err *e)
+{
 	struct archive_entry *en = entry_new(name, p);
 	struct archive *a = archive_write_new();
 	struct header h = { .b = b };
@@ -104,10 +111,15 @@ int tarball_header(struct buf *b, const char *name, const struct tar_entry *p,
 		(void)err_nomem(e);
 		goto out;
 	}
+	if (target != NULL) {
+		archive_entry_set_filetype(en, AE_IFLNK);
+		archive_entry_set_symlink(en, target);
+	}
+	/* A name that is not ASCII causes a warning, and is stored as it is. */
 	if (archive_write_set_format_pax_restricted(a) != ARCHIVE_OK ||
 	    archive_write_set_bytes_per_block(a, 0) != ARCHIVE_OK ||
 	    archive_write_open(a, &h, NULL, to_buf, NULL) != ARCHIVE_OK ||
-	    archive_write_header(a, en) != ARCHIVE_OK)
+	    archive_write_header(a, en) < ARCHIVE_WARN)
 		(void)failed(a, &none, ERR_SYS, "cannot create a tar header",
 		             e);
 	else
@@ -405,6 +417,25 @@ int tarball_in_next(struct tarball_in *t, struct tar_entry *out, _Bool *found,
 	if (read_entry(t, en, out, e) < 0)
 		return -1;
 	*found = 1;
+	return 0;
+}
+
+int tarball_in_next_any(struct tarball_in *t, struct tar_entry *out,
+                        const char **out_target, _Bool *found, struct err *e)
+{
+	struct archive_entry *en;
+	int rc = archive_read_next_header(t->a, &en);
+
+	*found = rc != ARCHIVE_EOF;
+	if (!*found)
+		return 0;
+	if (rc != ARCHIVE_OK && rc != ARCHIVE_WARN)
+		return invalid_archive(t, e);
+	if (read_entry(t, en, out, e) < 0)
+		return -1;
+	if (archive_entry_hardlink(en) == NULL)
+		out->mode |= archive_entry_filetype(en);
+	*out_target = S_ISLNK(out->mode) ? archive_entry_symlink(en) : NULL;
 	return 0;
 }
 

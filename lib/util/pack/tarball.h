@@ -4,7 +4,7 @@
  * and the padding to 512 bytes yourself, so that bulk data is not copied. To
  * write a zip, use tarball_zip_*. To read either, use tarball_in_*, which
  * yields members in file order and data without copying. Names are not
- * validated here. Directories, links and devices are skipped. */
+ * validated here. */
 #ifndef PACK_TARBALL_H
 #define PACK_TARBALL_H
 
@@ -31,6 +31,10 @@ typedef int (*tarball_pull)(void *arg, const void **out_data, size_t *out_len,
  * mode has S_IFDIR. */
 int tarball_header(struct buf *b, const char *name, const struct tar_entry *p,
                    struct err *e) MUST_USE;
+/* Like tarball_header(), for a symbolic link unless `target` is NULL. */
+int tarball_link_header(struct buf *b, const char *name,
+                        const struct tar_entry *p, const char *target,
+                        struct err *e) MUST_USE;
 
 /* Create a zip file with deflated members. Names are stored verbatim. */
 int tarball_zip_new(struct tarball_zip **out, tarball_put put, void *arg,
@@ -60,6 +64,12 @@ int tarball_in_zip(struct tarball_in **out, int fd, uint64_t size,
  * for an unnamed member), mode and mtime. *found is false at the end. */
 int tarball_in_next(struct tarball_in *t, struct tar_entry *out, _Bool *found,
                     struct err *e) MUST_USE;
+/* Like tarball_in_next(), but skip nothing. The mode includes the file type,
+ * except for a hard link. *out_target is NULL or the target of a symbolic link,
+ * and is valid until the next call. */
+int tarball_in_next_any(struct tarball_in *t, struct tar_entry *out,
+                        const char **out_target, _Bool *found,
+                        struct err *e) MUST_USE;
 /* Return the next bytes of the current member, valid until the next call, or a
  * length of 0 at its end. */
 int tarball_in_read(struct tarball_in *t, const void **out_data,

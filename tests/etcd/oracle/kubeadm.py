@@ -107,7 +107,10 @@ def write_node_files(root, member, keys):
         'etc/kubernetes/manifests/kube-apiserver.yaml': static_pod('kube-apiserver', {
             'etcd-servers': member.url, 'client-ca-file': f'/{PKI}/ca.crt',
             'encryption-provider-config': f'/{ENCRYPTION}',
-        }, [PKI, os.path.dirname(ENCRYPTION)])}
+        }, [PKI, os.path.dirname(ENCRYPTION)]),
+        'var/lib/kubelet/config.yaml': b'kind: KubeletConfiguration'}
+    for name in 'kube-controller-manager', 'kube-scheduler':
+        manifests[f'etc/kubernetes/manifests/{name}.yaml'] = static_pod(name, {}, [])
     # A running daemon must never see a partly written file.
     for path, data in {**keys.files, **manifests}.items():
         (root / path).parent.mkdir(parents=True, exist_ok=True)
