@@ -152,8 +152,9 @@ static void add_cas(struct agent_bundle *o)
 
 /* ---- the digest ---- */
 
-/* The digest only tells the operator's own builds apart.  Every command needs
- * it, so it covers a fast hash of each piece instead of all bytes. */
+/* Every command computes the digest, so each block is first reduced with a
+ * fast, non-cryptographic hash.  This is safe because the digest only
+ * identifies a local build, and does not protect against tampering. */
 static int digest_file(struct digest *d, const char *path, struct err *e)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC), rc = 0;
