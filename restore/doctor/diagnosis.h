@@ -6,6 +6,7 @@
  *	diagnosis_wal.c      check its WAL and Raft snapshots
  *	diagnosis_peers.c    read the member list from its database
  *	diagnosis_certs.c    check the validity period of certificates
+ *	diagnosis_listen.c   check that this host has etcd's listen addresses
  *	diagnosis_members.c  derive findings from the members' responses
  *	diagnosis_advice.c   choose the next steps
  *	diagnosis_print.c    print the result
@@ -21,6 +22,11 @@
 #include "backup/rescue/rescue.h"
 #include "cluster/members/divergence.h"
 #include "restore/conf/settings.h"
+
+/* The commands that create control plane nodes on empty hosts. */
+#define DIAGNOSIS_REBUILD \
+	"lifeboat restore rebuild URL --identity KEY --ssh HOSTS"
+#define DIAGNOSIS_REPLACE "lifeboat member replace OLD_MEMBER --ssh SURVIVORS,"
 
 /* From the least to the most severe. */
 enum diagnosis_severity {
@@ -70,6 +76,8 @@ enum diagnosis_severity {
 	  "the disk is failing, and etcd crashes when it reads that block") \
 	X(DISK_FULL, "disk-full", PROBLEM, \
 	  "etcd exits when it needs space (\"no space left on device\")") \
+	X(ADDRESS, "address-missing", PROBLEM, \
+	  "etcd does not start (\"cannot assign requested address\")") \
 	X(CERTIFICATE, "certificate-expired", PROBLEM, \
 	  "TLS connections to etcd or between its members fail") \
 	X(CA_EXPIRED, "ca-expired", PROBLEM, \
@@ -248,6 +256,10 @@ _Bool diagnosis_certs_check(struct diagnosis *d, const char *name,
 /* Check the certificate files in d->etcd and, unless it is NULL, in `found`. */
 void diagnosis_certs_files(struct diagnosis *d,
                            const struct distro_etcd *found);
+
+/* Check the listen URLs of this host's etcd, which is the member `m`. */
+int diagnosis_listen(struct diagnosis *d, const struct diagnosis_member *m,
+                     struct err *e) MUST_USE;
 
 void diagnosis_members(struct diagnosis *d);
 void diagnosis_advice(struct diagnosis *d);

@@ -427,6 +427,26 @@ static void advise_space(struct diagnosis *d, const struct diagnosis_member *m)
 		put_word(command, m->wal_dir);
 }
 
+static void advise_address(struct diagnosis *d)
+{
+	buf_puts(add_step(d, "check-address", "if this host's address has "
+	                  "changed, restore the old one; if the configuration "
+	                  "is another node's, do not start etcd with it"),
+	         "ip -brief address");
+	if (strcmp(d->distribution, "kubeadm") != 0)
+		return;
+	if (diagnosis_has_quorum(d))
+		buf_puts(add_step(d, "replace-member", "to use a new address, "
+		                  "replace the failed member with an empty "
+		                  "host"), DIAGNOSIS_REPLACE "EMPTY_HOST");
+	else if (diagnosis_responding(d) == 0)
+		buf_puts(add_step(d, "rebuild-cluster", "if all control plane "
+		                  "nodes are lost, rebuild them on empty "
+		                  "hosts; keep this data directory, which may "
+		                  "be newer than the backups"),
+		         DIAGNOSIS_REBUILD);
+}
+
 static void advise_split(struct diagnosis *d)
 {
 	struct buf *command = add_step(d, "choose-cluster", "decide which "
@@ -636,6 +656,8 @@ void diagnosis_advice(struct diagnosis *d)
 		advise_certificates(d);
 	else if (d->split_undecided)
 		advise_split(d);
+	else if (diagnosis_find(d, CAUSE_ADDRESS) != NULL)
+		advise_address(d);
 	else if (full != NULL)
 		advise_space(d, full->member);
 	else if (diverged != NULL && diverged->member == NULL)

@@ -18,6 +18,7 @@
 #include "util/base/escape.h"
 #include "util/base/str.h"
 #include "util/files/lock.h"
+#include "util/files/rooted.h"
 
 /* ---- choosing what to examine ---- */
 
@@ -44,16 +45,36 @@ static int add_local_member(struct diagnosis *d, struct distro_etcd *found,
 	return 0;
 }
 
+/* Data that has outlasted its configuration may be newer than any backup. */
+static int explain_no_etcd(struct err *e)
+{
+	const char *root = distro_root(NULL);
+	char member[PATH_MAX] = "";
+
+	if (root != NULL)
+		rooted_path(root, "/var/lib/etcd/member", member);
+	(void)err_set(e, ERR_MISSING, "no etcd was found on this host");
+	if (access(member, F_OK) == 0 || errno == EACCES) {
+		(void)err_hint(e, "the host may still have etcd's data; run "
+		               "'lifeboat doctor /var/lib/etcd' there as root");
+	} else {
+		(void)err_hint(e, "if all control plane nodes of a kubeadm "
+		               "cluster are lost, run '" DIAGNOSIS_REBUILD
+		               "'; see rebuild.md in the manual");
+		(void)err_hint(e, "if the other members have quorum, run '"
+		               DIAGNOSIS_REPLACE "THIS_HOST'");
+	}
+	return err_hint(e, "to examine another etcd, give a data directory, "
+	                "--endpoints, or a cluster.yml with --cluster");
+}
+
 static int discover(struct diagnosis *d, struct distro_etcd *found,
                     struct err *e)
 {
 	const int rc = distro_find(NULL, found, e);
 
-	if (rc == 0) {
-		(void)err_set(e, ERR_MISSING, "no etcd was found on this host");
-		return err_hint(e, "give a data directory, --endpoints, or a "
-		                "cluster.yml with --cluster");
-	}
+	if (rc == 0)
+		return explain_no_etcd(e);
 	if (rc < 0 || distro_check_access(found, e) < 0)
 		return -1;
 	d->etcd.endpoints = found->endpoint;
@@ -527,6 +548,9 @@ int diagnosis_local(struct diagnosis *d, const struct settings *s,
 	for (size_t i = 0; !discovers && i < d->member_count; i++)
 		find_wal_directory(&d->members[i], found);
 	if (examine_directories(d, e) < 0)
+		return -1;
+	if (discovers && d->member_count > 0 && !d->members[0].in_use &&
+	    diagnosis_listen(d, &d->members[0], e) < 0)
 		return -1;
 	if (d->etcd.endpoints == NULL) {
 		diagnosis_peers_identify(d);

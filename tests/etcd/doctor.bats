@@ -156,6 +156,31 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	run -0 eval "$next"
 }
 
+@test "an empty host leads to a rebuild or a replacement, unless data is left" {
+	export LIFEBOAT_HOST_ROOT=$PWD
+	mkdir -p var/lib/etcd
+	run -6 lifeboat doctor
+	[[ $output == *"are lost, run 'lifeboat restore rebuild URL --identity KEY --ssh HOSTS'"* ]]
+	[[ $output == *"quorum, run 'lifeboat member replace OLD_MEMBER --ssh SURVIVORS,THIS_HOST'"* ]]
+	[[ $output == *"with --cluster" ]]
+	mkdir var/lib/etcd/member
+	run -6 lifeboat doctor
+	[[ $output == *"lifeboat doctor /var/lib/etcd"* && $output != *rebuild* ]]
+}
+
+@test "a listen address that the host lacks is reported" {
+	[ "$(</proc/sys/net/ipv4/ip_nonlocal_bind)" = 0 ] || skip "ip_nonlocal_bind is set"
+	etcd_start one "$version" "$etcd_dir/one" --unsafe-no-fsync
+	etcd_stop one
+	for kind in peer metrics; do
+		discover one "--listen-$kind-urls=http://127.0.0.1:1,http://203.0.113.77:1"
+		doctor 1 "one:address-missing" "check-address rebuild-cluster"
+		[[ $output == *"203.0.113.77"*"etcd.yaml' sets in listen-$kind-urls"* ]]
+	done
+	discover one --listen-peer-urls=http://0.0.0.0:1,http://localhost:2,http://127.0.0.9:3
+	doctor 1 one:member-down start-etcd
+}
+
 @test "bad input is refused" {
 	mkdir empty
 	touch file
@@ -178,6 +203,11 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	etcd_stop m3
 	etcd_wait m1 m2
 	doctor 1 m3:member-down "start-etcd replace-member"
+	if [ "$(</proc/sys/net/ipv4/ip_nonlocal_bind)" = 0 ]; then
+		discover m3 --listen-peer-urls=http://203.0.113.77:1
+		doctor 1 "m3:address-missing" "check-address replace-member"
+		discover m3
+	fi
 	break_wal m3
 	doctor 3 m3:wal-checksum replace-member
 	[[ $output == *"etcd has quorum; 2 of 3 members respond"* ]]
