@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "agent/onhost/containerd.h"
+#include "agent/onhost/selinux.h"
 #include "agent/onhost/systemd.h"
 #include "util/base/clock.h"
 #include "util/base/embed.h"
@@ -260,7 +261,9 @@ int service_dir_create(const char *runtime, const struct service_spec *s,
 	    service_dir_image_id(runtime, s->c.image, id, e) < 0)
 		return -1;
 	if ((!temporary && make_dir(name, e) < 0) ||
-	    fill(runtime, &stored, e) < 0)
+	    fill(runtime, &stored, e) < 0 ||
+	    selinux_label_root(service_dir_entry(name, SERVICE_SPEC_ROOT).text,
+	                       e) < 0)
 		return -1;
 	if (!temporary && (dir_walk(service_dir_entry(name, "").text,
 	                            sync_entry, NULL, e) < 0 ||

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/onhost/selinux.h"
 #include "agent/onhost/service_dir.h"
 #include "agent/onhost/systemd.h"
 #include "cluster/hosts/service_unit.h"
@@ -193,7 +194,12 @@ static int link_network(const struct service_spec *s, const struct unit *u,
 static int start(const struct service_spec *s, struct err *e)
 {
 	const struct unit u = unit_of(s->c.name);
+	struct err ignored = ERR_INIT;
 
+	/* restorecon may have reset the labels.  If they stay wrong, the start
+	 * fails. */
+	(void)!selinux_label_root(
+		service_dir_entry(s->c.name, SERVICE_SPEC_ROOT).text, &ignored);
 	if (install(s, &u, e) < 0)
 		return -1;
 	if (SYSTEMCTL(e, "start", u.name) < 0)

@@ -287,6 +287,35 @@ nothing_is_left() { [ -z "$(host 'ls -A /var/lib')$(ls -A "$TMPDIR")" ]; }
 	[[ $output == *"/var/lib/lifeboat must be a directory that only root can write to"* ]]
 }
 
+agent() { host '/var/lib/lifeboat/current/launch/lifeboat-onhost "$@"' "$@"; }
+
+@test "with SELinux, a service's programs are labelled, or it is refused" {
+	run -0 lifeboat snapshot list --cluster cluster.yml
+	host 'mkdir -p /stage /etc/systemd/system; cat >/stage/spec.json' \
+		< <("$mock/../daemon-spec" "$bin/lifeboat")
+	add_program systemctl '[ "$1" != is-active ]'
+	add_program chcon 'type=$3; shift 3; printf "$type %s\n" "$@" >>/labels'
+	agent service - create disabled -
+	host 'test ! -e /labels'
+
+	host 'mkdir -p /sys/fs/selinux; printf 1 >/sys/fs/selinux/enforce'
+	for call in 'create enforcing -' 'start enforcing'; do
+		# shellcheck disable=SC2086
+		agent service - $call
+		host 'cat /labels; rm /labels' >labels
+		grep -x 'bin_t .*/enforcing/root/usr/bin/lifeboat' labels
+		grep -x 'var_lib_t .*/enforcing/root/usr/bin' labels
+		run -1 grep 'var_lib_t .*/ld-linux' labels
+	done
+
+	add_program chcon 'echo Operation not supported; exit 1'
+	run -4 agent service - create other -
+	[[ $output == *"SELinux is enforcing"*"Operation not supported"* ]]
+	host 'test ! -e /var/lib/lifeboat/services/other'
+	host 'printf 0 >/sys/fs/selinux/enforce'
+	agent service - create other -
+}
+
 @test "an incomplete bundle is not installed" {
 	host 'mount -t tmpfs -o size=1m,mode=755 tmpfs /var/lib'
 	run -1 lifeboat cluster up
