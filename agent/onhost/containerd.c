@@ -23,10 +23,12 @@ const char *containerd_socket(const char *runtime)
 }
 
 /* A missing program must not be mistaken for a missing image. */
-static int need_ctr(struct err *e)
+static int need_ctr(const char *runtime, struct err *e)
 {
 	char path[PATH_MAX];
 
+	if (cri_refuse_crio(runtime, e) < 0)
+		return -1;
 	if (host_ns_find("ctr", path))
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "containerd's client 'ctr' is not "
@@ -59,7 +61,8 @@ int containerd_import(const char *runtime, const char *archive, struct err *e)
 	};
 	char snapshotter[SNAPSHOTTER_FLAG];
 
-	if (need_ctr(e) < 0 || find_snapshotter(runtime, snapshotter, e) < 0)
+	if (need_ctr(runtime, e) < 0 ||
+	    find_snapshotter(runtime, snapshotter, e) < 0)
 		return -1;
 	if (CTR_IMAGES(runtime, e, "import", snapshotter, archive) == 0)
 		return 0;
@@ -76,7 +79,8 @@ int containerd_copy(const char *runtime, const char *image, const char *path,
 	struct err why = ERR_INIT;
 	int rc;
 
-	if (need_ctr(e) < 0 || find_snapshotter(runtime, snapshotter, e) < 0 ||
+	if (need_ctr(runtime, e) < 0 ||
+	    find_snapshotter(runtime, snapshotter, e) < 0 ||
 	    host_ns_make_dir(scratch, e) < 0 || host_ns_unshare(e) < 0 ||
 	    CTR_IMAGES(runtime, e, "mount", snapshotter, image, scratch) < 0)
 		return err_wrap(e, "cannot mount the image");

@@ -186,6 +186,15 @@ static _Bool has_unit(const char *name, const char *with)
 	return has;
 }
 
+/* Unreadable kubelet files must not block `up`, which rewrites them. */
+static _Bool uses_crio(void)
+{
+	struct err ignored = ERR_INIT;
+	char runtime[KUBELET_RUNTIME];
+
+	return kubelet_runtime(runtime, &ignored) == 0 && cri_is_crio(runtime);
+}
+
 static void put_free_space(struct jsonout *o)
 {
 	static const char *const directories[] = {
@@ -226,6 +235,7 @@ int kubeadm_facts_programs(int argc, char **argv, struct err *e)
 	jsonout_bool(&o, "unit", has_unit("kubelet.service",
 	                                  "KUBELET_KUBEADM_ARGS"));
 	jsonout_bool(&o, "criDockerd", has_unit("cri-docker.socket", "Listen"));
+	jsonout_bool(&o, "crio", uses_crio());
 	jsonout_list(&o, "lacks");
 	for (size_t i = 0; i < sizeof(tools) / sizeof(tools[0]); i++)
 		if (!host_ns_find(tools[i], path))

@@ -10,6 +10,7 @@
 #include "cluster/cri/cri.h"
 #include "cluster/plan/desired.h"
 #include "cluster/plan/kubelet_flags.h"
+#include "db/distro/launch_read.h"
 #include "util/base/str.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
@@ -77,16 +78,54 @@ static int read_flags(struct strvec *out, struct err *e)
 	return rc;
 }
 
-int kubelet_runtime(char out[KUBELET_RUNTIME], struct err *e)
+/* The unit may override kubeadm's files with KUBELET_EXTRA_ARGS, and that of
+ * kubespray does not read them.  `out` is "" if the unit names no runtime. */
+static int read_unit_runtime(char out[KUBELET_RUNTIME], struct err *e)
+{
+	struct launch unit = LAUNCH_INIT, settings = LAUNCH_INIT;
+	char path[PATH_MAX];
+	int rc = launch_read_unit(&unit, "/", "kubelet", path, e);
+	const char *named = launch_flag(&unit, "container-runtime-endpoint");
+	const char *file = launch_flag(&unit, "config");
+
+	if (rc > 0 && named == NULL && file != NULL) {
+		rc = launch_read_yaml(&settings, "/", file, e);
+		named = launch_flag(&settings, "containerRuntimeEndpoint");
+	}
+	(void)snprintf(out, KUBELET_RUNTIME, "%s", named != NULL ? named : "");
+	if (rc >= 0)
+		rc = launch_check(&unit, e);
+	if (rc >= 0)
+		rc = launch_check(&settings, e);
+	launch_clear(&settings);
+	launch_clear(&unit);
+	return rc;
+}
+
+static const char *installed_runtime(void)
+{
+	if (host_ns_has(CRI_CRIO_SOCKET) &&
+	    !host_ns_has(str_skip_prefix(KUBEADM_CONTAINERD, "unix://")))
+		return "unix://" CRI_CRIO_SOCKET;
+	return KUBEADM_CONTAINERD;
+}
+
+static int read_kubeadm_runtime(char out[KUBELET_RUNTIME], struct err *e)
 {
 	struct strvec flags = STRVEC_INIT;
 	int rc = read_flags(&flags, e);
 	const char *named = strvec_get(&flags, "--container-runtime-endpoint");
 
 	(void)snprintf(out, KUBELET_RUNTIME, "%s",
-	               named != NULL ? named : KUBEADM_CONTAINERD);
+	               named != NULL ? named : installed_runtime());
 	strvec_clear(&flags);
-	if (rc < 0)
+	return rc;
+}
+
+int kubelet_runtime(char out[KUBELET_RUNTIME], struct err *e)
+{
+	if (read_unit_runtime(out, e) < 0 ||
+	    (out[0] == '\0' && read_kubeadm_runtime(out, e) < 0))
 		return err_wrap(e, "cannot determine the container runtime");
 	return 0;
 }

@@ -12,9 +12,10 @@ enum { KUBELET_RUNTIME = 200 };
 /* Return true if kubeadm's files for the kubelet exist. */
 _Bool kubelet_is_configured(void);
 _Bool kubelet_runs(void);
-/* Get the endpoint of the kubelet's container runtime; the default is
- * containerd's. Fails if the kubelet's files cannot be read, because a query to
- * the wrong runtime would show a running pod as stopped. */
+/* Get the endpoint of the kubelet's container runtime.  If the kubelet is not
+ * configured, that is containerd's, unless only CRI-O is running.  Fails if the
+ * kubelet's files cannot be read, because a query to the wrong runtime would
+ * show a running pod as stopped. */
 int kubelet_runtime(char out[KUBELET_RUNTIME], struct err *e) MUST_USE;
 /* Describe the kubelet for observed_add(), if it is configured. */
 void kubelet_describe(struct jsonout *o);

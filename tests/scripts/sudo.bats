@@ -316,6 +316,39 @@ agent() { host '/var/lib/lifeboat/current/launch/lifeboat-onhost "$@"' "$@"; }
 	agent service - create other -
 }
 
+put() { host 'mkdir -p "${1%/*}"; f=$1; shift; printf "%s\n" "$@" >"$f"' "$@"; } # FILE LINE...
+
+# No runtime is listening, so the error shows which socket was chosen.
+runtime_is() { # SOCKET
+	run ! agent kubeadm why etcd
+	[[ $output == *"$1"* ]]
+}
+
+@test "the runtime's socket is the one that the kubelet uses" {
+	run -0 lifeboat snapshot list --cluster cluster.yml
+	host 'ln -s / /host'
+	runtime_is /run/containerd/containerd.sock
+	put /run/crio/crio.sock
+	runtime_is /run/crio/crio.sock
+	put /var/lib/kubelet/config.yaml 'containerRuntimeEndpoint: unix:///kubeadm.sock'
+	runtime_is /kubeadm.sock
+	put /etc/systemd/system/kubelet.service '[Service]' EnvironmentFile=-/etc/kubelet.env \
+		'ExecStart=/usr/bin/kubelet --config=/etc/kubelet.yaml $ARGS'
+	put /etc/kubelet.yaml 'containerRuntimeEndpoint: unix:///config.sock'
+	runtime_is /config.sock
+	put /etc/kubelet.env "ARGS=\"--v=2 \\" '--container-runtime-endpoint unix:///flag.sock"'
+	runtime_is /flag.sock
+}
+
+@test "CRI-O is refused by name where containerd is required" {
+	put /run/crio/crio.sock
+	run ! lifeboat cluster up
+	[[ $output == *"CRI-O is not supported"* && $output != *"ctr is missing"* ]]
+	put /stage/file
+	run -4 agent image unix:///var/run/crio/crio.sock load
+	[[ $output == *"runtime is CRI-O"* ]]
+}
+
 @test "an incomplete bundle is not installed" {
 	host 'mount -t tmpfs -o size=1m,mode=755 tmpfs /var/lib'
 	run -1 lifeboat cluster up

@@ -13,6 +13,19 @@ enum { CONTAINER_RUNNING = 1, CONTAINER_EXITED = 2, SANDBOX_READY = 0 };
 /* A registry password may be a whole service account key. */
 enum { REQUEST_MAX = 32 << 10 };
 
+_Bool cri_is_crio(const char *address)
+{
+	return strstr(address, "/crio.sock") != NULL;
+}
+
+int cri_refuse_crio(const char *address, struct err *e)
+{
+	if (!cri_is_crio(address))
+		return 0;
+	return err_set(e, ERR_REFUSED, "the container runtime is CRI-O, but "
+	               "importing or copying an image requires containerd");
+}
+
 int cri_open(struct cri *c, const char *address, struct err *e)
 {
 	const struct http_options o = {

@@ -14,6 +14,13 @@ struct cri {
 };
 #define CRI_INIT { .http = NULL }
 
+#define CRI_CRIO_SOCKET "/run/crio/crio.sock"
+
+_Bool cri_is_crio(const char *address);
+/* Fail with ERR_REFUSED for CRI-O.  Call this before using containerd's `ctr`
+ * for an operation that CRI lacks. */
+int cri_refuse_crio(const char *address, struct err *e) MUST_USE;
+
 /* `address` is "unix:///PATH". This does not connect yet. Call cri_close(). */
 int cri_open(struct cri *c, const char *address, struct err *e) MUST_USE;
 void cri_close(struct cri *c);

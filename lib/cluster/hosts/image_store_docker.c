@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "cluster/cri/cri.h"
 #include "cluster/docker/docker_image.h"
 #include "cluster/docker/registry_auth.h"
 #include "cluster/hosts/agent.h"
@@ -64,6 +65,8 @@ static int share(struct fleet_host *h, const char *runtime, const char *image,
 {
 	const char *const words[] = { runtime, image, NULL };
 
+	if (cri_refuse_crio(runtime, e) < 0)
+		return -1;
 	return agent_shell(h, "docker save \"$2\" | ctr --address "
 	                   "\"${1#unix://}\" --namespace k8s.io images import "
 	                   "- >/dev/null", words, e);

@@ -7,6 +7,7 @@
 
 #include "cluster/config/kubeadm.h"
 #include "cluster/config/service_settings.h"
+#include "cluster/cri/cri.h"
 #include "cluster/engine/component.h"
 #include "cluster/engine/kubeadm_host.h"
 #include "cluster/plan/host_facts.h"
@@ -57,6 +58,14 @@ static void check_version(const struct host_facts *p, const char *name,
 	else if (have.patch != want->patch)
 		NOTE(DIAG_WARNING, "%s is version %.30s, not %s", name, text,
 		     release);
+}
+
+/* A host that also has the configured runtime can switch to it. */
+static _Bool depends_on_crio(const struct host_facts *p)
+{
+	return cri_is_crio(p->runtime) ||
+	       (has(p, "crio") && !kubeadm_is_docker(p->runtime) &&
+	        json_find(p->look, "containerd.error") != NULL);
 }
 
 static void check_runtime(const struct host_facts *p, struct diag *notes)
@@ -134,6 +143,11 @@ static void check_host(const struct host_facts *p, const struct k8s_release *k,
 {
 	const struct json *lacks = json_member(p->programs, "lacks");
 
+	if (depends_on_crio(p)) {
+		NOTE(DIAG_ERROR, "CRI-O is not supported with a cluster.yml; "
+		     "use containerd, or back up and restore with --ssh");
+		return;
+	}
 	check_version(p, "kubeadm", k, notes);
 	check_version(p, "kubelet", k, notes);
 	if (!has(p, "systemd"))
