@@ -88,12 +88,21 @@ spec:
             runAsUser: 0
             runAsGroup: 0
             allowPrivilegeEscalation: false
-            capabilities: {drop: [ALL]}
+            # With kubespray, the key's directory belongs to the user etcd.
+            capabilities: {drop: [ALL], add: [DAC_OVERRIDE]}
+            # SELinux denies the default type access to the node's files.
+            seLinuxOptions: {type: spc_t}
             readOnlyRootFilesystem: true
             seccompProfile: {type: RuntimeDefault}
           volumeMounts:
             - {name: config, mountPath: /etc/lifeboat, readOnly: true}
+            - {name: etc, mountPath: /host/etc, readOnly: true}
             - {name: kubernetes, mountPath: /host/etc/kubernetes, readOnly: true}
+            # The daemon keeps its resolv.conf equal to the one in /host-dns.
+            - {name: etc, mountPath: /host-dns/etc, readOnly: true}
+            - {name: resolved, mountPath: /host-dns/run/systemd/resolve, readOnly: true}
+            - {name: node-dns, mountPath: /host-dns/resolv.conf, readOnly: true}
+            - {name: pod-dns, mountPath: /etc/resolv.conf}
             - {name: snapshots, mountPath: /opt/rke/etcd-snapshots}
             - {name: tmp, mountPath: /var/tmp}
       volumes:
@@ -107,6 +116,15 @@ spec:
         # With the whole directory mounted, renewed certificates are visible.
         - name: kubernetes
           hostPath: {path: /etc/kubernetes, type: Directory}
+        - name: etc
+          hostPath: {path: /etc, type: Directory}
+        - name: resolved
+          hostPath: {path: /run/systemd/resolve, type: DirectoryOrCreate}
+        - name: node-dns
+          hostPath: {path: /etc/resolv.conf, type: File}
+        # The runtime's own copy is read-only, like the root file system.
+        - name: pod-dns
+          hostPath: {path: /run/lifeboat-resolv.conf, type: FileOrCreate}
         # Not a PVC: the backups must be reachable while the cluster is down.
         - name: snapshots
           hostPath: {path: /opt/rke/etcd-snapshots, type: DirectoryOrCreate}

@@ -90,6 +90,16 @@ static _Bool handle_signal(struct daemon *d)
 	}
 }
 
+static void update_dns(struct daemon *d)
+{
+	struct err e = ERR_INIT;
+	const _Bool failing = host_dns_update(&d->dns.host, &e) < 0;
+
+	if (failing && !d->dns.failing)
+		task_log_error(NULL, LOG_WARN_LINE, "dns-update-failed", &e);
+	d->dns.failing = failing;
+}
+
 /* Start the due tasks, and return the timeout for poll(). */
 static int start_tasks(struct daemon *d)
 {
@@ -121,6 +131,7 @@ static void loop(struct daemon *d)
 			return;
 		}
 		(void)notify_watchdog(&d->notify, &(struct err)ERR_INIT);
+		update_dns(d);
 		task_finish_all(d, fds + TASKS);
 		if (fds[CAPTURE_BEGUN].revents != 0 &&
 		    eventfd_read(d->capture.event, &count) == 0)
@@ -206,6 +217,7 @@ static int start(struct daemon *d, struct err *e)
 	if (settings_schedule(s, &d->snapshot.schedule, e) < 0 ||
 	    apply_settings(d, e) < 0 || discover(d, e) < 0)
 		return -1;
+	update_dns(d);
 	if (notify_open(&d->notify, e) < 0)
 		task_log_error(NULL, LOG_WARN_LINE, "notify-failed", e);
 	if (maintenance_window_init(&d->snapshot.window, s, e) < 0 ||

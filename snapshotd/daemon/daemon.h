@@ -10,6 +10,7 @@
 #include "snapshotd/monitor/health.h"
 #include "util/base/notify.h"
 #include "util/files/lock.h"
+#include "util/net/host_dns.h"
 
 /* Memory that the children write and the daemon reads. */
 struct daemon_shared {
@@ -86,6 +87,10 @@ struct daemon {
 		struct lock lock;       /* PING_LOCK, held until exit */
 		_Bool locked;
 	} ping;
+	struct {
+		struct host_dns host;
+		_Bool failing;
+	} dns;
 	/* The destination of each shared->ship entry, or "" if it does not
 	 * receive the change log. */
 	char ship_names[DESTINATIONS_MAX][METRICS_NAME];

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "util/base/str.h"
+#include "util/net/host_dns.h"
 
 /* As in a shell, a process that a signal killed has this exit code plus the
  * signal's number. */
@@ -107,9 +108,11 @@ static int print_mounts(const struct service_spec *s, struct buf *out,
 
 		if (split_bind(bind, &from, &both, e) < 0)
 			return -1;
-		buf_printf(out, "Bind%sPaths=%.*s\n",
+		/* A directory in /run may not exist after a reboot. */
+		buf_printf(out, "Bind%sPaths=%s%.*s\n",
 		           str_list_has(bind + both, ":,", "ro") ? "ReadOnly"
-		           : "", both, bind);
+		           : "", str_has_prefix(bind, "/run/") ? "-" : "",
+		           both, bind);
 	}
 	if (volume == NULL)
 		return 0;
@@ -121,16 +124,32 @@ static int print_mounts(const struct service_spec *s, struct buf *out,
 	return 0;
 }
 
+/* Unlike Docker, systemd can skip the directories that a host lacks.  The
+ * daemon of an earlier release needs the file at its usual path. */
+static const char *resolver_mounts(const struct service_spec *s)
+{
+#define OPTIONAL(directory) " -" directory ":" HOST_DNS_ROOT directory
+	for (size_t i = 0; i < s->c.binds.count; i++)
+		if (strstr(s->c.binds.list[i], ":" HOST_DNS_ROOT "/") != NULL)
+			return "-/etc/resolv.conf:" HOST_DNS_FALLBACK
+			       OPTIONAL("/run/NetworkManager")
+			       OPTIONAL("/run/resolvconf")
+			       OPTIONAL("/run/netconfig");
+#undef OPTIONAL
+	return "-/etc/resolv.conf";
+}
+
 static void print_lifecycle(const struct service_spec *s, struct buf *out)
 {
 	/* The daemon reports when it is ready, so that a daemon that cannot
 	 * start makes `systemctl start` fail.  It also outlives a task that
 	 * runs out of memory. */
 	if (s->kind == SERVICE_SPEC_DAEMON)
-		buf_puts(out, "Type=notify\nTimeoutStartSec=300\n"
-		         "WatchdogSec=60\nKillMode=mixed\nOOMPolicy=continue\n"
-		         "BindReadOnlyPaths=/run/systemd/notify "
-		         "-/etc/resolv.conf -/etc/hosts\n");
+		buf_printf(out, "Type=notify\nTimeoutStartSec=300\n"
+		           "WatchdogSec=60\nKillMode=mixed\n"
+		           "OOMPolicy=continue\n"
+		           "BindReadOnlyPaths=/run/systemd/notify %s "
+		           "-/etc/hosts\n", resolver_mounts(s));
 	else
 		buf_puts(out, "Type=exec\n");
 	if (s->c.runs)

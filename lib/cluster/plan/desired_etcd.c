@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "cluster/plan/desired_builder.h"
+#include "util/net/host_dns.h"
 
 static const char ciphers[] = "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256,"
                               "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384";
@@ -149,6 +150,10 @@ static void add_snapshots(const struct desired_builder *p)
 	                     "/opt/rke/etcd-snapshots:z");
 	desired_builder_bind_prefixed(p, d, "/etc/kubernetes",
 	                              "/etc/kubernetes:ro,z");
+	/* Never add "z" to these, which would relabel the host's files. */
+	desired_builder_bind(p, d, "/etc:" HOST_DNS_ROOT "/etc:ro");
+	desired_builder_bind(p, d, "/run/systemd/resolve:" HOST_DNS_ROOT
+	                     "/run/systemd/resolve:ro");
 	d->confined = 1;
 	if (config_find(p->c, "services.etcd.drill") != NULL)
 		d->volumes_from = DESIRED_PROGRAMS;

@@ -152,6 +152,9 @@ static void the_daemon_is_confined_and_can_yield(void **state)
 	expect_line("RootDirectory=" SERVICE_SPEC_DIR "/snapshots/root");
 	expect_line("BindPaths=/srv/a:/opt/a");
 	expect_line("BindReadOnlyPaths=/etc/kubernetes:/etc/kubernetes");
+	/* This definition has no mounts for following the host's file. */
+	expect_line("BindReadOnlyPaths=/run/systemd/notify -/etc/resolv.conf "
+	            "-/etc/hosts");
 	expect_line("RequiresMountsFor=/srv/a");
 	expect_line("CapabilityBoundingSet=CAP_DAC_OVERRIDE");
 	expect_line("Restart=always");

@@ -1,0 +1,69 @@
+/* host_dns.c - copies the host's resolv.conf into this container. */
+#include "util/net/host_dns.h"
+
+#include <fcntl.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "util/files/file.h"
+#include "util/files/rooted.h"
+
+#define RESOLV_CONF "/etc/resolv.conf"
+
+static _Bool is_current(const struct buf *text)
+{
+	struct buf own = BUF_INIT(BUF_MAX_TEXT);
+	struct err ignored = ERR_INIT;  /* an unreadable file is rewritten */
+	const _Bool same = file_read(RESOLV_CONF, &own, &ignored) == 0 &&
+	                   own.len == text->len &&
+	                   (own.len == 0 ||
+	                    memcmp(own.data, text->data, own.len) == 0);
+
+	buf_close(&own);
+	return same;
+}
+
+/* The file may be a mount point, which a rename cannot replace.  It is only a
+ * copy, and the next update repairs a partial write. */
+static int overwrite(const struct buf *text, struct err *e)
+{
+	const int fd = open(RESOLV_CONF, O_WRONLY | O_CREAT | O_CLOEXEC, 0644);
+	int rc = 0;
+
+	if (fd < 0 || file_write_at(fd, text->data, text->len, 0) < 0 ||
+	    ftruncate(fd, (off_t)text->len) < 0)
+		rc = err_sys(e, "cannot update '" RESOLV_CONF "'");
+	if (fd >= 0)
+		(void)close(fd);
+	return rc;
+}
+
+static int copy(const char *from, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	int rc = file_read(from, &text, e);
+
+	if (rc == 0 && !is_current(&text))
+		rc = overwrite(&text, e);
+	buf_close(&text);
+	return rc;
+}
+
+int host_dns_update(struct host_dns *h, struct err *e)
+{
+	struct err ignored = ERR_INIT;
+	char path[PATH_MAX];
+
+	if (access(HOST_DNS_ROOT, F_OK) < 0)
+		return 0;
+	rooted_path(HOST_DNS_ROOT, RESOLV_CONF, path);
+	if (copy(path, e) == 0) {
+		h->followed = 1;
+		return 0;
+	}
+	/* The first error is the one to report. */
+	if (!h->followed)
+		(void)copy(HOST_DNS_FALLBACK, &ignored);
+	(void)err_wrap(e, "cannot follow the host's " RESOLV_CONF);
+	return err_hint(e, "restart the daemon when the name servers change");
+}
