@@ -71,8 +71,23 @@ bench_tree() {
 	run -0 isolated tree/scripts/check
 	[[ $output == *$'\nunit '* && $output != *$'\nbench '* ]]
 	[[ $output != *$'\ndist '* && $output != *$'\narm64 '* ]]
+	[[ $output == *"SKIPPED clang valgrind analyzer cppcheck up dist arm64 bench: "* ]]
+	[ "${lines[-2]}" = "8 skipped" ]
 	run -0 isolated tree/scripts/check --long
+	[ "${lines[-1]}" = "$(tree/scripts/check --list | wc -l) passed, 0 failed" ]
 	[[ $output == *$'\ndist '*$'\narm64 '*$'\nbench '* ]]
+}
+
+@test "each unit test runs once by default, and in both builds with --long" {
+	bench_tree
+	mkdir -p tree/tests/unit/{scenarios,util}
+	touch tree/tests/unit/{scenarios/{lock,new},util/lock}_test.c
+	printf '%s\n' 'BUILD = build' 'UNIT = $(BUILD)/all' 'unit-tests:' \
+		'check: ; @echo $(sort $(UNIT)) >>../ran' >tree/Makefile
+	isolated tree/scripts/check unit sanitize
+	isolated tree/scripts/check --long unit sanitize
+	diff <(xargs -n 1 <ran) <(printf '%s\n' build/tests/unit/scenarios/lock_test \
+		build-san-quick/tests/unit/{scenarios/new,util/lock}_test build{,-san}/all)
 }
 
 @test "the summary quotes the error messages of the lifeboat command" {

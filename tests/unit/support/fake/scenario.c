@@ -406,7 +406,8 @@ void scenario_assert(scenario_check check)
 		fail_test(problem);
 }
 
-/* Sanitizers and valgrind slow the commands down, so they get a sample. */
+/* Sanitizers and valgrind slow the commands down, so they get a sample.
+ * SCENARIO_SAMPLE=1 selects the sanitizers' sample in any build. */
 static unsigned stride_of(unsigned usual)
 {
 	const char *preload = getenv("LD_PRELOAD");
@@ -415,7 +416,7 @@ static unsigned stride_of(unsigned usual)
 		usual = 1;
 	if (preload != NULL && strstr(preload, "vgpreload") != NULL)
 		return 199;
-	if (__asan_init != NULL)
+	if (__asan_init != NULL || is_set("SCENARIO_SAMPLE"))
 		return usual * 11;
 	return is_set("LIFEBOAT_LONG") ? 1 : usual;
 }
