@@ -426,6 +426,7 @@ put_elsewhere() { # VALUE
 }
 
 @test "the daemon watches another member when one fails" {
+	long "another cluster"
 	etcd_cluster_start "$(etcd_versions | tail -n 1)" "$etcd_dir/three" 3 \
 		--unsafe-no-fsync
 	snap_to m1 m2 m3

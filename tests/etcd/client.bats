@@ -223,6 +223,7 @@ present() { # NAME
 }
 
 @test "a server killed in the middle of a snapshot" {
+	long "failures.bats also kills a server"
 	for v in $(etcd_versions); do
 		serve "$v"
 		OPTIONS=()
@@ -327,6 +328,7 @@ hashed() {
 }
 
 @test "hashes of past compactions are read without making the server hash" {
+	long "deferred_compare.bats also reads them"
 	for v in $(etcd_versions); do
 		serve "$v"
 		probe compactions

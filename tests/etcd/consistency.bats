@@ -218,6 +218,7 @@ diverged_members() {
 }
 
 @test "concurrent writes do not affect the consistency check" {
+	long "a large database under load"
 	for v in $(etcd_versions); do
 		start_three "$v"
 		"$probe" "${to[@]}" fill 4000 5000
@@ -269,6 +270,7 @@ learner_responds() {
 }
 
 @test "a CORRUPT alarm blocks the snapshot" {
+	long "failures.bats also reports alarms"
 	for v in $(etcd_versions); do
 		# The option lost its prefix with 3.6.
 		option=--corrupt-check-time

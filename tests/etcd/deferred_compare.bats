@@ -222,6 +222,7 @@ is_verified() { [ "$(verdict "$1")" = verified ]; }
 }
 
 @test "without compaction hashes, members are compared by reading all their keys" {
+	long "another large database"
 	start_three "$(etcd_installed | head -n 1)"
 	save --name old
 	[ "$status" -eq 0 ]

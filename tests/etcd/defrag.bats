@@ -179,6 +179,7 @@ streams() { # the number of snapshots that m1 has sent
 }
 
 @test "with encrypted snapshots, the warning points to the dry run" {
+	long "another full database"
 	age-keygen -o key
 	watch_filling "$(etcd_versions | tail -n 1)" --recipients "$(age-keygen -y key)"
 	until_true serves /status \
@@ -187,6 +188,7 @@ streams() { # the number of snapshots that m1 has sent
 }
 
 @test "the warning stays when etcd stops serving /metrics" {
+	long "another full database"
 	version=$(etcd_versions | grep '3\.5\.' | tail -n 1)
 	[ -n "$version" ] || skip "etcd 3.5 is not installed"
 	watch_filling "$version"

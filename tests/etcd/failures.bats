@@ -23,9 +23,14 @@ setup() {
 	source "$BATS_TEST_DIRNAME/snap.bash"
 	snap_setup
 	snap_to good
-	save --name earlier
-	cp "$folder/earlier.tar.zst" "$folder/another.tar.zst"
-	"$snapshotd" pin --dir "$folder" earlier
+	if [ -d "$BATS_FILE_TMPDIR/earlier" ]; then
+		cp -aT "$BATS_FILE_TMPDIR/earlier" "$folder"
+	else
+		save --name earlier
+		cp "$folder/earlier.tar.zst" "$folder/another.tar.zst"
+		"$snapshotd" pin --dir "$folder" earlier
+		cp -a "$folder" "$BATS_FILE_TMPDIR/earlier"
+	fi
 	earlier=$(sums "$folder")
 	[ "$(wc -l <<<"$earlier")" -eq 3 ]
 }
@@ -80,6 +85,7 @@ untouched() {
 
 # With TLS 1.3 the server's alert can be lost, and the cause is then a hint.
 @test "a wrong CA, and expired, untrusted and missing client certificates" {
+	long "client.bats also uses these certificates"
 	pki=$etcd_dir/tls/pki
 	at=(--endpoints "$(etcd_url tls)")
 	key=(--cert "$pki/client.crt" --key "$pki/client.key")

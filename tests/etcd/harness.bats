@@ -85,6 +85,7 @@ none_left() {
 }
 
 @test "untrusted, expired and missing client certificates are rejected" {
+	long "client.bats also uses these certificates"
 	v=$(etcd_versions | tail -n 1)
 	etcd_start s "$v" "$etcd_dir/d" --tls
 	pki=$etcd_dir/d/pki

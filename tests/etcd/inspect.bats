@@ -247,14 +247,14 @@ matches_fixture() { # FILE WHAT...
 }
 
 @test "every command detects any corrupt byte" {
-	local at size wrong rounds=25 command rc
+	local at size wrong rounds=10000 command rc
 
+	long "save.bats and restore.bats also corrupt snapshots"
 	etcd_start s "$version" "$etcd_dir/s" --unsafe-no-fsync
 	fill
 	save a.db
 	cd "$etcd_dir"
 	size=$(stat -c %s a.db)
-	[ -z "${LIFEBOAT_LONG-}" ] || rounds=10000
 	RANDOM=17
 	for ((i = 0; i < rounds; i++)); do
 		cp a.db c.db

@@ -111,6 +111,7 @@ interrupt_at() { # SIGNAL PATTERN ARG...
 }
 
 @test "an interrupted replacement resumes when it is run again" {
+	long "another cluster"
 	version=$(etcd_versions | tail -n 1)
 	lose_one "$version"
 	interrupt_at KILL removing m3

@@ -137,6 +137,7 @@ start_bucket() { # FILE...
 }
 
 @test "a restore without the key says once that the snapshot is encrypted" {
+	long "another cluster with a bucket"
 	command -v age-keygen >/dev/null || skip "age is not installed"
 	add_control_plane
 	start_etcd

@@ -9,6 +9,8 @@ setup_file() {
 	bats_require_minimum_version 1.5.0
 	source "$BATS_TEST_DIRNAME/lib.sh"
 	etcd_setup_one one 100 100
+	# Only the long tests need snapshots that are uploaded in parts.
+	[ -n "${LIFEBOAT_LONG-}" ] || return 0
 	for i in {1..20}; do etcd_put_noise one "noise-$i" 1000000; done
 }
 
@@ -306,6 +308,7 @@ lists_all() { # NAME...
 @test "every version of the listing API is read to the end" {
 	local names=('a b+c%41' 'b&<' 'ü' d e f.tar.zst g)
 
+	long "another store"
 	start_minio
 	put_all "${names[@]}"
 	lists_all "${names[@]}"
@@ -335,6 +338,7 @@ begin_upload() { # KEY
 }
 
 @test "only incomplete uploads that a killed run left behind are aborted" {
+	long "large snapshots"
 	snap_need_preload
 	start_minio
 	begin_upload ours.tar.zst
@@ -419,6 +423,7 @@ start_issuer() {
 }
 
 @test "role credentials come from a web identity token or from instance metadata" {
+	long "another store"
 	start_issuer
 	start_minio MINIO_IDENTITY_OPENID_CLIENT_ID=lifeboat \
 		MINIO_IDENTITY_OPENID_ROLE_POLICY=readwrite \

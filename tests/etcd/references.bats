@@ -171,6 +171,7 @@ start_host() {
 }
 
 @test "the hosts of a cluster.yml" {
+	long "the next test also reads from hosts"
 	start_host
 	echo '{kubernetes_version: v1.34.3, network: {plugin: none}, nodes:
 	  [{address: 192.0.2.1, user: rke, role: [controlplane, etcd]}]}' |

@@ -77,6 +77,7 @@ stored() { # REVISION: does the change log reach it yet?
 }
 
 @test "any revision has the hash that the live server had" {
+	long "oracle.bats also replays a history"
 	for v in $(etcd_versions); do
 		serve "$v"
 		LEASE=$(grant 600)

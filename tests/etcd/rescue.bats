@@ -39,13 +39,12 @@ trials() { # MODE COUNT LONG-COUNT
 }
 
 @test "bad input is refused, and no verdict about damaged files is false" {
-	trials damage 3 100
+	long "restore_wal.bats also rescues damaged members"
+	trials damage 100 100
 }
 
 @test "a promoted learner counts as a voter" {
-	# This release leaves the learner flag in its database.
-	# shellcheck disable=SC2034  # read by etcd_versions
-	[ -n "${LIFEBOAT_LONG-}" ] || etcd_only=3.5.16
+	long "another cluster"
 	trials learners 1 1
 }
 

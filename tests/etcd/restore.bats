@@ -155,22 +155,19 @@ check_work() { # SOURCE DIR COUNT: writes, restart, defragmentation
 }
 
 # Print "FROM TO" pairs of versions: all pairs with LIFEBOAT_LONG, otherwise
-# each version once on either side.
+# the newest and the oldest.
 pairs() {
-	local installed i j
+	local installed from to
 
 	mapfile -t installed < <(etcd_installed)
-	for i in "${!installed[@]}"; do
-		if [ -n "${LIFEBOAT_LONG-}" ]; then
-			for j in "${installed[@]}"; do echo "${installed[i]} $j"; done
-		else
-			echo "${installed[i]} ${installed[(i + 1) % ${#installed[@]}]}"
-		fi
+	if [ -z "${LIFEBOAT_LONG-}" ]; then
+		echo "${installed[-1]} ${installed[0]}"
+		return
+	fi
+	for from in "${installed[@]}"; do
+		for to in "${installed[@]}"; do echo "$from $to"; done
 	done
 }
-
-# Like pairs, but print only one pair without LIFEBOAT_LONG.
-few_pairs() { if [ -n "${LIFEBOAT_LONG-}" ]; then pairs; else pairs | tail -n 1; fi; }
 
 each_pair() { # COUNT [OPTION...], with pairs in file 9
 	local from to dir
@@ -190,15 +187,16 @@ each_pair() { # COUNT [OPTION...], with pairs in file 9
 }
 
 @test "one member starts from a snapshot of another version" {
+	long "the next two tests restore one pair of versions"
 	each_pair 1 9< <(pairs)
 }
 
 @test "one member starts from a database written with --compact" {
-	each_pair 1 --compact 9< <(few_pairs)
+	each_pair 1 --compact 9< <(pairs)
 }
 
 @test "three members start from a snapshot of another version" {
-	each_pair 3 9< <(few_pairs)
+	each_pair 3 9< <(pairs)
 }
 
 @test "a snapshot of the restored cluster restores again" {

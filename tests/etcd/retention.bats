@@ -215,6 +215,7 @@ marked() { # count the snapshots from before a restore
 }
 
 @test "the daemon also continues after a restore that keeps the cluster ID" {
+	long "timelines.bats also keeps the cluster ID"
 	etcd_start old "$(etcd_versions | tail -n 1)" "$BATS_TEST_TMPDIR/old" \
 		--unsafe-no-fsync -- --initial-cluster-token etcd-cluster
 	snap_to old

@@ -162,6 +162,7 @@ manifest.json" ]
 }
 
 @test "snapshots taken within one second get distinct names" {
+	long "six more snapshots"
 	snap_to "one-$(etcd_versions | tail -n 1)"
 	for format in archive rke-zip; do
 		for i in 1 2 3; do

@@ -127,6 +127,7 @@ splice() { # ARCHIVE DIRECTORY-WITH-DB
 }
 
 @test "a remote archive of several blocks is streamed, and checked to its end" {
+	long "a large archive"
 	snap_store
 	write_objects
 	for i in {1..9}; do etcd_put_noise m "noise-$i" 1000000; done

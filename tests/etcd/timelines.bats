@@ -165,6 +165,7 @@ wipe() {
 }
 
 @test "a restored etcd with a high Raft index does not rejoin an earlier timeline" {
+	long "another restore"
 	put a
 	etcd_ctl_at m snapshot save "$D/base.db"
 	put old1 old2
@@ -348,6 +349,7 @@ check_rollback() {
 }
 
 @test "a rollback to compacted data is not data loss" {
+	long "the next test also rolls back"
 	check_rollback
 }
 

@@ -149,6 +149,7 @@ deletes_only_removed_objects() {
 }
 
 @test "canal's manifest is configured and pinned, and only removed addons are deleted" {
+	long "another API server"
 	for version in $(kube_newest); do
 		cp "$kube_root/tests/lab/canal.yml" served
 		start_all "$version"

@@ -58,6 +58,7 @@ old_object_applies() { # NAME VERSION
 
 # Kubernetes 1.17 stores these objects in versions that 1.34 does not serve.
 @test "objects from an old cluster can be created in a new one" {
+	long "two more API servers"
 	kube_only='1.17.5 1.34.3'
 	kube_bin 1.17.5 && kube_bin 1.34.3 ||
 		skip "needs Kubernetes 1.17.5 and 1.34.3"

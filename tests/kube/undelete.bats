@@ -49,6 +49,7 @@ start_shop() { # VERSION
 @test "a complete application is recovered with its volumes" {
 	local version versions
 
+	long "apply.bats also recovers an application"
 	versions=$(kube_versions)
 	# apply.bats recovers an application with the newest version.
 	[ -n "${LIFEBOAT_LONG-}" ] || versions=$(head -n 1 <<<"$versions")

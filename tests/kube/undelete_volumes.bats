@@ -36,6 +36,7 @@ follow_advice() { # PATTERN
 	local version n release='{"metadata":{"finalizers":null}}'
 	local bound='both Bound claim Bound forced Bound volume Bound'
 
+	long "etcd/undelete.bats covers the logic"
 	version=$(kube_versions | tail -n 1)
 	kube_start a "$version" --controllers
 	k create namespace shop

@@ -26,6 +26,7 @@ refused() { # EXIT TEXT
 }
 
 @test "check --hosts tests the hosts and the ports between them" {
+	long "three checks of all ports"
 	run provision check --hosts
 	[ "$status" -eq 0 ]
 	[[ $output == *" warning: 192.168.0.14: this worker can reach etcd (1 worker in total)"* ]]
@@ -203,6 +204,7 @@ other_docker() { # OLD NEW...
 }
 
 @test "clock skew is reported" {
+	long "another check of all hosts"
 	so=$(find /usr/lib -name libfaketime.so.1 | head -n 1)
 	run "$lab" run env LD_PRELOAD="$so" FAKETIME=+5m \
 		"$root/build/lifeboat-provision" check --hosts
@@ -211,6 +213,7 @@ other_docker() { # OLD NEW...
 }
 
 @test "all problems that block a new cluster are reported before any change" {
+	long "it fills two disks"
 	"$lab" fill m1
 	"$lab" fill w1
 	"$lab" ssh root@m1 'nc -lk -p 6443 >/dev/null 2>&1 &'

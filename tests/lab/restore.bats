@@ -62,8 +62,12 @@ await_status() { # CODE TEXT [FILE]
 	return 1
 }
 
-@test "a new cluster is healthy and up to date, and its snapshot passes a drill" {
+@test "a new cluster is healthy" {
 	await_status 0 "no problems found"
+}
+
+@test "a new cluster is up to date, and its snapshot passes a drill" {
+	long "tests/unit/scenarios and scripts/drill.bats cover the logic"
 	run -0 provision up
 	[[ $output == *"nothing was changed"* ]]
 	run -0 drill --snapshot one
@@ -442,7 +446,10 @@ raise_alarm() { # MEMBER-ID
 	# The API server must no longer use the removed members.
 	run -0 "$lab" ssh root@m1 docker inspect -f "'{{.Args}}'" kube-apiserver
 	[[ $output == *"--etcd-servers=https://192.168.0.11:2379 "* ]]
-	# A former member that comes back has no quorum, and is reported.
+}
+
+@test "a former member that comes back has no quorum, and is reported" {
+	long "tests/unit/scenarios covers the logic"
 	"$lab" start m2
 	mkdir three
 	cp cluster.lifeboat three

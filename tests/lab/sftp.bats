@@ -89,6 +89,7 @@ remote() { "$lab" ssh root@m1 "cd /srv/backups && $1"; }
 }
 
 @test "SSH and SFTP errors are reported with their cause" {
+	long "five more connections"
 	snapshotd list --place "$destination/none"
 	[ "$status" -eq 6 ]
 	[[ $stderr == *"192.168.0.11: '/srv/backups/none' does not exist"* ]]
@@ -129,6 +130,7 @@ remote() { "$lab" ssh root@m1 "cd /srv/backups && $1"; }
 }
 
 @test "a full disk or an interrupted upload leaves no incomplete snapshot" {
+	long "large snapshots"
 	"$lab" fill m1
 	save --name four --to "$destination"
 	"$lab" heal m1
@@ -152,6 +154,7 @@ remote() { "$lab" ssh root@m1 "cd /srv/backups && $1"; }
 }
 
 @test "uploads work with an SFTP server other than OpenSSH" {
+	long "another server"
 	bin=$("$root/scripts/object-store" --list) ||
 		skip "there is no rclone; see scripts/object-store"
 	mkdir -p served/backups
@@ -169,6 +172,7 @@ remote() { "$lab" ssh root@m1 "cd /srv/backups && $1"; }
 }
 
 @test "the change log is uploaded at once, and resumes after a disconnect" {
+	long "it waits for a reconnection"
 	echo "places: [{at: '$destination'}]" >changes.yml
 	"$lab" run "$root/build/lifeboat-snapshotd" run --dir own --listen off \
 		--config changes.yml --endpoints http://127.0.0.1:2379 \

@@ -11,6 +11,8 @@ setup_file() {
 	dpkg-deb -R "$deb" "$x"
 }
 
+setup() { load ../common; }
+
 @test "the package has all installed files, and only root can write to them" {
 	make -s install DESTDIR="$BATS_TEST_TMPDIR" PREFIX=/usr \
 		ZSHDIR=/usr/share/zsh/vendor-completions >&2
@@ -130,5 +132,6 @@ life() {
 }
 
 @test "an upgrade restarts the service, a removal keeps configuration and snapshots" {
+	long "another booted system"
 	booted life is
 }
