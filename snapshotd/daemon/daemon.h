@@ -65,9 +65,12 @@ struct daemon {
 		struct maintenance_window window;
 		_Bool requested;        /* by SIGUSR1 */
 		_Bool files_changed;    /* requested by TASK_NODE_FILES */
+		_Bool withheld;         /* requested by TASK_UPLOAD */
 		/* Requested by the maintenance window. */
 		_Bool full_compare;
 		int64_t taken_ms;       /* the last success */
+		/* Its start, and when the settings were last applied. */
+		int64_t begun_ms, configured_ms;
 		unsigned chains;        /* chains that have a base snapshot */
 		unsigned deferred;      /* the last chain logged as deferred */
 	} snapshot;

@@ -115,11 +115,10 @@ static int64_t until_due(struct task *t)
 	if (maintenance_window_is_due(&d->snapshot.window, &d->metrics,
 	                              state->now.wall))
 		d->snapshot.full_compare = 1;
-	if (d->snapshot.requested || d->snapshot.full_compare)
-		return 0;
 	if (ms > 0)
 		return ms;
-	if (d->snapshot.files_changed)
+	if (d->snapshot.requested || d->snapshot.full_compare ||
+	    d->snapshot.files_changed || d->snapshot.withheld)
 		return 0;
 	/* After a failure, only the schedule decides when to retry. */
 	ms = state->failures == 0 ? until_base_due(d) : TASK_NEVER;
@@ -138,7 +137,7 @@ static int64_t until_due_or_fits(struct task *t)
 static void clear_requests(struct task *t)
 {
 	t->daemon->snapshot.requested = t->daemon->snapshot.full_compare = 0;
-	t->daemon->snapshot.files_changed = 0;
+	t->daemon->snapshot.files_changed = t->daemon->snapshot.withheld = 0;
 }
 
 /* ---- the child ---- */
@@ -267,6 +266,7 @@ static void finish(struct task *t, union task_result *result)
 	state->final = !r->ok && !err_is_transient(r->err.kind);
 	if (r->ok) {
 		state->good = state->attempt;
+		d->snapshot.begun_ms = t->started_ms;
 		d->snapshot.taken_ms = clock_monotonic_ms();
 		if (r->revision >= d->shared->capture.since)
 			d->snapshot.chains = chains;

@@ -4,7 +4,9 @@
 
 #include <stdio.h>
 
+#include "snapshotd/conf/discovery.h"
 #include "snapshotd/monitor/metrics_update.h"
+#include "snapshotd/work/node_backup.h"
 #include "snapshotd/work/timeline_state.h"
 #include "util/base/clock.h"
 
@@ -20,6 +22,7 @@ static void configure(struct daemon *d)
 
 	for (size_t i = 0; i < m->destination_count; i++)
 		m->dests[i].unknown_until_s = until_s;
+	d->snapshot.configured_ms = clock_monotonic_ms();
 	task_reset(d, TASK_UPLOAD);
 }
 
@@ -68,6 +71,47 @@ static void refresh(struct task *t)
 		m->data_loss[0] = '\0';
 }
 
+/* Would a new snapshot be copied, although the newest one is withheld? */
+static _Bool needs_snapshot(const struct settings *s)
+{
+	struct repository repo = REPOSITORY_INIT;
+	const struct catalog_entry *newest = NULL;
+	struct err ignored = ERR_INIT;  /* the upload fails in the same way */
+	_Bool withheld;
+
+	if ((discovery_wants_node_files(s) &&
+	     (s->recipients == NULL || s->recipients[0] == '\0')) ||
+	    repository_open(&repo, s, &ignored) < 0)
+		return 0;
+	for (size_t i = 0; i < repo.list.count; i++)
+		if (repo.list.entries[i].ours &&
+		    catalog_is_snapshot(&repo.list.entries[i]))
+			newest = &repo.list.entries[i];
+	withheld = newest != NULL &&
+	           node_backup_is_withheld(s, repo.store, newest->name,
+	                                   &ignored) == 1;
+	repository_close(&repo);
+	return withheld;
+}
+
+static void note_failure(struct task *t, const struct upload_result *r)
+{
+	struct daemon *d = t->daemon;
+	/* A snapshot that was completed during the attempt has woken it. */
+	const _Bool woken = t->due_ms == 0;
+
+	task_back_off(t, RETRY_MS, RETRY_MAX_MS);
+	task_log_error(t, LOG_ERROR_LINE, "copy-failed", &r->err);
+	if (woken)
+		t->due_ms = 0;
+	/* One snapshot with the current settings is enough, even if a wrong
+	 * clock keeps the withheld one the newest. */
+	else if (r->err.kind == ERR_REFUSED &&
+	         d->tasks[TASK_SNAPSHOT]->child.pid == 0 &&
+	         d->snapshot.begun_ms < d->snapshot.configured_ms)
+		d->snapshot.withheld = needs_snapshot(d->settings);
+}
+
 static void finish(struct task *t, union task_result *result)
 {
 	const struct upload_result *r = &result->upload;
@@ -91,8 +135,7 @@ static void finish(struct task *t, union task_result *result)
 		        LOG_MS(NULL, clock_monotonic_ms() - t->started_ms),
 		        LOG_TEXT("destination", m->name));
 	} else {
-		task_back_off(t, RETRY_MS, RETRY_MAX_MS);
-		task_log_error(t, LOG_ERROR_LINE, "copy-failed", &r->err);
+		note_failure(t, r);
 	}
 	m->failures = t->failures;
 }

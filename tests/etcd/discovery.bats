@@ -352,7 +352,7 @@ node_files() { # SNAPSHOT
 	to=(--host-root "$host" --config "$config")
 	snap_run daemon
 	until_true logged "holds the cluster's keys and is not encrypted"
-	kill -USR1 "$daemon"
+	# It takes an encrypted one without being asked.
 	until_true compgen -G "$far/*.age"
 	kill "$daemon"
 	snap_wait
