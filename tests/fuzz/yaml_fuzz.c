@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "util/formats/yaml.h"
+#include "util/formats/yaml_edit.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -35,6 +35,20 @@ static unsigned walk(const struct yaml_node *map, unsigned depth)
 	return count;
 }
 
+/* An edit may be refused, but must stay within the text. */
+static void edit(const uint8_t *data, size_t size)
+{
+	struct yaml_edit y = YAML_EDIT_INIT("x");
+	struct err e = ERR_INIT;
+
+	buf_append(&y.text, data, size);
+	if (yaml_edit_begin(&y, &e) == 0 &&
+	    yaml_edit_set(&y, yaml_root(y.doc), "a", "v", &e) == 0 &&
+	    yaml_edit_add_row(&y, "b", "a", "v", &e) == 0)
+		(void)walk(yaml_root(y.doc), 0);
+	yaml_edit_close(&y);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct yaml *c = NULL;
@@ -48,5 +62,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	require(walk(yaml_root(c), 0) <= YAML_NODES_MAX);
 	require(yaml_error(c, yaml_root(c), &e, "%s", "") == -1);
 	yaml_free(c);
+	edit(data, size);
 	return 0;
 }
