@@ -1,4 +1,4 @@
-/* age_key.c - parses age recipients and identity files. */
+/* age_key.c - parses and generates age recipients and identity files. */
 #include "util/age/age_key.h"
 
 #include <ctype.h>
@@ -7,6 +7,8 @@
 
 #include "util/age/age_identity.h"
 #include "util/base/array.h"
+#include "util/base/clock.h"
+#include "util/base/digest.h"
 #include "util/files/file.h"
 
 #define PUBLIC "age"
@@ -15,6 +17,8 @@
 enum { CHECK = 6, LETTERS_MAX = 128 };
 
 /* ---- Bech32 (BIP 173): prefix, "1", five-bit characters, checksum ---- */
+
+static const char letters[] = "qpzry9x8gf2tvdw0s3jn54khce6mua7l";
 
 static unsigned mix(unsigned sum, unsigned value)
 {
@@ -57,7 +61,6 @@ static _Bool is_one_case(const char *text, size_t len)
 static _Bool decode(const char *name, const char *text, size_t len,
                     unsigned char out[AGE_CRYPT_KEY])
 {
-	static const char letters[] = "qpzry9x8gf2tvdw0s3jn54khce6mua7l";
 	size_t at = strlen(name) + 1, n = 0, bits = 0;
 	unsigned sum = mix_name(name), v = 0;
 
@@ -85,6 +88,58 @@ static _Bool decode(const char *name, const char *text, size_t len,
 	}
 	return sum == 1 && n == AGE_CRYPT_KEY && bits < 5 &&
 	       (v & ((1U << bits) - 1)) == 0;
+}
+
+static void encode(const char *name, const unsigned char key[AGE_CRYPT_KEY],
+                   char out[AGE_KEY_TEXT])
+{
+	unsigned sum = mix_name(name);
+	char *at = stpcpy(out, name);
+
+	*at++ = '1';
+	for (unsigned bit = 0; bit < 8 * AGE_CRYPT_KEY; bit += 5) {
+		const unsigned i = bit / 8;
+		const unsigned pair = (unsigned)key[i] << 8 |
+		                      (i + 1 < AGE_CRYPT_KEY ? key[i + 1] : 0U);
+		const unsigned five = pair >> (11 - bit % 8) & 31;
+
+		sum = mix(sum, five);
+		*at++ = letters[five];
+	}
+	for (int i = 0; i < CHECK; i++)
+		sum = mix(sum, 0);
+	for (int i = CHECK; i-- > 0; )
+		*at++ = letters[(sum ^ 1) >> 5 * i & 31];
+	*at = '\0';
+}
+
+void age_key_format(const unsigned char key[AGE_CRYPT_KEY],
+                    char out[AGE_KEY_TEXT])
+{
+	encode(PUBLIC, key, out);
+}
+
+int age_key_generate(struct buf *file, char recipient[AGE_KEY_TEXT],
+                     struct err *e)
+{
+	unsigned char secret[AGE_CRYPT_KEY], public[AGE_CRYPT_KEY];
+	char text[AGE_KEY_TEXT], now[CLOCK_TEXT];
+	int rc = -1;
+
+	if (digest_random(secret, sizeof(secret), e) == 0 &&
+	    age_crypt_public(secret, public, e) == 0) {
+		encode(PUBLIC, public, recipient);
+		encode(SECRET, secret, text);
+		for (char *c = text; *c != '\0'; c++)
+			*c = (char)toupper((unsigned char)*c);
+		clock_format_utc(clock_wall_ns(), now);
+		buf_printf(file, "# created: %s\n# public key: %s\n%s\n", now,
+		           recipient, text);
+		rc = buf_check(file, e);
+	}
+	explicit_bzero(secret, sizeof(secret));
+	explicit_bzero(text, sizeof(text));
+	return rc;
 }
 
 /* ---- key lists ---- */
@@ -191,6 +246,20 @@ int age_key_read(struct age_keys *k, const char *identity, struct err *e)
 		if (read_file(k, path, e) < 0)
 			return -1;
 	return 0;
+}
+
+int age_key_read_public(struct age_keys *k, const char *identity, struct err *e)
+{
+	struct age_keys secret = AGE_KEYS_INIT;
+	int rc = age_key_read(&secret, identity, e);
+
+	for (size_t i = 0; rc == 0 && i < secret.count; i++) {
+		unsigned char *to = add(k, e);
+
+		rc = to == NULL ? -1 : age_crypt_public(secret.list[i], to, e);
+	}
+	age_key_clear(&secret);
+	return rc;
 }
 
 void age_key_clear(struct age_keys *k)

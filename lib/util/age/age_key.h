@@ -4,6 +4,9 @@
 #define AGE_AGE_KEY_H
 
 #include "util/age/age_crypt.h"
+#include "util/base/buf.h"
+
+enum { AGE_KEY_TEXT = 80 };             /* holds either kind of key */
 
 struct age_keys {
 	unsigned char (*list)[AGE_CRYPT_KEY];
@@ -20,6 +23,17 @@ int age_key_add_all(struct age_keys *k, const char *list,
  * `age-keygen` has written. */
 int age_key_read(struct age_keys *k, const char *identity,
                  struct err *e) MUST_USE;
+/* The same, but add their public keys. */
+int age_key_read_public(struct age_keys *k, const char *identity,
+                        struct err *e) MUST_USE;
 void age_key_clear(struct age_keys *k);
+
+/* Format a public key. */
+void age_key_format(const unsigned char key[AGE_CRYPT_KEY],
+                    char out[AGE_KEY_TEXT]);
+/* Append a new identity to `file` as `age-keygen` would, and get its public
+ * key.  Wipe `file` with file_wipe(). */
+int age_key_generate(struct buf *file, char recipient[AGE_KEY_TEXT],
+                     struct err *e) MUST_USE;
 
 #endif
