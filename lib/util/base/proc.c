@@ -17,6 +17,7 @@
 
 #include "util/base/clock.h"
 #include "util/base/executable.h"
+#include "util/base/loader.h"
 
 enum { POLL_MS = 5 };
 
@@ -99,7 +100,22 @@ int proc_start(struct proc *p, const char *const *argv, struct err *e)
 
 int proc_start_self(struct proc *p, const char *const *argv, struct err *e)
 {
-	return start(p, EXECUTABLE_SELF, argv, -1, getpid(), e);
+	struct strvec all = STRVEC_INIT;
+	struct loader l;
+	int rc = loader_find(&l, e);
+
+	if (rc == 0)
+		return start(p, EXECUTABLE_SELF, argv, -1, getpid(), e);
+	*p = (struct proc)PROC_INIT;
+	if (rc < 0)
+		return -1;
+	loader_command(&l, argv, &all);
+	rc = strvec_check(&all, e);
+	if (rc == 0)
+		rc = start(p, EXECUTABLE_SELF, (const char *const *)all.list,
+		           -1, getpid(), e);
+	strvec_clear(&all);
+	return rc;
 }
 
 static int start_connected(struct proc *p, const char *const *argv,
