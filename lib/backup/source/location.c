@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -166,6 +167,41 @@ static int open_url(struct store **out, const struct location_options *o,
 	return rc;
 }
 
+static int find_named(struct destination *out, const struct location_options *o,
+                      const char *name, struct err *e)
+{
+	const int rc = find_destination(o, name, out, e);
+
+	if (rc != 0)
+		return rc;
+	return err_set(e, ERR_USAGE, "unknown destination '%.200s': use a name "
+	               "from 'destinations' in snapshotd.yml, a URL, or a path "
+	               "with a slash, such as ./%.100s", name, name);
+}
+
+int location_describe(struct destination *out, const struct location_options *o,
+                      const char *text, struct err *e)
+{
+	const char *path;
+	int found = 0;
+
+	if (strchr(text, '/') == NULL)
+		return find_named(out, o, text, e);
+	*out = (struct destination){ .name = NULL };
+	if (config_path(o, &path, e) < 0)
+		return -1;
+	if (store_url_is_bucket(text) && !is_absent(path))
+		found = find_enclosing(out, path, text, e);
+	if (found < 0 ||
+	    (found == 1 && destination_compare_urls(out->at, text) == 0))
+		return found;
+	free(out->name);
+	free(out->at);
+	out->name = NULL;
+	out->at = strdup(text);
+	return out->at == NULL ? err_nomem(e) : found;
+}
+
 int location_open(struct store **out, const struct location_options *o,
                   const char *text, struct err *e)
 {
@@ -174,14 +210,9 @@ int location_open(struct store **out, const struct location_options *o,
 
 	if (strchr(text, '/') != NULL)
 		return open_url(out, o, text, e);
-	rc = find_destination(o, text, &dest, e);
+	rc = find_named(&dest, o, text, e);
 	dest.versions_at_ms = o->versions_at_ms;
-	if (rc == 0)
-		rc = err_set(e, ERR_USAGE, "unknown destination '%.200s': use "
-		             "a name from 'destinations' in snapshotd.yml, a "
-		             "URL, or a path with a slash, such as ./%.100s",
-		             text, text);
-	else if (rc == 1)
+	if (rc == 1)
 		rc = destination_open(out, &dest, NULL, o->stop, e);
 	destination_clear(&dest);
 	return rc;

@@ -14,6 +14,8 @@
 /* The snapshot directory, unless the configuration file sets another. */
 #define LOCATION_DIR "/opt/rke/etcd-snapshots"
 
+struct destination;
+
 struct location_options {
 	const char *config;                     /* NULL: the default */
 	const volatile sig_atomic_t *stop;      /* or NULL */
@@ -35,5 +37,9 @@ int location_is_destination(const struct location_options *o, const char *name,
  * destination that contains it. */
 int location_open(struct store **out, const struct location_options *o,
                   const char *text, struct err *e) MUST_USE;
+/* Get those settings instead.  Return 1 if they are from the file, or else 0.
+ * Call destination_clear() afterwards, even on failure. */
+int location_describe(struct destination *out, const struct location_options *o,
+                      const char *text, struct err *e) MUST_USE;
 
 #endif

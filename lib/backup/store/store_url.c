@@ -5,7 +5,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "backup/store/aws_keys.h"
 #include "backup/store/local_store.h"
 #include "backup/store/s3_store.h"
 #include "backup/store/sftp_store.h"
@@ -70,6 +69,32 @@ static void apply_profile(struct s3_options *o, const struct aws_keys *found)
 		o->ca_file = found->ca_file;
 }
 
+int store_url_resolve(const struct store_url *a,
+                      const volatile sig_atomic_t *stop, struct aws_keys *found,
+                      struct s3_options *out, struct err *e)
+{
+	const struct s3_options o = {
+		.endpoint = find_endpoint(a->endpoint),
+		.region = value_or_env(a->region, "AWS_REGION",
+		                       "AWS_DEFAULT_REGION"),
+		.ca_file = find_ca_file(a), .style = a->style, .keys = a->keys,
+		.hurry = a->hurry, .sse = a->sse, .stop = stop,
+	};
+	const struct aws_keys_from from = {
+		.file = a->keys_file, .machine = a->machine_role,
+		.sts = { .endpoint = o.endpoint, .region = o.region,
+		         .ca_file = o.ca_file, .stop = stop },
+	};
+
+	*out = o;
+	if (a->keys.access != NULL)
+		return 0;
+	if (aws_keys_find(found, &from, e) < 0)
+		return -1;
+	apply_profile(out, found);
+	return 0;
+}
+
 static int open_bucket(struct store **out, const struct store_url *a,
                        const volatile sig_atomic_t *stop, struct err *e)
 {
@@ -78,29 +103,13 @@ static int open_bucket(struct store **out, const struct store_url *a,
 	struct aws_keys found = AWS_KEYS_INIT;
 	char bucket[200];
 	struct s3_store_options o = {
-		.s3 = {
-			.endpoint = find_endpoint(a->endpoint),
-			.region = value_or_env(a->region, "AWS_REGION",
-			                       "AWS_DEFAULT_REGION"),
-			.bucket = bucket, .ca_file = find_ca_file(a),
-			.style = a->style, .keys = a->keys, .hurry = a->hurry,
-			.sse = a->sse, .stop = stop,
-		},
 		.directory = at + n, .notes = a->notes,
 		.versions_at_ms = a->versions_at_ms,
 	};
-	const struct aws_keys_from from = {
-		.file = a->keys_file, .machine = a->machine_role,
-		.sts = { .endpoint = o.s3.endpoint, .region = o.s3.region,
-		         .ca_file = o.s3.ca_file, .stop = stop },
-	};
-	int rc = 0;
+	int rc = store_url_resolve(a, stop, &found, &o.s3, e);
 
 	(void)snprintf(bucket, sizeof(bucket), "%.*s", (int)n, at);
-	if (a->keys.access == NULL) {
-		rc = aws_keys_find(&found, &from, e);
-		apply_profile(&o.s3, &found);
-	}
+	o.s3.bucket = bucket;
 	if (rc == 0)
 		rc = s3_store_open(out, &o, e);
 	aws_keys_clear(&found);

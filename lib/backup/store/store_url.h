@@ -5,6 +5,7 @@
 
 #include <signal.h>
 
+#include "backup/store/aws_keys.h"
 #include "backup/store/s3.h"
 #include "backup/store/store.h"
 
@@ -33,6 +34,11 @@ _Bool store_url_is_bucket(const char *text);
 _Bool store_url_lacks_tls(const char *text, const char *endpoint);
 /* Check the syntax without connecting. Fails with ERR_USAGE. */
 int store_url_check(const char *text, struct err *e) MUST_USE;
+/* Get the settings, except for the bucket, that an S3 URL is opened with. They
+ * borrow from `a` and from `found`, which the caller clears. */
+int store_url_resolve(const struct store_url *a,
+                      const volatile sig_atomic_t *stop, struct aws_keys *found,
+                      struct s3_options *out, struct err *e) MUST_USE;
 /* Check the URL and open its store. An SFTP store connects at once, an S3 store
  * on first use. `stop` may be NULL. */
 int store_url_open(struct store **out, const struct store_url *a,
