@@ -125,7 +125,8 @@ $(BUILD)/agent/%/entry.o: agent/%/main.c | $(PB_C)
 $(patsubst %.c,$(BUILD)/%.o,$(shell grep -l '^EMBED_FILE' $(LIB_SRC))): \
     $(wildcard share/kubernetes/* share/hosts/*)
 $(BUILD)/agent/onhost/service_dir.o: share/hosts/discard_service.sh
-$(BUILD)/snapshotd/work/install_plan.o: share/debian/snapshotd.yml \
+$(BUILD)/snapshotd/work/install_config.o: share/debian/snapshotd.yml
+$(BUILD)/snapshotd/work/install_service.o: \
     share/systemd/lifeboat-snapshotd.service.in
 
 objects_in = $(patsubst %.c,$(BUILD)/%.o,$(wildcard $1/*.c $1/*/*.c))

@@ -447,17 +447,27 @@ static const struct cli_cmd commands[] = {
 	  "it." },
 	{ .name = "daemon install",
 	  .handler = { &snapshotd_schema, snapshotd_cmd_install,
-		"dir " ETCD "recipients node-files reserve interval listen "
-		"dry-run" },
+		"ssh/install destination/install s3-endpoint s3-endpoint-ca "
+		"region credentials-file machine-role recipients generate-key "
+		"identity/install config dir " ETCD "node-files reserve "
+		"interval listen dry-run accept-new-hosts/source "
+		"timeout-factor request" },
 	  .help = "install and start the daemon as a systemd service",
-	  .example = "lifeboat daemon install",
+	  .example = "lifeboat daemon install\n"
+	  "lifeboat daemon install --ssh cp1,cp2 --destination s3://b/prod "
+	  "-i age.key",
 	  .text = "The command finds the etcd of this host, writes "
 	  "/etc/lifeboat/snapshotd.yml and the systemd unit, starts the "
-	  "service, waits for the first snapshot and prints the status. If a "
-	  "step fails, the earlier ones are rolled back. Without a package, "
-	  "the executable is copied to /usr/local/bin.\n\n"
-	  "Options are written to the configuration, unless that already has "
-	  "settings: it is never overwritten. The command is safe to repeat." },
+	  "service, and waits until a new snapshot is in every destination. If "
+	  "a step fails, the host is rolled back. Without a package, the "
+	  "executable is copied to /usr/local/bin. With --ssh, all hosts are "
+	  "checked first, and then changed one at a time.\n\n"
+	  "S3 settings that no option gives come from this machine's "
+	  "snapshotd.yml, the AWS_ variables or ~/.aws. The hosts receive the "
+	  "credentials, but never a private age key.\n\n"
+	  "Run the command again to upgrade the daemon or to change the given "
+	  "settings. Other settings and comments are kept, and the former file "
+	  "is saved as snapshotd.yml.previous." },
 	{ .name = "daemon uninstall",
 	  .handler = { &snapshotd_schema, snapshotd_cmd_uninstall,
 		"dry-run" },

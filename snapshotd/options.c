@@ -8,6 +8,7 @@
 #include "snapshotd/cmd/check.h"
 #include "snapshotd/conf/settings.h"
 #include "util/base/env.h"
+#include "util/cli/cli_timeouts.h"
 
 static const char *const formats[] = { "archive", "rke-zip", NULL };
 static const char *const compressions[] = {
@@ -225,6 +226,43 @@ static const struct cli_opt opts[] = {
 	  .dflt = "info", .arg = "LEVEL", .yaml = "log.level",
 	  .choices = log_levels,
 	  .help = "lowest level that is logged" },
+
+	{ .name = "ssh", .id = "ssh/install", .type = CLI_LIST,
+	  .offset = AT(install.ssh), .arg = "HOST,...",
+	  .help = "install on these etcd hosts instead of this machine, each "
+	  "as [USER@]HOST[:PORT]" },
+	{ .name = "destination", .id = "destination/install", .type = CLI_TEXT,
+	  .offset = AT(install.destination.at), .arg = "DEST",
+	  .help = "add or update this destination: s3://bucket/prefix, "
+	  "ssh://host/path, a directory, or a name from snapshotd.yml" },
+	{ .name = "s3-endpoint", .type = CLI_TEXT,
+	  .offset = AT(install.destination.endpoint), .arg = "HOST",
+	  .help = "host and port of an S3 service other than Amazon's" },
+	{ .name = "s3-endpoint-ca", .type = CLI_PATH,
+	  .offset = AT(install.destination.ca), .arg = "FILE",
+	  .help = "CA certificate for verifying the S3 service" },
+	{ .name = "region", .type = CLI_TEXT,
+	  .offset = AT(install.destination.region), .arg = "NAME",
+	  .help = "region of the S3 bucket" },
+	{ .name = "credentials-file", .similar = "access-key secret-key",
+	  .type = CLI_PATH, .offset = AT(install.destination.keys),
+	  .arg = "FILE", .excludes = "machine-role",
+	  .help = "give the daemon the S3 credentials in this file, which has "
+	  "the format of ~/.aws/credentials" },
+	{ .name = "machine-role", .type = CLI_FLAG,
+	  .offset = AT(install.destination.machine_role),
+	  .help = "let the daemon use the IAM role of its cloud instance" },
+	{ .name = "generate-key", .type = CLI_PATH,
+	  .offset = AT(install.key_file), .arg = "FILE",
+	  .help = "encrypt to the age key in this file, and create the file "
+	  "if it does not exist" },
+	{ .name = "identity", .id = "identity/install", .letter = 'i',
+	  .type = CLI_PATH, .repeats = 1, .offset = AT(identity), .arg = "FILE",
+	  .help = "encrypt to the public key of this existing age identity; "
+	  "may be repeated" },
+	{ .name = "request", .type = CLI_FLAG, .offset = AT(install.is_request),
+	  .hidden = 1, .help = "read a daemon_request from standard input" },
+	CLI_TIMEOUTS_ROW(AT(install.timeout_factor)),
 
 	{ .name = "check", .type = CLI_FLAG, .offset = AT(check),
 	  .help = "check the configuration, the files that it names, the "

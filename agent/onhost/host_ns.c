@@ -90,6 +90,12 @@ int host_ns_call(const char *const *argv, struct buf *output, struct err *e)
 
 int host_ns_run(int argc, char **argv, struct err *e)
 {
+	const char *input = str_skip_prefix(argc > 1 ? argv[0] : "",
+	                                    "--input=");
+
+	if (input != NULL && freopen(input, "r", stdin) == NULL)
+		return err_sys(e, "cannot open '%s'", input);
+	argv += input != NULL;
 	if (argc < 1)
 		return err_set(e, ERR_USAGE, "host requires a program");
 	if (host_ns_enter(e) < 0)

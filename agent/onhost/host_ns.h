@@ -33,7 +33,8 @@ int host_ns_move(const char *from, const char *to, struct err *e) MUST_USE;
 /* Remove a file or a directory tree, if it exists. Links are not followed. */
 int host_ns_remove_tree(const char *path, struct err *e) MUST_USE;
 
-/* argv: a host program and its arguments. It replaces this process. */
+/* argv: a host program and its arguments. It replaces this process. With
+ * --input=FILE before it, it reads that file of the container. */
 int host_ns_run(int argc, char **argv, struct err *e) MUST_USE;
 
 #endif

@@ -8,7 +8,6 @@
 
 #include "db/distro/local_member.h"
 #include "db/etcd/etcd_endpoints.h"
-#include "db/etcd/etcd_maintenance.h"
 #include "util/base/clock.h"
 #include "util/base/log.h"
 #include "util/base/str.h"
@@ -31,14 +30,14 @@ static _Bool is_default(const char *url)
 	       etcd_endpoints_is_loopback(url) && str_has_suffix(url, ":2379");
 }
 
-int discovery_probe(const struct settings *s, struct err *e)
+int discovery_probe(const struct settings *s,
+                    struct etcd_maintenance_status *out, struct err *e)
 {
 	struct etcd_client *c = settings_connect(s, e);
-	struct etcd_maintenance_status status;
 	int rc = -1;
 
 	for (size_t i = 0; c != NULL && rc < 0 && i < etcd_client_count(c); i++)
-		rc = etcd_maintenance_status(c, i, &status, e);
+		rc = etcd_maintenance_status(c, i, out, e);
 	etcd_client_free(c);
 	return rc;
 }
@@ -140,6 +139,7 @@ static int discover(struct settings *s, struct err *e)
 	struct settings_discovery *d = &s->discovery;
 	const char *root = distro_root(s->host_root);
 	struct err why = ERR_INIT, no_default = ERR_INIT;
+	struct etcd_maintenance_status status;
 	int found;
 
 	if (s->has_connection && root != NULL)
@@ -152,7 +152,7 @@ static int discover(struct settings *s, struct err *e)
 		return refuse_none(root, e);
 	if (found != 0 && strcmp(root, "/") == 0 &&
 	    (found < 0 || !is_default(d->etcd.endpoint)) &&
-	    discovery_probe(s, &no_default) == 0) {
+	    discovery_probe(s, &status, &no_default) == 0) {
 		if (found == 1)
 			(void)err_set(&why, ERR_USAGE, "this host also has "
 			              "%.100s (%s)", d->etcd.endpoint,

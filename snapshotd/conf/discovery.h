@@ -8,6 +8,7 @@
 
 #include <stdio.h>
 
+#include "db/etcd/etcd_maintenance.h"
 #include "snapshotd/conf/settings.h"
 
 /* Run discovery, and record the result in s->discovery.  A failure that may
@@ -15,7 +16,9 @@
  * endpoint.  Also fails if node files would reach a destination unencrypted. */
 int discovery_apply(struct settings *s, struct err *e) MUST_USE;
 /* Check that one of the endpoints responds. */
-int discovery_probe(const struct settings *s, struct err *e) MUST_USE;
+int discovery_probe(const struct settings *s,
+                    struct etcd_maintenance_status *out,
+                    struct err *e) MUST_USE;
 /* Do snapshots include the node files (work/node_backup.h)? */
 _Bool discovery_wants_node_files(const struct settings *s);
 /* Print the result to standard error in one line. */

@@ -35,11 +35,20 @@ enum settings_node_files {
 	SETTINGS_NODE_FILES_INVALID,
 };
 
+/* The options that only `lifeboat daemon install` has. */
+struct settings_install {
+	char *ssh, *key_file;
+	struct destination destination; /* `at` may also be a name */
+	uint64_t timeout_factor;
+	_Bool is_request;               /* this is a host of --ssh */
+};
+
 struct settings {
 	struct cli *cli;
 	char *config;                   /* path of snapshotd.yml */
 	struct backup_flags backups;
 	const char *config_read;        /* the file that was read, or NULL */
+	struct settings_install install;
 	/* etcd */
 	struct etcd_flags etcd;
 	char *host_root, *peer_cacert, *peer_cert, *peer_key;

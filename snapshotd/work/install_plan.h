@@ -7,10 +7,13 @@
 
 #include <sys/types.h>
 
-#include "snapshotd/conf/settings.h"
+#include "util/base/buf.h"
 
 enum install_action { INSTALL_MKDIR, INSTALL_WRITE, INSTALL_REMOVE };
-enum { INSTALL_PLAN_STEPS = 32 };
+enum {
+	INSTALL_PLAN_STEPS = 160,
+	INSTALL_PLAN_FILE_MAX = 256 << 20,      /* a program with debug data */
+};
 
 struct install_step {
 	enum install_action action;
@@ -18,6 +21,7 @@ struct install_step {
 	mode_t mode;
 	struct buf contents, former;
 	_Bool existed;
+	_Bool quiet;                    /* the step is not printed */
 };
 
 struct install_plan {
@@ -25,13 +29,23 @@ struct install_plan {
 	size_t count, applied;
 };
 
-/* Plan the configuration, snapshot directory, executable and unit.  What is
- * already in place is left out, and files that are kept are reported on
- * standard output. */
-int install_plan_install(struct install_plan *p, const struct settings *s,
+/* These examine the host as it is.  All paths are absolute. */
+_Bool install_plan_exists(const char *path);
+_Bool install_plan_has_contents(const char *path, const struct buf *contents);
+int install_plan_check_writable(const char *path, struct err *e) MUST_USE;
+
+/* Add a step, and those for missing parent directories, unless the host is
+ * already in that state.  An existing file keeps its mode. */
+int install_plan_directory(struct install_plan *p, const char *path,
+                           mode_t mode, struct err *e) MUST_USE;
+int install_plan_file(struct install_plan *p, const char *path, mode_t mode,
+                      const struct buf *contents, struct err *e) MUST_USE;
+int install_plan_removal(struct install_plan *p, const char *path,
                          struct err *e) MUST_USE;
-/* Plan the removal of the unit and executable that an installation wrote. */
-int install_plan_uninstall(struct install_plan *p, struct err *e) MUST_USE;
+/* Return the step for `path`, or NULL. */
+const struct install_step *install_plan_find(const struct install_plan *p,
+                                             const char *path);
+
 /* Carry out the steps and print each.  With `dry_run`, only print them. */
 int install_plan_apply(struct install_plan *p, _Bool dry_run,
                        struct err *e) MUST_USE;

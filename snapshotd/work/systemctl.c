@@ -1,4 +1,4 @@
-/* systemctl.c - runs systemctl and journalctl. */
+/* systemctl.c - runs systemctl, journalctl and restorecon. */
 #include "snapshotd/work/systemctl.h"
 
 #include <inttypes.h>
@@ -7,7 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "util/base/clock.h"
 #include "util/base/proc.h"
+#include "util/base/strvec.h"
 
 int systemctl_check(struct err *e)
 {
@@ -82,7 +84,7 @@ int systemctl_state(struct systemctl_state *out, struct err *e)
 	return rc;
 }
 
-int systemctl_log(int64_t since_s, struct buf *out, struct err *e)
+int systemctl_log(int64_t since_ns, struct buf *out, struct err *e)
 {
 	char since[40];
 	const char *const argv[] = {
@@ -90,6 +92,28 @@ int systemctl_log(int64_t since_s, struct buf *out, struct err *e)
 		"--output=cat", "--quiet", "--no-pager", NULL,
 	};
 
-	(void)snprintf(since, sizeof(since), "--since=@%" PRId64, since_s);
+	(void)snprintf(since, sizeof(since), "--since=@%" PRId64 ".%03d",
+	               since_ns / CLOCK_NS,
+	               (int)(since_ns % CLOCK_NS / CLOCK_MS));
 	return run(argv, out, e);
+}
+
+int systemctl_label(const char *const *paths, size_t count, struct err *e)
+{
+	struct buf said = BUF_INIT(BUF_MAX_LINE);
+	struct strvec argv = STRVEC_INIT;
+	int rc;
+
+	if (count == 0 || access("/sys/fs/selinux/enforce", F_OK) < 0)
+		return 0;
+	strvec_add(&argv, "restorecon");
+	for (size_t i = 0; i < count; i++)
+		strvec_add(&argv, "%s", paths[i]);
+	rc = strvec_check(&argv, e);
+	if (rc == 0)
+		rc = run((const char *const *)argv.list, &said, e);
+	strvec_clear(&argv);
+	buf_close(&said);
+	/* Without the tool, the start shows whether inherited labels work. */
+	return rc < 0 && e->kind != ERR_MISSING ? -1 : 0;
 }

@@ -21,7 +21,10 @@ int systemctl_state(struct systemctl_state *out, struct err *e) MUST_USE;
 /* Run `systemctl VERB` for the service, and wait for it. */
 int systemctl_run(const char *verb, struct err *e) MUST_USE;
 int systemctl_reload_units(struct err *e) MUST_USE;
-/* Append the last lines that the service has logged since `since_s`. */
-int systemctl_log(int64_t since_s, struct buf *out, struct err *e) MUST_USE;
+/* Append the last lines that the service has logged since `since_ns`. */
+int systemctl_log(int64_t since_ns, struct buf *out, struct err *e) MUST_USE;
+/* Give the service's files their default labels, if the host uses SELinux. */
+int systemctl_label(const char *const *paths, size_t count,
+                    struct err *e) MUST_USE;
 
 #endif

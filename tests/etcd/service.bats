@@ -83,7 +83,8 @@ life() {
 	before=$(state)
 	expect 0 'keeping the configuration*reloaded' ./lifeboat daemon install
 	expect 0 reloaded /usr/local/bin/lifeboat daemon install --interval 6h
-	expect 4 "its 'interval' differs" ./lifeboat daemon install --interval 1h
+	expect 4 "its 'endpoints' differs" \
+		env ETCDCTL_ENDPOINTS=127.0.0.1:1 ./lifeboat daemon install
 	expect 0 'would remove' ./lifeboat daemon uninstall --dry-run
 	[ "$(state)" = "$before" ]
 
@@ -96,6 +97,50 @@ life() {
 
 @test "a copied executable installs itself, can repeat that, and uninstalls" {
 	on_node life
+}
+
+settings() {
+	local before all=(./lifeboat daemon install --destination /srv/far)
+
+	mkdir /srv/{far,other} /etc/lifeboat
+	printf '# mine\ncron: "@daily" # at night\nretention: 9d\n' | tee mine >$config
+	./lifeboat daemon install
+	before=$(state)
+	expect 4 'would not be encrypted' "${all[@]}"
+	expect 2 'requires --destination s3:' "${all[@]}" --region here
+	expect 2 'not an age secret key' "${all[@]}" --generate-key <(echo text)
+	expect 6 'does not exist' "${all[@]/far/none}" --generate-key key
+	expect 2 'absolute path' ./lifeboat daemon install --destination ./far
+	expect 4 'session token' env AWS_{ACCESS_KEY_ID,SECRET_ACCESS_KEY,SESSION_TOKEN}=x \
+		./lifeboat daemon install --destination s3://b --s3-endpoint 127.0.0.1:1
+	[ "$(state)" = "$before" ]
+	[ ! -e key ]
+
+	expect 0 "copied*restore rebuild /srv/far --identity $PWD/key --ssh HOSTS" \
+		"${all[@]}" --generate-key key --interval 1h
+	[ "$(stat -c %a key)" = 600 ]
+	grep "$(age-keygen -y key)" $config
+	cmp mine $config.previous
+	[[ $(<$config) == $'# mine\ncron: null # at night\nretention: 9d\n'* ]]
+	age -d -i key "$(compgen -G '/srv/far/*.age' | tail -n 1)" |
+		tar --zstd -t | grep -x node-files.tar
+
+	before=$(state; cat key)
+	expect 0 'reloaded*copied' "${all[@]}" --generate-key key
+	expect 4 'already have an age key' "${all[@]}" --generate-key other.key
+	expect 4 'recipients is empty' ./lifeboat daemon install --recipients ''
+	[ "$(state; cat key)" = "$before" ]
+
+	# Only the service cannot write below /usr.
+	cp $config mine
+	expect 1 'first copy failed*rolled back' \
+		./lifeboat daemon install --destination /usr/local/share
+	cmp mine $config
+	expect 0 'to /srv/far*to /srv/other' "${all[@]/far/other}"
+}
+
+@test "a second run adds encryption and destinations, and keeps other settings" {
+	on_node settings
 }
 
 refusals() {

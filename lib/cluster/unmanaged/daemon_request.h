@@ -7,6 +7,7 @@
 
 #include "backup/source/destination.h"
 #include "backup/source/location.h"
+#include "backup/store/s3_sign.h"
 
 /* The host prints this before its etcd's cluster ID in a dry run. */
 #define DAEMON_REQUEST_CLUSTER "etcd has the cluster ID "
@@ -48,6 +49,9 @@ int daemon_request_add_identity(struct daemon_request *r, const char *identity,
                                 struct err *e) MUST_USE;
 void daemon_request_clear(struct daemon_request *r);
 
+/* Append permanent keys in the form of `credentials`. */
+int daemon_request_print_keys(const struct s3_keys *k, struct buf *out,
+                              struct err *e) MUST_USE;
 /* Convert all but the options and the recipients, which the host gets as
  * arguments.  Wipe the text with file_wipe(). */
 void daemon_request_print(const struct daemon_request *r, struct buf *out);

@@ -1,0 +1,209 @@
+/* daemon_request.c - collects settings from the operator's machine. */
+#include "cluster/unmanaged/daemon_request.h"
+
+#include <string.h>
+
+#include "backup/store/store_url.h"
+#include "util/age/age_key.h"
+#include "util/base/str.h"
+#include "util/cli/cli_value.h"
+#include "util/files/file.h"
+#include "util/net/pem.h"
+
+/* ---- the destination ---- */
+
+int daemon_request_print_keys(const struct s3_keys *k, struct buf *out,
+                              struct err *e)
+{
+	if (k->token != NULL) {
+		(void)err_set(e, ERR_REFUSED, "the S3 credentials have a "
+		              "session token, so the daemon's uploads would "
+		              "stop when it expires");
+		return err_hint(e, "give the daemon a permanent access key, or "
+		                "the IAM role of its instance");
+	}
+	buf_printf(out, "[default]\naws_access_key_id = %s\n"
+	           "aws_secret_access_key = %s\n", k->access, k->secret);
+	return buf_check(out, e);
+}
+
+/* The service sees neither the operator's variables nor ~/.aws. */
+static int add_connection(struct daemon_request *r, const struct destination *p,
+                          struct err *e)
+{
+	const _Bool has_role = p->machine_role && p->keys == NULL;
+	const struct store_url url = {
+		.at = p->at, .endpoint = p->endpoint, .region = p->region,
+		.ca_file = p->ca, .keys_file = p->keys,
+		/* Only the host can get the credentials of its role. */
+		.keys.access = has_role ? "" : NULL,
+	};
+	struct aws_keys found = AWS_KEYS_INIT;
+	struct s3_options o;
+	int rc = store_url_resolve(&url, NULL, &found, &o, e);
+
+	if (rc == 0 && !has_role)
+		rc = daemon_request_print_keys(&o.keys, &r->credentials, e);
+	if (rc == 0 && o.ca_file != NULL)
+		rc = pem_read_certs(o.ca_file, "CA", &r->ca, e);
+	if (rc == 0 && o.ca_file != NULL)
+		strvec_set(&r->destination, "ca", "%s", o.ca_file);
+	if (rc == 0 && o.endpoint != NULL)
+		strvec_set(&r->destination, "endpoint", "%s", o.endpoint);
+	if (rc == 0 && o.region != NULL)
+		strvec_set(&r->destination, "region", "%s", o.region);
+	aws_keys_clear(&found);
+	return rc;
+}
+
+/* Add the keys that are neither zero nor the default. */
+static int add_keys(struct daemon_request *r, const struct destination *p,
+                    struct err *e)
+{
+	static const struct destination unset;
+	struct buf value = BUF_INIT(BUF_MAX_LINE), zero = value;
+	int rc = 0;
+
+	for (const struct cli_opt *o = destination_options;
+	     rc == 0 && o->name != NULL; o++) {
+		buf_clear(&value);
+		buf_clear(&zero);
+		if (!cli_value_print(o, p, &value))
+			continue;
+		(void)cli_value_print(o, &unset, &zero);
+		buf_puts(&zero, "");
+		if (buf_check(&value, e) < 0 || buf_check(&zero, e) < 0)
+			rc = -1;
+		else if (strcmp(value.data, zero.data) != 0 &&
+		         (o->dflt == NULL || strcmp(value.data, o->dflt) != 0))
+			strvec_set(&r->destination, o->yaml, "%s", value.data);
+	}
+	buf_close(&value);
+	buf_close(&zero);
+	return rc;
+}
+
+int daemon_request_set_destination(struct daemon_request *r,
+                                   const struct destination *p, struct err *e)
+{
+	if (destination_check(p, e) < 0)
+		return -1;
+	if (!store_url_is_remote(p->at) && p->at[0] != '/')
+		return err_set(e, ERR_USAGE, "the daemon's destination "
+		               "'%.200s' must be an absolute path", p->at);
+	if (add_keys(r, p, e) < 0 ||
+	    (store_url_is_bucket(p->at) && add_connection(r, p, e) < 0))
+		return -1;
+	return strvec_check(&r->destination, e);
+}
+
+int daemon_request_set_location(struct daemon_request *r,
+                                const struct location_options *o,
+                                const char *text, struct err *e)
+{
+	struct destination p;
+	int rc = location_describe(&p, o, text, e);
+
+	if (rc >= 0)
+		rc = daemon_request_set_destination(r, &p, e);
+	destination_clear(&p);
+	return rc;
+}
+
+/* ---- recipients ---- */
+
+static int add_public_keys(struct daemon_request *r, const struct age_keys *k,
+                           struct err *e)
+{
+	struct buf *all = &r->recipients;
+	char text[AGE_KEY_TEXT];
+
+	for (size_t i = 0; i < k->count; i++) {
+		age_key_format(k->list[i], text);
+		if (all->len == 0 || !str_list_has(all->data, ",", text))
+			buf_printf(all, "%s%s", all->len > 0 ? "," : "", text);
+	}
+	return buf_check(all, e);
+}
+
+int daemon_request_add_recipients(struct daemon_request *r, const char *list,
+                                  struct err *e)
+{
+	struct age_keys keys = AGE_KEYS_INIT;
+	int rc = age_key_add_all(&keys, list, e);
+
+	if (rc == 0)
+		rc = add_public_keys(r, &keys, e);
+	age_key_clear(&keys);
+	return rc;
+}
+
+int daemon_request_add_identity(struct daemon_request *r, const char *identity,
+                                struct err *e)
+{
+	struct age_keys keys = AGE_KEYS_INIT;
+	int rc = age_key_read_public(&keys, identity, e);
+
+	if (rc == 0)
+		rc = add_public_keys(r, &keys, e);
+	age_key_clear(&keys);
+	return rc;
+}
+
+void daemon_request_clear(struct daemon_request *r)
+{
+	strvec_clear(&r->options);
+	strvec_clear(&r->destination);
+	buf_close(&r->recipients);
+	buf_close(&r->ca);
+	file_wipe(&r->credentials);
+}
+
+/* ---- records of a type, a text and a zero byte, within one build ---- */
+
+enum { RECOVERY = 'r', NEW_KEY = 'n', KEY = 'k', CA = 'a', CREDENTIALS = 'c' };
+
+static void print_record(struct buf *out, char type, const char *text)
+{
+	buf_append(out, &type, 1);
+	buf_append(out, text, strlen(text) + 1);
+}
+
+void daemon_request_print(const struct daemon_request *r, struct buf *out)
+{
+	buf_puts(out, "");
+	if (r->recovery)
+		print_record(out, RECOVERY, "");
+	if (r->new_key)
+		print_record(out, NEW_KEY, "");
+	for (size_t i = 0; i < r->destination.count; i++)
+		print_record(out, KEY, r->destination.list[i]);
+	if (r->ca.len > 0)
+		print_record(out, CA, r->ca.data);
+	if (r->credentials.len > 0)
+		print_record(out, CREDENTIALS, r->credentials.data);
+}
+
+int daemon_request_parse(struct daemon_request *r, const struct buf *text,
+                         struct err *e)
+{
+	if (text->len > 0 && text->data[text->len - 1] != '\0')
+		return err_set(e, ERR_USAGE, "the request is truncated");
+	for (size_t at = 0; at < text->len; at += strlen(text->data + at) + 1) {
+		const char type = text->data[at], *value = text->data + at + 1;
+
+		if (type == RECOVERY)
+			r->recovery = 1;
+		else if (type == NEW_KEY)
+			r->new_key = 1;
+		else if (type == KEY)
+			strvec_add(&r->destination, "%s", value);
+		else if (type == CA || type == CREDENTIALS)
+			buf_puts(type == CA ? &r->ca : &r->credentials, value);
+		else
+			return err_set(e, ERR_USAGE, "the request is invalid");
+	}
+	if (buf_check(&r->ca, e) < 0 || buf_check(&r->credentials, e) < 0)
+		return -1;
+	return strvec_check(&r->destination, e);
+}

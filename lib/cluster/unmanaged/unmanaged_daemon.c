@@ -1,0 +1,119 @@
+/* unmanaged_daemon.c - runs `lifeboat daemon install` on a host. */
+#include "cluster/unmanaged/unmanaged_daemon.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/hosts/agent.h"
+#include "cluster/hosts/transport_sudo.h"
+#include "util/base/str.h"
+#include "util/files/file.h"
+
+/* On the agent's private tmpfs. */
+#define REQUEST "etc/daemon-request"
+
+/* The credentials travel in a file, because sudo may log the arguments. */
+static int pack(const struct daemon_request *r, struct memtar *out,
+                struct err *e)
+{
+	const struct tar_entry entry = { .mode = 0600 };
+	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+	int rc = 0;
+
+	daemon_request_print(r, &text);
+	if (buf_check(&text, e) < 0 ||
+	    memtar_add(out, REQUEST, &entry, text.data, text.len, e) < 0 ||
+	    memtar_finish(out, e) < 0)
+		rc = -1;
+	file_wipe(&text);
+	return rc;
+}
+
+static int add_arguments(struct strvec *out, const struct fleet_host *h,
+                         const struct daemon_request *r, _Bool dry_run,
+                         struct err *e)
+{
+	const struct sudo_link *l = sudo_link_of(h);
+
+	strvec_add(out, "host");
+	strvec_add(out, "--input=/" REQUEST);
+	strvec_add(out, "%s/bundles/%s/launch/lifeboat", l->home, l->digest);
+	strvec_add(out, "daemon");
+	strvec_add(out, "install");
+	strvec_add(out, "--request");
+	if (dry_run)
+		strvec_add(out, "--dry-run");
+	if (r->recipients.len > 0)
+		strvec_add(out, "--recipients=%s", r->recipients.data);
+	for (size_t i = 0; i < r->options.count; i++)
+		strvec_add(out, "%s", r->options.list[i]);
+	if (strvec_check(&r->options, e) < 0)
+		return -1;
+	return strvec_check(out, e);
+}
+
+static void report(const struct fleet_host *h, char *output,
+                   const struct reporter *events, uint64_t *out_cluster_id)
+{
+	const char *line, *rest;
+
+	while ((line = strsep(&output, "\n")) != NULL) {
+		rest = str_skip_prefix(line, DAEMON_REQUEST_CLUSTER);
+		if (rest != NULL && out_cluster_id != NULL)
+			*out_cluster_id = strtoull(rest, NULL, 16);
+		if (events == NULL || line[0] == '\0')
+			continue;
+		rest = str_skip_prefix(line, "lifeboat: warning: ");
+		if (rest != NULL)
+			reporter_warn(events, h->node->address, "%s", rest);
+		else
+			reporter_change(events, h->node->address, "daemon",
+			                line);
+	}
+}
+
+/* With `out_cluster_id`, this is a dry run. */
+static int run(struct fleet_host *h, const struct daemon_request *r,
+               const struct reporter *events, uint64_t *out_cluster_id,
+               struct err *e)
+{
+	struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	struct memtar files = MEMTAR_INIT;
+	struct strvec args = STRVEC_INIT;
+	/* A named program gets the time limit for a whole database. */
+	struct agent o = {
+		.program = "lifeboat-onhost", .files = &files, .host_pid = 1,
+	};
+	int rc = -1;
+
+	if (sudo_install_bundle(h, 0, e) == 0 && pack(r, &files, e) == 0 &&
+	    add_arguments(&args, h, r, out_cluster_id != NULL, e) == 0) {
+		o.args = (const char *const *)args.list;
+		rc = agent_run(h, &o, &output, e);
+	}
+	report(h, output.data, events, out_cluster_id);
+	buf_close(&output);
+	memtar_clear(&files);
+	strvec_clear(&args);
+	return rc;
+}
+
+int unmanaged_daemon_install(struct fleet_host *h,
+                             const struct daemon_request *r,
+                             const struct reporter *events, struct err *e)
+{
+	return run(h, r, events, NULL, e);
+}
+
+int unmanaged_daemon_check(struct fleet_host *h, const struct daemon_request *r,
+                           const struct reporter *events,
+                           uint64_t *out_cluster_id, struct err *e)
+{
+	*out_cluster_id = 0;
+	if (run(h, r, events, out_cluster_id, e) < 0)
+		return -1;
+	if (*out_cluster_id != 0)
+		return 0;
+	(void)err_set(e, ERR_REMOTE, "etcd's cluster ID is missing");
+	return agent_bad_response(h, e);
+}
