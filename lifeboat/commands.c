@@ -175,12 +175,14 @@ static const struct cli_cmd commands[] = {
 	  "namespace. The whole file is verified." },
 	{ .name = "snapshot extract", .args = "SNAPSHOT DIR", .min_args = 2,
 	  .max_args = 2, .similar = "unpack",
-	  .handler = { &restore_schema, restore_cmd_extract, SOURCE },
+	  .handler = { &restore_schema, restore_cmd_extract,
+		SOURCE "files-of" },
 	  .help = "extract the files in a snapshot",
 	  .example = "lifeboat snapshot extract latest parts",
 	  .text = "The files are the database and, if the archive has them, "
-	  "cluster.yml, the cluster state and the manifest. DIR is created if "
-	  "necessary. Existing files are never overwritten." },
+	  "cluster.yml, the cluster state, the node files and the manifest. "
+	  "DIR is created if necessary. Existing files are never "
+	  "overwritten." },
 	{ .name = "snapshot export", .args = "SNAPSHOT FILE", .min_args = 2,
 	  .max_args = 2,
 	  .handler = { &restore_schema, restore_cmd_export,

@@ -199,6 +199,10 @@ static const struct cli_opt opts[] = {
 	  .help = "output format; raw is the value as stored in etcd" },
 	{ .name = "show-secrets", .type = CLI_FLAG, .offset = AT(show_secrets),
 	  .help = "print the values of Secrets instead of hiding them" },
+	{ .name = "files-of", .similar = "node", .type = CLI_TEXT,
+	  .offset = AT(files_node), .arg = "NODE",
+	  .help = "require the node files of the node with this name or "
+	  "address; 'latest' then means that node's newest snapshot" },
 	{ .name = "for-version", .type = CLI_TEXT, .offset = AT(for_version),
 	  .arg = "X.Y",
 	  .help = "convert objects to the API versions that this Kubernetes "

@@ -9,7 +9,8 @@
 
 #include "backup/archive/archive_in.h"
 #include "backup/archive/manifest_parse.h"
-#include "backup/archive/snapshot_file.h"
+#include "backup/archive/snapshot_parts.h"
+#include "restore/cmd/node_report.h"
 #include "restore/conf/print_notice.h"
 #include "restore/conf/settings.h"
 #include "util/base/escape.h"
@@ -18,6 +19,7 @@
 #include "util/base/strvec.h"
 #include "util/base/units.h"
 #include "util/files/atomic_file.h"
+#include "util/files/file.h"
 
 /* Known entries get their standard names. Other entries get their base name,
  * because a path could escape the target directory. */
@@ -90,16 +92,63 @@ static int unpack_one(struct archive_in *a, const struct tar_entry *p,
 	return 0;
 }
 
-/* A shared destination has the snapshots of all nodes. */
-static void name_node(int fd)
+static int read_owner(int fd, const struct buf *tar, struct catalog_node *out,
+                      struct err *e)
 {
 	struct manifest m = MANIFEST_INIT;
-	struct err repacked = ERR_INIT; /* manifest.json still has the name */
+	struct err repacked = ERR_INIT; /* the files name their node too */
 
-	if (manifest_parse_fast(&m, fd, &repacked) == 0 && m.node != NULL)
-		notice_send(print_notice, "the node files are those of node "
-		            "%s; do not install them on another node", m.node);
+	(void)memset(out, 0, sizeof(*out));
+	if (manifest_parse_fast(&m, fd, &repacked) == 0)
+		catalog_node_read(out, &m);
 	manifest_clear(&m);
+	return node_report_complete(out, tar, e);
+}
+
+/* A shared destination has the snapshots of all nodes. */
+static void name_node(int fd, const char *dir)
+{
+	struct buf tar = BUF_INIT(BUF_MAX_STATE);
+	struct catalog_node n = { .name = "" };
+	char path[PATH_MAX], shown[ESCAPE_MAX];
+	struct err e = ERR_INIT;
+
+	(void)snprintf(path, sizeof(path), "%s/" TAR_ENTRY_NAME_NODE_FILES,
+	               dir);
+	if (file_read(path, &tar, &e) < 0 || read_owner(fd, &tar, &n, &e) < 0)
+		notice_send(print_notice, "warning: %s", e.text);
+	else
+		notice_send(print_notice, "the node files are those of node "
+		            "%s; do not install them on another node",
+		            catalog_node_label(&n, shown));
+	if (n.missing[0] != '\0')
+		notice_send(print_notice, "warning: the node files lack %s",
+		            escape_name(n.missing, shown));
+	file_wipe(&tar);
+}
+
+static int check_node(const struct settings *s, const struct snapshot_file *f,
+                      int fd, struct err *e)
+{
+	struct snapshot_parts p;
+	struct catalog_node n;
+	char shown[ESCAPE_MAX];
+	int rc;
+
+	if (snapshot_parts_read(f, s->identity, &p, e) < 0)
+		return -1;
+	rc = read_owner(fd, &p.parts[TAR_ENTRY_NODE_FILES], &n, e);
+	snapshot_parts_clear(&p);
+	if (rc < 0 || catalog_node_is(&n, s->files_node))
+		return rc;
+	if (n.name[0] == '\0')
+		(void)err_set(e, ERR_REFUSED, "'%s' has no node files",
+		              f->label);
+	else
+		(void)err_set(e, ERR_REFUSED, "'%s' has the files of node %s, "
+		              "not of %s", f->label,
+		              catalog_node_label(&n, shown), s->files_node);
+	return err_hint(e, "name 'latest' to select the node's own snapshot");
 }
 
 static int read_through(int fd, struct err *e)
@@ -141,6 +190,22 @@ static int open_best(const struct backup_ref *ref, const char *identity,
 	}
 }
 
+/* Another copy of the same revision would have another node's files. */
+static int open_for_node(const struct settings *s, const struct backup_ref *ref,
+                         struct snapshot_file *file, int *out_fd, struct err *e)
+{
+	int rc = ref->kind == BACKUP_NEWEST
+	         ? node_report_newest(ref->set, s->files_node, file, e)
+	         : backup_ref_file(ref, file, e);
+
+	if (rc < 0 || snapshot_file_open(file, s->identity, out_fd, e) < 0)
+		return -1;
+	rc = check_node(s, file, *out_fd, e);
+	if (rc < 0)
+		(void)close(*out_fd);
+	return rc;
+}
+
 static int unpack(const struct settings *s, const struct backup_ref *ref,
                   const char *dir, struct err *e)
 {
@@ -149,7 +214,10 @@ static int unpack(const struct settings *s, const struct backup_ref *ref,
 	struct strvec seen = STRVEC_INIT;
 	_Bool created = 0;
 	struct snapshot_file file;
-	int fd = -1, rc = open_best(ref, s->identity, &file, &fd, e);
+	int fd = -1;
+	int rc = s->files_node != NULL
+	         ? open_for_node(s, ref, &file, &fd, e)
+	         : open_best(ref, s->identity, &file, &fd, e);
 
 	if (rc < 0)
 		return -1;
@@ -166,7 +234,7 @@ static int unpack(const struct settings *s, const struct backup_ref *ref,
 		if (rc == 0 && p != NULL)
 			rc = unpack_one(a, p, dir, &seen, e);
 		if (rc == 0 && p != NULL && p->role == TAR_ENTRY_NODE_FILES)
-			name_node(fd);
+			name_node(fd, dir);
 	} while (rc == 0 && p != NULL);
 	strvec_clear(&seen);
 	archive_in_close(a);

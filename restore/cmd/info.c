@@ -14,6 +14,7 @@
 #include "backup/source/locator.h"
 #include "db/objects/object.h"
 #include "db/objects/resource_key.h"
+#include "restore/cmd/node_report.h"
 #include "restore/conf/print_notice.h"
 #include "restore/conf/settings.h"
 #include "util/base/clock.h"
@@ -61,6 +62,9 @@ static int read_entry(struct info *j, struct err *e)
 		return -1;
 	if (has_losses(j))
 		j->file.verdict = VERDICT_DAMAGED;
+	if (node_report_complete(&j->file.files,
+	                         &j->d.in.parts[TAR_ENTRY_NODE_FILES], e) < 0)
+		notice_send(print_notice, "warning: %s", e->text);
 	return 0;
 }
 
@@ -238,6 +242,31 @@ static void print_losses(const struct info *j)
 	buf_close(&lines);
 }
 
+static void print_node(const struct catalog_node *n)
+{
+	char label[ESCAPE_MAX], missing[ESCAPE_MAX];
+
+	if (n->name[0] != '\0')
+		(void)printf("  node files    %s%s%s\n",
+		             catalog_node_label(n, label),
+		             n->missing[0] != '\0' ? "; they lack " : "",
+		             escape_name(n->missing, missing));
+}
+
+static void print_biggest(const struct info *j)
+{
+	char key[1024], size[UNITS_TEXT], shown[ESCAPE_MAX];
+
+	(void)printf("\nBIGGEST\n");
+	for (int i = 0; i < BIGGEST && j->biggest[i].key_len > 0; i++) {
+		(void)snprintf(key, sizeof(key), "%.*s",
+		               (int)j->biggest[i].key_len,
+		               (const char *)j->biggest[i].key);
+		units_format_bytes(j->biggest[i].value_len, size);
+		(void)printf("%10s  %s\n", size, escape_name(key, shown));
+	}
+}
+
 static void print_text(const struct info *j)
 {
 	const struct db_check_summary *s = &j->d.in.image.sum;
@@ -274,6 +303,7 @@ static void print_text(const struct info *j)
 		             s->storage_version[0] != '\0' ? ", storage " : "",
 		             escape_name(s->storage_version, storage));
 	print_members(&j->d.in.image);
+	print_node(&j->file.files);
 	(void)printf("  leases        %" PRIu64 "\n", s->leases);
 	if (s->alarms > 0)
 		(void)printf("  alarms        %" PRIu64 "\n", s->alarms);
@@ -286,16 +316,7 @@ static void print_text(const struct info *j)
 	}
 	print_totals("RESOURCE", &j->kinds);
 	print_totals("NAMESPACE", &j->spaces);
-	(void)printf("\nBIGGEST\n");
-	for (int i = 0; i < BIGGEST && j->biggest[i].key_len > 0; i++) {
-		char key[1024];
-
-		(void)snprintf(key, sizeof(key), "%.*s",
-		               (int)j->biggest[i].key_len,
-		               (const char *)j->biggest[i].key);
-		units_format_bytes(j->biggest[i].value_len, total);
-		(void)printf("%10s  %s\n", total, escape_name(key, shown));
-	}
+	print_biggest(j);
 	print_unknown(j);
 }
 
@@ -374,6 +395,7 @@ static int print_json(const struct info *j, struct err *e)
 	clock_format_utc(j->file.taken * CLOCK_NS, taken);
 	jsonout_str(&o, "taken", taken);
 	jsonout_str(&o, "verdict", verdict_word(j->file.verdict));
+	catalog_node_print(&j->file.files, &o);
 	write_rest(&o, j);
 	jsonout_end(&o);
 	return cli_print(&text, e);

@@ -38,6 +38,7 @@ struct settings {
 	char *timeline;
 	int output;                     /* enum settings_output */
 	_Bool show_secrets;
+	char *files_node;               /* whose node files to extract */
 	char *for_version;              /* Kubernetes version; NULL selects the
 	                                 * cluster's own */
 	_Bool all_kinds, salvage;

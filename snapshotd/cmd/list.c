@@ -77,6 +77,7 @@ static int print_json(const struct settings *s, const struct prune_scope *scope,
 		jsonout_bool(&o, "restoredSince", en->restored);
 		print_timeline_json(&scope->timelines.items[i], &o);
 		jsonout_str(&o, "node", en->node);
+		catalog_node_print(&en->files, &o);
 		jsonout_u64(&o, "bytes", en->size);
 		jsonout_bool(&o, "early", en->early);
 		jsonout_bool(&o, "quorum", en->quorum);
@@ -94,7 +95,7 @@ static int print_json(const struct settings *s, const struct prune_scope *scope,
 enum { COLUMNS = 80, SUFFIX = 8 };      /* ".tar.zst" */
 
 struct table {
-	int name, state;                /* widths */
+	int name, state, node;          /* widths; 0 omits the column */
 	_Bool cut;                      /* omit the common suffix */
 	size_t rows, usable;
 	uint64_t bytes;
@@ -118,16 +119,19 @@ static void measure(struct table *t, const struct catalog *list)
 
 	t->name = 4;
 	t->state = 5;
+	t->node = 0;
 	t->rows = t->usable = t->bytes = 0;
 	for (size_t i = 0; i < list->count; i++) {
 		const struct catalog_entry *en = &list->entries[i];
 		int width = (int)escape_width(name_of(en, t->cut, name));
 		int state = (int)strlen(state_of(en));
+		int node = (int)strlen(catalog_node_label(&en->files, name));
 
 		if (en->kind == CATALOG_HELPER)
 			continue;
 		t->name = width > t->name ? width : t->name;
 		t->state = state > t->state ? state : t->state;
+		t->node = node > t->node ? node : t->node;
 		t->rows++;
 		if (!catalog_is_snapshot(en))
 			continue;
@@ -149,11 +153,17 @@ static void print_row(const struct table *t, const struct catalog_entry *en,
 	clock_format_local(en->taken * CLOCK_NS, taken);
 	if (!en->ours && catalog_has_verdict(en) && en->note[0] == '\0')
 		note = catalog_word(en->kind);
-	(void)printf("%s%*s  %s%-*s%s  %16s  %9s%s%s%s%s%s\n", name,
+	(void)printf("%s%*s  %s%-*s%s  %16s  %9s", name,
 	             t->name - (int)escape_width(name), "", colour_begin(c),
 	             t->state, state_of(en), colour_end(c), taken,
-	             units_format_bytes(en->size, size),
-	             en->pinned ? "  pinned" : "",
+	             units_format_bytes(en->size, size));
+	if (t->node > 0)
+		(void)printf("  %-*s", t->node, en->files.name[0] == '\0' ? "-"
+		             : catalog_node_label(&en->files, text));
+	if (en->files.missing[0] != '\0')
+		(void)printf("  lacks %s",
+		             escape_name(en->files.missing, text));
+	(void)printf("%s%s%s%s%s\n", en->pinned ? "  pinned" : "",
 	             why != NULL ? "  " : "", why != NULL ? why : "",
 	             note[0] != '\0' ? "  " : "", escape_name(note, text));
 }
@@ -276,8 +286,9 @@ static void print_table(const struct settings *s,
 	}
 	t.cut = t.name + t.state + 16 + 9 + 3 * 2 > COLUMNS;
 	measure(&t, list);
-	(void)printf("%-*s  %-*s  %16s  %9s\n", t.name, "NAME", t.state,
-	             "STATE", "TAKEN", "SIZE");
+	(void)printf("%-*s  %-*s  %16s  %9s%s\n", t.name, "NAME", t.state,
+	             "STATE", "TAKEN", "SIZE",
+	             t.node > 0 ? "  NODE FILES" : "");
 	print_rows(s, scope, m, &t);
 	print_summary(&t, list);
 }

@@ -157,6 +157,9 @@ void health_evaluate(const struct metrics *m, struct health *out)
 		fail(out, "snapshots are refused: %s", m->refused);
 	if (out->ok && m->drill.at != 0 && !m->drill.ok)
 		fail(out, "the restore drill failed: %s", m->drill.why);
+	if (out->ok && m->missing_files[0] != '\0')
+		fail(out, "the newest snapshot cannot rebuild this node: it "
+		     "lacks %s", m->missing_files);
 	if (metrics_data_loss(m) != NULL)
 		fail(out, "%s", metrics_data_loss(m));
 	n = strlen(out->why);

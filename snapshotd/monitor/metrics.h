@@ -114,6 +114,8 @@ struct metrics {
 	/* Members that differed in the last comparison, and their names. */
 	unsigned members_diverged;
 	char diverged_note[CATALOG_NOTE_MAX];
+	/* The essential files that this node's newest snapshot lacks, or "". */
+	char missing_files[160];
 	/* the snapshot directory */
 	uint64_t free_bytes, total_bytes, reserve_bytes;
 	struct disk_space_rule space_rule;

@@ -8,6 +8,7 @@
 #include "backup/catalog/consistency_pending.h"
 #include "backup/catalog/recency.h"
 #include "backup/catalog/timeline_select.h"
+#include "snapshotd/work/node_backup.h"
 #include "snapshotd/work/repository.h"
 #include "util/base/str.h"
 
@@ -77,6 +78,20 @@ static void note_divergence(struct metrics *m, const struct catalog *list)
 	               en->note);
 }
 
+static void note_node_files(struct metrics *m, const struct catalog *list)
+{
+	const struct catalog_entry *en = NULL;
+	_Bool is_needed = 0;
+
+	/* The search is slow among many snapshots of other nodes. */
+	for (size_t i = 0; i < list->count; i++)
+		is_needed |= list->entries[i].files.missing[0] != '\0';
+	if (is_needed)
+		en = node_backup_newest(list, m->node);
+	(void)snprintf(m->missing_files, sizeof(m->missing_files), "%s",
+	               en != NULL ? en->files.missing : "");
+}
+
 static void note_snapshot(struct metrics_snapshot *s,
                           const struct catalog_entry *en)
 {
@@ -112,6 +127,7 @@ void metrics_update_dir(struct metrics *m, const struct catalog *list)
 		m->archive_bytes[en->verdict] += en->size;
 	}
 	note_divergence(m, list);
+	note_node_files(m, list);
 	m->waiting = consistency_pending_count(list);
 	if (newest == NULL)
 		m->verified = (struct schedule_time)SCHEDULE_NEVER;

@@ -10,7 +10,6 @@
 #include "cluster/plan/custom_files_scan.h"
 #include "cluster/plan/node_inspect.h"
 #include "snapshotd/conf/discovery.h"
-#include "util/files/rooted.h"
 #include "util/formats/yaml.h"
 
 enum { WARNINGS_MAX = 5, MISSING_MAX = 3 };
@@ -108,28 +107,14 @@ int node_backup_read(const struct settings *s, struct node_collect *out,
 	return add_configuration(s, root_of(s), out, e);
 }
 
-/* A DaemonSet deliberately does not mount the kubelet's directory, which has
- * the volumes of all pods.  That causes only a warning. */
-static _Bool is_unmounted(const char *root, const char *path)
-{
-	char local[PATH_MAX];
-
-	rooted_path(root, NODE_INSPECT_KUBELET_DIR, local);
-	return root[0] != '\0' && access(local, F_OK) < 0 &&
-	       strcmp(path, NODE_INSPECT_KUBELET_CONFIG) == 0;
-}
-
-static void note_missing(const char *root, const struct strvec *missing,
-                         struct manifest *m)
+static void note_missing(const struct strvec *missing, struct manifest *m)
 {
 	struct buf list = BUF_INIT(MANIFEST_TEXT);
-	size_t count = 0;
+	const size_t count = missing->count;
 
-	for (size_t i = 0; i < missing->count; i++)
-		if (!is_unmounted(root, missing->list[i]) &&
-		    count++ < MISSING_MAX)
-			buf_printf(&list, "%s%.200s", count > 1 ? ", " : "",
-			           missing->list[i]);
+	for (size_t i = 0; i < count && i < MISSING_MAX; i++)
+		buf_printf(&list, "%s%.200s", i > 0 ? ", " : "",
+		           missing->list[i]);
 	if (count > MISSING_MAX)
 		buf_printf(&list, " and %zu more", count - MISSING_MAX);
 	m->failed |= list.failed;
@@ -156,7 +141,7 @@ static void describe(const struct settings *s, const struct node_collect *c,
 		manifest_warn(m, "this host has no node files to save");
 		return;
 	}
-	note_missing(root_of(s), &c->missing, m);
+	note_missing(&c->missing, m);
 	node_inspect_owner(&c->files, &owner);
 	manifest_set(m, &m->files_node, owner.name[0] != '\0' ? owner.name
 	             : settings_node(s, hostname));
@@ -178,7 +163,20 @@ int node_backup_collect(const struct settings *s, struct memtar *out,
 	return rc;
 }
 
-/* ---- copies ---- */
+/* ---- saved snapshots ---- */
+
+const struct catalog_entry *node_backup_newest(const struct catalog *list,
+                                               const char *node)
+{
+	const unsigned intact = CATALOG_VERIFIED | 1U << VERDICT_UNPROVEN;
+	const struct catalog_entry *en = NULL;
+
+	do
+		en = catalog_newest(list, intact, en);
+	while (en != NULL &&
+	       strncmp(en->node, node, sizeof(en->node) - 1) != 0);
+	return en;
+}
 
 /* The content decides, because a renamed archive is copied like any other. */
 static int has_plaintext_keys(int fd, struct err *e)

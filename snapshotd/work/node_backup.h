@@ -3,7 +3,7 @@
 #ifndef SNAPSHOTD_NODE_BACKUP_H
 #define SNAPSHOTD_NODE_BACKUP_H
 
-#include "backup/store/store.h"
+#include "backup/catalog/catalog.h"
 #include "cluster/plan/node_collect.h"
 #include "snapshotd/conf/settings.h"
 
@@ -16,6 +16,10 @@ int node_backup_read(const struct settings *s, struct node_collect *out,
  * saved is only recorded there, so that the snapshot is still taken. */
 int node_backup_collect(const struct settings *s, struct memtar *out,
                         struct manifest *m, struct err *e) MUST_USE;
+/* Return the newest intact snapshot that `node` took, or NULL.  Other nodes may
+ * share the directory. */
+const struct catalog_entry *node_backup_newest(const struct catalog *list,
+                                               const char *node);
 /* Return 1 if the snapshot `name` must not be copied to a destination, because
  * it has node files and is not encrypted; otherwise 0, or -1 on error. */
 int node_backup_is_withheld(const struct settings *s, struct store *store,

@@ -145,20 +145,15 @@ static int compare(struct store *store, const struct catalog_entry *en,
 int node_changes_are_saved(const struct settings *s,
                            const struct node_changes *now, struct err *e)
 {
-	const unsigned intact = CATALOG_VERIFIED | 1U << VERDICT_UNPROVEN;
 	struct repository repo = REPOSITORY_INIT;
-	const struct catalog_entry *en = NULL;
+	const struct catalog_entry *en;
 	char hostname[256];
 	const char *node = settings_node(s, hostname);
 	int rc = 0;
 
 	if (repository_open(&repo, s, e) < 0)
 		return -1;
-	/* Other nodes may share the directory. */
-	do
-		en = catalog_newest(&repo.list, intact, en);
-	while (en != NULL &&
-	       strncmp(en->node, node, sizeof(en->node) - 1) != 0);
+	en = node_backup_newest(&repo.list, node);
 	if (en != NULL)
 		rc = compare(repo.store, en, now, e);
 	repository_close(&repo);

@@ -198,10 +198,13 @@ hosts_up() { # WORK BIN
 			mount --bind "$1/root" /root
 			mount --bind "$1/opt" /opt
 			mount --bind "$1/lib" /var/lib
-			mkdir -p /etc/kubernetes/{manifests,pki} /var/lib/etcd \
+			mkdir -p /etc/kubernetes/{manifests,pki} /var/lib/{etcd,kubelet} \
 				/etc/lifeboat /opt/rke/etcd-snapshots
 			cp -r "$2" /etc/kubernetes/pki/etcd
-			echo "kind: Pod" >/etc/kubernetes/manifests/kube-apiserver.yaml
+			touch /etc/kubernetes/pki/{ca.crt,sa.key} /var/lib/kubelet/config.yaml
+			for pod in apiserver controller-manager scheduler; do
+				echo "kind: Pod" >/etc/kubernetes/manifests/kube-$pod.yaml
+			done
 			host_manifest "$3" >/etc/kubernetes/manifests/etcd.yaml
 			host_kubelet' "${BASH_SOURCE[0]}" "$d" "$1/keys" "$h" &
 		printf -v "host_$h" %s $!

@@ -58,6 +58,11 @@ rebuild() { # WORK PATH STEPS
 		# shellcheck disable=SC2086  # two words
 		kubeadm init phase $phase --config kubeadm.yml
 	done
+	mkdir -p /var/lib/kubelet
+	echo 'kind: KubeletConfiguration' >/var/lib/kubelet/config.yaml
+	# As on a running node, the kubelet's certificate is in another file.
+	kubectl config --kubeconfig /etc/kubernetes/kubelet.conf set-credentials \
+		system:node:m1 --client-{certificate,key}=/var/lib/kubelet/pki/current.pem
 	cp /etc/kubernetes/super-admin.conf .
 	export KUBECONFIG=$PWD/super-admin.conf HOME=$PWD/home
 	systemctl enable --now kubelet

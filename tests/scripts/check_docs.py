@@ -36,6 +36,7 @@ JSON_SECTIONS = {
     "restore/member/*.c": "member list",
     "snapshotd/cmd/check.c": "daemon check",
     "snapshotd/cmd/delete.c": "snapshot delete",
+    "lib/backup/catalog/catalog_node.c": "snapshot list",
     "snapshotd/cmd/list.c": "snapshot list",
     "snapshotd/cmd/prune.c": "snapshot prune",
     "snapshotd/monitor/health.c": "status",

@@ -94,7 +94,7 @@ commands() {
 		cat README.md CHANGELOG.md docs/*.md | grep -oE '`[^`]+`' | tr -d '`' |
 			grep -vxF 'cluster ID mismatch' | grep -v "^snapshot directory '" |
 			sed -nE "s/^($groups) /lifeboat &/; /^lifeboat /p"
-	} | sed -E 's/^\$\((.*)\)$/\1/; s/ +#.*//; s/ [|>].*//; s/--revision N/--revision 1/' |
+	} | sed -E 's/^\$\((.*)\)$/\1/; s/ +#.*//; s/ [|>&].*//; s/--revision N/--revision 1/' |
 		sort -u
 }
 

@@ -12,6 +12,7 @@
 #include "db/distro/distro.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
+#include "util/files/rooted.h"
 
 #define SAVE CUSTOM_FILES_SCAN_PATH
 #define KUBERNETES "/etc/kubernetes/"
@@ -194,24 +195,40 @@ static _Bool is_essential(const struct state_file *f)
 	                    f->path);
 }
 
+/* A DaemonSet deliberately does not mount the kubelet's directory, which has
+ * the volumes of all pods. */
+static _Bool is_unmounted(const char *root, const char *path)
+{
+	char local[PATH_MAX];
+
+	rooted_path(root, NODE_INSPECT_KUBELET_DIR, local);
+	return root[0] != '\0' && access(local, F_OK) < 0 &&
+	       strcmp(path, NODE_INSPECT_KUBELET_CONFIG) == 0;
+}
+
 /* The scan's limits do not apply to these.  A manifest that is added in one
  * round names more files in the next. */
 static int add_essential(const char *root, struct node_collect *out,
                          struct err *e)
 {
 	size_t before;
+	int rc;
 
 	do {
+		struct strvec paths = STRVEC_INIT;
+
 		before = out->files.count;
 		strvec_clear(&out->missing);
-		if (node_inspect_missing(&out->files, &out->missing, e) < 0)
-			return -1;
-		for (size_t i = 0; i < out->missing.count; i++)
-			if (node_collect_file(root, out->missing.list[i], out,
-			                      e) < 0)
-				return -1;
-	} while (out->files.count > before);
-	return 0;
+		rc = node_inspect_missing(&out->files, &paths, e);
+		for (size_t i = 0; rc == 0 && i < paths.count; i++) {
+			if (is_unmounted(root, paths.list[i]))
+				continue;
+			strvec_add(&out->missing, "%s", paths.list[i]);
+			rc = node_collect_file(root, paths.list[i], out, e);
+		}
+		strvec_clear(&paths);
+	} while (rc == 0 && out->files.count > before);
+	return rc;
 }
 
 static int add_found(const char *root, const struct custom_files_scan *found,
