@@ -3,94 +3,15 @@
 
 #include <string.h>
 
-#include "backup/catalog/recency.h"
-
-/* Working clocks differ by less than this, and a restore takes longer. */
-enum { SKEW_MS = 10000 };
-
-/* The last or first file of a timeline, ignoring those of the node `except`. */
-static const struct timelines_item *find_edge(const struct timelines *t,
-                                              const struct timelines_one *one,
-                                              _Bool last, const char *except)
-{
-	const struct timelines_item *best = NULL;
-
-	for (size_t i = 0; i < t->item_count; i++) {
-		const struct timelines_item *it = &t->items[i];
-
-		if (it->timeline != one ||
-		    (except != NULL && strcmp(it->node, except) == 0))
-			continue;
-		if (best == NULL || (last ? it->until_ms > best->until_ms
-		                          : it->from_ms < best->from_ms))
-			best = it;
-	}
-	return best;
-}
-
-/* Use the second node's time, so that one wrong clock has no effect. */
-static int64_t edge_ms(const struct timelines *t,
-                       const struct timelines_one *one, _Bool last)
-{
-	const struct timelines_item *first = find_edge(t, one, last, NULL);
-	const struct timelines_item *it = find_edge(t, one, last, first->node);
-
-	if (it == NULL)
-		it = first;
-	return last ? it->until_ms : it->from_ms;
-}
-
-/* Do two nodes date a lower revision of its timeline after the file's end? */
-static _Bool is_backdated(const struct timelines *t,
-                          const struct timelines_item *it)
-{
-	const char *witness = NULL;
-
-	for (size_t i = 0; i < t->item_count; i++) {
-		const struct timelines_item *w = &t->items[i];
-
-		if (w->timeline != it->timeline || w->first >= it->last ||
-		    !recency_is_future(w->from_ms / 1000, it->until_ms / 1000))
-			continue;
-		if (witness != NULL && strcmp(witness, w->node) != 0)
-			return 1;
-		witness = w->node;
-	}
-	return 0;
-}
-
-int64_t timeline_lineage_start_ms(const struct timelines *t,
-                                  const struct timelines_one *one)
-{
-	const struct timelines_item *first = find_edge(t, one, 0, NULL);
-
-	for (size_t i = 0; i < t->item_count; i++) {
-		const struct timelines_item *it = &t->items[i];
-
-		if (it->timeline == one && strcmp(it->node, first->node) == 0 &&
-		    is_backdated(t, it))
-			return edge_ms(t, one, 0);
-	}
-	return first->from_ms;
-}
-
-_Bool timeline_lineage_is_after(const struct timelines *t,
-                                const struct timelines_one *later,
-                                const struct timelines_one *one)
-{
-	const int64_t end_ms = edge_ms(t, one, 1);
-
-	return edge_ms(t, later, 0) + SKEW_MS >= end_ms &&
-	       edge_ms(t, later, 1) >= end_ms;
-}
+#include "backup/catalog/timeline_order.h"
 
 static _Bool ran_alone(const struct timelines *t,
                        const struct timelines_one *one)
 {
 	for (size_t i = 0; i < t->count; i++)
 		if (t->list[i]->cluster_id != one->cluster_id &&
-		    !timeline_lineage_is_after(t, t->list[i], one) &&
-		    !timeline_lineage_is_after(t, one, t->list[i]))
+		    !timeline_order_is_after(t, t->list[i], one) &&
+		    !timeline_order_is_after(t, one, t->list[i]))
 			return 0;
 	return 1;
 }
@@ -141,8 +62,9 @@ static _Bool succeeds(const struct timelines *t,
                       const struct timelines_one *one)
 {
 	return later->oldest != NULL &&
-	       timeline_lineage_is_after(t, later, one) &&
-	       continues(t, later, one) && !timelines_replaces(t, one, later);
+	       timeline_order_is_after(t, later, one) &&
+	       continues(t, later, one) &&
+	       !timeline_order_replaces(t, one, later);
 }
 
 _Bool timeline_lineage_has_successor(const struct timelines *t,
@@ -169,7 +91,7 @@ _Bool timeline_lineage_is_foreign(const struct timelines *t,
 	                               share_node(t, one, other))))
 		return 0;
 	return !timeline_lineage_has_successor(t, other) &&
-	       !timelines_replaces(t, other, one) &&
+	       !timeline_order_replaces(t, other, one) &&
 	       !(timeline_lineage_has_successor(t, one) &&
 	         succeeds(t, other, one));
 }

@@ -12,13 +12,5 @@ _Bool timeline_lineage_has_successor(const struct timelines *t,
 _Bool timeline_lineage_is_foreign(const struct timelines *t,
                                   const struct timelines_one *one,
                                   const struct timelines_one *other);
-/* The time of the first file of `one`, or that of the second node if the clock
- * of the first was slow. */
-int64_t timeline_lineage_start_ms(const struct timelines *t,
-                                  const struct timelines_one *one);
-/* Did `later` begin after the end of `one`? */
-_Bool timeline_lineage_is_after(const struct timelines *t,
-                                const struct timelines_one *later,
-                                const struct timelines_one *one);
 
 #endif

@@ -7,6 +7,7 @@
 
 #include "backup/catalog/recency.h"
 #include "backup/catalog/timeline_lineage.h"
+#include "backup/catalog/timeline_order.h"
 #include "util/base/clock.h"
 
 enum { HINTS_MAX = 3 };                 /* as many as fit into an error */
@@ -92,7 +93,7 @@ last_with_data(const struct timelines *t, const struct timelines_one *current,
 		if (one != current && one->newest != NULL &&
 		    one->origin != TIMELINE_RESET &&
 		    (any || timelines_share_hosts(t, one, current) ||
-		     timelines_replaces(t, current, one)))
+		     timeline_order_replaces(t, current, one)))
 			return one;
 	}
 	return NULL;
@@ -264,7 +265,7 @@ static int check_one_cluster(const struct timelines *t,
 
 		if (!timeline_lineage_is_foreign(t, one, other) ||
 		    (!is_newest && other->from_ms > one->from_ms &&
-		     timeline_lineage_is_after(t, other, one)))
+		     timeline_order_is_after(t, other, one)))
 			continue;
 		if (shown++ == 0) {
 			(void)err_set(e, ERR_REFUSED, "'latest' is ambiguous: "

@@ -4,8 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/catalog/recency.h"
-#include "backup/catalog/timeline_lineage.h"
+#include "backup/catalog/timeline_order.h"
 #include "util/base/array.h"
 #include "util/base/crc32c.h"
 
@@ -74,10 +73,12 @@ static _Bool overtakes(const struct timelines *t,
 }
 
 /* Return true if the later snapshot has less than half the Raft index of the
- * earlier one, which indicates a restore. A node added after the restore has no
- * record of the old timeline, so only the time distinguishes its first snapshot
- * from an early one of that timeline. A date that the node's other snapshots
- * contradict is no evidence, and neither is one that both nodes went past. */
+ * earlier one, which indicates a restore. This relies on dates, because a node
+ * that was added after the restore has no record of the old timeline.
+ *
+ * A wrong clock is assumed instead in two cases: one node's dates contradict
+ * its own Raft indexes, or each node has a further snapshot that is newer than
+ * the other node's in both date and Raft index. */
 static _Bool log_restarted(const struct timelines *t,
                            const struct timelines_item *earlier,
                            const struct timelines_item *later)
@@ -378,81 +379,6 @@ static int assign_all(struct timelines *t, struct err *e)
 	return rc;
 }
 
-/* ---- order ---- */
-
-static _Bool is_all_restored(const struct timelines *t,
-                             const struct timelines_one *one)
-{
-	for (size_t i = 0; i < t->item_count; i++)
-		if (t->items[i].timeline == one && !t->items[i].is_log &&
-		    !t->items[i].restored)
-			return 0;
-	return one->newest != NULL;
-}
-
-/* Return true if the snapshot directory that issued `id` was on the timeline
- * `one` before that, and never returned to it. */
-static _Bool was_left_for(const struct timelines *t,
-                          const struct timelines_one *one,
-                          struct timeline_id id)
-{
-	_Bool before = 0;
-
-	for (size_t i = 0; i < t->item_count; i++) {
-		if (t->items[i].timeline != one)
-			continue;
-		if (timeline_precedes(id, t->items[i].id))
-			return 0;
-		before |= timeline_precedes(t->items[i].id, id);
-	}
-	return before;
-}
-
-_Bool timelines_replaces(const struct timelines *t,
-                         const struct timelines_one *later,
-                         const struct timelines_one *one)
-{
-	/* If `later` has no usable snapshot and `one` continued long after it
-	 * began, `later` probably comes from a node that watched a damaged
-	 * member. */
-	if (later->newest == NULL &&
-	    one->until_ms > later->from_ms + RECENCY_SLACK * INT64_C(1000))
-		return 0;
-	for (size_t i = 0; i < t->item_count; i++)
-		if (t->items[i].timeline == later &&
-		    was_left_for(t, one, t->items[i].id))
-			return 1;
-	return later->cluster_id == one->cluster_id && later->newest != NULL &&
-	       is_all_restored(t, one) && !is_all_restored(t, later);
-}
-
-static void swap(struct timelines *t, size_t i, size_t k)
-{
-	struct timelines_one *one = t->list[i];
-
-	t->list[i] = t->list[k];
-	t->list[k] = one;
-}
-
-/* Sort by time, and then correct the order wherever a clock was wrong. */
-static void sort(struct timelines *t)
-{
-	for (size_t i = 0; i < t->count; i++)
-		t->list[i]->order_ms = timeline_lineage_start_ms(t, t->list[i]);
-	for (size_t i = 1; i < t->count; i++)
-		for (size_t k = i; k > 0 &&
-		     t->list[k]->order_ms < t->list[k - 1]->order_ms; k--)
-			swap(t, k, k - 1);
-	for (size_t i = 0; i < t->count; i++)
-		for (size_t k = i + 1; k < t->count; k++)
-			if (timelines_replaces(t, t->list[i], t->list[k]))
-				swap(t, i, k);
-	for (size_t i = 0; i < t->count; i++)
-		for (size_t k = i + 1; k < t->count; k++)
-			t->list[i]->abandoned |=
-				timelines_replaces(t, t->list[k], t->list[i]);
-}
-
 /* ---- origin ---- */
 
 static _Bool has_same_data(const struct timelines *t,
@@ -547,7 +473,7 @@ int timelines_group(struct timelines *t, int64_t now_ms, struct err *e)
 	t->now_ms = now_ms;
 	if (assign_all(t, e) < 0)
 		return -1;
-	sort(t);
+	timeline_order_sort(t);
 	for (size_t i = 0; i < t->count; i++)
 		infer_origin(t, i);
 	return 0;

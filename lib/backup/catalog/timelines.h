@@ -76,10 +76,6 @@ int timelines_group(struct timelines *t, int64_t now_ms,
                     struct err *e) MUST_USE;
 void timelines_clear(struct timelines *t);
 
-/* Do the files themselves say that `later` has replaced `one`? */
-_Bool timelines_replaces(const struct timelines *t,
-                         const struct timelines_one *later,
-                         const struct timelines_one *one);
 /* Did `later` take the place of `earlier` on the same hosts, as far as their
  * cluster IDs and node names show? */
 _Bool timelines_share_hosts(const struct timelines *t,
