@@ -10,6 +10,7 @@
 
 #include "backup/store/s3_sign.h"
 #include "backup/store/s3_sse.h"
+#include "util/net/http.h"
 
 enum s3_style {
 	S3_AUTO,                        /* chosen from the endpoint */
@@ -19,7 +20,7 @@ enum s3_style {
 
 /* Request bodies are held in memory so that they can be resent. */
 enum { S3_BODY_MAX = 16 << 20 };
-enum { S3_PARALLEL = 96 };
+enum { S3_PARALLEL = HTTP_PARALLEL };
 
 struct s3_options {
 	/* "s3.example.org:9000", with "http://" to disable TLS; NULL: AWS. */

@@ -70,10 +70,12 @@ static void ignore_sigpipe(void)
 
 static CURLM *new_multi(void)
 {
+	/* Leave room for idle connections to other origins. */
+	const long pool_size = HTTP_PARALLEL + 16;
 	CURLM *m = curl_multi_init();
 
 	if (m != NULL)
-		(void)curl_multi_setopt(m, CURLMOPT_MAXCONNECTS, 112L);
+		(void)curl_multi_setopt(m, CURLMOPT_MAXCONNECTS, pool_size);
 	return m;
 }
 

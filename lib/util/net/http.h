@@ -37,6 +37,9 @@ enum http_version {
 
 #define HTTP_SIZE_UNKNOWN UINT64_MAX
 
+/* The pool keeps the connections of this many concurrent calls for reuse. */
+enum { HTTP_PARALLEL = 96 };
+
 /* One request.  Zero means "default" or "none" in every field. */
 struct http_call {
 	const char *method, *url;       /* method NULL: GET */
