@@ -12,23 +12,25 @@ const struct destination *destinations_at(const struct settings *s, size_t i)
 	return (const struct destination *)s->dests.list + i;
 }
 
-/* The configured path is not accessed, because an NFS mount may hang. */
 static _Bool is_at(const struct destination *p, const char *where)
 {
-	char real[PATH_MAX];
-
-	return p->at != NULL &&
-	       (destination_compare_urls(p->at, where) == 0 ||
-	        (realpath(where, real) != NULL &&
-	         destination_compare_urls(p->at, real) == 0));
+	return p->at != NULL && destination_compare_urls(p->at, where) == 0;
 }
 
+/* The configured paths are not accessed, because an NFS mount may hang. */
 const struct destination *destinations_of_dir(const struct settings *s,
                                               const char *dir)
 {
-	for (size_t i = 0; i < s->dests.count; i++)
-		if (is_at(destinations_at(s, i), dir))
-			return destinations_at(s, i);
+	char real[PATH_MAX];
+	const _Bool resolved = s->dests.count > 0 &&
+	                       realpath(dir, real) != NULL;
+
+	for (size_t i = 0; i < s->dests.count; i++) {
+		const struct destination *p = destinations_at(s, i);
+
+		if (is_at(p, dir) || (resolved && is_at(p, real)))
+			return p;
+	}
 	return NULL;
 }
 
