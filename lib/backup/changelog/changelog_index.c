@@ -43,8 +43,8 @@ int changelog_index_head(struct store *s, const struct store_item *i,
 	return rc;
 }
 
-int changelog_index_skip(struct changelog_index *l, struct store *s,
-                         const char *name, const struct err *why, struct err *e)
+static int add_skipped(struct changelog_index *l, struct store *s,
+                       const char *name, const struct err *why, struct err *e)
 {
 	_Bool invalid = why->kind == ERR_CORRUPT || why->kind == ERR_FORM;
 	struct err *note = invalid ? &l->invalid : &l->unreadable;
@@ -76,7 +76,7 @@ static int skip_file(struct changelog_index *l, struct store *s,
 	}
 	if (why->kind == ERR_MISSING)
 		return 0;
-	return changelog_index_skip(l, s, name, why, e);
+	return add_skipped(l, s, name, why, e);
 }
 
 int changelog_index_exclude(struct changelog_index *l, size_t i,
@@ -85,7 +85,7 @@ int changelog_index_exclude(struct changelog_index *l, size_t i,
 	struct changelog_index_file *f = &l->files[i];
 	struct changelog_index_skipped *one;
 
-	if (changelog_index_skip(l, f->store, f->name, why, e) < 0)
+	if (add_skipped(l, f->store, f->name, why, e) < 0)
 		return -1;
 	f->excluded = 1;
 	one = &l->skipped[l->n_skipped - 1];
@@ -338,17 +338,27 @@ int changelog_index_relink(struct changelog_index *l, struct err *e)
 	return 0;
 }
 
+int changelog_index_skip_orphan(struct changelog_index *l, struct store *s,
+                                const char *name, const char *host,
+                                struct err *e)
+{
+	struct err why = ERR_INIT;
+
+	(void)err_set(&why, ERR_CORRUPT, "its first segment is missing%s%s; "
+	              "the others are in " SEGMENTS_DIR,
+	              host != NULL ? " on " : "", host != NULL ? host : "");
+	return add_skipped(l, s, name, &why, e);
+}
+
 static int skip_orphans(struct changelog_index *l, struct store *s,
                         const struct store_list *all, struct err *e)
 {
 	struct store_list orphans = STORE_LIST_INIT;
-	struct err why = ERR_INIT;
 	int rc = segments_find_orphans(s, all, &orphans, e);
 
-	(void)err_set(&why, ERR_CORRUPT, "its first segment is missing; the "
-	              "others are in " SEGMENTS_DIR);
 	for (size_t i = 0; rc == 0 && i < orphans.count; i++)
-		rc = changelog_index_skip(l, s, orphans.items[i].name, &why, e);
+		rc = changelog_index_skip_orphan(l, s, orphans.items[i].name,
+		                                 NULL, e);
 	store_list_clear(&orphans);
 	return rc;
 }

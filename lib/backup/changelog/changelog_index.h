@@ -105,10 +105,11 @@ int changelog_index_read(struct changelog_index *l, struct store *s,
 int changelog_index_add(struct changelog_index *l, struct store *s,
                         struct err *e) MUST_USE;
 int changelog_index_link(struct changelog_index *l, struct err *e) MUST_USE;
-/* Record that the file `name` is left out for the reason `why`. */
-int changelog_index_skip(struct changelog_index *l, struct store *s,
-                         const char *name, const struct err *why,
-                         struct err *e) MUST_USE;
+/* Record that the file `name` is left out as an orphan (segments.h). `host` is
+ * named in the message unless it is NULL. */
+int changelog_index_skip_orphan(struct changelog_index *l, struct store *s,
+                                const char *name, const char *host,
+                                struct err *e) MUST_USE;
 /* Leave out file `i`, and then rebuild the chains, which invalidates all
  * pointers into `chains`. */
 int changelog_index_exclude(struct changelog_index *l, size_t i,

@@ -12,7 +12,7 @@
 #define FIRST ".first"
 #define LOG ".changes"
 
-enum { DIGITS = 12, GAP_MAX = 64 * STORE_BYTES_MAX, TAIL_SEGMENTS = 4 };
+enum { DIGITS = 12, TAIL_SEGMENTS = 4 };
 
 struct segment {
 	uint64_t at, len;
@@ -276,7 +276,7 @@ int segments_read(struct store *s, const char *name, struct store_reader *r,
 
 	if (f == NULL)
 		return -1;
-	if (f->largest_gap > GAP_MAX)
+	if (f->largest_gap > SEGMENTS_GAP_MAX)
 		return err_set(e, ERR_CORRUPT, "'%s' is damaged: the segments "
 		               "after byte %" PRIu64 " are missing", name,
 		               f->unbroken.size);

@@ -21,6 +21,8 @@
 #define SEGMENTS_DIR ".pieces"
 
 enum { SEGMENTS_PATH = STORE_NAME_MAX + 32 };
+/* Readers scan the zeros of a gap, and a stray name could imply terabytes. */
+enum { SEGMENTS_GAP_MAX = 64 * STORE_BYTES_MAX };
 
 /* Return true if a file with this name can have segments in `s`. */
 _Bool segments_are_possible(const struct store *s, const char *name);

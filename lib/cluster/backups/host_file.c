@@ -13,9 +13,6 @@
 #include "util/base/str.h"
 #include "util/process/interrupt_scope.h"
 
-/* Readers scan the zeros, and a stray name could ask for a terabyte of them. */
-enum { MISSING_BYTES_MAX = 64 << 20 };
-
 struct transfer {
 	const struct host_file *file;
 	struct tempfile *to;
@@ -65,7 +62,9 @@ static int receive(struct transfer *t, const char *name, _Bool is_directory,
 	return download_run(t->file->h, &d, e);
 }
 
-/* If there is no segment either, `e` keeps the error for the whole file. */
+/* Download the first segment, and then all others as one archive, because
+ * segments_open() would need one agent call for each. If there are no segments,
+ * fail without changing `e`, which already reports the missing file. */
 static int receive_segments(struct transfer *t, struct err *e)
 {
 	char first[SEGMENTS_PATH], later[SEGMENTS_PATH];
@@ -78,7 +77,7 @@ static int receive_segments(struct transfer *t, struct err *e)
 		*e = why;
 		return -1;
 	}
-	if (t->end > t->received + MISSING_BYTES_MAX)
+	if (t->end > t->received + SEGMENTS_GAP_MAX)
 		return err_set(e, ERR_CORRUPT, "'%s' is damaged: many of its "
 		               "segments are missing", t->file->name);
 	return t->received > 0 ? 0 : -1;

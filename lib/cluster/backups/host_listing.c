@@ -71,11 +71,16 @@ static void put_content(struct jsonout *o, const struct catalog_entry *en,
 }
 
 /* Is the size in the catalog certainly that of the whole file? */
-static _Bool is_whole(const struct catalog_entry *en)
+static _Bool is_whole(const struct catalog_entry *en,
+                      const struct changelog_index *logs)
 {
 	struct err unknown = ERR_INIT;
 	struct store_item item;
 
+	for (size_t i = 0; i < logs->n_files; i++)
+		if (strcmp(logs->files[i].name, en->name) == 0)
+			return !logs->files[i].in_pieces;
+	/* The index omits a file whose header is damaged. */
 	return store_stat(en->store, en->name, &item, &unknown) == 0 &&
 	       !item.in_pieces;
 }
@@ -88,7 +93,7 @@ static void put_entry(struct jsonout *o, const struct catalog_entry *in,
 	ENTRY_TEXTS(PUT_TEXT)
 	ENTRY_NUMBERS(PUT_NUMBER)
 	if (name_parse_changelog(in->name, &parsed)) {
-		jsonout_bool(o, "segments", !is_whole(in));
+		jsonout_bool(o, "segments", !is_whole(in, logs));
 		put_content(o, in, CHANGELOG_FORMAT_HEAD,
 		            ends_chain(logs, in->name));
 	} else if (store_is_sidecar(in->name, NULL)) {

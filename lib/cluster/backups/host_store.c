@@ -104,14 +104,12 @@ static int skip_orphans(struct changelog_index *l, struct store *s,
                         struct err *e)
 {
 	const struct json *all = orphans_of(s);
-	struct err why = ERR_INIT;
+	const char *host = ((struct host_store *)s)->h->node->address;
 
-	(void)err_set(&why, ERR_CORRUPT, "its first segment is missing on %s",
-	              ((struct host_store *)s)->h->node->address);
 	for (size_t i = 0; i < json_count(all); i++) {
 		const char *name = json_text_at(json_item(all, i), "name");
 
-		if (changelog_index_skip(l, s, name, &why, e) < 0)
+		if (changelog_index_skip_orphan(l, s, name, host, e) < 0)
 			return -1;
 	}
 	return 0;
