@@ -41,7 +41,7 @@ struct shipper {
 	int dir;
 	struct store *to;
 	struct store_list remote;        /* the listing at startup */
-	const char *last_remote;         /* this node's newest file, or NULL */
+	const char *last_remote;         /* this node's last upload, or NULL */
 	struct file *files;             /* sorted by name */
 	size_t count, capacity;
 	unsigned char *bytes;           /* STORE_BYTES_MAX */
@@ -109,6 +109,30 @@ static int read_dir(struct shipper *s, struct err *e)
 }
 
 /* ---- how much the destination already has ---- */
+
+/* The dates in the names are out of order after a clock was set back. Resending
+ * the wrong file would renew its modification time and postpone its expiry. */
+const char *changelog_upload_last_written(const struct store_list *remote,
+                                          const char *node)
+{
+	const struct store_item *last = NULL;
+	uint64_t revision = 0;
+	struct name n;
+
+	for (size_t i = 0; i < remote->count; i++) {
+		const struct store_item *it = &remote->items[i];
+
+		if (!capture_is_own(node, it->name) ||
+		    !name_parse_changelog(it->name, &n))
+			continue;
+		if (last == NULL || it->mtime > last->mtime ||
+		    (it->mtime == last->mtime && n.revision >= revision)) {
+			last = it;
+			revision = n.revision;
+		}
+	}
+	return last != NULL ? last->name : NULL;
+}
 
 /* Check that the remote file is an upload of the local one, and not another
  * daemon's file with the same name: compare the random chain ID and the time in
@@ -322,9 +346,7 @@ static int open_all(struct shipper *s, struct err *e)
 	if (destination_open(&s->to, s->task->dest, dir, NULL, e) < 0 ||
 	    store_list(s->to, &s->remote, e) < 0)
 		return -1;
-	for (size_t i = 0; i < s->remote.count; i++)
-		if (capture_is_own(s->node, s->remote.items[i].name))
-			s->last_remote = s->remote.items[i].name;
+	s->last_remote = changelog_upload_last_written(&s->remote, s->node);
 	return 0;
 }
 

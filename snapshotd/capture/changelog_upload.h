@@ -7,6 +7,7 @@
 #ifndef SNAPSHOTD_CHANGELOG_UPLOAD_H
 #define SNAPSHOTD_CHANGELOG_UPLOAD_H
 
+#include "backup/store/store.h"
 #include "snapshotd/capture/capture.h"
 
 /* The state of the process, in memory shared with the daemon. Times are on the
@@ -26,6 +27,10 @@ struct changelog_upload_task {
 
 /* Return the interval between uploads to this destination. */
 int64_t changelog_upload_every_ms(const struct destination *p);
+/* Return the name of the change log that `node` last wrote to in a destination,
+ * or NULL. Its last block may not be durable. The name is part of `remote`. */
+const char *changelog_upload_last_written(const struct store_list *remote,
+                                          const char *node);
 /* Upload until an error occurs. When stopped, upload once more and return. */
 void changelog_upload_run(const struct changelog_upload_task *task,
                           struct child_result *out);
