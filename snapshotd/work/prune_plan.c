@@ -84,11 +84,51 @@ int prune_plan_make(struct prune_plan *out, const struct prune_plan_input *in,
 	                      &out->sum, e);
 }
 
-_Bool prune_plan_keeps(const struct prune_plan *plan, const char *name)
+/* Has the node of `en` stored a later verified snapshot of its timeline? */
+static _Bool is_superseded(const struct catalog *stored,
+                           const struct catalog_entry *en)
 {
-	for (size_t i = 0; i < plan->count; i++)
-		if (strcmp(plan->entries[i].name, name) == 0)
-			return plan->entries[i].keep;
+	for (size_t i = 0; i < stored->count; i++) {
+		const struct catalog_entry *copy = &stored->entries[i];
+
+		if (copy->verdict == VERDICT_VERIFIED &&
+		    timeline_is_set(copy->timeline) &&
+		    timeline_is_same(copy->timeline, en->timeline) &&
+		    copy->revision > en->revision)
+			return 1;
+	}
+	return 0;
+}
+
+/* Is `revision` older than all snapshots that the count or the age keeps? One
+ * that was stored before its date only seems recent, due to a fast clock. */
+static _Bool precedes_recent(const struct prune_plan *plan, uint64_t revision)
+{
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct retention_entry *r = &plan->entries[i];
+
+		if (r->is_recent && r->revision <= revision &&
+		    !recency_is_future(r->time, r->stored))
+			return 0;
+	}
+	return 1;
+}
+
+/* A misdated copy expires together with the snapshots that show its true age.
+ * Later plans lack those and would keep it, so revisions decide instead. */
+_Bool prune_plan_wants_copy(const struct prune_plan *plan,
+                            const struct catalog *stored,
+                            const struct catalog_entry *en)
+{
+	for (size_t i = 0; i < plan->count; i++) {
+		const struct retention_entry *r = &plan->entries[i];
+
+		if (strcmp(r->name, en->name) != 0)
+			continue;
+		if (r->is_doubtful && is_superseded(stored, en))
+			return !precedes_recent(plan, en->revision);
+		return r->keep;
+	}
 	return 0;
 }
 

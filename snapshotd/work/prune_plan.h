@@ -36,7 +36,11 @@ const char *prune_plan_exemption(const struct settings *s,
 /* The plan borrows the catalogs. Call prune_plan_clear() even on failure. */
 int prune_plan_make(struct prune_plan *out, const struct prune_plan_input *in,
                     struct err *e) MUST_USE;
-_Bool prune_plan_keeps(const struct prune_plan *plan, const char *name);
+/* Return true if the local snapshot `en`, which the destination's listing
+ * `stored` lacks, should be uploaded. The plan must cover both. */
+_Bool prune_plan_wants_copy(const struct prune_plan *plan,
+                            const struct catalog *stored,
+                            const struct catalog_entry *en);
 /* Delete the snapshots that the plan does not keep, oldest first, and add their
  * number to `*removed`. Continues after an error that concerns only one file,
  * and returns the first. */

@@ -252,7 +252,7 @@ static int copy_missing(struct upload *w, struct err *e)
 		const struct catalog_entry *en = &w->local.entries[i];
 
 		if (find(&w->remote, en->name) != NULL ||
-		    !prune_plan_keeps(&w->plan, en->name))
+		    !prune_plan_wants_copy(&w->plan, &w->remote, en))
 			continue;
 		if (copy(w, en, &one) == 0)
 			continue;

@@ -271,6 +271,12 @@ static void decide(struct retention_entry *r, _Bool keep, const char *reason)
 	(void)snprintf(r->reason, sizeof(r->reason), "%s", reason);
 }
 
+static void keep_in_doubt(struct retention_entry *r, const char *reason)
+{
+	decide(r, 1, reason);
+	r->is_doubtful = 1;
+}
+
 /* Mark a snapshot for deletion, with a reason such as "older than 72h and
  * beyond the 6 newest". */
 static void mark_expired(const struct series *l, struct retention_entry *r)
@@ -323,6 +329,7 @@ static void plan_entry(const struct series *l, struct retention_entry *r)
 
 	r->is_recent = counts(r, l->now) &&
 	               l->v[newer_than(l, taken(r))].is_recent;
+	r->is_doubtful = 0;
 	r->report = !r->foreign && (is_suspect(r) || is_future(r, l->now));
 	if (r->foreign) {
 		decide(r, 1, "not created by Lifeboat");
@@ -332,6 +339,7 @@ static void plan_entry(const struct series *l, struct retention_entry *r)
 		decide(r, 1, r->spared);
 	} else if (is_future(r, l->now)) {
 		decide(r, 1, "dated in the future");
+		r->is_doubtful = retention_has_rules(l->rules);
 	} else if (!retention_has_rules(l->rules)) {
 		decide(r, 1, "no retention rule is set");
 	} else if (r->verdict != VERDICT_VERIFIED) {
@@ -388,8 +396,8 @@ static int by_revision(const void *a, const void *b)
 static void keep_disputed(struct retention_entry *r)
 {
 	if (!r->keep)
-		decide(r, 1, "its date and revision disagree with another "
-		       "snapshot; check the clocks");
+		keep_in_doubt(r, "its date and revision disagree with another "
+		              "snapshot; check the clocks");
 }
 
 /* Revisions show the true order. `order` has room for `n` entries. */
@@ -469,8 +477,8 @@ static int allow_for_clocks(struct retention_entry *v, size_t n,
 	rc = plan_by_date(other, n, r, now, e);
 	for (size_t i = 0; rc == 0 && i < n; i++)
 		if (other[i].keep && !v[i].keep)
-			decide(&v[i], 1, "not expired by the times of the "
-			       "uploads");
+			keep_in_doubt(&v[i], "not expired by the times of the "
+			              "uploads");
 out:
 	free(order);
 	free(other);

@@ -28,6 +28,9 @@ struct cluster {
 
 static struct catalog_entry files[FILES_MAX];
 static struct catalog bucket = { .entries = files };
+/* All snapshots of node 1, in their true order. */
+static struct catalog_entry originals[FILES_MAX];
+static size_t original_count;
 static struct retention_rules rules;
 static int64_t now;
 static _Bool is_lost;
@@ -35,7 +38,7 @@ static _Bool is_lost;
 static int setup(void **state)
 {
 	(void)state;
-	bucket.count = 0;
+	bucket.count = original_count = 0;
 	now = START;
 	rules = (struct retention_rules){
 		.age_ms = 3 * DAY * 1000, .at_least = 3,
@@ -64,6 +67,16 @@ static void prune(struct catalog_entry *own)
 	prune_plan_clear(&plan);
 }
 
+static void insert(struct catalog *list, const struct catalog_entry *en)
+{
+	size_t at = list->count++;
+
+	assert_true(at < FILES_MAX);
+	for (; at > 0 && list->entries[at - 1].taken > en->taken; at--)
+		list->entries[at] = list->entries[at - 1];
+	list->entries[at] = *en;
+}
+
 /* All clusters have the same etcd cluster ID, and `mtime` is the true time. */
 static void take(struct cluster *c, unsigned node)
 {
@@ -76,14 +89,12 @@ static void take(struct cluster *c, unsigned node)
 		.revision = c->revision, .raft_index = c->revision + 9,
 		.keys = c->revision,
 	};
-	size_t at = bucket.count++;
 
-	assert_true(at < FILES_MAX);
 	(void)snprintf(en.node, sizeof(en.node), "m%u", node);
 	name_make(en.name, en.taken, en.node, en.revision);
-	for (; at > 0 && files[at - 1].taken > en.taken; at--)
-		files[at] = files[at - 1];
-	files[at] = en;
+	insert(&bucket, &en);
+	if (node == 1)
+		originals[original_count++] = en;
 	c->revision += 10;
 	prune(&en);
 }
@@ -297,6 +308,73 @@ static void last_node_prunes_alone_but_not_after_a_jump(void **state)
 	assert_int_equal(bucket.count, 7);
 }
 
+/* Count the snapshots that node 1 would upload, if it still had them all. */
+static size_t count_uploads(void)
+{
+	static struct catalog_entry merged[FILES_MAX];
+	const struct settings s = { .interval_hours = 12 };
+	const struct catalog local = { &originals[original_count - 1], 1 };
+	struct catalog expected = { merged, bucket.count };
+	const struct prune_plan_input in = {
+		.settings = &s, .rules = &rules, .list = &expected,
+		.local = &local, .now = local.entries->taken + 60,
+	};
+	struct prune_plan plan;
+	struct err e = ERR_INIT;
+	size_t n = 0;
+
+	memcpy(merged, files, sizeof(files));
+	for (size_t i = 0; i < original_count; i++) {
+		originals[i].mtime = originals[i].taken;
+		if (catalog_find(&bucket, originals[i].name) == NULL)
+			insert(&expected, &originals[i]);
+	}
+	assert_int_equal(prune_plan_make(&plan, &in, &e), 0);
+	for (size_t i = 0; i < original_count; i++)
+		n += catalog_find(&bucket, originals[i].name) == NULL &&
+		     prune_plan_wants_copy(&plan, &bucket, &originals[i]);
+	prune_plan_clear(&plan);
+	return n;
+}
+
+static void pruned_copies_are_not_uploaded_again(void **state)
+{
+	const int64_t skews[] = { -400 * DAY, 400 * DAY, -100 * HOUR,
+	                          100 * HOUR };
+
+	for (size_t i = 0; i < 4; i++) {
+		struct cluster c = { .series = 10, .revision = 90000 };
+
+		(void)setup(state);
+		rules.age_ms = 42 * HOUR * 1000;
+		for (int round = 0; round < 20; round++) {
+			c.skew_s[1] = round >= 3 && round < 6 ? skews[i] : 0;
+			run_rounds(&c, 1);
+			assert_int_equal(count_uploads(), 0);
+		}
+	}
+}
+
+static void misdated_copies_are_replaced_until_they_expire(void **state)
+{
+	struct cluster c = { .series = 10, .revision = 90000 };
+
+	(void)state;
+	rules.age_ms = 42 * HOUR * 1000;
+	run_rounds(&c, 6);
+	c.skew_s[1] = -400 * DAY;
+	run_rounds(&c, 1);
+	c.skew_s[1] = 0;
+	run_rounds(&c, 1);
+	memmove(files, files + 1, --bucket.count * sizeof(files[0]));
+	assert_int_equal(count_uploads(), 1);
+	/* An empty destination also gets those dated in the future. */
+	c.skew_s[1] = -400 * DAY;
+	run_rounds(&c, 1);
+	bucket.count = 0;
+	assert_int_equal(count_uploads(), original_count);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, setup)
@@ -310,6 +388,8 @@ int main(void)
 		TEST(a_wrong_clock_neither_adds_nor_keeps_rounds),
 		TEST(a_lone_snapshot_does_not_end_its_day),
 		TEST(last_node_prunes_alone_but_not_after_a_jump),
+		TEST(pruned_copies_are_not_uploaded_again),
+		TEST(misdated_copies_are_replaced_until_they_expire),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
