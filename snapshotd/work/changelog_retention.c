@@ -3,6 +3,7 @@
 
 #include <stdlib.h>
 
+#include "backup/catalog/recency.h"
 #include "backup/changelog/changelog_index.h"
 
 /* Never delete a file that was modified this recently. The file being written
@@ -281,13 +282,36 @@ static int64_t end_of(const struct expiry *x,
 
 /* Return the latest time that the change log `en` can reach. In S3, the listed
  * modification time may be that of the first upload of a growing file. So in a
- * destination, also use the start time in the file's name. */
+ * destination, also use the start time in the file's name. Do the same if the
+ * clock was set back while the file was open. */
 static int64_t reach_of(const struct expiry *x, const struct catalog_entry *en,
                         const struct name *n)
 {
 	const int64_t full = n->time + CHANGELOG_RETENTION_FILE_S + WRITTEN_S;
 
+	if (recency_is_future(n->time, en->mtime))
+		return full;
 	return x->scope->local != NULL && full > en->mtime ? full : en->mtime;
+}
+
+/* In the snapshot directory, a slow clock also sets the modification times.
+ * Return true if the log begins at a higher revision than a snapshot that is
+ * dated from `end` on. The log is then newer than its times claim. */
+static _Bool is_backdated(const struct expiry *x,
+                          const struct changelog_format_head *head, int64_t end)
+{
+	const struct catalog *list = x->scope->list;
+
+	for (size_t i = 0; x->scope->local == NULL && i < list->count; i++) {
+		const struct catalog_entry *en = &list->entries[i];
+
+		if (catalog_is_usable(en) && timeline_is_set(en->timeline) &&
+		    timeline_is_same(en->timeline, head->timeline) &&
+		    en->revision < head->after && en->taken >= end &&
+		    !recency_is_future(en->taken, x->plan->now))
+			return 1;
+	}
+	return 0;
 }
 
 static _Bool has_expired(const struct expiry *x, const struct catalog_entry *en)
@@ -305,8 +329,12 @@ static _Bool has_expired(const struct expiry *x, const struct catalog_entry *en)
 	if (s->local != NULL && catalog_find(s->local, en->name) != NULL)
 		return 0;
 	if (store_stat(x->store, en->name, &it, &why) == 0 &&
-	    changelog_index_head(x->store, &it, &head, &why) == 0)
-		return reach_of(x, en, &n) < end_of(x, &head);
+	    changelog_index_head(x->store, &it, &head, &why) == 0) {
+		const int64_t end = end_of(x, &head);
+
+		return reach_of(x, en, &n) < end &&
+		       !is_backdated(x, &head, end);
+	}
 	/* Without its header, the file is kept unless it can have only one
 	 * owner. Listings and `verify` report the error. */
 	return why.kind == ERR_CORRUPT && s->local == NULL &&

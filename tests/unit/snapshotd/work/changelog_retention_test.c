@@ -3,9 +3,14 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <cmocka.h>
 
+#include "backup/archive/name.h"
+#include "backup/changelog/changelog_format.h"
+#include "backup/store/local_store.h"
 #include "snapshotd/work/changelog_retention.h"
+#include "tests/unit/support/tempdir.h"
 
 enum { NOW = 1000000, H = 3600, GAP = 24 * H };
 
@@ -92,6 +97,68 @@ static void keeps_all_without_a_snapshot(void **state)
 	assert_true(end(&plan, H, GAP) == INT64_MIN);
 }
 
+static struct catalog_entry snapshot(int64_t ago, uint64_t revision)
+{
+	struct catalog_entry en = {
+		.kind = CATALOG_ARCHIVE, .ours = 1, .verdict = VERDICT_VERIFIED,
+		.cluster_id = 7, .history = 7, .timeline = { 1, 1 },
+		.taken = NOW - ago, .mtime = NOW - ago, .revision = revision,
+	};
+
+	name_make(en.name, en.taken, "m", revision);
+	return en;
+}
+
+/* Prune a snapshot directory whose window starts from revision 200, 30 hours
+ * ago. Return true if a log with these times and this start is deleted. */
+static _Bool is_pruned(int64_t begun_ago, int64_t written_ago, uint64_t after)
+{
+	struct catalog_entry all[] = {
+		{ .kind = CATALOG_HELPER, .mtime = NOW - written_ago },
+		snapshot(42 * H, 100), snapshot(30 * H, 200), snapshot(0, 300),
+	};
+	const struct settings s = {
+		.interval_hours = 12, .changes_ms = 24 * H * 1000,
+	};
+	const struct prune_plan_input in = {
+		.settings = &s, .trusts_clock = 1,
+		.rules = &(struct retention_rules){ .count = 3 },
+		.list = &(struct catalog){ all, 4 }, .now = NOW,
+	};
+	unsigned char head[CHANGELOG_FORMAT_HEAD];
+	const struct store_bytes bytes = { .data = head, .len = sizeof(head) };
+	struct err e = ERR_INIT;
+	struct prune_plan plan;
+	struct store *dir;
+	uint64_t n = 0;
+
+	name_make(all->name, NOW - begun_ago, "m", after + 1);
+	(void)sprintf(all->name + name_stem(all->name), NAME_CHANGES);
+	changelog_format_put_head(&(struct changelog_format_head){
+		.cluster_id = 7, .chain = 1, .after = after,
+		.timeline = { 1, 1 },
+	}, head);
+	assert_int_equal(local_store_open(&dir, tempdir, &e), 0);
+	assert_int_equal(store_append(dir, all->name, &bytes, &e), 0);
+	assert_int_equal(prune_plan_make(&plan, &in, &e), 0);
+	assert_int_equal(changelog_retention_remove(&s, dir, &plan, &n, &e), 0);
+	prune_plan_clear(&plan);
+	store_close(dir);
+	return n > 0;
+}
+
+static void slow_clock_does_not_expire_logs(void **state)
+{
+	(void)state;
+	assert_false(is_pruned(201 * H, 200 * H, 250));
+	assert_true(is_pruned(201 * H, 200 * H, 150));
+	/* The clock was set back while the file was open. */
+	assert_false(is_pruned(30 * H + 60, 200 * H, 190));
+	assert_true(is_pruned(40 * H, 200 * H, 110));
+	/* An idle etcd stays at one revision. */
+	assert_true(is_pruned(36 * H, 35 * H, 200));
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -100,6 +167,8 @@ int main(void)
 			exempt_snapshot_does_not_keep_change_log),
 		cmocka_unit_test(outage_does_not_shorten_the_window),
 		cmocka_unit_test(keeps_all_without_a_snapshot),
+		cmocka_unit_test_setup_teardown(slow_clock_does_not_expire_logs,
+		                                tempdir_make, tempdir_remove),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
