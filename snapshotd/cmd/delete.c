@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "backup/archive/name.h"
+#include "backup/catalog/timeline_lineage.h"
 #include "backup/changelog/recovery_loss.h"
 #include "backup/retention/prune_scope.h"
 #include "snapshotd/conf/destinations.h"
@@ -108,6 +109,17 @@ static int choose(struct deletion *d, const char *arg, struct err *e)
 	return 0;
 }
 
+/* On a workstation, no local snapshot selects one of several cluster IDs. The
+ * timelines before a restore or a rebuild are still known to have ended. */
+static _Bool is_current(const struct prune_scope *s, size_t i)
+{
+	const struct timelines_one *one = s->timelines.items[i].timeline;
+
+	if (s->history == 0 && one != NULL)
+		return !timeline_lineage_has_successor(&s->timelines, one);
+	return prune_scope_exemption(s, i) == NULL;
+}
+
 /* Are all verified snapshots chosen, or all those of this timeline? */
 static _Bool takes_last(const struct deletion *d, _Bool own_only)
 {
@@ -118,7 +130,7 @@ static _Bool takes_last(const struct deletion *d, _Bool own_only)
 	                            en)) != NULL) {
 		const size_t i = (size_t)(en - d->repo.list.entries);
 
-		if (own_only && prune_scope_exemption(&d->scope, i) != NULL)
+		if (own_only && !is_current(&d->scope, i))
 			continue;
 		if (!d->chosen[i])
 			return 0;

@@ -39,6 +39,12 @@ class Commands:
         for node in nodes:
             self.deployment.reinstall(self.deployment.node(node))
 
+    def lose_all(self, token, *names):
+        """Replace all nodes with empty ones.  A new token gives etcd a new cluster ID."""
+        self.deployment.token = token
+        for node, name in zip(list(self.deployment.nodes), names, strict=True):
+            self.deployment.reinstall(node, name)
+
     def join(self, node):
         self.deployment.join(self.deployment.node(node))
 
