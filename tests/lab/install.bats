@@ -25,9 +25,9 @@ setup() {
 	cd "$BATS_FILE_TMPDIR" || return 1
 	export AWS_ENDPOINT_URL=https://192.168.0.10:9000 AWS_CA_BUNDLE=ca.pem \
 		AWS_SHARED_CREDENTIALS_FILE="bucket's keys"
-	config=/etc/lifeboat/snapshotd.yml url=s3://backups/prod
+	config=/etc/lifeboat/snapshotd.yml bucket_url=s3://backups/prod
 	install=(daemon install --ssh 'm1,m2')
-	everything=("${install[@]}" --destination "$url" --generate-key backup.key)
+	everything=("${install[@]}" --destination "$bucket_url" --generate-key backup.key)
 }
 
 etcd_directory() (
@@ -79,7 +79,7 @@ state() { for host in m1 m2; do files $host; pid $host; done; }
 	[[ $output == *m2*masked*'no host was changed'* ]]
 	on m2 systemctl unmask lifeboat-snapshotd
 	AWS_ACCESS_KEY_ID=known AWS_SECRET_ACCESS_KEY=wrong expect 1 "${everything[@]}"
-	[[ $output == *"cannot copy to destination '$url'"* && $output != */proc/* ]]
+	[[ $output == *"cannot copy to destination '$bucket_url'"* && $output != */proc/* ]]
 	[ "$(state)" = "$before" ]
 	[ ! -e backup.key ]
 }
@@ -91,8 +91,8 @@ state() { for host in m1 m2; do files $host; pid $host; done; }
 	run -0 eval "${command/cp1,cp2,cp3/m1,m2}"
 	echo "$output" >&2
 	rebuild=${lines[-1]}
-	[[ $rebuild == *" restore rebuild $url --identity $PWD/backup.key --ssh m1,m2" ]]
-	run -0 lifeboat snapshot list --destination $url --quiet
+	[[ $rebuild == *" restore rebuild $bucket_url --identity $PWD/backup.key --ssh m1,m2" ]]
+	run -0 lifeboat snapshot list --destination $bucket_url --quiet
 	[[ $output == *-m1-*.age* && $output == *-m2-*.age* ]]
 
 	on m1 'grep -rq -e --recipients /var/log/sudo-io'
@@ -109,7 +109,7 @@ state() { for host in m1 m2; do files $host; pid $host; done; }
 @test "the same command restarts nothing" {
 	before=$(state; cat backup.key)
 	expect 0 "${everything[@]}"
-	on m1 lifeboat daemon install --destination $url
+	on m1 lifeboat daemon install --destination $bucket_url
 	[ "$(state; cat backup.key)" = "$before" ]
 }
 
@@ -154,7 +154,7 @@ state() { for host in m1 m2; do files $host; pid $host; done; }
 		run -0 on m1 "printf 'r\\0' >request
 			time lifeboat daemon install --request --dir $dir <request"
 		echo "$output" >&2
-		[[ $output == *"copied "*"-m1-"*" to $url"* ]]
+		[[ $output == *"copied "*"-m1-"*" to $bucket_url"* ]]
 		on m1 lifeboat status
 	done
 	expect 4 "${install[@]}"
