@@ -196,8 +196,8 @@ static int start(struct install_host *in, struct err *e)
 	struct systemctl_state now;
 
 	in->verify.started_ns = clock_wall_ns();
-	if (systemctl_reload_units(e) < 0 ||
-	    systemctl_run(relink ? "reenable" : "enable", e) < 0 ||
+	/* Enabling also makes systemd read the unit files again. */
+	if (systemctl_run(relink ? "reenable" : "enable", e) < 0 ||
 	    systemctl_run(in->restarts ? "restart" : "reload", e) < 0 ||
 	    systemctl_state(&now, e) < 0)
 		return -1;

@@ -92,7 +92,7 @@ state() { for host in m1 m2; do files $host; pid $host; done; }
 	echo "$output" >&2
 	rebuild=${lines[-1]}
 	[[ $rebuild == *" restore rebuild $bucket_url --identity $PWD/backup.key --ssh m1,m2" ]]
-	run -0 lifeboat snapshot list --destination $bucket_url --quiet
+	run -0 lifeboat snapshot list --destination "$bucket_url" --quiet
 	[[ $output == *-m1-*.age* && $output == *-m2-*.age* ]]
 
 	on m1 'grep -rq -e --recipients /var/log/sudo-io'
@@ -109,7 +109,7 @@ state() { for host in m1 m2; do files $host; pid $host; done; }
 @test "the same command restarts nothing" {
 	before=$(state; cat backup.key)
 	expect 0 "${everything[@]}"
-	on m1 lifeboat daemon install --destination $bucket_url
+	on m1 lifeboat daemon install --destination "$bucket_url"
 	[ "$(state; cat backup.key)" = "$before" ]
 }
 
