@@ -294,9 +294,7 @@ void recovery_clear(struct recovery *r)
 		free(r->of[i].traces);
 	free(r->of);
 	nodes_clear(&r->before);
-	verify_clear(&r->report);
-	if (r->file >= 0)
-		(void)close(r->file);
+	recovery_source_close(r);
 	unmanaged_close(&r->unmanaged);
 	session_close(&r->session);
 }

@@ -104,7 +104,11 @@ struct recovery {
 	struct backup_ref ref;          /* the command's argument */
 	struct snapshot_file from;      /* the snapshot that was opened last */
 	int file;                       /* the verified plaintext, or -1 */
-	char path[40];                  /* opens `file`; not for messages */
+	/* After a replay, `file` is a raw database without a digest, and this
+	 * is its compressed copy with the cluster state.  Otherwise -1. */
+	int archive;
+	char path[40];                  /* opens `archive`, or else `file`; not
+	                                 * for messages */
 	struct verify_report report;    /* of `file` */
 	_Bool own_data;                 /* taken from the members */
 	_Bool compared_files;           /* chosen by a copy of their files */
@@ -119,7 +123,7 @@ struct recovery {
 };
 #define RECOVERY_INIT { \
 	.session = SESSION_INIT, .report = VERIFY_REPORT_INIT, \
-	.file = -1, .before = NODES_INIT }
+	.file = -1, .archive = -1, .before = NODES_INIT }
 
 /* ---- recovery.c ---- */
 
@@ -165,6 +169,7 @@ int recovery_source_find(struct recovery *r, const char *arg,
 int recovery_source_open(struct recovery *r, struct pitr target,
                          struct err *e) MUST_USE;
 int recovery_source_open_file(struct recovery *r, struct err *e) MUST_USE;
+void recovery_source_close(struct recovery *r);
 /* Record the damage of one of the cluster's snapshots, or for NULL withdraw the
  * record.  A failure is a warning. */
 void recovery_source_mark(const struct recovery *r,
@@ -202,6 +207,8 @@ int recovery_keys_check(const struct recovery *r, int fd,
 
 /* Install the cluster's images and files on empty hosts. */
 int recovery_stage_new_hosts(struct recovery *r, struct err *e) MUST_USE;
+/* Begin the command that checks the upload of r->path and restores it. */
+void recovery_stage_command(const struct recovery *r, struct strvec *out);
 /* Build the new data next to the old on every etcd host. */
 int recovery_stage(struct recovery *r, struct err *e) MUST_USE;
 /* Remove staged data, or keep it until `restore cleanup` if it was ever swapped

@@ -68,13 +68,15 @@ int recovery_source_find(struct recovery *r, const char *arg, struct err *e)
 
 /* ---- opening a backup ---- */
 
-static void close_source(struct recovery *r)
+void recovery_source_close(struct recovery *r)
 {
 	verify_clear(&r->report);
 	r->report = (struct verify_report)VERIFY_REPORT_INIT;
 	if (r->file >= 0)
 		(void)close(r->file);
-	r->file = -1;
+	if (r->archive >= 0)
+		(void)close(r->archive);
+	r->file = r->archive = -1;
 }
 
 static void report_choice(const struct recovery *r)
@@ -121,9 +123,11 @@ static int verify(struct recovery *r, const char *label, struct err *e)
 	const struct verify_options o = {
 		.spill_dir = tempfile_dir(),
 		.stop = r->session.fleet.options.stop,
+		.is_replayed = r->archive >= 0,
 	};
 
-	(void)snprintf(r->path, sizeof(r->path), "/proc/self/fd/%d", r->file);
+	(void)snprintf(r->path, sizeof(r->path), "/proc/self/fd/%d",
+	               o.is_replayed ? r->archive : r->file);
 	if (verify_file(r->file, &o, &r->report, e) < 0)
 		return err_wrap(e, "'%s'", label);
 	if (!r->report.ok)
@@ -138,14 +142,14 @@ static int verify(struct recovery *r, const char *label, struct err *e)
 
 int recovery_source_open_file(struct recovery *r, struct err *e)
 {
-	close_source(r);
+	recovery_source_close(r);
 	report_choice(r);
 	if (snapshot_file_open(&r->from, r->identity, &r->file, e) == 0 &&
 	    verify(r, r->from.label, e) == 0)
 		return 0;
 	if (verify_record_damage(&r->report, NULL) != NULL)
 		recovery_source_mark(r, &r->from, e->text);
-	close_source(r);
+	recovery_source_close(r);
 	return -1;
 }
 
@@ -182,11 +186,14 @@ static _Bool tries_another(const struct recovery *r, const struct err *why)
 
 int recovery_source_open(struct recovery *r, struct pitr target, struct err *e)
 {
-	target.whole = target.skips_download = 1;
-	close_source(r);
+	target.skips_download = 1;
+	target.out_archive = &r->archive;
+	recovery_source_close(r);
 	for (;;) {
-		if (search(r, &target, e) < 0)
+		if (search(r, &target, e) < 0) {
+			recovery_source_close(r);
 			return -1;
+		}
 		if (r->file >= 0)
 			break;
 		if (recovery_source_open_file(r, e) == 0)
@@ -198,7 +205,7 @@ int recovery_source_open(struct recovery *r, struct pitr target, struct err *e)
 	reporter_change(&r->session.events, NULL, "change log", "replayed");
 	if (verify(r, r->ref.text, e) == 0)
 		return 0;
-	close_source(r);
+	recovery_source_close(r);
 	return -1;
 }
 

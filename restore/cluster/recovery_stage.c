@@ -42,15 +42,24 @@ static int check_free_space(const struct recovery *r, struct fleet_host *h,
 
 /* ---- building ---- */
 
+void recovery_stage_command(const struct recovery *r, struct strvec *out)
+{
+	strvec_add(out, "data-dir");
+	strvec_add(out, "/stage/file");
+	strvec_add(out, "--json");
+	strvec_add(out, "--status-hash=%" PRIu32, r->status_hash);
+	/* This accepts the missing digest.  The status hash still applies. */
+	if (r->archive >= 0)
+		strvec_add(out, "--skip-hash-check");
+}
+
 static void add_args(const struct staging *j, const struct recovery_host *own,
                      struct strvec *out)
 {
 	const struct etcd_paths *m = &own->etcd.is;
 	const char *id = j->r->id;
 
-	strvec_add(out, "data-dir");
-	strvec_add(out, "/stage/file");
-	strvec_add(out, "--json");
+	recovery_stage_command(j->r, out);
 	strvec_add(out, "--data-dir=" AGENT_ROOT "%s/lifeboat-restore/%s/new",
 	           m->data, id);
 	if (m->wal[0] != '\0')
@@ -64,7 +73,6 @@ static void add_args(const struct staging *j, const struct recovery_host *own,
 	strvec_add(out, "--bump-revision=%" PRIu64, j->bump);
 	strvec_add(out, "--mark-compacted");
 	strvec_add(out, "--clear-alarms");
-	strvec_add(out, "--status-hash=%" PRIu32, j->r->status_hash);
 	if (own->etcd.version[0] != '\0')
 		strvec_add(out, "--server-version=%s", own->etcd.version);
 	if (strchr(own->etcd.user, ':') != NULL)

@@ -19,7 +19,7 @@
 /* ---- the snapshot ---- */
 
 /* Read the members from the database, and extract it first if `fd` is an
- * archive.  A replayed change log gives an archive without a manifest. */
+ * archive. */
 static int read_members(const struct recovery *r, int fd, struct buf *out,
                         struct err *e)
 {

@@ -104,26 +104,27 @@ static int create(struct drill *j, struct err *e)
 static int build(struct drill *j, struct err *e)
 {
 	struct progress bar;
-	char version[40];
-	const char *args[] = {
-		"data-dir", "/stage/file", "--json",
-		"--data-dir=" DIRECTORY "/data", "--name=drill",
-		"--initial-advertise-peer-urls=" PEERS,
-		"--initial-cluster=drill=" PEERS,
-		j->etcd.version[0] != '\0' ? version : NULL, NULL,
-	};
-	const struct agent o = {
-		.program = "lifeboat-restore", .file = j->r.path, .args = args,
+	struct strvec args = STRVEC_INIT;
+	struct agent o = {
+		.program = "lifeboat-restore", .file = j->r.path,
 		.volumes_of = j->name, .bar = &bar,
 	};
 	struct json *result = NULL;
 	int64_t begun = clock_monotonic_ms();
 	int rc;
 
+	recovery_stage_command(&j->r, &args);
+	strvec_add(&args, "--data-dir=" DIRECTORY "/data");
+	strvec_add(&args, "--name=drill");
+	strvec_add(&args, "--initial-advertise-peer-urls=" PEERS);
+	strvec_add(&args, "--initial-cluster=drill=" PEERS);
+	if (j->etcd.version[0] != '\0')
+		strvec_add(&args, "--server-version=%s", j->etcd.version);
+	o.args = (const char *const *)args.list;
+	rc = strvec_check(&args, e);
 	progress_start_brief(&bar, 2, "send", 0, 0);
-	(void)snprintf(version, sizeof(version), "--server-version=%s",
-	               j->etcd.version);
-	rc = agent_ask(j->h, &o, &result, e);
+	if (rc == 0)
+		rc = agent_ask(j->h, &o, &result, e);
 	progress_end(&bar);
 	if (rc == 0 &&
 	    (json_get_u64(result, "revision", &j->want.revision, e) < 0 ||
@@ -131,6 +132,7 @@ static int build(struct drill *j, struct err *e)
 		rc = agent_bad_response(j->h, e);
 	j->built_ms = clock_monotonic_ms() - begun;
 	json_free(result);
+	strvec_clear(&args);
 	return rc;
 }
 

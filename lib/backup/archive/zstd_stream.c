@@ -88,7 +88,7 @@ int zstd_stream_out_new(struct zstd_stream_out **out, int level,
 	    set_window(f, level, e) < 0)
 		goto fail;
 	if (workers > 0 && zstd_has_threads() &&
-	    (set(f, ZSTD_c_nbWorkers, 1, e) < 0 ||
+	    (set(f, ZSTD_c_nbWorkers, (int)workers, e) < 0 ||
 	     set(f, ZSTD_c_jobSize, JOB_SIZE, e) < 0))
 		goto fail;
 	*out = f;

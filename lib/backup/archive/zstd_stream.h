@@ -25,7 +25,7 @@ struct zstd_stream_in;
 typedef int (*zstd_stream_put)(void *arg, const void *data, size_t len,
                                struct err *e);
 
-/* `workers` is 0 or 1.  On success free with zstd_stream_out_free(). */
+/* `workers` may be 0.  On success free with zstd_stream_out_free(). */
 int zstd_stream_out_new(struct zstd_stream_out **out, int level,
                         unsigned workers, zstd_stream_put put, void *arg,
                         struct err *e) MUST_USE;

@@ -32,7 +32,7 @@ struct data_dir_options {
 	_Bool compact;                  /* defragment the database */
 	_Bool clear_alarms;
 	_Bool skip_hash_check;          /* accept a database without a digest */
-	/* The caller has verified the digest, and found this status hash, which
+	/* The caller has verified the data, and found this status hash, which
 	 * is much faster to check.  0: check the digest. */
 	uint32_t status_hash;
 	_Bool has_owner;

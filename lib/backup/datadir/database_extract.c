@@ -94,6 +94,9 @@ static int find_database(struct database_extract *in, _Bool skip_hash_check,
 		                "etcd was stopped when it was copied, pass "
 		                "--skip-hash-check");
 	}
+	/* A packed replay is as exact as a snapshot, unlike a member's file. */
+	if (in->checks_status_hash && in->form == FILE_TYPE_TAR_ZSTD)
+		in->has_digest = 1;
 	return 0;
 }
 

@@ -19,8 +19,9 @@ struct pitr {
 	const char *timeline;           /* as in timeline_select.h, or NULL */
 	_Bool looks_back;               /* the caller can read older revisions
 	                                 * from the snapshot itself */
-	_Bool whole;                    /* return an archive that includes the
-	                                 * snapshot's other entries */
+	/* If set, a replay adds no digest, and this receives a compressed copy
+	 * of its result (pitr_archive.h), which the caller closes. */
+	int *out_archive;
 	/* If set, and the store is listed to find the target, this receives the
 	 * highest revision of any timeline there. */
 	uint64_t *out_highest;
@@ -28,7 +29,7 @@ struct pitr {
 	 * instead of opening it. */
 	_Bool skips_download;
 	/* If set, a replay writes to this empty file instead of a temporary
-	 * one, and adds no digest.  Not for `whole`. */
+	 * one, and adds no digest. */
 	const int *into;
 };
 

@@ -1,12 +1,14 @@
-/* pitr_archive.h - copy a snapshot archive with a different database. */
+/* pitr_archive.h - pack a replayed database for sending it to the hosts. */
 #ifndef DATADIR_PITR_ARCHIVE_H
 #define DATADIR_PITR_ARCHIVE_H
 
-#include "util/base/err.h"
+#include "util/base/buf.h"
+#include "util/pack/tar_entry.h"
 
-/* Write an anonymous tar file with the contents of the snapshot `base`, but
- * with the database `db`. The caller still owns both descriptors. The manifest
- * is omitted, because it describes the original database. */
-int pitr_archive_make(int base, int db, int *out_fd, struct err *e) MUST_USE;
+/* Write an anonymous .tar.zst file with the database `db`, which is borrowed,
+ * and the cluster state in `parts`, the entries of the base snapshot by role.
+ * It has no manifest, because the snapshot's describes another database. */
+int pitr_archive_make(const struct buf parts[TAR_ENTRY_OTHER], int db,
+                      int *out_fd, struct err *e) MUST_USE;
 
 #endif

@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <unistd.h>
 
 #include "backup/changelog/recovery_faults.h"
 #include "backup/changelog/replay.h"
@@ -69,6 +68,7 @@ static int write_to(struct pitr_run *j, const struct replay_options *o, int fd,
                     struct err *e)
 {
 	const _Bool is_temporary = j->m->into == NULL;
+	const _Bool adds_digest = is_temporary && j->m->out_archive == NULL;
 	struct outfile out = OUTFILE_INIT;
 	int rc = outfile_open(&out, fd, 0, "database", e);
 
@@ -78,8 +78,8 @@ static int write_to(struct pitr_run *j, const struct replay_options *o, int fd,
 	if (rc == 0)
 		rc = database_done(j->d, e);
 	if (rc == 0)
-		rc = is_temporary ? database_rewrite_add_digest(&out, e)
-		                  : outfile_flush(&out, e);
+		rc = adds_digest ? database_rewrite_add_digest(&out, e)
+		                 : outfile_flush(&out, e);
 	outfile_close(&out);
 	return rc;
 }
@@ -98,22 +98,10 @@ static int write_database(struct pitr_run *j, const struct replay_options *o,
 		rc = err_sys(e, "cannot open the database");
 	if (rc == 0)
 		rc = write_to(j, o, t.fd, e);
+	if (rc == 0 && j->m->out_archive != NULL)
+		rc = pitr_archive_make(j->d->in.parts, t.fd, j->m->out_archive,
+		                       e);
 	return tempfile_keep(&t, rc, &j->fd, e);
-}
-
-/* Replace the result with an archive of it and the snapshot's other entries. */
-static int add_parts(struct pitr_run *j, struct err *e)
-{
-	int base, whole = -1;
-	int rc = snapshot_file_open(&j->base, j->identity, &base, e);
-
-	if (rc == 0) {
-		rc = pitr_archive_make(base, j->fd, &whole, e);
-		(void)close(base);
-	}
-	(void)close(j->fd);
-	j->fd = whole;
-	return rc;
 }
 
 int pitr_replay_run(struct pitr_run *j, struct err *e)
@@ -140,8 +128,6 @@ int pitr_replay_run(struct pitr_run *j, struct err *e)
 		rc = j->streams ? replay_subset(&o, &j->d->in.image, e)
 		                : write_database(j, &o, e);
 	free(files);
-	if (rc == 0 && j->m->whole)
-		rc = add_parts(j, e);
 	/* Copies have equal names, so compare the pointers. */
 	for (size_t i = 0; failed != NULL && i < m->changes.n_files; i++)
 		if (m->changes.files[i].name == failed) {

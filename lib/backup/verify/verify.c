@@ -96,7 +96,8 @@ static int check_block(struct run *v, const unsigned char *data, size_t len,
 {
 	size_t body = file_type_split(v->done, image_bytes, data, len, trailer);
 
-	archive_in_hash(v->in, &v->hasher, data, body);
+	if (!v->o->is_replayed)
+		archive_in_hash(v->in, &v->hasher, data, body);
 	if (!*broken && db_check_feed(&v->image, data, body, e) < 0) {
 		if (damage(v, VERIFY_PAGES, e) < 0)
 			return -1;
@@ -181,8 +182,8 @@ static int check_database(struct run *v, const struct tar_entry *p,
 	size_t len;
 	int rc;
 
-	if (db_check_open(&v->image, image_bytes, has, v->o->spill_dir, e) <
-	            0 ||
+	if (db_check_open(&v->image, image_bytes, has || v->o->is_replayed,
+	                  v->o->spill_dir, e) < 0 ||
 	    digest_thread_start_spare(&v->hasher, archive_in_threads(v->in),
 	                              e) < 0)
 		return -1;

@@ -69,6 +69,9 @@ struct verify_options {
 	const volatile sig_atomic_t *stop;
 	struct row_index *rows;         /* receives the rows of an intact
 	                                 * database; may be NULL */
+	/* The caller has just built this raw database from verified files.  It
+	 * has no digest, but is otherwise checked like a snapshot. */
+	_Bool is_replayed;
 };
 
 /* Verify the regular file `fd`. Fails only if the file is unreadable or refused

@@ -18,6 +18,7 @@
 #include "backup/datadir/revision_bump.h"
 #include "backup/datadir/snapshot_export.h"
 #include "backup/source/locator.h"
+#include "backup/verify/verify.h"
 #include "tests/unit/support/dbfile.h"
 #include "tests/unit/support/tempdir.h"
 #include "util/files/file.h"
@@ -551,6 +552,41 @@ static void reaches_exactly_the_target(void **state)
 	assert_int_equal(made.revision, 20);
 }
 
+static void a_packed_replay_is_checked_against_the_original(void **state)
+{
+	const struct verify_options o = { .spill_dir = ".", .is_replayed = 1 };
+	struct verify_report v = VERIFY_REPORT_INIT;
+	int raw = -1, archive = -1;
+	const struct pitr target = { .out_archive = &archive };
+	struct snapshot_file base;
+	char path[32];
+
+	(void)state;
+	assert_int_equal(pitr_open(&target, find("changes/latest"), NULL, note,
+	                           &base, &raw, &e), 0);
+	assert_int_equal(verify_file(raw, &o, &v, &e), 0);
+	assert_true(v.ok);
+	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", archive);
+	options.status_hash = v.sum.status_hash;
+	make(path, ERR_REFUSED, "has no trailing digest");
+	options.skip_hash_check = 1;
+	make(path, ERR_NONE, "");
+	assert_null(strstr(messages, "no digest"));
+	assert_int_equal(made.revision, 32);
+	assert_int_equal(made.hash_kv, v.hash_kv);
+	options.status_hash++;
+	make(path, ERR_CORRUPT, "status hash");
+	verify_clear(&v);
+
+	v = (struct verify_report)VERIFY_REPORT_INIT;
+	assert_int_equal(file_write_at(raw, "damage", 6, 8192), 0);
+	assert_int_equal(verify_file(raw, &o, &v, &e), 0);
+	assert_false(v.ok);
+	verify_clear(&v);
+	(void)close(raw);
+	(void)close(archive);
+}
+
 static void refuses_a_target_that_it_cannot_reach(void **state)
 {
 	(void)state;
@@ -655,6 +691,7 @@ int main(void)
 		TEST(an_export_replaces_no_file),
 		TEST(reaches_exactly_the_target),
 		TEST(refuses_a_target_that_it_cannot_reach),
+		TEST(a_packed_replay_is_checked_against_the_original),
 		TEST(a_replay_checks_its_base),
 		TEST(a_damaged_change_log_ends_the_window),
 		TEST(a_damaged_base_is_replaced_by_a_copy),

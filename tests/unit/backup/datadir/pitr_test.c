@@ -12,54 +12,32 @@
 #include <cmocka.h>
 
 #include "backup/archive/archive_in.h"
-#include "backup/archive/archive_out.h"
 #include "backup/datadir/pitr.h"
 #include "backup/datadir/pitr_archive.h"
 #include "tests/unit/support/tempdir.h"
 #include "util/base/clock.h"
 #include "util/files/file.h"
 
-enum { DB = 3 * 4096 };
+enum { DB = 777 * 4096 };
 
-static int make_base(void)
+static void packs_the_database_and_the_state(void **state)
 {
-	static char db[DB] = "old";
-	const struct tar_entry p = { .role = TAR_ENTRY_DATABASE, .size = DB,
-	                             .mode = 0600 };
-	struct atomic_file st = ATOMIC_FILE_INIT;
-	struct snapshot_writer *s = NULL;
-	struct err e = ERR_INIT;
-	int fd;
-
-	assert_int_equal(atomic_file_open(&st, tempdir, "base", 0600, &e), 0);
-	assert_int_equal(archive_out_new(&s, &st, 1, 0, &e), 0);
-	assert_int_equal(snapshot_writer_begin(s, &p, &e), 0);
-	assert_int_equal(snapshot_writer_write(s, db, DB, &e), 0);
-	assert_int_equal(snapshot_writer_end(s, &e), 0);
-	assert_int_equal(
-		snapshot_writer_whole(s, TAR_ENTRY_STATE, 0, "keys", 4, &e), 0);
-	assert_int_equal(snapshot_writer_finish(s, "{}", 2, &e), 0);
-	assert_int_equal(atomic_file_publish(&st, &e), 0);
-	snapshot_writer_free(s);
-	atomic_file_close(&st);
-	fd = open(tempdir_path("base"), O_RDONLY | O_CLOEXEC);
-	assert_true(fd >= 0);
-	return fd;
-}
-
-static void keeps_all_but_the_database(void **state)
-{
-	static char db[2 * DB + 32] = "new";
+	static char db[DB] = "new";
 	struct archive_in *a = NULL;
-	struct buf text = BUF_INIT(1 << 20);
+	struct buf text = BUF_INIT(2 * DB);
 	struct err e = ERR_INIT;
 	const struct tar_entry *p;
-	int base = make_base(), whole = -1, seen = 0;
+	struct buf parts[TAR_ENTRY_OTHER] = {
+		[TAR_ENTRY_STATE] = BUF_INIT(BUF_MAX_LINE),
+	};
+	int whole = -1, seen = 0;
 	int fd = open(tempdir, O_TMPFILE | O_RDWR | O_CLOEXEC, 0600);
 
 	(void)state;
 	assert_int_equal(file_write_at(fd, db, sizeof(db), 0), 0);
-	assert_int_equal(pitr_archive_make(base, fd, &whole, &e), 0);
+	buf_puts(&parts[TAR_ENTRY_STATE], "keys");
+	assert_int_equal(pitr_archive_make(parts, fd, &whole, &e), 0);
+	assert_in_range(lseek(whole, 0, SEEK_END), 1, DB / 10);
 	assert_int_equal(archive_in_open(&a, whole, &e), 0);
 	for (;;) {
 		assert_int_equal(archive_in_next(a, &p, &e), 0);
@@ -76,7 +54,7 @@ static void keeps_all_but_the_database(void **state)
 	assert_int_equal(seen, 2);
 	archive_in_close(a);
 	buf_close(&text);
-	(void)close(base);
+	buf_close(&parts[TAR_ENTRY_STATE]);
 	(void)close(whole);
 	(void)close(fd);
 }
@@ -101,7 +79,7 @@ static void a_relative_time_can_be_fixed(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
-		cmocka_unit_test(keeps_all_but_the_database),
+		cmocka_unit_test(packs_the_database_and_the_state),
 		cmocka_unit_test(a_relative_time_can_be_fixed),
 	};
 

@@ -255,8 +255,18 @@ static int swap(struct program *p)
 
 /* ---- building a data directory ---- */
 
-static void read_snapshot(const char *data, struct etcd_data *out)
+/* The restored etcd would misbehave without the argument. */
+static void require_argument(const struct program *p, const char *wanted)
 {
+	for (const char *const *arg = p->args; *arg != NULL; arg++)
+		if (is(*arg, wanted))
+			return;
+	world_violate("the data is built without %s", wanted);
+}
+
+static void read_snapshot(const struct program *p, struct etcd_data *out)
+{
+	const char *data = agent_uploaded(p, "/stage/file");
 	const struct verify_options o = { .spill_dir = "/tmp" };
 	struct verify_report v = VERIFY_REPORT_INIT;
 	int fd = memfd_create("snapshot", MFD_CLOEXEC);
@@ -265,20 +275,17 @@ static void read_snapshot(const char *data, struct etcd_data *out)
 	if (file_write_at(fd, data, world_length(data), 0) < 0 ||
 	    verify_file(fd, &o, &v, &e) < 0 || !v.ok)
 		world_violate("a damaged snapshot was sent to a host");
+	if (v.form == FILE_TYPE_TAR || v.form == FILE_TYPE_DB_BARE)
+		world_violate("a replayed database was sent uncompressed");
+	if (v.checks[VERIFY_DIGEST].result != MANIFEST_OK)
+		require_argument(p, "--skip-hash-check");
+	if (strtoul(option(p, "--status-hash="), NULL, 10) != v.sum.status_hash)
+		world_violate("the status hash of the snapshot is not passed");
 	out->revision = v.sum.revision;
 	out->keys = v.sum.rows.served_keys;
 	out->hash = v.hash_kv;
 	verify_clear(&v);
 	(void)close(fd);
-}
-
-/* The restored etcd would misbehave without the argument. */
-static void require_argument(const struct program *p, const char *wanted)
-{
-	for (const char *const *arg = p->args; *arg != NULL; arg++)
-		if (is(*arg, wanted))
-			return;
-	world_violate("the data is built without %s", wanted);
 }
 
 static int build_data_dir(struct program *p)
@@ -293,12 +300,10 @@ static int build_data_dir(struct program *p)
 		return fail(p, ERR_REFUSED, "the directory is not a new swap");
 	require_argument(p, "--mark-compacted");
 	require_argument(p, "--clear-alarms");
-	if (strtoull(option(p, "--status-hash="), NULL, 10) == 0)
-		world_violate("the status hash of the snapshot is not passed");
 	require_argument(p, "--server-version=3.5");
 	s->new = etcd_bootstrap(p->host, option(p, "--initial-cluster="),
 	                        option(p, "--initial-cluster-token="));
-	read_snapshot(agent_uploaded(p, "/stage/file"), &s->new);
+	read_snapshot(p, &s->new);
 	s->new.revision += strtoull(option(p, "--bump-revision="), NULL, 10);
 	s->new.hash += (troubles & STAGES_OTHER_DATA) != 0;
 	buf_printf(&p->output, "{\"revision\":\"%" PRIu64 "\",\"hash_kv\":%"
