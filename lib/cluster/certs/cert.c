@@ -171,15 +171,19 @@ static _Bool add_signer(X509 *x, X509V3_CTX *c, X509 *ca)
 	       add_extension(x, c, NID_authority_key_identifier, "keyid");
 }
 
+static _Bool set_period(X509 *x, const struct cert_spec *w)
+{
+	return ASN1_TIME_set(X509_getm_notBefore(x), (time_t)w->from) != NULL &&
+	       ASN1_TIME_set(X509_getm_notAfter(x), (time_t)w->until) != NULL;
+}
+
 static _Bool fill(X509 *x, EVP_PKEY *key, X509 *ca, const struct cert_spec *w)
 {
 	X509V3_CTX c;
 
 	X509V3_set_ctx(&c, ca == NULL ? x : ca, x, NULL, NULL, 0);
 	return X509_set_version(x, X509_VERSION_3) == 1 && set_serial(x) &&
-	       ASN1_TIME_set(X509_getm_notBefore(x), (time_t)w->from) != NULL &&
-	       ASN1_TIME_set(X509_getm_notAfter(x), (time_t)w->until) != NULL &&
-	       X509_set_pubkey(x, key) == 1 &&
+	       set_period(x, w) && X509_set_pubkey(x, key) == 1 &&
 	       add_groups(X509_get_subject_name(x), w->groups) &&
 	       add_name(X509_get_subject_name(x), "CN", w->name) &&
 	       X509_set_issuer_name(x, X509_get_subject_name(
@@ -285,7 +289,7 @@ static int check_usages(X509 *x, const struct signer *s,
 
 /* Sign the certificate and append the intermediate CAs. */
 static int sign(X509 *x, const struct signer *s, const struct cert_spec *w,
-                struct cert_pair *out, EVP_PKEY *key, struct err *e)
+                struct buf *out, struct err *e)
 {
 	/* Ed25519 has a built-in digest. */
 	const EVP_MD *md = EVP_PKEY_is_a(s->key, "ED25519") ? NULL
@@ -294,12 +298,11 @@ static int sign(X509 *x, const struct signer *s, const struct cert_spec *w,
 	if (X509_sign(x, s->key, md) <= 0)
 		return fail("sign a certificate", e);
 	if ((s->count > 0 && check_usages(x, s, w, e) < 0) ||
-	    cert_pem_print(x, &out->cert, e) < 0 ||
-	    cert_pem_print_key(key, &out->key, e) < 0)
+	    cert_pem_print(x, out, e) < 0)
 		return -1;
 	for (int i = 0; i < s->count; i++)
 		if (X509_self_signed(s->chain[i], 0) != 1 &&
-		    cert_pem_print(s->chain[i], &out->cert, e) < 0)
+		    cert_pem_print(s->chain[i], out, e) < 0)
 			return -1;
 	return 0;
 }
@@ -326,9 +329,52 @@ int cert_issue(const struct cert_spec *spec, const struct cert_pair *ca,
 	if (rc == 0 && ca == NULL && EVP_PKEY_up_ref(key) == 1)
 		s.key = key;
 	if (rc == 0)
-		rc = sign(x, &s, &w, out, key, e);
+		rc = sign(x, &s, &w, &out->cert, e);
+	if (rc == 0)
+		rc = cert_pem_print_key(key, &out->key, e);
 	X509_free(x);
 	EVP_PKEY_free(key);
+	close_signer(&s);
+	return rc;
+}
+
+static _Bool extend_hosts(X509 *x, const struct cert_spec *w)
+{
+	GENERAL_NAMES *all = X509_get_ext_d2i(x, NID_subject_alt_name, NULL,
+	                                      NULL);
+	_Bool ok = all != NULL || (all = GENERAL_NAMES_new()) != NULL;
+
+	for (size_t i = 0; ok && i < w->n_hosts; i++) {
+		GENERAL_NAME *one = a2i_GENERAL_NAME(NULL, NULL, NULL,
+			config_is_address(w->hosts[i]) ? GEN_IPADD : GEN_DNS,
+			w->hosts[i], 0);
+
+		ok = one != NULL && sk_GENERAL_NAME_push(all, one) > 0;
+		if (!ok)
+			GENERAL_NAME_free(one);
+	}
+	ok = ok && X509_add1_ext_i2d(x, NID_subject_alt_name, all, 0,
+	                             X509V3_ADD_REPLACE) == 1;
+	GENERAL_NAMES_free(all);
+	return ok;
+}
+
+int cert_renew(const struct buf *old, const struct cert_spec *spec,
+               const struct cert_pair *ca, struct buf *out, struct err *e)
+{
+	struct cert_spec w = *spec;
+	struct signer s = { .count = 0 };
+	X509 *x = cert_pem_read(old->data, old->len);
+	int rc = open_signer(&s, ca, e);
+
+	if (rc == 0)
+		rc = fit_time(&s, &w, e);
+	if (rc == 0 && (x == NULL || !set_serial(x) || !set_period(x, &w) ||
+	                (w.n_hosts > 0 && !extend_hosts(x, &w))))
+		rc = fail("copy a certificate", e);
+	if (rc == 0)
+		rc = sign(x, &s, &w, out, e);
+	X509_free(x);
 	close_signer(&s);
 	return rc;
 }
@@ -451,6 +497,18 @@ _Bool cert_has_subject(const struct buf *cert, const char *name,
 
 	X509_free(x);
 	return ok;
+}
+
+_Bool cert_is_signed_by(const struct buf *cert, const struct buf *ca)
+{
+	X509 *x = cert_pem_read(cert->data, cert->len);
+	X509 *issuer = cert_pem_read(ca->data, ca->len);
+	_Bool is = x != NULL && issuer != NULL &&
+	           X509_verify(x, X509_get0_pubkey(issuer)) == 1;
+
+	X509_free(x);
+	X509_free(issuer);
+	return is;
 }
 
 _Bool cert_is_same(const struct buf *a, const struct buf *b)

@@ -46,6 +46,12 @@ struct cert_info {
  * CAs are appended, so clients need to trust only the root. */
 int cert_issue(const struct cert_spec *spec, const struct cert_pair *ca,
                struct cert_pair *out, struct err *e) MUST_USE;
+/* Append a copy of the certificate `old`, with the same key, subject and
+ * extensions, that `ca` has signed again.  Only the validity period of `spec`
+ * is used, and its hosts, which are added to the existing ones. */
+int cert_renew(const struct buf *old, const struct cert_spec *spec,
+               const struct cert_pair *ca, struct buf *out,
+               struct err *e) MUST_USE;
 void cert_pair_clear(struct cert_pair *p);
 /* Generate a private key, for use as `keep`, and append it to `out`. */
 int cert_generate_key(enum cert_key kind, struct buf *out,
@@ -67,6 +73,8 @@ _Bool cert_is_for(const char *pem, size_t len, const char *host);
  * organization.  A NULL `group` is not checked. */
 _Bool cert_has_subject(const struct buf *cert, const char *name,
                        const char *group);
+/* Return true if the first certificate of `ca` has signed `cert`. */
+_Bool cert_is_signed_by(const struct buf *cert, const struct buf *ca);
 /* Return true if both chains begin with the same certificate. */
 _Bool cert_is_same(const struct buf *a, const struct buf *b);
 /* Return true if any certificate in `a` has the same key as one in `b`. */
