@@ -94,8 +94,7 @@ void node_inspect_owner(const struct node_tar *t,
 
 /* ---- essential files ---- */
 
-/* Is there an entry at `path`, or below it? */
-static _Bool has(const struct node_tar *t, const char *path)
+_Bool node_inspect_has(const struct node_tar *t, const char *path)
 {
 	char real[NODE_TAR_PATH];
 
@@ -110,11 +109,21 @@ static _Bool has(const struct node_tar *t, const char *path)
 	return 0;
 }
 
+/* A full disk leaves empty files.  Some, such as a token list, may be empty. */
+static _Bool is_truncated(const struct node_tar *t, const char *path)
+{
+	const struct node_tar_file *f = node_tar_find(t, path);
+
+	return f != NULL && f->type == NODE_TAR_FILE && f->data.len == 0 &&
+	       str_list_has(".crt .key .pem .pub .conf .yaml .yml", " ",
+	                    strrchr(path, '.') ? strrchr(path, '.') : "/");
+}
+
 static void require(const struct node_tar *t, const char *path,
                     struct strvec *out)
 {
-	if (out->count < NODE_TAR_ENTRIES && !has(t, path) &&
-	    !strvec_has(out, path))
+	if (out->count < NODE_TAR_ENTRIES && !strvec_has(out, path) &&
+	    (!node_inspect_has(t, path) || is_truncated(t, path)))
 		strvec_add(out, "%s", path);
 }
 
@@ -166,7 +175,7 @@ static void require_for_api_server(const struct node_tar *t,
 		require(t, PKI "sa.key", out);
 	/* kubeadm's own etcd. */
 	if (etcd != NULL && strcmp(etcd, "https://127.0.0.1:2379") == 0 &&
-	    has(t, PKI "etcd/peer.key") && !has(t, ETCD_ENV))
+	    node_inspect_has(t, PKI "etcd/peer.key") && !node_inspect_has(t, ETCD_ENV))
 		require(t, DISTRO_MANIFESTS "etcd.yaml", out);
 }
 
@@ -213,17 +222,17 @@ static int require_for_service(const struct node_tar *t, struct strvec *out,
 
 static void require_for_roles(const struct node_tar *t, struct strvec *out)
 {
-	_Bool is_control_plane = has(t, PKI "sa.key");
+	_Bool is_control_plane = node_inspect_has(t, PKI "sa.key");
 	char paths[3][NODE_TAR_PATH];
 
 	for (size_t i = 0; i < 3; i++) {
 		(void)snprintf(paths[i], sizeof(paths[i]),
 		               DISTRO_MANIFESTS "%s", control_plane[i]);
-		is_control_plane |= has(t, paths[i]);
+		is_control_plane |= node_inspect_has(t, paths[i]);
 	}
 	for (size_t i = 0; is_control_plane && i < 3; i++)
 		require(t, paths[i], out);
-	if (is_control_plane && !has(t, "/etc/kubernetes/kubelet-config.yaml"))
+	if (is_control_plane && !node_inspect_has(t, "/etc/kubernetes/kubelet-config.yaml"))
 		require(t, NODE_INSPECT_KUBELET_CONFIG, out);
 }
 

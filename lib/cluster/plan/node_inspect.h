@@ -20,8 +20,10 @@ int node_inspect_pod(const struct node_tar *t, const char *component,
                      struct launch *out, struct err *e) MUST_USE;
 void node_inspect_owner(const struct node_tar *t,
                         struct node_inspect_owner *out);
+/* Is there an entry at `path`, or below it? */
+_Bool node_inspect_has(const struct node_tar *t, const char *path);
 /* Add the paths of the files that the node cannot start without, and that `t`
- * lacks.  An invalid manifest of the control plane counts as missing.
+ * lacks.  An invalid manifest or an empty key counts as missing.
  *
  * The node's roles are derived from the files, so a host with only etcd needs
  * only etcd's.  A CA key is essential if a manifest names it, which is not the
