@@ -37,16 +37,29 @@ static int check_all_up(const struct fleet *f, struct err *e)
 	                       "--lost", e);
 }
 
+static int remove_orphans(struct fleet_host *h, void *arg, struct err *e)
+{
+	return h->transport->remove_orphans(h, arg, e);
+}
+
+struct discovery {
+	struct unmanaged *u;
+	const _Bool *absent;
+};
+
 static int survey(struct fleet_host *h, void *arg, struct err *e)
 {
 	static const char *const args[] = { "unmanaged", "survey", NULL };
 	const struct agent o = { .args = args, .host_pid = 1 };
-	const struct unmanaged *u = arg;
+	const struct discovery *d = arg;
+	const struct unmanaged *u = d->u;
 	struct buf text = BUF_INIT(BUF_MAX_RPC);
-	int rc = h->transport->remove_orphans(h, &u->session->events, e);
+	int rc;
 
-	if (rc == 0)
-		rc = agent_run(h, &o, &text, e);
+	if (u->check.surveys[h->number] != NULL ||
+	    (d->absent != NULL && d->absent[h->number]))
+		return 0;
+	rc = agent_run(h, &o, &text, e);
 	if (rc == 0 &&
 	    json_parse_buf(&u->check.surveys[h->number], &text, e) < 0)
 		rc = agent_bad_response(h, e);
@@ -103,6 +116,9 @@ static int open_tunnels(struct fleet_host *h, void *arg, struct err *e)
 	const char *port = json_text_at(j, "api.port");
 	struct url_list_item etcd;
 
+	if (j == NULL || u->has_tunnels[h->number])
+		return 0;
+	u->has_tunnels[h->number] = 1;
 	if (url_list_next(&clients, &etcd) &&
 	    forward(h, FLEET_ETCD, etcd.host, etcd.port, e) < 0)
 		return -1;
@@ -145,8 +161,12 @@ static int log_in(struct unmanaged *u, struct err *e)
 	for (size_t i = 0; i < s->c.count; i++)
 		if (describe_node(u, i, e) < 0)
 			return err_wrap(e, "%s", s->c.nodes[i].address);
-	if (fleet_all(&s->fleet, ~0U, open_tunnels, u, e) < 0 ||
-	    add_credentials(u, "admin", PKI_CA, "kube-admin", e) < 0 ||
+	if (fleet_all(&s->fleet, ~0U, open_tunnels, u, e) < 0)
+		return -1;
+	if (u->logged_in)
+		return 0;
+	u->logged_in = 1;
+	if (add_credentials(u, "admin", PKI_CA, "kube-admin", e) < 0 ||
 	    add_credentials(u, "etcd", PKI_ETCD_CA, PKI_ETCD_CLIENT, e) < 0)
 		return -1;
 	return tunnel_http_identity_open(&s->id, &s->state, e);
@@ -162,7 +182,7 @@ int unmanaged_connect(struct session *session, const char *hosts,
 	return session_connect_unmanaged(session, o, e);
 }
 
-int unmanaged_open(struct unmanaged *u, struct session *session,
+int unmanaged_lock(struct unmanaged *u, struct session *session,
                    const char *hosts, const char *lost,
                    const struct fleet_options *o, struct err *e)
 {
@@ -175,38 +195,73 @@ int unmanaged_open(struct unmanaged *u, struct session *session,
 	if (unmanaged_connect(session, hosts, o, e) < 0)
 		return -1;
 	u->check.surveys = calloc(session->c.count + 1, sizeof(struct json *));
-	if (u->check.surveys == NULL)
+	u->has_tunnels = calloc(session->c.count + 1, sizeof(_Bool));
+	if (u->check.surveys == NULL || u->has_tunnels == NULL)
 		return err_nomem(e);
 	if (check_all_up(&session->fleet, e) < 0 ||
 	    cluster_lock_take(session, e) < 0)
 		return -1;
 	u->locked = 1;
-	if (fleet_all(&session->fleet, ~0U, survey, u, e) < 0 ||
+	return fleet_all(&session->fleet, ~0U, remove_orphans, &session->events,
+	                 e);
+}
+
+int unmanaged_discover(struct unmanaged *u, const _Bool *absent, struct err *e)
+{
+	struct discovery d = { .u = u, .absent = absent };
+
+	if (fleet_all(&u->session->fleet, ~0U, survey, &d, e) < 0 ||
 	    unmanaged_check_hosts(&u->check, e) < 0)
 		return -1;
 	return log_in(u, e);
 }
 
+int unmanaged_open(struct unmanaged *u, struct session *session,
+                   const char *hosts, const char *lost,
+                   const struct fleet_options *o, struct err *e)
+{
+	if (unmanaged_lock(u, session, hosts, lost, o, e) < 0)
+		return -1;
+	return unmanaged_discover(u, NULL, e);
+}
+
 /* ---- lost members ---- */
 
-/* The agent prints a line that starts with each address that it cannot reach,
- * so nothing for a member that is up. */
-static int probe(struct fleet_host *h, const struct url_list_item *m,
-                 struct err *e)
+/* A snapshot may have a loopback address for a member, or none. */
+static _Bool next_remote(const char **at, struct url_list_item *m)
 {
-	const char *const args[] = { "reach", m->host, m->port, NULL };
-	const struct agent o = { .args = args };
-	struct buf output = BUF_INIT(BUF_MAX_LINE);
-	int rc = agent_run(h, &o, &output, e);
+	while (url_list_next(at, m))
+		if (m->port[0] != '\0' && !etcd_endpoints_is_loopback(m->url))
+			return 1;
+	return 0;
+}
 
-	if (rc == 0 && output.len == 0) {
-		(void)err_set(e, ERR_REFUSED, "--lost names the member "
-		              "'%.64s', but %.100s accepts connections",
-		              m->name, m->url);
-		rc = err_hint(e, "add its host to --ssh, or stop etcd there "
-		              "for good: it would keep serving the data that "
-		              "this restore replaces");
+/* The agent prints a line for each host and port that it cannot reach. */
+int unmanaged_find_listener(const struct unmanaged *u, const char *urls,
+                            struct url_list_item *out, struct err *e)
+{
+	struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	struct strvec args = STRVEC_INIT;
+	char line[sizeof(out->url)];
+	int rc;
+
+	strvec_add(&args, "reach");
+	for (const char *at = urls; next_remote(&at, out);) {
+		strvec_add(&args, "%s", out->host);
+		strvec_add(&args, "%s", out->port);
 	}
+	buf_puts(&output, "\n");
+	rc = strvec_check(&args, e) < 0 ? -1 : buf_check(&output, e);
+	if (rc == 0 && args.count > 1)
+		rc = agent_run(&u->session->fleet.hosts[0], &(struct agent){
+			.args = (const char *const *)args.list,
+		}, &output, e);
+	while (rc == 0 && next_remote(&urls, out)) {
+		(void)snprintf(line, sizeof(line), "\n%s %s ", out->host,
+		               out->port);
+		rc = strstr(output.data, line) == NULL;
+	}
+	strvec_clear(&args);
 	buf_close(&output);
 	return rc;
 }
@@ -216,14 +271,16 @@ int unmanaged_probe_lost(struct unmanaged *u, struct err *e)
 	const struct buf *omitted = &u->check.omitted;
 	const char *at = omitted->len > 0 ? omitted->data + u->probed : "";
 	struct url_list_item m;
+	const int found = unmanaged_find_listener(u, at, &m, e);
 
-	/* A snapshot may have a loopback address for a member, or none. */
-	while (url_list_next(&at, &m))
-		if (m.port[0] != '\0' && !etcd_endpoints_is_loopback(m.url) &&
-		    probe(&u->session->fleet.hosts[0], &m, e) < 0)
-			return -1;
 	u->probed = omitted->len;
-	return 0;
+	if (found <= 0)
+		return found;
+	(void)err_set(e, ERR_REFUSED, "--lost names the member '%.64s', but "
+	              "%.100s accepts connections", m.name, m.url);
+	return err_hint(e, "add its host to --ssh, or stop etcd there for "
+	                "good: it would keep serving the data that this "
+	                "restore replaces");
 }
 
 /* ---- other API servers ---- */
@@ -343,6 +400,7 @@ void unmanaged_close(struct unmanaged *u)
 	     i++)
 		json_free(u->check.surveys[i]);
 	free(u->check.surveys);
+	free(u->has_tunnels);
 	buf_close(&u->check.omitted);
 	strvec_clear(&u->addresses);
 	*u = (struct unmanaged)UNMANAGED_INIT;

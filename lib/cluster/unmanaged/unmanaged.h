@@ -10,13 +10,15 @@
 
 #include "cluster/session/session.h"
 #include "cluster/unmanaged/unmanaged_check.h"
+#include "cluster/unmanaged/url_list.h"
 
 struct unmanaged {
 	struct session *session;        /* NULL until it is opened */
 	struct unmanaged_check check;
 	struct strvec addresses;        /* that the nodes point to */
 	size_t probed;                  /* bytes of check.omitted */
-	_Bool locked;
+	_Bool *has_tunnels;             /* by host number */
+	_Bool locked, logged_in;
 };
 #define UNMANAGED_INIT { .session = NULL }
 
@@ -31,11 +33,23 @@ int unmanaged_connect(struct session *session, const char *hosts,
 int unmanaged_open(struct unmanaged *u, struct session *session,
                    const char *hosts, const char *lost,
                    const struct fleet_options *o, struct err *e) MUST_USE;
+/* The two halves of unmanaged_open(), for commands that set up hosts in
+ * between.  The second ignores the hosts that are marked in `absent`, which may
+ * be NULL, and can be called again to add them. */
+int unmanaged_lock(struct unmanaged *u, struct session *session,
+                   const char *hosts, const char *lost,
+                   const struct fleet_options *o, struct err *e) MUST_USE;
+int unmanaged_discover(struct unmanaged *u, const _Bool *absent,
+                       struct err *e) MUST_USE;
 /* Also check that the components can start again, that no API server is
  * missing, and that the lost members are down. */
 int unmanaged_preflight(struct unmanaged *u, struct err *e) MUST_USE;
 /* Fail if a member that was omitted since the last call accepts connections. */
 int unmanaged_probe_lost(struct unmanaged *u, struct err *e) MUST_USE;
+/* Return 1 and set `out` if the first host can connect to one of `urls`, a list
+ * as in url_list.h; otherwise 0, or -1 on failure. */
+int unmanaged_find_listener(const struct unmanaged *u, const char *urls,
+                            struct url_list_item *out, struct err *e) MUST_USE;
 /* Find an etcd host by its address, host name or member name. */
 int unmanaged_etcd_host(const struct unmanaged *u, const char *name,
                         struct fleet_host **out, struct err *e) MUST_USE;

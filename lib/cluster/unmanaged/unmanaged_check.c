@@ -100,12 +100,14 @@ static int check_host(const struct unmanaged_check *u, size_t i, struct err *e)
 {
 	if (has(u, i, "etcd"))
 		return check_member(u, i, e);
-	if (has(u, i, "api") || json_lookup_flag(u->surveys[i], "kubelet"))
+	if (u->surveys[i] == NULL || has(u, i, "api") ||
+	    json_lookup_flag(u->surveys[i], "kubelet"))
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "%s has neither etcd nor a configured "
 	              "kubelet", address_of(u, i));
 	return err_hint(e, "if it was reinstalled, remove it from --ssh, and "
-	                "name its member with --lost");
+	                "name its member with --lost; if all control plane "
+	                "nodes were, run 'lifeboat restore rebuild'");
 }
 
 /* ---- one cluster ---- */
@@ -334,7 +336,7 @@ int unmanaged_check_hosts(struct unmanaged_check *u, struct err *e)
 	if (check_cas(u, e) < 0 ||
 	    (first < u->c->count && check_related(u, first, e) < 0))
 		return -1;
-	for (size_t i = 0; i < u->c->count; i++)
+	for (size_t i = 0; !u->allows_missing && i < u->c->count; i++)
 		if (check_members(u, i, e) < 0)
 			return -1;
 	/* Its warnings assume that no member was left out by mistake. */

@@ -14,6 +14,7 @@
  *	admin           ca, cert, key
  *	certificates    a map from paths to the certificates in use
  *	daemon
+ *	record, committed, hasData      as in rebuild/node_host.h
  *
  * The checks fail with ERR_REFUSED, or with ERR_USAGE for contradicting
  * options. */
@@ -29,7 +30,8 @@
 struct unmanaged_check {
 	const struct config *c;
 	const struct reporter *events;
-	struct json **surveys;          /* by host number */
+	struct json **surveys;          /* by host number; NULL: ignore it */
+	_Bool allows_missing;           /* the caller checks the members */
 	const char *lost;               /* the value of --lost, or "" */
 	/* The checks add the members that `lost` has excused to this list. */
 	struct buf omitted;

@@ -52,7 +52,8 @@ static int add_arguments(struct strvec *out, const struct fleet_host *h,
 	return strvec_check(out, e);
 }
 
-static void report(const struct fleet_host *h, char *output,
+/* A recovery creates all files of the host, so it does not list them. */
+static void report(const struct fleet_host *h, char *output, _Bool is_recovery,
                    const struct reporter *events, uint64_t *out_cluster_id)
 {
 	const char *line, *rest;
@@ -66,7 +67,7 @@ static void report(const struct fleet_host *h, char *output,
 		rest = str_skip_prefix(line, "lifeboat: warning: ");
 		if (rest != NULL)
 			reporter_warn(events, h->node->address, "%s", rest);
-		else
+		else if (!is_recovery || !str_has_prefix(line, "created "))
 			reporter_change(events, h->node->address, "daemon",
 			                line);
 	}
@@ -91,7 +92,7 @@ static int run(struct fleet_host *h, const struct daemon_request *r,
 		o.args = (const char *const *)args.list;
 		rc = agent_run(h, &o, &output, e);
 	}
-	report(h, output.data, events, out_cluster_id);
+	report(h, output.data, r->recovery, events, out_cluster_id);
 	buf_close(&output);
 	memtar_clear(&files);
 	strvec_clear(&args);

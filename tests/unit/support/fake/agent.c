@@ -363,11 +363,15 @@ int agent_serve(struct program *p)
 	if (is(command, "unmanaged"))
 		return unmanaged_serve(p);
 	/* A command with --lost probes the address of each lost member. */
-	if (is(command, "reach") && p->args[1] != NULL && p->args[3] == NULL &&
-	    world_host_at(p->args[1]) != NULL &&
-	    (world_host_at(p->args[1])->troubles & UNREACHABLE) != 0)
-		buf_printf(&p->output, "%s %s no answer\n", p->args[1],
-		           p->args[2]);
+	for (size_t i = 1; is(command, "reach") && p->args[i] != NULL; i += 2)
+		if (world_host_at(p->args[i]) != NULL &&
+		    (world_host_at(p->args[i])->troubles & UNREACHABLE) != 0)
+			buf_printf(&p->output, "%s %s no answer\n", p->args[i],
+			           p->args[i + 1]);
+	if (is(command, "node") && is(p->args[1], "facts")) {
+		buf_puts(&p->output, "{\"kubelet\": true}");
+		return 0;
+	}
 	if (is(command, "install"))
 		return install(p);
 	if (is(command, "clean"))
