@@ -66,6 +66,17 @@ int cmd_lock_holder(int argc, char **argv, struct err *e) MUST_USE;
  * holders are then killed first. */
 int cmd_lock_orphans(int argc, char **argv, struct err *e) MUST_USE;
 
+/* Set up a kubeadm control plane node; see cluster/rebuild/node_host.h.
+ * argv is one of the following.  Lines of output are warnings.
+ *
+ *	facts               print the facts as JSON
+ *	check BYTES pull|-  check the staged files, for a database of that size
+ *	install             write the staged record and files
+ *	commit, finish      advance the record, and remove it
+ *	collect             print a NUL, and then this node's files
+ *	endpoint FROM TO    replace the kubelet's server */
+int cmd_node_run(int argc, char **argv, struct err *e) MUST_USE;
+
 /* Test TCP connectivity between hosts.
  * argv: ports. Listens on those that are free, prints "ready", and accepts
  * connections until it is killed or WAIT_PORTS expires. */

@@ -18,7 +18,7 @@ int main(int argc, char **argv)
 		{ "find", cmd_read_find }, { "holder", cmd_lock_holder },
 		{ "lease", cmd_lock_lease }, { "lock", cmd_lock_cluster },
 		{ "orphans", cmd_lock_orphans }, { "read", cmd_read_run },
-		{ "serve", cmd_serve_run },
+		{ "serve", cmd_serve_run }, { "node", cmd_node_run },
 		{ "uninstall", cmd_remove_uninstall },
 		{ "unmanaged", cmd_unmanaged_run },
 		{ "custom", cmd_custom_files_run },

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "agent/onhost/host_ns.h"
+#include "agent/onhost/node_setup.h"
 #include "agent/onhost/unmanaged_pod.h"
 #include "agent/onhost/unmanaged_unit.h"
 #include "backup/source/location.h"
@@ -321,6 +322,8 @@ int unmanaged_survey_put(struct jsonout *o, const struct unmanaged_etcd *etcd,
 		rc = put_certificates(o, &etcd->found, &api, e);
 	if (rc == 0)
 		rc = put_daemon(o, e);
+	if (rc == 0)
+		rc = node_facts_put_record(o, e);
 	jsonout_end(o);
 	launch_clear(&api);
 	return rc;

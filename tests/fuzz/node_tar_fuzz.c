@@ -2,6 +2,8 @@
 #include <stdlib.h>
 
 #include "cluster/plan/node_inspect.h"
+#include "cluster/rebuild/node_adapt.h"
+#include "cluster/rebuild/node_needs.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -20,6 +22,25 @@ static void write_back(const struct node_tar *t)
 	memtar_clear(&out);
 }
 
+static void rebuild(const struct node_tar *t)
+{
+	const struct reporter events = { .quiet = 1 };
+	const struct node_adapt a = { .events = &events };
+	struct node_plan_source source = { .files = *t };
+	struct node_plan p = {
+		.host = "h", .from = &source, .name = "n", .address = "::2",
+	};
+	struct node_needs needs = { .minor = 0 };
+	struct err e = ERR_INIT;
+
+	if (node_profile_read(&source.is, t, &e) == 0 &&
+	    node_adapt_run(&a, &p, &e) == 0)
+		write_back(&p.files);
+	(void)!node_needs_read(&needs, t, &e);
+	node_needs_clear(&needs);
+	node_tar_clear(&p.files);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	struct strvec missing = STRVEC_INIT;
@@ -29,6 +50,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	if (node_tar_parse(&t, data, size, &e) < 0)
 		return 0;
+	rebuild(&t);
 	node_inspect_owner(&t, &owner);
 	(void)!node_inspect_missing(&t, &missing, &e);
 	for (size_t i = 0; i < missing.count; i++)

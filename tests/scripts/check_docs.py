@@ -65,6 +65,7 @@ JSON_INTERNAL = (
     "lib/cluster/kube/*",
     "lib/cluster/migrate/postcheck.c",
     "lib/cluster/plan/*",
+    "lib/cluster/rebuild/*",
     "lib/cluster/unmanaged/unmanaged_hosts.c",
     "lib/cluster/rollout/apply_set.c",
     "lib/cluster/rollout/cluster_info.c",

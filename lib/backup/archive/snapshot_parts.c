@@ -248,6 +248,18 @@ int snapshot_parts_read(const struct snapshot_file *f, const char *identity,
 	return -1;
 }
 
+int snapshot_parts_manifest(const struct snapshot_file *f, struct manifest *out,
+                            struct err *e)
+{
+	int fd, rc;
+
+	if (open_ends(f, MANIFEST_BYTES, &fd, e) < 0)
+		return -1;
+	rc = manifest_parse_fast(out, fd, e);
+	(void)close(fd);
+	return rc < 0 ? err_wrap(e, "'%s'", f->label) : 0;
+}
+
 int snapshot_parts_node_files(const struct snapshot_file *f,
                               const char *identity, struct node_tar *out,
                               struct err *e)

@@ -22,6 +22,7 @@
 struct join {
 	struct session *session;
 	const struct unmanaged *unmanaged;      /* or NULL */
+	_Bool is_prepared;              /* see member_join_prepared() */
 	struct fleet_host *h;
 	struct etcd_client *c;          /* connected to another member */
 	struct etcd_cluster all;
@@ -104,7 +105,7 @@ static int list_members(struct join *j, struct err *e)
 
 static int stop_own(const struct join *j, struct err *e)
 {
-	if (!j->own.has_container)
+	if (!j->own.has_container || j->is_prepared)
 		return 0;
 	report(j, j->h->node->address, "stopping");
 	if (component_stop(j->h, "etcd", deploy_stop_s("etcd"), e) < 0)
@@ -302,6 +303,11 @@ static int run_unmanaged(struct join *j, struct err *e)
 		.name = "etcd", .health = "https://etcd:2379/health",
 	};
 
+	if (j->is_prepared) {
+		if (component_start(j->h, "etcd", e) < 0)
+			return -1;
+		return catch_up(j, &want, e);
+	}
 	if (start_unmanaged(j, e) < 0 || catch_up(j, &want, e) < 0)
 		return -1;
 	return restart(j, &want, e);
@@ -372,13 +378,8 @@ static int join(struct join *j, struct err *e)
 	return etcd_membership_disarm_stale(j->c, &j->all, report_alarm, j, e);
 }
 
-static int run(struct session *session, const struct unmanaged *u,
-               struct fleet_host *h, struct err *e)
+static int run(struct join j, struct err *e)
 {
-	struct join j = {
-		.session = session, .unmanaged = u, .h = h,
-		.all = ETCD_CLUSTER_INIT,
-	};
 	int rc = join(&j, e);
 
 	etcd_client_free(j.c);
@@ -390,7 +391,15 @@ static int run(struct session *session, const struct unmanaged *u,
 int member_join_host(struct session *session, struct fleet_host *h,
                      struct err *e)
 {
-	return run(session, NULL, h, e);
+	return run((struct join){ .session = session, .h = h }, e);
+}
+
+int member_join_prepared(struct unmanaged *u, struct fleet_host *h,
+                         struct err *e)
+{
+	return run((struct join){
+		.session = u->session, .unmanaged = u, .h = h, .is_prepared = 1,
+	}, e);
 }
 
 int member_join_unmanaged(struct unmanaged *u, struct fleet_host *h,
@@ -400,9 +409,9 @@ int member_join_unmanaged(struct unmanaged *u, struct fleet_host *h,
 		.name = "kube-apiserver",
 		.health = "https://127.0.0.1:6443/healthz",
 	};
-	const struct join j = { .session = u->session, .h = h };
+	const struct join j = { .session = u->session, .unmanaged = u, .h = h };
 
-	if (run(u->session, u, h, e) < 0)
+	if (run(j, e) < 0)
 		return -1;
 	/* It may have cached the objects of a cluster that the old member had
 	 * started on its own. */

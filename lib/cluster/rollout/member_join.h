@@ -18,5 +18,9 @@ int member_join_host(struct session *session, struct fleet_host *h,
  * server. */
 int member_join_unmanaged(struct unmanaged *u, struct fleet_host *h,
                           struct err *e) MUST_USE;
+/* The same for a stopped etcd whose own configuration has the flags for
+ * joining.  Nothing is restarted. */
+int member_join_prepared(struct unmanaged *u, struct fleet_host *h,
+                         struct err *e) MUST_USE;
 
 #endif

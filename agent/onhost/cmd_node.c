@@ -1,0 +1,195 @@
+/* cmd_node.c - the "node" command and its subcommands. */
+#include "agent/onhost/commands.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "agent/onhost/node_setup.h"
+#include "agent/onhost/systemd.h"
+#include "backup/source/location.h"
+#include "cluster/plan/custom_files_scan.h"
+#include "cluster/plan/node_collect.h"
+#include "cluster/rebuild/node_host.h"
+#include "cluster/rebuild/word_map.h"
+#include "util/files/atomic_file.h"
+#include "util/files/file.h"
+
+struct input {
+	char **args;
+	struct node_tar files;
+	struct buf record;
+};
+
+static int print(const struct buf *text, struct err *e)
+{
+	if (buf_check(text, e) < 0)
+		return -1;
+	if (fwrite(text->data, 1, text->len, stdout) != text->len)
+		return err_sys(e, "cannot print the result");
+	return 0;
+}
+
+/* ---- an empty host ---- */
+
+static int facts(const struct input *in, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct jsonout o = JSONOUT_INIT(&text, 0);
+	int rc = node_facts_put(&o, e);
+
+	(void)in;
+	if (rc == 0)
+		rc = print(&text, e);
+	buf_close(&text);
+	return rc;
+}
+
+static int check(const struct input *in, struct err *e)
+{
+	return node_preflight_run(&in->files, strtoull(in->args[0], NULL, 10),
+	                          strcmp(in->args[1], "pull") == 0, e);
+}
+
+static int install(const struct input *in, struct err *e)
+{
+	return node_install_run(&in->files, &in->record, e);
+}
+
+static int commit(const struct input *in, struct err *e)
+{
+	(void)in;
+	return host_ns_move(NODE_SETUP_BEGUN, NODE_SETUP_COMMITTED, e);
+}
+
+/* The record only describes work that is now done. */
+static int finish(const struct input *in, struct err *e)
+{
+	(void)in;
+	return host_ns_move(NODE_SETUP_COMMITTED, NULL, e);
+}
+
+/* ---- a running node ---- */
+
+static int collect_named(const struct yaml_node *n, struct node_collect *out,
+                         struct err *e)
+{
+	struct stat st;
+
+	for (const struct yaml_node *i = n->first; i != NULL; i = i->next)
+		if (collect_named(i, out, e) < 0)
+			return -1;
+	if (n->kind != YAML_SCALAR || n->text[0] != '/' ||
+	    custom_files_scan_excludes(n->text) || stat(n->text, &st) < 0 ||
+	    !S_ISREG(st.st_mode))
+		return 0;
+	return node_collect_file("", n->text, out, e);
+}
+
+/* Add the daemon's configuration, and the files that it names. */
+static int collect_daemon(struct node_collect *out, struct err *e)
+{
+	struct yaml *config = NULL;
+	int rc;
+
+	if (!host_ns_has(LOCATION_CONFIG))
+		return 0;
+	if (node_collect_file("", LOCATION_CONFIG, out, e) < 0 ||
+	    yaml_read(&config, LOCATION_CONFIG, e) < 0)
+		return -1;
+	rc = collect_named(yaml_root(config), out, e);
+	yaml_free(config);
+	return rc;
+}
+
+static int collect(const struct input *in, struct err *e)
+{
+	struct node_collect c = NODE_COLLECT_INIT;
+	struct memtar tar = MEMTAR_INIT;
+	int rc = -1;
+
+	(void)in;
+	if (node_collect_run("", &c, e) < 0 || collect_daemon(&c, e) < 0 ||
+	    node_tar_write(&c.files, &tar, e) < 0)
+		goto out;
+	if (c.missing.count > 0) {
+		(void)err_set(e, ERR_REFUSED, "cannot copy '%.200s'",
+		              c.missing.list[0]);
+		goto out;
+	}
+	for (size_t i = 0; i < c.problems.count; i++)
+		(void)printf("not copied: %s\n", c.problems.list[i]);
+	(void)putchar('\0');
+	rc = print(&tar.tar, e);
+out:
+	memtar_clear(&tar);
+	node_collect_clear(&c);
+	return rc;
+}
+
+/* Only the server changes.  The kubelet restarts even if an interrupted run has
+ * already written the file. */
+static int endpoint(const struct input *in, struct err *e)
+{
+	static const char path[] = KUBEADM_DIR "kubelet.conf";
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	int rc = file_read(path, &text, e);
+
+	if (rc == 0)
+		rc = word_map_replace(&text, "", in->args[0], in->args[1], e);
+	if (rc == 1)
+		rc = atomic_file_save(path, &text, 0600, 1, e);
+	if (rc == 0 && !word_map_occurs(&text, in->args[1]))
+		(void)printf("%s is unchanged, because its server is not %s\n",
+		             path, in->args[0]);
+	file_wipe(&text);
+	return rc < 0 ? -1 : SYSTEMCTL(e, "restart", "kubelet");
+}
+
+/* ---- dispatch ---- */
+
+static int read_staged(struct input *in, struct err *e)
+{
+	struct buf tar = BUF_INIT(BUF_MAX_STATE);
+	int rc = -1;
+
+	if (!host_ns_has("/" NODE_HOST_FILES))
+		return 0;
+	if (file_read("/" NODE_HOST_FILES, &tar, e) == 0 &&
+	    file_read("/" NODE_HOST_RECORD, &in->record, e) == 0)
+		rc = node_tar_parse(&in->files, tar.data, tar.len, e);
+	file_wipe(&tar);
+	return rc;
+}
+
+int cmd_node_run(int argc, char **argv, struct err *e)
+{
+	static const struct {
+		const char *name;
+		int args;
+		int (*run)(const struct input *in, struct err *e);
+	} verbs[] = {
+		{ "facts", 0, facts }, { "check", 2, check },
+		{ "install", 0, install }, { "commit", 0, commit },
+		{ "finish", 0, finish }, { "collect", 0, collect },
+		{ "endpoint", 2, endpoint },
+	};
+	struct input in = {
+		.args = argv + 1, .record = BUF_INIT(BUF_MAX_TEXT),
+	};
+	int rc = -1;
+
+	for (size_t i = 0; i < sizeof(verbs) / sizeof(verbs[0]); i++) {
+		if (argc != verbs[i].args + 1 ||
+		    strcmp(argv[0], verbs[i].name) != 0)
+			continue;
+		if (read_staged(&in, e) == 0 && host_ns_enter(e) == 0)
+			rc = verbs[i].run(&in, e);
+		node_tar_clear(&in.files);
+		buf_close(&in.record);
+		return rc;
+	}
+	return err_set(e, ERR_USAGE,
+	               "unknown node subcommand or missing arguments");
+}

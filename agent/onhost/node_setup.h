@@ -1,0 +1,31 @@
+/* node_setup.h - the steps that make an empty host a control plane node; see
+ * cluster/rebuild/node_host.h.  All require host_ns_enter().
+ *
+ *	node_facts.c      describe the host
+ *	node_preflight.c  check that the node can start on it
+ *	node_install.c    write the node's files */
+#ifndef AGENT_NODE_SETUP_H
+#define AGENT_NODE_SETUP_H
+
+#include "cluster/rebuild/node_profile.h"
+#include "db/distro/distro.h"
+#include "util/formats/jsonout.h"
+
+/* The record of an unfinished setup, before and after its data is committed.
+ * The kubelet ignores hidden files, and `kubeadm reset` deletes them here. */
+#define NODE_SETUP_BEGUN_NAME ".lifeboat-setup-begun"
+#define NODE_SETUP_BEGUN DISTRO_MANIFESTS NODE_SETUP_BEGUN_NAME
+#define NODE_SETUP_COMMITTED DISTRO_MANIFESTS ".lifeboat-setup-committed"
+
+int node_facts_put(struct jsonout *o, struct err *e) MUST_USE;
+/* Add only the facts about an unfinished setup. */
+int node_facts_put_record(struct jsonout *o, struct err *e) MUST_USE;
+/* Print warnings, one per line.  Without `pulls`, a missing image is one. */
+int node_preflight_run(const struct node_tar *files, uint64_t database_bytes,
+                       _Bool pulls, struct err *e) MUST_USE;
+/* Stop the kubelet, and write the record and the files, with kubeadm's static
+ * pods stopped.  Prints a warning for each file that it moves aside. */
+int node_install_run(const struct node_tar *files, const struct buf *record,
+                     struct err *e) MUST_USE;
+
+#endif

@@ -1,0 +1,206 @@
+/* node_adapt_kubeconfigs.c - update a node's kubeconfigs, and create those that
+ * its files lack. */
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster/rebuild/node_adapt.h"
+#include "util/base/base64.h"
+#include "util/files/file.h"
+
+/* The kubelet replaces this link when it rotates its certificate. */
+#define KUBELET_LINK NODE_PROFILE_KUBELET_DIR "pki/kubelet-client-current.pem"
+#define KUBELET_PAIR NODE_PROFILE_KUBELET_DIR "pki/kubelet-client-lifeboat.pem"
+#define NODE_USER "system:node:"
+
+static const struct kubeconfig {
+	const char *path;
+	const char *user;               /* NULL for an administrator */
+} kubeconfigs[] = {
+	{ KUBEADM_DIR "admin.conf", NULL },
+	{ KUBEADM_DIR "super-admin.conf", NULL },
+	{ KUBEADM_DIR "controller-manager.conf",
+	  "system:kube-controller-manager" },
+	{ KUBEADM_DIR "scheduler.conf", "system:kube-scheduler" },
+	{ KUBEADM_DIR "kubelet.conf", NODE_USER },
+	{ NULL, NULL },
+};
+
+_Bool node_adapt_kubeconfigs_has(const struct node_plan *p,
+                                 const struct node_tar_file *f)
+{
+	for (const struct kubeconfig *k = kubeconfigs; k->path != NULL; k++)
+		if (node_tar_find(&p->files, k->path) == f)
+			return 1;
+	return 0;
+}
+
+_Bool node_adapt_kubeconfigs_creates(const char *path)
+{
+	for (const struct kubeconfig *k = kubeconfigs; k->path != NULL; k++)
+		if (strcmp(k->path, path) == 0)
+			return k->user != NULL;
+	return 0;
+}
+
+static _Bool is_kubelet(const struct kubeconfig *k)
+{
+	return k->user != NULL && strcmp(k->user, NODE_USER) == 0;
+}
+
+/* A component uses either its node's API server or the endpoint.  `old` is ""
+ * for a file that was not saved. */
+static void choose_server(const struct node_adapt *a, const struct node_plan *p,
+                          const struct kubeconfig *k, const char *old,
+                          char out[BUF_MAX_LINE])
+{
+	const struct node_profile *from = &p->from->is;
+	char host[CONFIG_URL_HOST];
+
+	config_url_host(p->address, host);
+	if (k->user != NULL && (old[0] == '\0' ||
+	                        url_list_has(old, from->address, NULL)))
+		(void)snprintf(out, BUF_MAX_LINE, "https://%s:%s", host,
+		               from->api_port);
+	else if (a->endpoint != NULL && strcmp(old, from->endpoint.url) == 0)
+		(void)snprintf(out, BUF_MAX_LINE, "%s", a->endpoint->url);
+	else
+		(void)snprintf(out, BUF_MAX_LINE, "%s", old);
+}
+
+/* ---- new files ---- */
+
+static void put_data(struct buf *out, const char *key, const struct buf *pem)
+{
+	buf_printf(out, "    %s-data: ", key);
+	base64_encode(out, pem->data, pem->len, 0);
+	buf_puts(out, "\n");
+}
+
+static int add_kubelet_pair(struct node_plan *p, const struct cert_pair *pair,
+                            struct err *e)
+{
+	char path[NODE_TAR_PATH], target[] = KUBELET_PAIR;
+	const struct node_tar_file link = {
+		.path = path, .type = NODE_TAR_LINK, .mode = 0777,
+		.data = { .data = target, .len = strlen(target) },
+	};
+	struct buf both = BUF_INIT(BUF_MAX_TEXT);
+	int rc = -1;
+
+	node_tar_remove(&p->files, KUBELET_LINK);
+	if (!node_tar_resolve(&p->files, KUBELET_LINK, path))
+		return err_set(e, ERR_CORRUPT, "cannot resolve " KUBELET_LINK);
+	buf_append(&both, pair->cert.data, pair->cert.len);
+	buf_append(&both, pair->key.data, pair->key.len);
+	if (buf_check(&both, e) == 0 &&
+	    node_tar_put(&p->files, KUBELET_PAIR, 0600, both.data, both.len,
+	                 e) == 0)
+		rc = node_tar_add(&p->files, &link, e);
+	file_wipe(&both);
+	return rc;
+}
+
+static int create(const struct node_adapt *a, struct node_plan *p,
+                  const struct kubeconfig *k, const char *server, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct cert_pair pair = CERT_PAIR_INIT;
+	char user[NODE_PROFILE_NAME + 40];
+	int rc = -1;
+
+	(void)snprintf(user, sizeof(user), "%s%s", k->user,
+	               is_kubelet(k) ? p->name : "");
+	if (node_adapt_certs_issue(a, p, user, is_kubelet(k) ? "system:nodes"
+	                           : NULL, &pair, e) < 0 ||
+	    (is_kubelet(k) && add_kubelet_pair(p, &pair, e) < 0))
+		goto out;
+	buf_printf(&text, "apiVersion: v1\nkind: Config\nclusters:\n"
+	           "- name: kubernetes\n  cluster:\n    server: %s\n", server);
+	put_data(&text, "certificate-authority",
+	         node_profile_text(&p->files, KUBEADM_PKI "ca.crt"));
+	buf_printf(&text, "contexts:\n- name: %s@kubernetes\n  context:\n"
+	           "    cluster: kubernetes\n    user: %s\n"
+	           "current-context: %s@kubernetes\n"
+	           "users:\n- name: %s\n  user:\n", user, user, user, user);
+	if (is_kubelet(k)) {
+		buf_puts(&text, "    client-certificate: " KUBELET_LINK "\n"
+		         "    client-key: " KUBELET_LINK "\n");
+	} else {
+		put_data(&text, "client-certificate", &pair.cert);
+		put_data(&text, "client-key", &pair.key);
+	}
+	if (buf_check(&text, e) == 0)
+		rc = node_tar_put(&p->files, k->path, 0600, text.data, text.len,
+		                  e);
+out:
+	file_wipe(&text);
+	cert_pair_clear(&pair);
+	return rc;
+}
+
+/* ---- saved files ---- */
+
+static int renew_embedded(const struct node_adapt *a, const struct node_plan *p,
+                          struct node_tar_file *f, const char *old,
+                          struct err *e)
+{
+	struct buf pem = BUF_INIT(BUF_MAX_TEXT), text = BUF_INIT(BUF_MAX_TEXT);
+	const size_t len = strcspn(old, "=");
+	unsigned char *room = buf_reserve(&pem, len + 1);
+	int rc = buf_check(&pem, e);
+
+	if (rc == 0 && !base64_decode(old, len, room, len, &pem.len))
+		rc = err_set(e, ERR_CORRUPT, "'%s': client-certificate-data is "
+		             "not base64", f->path);
+	if (rc == 0 && pem.len > 0) {
+		room[pem.len] = '\0';
+		rc = node_adapt_certs_renew(a, p, f->path, &pem, e);
+	}
+	if (rc == 1) {
+		base64_encode(&text, pem.data, pem.len, 0);
+		rc = buf_check(&text, e);
+		if (rc == 0)
+			rc = word_map_replace(&f->data, "", old, text.data, e);
+	}
+	buf_close(&pem);
+	buf_close(&text);
+	return rc < 0 ? -1 : 0;
+}
+
+/* The kubelet's certificate is never saved, because it rotates. */
+static int adapt(const struct node_adapt *a, struct node_plan *p,
+                 const struct kubeconfig *k, struct err *e)
+{
+	struct node_tar_file *f = node_profile_file(&p->files, k->path);
+	char server[BUF_MAX_LINE];
+	struct yaml *saved = NULL;
+	const char *old;
+	int rc = -1;
+
+	if (f == NULL) {
+		choose_server(a, p, k, "", server);
+		return k->user == NULL ? 0 : create(a, p, k, server, e);
+	}
+	if (node_profile_yaml(&saved, &p->files, k->path, e) < 0)
+		return -1;
+	old = config_text_in(node_profile_current(saved, "cluster"), "server",
+	                     "");
+	choose_server(a, p, k, old, server);
+	if (is_kubelet(k))
+		rc = create(a, p, k, server, e);
+	else if (word_map_replace(&f->data, "", old, server, e) >= 0)
+		rc = renew_embedded(a, p, f, config_text_in(
+			node_profile_current(saved, "user"),
+			"client-certificate-data", ""), e);
+	yaml_free(saved);
+	return rc;
+}
+
+int node_adapt_kubeconfigs(const struct node_adapt *a, struct node_plan *p,
+                           struct err *e)
+{
+	for (const struct kubeconfig *k = kubeconfigs; k->path != NULL; k++)
+		if (adapt(a, p, k, e) < 0)
+			return -1;
+	return 0;
+}

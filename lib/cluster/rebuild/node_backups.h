@@ -1,0 +1,42 @@
+/* node_backups.h - select the node files for a rebuild.
+ *
+ * Each node gets the files of its own newest snapshot, also for an earlier
+ * point in time, because the workers and the installed kubelets match those.
+ * Only the keys for Secrets must match the data. */
+#ifndef REBUILD_NODE_BACKUPS_H
+#define REBUILD_NODE_BACKUPS_H
+
+#include "backup/keys/key_check.h"
+#include "cluster/hosts/reporter.h"
+#include "cluster/rebuild/node_plan.h"
+
+struct node_backups {
+	/* Set these first, and leave the rest zero. */
+	const struct reporter *events;
+	struct backup_set *set;         /* NULL for a file on its own */
+	const struct snapshot_file *base;       /* that the data comes from */
+	const char *identity;
+
+	/* One for each node that has usable files, newest first. */
+	const struct node_plan_source *nodes[NODE_PLAN_MAX];
+	size_t count;
+	const struct node_plan_source *keys;
+	/* The last etcd members, as "NAME=CLIENT-URL,...". */
+	struct buf members;
+
+	struct node_backups_snapshot *snapshots;
+	size_t snapshot_count;
+};
+
+/* Fill `nodes` and `members`.  Call node_backups_clear() even on failure. */
+int node_backups_read(struct node_backups *b, struct err *e) MUST_USE;
+/* Set `keys` to the newest files that decrypt the verified snapshot `fd`, and
+ * drop the nodes that would not use them.  If there are none, the result and
+ * `text` describe the newest files. */
+int node_backups_choose_keys(struct node_backups *b, int fd,
+                             const struct db_check_summary *sum,
+                             enum key_check_result *out,
+                             char text[KEY_CHECK_TEXT], struct err *e) MUST_USE;
+void node_backups_clear(struct node_backups *b);
+
+#endif

@@ -1,0 +1,244 @@
+/* node_host.c - call `lifeboat-onhost node`. */
+#include "cluster/rebuild/node_host.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "backup/source/location.h"
+#include "cluster/certs/cert.h"
+#include "cluster/hosts/agent.h"
+#include "util/base/clock.h"
+#include "util/files/file.h"
+#include "util/formats/json_lookup.h"
+#include "util/formats/jsonout.h"
+
+#define ARGS(...) ((const char *const[]){ "node", __VA_ARGS__, NULL })
+
+enum { CLOCK_SKEW_MAX_S = 3600 };
+
+static void warn_of_lines(const struct session *s, const struct fleet_host *h,
+                          const struct buf *output)
+{
+	for (const char *at = output->data; at != NULL && *at != '\0';) {
+		const size_t len = strcspn(at, "\n");
+
+		reporter_warn(&s->events, h->node->address, "%.*s", (int)len,
+		              at);
+		at += len + (at[len] == '\n');
+	}
+}
+
+static int call(const struct session *s, struct fleet_host *h,
+                const char *const *args, const struct memtar *files,
+                struct err *e)
+{
+	const struct agent o = { .args = args, .files = files, .host_pid = 1 };
+	struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	const int rc = agent_run(h, &o, &output, e);
+
+	warn_of_lines(s, h, &output);
+	buf_close(&output);
+	return rc;
+}
+
+/* ---- facts ---- */
+
+static int inspect(struct fleet_host *h, void *arg, struct err *e)
+{
+	const struct agent o = { .args = ARGS("facts"), .host_pid = 1 };
+	struct node_host_set *s = arg;
+
+	return agent_ask(h, &o, &s->facts[h->number], e);
+}
+
+int node_host_inspect(struct node_host_set *s, struct err *e)
+{
+	node_host_clear(s);
+	s->facts = calloc(s->session->fleet.count + 1, sizeof(struct json *));
+	if (s->facts == NULL)
+		return err_nomem(e);
+	return fleet_all(&s->session->fleet, ~0U, inspect, s, e);
+}
+
+void node_host_clear(struct node_host_set *s)
+{
+	for (size_t i = 0; s->facts != NULL && i < s->session->fleet.count; i++)
+		json_free(s->facts[i]);
+	free(s->facts);
+	s->facts = NULL;
+}
+
+_Bool node_host_is_empty(const struct json *facts)
+{
+	return json_find(facts, "controlPlane") == NULL &&
+	       !json_lookup_flag(facts, "kubelet");
+}
+
+const struct json *node_host_record(const struct json *facts,
+                                    const char *command)
+{
+	return json_is_text(facts, "record.command", command)
+	       ? json_find(facts, "record") : NULL;
+}
+
+int node_host_check_others(const struct node_host_set *s, const char *command,
+                           struct err *e)
+{
+	for (size_t i = 0; i < s->session->c.count; i++) {
+		const char *other = json_text_at(s->facts[i], "record.command");
+
+		if (other[0] == '\0' || strcmp(other, command) == 0 ||
+		    json_lookup_flag(s->facts[i], "committed"))
+			continue;
+		(void)err_set(e, ERR_BUSY, "%s: 'lifeboat %.40s' has not "
+		              "finished setting up this host",
+		              s->session->c.nodes[i].address, other);
+		return err_hint(e, "run that command again");
+	}
+	return 0;
+}
+
+int node_host_check_cas(const struct node_host_set *s,
+                        const struct node_tar *files, struct err *e)
+{
+	const struct buf *ca = node_profile_text(files, KUBEADM_PKI "ca.crt");
+
+	for (size_t i = 0; i < s->session->c.count; i++) {
+		const char *text = json_text_at(s->facts[i], "clusterCa");
+		const struct buf own = {
+			.data = (char *)(uintptr_t)text, .len = strlen(text),
+		};
+
+		if (own.len > 0 && !cert_share_key(&own, ca))
+			return err_set(e, ERR_REFUSED, "%s: " KUBEADM_PKI
+			               "ca.crt belongs to another cluster",
+			               s->session->c.nodes[i].address);
+	}
+	return 0;
+}
+
+/* ---- setting up a host ---- */
+
+static int send_plan(const struct session *s, struct fleet_host *h,
+                     const char *const *args, const struct node_plan *p,
+                     const char *record, struct err *e)
+{
+	struct memtar tar = MEMTAR_INIT, stage = MEMTAR_INIT;
+	const struct tar_entry entry = { .mode = 0600 };
+	int rc = -1;
+
+	if (node_tar_write(&p->files, &tar, e) == 0 &&
+	    memtar_add(&stage, NODE_HOST_FILES, &entry, tar.tar.data,
+	               tar.tar.len, e) == 0 &&
+	    memtar_add(&stage, NODE_HOST_RECORD, &entry, record, strlen(record),
+	               e) == 0 && memtar_finish(&stage, e) == 0)
+		rc = call(s, h, args, &stage, e);
+	memtar_clear(&tar);
+	memtar_clear(&stage);
+	return rc;
+}
+
+/* Certificates are issued by this machine's clock. */
+static int check_clock(struct fleet_host *h, struct err *e)
+{
+	struct transport_facts is;
+	char when[CLOCK_TEXT];
+
+	if (h->transport->facts(h, &is, e) < 0)
+		return -1;
+	if (is.now_ns == 0 ||
+	    llabs(is.now_ns - clock_wall_ns()) < CLOCK_SKEW_MAX_S * CLOCK_NS)
+		return 0;
+	clock_format_utc(is.now_ns, when);
+	return err_set(e, ERR_REFUSED, "%s: the host's clock shows %s, which "
+	               "differs from this machine's by more than an hour",
+	               h->node->address, when);
+}
+
+int node_host_check(const struct session *s, struct fleet_host *h,
+                    const struct node_plan *p, uint64_t database_bytes,
+                    struct err *e)
+{
+	char bytes[24];
+
+	if (check_clock(h, e) < 0)
+		return -1;
+	(void)snprintf(bytes, sizeof(bytes), "%" PRIu64, database_bytes);
+	return send_plan(s, h, ARGS("check", bytes, s->dry_run ? "-" : "pull"),
+	                 p, "", e);
+}
+
+int node_host_install(const struct session *s, struct fleet_host *h,
+                      const struct node_plan *p,
+                      const struct node_host_record *r, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct jsonout o = JSONOUT_INIT(&text, 1);
+	int rc;
+
+	jsonout_object(&o, NULL);
+	jsonout_str(&o, "command", r->command);
+	jsonout_str(&o, "id", r->id);
+	jsonout_i64(&o, "began", r->began);
+	jsonout_str(&o, "oldEndpoint", r->old_endpoint);
+	jsonout_str(&o, "endpoint", r->endpoint);
+	jsonout_str(&o, "name", p->name);
+	jsonout_str(&o, "source", p->from->is.name);
+	jsonout_str(&o, "dataDir", p->from->is.data_dir);
+	jsonout_bool(&o, "daemon",
+	             node_tar_find(&p->files, LOCATION_CONFIG) != NULL);
+	jsonout_end(&o);
+	reporter_change(&s->events, h->node->address, "node files", "writing");
+	fleet_forget_look(h);
+	rc = buf_check(&text, e);
+	if (rc == 0)
+		rc = send_plan(s, h, ARGS("install"), p, text.data, e);
+	buf_close(&text);
+	return rc;
+}
+
+int node_host_commit(struct fleet_host *h, void *arg, struct err *e)
+{
+	return call(arg, h, ARGS("commit"), NULL, e);
+}
+
+int node_host_finish(struct fleet_host *h, void *arg, struct err *e)
+{
+	return call(arg, h, ARGS("finish"), NULL, e);
+}
+
+/* ---- running nodes ---- */
+
+/* A NUL separates the warnings from the archive. */
+int node_host_collect(const struct session *s, struct fleet_host *h,
+                      struct node_plan_source *out, struct err *e)
+{
+	const struct agent o = { .args = ARGS("collect"), .host_pid = 1 };
+	struct buf output = BUF_INIT(BUF_MAX_RPC);
+	int rc = agent_run(h, &o, &output, e);
+	const size_t start = output.len > 0 ? strlen(output.data) + 1 : 1;
+
+	if (rc == 0 && start > output.len)
+		rc = err_set(e, ERR_REMOTE, "%s sent no node files",
+		             h->node->address);
+	if (rc == 0) {
+		warn_of_lines(s, h, &output);
+		if (node_tar_parse(&out->files, output.data + start,
+		                   output.len - start, e) < 0 ||
+		    node_profile_read(&out->is, &out->files, e) < 0)
+			rc = err_wrap(e, "%s", h->node->address);
+	}
+	(void)snprintf(out->label, sizeof(out->label), "the running node");
+	file_wipe(&output);
+	return rc;
+}
+
+int node_host_set_endpoint(const struct session *s, struct fleet_host *h,
+                           const char *from, const char *to, struct err *e)
+{
+	reporter_change(&s->events, h->node->address, "kubelet.conf",
+	                "setting the endpoint");
+	return call(s, h, ARGS("endpoint", from, to), NULL, e);
+}

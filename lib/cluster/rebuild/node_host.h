@@ -1,0 +1,78 @@
+/* node_host.h - set up control plane nodes on the hosts of --ssh, through
+ * `lifeboat-onhost node`.
+ *
+ * The facts about a host are JSON.  Whatever it does not have is absent.
+ *
+ *	hostname, clusterCa
+ *	addresses       a list, each with address and prefix
+ *	kubelet         it has joined a cluster
+ *	controlPlane    a file that defines etcd or a control plane component
+ *	record          of an unfinished setup, with the fields of
+ *	                node_host_record, and name, source, dataDir and daemon
+ *	hasData         that setup has put etcd's data in place
+ *	committed       only its steps in the running cluster remain
+ *
+ * The record is written before the node's files, and removed last. */
+#ifndef REBUILD_NODE_HOST_H
+#define REBUILD_NODE_HOST_H
+
+#include "cluster/rebuild/node_plan.h"
+#include "cluster/session/session.h"
+
+#define NODE_HOST_FILES "stage/files.tar"
+#define NODE_HOST_RECORD "stage/record.json"
+
+#define NODE_HOST_REBUILD "restore rebuild"
+#define NODE_HOST_REPLACE "member replace"
+
+struct node_host_record {
+	const char *command;            /* one of the two above */
+	const char *id;                 /* of the restore, or NULL */
+	int64_t began;                  /* Unix time */
+	const char *old_endpoint, *endpoint;    /* URLs, or NULL */
+};
+
+/* Set `session`, and call node_host_clear() before closing it. */
+struct node_host_set {
+	struct session *session;
+	struct json **facts;            /* by host number */
+};
+
+/* Read the facts of all hosts, which invalidates any earlier ones. */
+int node_host_inspect(struct node_host_set *s, struct err *e) MUST_USE;
+void node_host_clear(struct node_host_set *s);
+_Bool node_host_is_empty(const struct json *facts);
+/* Return the host's record if `command` has written it, or else NULL. */
+const struct json *node_host_record(const struct json *facts,
+                                    const char *command);
+/* Fail with ERR_BUSY if a command other than `command` has not yet committed
+ * its setup of a host. */
+int node_host_check_others(const struct node_host_set *s, const char *command,
+                           struct err *e) MUST_USE;
+/* Fail with ERR_REFUSED if a host has another CA than these files. */
+int node_host_check_cas(const struct node_host_set *s,
+                        const struct node_tar *files, struct err *e) MUST_USE;
+
+/* Check that the planned node can start.  Except in a dry run, missing images
+ * are pulled; nothing else changes. */
+int node_host_check(const struct session *s, struct fleet_host *h,
+                    const struct node_plan *p, uint64_t database_bytes,
+                    struct err *e) MUST_USE;
+/* Write the record and the files.  etcd and the control plane stay stopped. */
+int node_host_install(const struct session *s, struct fleet_host *h,
+                      const struct node_plan *p,
+                      const struct node_host_record *r, struct err *e) MUST_USE;
+/* Mark a host's record as committed, or remove a committed one.  These are
+ * steps for fleet_each(), with the session as `arg`. */
+int node_host_commit(struct fleet_host *h, void *arg, struct err *e) MUST_USE;
+int node_host_finish(struct fleet_host *h, void *arg, struct err *e) MUST_USE;
+
+/* Copy the files of a running node.  Clear out->files even on failure. */
+int node_host_collect(const struct session *s, struct fleet_host *h,
+                      struct node_plan_source *out, struct err *e) MUST_USE;
+/* Replace the URL of the API in a worker's kubelet.conf, and restart it. */
+int node_host_set_endpoint(const struct session *s, struct fleet_host *h,
+                           const char *from, const char *to,
+                           struct err *e) MUST_USE;
+
+#endif

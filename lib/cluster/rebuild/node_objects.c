@@ -1,0 +1,288 @@
+/* node_objects.c - label, delete and wait for Nodes. */
+#include "cluster/rebuild/node_objects.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/config/kubeadm.h"
+#include "cluster/kube/kube_api.h"
+#include "cluster/rollout/component_health.h"
+#include "util/base/str.h"
+#include "util/files/file.h"
+#include "util/formats/json_lookup.h"
+#include "util/formats/jsonout.h"
+
+#define LEASES "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases"
+#define NOT_BALANCED "node.kubernetes.io/exclude-from-external-load-balancers"
+#define CRI_SOCKET "kubeadm.alpha.kubernetes.io/cri-socket"
+
+enum { PATH_BYTES = 400, NAMES_SHOWN = 5 };
+
+static int get(const struct session *s, const char *prefix, const char *name,
+               struct json **out, struct err *e)
+{
+	char path[PATH_BYTES];
+
+	(void)snprintf(path, sizeof(path), "%s%.253s", prefix, name);
+	return kube_api_get(s, path, out, e);
+}
+
+/* ---- new nodes ---- */
+
+/* Kubernetes' other keys describe the former host or its condition. */
+static _Bool is_inherited(const char *key)
+{
+	return str_has_prefix(key, "node-role.kubernetes.io/") ||
+	       strcmp(key, NOT_BALANCED) == 0 ||
+	       (strstr(key, "kubernetes.io/") == NULL &&
+	        strstr(key, "k8s.io/") == NULL);
+}
+
+_Bool node_objects_is_control_plane(const struct json *node)
+{
+	return json_member(json_find(node, "metadata.labels"),
+	                   KUBEADM_CONTROL_PLANE) != NULL;
+}
+
+static void put_metadata(struct jsonout *o, const struct json *node,
+                         const struct json *source)
+{
+	const struct json *labels = json_find(source, "metadata.labels"), *v;
+	const char *key, *socket = json_text(json_member(
+		json_find(source, "metadata.annotations"), CRI_SOCKET));
+	void *it = NULL;
+
+	jsonout_object(o, "metadata");
+	jsonout_str(o, "resourceVersion",
+	            json_text_at(node, "metadata.resourceVersion"));
+	jsonout_object(o, "labels");
+	if (source == NULL) {
+		jsonout_str(o, KUBEADM_CONTROL_PLANE, "");
+		jsonout_str(o, NOT_BALANCED, "");
+	}
+	while ((key = json_each(labels, &it, &v)) != NULL)
+		if (is_inherited(key))
+			jsonout_str(o, key, json_text_at(v, ""));
+	jsonout_end(o);
+	jsonout_object(o, "annotations");
+	if (socket != NULL)
+		jsonout_str(o, CRI_SOCKET, socket);
+	jsonout_end(o);
+	jsonout_end(o);
+}
+
+static void put_taint(struct jsonout *o, const struct json *taint)
+{
+	const struct json *value;
+	const char *key;
+	void *it = NULL;
+
+	jsonout_object(o, NULL);
+	while ((key = json_each(taint, &it, &value)) != NULL)
+		jsonout_str(o, key, json_text(value));
+	jsonout_end(o);
+}
+
+void node_objects_patch(const struct json *node, const struct json *source,
+                        struct buf *out)
+{
+	const struct json *model =
+		node_objects_is_control_plane(source) ? source : NULL;
+	const struct json *own = json_find(node, "spec.taints");
+	const struct json *more = json_find(model, "spec.taints");
+	struct jsonout o = JSONOUT_INIT(out, 0);
+
+	jsonout_object(&o, NULL);
+	put_metadata(&o, node, model);
+	jsonout_object(&o, "spec");
+	jsonout_list(&o, "taints");
+	for (size_t i = 0; i < json_count(own); i++)
+		put_taint(&o, json_item(own, i));
+	for (size_t i = 0; i < json_count(more); i++) {
+		const char *key = json_text_at(json_item(more, i), "key");
+
+		if (is_inherited(key) && !json_lookup_item(own, "key", key))
+			put_taint(&o, json_item(more, i));
+	}
+	if (model == NULL &&
+	    json_lookup_item(own, "key", KUBEADM_CONTROL_PLANE) == NULL)
+		jsonout_raw(&o, NULL, "{\"key\":\"" KUBEADM_CONTROL_PLANE
+		            "\",\"effect\":\"NoSchedule\"}");
+	jsonout_end(&o);
+	jsonout_end(&o);
+	jsonout_end(&o);
+}
+
+/* ERR_REFUSED means that the Node does not exist yet, or has just changed. */
+static int try_mark(const struct session *s, const char *name,
+                    const struct json *source, struct err *e)
+{
+	struct buf patch = BUF_INIT(BUF_MAX_TEXT);
+	struct json *node = NULL;
+	char path[PATH_BYTES];
+	int rc;
+
+	(void)snprintf(path, sizeof(path), "/api/v1/nodes/%.253s", name);
+	rc = kube_api_get(s, path, &node, e);
+	if (rc == 0 && node == NULL) {
+		(void)err_set(e, ERR_REFUSED, "the node %.100s has not "
+		              "registered", name);
+		rc = err_hint(e, "see 'journalctl -u kubelet' on its host");
+	}
+	if (rc == 0 && !node_objects_is_control_plane(node)) {
+		node_objects_patch(node, source, &patch);
+		rc = buf_check(&patch, e);
+		if (rc == 0)
+			rc = kube_api_send(s, "PATCH", path, patch.data, e);
+		if (rc == 0)
+			reporter_change(&s->events, name, "node",
+			                "labelled as a control plane node");
+	}
+	json_free(node);
+	buf_close(&patch);
+	return rc;
+}
+
+int node_objects_mark(const struct session *s, const char *name,
+                      const char *source, struct err *e)
+{
+	struct wait w = wait_begin(WAIT_NODE_SEEN);
+	struct json *model = NULL;
+	int rc;
+
+	if (get(s, "/api/v1/nodes/", source, &model, e) < 0)
+		return -1;
+	while ((rc = try_mark(s, name, model, e)) < 0 &&
+	       e->kind == ERR_REFUSED && wait_more(&w))
+		;
+	json_free(model);
+	return rc;
+}
+
+/* ---- former nodes ---- */
+
+/* Revisions need no synchronised clocks. */
+static _Bool is_renewed(const struct json *lease, uint64_t revision)
+{
+	return strtoull(json_text_at(lease, "metadata.resourceVersion"), NULL,
+	                10) > revision;
+}
+
+int node_objects_is_lost(const struct session *s, const struct json *node,
+                         uint64_t revision, struct err *e)
+{
+	const char *name = json_text_at(node, "metadata.name");
+	struct json *etcd = NULL, *lease = NULL;
+	int rc = 0;
+
+	if (node_objects_is_control_plane(node))
+		rc = get(s, KUBE_API_SYSTEM "pods/etcd-", name, &etcd, e);
+	if (rc == 0 && json_is_text(etcd, "spec.nodeName", name)) {
+		rc = get(s, LEASES "/", name, &lease, e);
+		if (rc == 0)
+			rc = !is_renewed(lease, revision);
+	}
+	json_free(etcd);
+	json_free(lease);
+	return rc;
+}
+
+/* These objects only describe a lost host, and the backups still have them. */
+int node_objects_remove(const struct session *s, const char *name,
+                        struct err *e)
+{
+	static const char *const pods[] = { "etcd", "kube-apiserver", NULL };
+	char path[PATH_BYTES];
+	size_t count = 0;
+
+	reporter_change(&s->events, name, "node", "removing");
+	if (nodes_remove(s, name, e) < 0)
+		return -1;
+	for (size_t i = 0; pods[i] != NULL; i++) {
+		(void)snprintf(path, sizeof(path), KUBE_API_SYSTEM "pods/%s-"
+		               "%.253s?gracePeriodSeconds=0", pods[i], name);
+		if (kube_api_delete(s, path, &count, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+/* ---- checks ---- */
+
+static int list_silent(const struct session *s, const struct strvec *names,
+                       uint64_t revision, struct buf *out, struct err *e)
+{
+	struct json *all = NULL;
+	size_t count = 0;
+
+	buf_clear(out);
+	if (kube_api_get(s, LEASES, &all, e) < 0)
+		return -1;
+	for (size_t i = 0; i < names->count; i++) {
+		const struct json *lease = json_lookup_item(
+			json_find(all, "items"), "metadata.name",
+			names->list[i]);
+
+		if (!is_renewed(lease, revision) && count++ < NAMES_SHOWN)
+			buf_printf(out, "%s%s", count > 1 ? "," : "",
+			           names->list[i]);
+	}
+	if (count > NAMES_SHOWN)
+		buf_printf(out, " and %zu more", count - NAMES_SHOWN);
+	json_free(all);
+	return buf_check(out, e);
+}
+
+int node_objects_await_leases(const struct session *s,
+                              const struct strvec *names, uint64_t revision,
+                              struct err *e)
+{
+	struct wait w = wait_begin(WAIT_NODE_SEEN);
+	struct buf silent = BUF_INIT(BUF_MAX_LINE);
+	int rc = list_silent(s, names, revision, &silent, e);
+
+	if (rc == 0 && silent.len > 0)
+		reporter_change(&s->events, NULL, silent.data,
+		                "waiting for the kubelet");
+	while (rc == 0 && silent.len > 0 && wait_more(&w))
+		rc = list_silent(s, names, revision, &silent, e);
+	if (rc == 0 && silent.len > 0)
+		rc = err_set(e, ERR_REMOTE, "these nodes have not renewed "
+		             "their leases: %.150s", silent.data);
+	buf_close(&silent);
+	return rc;
+}
+
+int node_objects_check_api(const struct session *s, struct fleet_host *h,
+                           struct err *e)
+{
+	const struct desired_container api = {
+		.name = "kube-apiserver",
+		.health = "https://127.0.0.1:6443/readyz",
+	};
+	struct buf secret = BUF_INIT(BUF_MAX_RPC);
+	struct tunnel_http_call c = {
+		.way = FLEET_API, .path = "/api/v1/secrets?limit=1",
+		.text = &secret,
+	};
+	int rc = component_health_wait(h, &s->id, &api, e);
+
+	if (rc == 0 && tunnel_http_send(h, &s->id, &c, e) < 0)
+		rc = err_wrap(e, "cannot read a Secret");
+	file_wipe(&secret);
+	return rc;
+}
+
+int node_objects_warn_unready(const struct session *s, struct err *e)
+{
+	struct nodes all = NODES_INIT;
+	const int rc = nodes_read(&all, s, e);
+
+	for (size_t i = 0; rc == 0 && i < all.count; i++)
+		if (!all.list[i].ready && all.list[i].of != NULL)
+			reporter_warn(&s->events, all.list[i].name, "the node "
+			              "is not Ready yet: %s", all.list[i].why);
+	nodes_clear(&all);
+	return rc;
+}

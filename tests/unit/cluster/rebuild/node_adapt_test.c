@@ -1,0 +1,268 @@
+/* node_adapt_test.c - the files of the node "m1" become those of "new". */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#include "cluster/rebuild/endpoint.h"
+#include "cluster/rebuild/node_adapt.h"
+#include "cluster/rebuild/node_needs.h"
+#include "db/distro/distro.h"
+#include "util/base/base64.h"
+
+#define ETCD DISTRO_MANIFESTS "etcd.yaml"
+#define API DISTRO_MANIFESTS "kube-apiserver.yaml"
+#define ADMIN KUBEADM_DIR "admin.conf"
+#define SERVER KUBEADM_PKI "apiserver.crt"
+#define MEMBERS "new=https://10.0.0.9:2380,m2=https://10.0.0.2:2380"
+#define ETCD_WITH(begin, next, end) \
+	"# --initial-cluster=a comment\n" \
+	"spec:\n containers:\n - name: etcd\n   command:" begin "etcd" next \
+	"--name=m1" next "--data-dir=/data" next "--force-new-cluster" next \
+	"--advertise-client-urls=https://10.0.0.1:2379" next \
+	"--initial-advertise-peer-urls=https://10.0.0.1:2380" next \
+	"--initial-cluster=m1=https://10.0.0.1:2380" end "\n"
+
+enum { ISSUED = 1700000000, YEAR = 365 * 86400 };
+
+static const struct reporter events = { .quiet = 1 };
+static struct node_plan_source m1;
+static struct node_adapt a;
+static struct node_plan p;
+static struct err e;
+
+static void put(const char *path, const char *text)
+{
+	assert_int_equal(node_tar_put(&m1.files, path, 0600, text, strlen(text),
+	                              &e), 0);
+}
+
+static void put_ca(const char *name, struct cert_pair *out)
+{
+	const struct cert_spec spec = {
+		.name = name, .authority = 1, .key = CERT_ECDSA_P256,
+		.from = ISSUED, .until = ISSUED + 10 * YEAR,
+	};
+	char path[80];
+
+	cert_pair_clear(out);
+	assert_int_equal(cert_issue(&spec, NULL, out, &e), 0);
+	(void)snprintf(path, sizeof(path), KUBEADM_PKI "%s.crt", name);
+	put(path, out->cert.data);
+	(void)snprintf(path, sizeof(path), KUBEADM_PKI "%s.key", name);
+	put(path, out->key.data);
+}
+
+static void put_credentials(void)
+{
+	static const char *const hosts[] = { "kubernetes", "m1", "10.0.0.1" };
+	struct cert_pair ca = CERT_PAIR_INIT, leaf = CERT_PAIR_INIT;
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct cert_spec spec = {
+		.name = "leaf", .key = CERT_ECDSA_P256, .hosts = hosts,
+		.from = ISSUED, .until = ISSUED + YEAR,
+	};
+
+	put_ca("etcd/ca", &ca);
+	put_ca("front-proxy-ca", &ca);
+	put_ca("ca", &ca);
+	assert_int_equal(cert_issue(&spec, &ca, &leaf, &e), 0);
+	buf_puts(&text, "current-context: c\n"
+	         "contexts: [{name: c, context: {cluster: k, user: u}}]\n"
+	         "clusters:\n- name: k\n  cluster:\n"
+	         "    server: https://10.0.0.1:6443\n"
+	         "users:\n- name: u\n  user:\n    client-certificate-data: ");
+	base64_encode(&text, leaf.cert.data, leaf.cert.len, 0);
+	put(ADMIN, text.data);
+	cert_pair_clear(&leaf);
+	spec.n_hosts = 3;
+	assert_int_equal(cert_issue(&spec, &ca, &leaf, &e), 0);
+	put(SERVER, leaf.cert.data);
+	cert_pair_clear(&leaf);
+	cert_pair_clear(&ca);
+	buf_close(&text);
+}
+
+static int set_up(void **state)
+{
+	(void)state;
+	put_credentials();
+	put(ETCD, ETCD_WITH("\n   - ", "\n   - ", ""));
+	put(API, "spec:\n containers:\n - name: kube-apiserver\n"
+	    "   image: registry:5000/kube-apiserver:v1.34.3\n   command:\n"
+	    "   - --advertise-address=10.0.0.1 # m1\n"
+	    "   - --encryption-provider-config=/etc/keys\n"
+	    "   - --service-account-issuer=https://10.0.0.1:6443\n");
+	put("/etc/keys", "old");
+	put("/etc/peers", "10.0.0.1 10.0.0.2");
+	put(NODE_INSPECT_KUBELET_CONFIG, "resolvConf: /run/resolv.conf\n");
+	put("/etc/default/kubelet", "KUBELET_EXTRA_ARGS=\"--node-ip=10.0.0.1 "
+	    "--hostname-override=m1 --container-runtime-endpoint=/run/crio\"");
+	assert_int_equal(node_profile_read(&m1.is, &m1.files, &e), 0);
+	a = (struct node_adapt){
+		.events = &events, .members = MEMBERS, .now = ISSUED,
+	};
+	p = (struct node_plan){
+		.host = "h", .from = &m1, .name = "new", .address = "10.0.0.9",
+	};
+	return 0;
+}
+
+static int tear_down(void **state)
+{
+	(void)state;
+	node_tar_clear(&m1.files);
+	node_tar_clear(&p.files);
+	word_map_clear(&a.moved);
+	return 0;
+}
+
+#define RESULT(path) node_profile_text(&p.files, path)
+#define SAVED(path) node_profile_text(&m1.files, path)
+#define ASSERT_HAS(path, text) assert_non_null(strstr(RESULT(path)->data, text))
+#define ADAPT() assert_int_equal(node_adapt_run(&a, &p, &e), 0)
+
+static _Bool serves(const char *host)
+{
+	return cert_is_for(RESULT(SERVER)->data, RESULT(SERVER)->len, host);
+}
+
+static void substitutes_but_keeps_the_token_issuer(void **state)
+{
+	(void)state;
+	word_map_add(&a.moved, "", "10.0.0.1", "10.0.0.9");
+	ADAPT();
+	ASSERT_HAS(API, "--advertise-address=10.0.0.9 # m1\n");
+	ASSERT_HAS(API, "issuer=https://10.0.0.1:6443");
+	ASSERT_HAS("/etc/peers", "10.0.0.9 10.0.0.2");
+	ASSERT_HAS("/etc/default/kubelet", "10.0.0.9 --hostname-override=new ");
+	assert_true(serves("new") && serves("10.0.0.9"));
+	assert_true(cert_has_subject(
+		RESULT("/var/lib/kubelet/pki/kubelet-client-current.pem"),
+		"system:node:new", "system:nodes"));
+}
+
+static void a_copy_still_refers_to_its_source(void **state)
+{
+	(void)state;
+	p.is_copy = 1;
+	ADAPT();
+	ASSERT_HAS("/etc/peers", "10.0.0.1 10.0.0.2");
+	assert_string_equal(RESULT(ADMIN)->data, SAVED(ADMIN)->data);
+	ASSERT_HAS(KUBEADM_DIR "scheduler.conf", "https://10.0.0.9:6443");
+}
+
+static void etcd_never_starts_an_empty_cluster(void **state)
+{
+	static const char *const styles[] = {
+		ETCD_WITH("\n   - ", "\n   - ", " # edited"),
+		ETCD_WITH("\r\n   - '", "'\r\n   - '", "'\r"),
+		ETCD_WITH(" [\"", "\", \"", "\"]"),
+		ETCD_WITH(" [\"", "\",\n     \"", "\"\n    ]"),
+		ETCD_WITH(" ['", "', '", "', --initial-cluster-state=new]"),
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(styles) / sizeof(styles[0]); i++) {
+		struct launch l = LAUNCH_INIT;
+
+		put(ETCD, styles[i]);
+		ADAPT();
+		assert_int_equal(node_inspect_pod(&p.files, "etcd", &l, &e), 1);
+		assert_true(strvec_has(&l.args, "--initial-cluster=" MEMBERS));
+		assert_true(strvec_has(&l.args,
+		                       "--initial-cluster-state=existing"));
+		assert_true(strvec_has(&l.args, "--force-new-cluster=false"));
+		launch_clear(&l);
+	}
+}
+
+static void renews_expired_certificates_but_no_ca(void **state)
+{
+	struct cert_info is;
+
+	(void)state;
+	(void)snprintf(p.name, sizeof(p.name), "m1");
+	(void)snprintf(p.address, sizeof(p.address), "10.0.0.1");
+	ADAPT();
+	assert_string_equal(RESULT(SERVER)->data, SAVED(SERVER)->data);
+	a.now += 2 * YEAR;
+	ADAPT();
+	assert_int_equal(cert_read(RESULT(SERVER)->data, RESULT(SERVER)->len,
+	                           &is, &e), 0);
+	assert_int_equal(is.until, a.now + YEAR);
+	assert_true(cert_is_signed_by(RESULT(SERVER),
+	                              SAVED(KUBEADM_PKI "ca.crt")));
+	assert_true(cert_share_key(RESULT(SERVER), SAVED(SERVER)));
+	assert_string_not_equal(RESULT(ADMIN)->data, SAVED(ADMIN)->data);
+	a.now += 9 * YEAR;
+	assert_int_equal(node_adapt_run(&a, &p, &e), -1);
+	assert_non_null(strstr(e.text, "ca.crt expired"));
+}
+
+static void sets_the_endpoint_and_the_shared_keys(void **state)
+{
+	static struct node_plan_source m2 = { .is.encryption = "/k" };
+	struct url_list_item endpoint;
+
+	(void)state;
+	assert_int_equal(endpoint_parse(&endpoint, "api", "443", &e), 0);
+	assert_int_equal(node_tar_put(&m2.files, "/k", 0600, "new", 3, &e), 0);
+	a.endpoint = &endpoint;
+	a.keys = &m2;
+	ADAPT();
+	ASSERT_HAS(ADMIN, "server: https://api:443\n");
+	assert_true(serves("api"));
+	assert_string_equal(RESULT("/etc/keys")->data, "new");
+	node_tar_clear(&m2.files);
+}
+
+static void refuses_an_external_ca_or_etcd(void **state)
+{
+	(void)state;
+	node_tar_remove(&m1.files, KUBEADM_PKI "ca.key");
+	assert_int_equal(node_adapt_run(&a, &p, &e), -1);
+	assert_non_null(strstr(e.text, "external CA"));
+	node_tar_remove(&m1.files, ETCD);
+	assert_int_equal(node_profile_read(&m1.is, &m1.files, &e), -1);
+	assert_non_null(strstr(e.text, "external etcd"));
+}
+
+static void lists_what_the_host_must_provide(void **state)
+{
+	struct node_needs n = { .minor = 0 };
+
+	(void)state;
+	put(DISTRO_MANIFESTS "vip", "spec:\n containers: [{image: vip}]\n"
+	    " volumes:\n - hostPath: {path: /etc/peers, type: File}\n"
+	    " - hostPath: {path: /var/log/vip, type: Directory}\n");
+	assert_int_equal(node_needs_read(&n, &m1.files, &e), 0);
+	assert_int_equal(n.minor, 34);
+	assert_string_equal(n.runtime, "unix:///run/crio");
+	assert_true(strvec_has(&n.images, "vip"));
+	assert_int_equal(n.paths.count, 2);
+	assert_true(strvec_has(&n.paths, "/var/log/vip"));
+	assert_true(strvec_has(&n.paths, "/run/resolv.conf"));
+	node_needs_clear(&n);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(substitutes_but_keeps_the_token_issuer),
+		TEST(a_copy_still_refers_to_its_source),
+		TEST(etcd_never_starts_an_empty_cluster),
+		TEST(renews_expired_certificates_but_no_ca),
+		TEST(sets_the_endpoint_and_the_shared_keys),
+		TEST(refuses_an_external_ca_or_etcd),
+		TEST(lists_what_the_host_must_provide),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
