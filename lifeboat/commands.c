@@ -366,15 +366,24 @@ static const struct cli_cmd commands[] = {
 	{ .name = "restore rebuild", .args = "[SNAPSHOT]", .max_args = 1,
 	  .operand = "snapshot",
 	  .handler = { &restore_schema, restore_cmd_rebuild,
-		"cluster " RESTORES },
+		"cluster ssh/rebuild workers control-plane-endpoint "
+		"advertise-addresses lost/rebuild dry-run " RESTORES },
 	  .help = "rebuild a cluster on new hosts",
-	  .example = "lifeboat restore rebuild s3://backups/prod/latest",
-	  .text = "Use this when all hosts are lost. It needs a snapshot, and "
-	  "a cluster.yml with the addresses of the new hosts; 'lifeboat "
-	  "snapshot extract' gets the old cluster.yml from the snapshot. The "
-	  "keys also come from the snapshot, unless the cluster state is next "
-	  "to cluster.yml. The CA does not change, so existing kubeconfigs "
-	  "keep working if they point to a load balancer." },
+	  .example = "lifeboat restore rebuild s3://backups/prod --identity "
+	  "backup.key \\\n    --ssh cp1,cp2,cp3\n"
+	  "lifeboat restore rebuild s3://backups/prod/latest",
+	  .text = "Use this when all control plane nodes are lost. The CA does "
+	  "not change, so existing kubeconfigs and tokens keep working. To "
+	  "resume an interrupted rebuild, run the same command again.\n\n"
+	  "With --ssh, it rebuilds a kubeadm cluster on empty hosts that have "
+	  "a container runtime, kubeadm and the kubelet. Their names, "
+	  "addresses and number may differ from before. Each host gets a "
+	  "former node's files, an etcd member and the backup daemon. The "
+	  "surviving workers keep their Pods.\n\n"
+	  "Otherwise it needs a cluster.yml with the addresses of the new "
+	  "hosts; 'lifeboat snapshot extract' gets the old one from the "
+	  "snapshot. The keys also come from the snapshot, unless the cluster "
+	  "state is next to cluster.yml." },
 	{ .name = "restore data-dir", .args = "[SNAPSHOT]", .max_args = 1,
 	  .handler = { &restore_schema, restore_cmd_data_dir,
 		"data-dir wal-dir name initial-cluster initial-cluster-token "
@@ -433,7 +442,8 @@ static const struct cli_cmd commands[] = {
 	{ .name = "member replace", .args = "MEMBER", .min_args = 1,
 	  .max_args = 1,
 	  .handler = { &restore_schema, restore_cmd_member_replace,
-		"cluster ssh lost " HOSTS ETCD "start json" },
+		"cluster ssh lost advertise-addresses " HOSTS ETCD
+		"start json" },
 	  .help = "replace a failed or damaged etcd member",
 	  .example = "lifeboat member replace 10.0.0.13\n"
 	  "lifeboat member replace cp3 --ssh cp1,cp2,cp3",
@@ -446,7 +456,11 @@ static const struct cli_cmd commands[] = {
 	  "other etcd, run the command on a healthy member or give "
 	  "--endpoints, with a member name, ID or peer URL as MEMBER. The "
 	  "command then prints how to start the new member, and waits for "
-	  "it." },
+	  "it.\n\n"
+	  "If --ssh includes empty hosts, they become kubeadm control plane "
+	  "nodes, with a copy of a surviving node's files and its backup "
+	  "daemon. MEMBER then lists one lost node or new host for each, "
+	  "separated by commas." },
 	{ .name = "daemon install",
 	  .handler = { &snapshotd_schema, snapshotd_cmd_install,
 		"ssh/install destination/install s3-endpoint s3-endpoint-ca "

@@ -112,6 +112,25 @@ static const struct cli_opt opts[] = {
 	  .arg = "MEMBER,...",
 	  .help = "with --ssh, continue without these permanently lost "
 	  "members, given by name or address" },
+	{ .name = "ssh", .id = "ssh/rebuild", .type = CLI_LIST,
+	  .offset = AT(ssh), .arg = "HOST,...", .excludes = "cluster",
+	  .help = "rebuild a kubeadm control plane on these empty hosts, each "
+	  "as [USER@]HOST[:PORT]" },
+	{ .name = "lost", .id = "lost/rebuild", .type = CLI_LIST,
+	  .offset = AT(lost), .arg = "NODE,...",
+	  .help = "with --ssh, do not wait for these permanently lost nodes" },
+	{ .name = "workers", .type = CLI_LIST, .offset = AT(workers),
+	  .arg = "HOST,...",
+	  .help = "with --ssh, restart the kubelet on these surviving workers, "
+	  "and give them any new endpoint" },
+	{ .name = "control-plane-endpoint", .type = CLI_TEXT,
+	  .offset = AT(endpoint), .arg = "HOST[:PORT]",
+	  .help = "with --ssh, change the address at which workers and clients "
+	  "reach the API" },
+	{ .name = "advertise-addresses", .type = CLI_LIST,
+	  .offset = AT(addresses), .arg = "IP,...",
+	  .help = "with --ssh, the node address of each empty host that has "
+	  "several" },
 	{ .name = "host", .type = CLI_TEXT, .offset = AT(host),
 	  .arg = "ADDRESS|NAME",
 	  .help = "etcd host to use, as named in cluster.yml" },

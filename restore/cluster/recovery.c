@@ -168,6 +168,17 @@ enum recovery_task recovery_decide(const struct recovery *r, _Bool undo)
 	return RECOVERY_UNDO_FIRST;
 }
 
+_Bool recovery_rebuilds_unmanaged(const struct recovery *r)
+{
+	return r->command == RECOVERY_REBUILD && r->session.c.unmanaged;
+}
+
+_Bool recovery_has_target(const struct recovery *r)
+{
+	return r->ref.kind != BACKUP_NEWEST || pitr_is_asked(&r->target) ||
+	       r->target.timeline != NULL;
+}
+
 _Bool recovery_undoes(const struct recovery *r)
 {
 	return r->task == RECOVERY_UNDO || r->task == RECOVERY_UNDO_REST;

@@ -142,6 +142,13 @@ void recovery_find_begun(struct recovery *r);
 size_t recovery_count(const struct recovery *r, enum recovery_phase phase);
 /* Choose the task; `undo` is set if the user requested a rollback. */
 enum recovery_task recovery_decide(const struct recovery *r, _Bool undo);
+/* Is this `restore rebuild --ssh`?  Its hosts have no old data; see
+ * rebuild.h. */
+_Bool recovery_rebuilds_unmanaged(const struct recovery *r);
+#define RECOVERY_REBUILD_HINT "the rebuild is unfinished: run the command " \
+	"again to resume it"
+/* After recovery_source_find(): was anything but the newest state requested? */
+_Bool recovery_has_target(const struct recovery *r);
 /* Is the task a rollback? */
 _Bool recovery_undoes(const struct recovery *r);
 /* Run `lifeboat-onhost swap WHAT ID` on the member's directories. `output` may

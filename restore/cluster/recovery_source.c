@@ -233,9 +233,8 @@ int recovery_source_fetch(struct recovery *r, const char *arg, struct err *e)
 {
 	const int rc = recovery_source_find(r, arg, e);
 	/* The members have only the newest state of the current timeline. */
-	const _Bool is_latest = r->ref.kind == BACKUP_NEWEST &&
-	                        !pitr_is_asked(&r->target) &&
-	                        r->target.timeline == NULL;
+	const _Bool is_latest = !recovery_has_target(r) &&
+	                        !recovery_rebuilds_unmanaged(r);
 
 	/* A host that cannot be listed may have the newest backups. */
 	if (fleet_failure(&r->session.fleet, CONFIG_ETCD, e) < 0 || rc < 0)
@@ -302,22 +301,30 @@ static int check_cluster(const struct recovery *r, const char *name,
 	return rc;
 }
 
-int recovery_source_check(struct recovery *r, struct err *e)
+static int check_hosts(struct recovery *r, struct err *e)
 {
 	const struct verify_report *v = &r->report;
 	const _Bool unmanaged = r->session.c.unmanaged;
 	const char *name = r->ref.text;
-	char now[CLOCK_TEXT];
 
-	if (v->manifest.rescue_lost_data)
-		reporter_warn(&r->session.events, "snapshot", "'%.200s' is the "
-		              "result of a rescue that lost data", name);
 	if (unmanaged && !r->own_data && !r->other_cluster &&
 	    recovery_unmanaged_check(r, name, r->file, &v->manifest, e) < 0)
 		return -1;
 	if (!unmanaged && !r->own_data && check_cluster(r, name, e) < 0)
 		return -1;
-	if (recovery_keys_check(r, r->file, &v->sum, e) < 0)
+	return recovery_keys_check(r, r->file, &v->sum, e);
+}
+
+/* Hosts that are rebuilt get their members and keys from the same backups. */
+int recovery_source_check(struct recovery *r, struct err *e)
+{
+	const struct verify_report *v = &r->report;
+	char now[CLOCK_TEXT];
+
+	if (v->manifest.rescue_lost_data)
+		reporter_warn(&r->session.events, "snapshot", "'%.200s' is the "
+		              "result of a rescue that lost data", r->ref.text);
+	if (!recovery_rebuilds_unmanaged(r) && check_hosts(r, e) < 0)
 		return -1;
 	r->revision = v->sum.revision;
 	r->image_bytes = v->image_bytes;

@@ -112,7 +112,8 @@ static int build(struct fleet_host *h, void *arg, struct err *e)
 		};
 
 		reporter_change(&j->r->session.events, h->node->address, "data",
-		                "staging next to the old data");
+		                recovery_rebuilds_unmanaged(j->r) ? "staging"
+		                : "staging next to the old data");
 		rc = agent_ask(h, &o, &result, e);
 	}
 	if (rc == 0)

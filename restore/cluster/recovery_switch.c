@@ -194,16 +194,24 @@ int recovery_switch_stop_control(struct recovery *r, struct err *e)
 	return fleet_all(&r->session.fleet, CONFIG_CONTROL, stop_control, r, e);
 }
 
-int recovery_switch(struct recovery *r, struct err *e)
+static int stop_all(struct recovery *r, struct err *e)
 {
-	struct fleet *f = &r->session.fleet;
-
+	if (recovery_rebuilds_unmanaged(r) && r->task == RECOVERY_NEW)
+		return 0;
 	/* Stop the kubelets before the outage begins.  Static pods also stop
 	 * faster without one. */
 	if (r->task != RECOVERY_RESUME_REST)
 		recovery_restart_stop_kubelets(r);
-	if (recovery_switch_stop_control(r, e) < 0 ||
-	    fleet_all(f, CONFIG_ETCD, stop_etcd, r, e) < 0 ||
+	if (recovery_switch_stop_control(r, e) < 0)
+		return -1;
+	return fleet_all(&r->session.fleet, CONFIG_ETCD, stop_etcd, r, e);
+}
+
+int recovery_switch(struct recovery *r, struct err *e)
+{
+	struct fleet *f = &r->session.fleet;
+
+	if (stop_all(r, e) < 0 ||
 	    fleet_all(f, CONFIG_ETCD, swap_in, r, e) < 0 || start_all(r, e) < 0)
 		return -1;
 	return fleet_all(f, CONFIG_ETCD, check_content, r, e);

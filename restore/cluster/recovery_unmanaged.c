@@ -325,7 +325,7 @@ int recovery_unmanaged_finish(struct recovery *r, struct err *e)
 	if (warn_of_lost_members(r, e) < 0)
 		return -1;
 	(void)fleet_each(f, CONFIG_CONTROL, await_controllers, NULL);
-	if (warn_of_other_nodes(r, e) < 0)
+	if (!recovery_rebuilds_unmanaged(r) && warn_of_other_nodes(r, e) < 0)
 		return -1;
 	return fleet_failure(f, ~0U, e);
 }

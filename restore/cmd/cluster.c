@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "cluster/certs/state_file.h"
-#include "restore/cluster/recovery.h"
+#include "restore/cluster/rebuild.h"
 #include "restore/conf/settings.h"
 #include "util/base/interrupt.h"
 
@@ -25,7 +25,8 @@ static _Bool rebuilds(const struct recovery *r)
 /* The end of a hint, which offers --abort only if it would be accepted. */
 static const char *or_abort(const struct recovery *r)
 {
-	return r->committed ? "" : ", or roll it back with --abort";
+	return r->committed || rebuilds(r) ? ""
+	       : ", or roll it back with --abort";
 }
 
 /* Move the old data back on every host, continuing past hosts that fail. */
@@ -115,10 +116,11 @@ static int roll_back_failed(struct recovery *r, struct err *e)
 
 static int prepare(struct recovery *r, const char *snapshot, struct err *e)
 {
-	reporter_step(&r->session.events, "snapshot");
+	if (!recovery_rebuilds_unmanaged(r))
+		reporter_step(&r->session.events, "snapshot");
 	if (recovery_source(r, snapshot, e) < 0)
 		return -1;
-	if (!r->compared_files)
+	if (!r->compared_files && !recovery_rebuilds_unmanaged(r))
 		recovery_survivor_changes(r);
 	if (r->session.dry_run)
 		(void)snprintf(r->id + strlen(r->id),
@@ -147,6 +149,8 @@ static int begin(struct recovery *r, const char *snapshot, struct err *e)
 	*interrupt_by_signal() = 0;     /* as in roll_back_failed() */
 	fleet_clear_errors(&r->session.fleet);
 	recovery_stage_drop(r);
+	if (recovery_rebuilds_unmanaged(r))
+		return err_hint(e, RECOVERY_REBUILD_HINT);
 	if (r->session.c.unmanaged && unmanaged_was_stopped(&r->unmanaged))
 		return err_hint(e, "the old data is unchanged, but an "
 		                "interrupted command has stopped services: "
@@ -159,6 +163,15 @@ static int begin(struct recovery *r, const char *snapshot, struct err *e)
 	return err_hint(e, "no service was stopped");
 }
 
+/* A destination's newest state changes once the new daemons write to it. */
+static _Bool names_data(const struct recovery *r, const char *snapshot)
+{
+	if (recovery_rebuilds_unmanaged(r))
+		return r->file >= 0 || recovery_has_target(r);
+	return backup_ref_name(snapshot) != NULL || pitr_is_asked(&r->target) ||
+	       r->target.timeline != NULL;
+}
+
 /* Resume the interrupted restore if it used the same data. */
 static int resume(struct recovery *r, const char *snapshot, struct err *e)
 {
@@ -166,9 +179,7 @@ static int resume(struct recovery *r, const char *snapshot, struct err *e)
 	char id[sizeof(r->id)];
 
 	(void)snprintf(id, sizeof(id), "%s", r->id);
-	if ((backup_ref_name(snapshot) != NULL || pitr_is_asked(&r->target) ||
-	     r->target.timeline != NULL) &&
-	    recovery_source(r, snapshot, e) < 0)
+	if (names_data(r, snapshot) && recovery_source(r, snapshot, e) < 0)
 		return err_hint(e, "the restore '%s' is unfinished; restoring "
 		                "'latest' completes it without a snapshot", id);
 	wanted = strstr(r->id, "-r");
@@ -257,14 +268,16 @@ static int restore(struct recovery *r, const struct settings *s, struct err *e)
 	/* Clients may have written to the data of an earlier run, so only the
 	 * operator may roll that back. */
 	if (recovery_switch(r, e) < 0)
-		return r->task == RECOVERY_NEW ? roll_back_failed(r, e)
-		                               : hint_at_resume(r, e);
+		return r->task != RECOVERY_NEW || recovery_rebuilds_unmanaged(r)
+		       ? hint_at_resume(r, e) : roll_back_failed(r, e);
 	reporter_step(&r->session.events, "control plane and nodes");
 	if (recovery_restart(r, e) < 0 ||
 	    recovery_restart_new_hosts(r, e) < 0 ||
 	    (r->session.c.unmanaged && recovery_unmanaged_finish(r, e) < 0))
 		return hint_at_resume(r, e);
-	return finish(r, s, e);
+	if (!recovery_rebuilds_unmanaged(r))
+		return finish(r, s, e);
+	return recovery_switch_keep(r, e) < 0 ? hint_at_resume(r, e) : 0;
 }
 
 /* ---- a dry run ---- */
@@ -316,6 +329,15 @@ static void print_result(const struct recovery *r, const struct settings *s)
 		             "its data are moved aside\n", r->id);
 	else if (s->abort)
 		(void)printf("the cluster was rolled back to its old data\n");
+	else if (s->dry_run && rebuilds(r))
+		(void)printf("ready to rebuild the cluster at revision %llu; "
+		             "no host was changed\n",
+		             (unsigned long long)r->revision);
+	else if (recovery_rebuilds_unmanaged(r))
+		(void)printf("the cluster is rebuilt from revision %llu; a "
+		             "kubeconfig is in " KUBEADM_DIR "admin.conf on "
+		             "%s\n", (unsigned long long)r->revision,
+		             r->session.c.nodes[0].address);
 	else if (s->dry_run)
 		(void)printf("ready to restore revision %llu; no service was "
 		             "stopped. The restore makes the API unavailable "
@@ -370,36 +392,38 @@ static int open_unmanaged(struct recovery *r, const struct settings *s,
 {
 	struct unmanaged *u = &r->unmanaged;
 
+	/* A rebuild has no old data to roll back to.  A member replacement must
+	 * not block a restore, because it cannot finish without quorum. */
 	if (unmanaged_open(u, &r->session, s->ssh, s->lost, o, e) < 0 ||
+	    node_host_check_others(&(struct node_host_set){
+			&r->session, u->check.surveys,
+	    }, NODE_HOST_REPLACE, e) < 0 ||
 	    (!s->abort && unmanaged_preflight(u, e) < 0))
 		return -1;
 	return recovery_inspect(r, e);
 }
 
 static int open_cluster(struct recovery *r, const struct settings *s,
-                        struct lock *lock, struct err *e)
+                        const struct fleet_options *o, struct lock *lock,
+                        struct err *e)
 {
-	const struct fleet_options o = {
-		.stop = interrupt_by_signal(),
-		.accept_new = s->accept_new_hosts,
-		.changes = 1,
-	};
 	char path[STATE_FILE_PATH] = "";
 
 	if (s->ssh != NULL)
-		return open_unmanaged(r, s, &o, e);
+		return open_unmanaged(r, s, o, e);
 	if (state_file_lock(s->cluster_yml, lock, e) < 0)
 		return -1;
 	if (rebuilds(r) && access(s->cluster_yml, F_OK) < 0) {
 		(void)err_set(e, ERR_MISSING, "'%s' not found",
 		              s->cluster_yml);
-		return err_hint(e, "extract it with 'lifeboat snapshot extract "
-		                "SNAPSHOT DIR', then update the host addresses "
-		                "in it");
+		return err_hint(e, "for a kubeadm cluster, name the new hosts "
+		                "with --ssh; otherwise extract the file with "
+		                "'lifeboat snapshot extract SNAPSHOT DIR', "
+		                "then update the host addresses in it");
 	}
 	if (session_read(&r->session, s->cluster_yml, e) < 0 ||
 	    read_keys(r, s, path, e) < 0 ||
-	    session_connect(&r->session, &o, e) < 0 ||
+	    session_connect(&r->session, o, e) < 0 ||
 	    session_keep_running_etcd(&r->session, NULL, e) < 0 ||
 	    recovery_inspect(r, e) < 0 || check_rebuild(r, e) < 0)
 		return -1;
@@ -407,6 +431,42 @@ static int open_cluster(struct recovery *r, const struct settings *s,
 	    session_settle(&r->session, CERT_RSA_2048, path, e) < 0)
 		return -1;
 	return session_log_in(&r->session, path, e);
+}
+
+static int rebuild_unmanaged(struct rebuild *b, const struct fleet_options *o,
+                             struct err *e)
+{
+	if (rebuild_open(b, o, e) < 0 ||
+	    (!b->resumes && rebuild_plan(b, e) < 0))
+		return -1;
+	if (b->s->dry_run)
+		return 0;
+	if (rebuild_discover(b, e) < 0 ||
+	    (b->committed ? resume(b->r, b->s->snapshot, e)
+	                  : restore(b->r, b->s, e)) < 0)
+		return -1;
+	return rebuild_finish(b, e);
+}
+
+static int run_on_hosts(struct recovery *r, const struct settings *s,
+                        struct lock *lock, struct err *e)
+{
+	const struct fleet_options o = {
+		.stop = interrupt_by_signal(),
+		.accept_new = s->accept_new_hosts,
+		.changes = 1,
+	};
+
+	if (rebuilds(r) && s->ssh != NULL) {
+		struct rebuild b = { .r = r, .s = s };
+		const int rc = rebuild_unmanaged(&b, &o, e);
+
+		node_host_clear(&b.hosts);
+		return rc;
+	}
+	if (open_cluster(r, s, &o, lock, e) < 0)
+		return -1;
+	return s->dry_run ? dry_run(r, s, e) : restore(r, s, e);
 }
 
 static int run(const struct settings *s, enum recovery_command command)
@@ -430,7 +490,8 @@ static int run(const struct settings *s, enum recovery_command command)
 	r.command = command;
 	/* The default of --ssh is safe: it is refused while etcd has quorum. */
 	if (s->snapshot == NULL && !s->abort && !pitr_is_asked(&r.target) &&
-	    s->timeline == NULL && (s->ssh == NULL || !s->explicit_target))
+	    s->timeline == NULL &&
+	    (s->ssh == NULL || (!s->explicit_target && !rebuilds(&r))))
 		rc = err_set(&e, ERR_USAGE, "no snapshot given; a restore "
 		             "needs a target: a snapshot, 'latest', --at TIME "
 		             "or --revision N");
@@ -439,9 +500,7 @@ static int run(const struct settings *s, enum recovery_command command)
 	if (rc == 0)
 		rc = settings_check_ssh(s, &e);
 	if (rc == 0)
-		rc = open_cluster(&r, s, &lock, &e);
-	if (rc == 0)
-		rc = s->dry_run ? dry_run(&r, s, &e) : restore(&r, s, &e);
+		rc = run_on_hosts(&r, s, &lock, &e);
 	if (rc == 0)
 		print_result(&r, s);
 	recovery_clear(&r);

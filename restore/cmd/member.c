@@ -9,6 +9,7 @@
 #include "cluster/rollout/member_join.h"
 #include "cluster/rollout/rollout_steps.h"
 #include "restore/member/local_etcd.h"
+#include "restore/member/member_nodes.h"
 #include "restore/member/member_replace.h"
 #include "util/base/interrupt.h"
 
@@ -49,24 +50,37 @@ static void print_result(const struct session *session,
 		             "data is kept on the host\n", h->node->address);
 }
 
+static int rejoin(struct unmanaged *u, const char *name, struct err *e)
+{
+	struct fleet_host *h = NULL;
+
+	if (unmanaged_discover(u, NULL, e) < 0 ||
+	    unmanaged_etcd_host(u, name, &h, e) < 0 ||
+	    unmanaged_preflight(u, e) < 0 || member_join_unmanaged(u, h, e) < 0)
+		return -1;
+	print_result(u->session, h);
+	return 0;
+}
+
 static int replace_unmanaged(const struct settings *s, const char *name,
                              struct session *session,
                              const struct fleet_options *o, struct err *e)
 {
 	struct unmanaged u = UNMANAGED_INIT;
-	struct fleet_host *h = NULL;
-	int rc = unmanaged_open(&u, session, s->ssh, s->lost, o, e);
+	int rc = unmanaged_lock(&u, session, s->ssh, s->lost, o, e);
 
 	if (rc == 0)
-		rc = unmanaged_etcd_host(&u, name, &h, e);
+		rc = member_nodes_add(&u, name, s->addresses, e);
 	if (rc == 0)
-		rc = unmanaged_preflight(&u, e);
-	if (rc == 0)
-		rc = member_join_unmanaged(&u, h, e);
-	if (rc == 0)
-		print_result(session, h);
+		rc = rejoin(&u, name, e);
+	else if (rc > 0 && s->json)
+		reporter_end(&session->events, NULL, "done");
+	else if (rc > 0)
+		(void)printf("the cluster has %u control plane nodes; add any "
+		             "new addresses to the API's load balancer\n",
+		             fleet_count(&session->fleet, CONFIG_CONTROL));
 	unmanaged_close(&u);
-	return rc;
+	return rc < 0 ? -1 : 0;
 }
 
 static int replace_managed(const struct settings *s, const char *name,

@@ -23,7 +23,8 @@ struct settings {
 	_Bool accept_loss, skip_rescue;
 	char *output_file;
 	char *cluster_yml, *snapshot, *host;
-	char *ssh, *lost;               /* comma-separated */
+	char *ssh, *lost, *workers, *addresses;         /* comma-separated */
+	char *endpoint;                 /* of the control plane */
 	_Bool dry_run, abort, other_cluster, accept_new_hosts;
 	_Bool accept_missing_keys;
 	_Bool explicit_target;          /* refuse a plain "latest" while etcd
@@ -80,14 +81,8 @@ static inline _Bool settings_has_pitr(const struct settings *s)
 	return s->at != NULL || s->revision != 0 || s->timeline != NULL;
 }
 
-/* Fail with ERR_USAGE if --lost is given without --ssh. */
-static inline int settings_check_ssh(const struct settings *s, struct err *e)
-{
-	return s->lost == NULL || s->ssh != NULL ? 0
-	       : err_set(e, ERR_USAGE, "--lost needs --ssh; with a "
-	                 "cluster.yml, remove lost hosts from that file");
-}
-
+/* Fail with ERR_USAGE if an option that needs --ssh is given without it. */
+int settings_check_ssh(const struct settings *s, struct err *e) MUST_USE;
 /* Fail with ERR_MISSING if --cluster names a file that does not exist. */
 int settings_check_cluster(const struct settings *s, struct err *e) MUST_USE;
 

@@ -231,7 +231,7 @@ kubeadm_init() { # API_SERVER_SETTINGS [ETCD_SETTINGS [HOST]]
 	---
 	apiVersion: kubeadm.k8s.io/v1beta4
 	kind: ClusterConfiguration
-	kubernetesVersion: v1.34.3
+	kubernetesVersion: v${LAB_KUBEADM:-1.34.3}
 	imageRepository: lifeboat-lab
 	networking: {podSubnet: 10.244.0.0/16}
 	etcd: $etcd

@@ -22,6 +22,14 @@ await() { # COMMAND...
 	done
 }
 
+in_parallel() { # FUNCTION HOST...
+	local host pid pids=() rc=0
+
+	for host in "${@:2}"; do "$1" "$host" & pids+=($!); done
+	for pid in "${pids[@]}"; do wait "$pid" || rc=1; done
+	return $rc
+}
+
 # Start lifeboat, and kill it after it has printed so many lines, or a line that
 # matches.  Fail if it has finished by then.  Its output is in killed.log.
 kill_after() { signal_after KILL 137 "$@"; } # LINES|PATTERN DELAY ARG...

@@ -81,3 +81,112 @@ nodes_with_copy() { # REVISION
 }
 
 revision_of() { await api get "$@" -o 'jsonpath={.metadata.resourceVersion}'; } # OBJECT
+
+# ---- keys for Secrets
+
+secrets_keys=/etc/kubernetes/enc/enc.yaml
+
+# Succeed if the newest snapshot in the bucket has this key for Secrets.
+key_is_off_site() { # KEY
+	rm -rf extracted
+	lifeboat snapshot extract latest extracted "${bucket[@]}" "${identity[@]}" &&
+		grep -rqF "$1" extracted
+}
+
+# Encrypt the Secret of "shop" with a new key, and wait for the key's backup.
+add_secrets_key() { # NAME HOST...
+	local host new
+
+	new=$(openssl rand -base64 32)
+	for host in "${@:2}"; do
+		on "$host" "sed -i '/keys:/a\\      - {name: $1, secret: \"$new\"}' $secrets_keys"
+		restart_api_server "$host"
+	done
+	for host in "${@:2}"; do await kubectl_at "$host" get --raw /readyz; done
+	await api -n shop annotate secret login --overwrite "key=$1"
+	await key_is_off_site "$new"
+}
+
+restart_api_server() { on "$1" pkill -KILL -x kube-apiserver; } # HOST
+
+# ---- a write load
+
+# Create ConfigMaps with the service account token in the file "bearer".  The file
+# "written" lists those that the API has acknowledged.
+start_writes() {
+	cat >write <<-'END'
+	curl -sfk -m 5 -o /dev/null -H "Authorization: Bearer $(<bearer)" \
+		--json '{"metadata": {"name": "'$1'"}}' \
+		https://192.168.0.10:6443/api/v1/namespaces/default/configmaps
+	END
+	touch writing written
+	# shellcheck disable=SC2016
+	"$lab" run bash -c 'for n in {1..3000}; do
+		[ -e writing ] || break
+		bash write load-$n && echo load-$n >>written
+		sleep 0.3
+	done' 3>&- &
+	writer=$!
+	await test -s written
+}
+
+stop_writes() {
+	rm writing
+	wait "$writer"
+}
+
+# ---- losing hosts
+
+# Power the hosts off together, and bring them back empty.
+reinstall() { # HOST...
+	local host
+
+	for host; do "$lab" kill "$host"; done
+	for host; do "$lab" wipe "$host"; done
+	in_parallel install_packages "$@"
+}
+
+printed_rebuild_command() {
+	sed -e :a -e '/\\$/{N;s/\\\n//;ba}' install.log | grep 'lifeboat restore rebuild'
+}
+
+worker_processes() { on w1 pgrep -f '^sleep.86400'; }
+
+control_plane_nodes() {
+	api get nodes -l node-role.kubernetes.io/control-plane \
+		-o 'jsonpath={.items[*].metadata.name}'
+}
+
+# Check that a new Pod and Service work, that they are backed up, and that these
+# hosts are the control plane.
+works_with() { # HOST...
+	local host name port
+
+	echo >>applications
+	port=$((8000 + $(wc -l <applications))) name=app-$port
+	apply <<-END
+	apiVersion: v1
+	kind: Pod
+	metadata: {name: $name, labels: {app: $name}}
+	spec:
+	  hostNetwork: true
+	  containers:
+	  - name: web
+	    image: lifeboat-lab/busybox:1.35
+	    command: [sh, -c, 'echo $name >/index.html; exec httpd -f -p $port -h /']
+	---
+	apiVersion: v1
+	kind: Service
+	metadata: {name: $name}
+	spec:
+	  type: NodePort
+	  selector: {app: $name}
+	  ports: [{port: $port, nodePort: $((port + 23000))}]
+	END
+	await prints "$name" "$lab" run curl -fs -m 2 "http://w1:$((port + 23000))"
+	await lifeboat get latest "pods/$name" -n default "${bucket[@]}" "${identity[@]}" \
+		>/dev/null
+	prints "$(for host; do on "$host" uname -n; done | sort | xargs)" control_plane_nodes
+	api wait --for condition=Ready --timeout 120s nodes --all
+	for host; do await on "$host" lifeboat status; done
+}

@@ -125,29 +125,15 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 	for host in m1 m2 m3; do await on $host lifeboat status; done
 }
 
-# Succeed if the newest snapshot in the bucket has this key for Secrets.
-key_is_off_site() { # KEY
-	rm -rf extracted
-	lifeboat snapshot extract latest extracted "${bucket[@]}" "${identity[@]}" &&
-		grep -rqF "$1" extracted
-}
-
 @test "a new key for Secrets is backed up, and a restore checks for the old one" {
 	long "a restart of all API servers"
-	keys=/etc/kubernetes/enc/enc.yaml new=$(openssl rand -base64 32)
 	on m1 lifeboat snapshot save old-key
-	for host in m1 m2 m3; do
-		on $host "sed -i '/name: key1/i\\      - {name: key2, secret: \"$new\"}' $keys
-			kill -KILL \$(pgrep -x kube-apiserver)"
-	done
-	for host in m1 m2 m3; do await kubectl_at $host get --raw /readyz; done
-	await api -n shop annotate secret login --overwrite key=2
-	await key_is_off_site "$new"
+	add_secrets_key key2 m1 m2 m3
 
-	on m2 "sed -i '/name: key1/d' $keys"
+	on m2 "sed -i '/name: key1/d' $secrets_keys"
 	expect 4 "${restore_cluster[@]}" old-key
 	[[ $output == *key1*--accept-missing-keys* ]]
-	on m1 cat $keys | on m2 "cat >$keys"
+	on m1 cat "$secrets_keys" | on m2 "cat >$secrets_keys"
 	expect 0 "${restore_cluster[@]}" old-key --dry-run
 	runs shop
 }
@@ -173,6 +159,38 @@ key_is_off_site() { # KEY
 	deploy faq
 	await is_off_site faq
 	expect 0 snapshot verify "${bucket[@]}" "${identity[@]}"
+}
+
+@test "all control plane nodes are lost, and the printed command rebuilds them" {
+	await api create serviceaccount writer
+	await api create rolebinding writer --clusterrole edit \
+		--serviceaccount default:writer
+	api create --raw /api/v1/namespaces/default/serviceaccounts/writer/token -f - \
+		<<<'{}' | jq -er .status.token >bearer
+	start_writes
+	add_secrets_key key3 m1 m2 m3
+	cp written written-earlier
+	create f-after-the-rotation
+	await lifeboat get latest configmaps/f-after-the-rotation -n default \
+		"${bucket[@]}" "${identity[@]}"
+	worker_processes >before
+	reinstall m1 m2 m3
+	stop_writes
+	lifeboat ls latest configmaps -n default "${bucket[@]}" "${identity[@]}" |
+		grep -o 'load-[0-9]*' | sort >off-site
+
+	mv snapshotd.yml hidden.yml
+	eval "$(printed_rebuild_command)"
+	mv hidden.yml snapshotd.yml
+	api get configmaps -o name | grep -o 'load-[0-9]*' | sort | diff off-site -
+	[ -s written-earlier ]
+	[ -z "$(sort written-earlier | comm -23 - off-site)" ]
+	old=$(revision_of configmap/f-after-the-rotation)
+	prints 'm1 m2 m3' nodes_with_copy $((old + 1000000))
+	"$lab" run bash write after-the-rebuild
+	runs shop
+	diff before <(worker_processes)
+	works_with m1 m2 m3
 }
 
 @test "the API and the backups continue without the first node" {

@@ -34,6 +34,17 @@ add_bridge() { # HOST NUMBER
 	END
 }
 
+# Give a host kubeadm, the kubelet and a pod network, but no cluster.  This needs
+# the files of `lab reference`.
+install_packages() { # HOST
+	local address
+
+	address=$(address_of "$1")
+	"$lab" install "${LAB_KUBEADM:-1.34.3}" "$1"
+	tar -xOf cni-image.tar cni.tar | on "$1" tar -x -C / ./opt/cni
+	add_bridge "$1" "${address: -1}"
+}
+
 kubeadm_join() { # HOST [SETTING]
 	on "$1" 'cat >admin.conf' <admin.conf
 	on "$1" 'cat >join.yml; kubeadm join --config join.yml \

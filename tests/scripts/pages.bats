@@ -19,16 +19,20 @@ docs/drills.md|Run a drill in a managed cluster|tests/lab/restore.bats
 docs/migrate.md|Migrate the cluster|tests/lab/migration.bats
 docs/migrate.md|Finish the migration|tests/lab/migration.bats
 docs/nodes.md|Apply a change|tests/lab/up.bats
-docs/rebuild.md|Rebuild the cluster|tests/lab/restore.bats
+docs/rebuild.md|Rebuild a kubeadm control plane|tests/lab/reference.bats
+docs/rebuild.md|A new control plane endpoint|tests/lab/rebuild.bats
+docs/rebuild.md|Rebuild from a cluster.yml|tests/lab/restore.bats
 docs/remove-cluster.md|Remove the cluster|tests/lab/up.bats
 docs/replace-member.md|With a cluster.yml|tests/lab/restore.bats
 docs/replace-member.md|With --ssh|tests/lab/unmanaged.bats
+docs/replace-member.md|On empty hosts|tests/lab/rebuild.bats
 docs/replace-member.md|Without a cluster.yml|tests/etcd/member_replace.bats
 docs/rescue.md|Rescue a cluster|tests/etcd/rescue.bats
 docs/restore-cluster.md|Restore the cluster|tests/lab/restore.bats
 docs/restore-ssh.md|Restore the cluster|tests/lab/unmanaged.bats
 docs/restore-ssh.md|If hosts are permanently lost|tests/lab/unmanaged.bats
 docs/runbook.md|etcd has quorum|tests/etcd/member_replace.bats
+docs/runbook.md|All control plane nodes are lost|tests/lab/reference.bats
 docs/runbook.md|Quorum is lost|tests/lab/restore.bats
 docs/security.md|Respond to a leaked key|tests/lab/up.bats
 docs/timelines.md|When etcd restarts empty|tests/etcd/timelines.bats

@@ -1,0 +1,169 @@
+/* rebuild.c - inspect the hosts of a rebuild, and find its progress. */
+#include "restore/cluster/rebuild.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "cluster/rebuild/endpoint.h"
+#include "util/base/str.h"
+#include "util/formats/json_lookup.h"
+
+const struct json *rebuild_record(const struct rebuild *b)
+{
+	const struct json *record = NULL;
+
+	for (size_t i = 0; record == NULL && i < b->count; i++)
+		record = node_host_record(b->hosts.facts[i], NODE_HOST_REBUILD);
+	return record;
+}
+
+_Bool rebuild_is_from_destination(const struct rebuild *b)
+{
+	const struct backup_set *set = b->r->ref.set;
+
+	return set != NULL && !set->is_directory && set != b->r->locator.hosts;
+}
+
+/* ---- opening ---- */
+
+static int lock_hosts(struct rebuild *b, const struct fleet_options *o,
+                      struct err *e)
+{
+	struct buf all = BUF_INIT(BUF_MAX_TEXT);
+	const struct settings *s = b->s;
+	const char *at = s->ssh, *item;
+	size_t len;
+	int rc;
+
+	while (str_list_next(&at, ",", &item, &len))
+		b->count++;
+	if (b->count == 0 || b->count > NODE_PLAN_MAX)
+		return err_set(e, ERR_USAGE, "--ssh must name 1 to %d control "
+		               "plane hosts", NODE_PLAN_MAX);
+	buf_printf(&all, "%s,%s", s->ssh, s->workers != NULL ? s->workers : "");
+	rc = buf_check(&all, e);
+	if (rc == 0)
+		rc = unmanaged_lock(&b->r->unmanaged, &b->r->session, all.data,
+		                    s->lost, o, e);
+	buf_close(&all);
+	return rc;
+}
+
+static int check_empty(const struct json *facts, const char *host,
+                       struct err *e)
+{
+	const char *found = json_text_at(facts, "controlPlane");
+
+	if (node_host_is_empty(facts) ||
+	    (node_host_record(facts, NODE_HOST_REBUILD) != NULL &&
+	     !json_lookup_flag(facts, "committed")))
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "%s is not empty: it has %.100s", host,
+	              found[0] != '\0' ? found : KUBEADM_DIR "kubelet.conf");
+	if (found[0] == '\0')
+		return err_hint(e, "--ssh takes only the new control plane "
+		                "hosts; name a worker with --workers");
+	return err_hint(e, "a surviving node may have newer data than the "
+	                "backups: run 'lifeboat doctor' there; 'lifeboat "
+	                "restore cluster --ssh' restores such nodes, and "
+	                "'lifeboat member replace --ssh' adds empty hosts");
+}
+
+static int check_hosts(const struct rebuild *b, struct err *e)
+{
+	const struct config *c = &b->r->session.c;
+
+	for (size_t i = 0; !b->resumes && i < b->count; i++)
+		if (check_empty(b->hosts.facts[i], c->nodes[i].address, e) < 0)
+			return -1;
+	for (size_t i = b->count; i < c->count; i++)
+		if (!json_lookup_flag(b->hosts.facts[i], "kubelet") ||
+		    json_find(b->hosts.facts[i], "controlPlane") != NULL)
+			return err_set(e, ERR_REFUSED, "--workers: %s is not a "
+			               "worker node", c->nodes[i].address);
+	return 0;
+}
+
+/* The certificates and kubeconfigs are already in use. */
+static int check_same_endpoint(const struct rebuild *b, struct err *e)
+{
+	const char *used = json_text_at(rebuild_record(b), "endpoint");
+	struct url_list_item was, wanted;
+
+	if (b->s->endpoint == NULL || !url_list_next(&used, &was))
+		return 0;
+	if (endpoint_parse(&wanted, b->s->endpoint, was.port, e) < 0)
+		return -1;
+	if (strcmp(was.url, wanted.url) == 0)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "the unfinished rebuild uses the "
+	              "endpoint %.200s", was.url);
+	return err_hint(e, "resume it without --control-plane-endpoint; "
+	                "another endpoint needs a new rebuild on empty hosts");
+}
+
+int rebuild_open(struct rebuild *b, const struct fleet_options *o,
+                 struct err *e)
+{
+	b->hosts.session = &b->r->session;
+	if (lock_hosts(b, o, e) < 0 || node_host_inspect(&b->hosts, e) < 0 ||
+	    node_host_check_others(&b->hosts, NODE_HOST_REBUILD, e) < 0)
+		return -1;
+	for (size_t i = 0; i < b->count; i++) {
+		const struct json *facts = b->hosts.facts[i];
+
+		if (node_host_record(facts, NODE_HOST_REBUILD) == NULL)
+			continue;
+		b->resumes |= json_lookup_flag(facts, "hasData");
+		b->committed |= json_lookup_flag(facts, "committed");
+	}
+	if (check_hosts(b, e) < 0)
+		return -1;
+	if (!b->resumes)
+		return 0;
+	if (b->s->dry_run)
+		return err_set(e, ERR_BUSY, "the rebuild '%.160s' is "
+		               "unfinished: run the command without --dry-run "
+		               "to resume it",
+		               json_text_at(rebuild_record(b), "id"));
+	if (check_same_endpoint(b, e) < 0)
+		return -1;
+	return recovery_source_find(b->r, b->s->snapshot, e);
+}
+
+/* ---- handing over to the restore ---- */
+
+/* Any task but a resume would replace data that clients may have changed. */
+static int check_resumable(struct rebuild *b, struct err *e)
+{
+	const char *id = json_text_at(rebuild_record(b), "id");
+	struct recovery *r = b->r;
+
+	r->task = recovery_decide(r, 0);
+	if (r->id[0] == '\0') {
+		b->committed = 1;
+		(void)snprintf(r->id, sizeof(r->id), "%s", id);
+	} else if (b->committed) {
+		return err_set(e, ERR_BUSY, "the restore '%s' is unfinished: "
+		               "run 'lifeboat restore cluster' again", r->id);
+	} else if (r->task != RECOVERY_RESUME &&
+	           r->task != RECOVERY_RESUME_REST) {
+		return err_set(e, ERR_REFUSED, "some hosts of --ssh are not "
+		               "part of the unfinished rebuild '%s'", r->id);
+	}
+	reporter_change(&r->session.events, NULL, id, "resuming this rebuild");
+	return 0;
+}
+
+int rebuild_discover(struct rebuild *b, struct err *e)
+{
+	struct recovery *r = b->r;
+
+	r->id[0] = '\0';
+	if ((!b->resumes && node_host_inspect(&b->hosts, e) < 0) ||
+	    unmanaged_discover(&r->unmanaged, NULL, e) < 0 ||
+	    unmanaged_probe_lost(&r->unmanaged, e) < 0 ||
+	    recovery_inspect(r, e) < 0)
+		return -1;
+	return b->resumes ? check_resumable(b, e) : 0;
+}

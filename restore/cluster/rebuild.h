@@ -1,0 +1,45 @@
+/* rebuild.h - what `restore rebuild --ssh` does before and after the restore.
+ *
+ * It turns empty hosts into a stopped cluster without data, which the steps of
+ * recovery.h then restore like any other.
+ *
+ *	rebuild.c         inspect the hosts, and find an interrupted rebuild
+ *	rebuild_plan.c    choose, check and install each host's files
+ *	rebuild_finish.c  update the cluster, check it and install the daemons
+ */
+#ifndef RESTORE_REBUILD_H
+#define RESTORE_REBUILD_H
+
+#include "cluster/rebuild/node_host.h"
+#include "restore/cluster/recovery.h"
+#include "restore/conf/settings.h"
+
+/* Set `r` and `s`.  Call node_host_clear() before recovery_clear(). */
+struct rebuild {
+	struct recovery *r;
+	const struct settings *s;
+	struct node_host_set hosts;     /* those of --ssh, then of --workers */
+	size_t count;                   /* in --ssh */
+	/* A host has data that clients may have changed.  Until then, each run
+	 * starts from the beginning. */
+	_Bool resumes;
+	_Bool committed;                /* only rebuild_finish() remains */
+};
+
+/* Connect to the hosts and lock them.  Unless a rebuild is resumed, they must
+ * be empty. */
+int rebuild_open(struct rebuild *b, const struct fleet_options *o,
+                 struct err *e) MUST_USE;
+/* Fetch the data and the node files, and run all checks.  Then install the
+ * files, except in a dry run. */
+int rebuild_plan(struct rebuild *b, struct err *e) MUST_USE;
+/* Prepare b->r for the restore, once the hosts have their files. */
+int rebuild_discover(struct rebuild *b, struct err *e) MUST_USE;
+/* Return the record of the rebuild on the first host that has one, or NULL. */
+const struct json *rebuild_record(const struct rebuild *b);
+/* Check whether the data comes from a destination. */
+_Bool rebuild_is_from_destination(const struct rebuild *b);
+/* Run the steps that follow the commit of the data. */
+int rebuild_finish(struct rebuild *b, struct err *e) MUST_USE;
+
+#endif
