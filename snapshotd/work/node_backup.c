@@ -10,6 +10,7 @@
 #include "cluster/plan/custom_files_scan.h"
 #include "cluster/plan/node_inspect.h"
 #include "snapshotd/conf/discovery.h"
+#include "util/files/file.h"
 #include "util/formats/yaml.h"
 
 enum { WARNINGS_MAX = 5, MISSING_MAX = 3 };
@@ -45,14 +46,35 @@ static int add_named(const char *root, const char *path,
 	return node_collect_file(root, host, out, e);
 }
 
+/* A URL that was commented out may still be valid.  Destroys `text`. */
+static _Bool mentions_ping_url(char *text)
+{
+	const char *line;
+
+	while ((line = strsep(&text, "\n")) != NULL) {
+		line = strstr(line, "ping_url:");
+		if (line != NULL && strstr(line, "://") != NULL)
+			return 1;
+	}
+	return 0;
+}
+
 /* The file may have been edited since the settings were read from it. */
 static _Bool may_have_secret(const char *config)
 {
+	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
 	struct err why = ERR_INIT;
+	const struct yaml_node *url;
 	struct yaml *y = NULL;
-	_Bool may = yaml_read(&y, config, &why) < 0 ||
-	            yaml_get(yaml_root(y), "ping_url") != NULL;
+	_Bool may = 1;
 
+	if (yaml_read(&y, config, &why) == 0 &&
+	    file_read(config, &text, &why) == 0) {
+		url = yaml_get(yaml_root(y), "ping_url");
+		may = (url != NULL && !yaml_is_null(url)) ||
+		      mentions_ping_url(text.data);
+	}
+	file_wipe(&text);
 	yaml_free(y);
 	return may;
 }

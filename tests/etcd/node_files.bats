@@ -11,12 +11,14 @@ setup() {
 	to+=(--host-root "$D/host" --node-files on)
 	mkdir -p $kube/{manifests,ssl} host/{etc/ssl/etcd/ssl,var/lib/kubelet/pki,srv} far
 	ln -s ssl $kube/pki
-	touch $kube/{ssl/{ca.crt,ca.key,sa.key},{admin,kubelet}.conf} \
+	create $kube/{ssl/{ca.crt,ca.key,sa.key},{admin,kubelet}.conf} \
 		host/{var/lib/kubelet/config.yaml,srv/client.key}
 	pod kube-scheduler
 	pod kube-controller-manager --cluster-signing-key-file=/etc/kubernetes/pki/ca.key
 	become cp1 10.0.0.1
 }
+
+create() { echo text | tee "$@" >/dev/null; } # FILE...
 
 pod() { # NAME FLAGS
 	cat >"$kube/manifests/$1.yaml" <<-END
@@ -48,7 +50,7 @@ install_files() { # SNAPSHOT OPTION...
 }
 
 @test "links are kept, and the certificates of many workers displace nothing" {
-	touch host/etc/ssl/etcd/ssl/node-{1..120}{,-key}.pem host/etc/ssl/etcd/ssl/own.pem
+	create host/etc/ssl/etcd/ssl/node-{1..120}{,-key}.pem host/etc/ssl/etcd/ssl/own.pem
 	echo ETCD_CERT_FILE=/etc/ssl/etcd/ssl/own.pem >host/etc/etcd.env
 	pod kube-vip
 	mv $kube/manifests/kube-vip.yaml host/srv
@@ -79,8 +81,14 @@ install_files() { # SNAPSHOT OPTION...
 	install_files "$(take --recipients "$(age-keygen -y $key)")" --identity $key
 	diff -r "$etc" new/etc/lifeboat
 	run -1 grep -r AGE-SECRET new
+	echo ping_url: >>"$etc/snapshotd.yml"
 	install_files "$(take)"
 	[ "$(ls new/etc/lifeboat)" = snapshotd.yml ]
+	for comment in '' '#'; do
+		sed -i "\$c ${comment}ping_url: http://127.0.0.1:1/token" "$etc/snapshotd.yml"
+		install_files "$(take)"
+		[ ! -e new/etc/lifeboat ]
+	done
 }
 
 @test "a node gets its own newest files from a shared directory" {
@@ -116,6 +124,11 @@ install_files() { # SNAPSHOT OPTION...
 		[ "$(manifest "$(take)" .nodeFiles.missing)" = "$path" ]
 		mv aside "host$path"
 	done
+	# No flag names this key.
+	path=/etc/kubernetes/pki/front-proxy-ca.key
+	touch host$path
+	[ "$(manifest "$(take)" .nodeFiles.missing)" = $path ]
+	rm host$path
 	# An external CA, and a DaemonSet without the kubelet's directory.
 	rm -r $kube/pki/ca.key host/var
 	pod kube-controller-manager --cluster-signing-key-file=
@@ -135,7 +148,7 @@ install_files() { # SNAPSHOT OPTION...
 	health_says() { "$lifeboat" status --dir "$folder" | grep "$1"; }
 	until_true logged started
 	until_true health_says 'cannot rebuild.*/srv/client.key'
-	touch host/srv/client.key
+	create host/srv/client.key
 	kill -USR1 "$daemon"
 	until_true health_says 'health  *ok'
 	install_files "$folder/latest" --files-of cp1

@@ -201,7 +201,9 @@ hosts_up() { # WORK BIN
 			mkdir -p /etc/kubernetes/{manifests,pki} /var/lib/{etcd,kubelet} \
 				/etc/lifeboat /opt/rke/etcd-snapshots
 			cp -r "$2" /etc/kubernetes/pki/etcd
-			touch /etc/kubernetes/pki/{ca.crt,sa.key} /var/lib/kubelet/config.yaml
+			cp "$2/ca.crt" /etc/kubernetes/pki
+			echo key >/etc/kubernetes/pki/sa.key
+			echo "kind: KubeletConfiguration" >/var/lib/kubelet/config.yaml
 			for pod in apiserver controller-manager scheduler; do
 				echo "kind: Pod" >/etc/kubernetes/manifests/kube-$pod.yaml
 			done

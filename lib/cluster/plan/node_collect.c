@@ -195,6 +195,26 @@ static _Bool is_essential(const struct state_file *f)
 	                    f->path);
 }
 
+/* The kubelet ignores an empty manifest, but an empty key is a lost one. */
+static _Bool is_saved(const struct node_tar *t, const struct state_file *f)
+{
+	const struct node_tar_file *saved = node_tar_find(t, f->path);
+
+	return saved != NULL &&
+	       (saved->data.len > 0 || f->kind == STATE_FILE_MANIFEST);
+}
+
+/* Is the file already listed as missing, possibly by the name of a link? */
+static _Bool is_listed(const struct node_collect *c, const char *path)
+{
+	const struct node_tar_file *f = node_tar_find(&c->files, path);
+
+	for (size_t i = 0; f != NULL && i < c->missing.count; i++)
+		if (node_tar_find(&c->files, c->missing.list[i]) == f)
+			return 1;
+	return strvec_has(&c->missing, path);
+}
+
 /* A DaemonSet deliberately does not mount the kubelet's directory, which has
  * the volumes of all pods. */
 static _Bool is_unmounted(const char *root, const char *path)
@@ -248,8 +268,8 @@ static int add_found(const char *root, const struct custom_files_scan *found,
 	for (size_t i = 0; i < found->count; i++) {
 		const struct state_file *f = &found->list[i].file;
 
-		if (is_essential(f) && !strvec_has(&out->missing, f->path) &&
-		    node_tar_find(&out->files, f->path) == NULL)
+		if (is_essential(f) && !is_saved(&out->files, f) &&
+		    !is_listed(out, f->path))
 			strvec_add(&out->missing, "%s", f->path);
 	}
 	return strvec_check(&out->missing, e);

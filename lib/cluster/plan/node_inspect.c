@@ -175,7 +175,8 @@ static void require_for_api_server(const struct node_tar *t,
 		require(t, PKI "sa.key", out);
 	/* kubeadm's own etcd. */
 	if (etcd != NULL && strcmp(etcd, "https://127.0.0.1:2379") == 0 &&
-	    node_inspect_has(t, PKI "etcd/peer.key") && !node_inspect_has(t, ETCD_ENV))
+	    node_inspect_has(t, PKI "etcd/peer.key") &&
+	    !node_inspect_has(t, ETCD_ENV))
 		require(t, DISTRO_MANIFESTS "etcd.yaml", out);
 }
 
@@ -192,7 +193,7 @@ static int require_for_pod(const struct node_tar *t, const char *name,
 	str_copy_upto(container, sizeof(container), name, strcspn(name, "."));
 	found = read_pod(t, path, container, &l, e);
 	/* Outside /etc, another pod's flag may name a file that it creates. */
-	if (found == 1)
+	if (found == 1 && !is_truncated(t, path))
 		require_flags(t, &l, is_core ? "/" : "/etc/", out);
 	else if (is_core && !strvec_has(out, path))
 		strvec_add(out, "%s", path);
@@ -232,7 +233,8 @@ static void require_for_roles(const struct node_tar *t, struct strvec *out)
 	}
 	for (size_t i = 0; is_control_plane && i < 3; i++)
 		require(t, paths[i], out);
-	if (is_control_plane && !node_inspect_has(t, "/etc/kubernetes/kubelet-config.yaml"))
+	if (is_control_plane &&
+	    !node_inspect_has(t, "/etc/kubernetes/kubelet-config.yaml"))
 		require(t, NODE_INSPECT_KUBELET_CONFIG, out);
 }
 
