@@ -474,7 +474,8 @@ static const struct cli_cmd commands[] = {
 	  "-i age.key",
 	  .text = "The command finds the etcd of this host, writes "
 	  "/etc/lifeboat/snapshotd.yml and the systemd unit, starts the "
-	  "service, and waits until a new snapshot is in every destination. If "
+	  "service, and waits for a snapshot. With --destination or --ssh, it "
+	  "also waits for a copy in every destination. If "
 	  "a step fails, the host is rolled back. Without a package, the "
 	  "executable is copied to /usr/local/bin. With --ssh, all hosts are "
 	  "checked first, and then changed one at a time.\n\n"

@@ -152,8 +152,13 @@ int install_host_prepare(struct install_host *in, struct err *e)
 	if (rc != 0)
 		return rc;
 	in->verify.s = in->s;
+	/* An unreachable destination must not keep a plain installation from
+	 * starting local backups. */
+	in->verify.needs_copies = in->s->install.is_request ||
+	                          r->destination.count > 0;
 	if (plan_files(in, e) < 0 || install_verify_begin(&in->verify, e) < 0 ||
-	    (!r->recovery && install_verify_access(in->s, &in->plan, e) < 0))
+	    (in->verify.needs_copies && !r->recovery &&
+	     install_verify_access(in->s, &in->plan, e) < 0))
 		return -1;
 	in->restarts = in->plan.count > 0 || !in->before.active ||
 	               !has_daemon(in->s->dir) ||
@@ -183,8 +188,7 @@ static int restore_labels(const struct install_plan *p, struct err *e)
 
 static _Bool needs_snapshot(const struct install_host *in)
 {
-	return in->restarts || !in->verify.has_own || in->s->dests.count > 0 ||
-	       in->s->install.is_request;
+	return in->restarts || !in->verify.has_own || in->verify.needs_copies;
 }
 
 static int start(struct install_host *in, struct err *e)

@@ -68,6 +68,8 @@ static struct install_step *add(struct install_plan *p,
 	if (!step->existed)
 		return step;
 	step->mode = st.st_mode & 0777;
+	step->uid = st.st_uid;
+	step->gid = st.st_gid;
 	return file_read(path, &step->former, e) < 0 ? NULL : step;
 }
 
@@ -139,6 +141,26 @@ static int remove_file(const char *path, struct err *e)
 	return unlink(path) == 0 ? 0 : err_sys(e, "cannot remove '%s'", path);
 }
 
+/* A service that does not run as root may depend on the file's owner. */
+static int write_file(const struct install_step *step, const struct buf *text,
+                      struct err *e)
+{
+	struct atomic_file f = ATOMIC_FILE_INIT;
+	int rc;
+
+	if (!step->existed)
+		return atomic_file_save(step->path, text, step->mode, 0, e);
+	rc = atomic_file_open_path(&f, step->path, step->mode, e);
+	if (rc == 0 && fchown(f.fd, step->uid, step->gid) < 0)
+		rc = err_sys(e, "cannot set the owner of '%s'", step->path);
+	if (rc == 0)
+		rc = atomic_file_write(&f, text->data, text->len, e);
+	if (rc == 0)
+		rc = atomic_file_publish(&f, e);
+	atomic_file_close(&f);
+	return rc;
+}
+
 static int make_directory(const struct install_step *step, struct err *e)
 {
 	char parent[PATH_MAX];
@@ -158,8 +180,7 @@ static int make_directory(const struct install_step *step, struct err *e)
 static int apply(const struct install_step *step, struct err *e)
 {
 	if (step->action == INSTALL_WRITE)
-		return atomic_file_save(step->path, &step->contents, step->mode,
-		                        step->existed, e);
+		return write_file(step, &step->contents, e);
 	if (step->action == INSTALL_REMOVE)
 		return remove_file(step->path, e);
 	return make_directory(step, e);
@@ -194,8 +215,7 @@ int install_plan_roll_back(struct install_plan *p, struct err *e)
 		if (step->action == INSTALL_MKDIR)
 			(void)rmdir(step->path);        /* it may hold data */
 		else if (step->existed)
-			rc |= atomic_file_save(step->path, &step->former,
-			                       step->mode, 1, e);
+			rc |= write_file(step, &step->former, e);
 		else
 			rc |= remove_file(step->path, e);
 	}

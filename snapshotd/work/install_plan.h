@@ -19,6 +19,8 @@ struct install_step {
 	enum install_action action;
 	char *path;
 	mode_t mode;
+	uid_t uid;                      /* the owner, if the file existed */
+	gid_t gid;
 	struct buf contents, former;
 	_Bool existed;
 	_Bool quiet;                    /* the step is not printed */
@@ -35,7 +37,7 @@ _Bool install_plan_has_contents(const char *path, const struct buf *contents);
 int install_plan_check_writable(const char *path, struct err *e) MUST_USE;
 
 /* Add a step, and those for missing parent directories, unless the host is
- * already in that state.  An existing file keeps its mode. */
+ * already in that state.  An existing file keeps its mode and owner. */
 int install_plan_directory(struct install_plan *p, const char *path,
                            mode_t mode, struct err *e) MUST_USE;
 int install_plan_file(struct install_plan *p, const char *path, mode_t mode,

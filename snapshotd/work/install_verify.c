@@ -268,12 +268,13 @@ static int wait_for_copy(struct install_verify *v, const struct destination *p,
 
 int install_verify_wait(struct install_verify *v, struct err *e)
 {
+	const size_t copies = v->needs_copies ? v->s->dests.count : 0;
 	int rc;
 
 	v->since_ns = v->started_ns;
 	v->checked_ms = clock_monotonic_ms();
 	rc = wait_for_snapshot(v, e);
-	for (size_t i = 0; rc == 0 && i < v->s->dests.count; i++)
+	for (size_t i = 0; rc == 0 && i < copies; i++)
 		rc = wait_for_copy(v, destinations_at(v->s, i), e);
 	if (rc < 0 && (settings_stop != 0 || e->kind == ERR_STOPPED))
 		return err_set(e, ERR_STOPPED, "stopped waiting for the first "

@@ -8,6 +8,7 @@
 
 struct install_verify {
 	const struct settings *s;
+	_Bool needs_copies;             /* a local snapshot is not enough */
 	struct strvec known;            /* the snapshots that existed before */
 	_Bool has_own;                  /* one of them is this node's */
 	_Bool has_plaintext;            /* one of them is not encrypted */
@@ -23,7 +24,7 @@ int install_verify_access(const struct settings *s,
                           struct err *e) MUST_USE;
 /* List the existing snapshots.  Clear `known` afterwards. */
 int install_verify_begin(struct install_verify *v, struct err *e) MUST_USE;
-/* Wait until a new snapshot of this node is in all destinations, or until the
+/* Wait for a new snapshot of this node and any needed copies, or until the
  * service reports a failure.  A signal or a timeout gives ERR_STOPPED. */
 int install_verify_wait(struct install_verify *v, struct err *e) MUST_USE;
 

@@ -133,10 +133,19 @@ settings() {
 
 	# Only the service cannot write below /usr.
 	cp $config mine
+	chown 1:2 $config
 	expect 1 'first copy failed*rolled back' \
 		./lifeboat daemon install --destination /usr/local/share
 	cmp mine $config
 	expect 0 'to /srv/far*to /srv/other' "${all[@]/far/other}"
+	[ "$(stat -c %u:%g $config)" = 1:2 ]
+
+	# Without --destination, an outage is no obstacle, and a repeated run does
+	# not displace older snapshots.
+	mv /srv/other /srv/unmounted
+	expect 0 'started*waiting for' ./lifeboat daemon install --interval 2h
+	expect 0 reloaded ./lifeboat daemon install
+	[[ $out != *'waiting for the first'* ]]
 }
 
 @test "a second run adds encryption and destinations, and keeps other settings" {
