@@ -8,6 +8,7 @@
 #include "agent/onhost/host_ns.h"
 #include "cluster/cri/cri.h"
 #include "util/base/str.h"
+#include "util/formats/json_lookup.h"
 
 #define CTR_IMAGES(runtime, e, ...) \
 	HOST_NS_CALL(NULL, e, "ctr", "--address", containerd_socket(runtime), \
@@ -105,4 +106,14 @@ void containerd_release(const char *runtime, const char *scratch)
 	if (host_ns_has(scratch))
 		(void)!CTR_IMAGES(runtime, &ignored, "unmount", "--rm",
 		                  scratch);
+}
+
+_Bool containerd_uses_systemd(const struct json *settings)
+{
+	const struct json *all = json_find(settings, "containerd.runtimes");
+	const char *name = json_text(json_find(settings, "containerd."
+	                                       "defaultRuntimeName"));
+
+	return json_lookup_flag(json_member(all, name != NULL ? name : "runc"),
+	                        "options.SystemdCgroup");
 }

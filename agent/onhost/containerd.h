@@ -6,6 +6,7 @@
 #define AGENT_CONTAINERD_H
 
 #include "util/base/err.h"
+#include "util/formats/json.h"
 
 /* Return the path of the socket. */
 const char *containerd_socket(const char *runtime);
@@ -20,5 +21,7 @@ int containerd_copy(const char *runtime, const char *image, const char *path,
                     struct err *e) MUST_USE;
 /* Release the image that an interrupted copy left at `scratch`, if any. */
 void containerd_release(const char *runtime, const char *scratch);
+/* Does the result of cri_settings() select the systemd cgroup driver? */
+_Bool containerd_uses_systemd(const struct json *settings);
 
 #endif

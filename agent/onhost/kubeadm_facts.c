@@ -6,6 +6,7 @@
 #include <sys/statvfs.h>
 
 #include "agent/onhost/cmd_kubeadm.h"
+#include "agent/onhost/containerd.h"
 #include "agent/onhost/host_ns.h"
 #include "agent/onhost/kubelet.h"
 #include "agent/onhost/static_pod.h"
@@ -42,17 +43,10 @@ static const char *plugin_directory(const struct json *all)
 
 static void put_settings(struct jsonout *o, const struct json *all)
 {
-	const char *name = json_text(json_find(all, "containerd."
-	                                       "defaultRuntimeName"));
 	const char *plugins = plugin_directory(all);
 	const char *pause = json_text(json_member(all, "sandboxImage"));
-	struct err ignored = ERR_INIT;
-	_Bool systemd = 0;
 
-	(void)!json_opt_bool(json_member(json_find(all, "containerd.runtimes"),
-	                                 name == NULL ? "runc" : name),
-	                     "options.SystemdCgroup", &systemd, &ignored);
-	jsonout_bool(o, "systemd", systemd);
+	jsonout_bool(o, "systemd", containerd_uses_systemd(all));
 	if (plugins != NULL && plugins[0] != '\0')
 		jsonout_str(o, "plugins", plugins);
 	/* Not every release of containerd 2 reports its pause image. */

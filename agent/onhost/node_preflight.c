@@ -8,6 +8,7 @@
 #include <sys/sysinfo.h>
 #include <unistd.h>
 
+#include "agent/onhost/containerd.h"
 #include "agent/onhost/node_setup.h"
 #include "agent/onhost/systemd.h"
 #include "cluster/cri/cri.h"
@@ -99,6 +100,20 @@ static int check_image(struct cri *c, const char *image, _Bool pulls,
 	return err_hint(e, "pull or import it on the host");
 }
 
+/* With two drivers, the pods start, but are killed again within minutes. */
+static int check_cgroups(const struct node_needs *n,
+                         const struct json *settings, struct err *e)
+{
+	if (json_find(settings, "containerd.runtimes") == NULL ||
+	    containerd_uses_systemd(settings) == n->uses_systemd_cgroups)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "containerd and the kubelet's "
+	              "configuration use different cgroup drivers");
+	return err_hint(e, "set 'SystemdCgroup = %s' in "
+	                "/etc/containerd/config.toml, and restart containerd",
+	                n->uses_systemd_cgroups ? "true" : "false");
+}
+
 static int check_runtime(const struct node_needs *n, _Bool pulls, struct err *e)
 {
 	struct json *settings = NULL;
@@ -113,6 +128,8 @@ static int check_runtime(const struct node_needs *n, _Bool pulls, struct err *e)
 		               "not respond", n->runtime);
 		rc = err_hint(e, "install and start it, with CRI enabled");
 	}
+	if (rc == 0)
+		rc = check_cgroups(n, settings, e);
 	pause = json_text_at(settings, "sandboxImage");
 	if (rc == 0 && pause[0] != '\0')
 		rc = check_image(&c, pause, pulls, e);
@@ -209,6 +226,25 @@ static int check_unused(const struct node_profile *p, uint64_t database_bytes,
 	return check_port(p->address, p->api_port, e);
 }
 
+/* The control plane itself can start without these. */
+static void warn_of_network(const struct node_profile *p)
+{
+	char off[] = "0\n";
+	struct err why = ERR_INIT;
+
+	if (!config_is_address(p->endpoint.host) &&
+	    HOST_NS_CALL(NULL, &why, "getent", "hosts", "--",
+	                 p->endpoint.host) < 0)
+		(void)printf("the host cannot resolve the control plane "
+		             "endpoint %s; add it to DNS or /etc/hosts\n",
+		             p->endpoint.host);
+	if (strchr(p->address, ':') == NULL &&
+	    host_ns_has_text("/proc/sys/net/ipv4/ip_forward",
+	                     &(struct buf){ .data = off, .len = strlen(off) }))
+		(void)printf("net.ipv4.ip_forward is 0, but most pod networks "
+		             "need it to be 1\n");
+}
+
 int node_preflight_run(const struct node_tar *files, uint64_t database_bytes,
                        _Bool pulls, struct err *e)
 {
@@ -221,6 +257,8 @@ int node_preflight_run(const struct node_tar *files, uint64_t database_bytes,
 	    check_unused(&is, database_bytes, e) == 0 &&
 	    check_kubelet(&needs, e) == 0)
 		rc = check_runtime(&needs, pulls, e);
+	if (rc == 0)
+		warn_of_network(&is);
 	node_needs_clear(&needs);
 	return rc;
 }

@@ -102,9 +102,18 @@ static int check_same_endpoint(const struct rebuild *b, struct err *e)
 	                "another endpoint needs a new rebuild on empty hosts");
 }
 
+static const char *or_empty(const char *text)
+{
+	return text != NULL ? text : "";
+}
+
 int rebuild_open(struct rebuild *b, const struct fleet_options *o,
                  struct err *e)
 {
+	(void)snprintf(b->request, sizeof(b->request), "%s|%s|%llu|%s",
+	               or_empty(b->s->snapshot), or_empty(b->s->at),
+	               (unsigned long long)b->s->revision,
+	               or_empty(b->s->timeline));
 	b->hosts.session = &b->r->session;
 	if (lock_hosts(b, o, e) < 0 || node_host_inspect(&b->hosts, e) < 0 ||
 	    node_host_check_others(&b->hosts, NODE_HOST_REBUILD, e) < 0)
@@ -128,6 +137,7 @@ int rebuild_open(struct rebuild *b, const struct fleet_options *o,
 		               json_text_at(rebuild_record(b), "id"));
 	if (check_same_endpoint(b, e) < 0)
 		return -1;
+	b->r->repeats = json_is_text(rebuild_record(b), "request", b->request);
 	return recovery_source_find(b->r, b->s->snapshot, e);
 }
 

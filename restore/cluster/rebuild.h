@@ -20,6 +20,7 @@ struct rebuild {
 	const struct settings *s;
 	struct node_host_set hosts;     /* those of --ssh, then of --workers */
 	size_t count;                   /* in --ssh */
+	char request[BUF_MAX_LINE];     /* the options that select the data */
 	/* A host has data that clients may have changed.  Until then, each run
 	 * starts from the beginning. */
 	_Bool resumes;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/engine/component.h"
 #include "cluster/kube/kube_api.h"
 #include "cluster/rebuild/endpoint.h"
 #include "cluster/rebuild/node_objects.h"
@@ -11,6 +12,9 @@
 #include "util/base/clock.h"
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"
+
+/* This leaves room in an error for two hints. */
+enum { CAUSE_BYTES = 280 };
 
 static const struct json *record_of(const struct rebuild *b, size_t host)
 {
@@ -22,13 +26,17 @@ static const struct json *record_of(const struct rebuild *b, size_t host)
 static int update_worker(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct rebuild *b = arg;
-	const struct json *record = rebuild_record(b);
+	const char *from = json_text_at(rebuild_record(b), "oldEndpoint");
+	const char *to = json_text_at(rebuild_record(b), "endpoint");
 
 	if (h->number < b->count)
 		return 0;
-	return node_host_set_endpoint(&b->r->session, h,
-	                              json_text_at(record, "oldEndpoint"),
-	                              json_text_at(record, "endpoint"), e);
+	if (strcmp(from, to) != 0)
+		return node_host_set_endpoint(&b->r->session, h, from, to, e);
+	/* A run that did the restore has already restarted the kubelet. */
+	if (b->committed && component_pause(h, "kubelet", 1, e) < 0)
+		return -1;
+	return component_start(h, "kubelet", e);
 }
 
 static int update_endpoint(struct rebuild *b, struct err *e)
@@ -37,11 +45,10 @@ static int update_endpoint(struct rebuild *b, struct err *e)
 	const char *to = json_text_at(rebuild_record(b), "endpoint");
 	struct session *s = &b->r->session;
 
-	if (strcmp(from, to) == 0)
-		return 0;
-	if (endpoint_update(s, from, to, e) < 0)
+	/* The workers come first, because their Pods are at risk. */
+	if (fleet_all(&s->fleet, ~0U, update_worker, b, e) < 0)
 		return -1;
-	return fleet_all(&s->fleet, ~0U, update_worker, b, e);
+	return strcmp(from, to) == 0 ? 0 : endpoint_update(s, from, to, e);
 }
 
 /* ---- the nodes ---- */
@@ -222,6 +229,7 @@ static int install_daemons(struct rebuild *b, struct err *e)
 		return 0;
 	if (e->kind == ERR_STOPPED)
 		return -1;
+	e->text[CAUSE_BYTES] = '\0';
 	return err_hint(e, "'lifeboat daemon install --ssh' changes the "
 	                "daemons' destination or credentials");
 }
@@ -252,6 +260,11 @@ int rebuild_finish(struct rebuild *b, struct err *e)
 {
 	if (run(b, e) == 0)
 		return 0;
+	if (strstr(e->text, "calling webhook") != NULL) {
+		e->text[CAUSE_BYTES] = '\0';
+		(void)err_hint(e, "set that webhook's failurePolicy to Ignore "
+		               "until the rebuild has finished");
+	}
 	return err_hint(e, "the data is restored; run the command again to "
 	                "finish, which keeps all new writes");
 }

@@ -226,6 +226,7 @@ static int run(struct planning *p, struct err *e)
 	    choose_endpoint(p, e) < 0 || adapt_files(p, e) < 0 ||
 	    fleet_all(f, ~0U, check_host, p, e) < 0)
 		return -1;
+	p->record.request = p->b->request;
 	p->record.id = p->b->r->id;
 	if (!p->session->dry_run && fleet_all(f, ~0U, install, p, e) < 0)
 		return err_hint(e, RECOVERY_REBUILD_HINT);

@@ -95,6 +95,8 @@ struct recovery {
 	                                 * time */
 	_Bool explicit_target;          /* refuse a plain "latest" while etcd
 	                                 * has quorum */
+	/* The interrupted run had the same target, such as "10m". */
+	_Bool repeats;
 	struct locator locator;
 	_Bool other_cluster;            /* allow a different cluster's
 	                                 * snapshot */

@@ -167,9 +167,17 @@ static int begin(struct recovery *r, const char *snapshot, struct err *e)
 static _Bool names_data(const struct recovery *r, const char *snapshot)
 {
 	if (recovery_rebuilds_unmanaged(r))
-		return r->file >= 0 || recovery_has_target(r);
+		return r->file >= 0 || (recovery_has_target(r) && !r->repeats);
 	return backup_ref_name(snapshot) != NULL || pitr_is_asked(&r->target) ||
 	       r->target.timeline != NULL;
+}
+
+static const char *how_to_complete(const struct recovery *r)
+{
+	if (recovery_rebuilds_unmanaged(r))
+		return "repeating its command, or this one without a snapshot "
+		       "name, --at, --revision and --timeline";
+	return "restoring 'latest'";
 }
 
 /* Resume the interrupted restore if it used the same data. */
@@ -180,15 +188,17 @@ static int resume(struct recovery *r, const char *snapshot, struct err *e)
 
 	(void)snprintf(id, sizeof(id), "%s", r->id);
 	if (names_data(r, snapshot) && recovery_source(r, snapshot, e) < 0)
-		return err_hint(e, "the restore '%s' is unfinished; restoring "
-		                "'latest' completes it without a snapshot", id);
+		return err_hint(e, "the restore '%s' is unfinished; %s "
+		                "completes it without a snapshot", id,
+		                how_to_complete(r));
 	wanted = strstr(r->id, "-r");
 	data = strstr(id, "-r");
 	if (data == NULL || wanted == NULL || strcmp(wanted, data) != 0) {
 		(void)err_set(e, ERR_BUSY,
 		              "another restore, '%s', is unfinished", id);
-		return err_hint(e, "complete it by restoring 'latest', which "
-		                "keeps that restore's target%s", or_abort(r));
+		return err_hint(e, "complete it by %s, which keeps that "
+		                "restore's target%s", how_to_complete(r),
+		                or_abort(r));
 	}
 	r->revision = strtoull(data + 2, NULL, 10);
 	(void)snprintf(r->id, sizeof(r->id), "%s", id);

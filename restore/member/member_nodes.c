@@ -30,6 +30,7 @@ struct addition {
 	struct fleet_host *hosts[NODE_PLAN_MAX];
 	struct node_plan plans[NODE_PLAN_MAX];
 	size_t count;
+	size_t joined;                  /* of them, by an earlier run */
 	/* The running cluster. */
 	struct fleet_host *donor;
 	struct node_plan_source source;
@@ -65,6 +66,7 @@ static int find_new_hosts(struct addition *a, struct err *e)
 			return err_set(e, ERR_USAGE, "--ssh names more than %d "
 			               "empty hosts", NODE_PLAN_MAX);
 		a->resumes |= begun;
+		a->joined += begun && json_lookup_flag(facts, "committed");
 		a->is_absent[i] = !json_lookup_flag(facts, "hasData");
 		a->hosts[a->count] = &a->s->fleet.hosts[i];
 		a->plans[a->count++] = (struct node_plan){
@@ -246,7 +248,7 @@ static int check_names(const struct addition *a, struct err *e)
 		if (check_name(a, name, e) < 0)
 			return -1;
 	}
-	if (count == a->count || (a->resumes && count > a->count))
+	if (count == a->count || (a->resumes && count >= a->count - a->joined))
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "the number of members to replace is "
 	              "%zu, but that of the empty hosts in --ssh is %zu", count,
@@ -307,6 +309,20 @@ static int set_members(const struct addition *a, struct node_plan *p,
 	return rc;
 }
 
+static void warn_of_endpoint(const struct addition *a)
+{
+	const char *host = a->source.is.endpoint.host;
+
+	for (size_t i = 0; i < a->nodes.count; i++)
+		if (strcmp(a->nodes.list[i].address, host) == 0 &&
+		    a->nodes.list[i].of == NULL && !is_new_host(a, host) &&
+		    node_objects_is_control_plane(node_at(a, i)))
+			reporter_warn(&a->s->events, "endpoint", "workers "
+			              "reach the API at %s, the address of a "
+			              "lost node: add it to a control plane "
+			              "host, or their Pods are evicted", host);
+}
+
 static int plan(struct addition *a, const char *addresses, struct err *e)
 {
 	const struct node_adapt adapt = {
@@ -316,6 +332,7 @@ static int plan(struct addition *a, const char *addresses, struct err *e)
 	if (node_plan_identify(a->plans, a->count, addresses, e) < 0 ||
 	    node_host_check_cas(&a->facts, &a->source.files, e) < 0)
 		return -1;
+	warn_of_endpoint(a);
 	for (size_t i = 0; i < a->count; i++) {
 		struct node_plan *p = &a->plans[i];
 
@@ -410,6 +427,20 @@ static int apply(struct addition *a, struct err *e)
 	return 0;
 }
 
+/* An operator who has done the last steps by hand leaves the record behind.  It
+ * must not prevent the later replacement of a member's data. */
+static _Bool is_about_data(const struct addition *a)
+{
+	struct etcd_maintenance_status status;
+	struct err why = ERR_INIT;
+	struct fleet_host *h;
+
+	return a->joined == a->count &&
+	       unmanaged_etcd_host(a->u, a->names, &h, &why) == 0 &&
+	       (!is_new_host(a, h->node->address) ||
+	        member_status(h, &a->s->id, &status, &why) < 0);
+}
+
 static int run(struct addition *a, const char *addresses, struct err *e)
 {
 	if (node_host_inspect(&a->facts, e) < 0 ||
@@ -420,13 +451,22 @@ static int run(struct addition *a, const char *addresses, struct err *e)
 		return 0;
 	/* check_members() asks etcd, which knows all names. */
 	a->u->check.allows_missing = 1;
-	if (unmanaged_discover(a->u, a->is_absent, e) < 0 ||
-	    check_members(a, e) < 0 || find_donor(a, e) < 0 ||
+	if (unmanaged_discover(a->u, a->is_absent, e) < 0)
+		return -1;
+	if (is_about_data(a)) {
+		a->u->check.allows_missing = 0;
+		return 0;
+	}
+	if (check_members(a, e) < 0 || find_donor(a, e) < 0 ||
 	    nodes_read(&a->nodes, a->s, e) < 0 || check_names(a, e) < 0 ||
 	    plan(a, addresses, e) < 0)
 		return -1;
 	if (apply(a, e) < 0)
 		return err_hint(e, "run the command again to resume");
+	if (a->joined == a->count)
+		reporter_warn(&a->s->events, a->plans[0].host, "this run has "
+		              "only finished an earlier setup, and has kept "
+		              "the member's data");
 	return (int)a->count;
 }
 

@@ -33,6 +33,7 @@ customise() {
 	on m1 sh -e <<-'END'
 	cd /etc/kubernetes
 	sed -i 's/^    - kube-scheduler$/&\n    - --v=1 # by hand/' manifests/kube-scheduler.yaml
+	cp manifests/kube-scheduler.yaml manifests/kube-scheduler.yaml.bak
 	mkdir /etc/vip
 	echo 'peers 192.168.0.11 192.168.0.12 192.168.0.110' >/etc/vip/peers
 	echo '{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "vip"}, "spec": {
@@ -79,6 +80,9 @@ customise() {
 	image=docker.io/lifeboat-lab/etcd:v3.5.16
 	on m1 "umount /var/lib/etcd; ctr -n k8s.io images rm $image"
 	refuses 4 'cannot be pulled' "${rebuild[@]}" --ssh w2,m1
+	on m1 'sed -i /SystemdCgroup/d /etc/containerd/config.toml
+		systemctl restart containerd'
+	refuses 4 'different cgroup drivers' "${rebuild[@]}" --ssh w2,m1
 	expect 0 "${rebuild[@]}" --ssh w2,m2,m3 --dry-run
 	unchanged
 }
@@ -92,7 +96,7 @@ customise() {
 	works_with w2 m2 m3
 	runs shop
 	diff pods <(worker_processes)
-	on w2 grep -F "'--v=1 # by hand'" "$manifests/kube-scheduler.yaml"
+	on w2 grep -F "'v=1 # by hand'" "$manifests/kube-scheduler.yaml"
 	await prints 'peers 192.168.0.15 192.168.0.13 192.168.0.110' api logs vip-w2
 	api get node w2 -o 'jsonpath={.spec.taints}' | grep control-plane
 	kubectl_at w2 get --raw /readyz
@@ -114,8 +118,7 @@ customise() {
 	RANDOM=${LIFEBOAT_SEED:=$RANDOM}
 	echo "LIFEBOAT_SEED=$LIFEBOAT_SEED"
 	for step in 'node files' '^new data' '^etcd$' 'etcd  *starting'; do
-		kill_after "$step" "0.$((RANDOM % 3))$((RANDOM % 10))" "${command[@]}" ||
-			grep resuming killed.log
+		kill_after "$step" "0.$((RANDOM % 3))$((RANDOM % 10))" "${command[@]}"
 	done
 	refuses 5 'restore rebuild' restore cluster --ssh "$ssh_hosts" --abort
 	kill_after 'kube-scheduler starting' "0.$((RANDOM % 10))" "${command[@]}"

@@ -43,8 +43,8 @@ static void map_own_node(const struct node_plan *p, struct word_map *m)
 		"--api-audiences=https://[", NULL,
 	};
 	static const char *const named[] = {
-		"--name=", "--hostname-override=", "https://", "http://",
-		"node: ", "node: \"", "node: '", NULL,
+		"--name=", "--hostname-override=", "--hostname-override ",
+		"https://", "http://", "node: ", "node: \"", "node: '", NULL,
 	};
 	const struct node_profile *old = &p->from->is;
 
@@ -66,9 +66,6 @@ static const char *find_leftover(const struct node_adapt *a,
 {
 	const struct node_profile *old = &p->from->is;
 
-	if (word_map_occurs(&f->data, "--provider-id") ||
-	    word_map_occurs(&f->data, "providerID"))
-		return "the provider ID of another host";
 	if (describes_own_node(p, f) || str_has_prefix(f->data.data, "-----"))
 		return NULL;
 	if (p->is_copy && word_map_occurs(&f->data, old->address))
@@ -87,7 +84,7 @@ static int substitute(const struct node_adapt *a, struct node_plan *p,
                       struct err *e)
 {
 	struct word_map own = { STRVEC_INIT };
-	int rc = 0;
+	int rc = node_adapt_exclude_identity(a, p, &own, e);
 
 	map_own_node(p, &own);
 	word_map_add_all(&own, &a->moved);
@@ -211,6 +208,7 @@ int node_adapt_run(const struct node_adapt *a, struct node_plan *p,
 {
 	node_tar_clear(&p->files);
 	if (node_tar_copy(&p->files, &p->from->files, e) < 0 ||
+	    node_adapt_exclude_pods(a, p, e) < 0 ||
 	    substitute(a, p, e) < 0 || set_keys(a, p, e) < 0 ||
 	    node_adapt_members(p, a->members != NULL ? a->members : p->name,
 	                       e) < 0 || node_adapt_certs(a, p, e) < 0 ||

@@ -181,6 +181,7 @@ int node_host_install(const struct session *s, struct fleet_host *h,
 	jsonout_object(&o, NULL);
 	jsonout_str(&o, "command", r->command);
 	jsonout_str(&o, "id", r->id);
+	jsonout_str(&o, "request", r->request);
 	jsonout_i64(&o, "began", r->began);
 	jsonout_str(&o, "oldEndpoint", r->old_endpoint);
 	jsonout_str(&o, "endpoint", r->endpoint);

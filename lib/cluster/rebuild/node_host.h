@@ -28,6 +28,7 @@
 struct node_host_record {
 	const char *command;            /* one of the two above */
 	const char *id;                 /* of the restore, or NULL */
+	const char *request;            /* the target as typed, or NULL */
 	int64_t began;                  /* Unix time */
 	const char *old_endpoint, *endpoint;    /* URLs, or NULL */
 };

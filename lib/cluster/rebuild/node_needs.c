@@ -45,6 +45,9 @@ static int read_kubelet(struct node_needs *n, const struct node_tar *files,
 	               runtime[0] != '\0' ? runtime : KUBEADM_CONTAINERD);
 	n->accepts_swap = strcmp(setting(&l, "fail-swap-on", config,
 	                                 "failSwapOn"), "false") == 0;
+	n->uses_systemd_cgroups =
+		strcmp(setting(&l, "cgroup-driver", config, "cgroupDriver"),
+		       "systemd") == 0;
 	add_path(n, files, setting(&l, "resolv-conf", config, "resolvConf"));
 	rc = launch_check(&l, e);
 	launch_clear(&l);

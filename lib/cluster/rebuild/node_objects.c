@@ -17,7 +17,7 @@
 #define NOT_BALANCED "node.kubernetes.io/exclude-from-external-load-balancers"
 #define CRI_SOCKET "kubeadm.alpha.kubernetes.io/cri-socket"
 
-enum { PATH_BYTES = 400, NAMES_SHOWN = 5 };
+enum { PATH_BYTES = 400 };
 
 static int get(const struct session *s, const char *prefix, const char *name,
                struct json **out, struct err *e)
@@ -30,13 +30,15 @@ static int get(const struct session *s, const char *prefix, const char *name,
 
 /* ---- new nodes ---- */
 
-/* Kubernetes' other keys describe the former host or its condition. */
+/* Kubernetes' other keys describe the former host or its condition, and so do
+ * those of storage drivers. */
 static _Bool is_inherited(const char *key)
 {
 	return str_has_prefix(key, "node-role.kubernetes.io/") ||
 	       strcmp(key, NOT_BALANCED) == 0 ||
 	       (strstr(key, "kubernetes.io/") == NULL &&
-	        strstr(key, "k8s.io/") == NULL);
+	        strstr(key, "k8s.io/") == NULL && strstr(key, "csi") == NULL &&
+	        strstr(key, "topology") == NULL);
 }
 
 _Bool node_objects_is_control_plane(const struct json *node)
@@ -211,27 +213,19 @@ int node_objects_remove(const struct session *s, const char *name,
 /* ---- checks ---- */
 
 static int list_silent(const struct session *s, const struct strvec *names,
-                       uint64_t revision, struct buf *out, struct err *e)
+                       uint64_t revision, struct strvec *out, struct err *e)
 {
 	struct json *all = NULL;
-	size_t count = 0;
 
-	buf_clear(out);
+	strvec_clear(out);
 	if (kube_api_get(s, LEASES, &all, e) < 0)
 		return -1;
-	for (size_t i = 0; i < names->count; i++) {
-		const struct json *lease = json_lookup_item(
-			json_find(all, "items"), "metadata.name",
-			names->list[i]);
-
-		if (!is_renewed(lease, revision) && count++ < NAMES_SHOWN)
-			buf_printf(out, "%s%s", count > 1 ? "," : "",
-			           names->list[i]);
-	}
-	if (count > NAMES_SHOWN)
-		buf_printf(out, " and %zu more", count - NAMES_SHOWN);
+	for (size_t i = 0; i < names->count; i++)
+		if (!is_renewed(json_lookup_item(json_find(all, "items"),
+				"metadata.name", names->list[i]), revision))
+			strvec_add(out, "%s", names->list[i]);
 	json_free(all);
-	return buf_check(out, e);
+	return strvec_check(out, e);
 }
 
 int node_objects_await_leases(const struct session *s,
@@ -239,18 +233,22 @@ int node_objects_await_leases(const struct session *s,
                               struct err *e)
 {
 	struct wait w = wait_begin(WAIT_NODE_SEEN);
-	struct buf silent = BUF_INIT(BUF_MAX_LINE);
+	struct strvec silent = STRVEC_INIT;
 	int rc = list_silent(s, names, revision, &silent, e);
 
-	if (rc == 0 && silent.len > 0)
-		reporter_change(&s->events, NULL, silent.data,
-		                "waiting for the kubelet");
-	while (rc == 0 && silent.len > 0 && wait_more(&w))
+	for (size_t i = 0; i < silent.count; i++)
+		reporter_change(&s->events, silent.list[i], "kubelet",
+		                "waiting for its lease");
+	while (rc == 0 && silent.count > 0 && wait_more(&w))
 		rc = list_silent(s, names, revision, &silent, e);
-	if (rc == 0 && silent.len > 0)
-		rc = err_set(e, ERR_REMOTE, "these nodes have not renewed "
-		             "their leases: %.150s", silent.data);
-	buf_close(&silent);
+	for (size_t i = 0; rc == 0 && i < silent.count; i++)
+		reporter_warn(&s->events, silent.list[i], "the kubelet has not "
+		              "renewed its lease");
+	if (rc == 0 && silent.count > 0)
+		rc = err_set(e, ERR_REMOTE, "%zu of %zu nodes, including "
+		             "%.64s, have not renewed their leases",
+		             silent.count, names->count, silent.list[0]);
+	strvec_clear(&silent);
 	return rc;
 }
 

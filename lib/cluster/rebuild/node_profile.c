@@ -72,7 +72,7 @@ const char *node_profile_manifest_name(const struct node_tar *files,
 	const char *name = strrchr(f->path, '/');
 
 	if (!node_tar_resolve(files, DISTRO_MANIFESTS, directory) ||
-	    str_skip_prefix(f->path, directory) != name)
+	    str_skip_prefix(f->path, directory) != name || name[1] == '.')
 		return NULL;
 	return name + 1;
 }

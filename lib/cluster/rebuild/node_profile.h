@@ -42,7 +42,7 @@ int node_profile_yaml(struct yaml **out, const struct node_tar *files,
 /* Add the flags that kubeadm and the operator give the kubelet. */
 void node_profile_kubelet_flags(struct launch *out,
                                 const struct node_tar *files);
-/* Return the file's name if it is in the manifests directory, or else NULL. */
+/* Return the file's name if the kubelet reads it as a manifest, or NULL. */
 const char *node_profile_manifest_name(const struct node_tar *files,
                                        const struct node_tar_file *f);
 /* Return the "cluster" or "user" of a kubeconfig's current context, or NULL. */

@@ -236,6 +236,17 @@ static _Bool next_remote(const char **at, struct url_list_item *m)
 	return 0;
 }
 
+/* A firewall may still keep a new host away from the members. */
+static struct fleet_host *probing_host(const struct unmanaged *u)
+{
+	struct fleet *f = &u->session->fleet;
+
+	for (size_t i = 0; i < f->count; i++)
+		if (json_find(u->check.surveys[i], "etcd") != NULL)
+			return &f->hosts[i];
+	return &f->hosts[0];
+}
+
 /* The agent prints a line for each host and port that it cannot reach. */
 int unmanaged_find_listener(const struct unmanaged *u, const char *urls,
                             struct url_list_item *out, struct err *e)
@@ -253,7 +264,7 @@ int unmanaged_find_listener(const struct unmanaged *u, const char *urls,
 	buf_puts(&output, "\n");
 	rc = strvec_check(&args, e) < 0 ? -1 : buf_check(&output, e);
 	if (rc == 0 && args.count > 1)
-		rc = agent_run(&u->session->fleet.hosts[0], &(struct agent){
+		rc = agent_run(probing_host(u), &(struct agent){
 			.args = (const char *const *)args.list,
 		}, &output, e);
 	while (rc == 0 && next_remote(&urls, out)) {

@@ -46,7 +46,7 @@ int unmanaged_discover(struct unmanaged *u, const _Bool *absent,
 int unmanaged_preflight(struct unmanaged *u, struct err *e) MUST_USE;
 /* Fail if a member that was omitted since the last call accepts connections. */
 int unmanaged_probe_lost(struct unmanaged *u, struct err *e) MUST_USE;
-/* Return 1 and set `out` if the first host can connect to one of `urls`, a list
+/* Return 1 and set `out` if an etcd host can connect to one of `urls`, a list
  * as in url_list.h; otherwise 0, or -1 on failure. */
 int unmanaged_find_listener(const struct unmanaged *u, const char *urls,
                             struct url_list_item *out, struct err *e) MUST_USE;

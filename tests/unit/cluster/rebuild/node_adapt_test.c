@@ -156,6 +156,19 @@ static void a_copy_still_refers_to_its_source(void **state)
 	ASSERT_HAS(KUBEADM_DIR "scheduler.conf", "https://10.0.0.9:6443");
 }
 
+static void a_copy_does_not_impersonate_its_source(void **state)
+{
+	(void)state;
+	p.is_copy = 1;
+	put("/etc/default/kubelet", "KUBELET_EXTRA_ARGS=\"--node-ip=10.0.0.1,"
+	    "fd00::1 --provider-id=aws:///a/i-1\"");
+	put(DISTRO_MANIFESTS "vip", "spec: {containers: [{name: keepalived}]}");
+	ADAPT();
+	ASSERT_HAS("/etc/default/kubelet", "-ip=10.0.0.9 --provider-id=\"");
+	assert_null(node_tar_find(&p.files, DISTRO_MANIFESTS "vip"));
+	ASSERT_HAS(DISTRO_MANIFESTS ".vip", "keepalived");
+}
+
 static void etcd_never_starts_an_empty_cluster(void **state)
 {
 	static const char *const styles[] = {
@@ -171,7 +184,9 @@ static void etcd_never_starts_an_empty_cluster(void **state)
 		struct launch l = LAUNCH_INIT;
 
 		put(ETCD, styles[i]);
+		put(ETCD ".bak", styles[i]);
 		ADAPT();
+		assert_null(node_tar_find(&p.files, ETCD ".bak"));
 		assert_int_equal(node_inspect_pod(&p.files, "etcd", &l, &e), 1);
 		assert_true(strvec_has(&l.args, "--initial-cluster=" MEMBERS));
 		assert_true(strvec_has(&l.args,
@@ -257,6 +272,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(substitutes_but_keeps_the_token_issuer),
 		TEST(a_copy_still_refers_to_its_source),
+		TEST(a_copy_does_not_impersonate_its_source),
 		TEST(etcd_never_starts_an_empty_cluster),
 		TEST(renews_expired_certificates_but_no_ca),
 		TEST(sets_the_endpoint_and_the_shared_keys),
