@@ -105,8 +105,11 @@ static int check_pairs(const struct node_tar *files, struct err *e)
 
 	for (size_t i = 0; names[i] != NULL; i++) {
 		const struct cert_pair p = node_profile_pair(files, names[i]);
+		char key[80];
 
-		if (p.key.len > 0 && !cert_matches(&p))
+		(void)snprintf(key, sizeof(key), KUBEADM_PKI "%s.key",
+		               names[i]);
+		if (node_tar_find(files, key) != NULL && !cert_matches(&p))
 			return err_set(e, ERR_REFUSED, KUBEADM_PKI "%s.crt "
 			               "does not match its key", names[i]);
 	}
