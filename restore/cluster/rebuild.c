@@ -1,4 +1,4 @@
-/* rebuild.c - inspect the hosts of a rebuild, and find its progress. */
+/* rebuild.c - find the progress of a rebuild, and run its remaining steps. */
 #include "restore/cluster/rebuild.h"
 
 #include <stdio.h>
@@ -107,8 +107,8 @@ static const char *or_empty(const char *text)
 	return text != NULL ? text : "";
 }
 
-int rebuild_open(struct rebuild *b, const struct fleet_options *o,
-                 struct err *e)
+static int open_hosts(struct rebuild *b, const struct fleet_options *o,
+                      struct err *e)
 {
 	(void)snprintf(b->request, sizeof(b->request), "%s|%s|%llu|%s",
 	               or_empty(b->s->snapshot), or_empty(b->s->at),
@@ -165,7 +165,7 @@ static int check_resumable(struct rebuild *b, struct err *e)
 	return 0;
 }
 
-int rebuild_discover(struct rebuild *b, struct err *e)
+static int discover(struct rebuild *b, struct err *e)
 {
 	struct recovery *r = b->r;
 
@@ -176,4 +176,28 @@ int rebuild_discover(struct rebuild *b, struct err *e)
 	    recovery_inspect(r, e) < 0)
 		return -1;
 	return b->resumes ? check_resumable(b, e) : 0;
+}
+
+static int run(struct rebuild *b, const struct fleet_options *o, struct err *e)
+{
+	if (open_hosts(b, o, e) < 0 ||
+	    (!b->resumes && rebuild_plan(b, e) < 0))
+		return -1;
+	if (b->s->dry_run)
+		return 0;
+	if (discover(b, e) < 0 ||
+	    (b->committed ? recovery_task_resume(b->r, b->s->snapshot, e)
+	                  : recovery_task_run(b->r, b->s, e)) < 0)
+		return -1;
+	return rebuild_finish(b, e);
+}
+
+int rebuild_run(struct recovery *r, const struct settings *s,
+                const struct fleet_options *o, struct err *e)
+{
+	struct rebuild b = { .r = r, .s = s };
+	const int rc = run(&b, o, e);
+
+	node_host_clear(&b.hosts);
+	return rc;
 }

@@ -3,7 +3,7 @@
  * It turns empty hosts into a stopped cluster without data, which the steps of
  * recovery.h then restore like any other.
  *
- *	rebuild.c         inspect the hosts, and find an interrupted rebuild
+ *	rebuild.c         inspect the hosts, and run the remaining steps
  *	rebuild_plan.c    choose, check and install each host's files
  *	rebuild_finish.c  update the cluster, check it and install the daemons
  */
@@ -14,7 +14,12 @@
 #include "restore/cluster/recovery.h"
 #include "restore/conf/settings.h"
 
-/* Set `r` and `s`.  Call node_host_clear() before recovery_clear(). */
+/* Connect to the hosts, and rebuild the cluster or resume that. */
+int rebuild_run(struct recovery *r, const struct settings *s,
+                const struct fleet_options *o, struct err *e) MUST_USE;
+
+/* ---- the steps ---- */
+
 struct rebuild {
 	struct recovery *r;
 	const struct settings *s;
@@ -27,15 +32,9 @@ struct rebuild {
 	_Bool committed;                /* only rebuild_finish() remains */
 };
 
-/* Connect to the hosts and lock them.  Unless a rebuild is resumed, they must
- * be empty. */
-int rebuild_open(struct rebuild *b, const struct fleet_options *o,
-                 struct err *e) MUST_USE;
 /* Fetch the data and the node files, and run all checks.  Then install the
  * files, except in a dry run. */
 int rebuild_plan(struct rebuild *b, struct err *e) MUST_USE;
-/* Prepare b->r for the restore, once the hosts have their files. */
-int rebuild_discover(struct rebuild *b, struct err *e) MUST_USE;
 /* Return the record of the rebuild on the first host that has one, or NULL. */
 const struct json *rebuild_record(const struct rebuild *b);
 /* Check whether the data comes from a destination. */

@@ -1,6 +1,7 @@
 /* recovery.h - the state and the steps of a cluster restore.
  *
  *	recovery.c           find each host's progress, and choose the task
+ *	recovery_task.c      run the following steps for that task
  *	recovery_source.c    fetch and verify the snapshot
  *	recovery_latest.c    choose between the backups and the members
  *	recovery_rescue.c    rebuild the newest data from the members' files
@@ -160,6 +161,22 @@ int recovery_swap(const struct recovery *r, struct fleet_host *h,
                   struct err *e) MUST_USE;
 void recovery_clear(struct recovery *r);
 
+/* ---- recovery_task.c ---- */
+
+struct settings;
+
+/* After recovery_inspect(): restore, resume or roll back, or only test that. */
+int recovery_task_run(struct recovery *r, const struct settings *s,
+                      struct err *e) MUST_USE;
+int recovery_task_dry_run(struct recovery *r, const struct settings *s,
+                          struct err *e) MUST_USE;
+/* Check that the interrupted restore r->id has the requested data, and set
+ * r->revision. */
+int recovery_task_resume(struct recovery *r, const char *snapshot,
+                         struct err *e) MUST_USE;
+/* Would --abort only start components, without rolling back any data? */
+_Bool recovery_task_only_starts(const struct recovery *r);
+
 /* ---- the snapshot ---- */
 
 /* Set r->file to the verified data of `arg` at r->target.  `arg` is as in
@@ -243,8 +260,6 @@ int recovery_restart_new_hosts(struct recovery *r, struct err *e) MUST_USE;
 int recovery_restart_nodes(struct recovery *r, struct err *e) MUST_USE;
 /* Take the first snapshots of the restored cluster. */
 int recovery_snapshot(struct recovery *r, struct err *e) MUST_USE;
-
-struct settings;
 
 /* Report the command that restores the last backup of the replaced data, with
  * the options of `s` that it needs, or warn that there is none. */

@@ -645,6 +645,8 @@ static void rebuilds_only_on_empty_hosts(void **state)
 	                          "a rebuild needs empty hosts");
 	(void)memset(world.hosts, 0, sizeof(world.hosts));
 	scenario_configure("ce ce ce", "");
+	scenario_expect_no_change("restore rebuild ./sample.db --dry-run", 0,
+	                          "ready to rebuild");
 	scenario_expect("restore rebuild ./sample.db", 0, "is restored");
 	assert_int_equal(world_count_members(world_live_etcd()), 3);
 	assert_int_equal(world_count_healthy("kube-apiserver"), 3);
