@@ -133,6 +133,10 @@ static int open_cluster(struct recovery *r, const struct settings *s,
 	if (r->new_hosts > 0 && !s->dry_run &&
 	    session_settle(&r->session, CERT_RSA_2048, path, e) < 0)
 		return -1;
+	/* A dry run does not save the state that it has recovered. */
+	if (path[0] == '\0')
+		return tunnel_http_identity_open(&r->session.id,
+		                                 &r->session.state, e);
 	return session_log_in(&r->session, path, e);
 }
 

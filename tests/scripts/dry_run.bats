@@ -63,7 +63,9 @@ interrupted() { # PHASE [ID]
 		done
 	done
 	# Those programs are frozen, so a new command appears only in lifeboat.
-	[ "$("$bin/lifeboat" --completion | grep -c " words=.*--dry-run")" -eq 9 ]
+	# `restore rebuild` is tested in tests/unit/scenarios/restore_test.c, and with
+	# --ssh in tests/lab/rebuild.bats.
+	[ "$("$bin/lifeboat" --completion | grep -c " words=.*--dry-run")" -eq 10 ]
 	# These need systemd or etcd, and are tested in tests/etcd/service.bats,
 	# tests/etcd/defrag.bats and tests/unit/scenarios/defrag_test.c.
 	diff <(printf %s "$found" | grep -vE ' ((un)?install|defrag)$' | sort) \
