@@ -131,7 +131,10 @@ int install_summary_print(const struct install_input *in,
 		add_command(&m, in, s, url);
 	else
 		add_keys(&m, &in->request, s);
-	if (url != NULL && !m.command.failed)
+	if (settings_node_files(s) == SETTINGS_NODE_FILES_OFF)
+		buf_puts(&m.list, "  - your own copy of /etc/kubernetes, "
+		         "because node files are not saved\n");
+	else if (url != NULL && !m.command.failed)
 		buf_printf(&m.list, "\nIf all control plane nodes of a kubeadm "
 		           "cluster are lost, run:\n %s\n", m.command.data);
 	m.list.failed |= m.command.failed;
