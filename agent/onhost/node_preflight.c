@@ -37,6 +37,9 @@ static int check_versions(const struct node_needs *n, struct err *e)
 {
 	const unsigned long kubelet = minor_of("kubelet", "--version");
 
+	if (n->minor == 0)
+		(void)printf("the kubelet's version was not checked, because "
+		             "the API server's image has no version tag\n");
 	if (kubelet == 0 || SYSTEMCTL(e, "cat", "kubelet.service") < 0)
 		(void)err_set(e, ERR_REFUSED, "the kubelet is not installed as "
 		              "a systemd service");
@@ -52,31 +55,27 @@ static int check_versions(const struct node_needs *n, struct err *e)
 	                "match %.200s", n->api_image);
 }
 
-static int check_kubelet(const struct node_needs *n, struct err *e)
+static int check_swap(const struct node_needs *n, struct err *e)
 {
 	struct sysinfo host;
 
-	if (check_versions(n, e) < 0)
-		return -1;
-	if (n->minor == 0)
-		(void)printf("the kubelet's version was not checked, because "
-		             "the API server's image has no version tag\n");
-	if (!n->accepts_swap && sysinfo(&host) == 0 && host.totalswap > 0) {
-		(void)err_set(e, ERR_REFUSED, "the host uses swap, which the "
-		              "kubelet's configuration forbids");
-		return err_hint(e, "run 'swapoff -a', and remove the swap "
-		                "space from /etc/fstab");
-	}
-	for (size_t i = 0; i < n->paths.count; i++)
-		if (!host_ns_has(n->paths.list[i])) {
-			(void)err_set(e, ERR_REFUSED, "the kubelet or a static "
-			              "pod needs '%.200s', which is neither on "
-			              "the host nor among the node files",
-			              n->paths.list[i]);
-			return err_hint(e, "create it, or install the service "
-			                "that provides it");
-		}
-	return 0;
+	if (n->accepts_swap || sysinfo(&host) < 0 || host.totalswap == 0)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "the host uses swap, which the kubelet's "
+	              "configuration forbids");
+	return err_hint(e, "run 'swapoff -a', and remove the swap space from "
+	                "/etc/fstab");
+}
+
+static int check_path(const char *path, struct err *e)
+{
+	if (host_ns_has(path))
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "the kubelet or a static pod needs "
+	              "'%.200s', which is neither on the host nor among the "
+	              "node files", path);
+	return err_hint(e, "create it, or install the service that provides "
+	                "it");
 }
 
 /* ---- the container runtime ---- */
@@ -245,20 +244,39 @@ static void warn_of_network(const struct node_profile *p)
 		             "need it to be 1\n");
 }
 
+/* Keep the first failure in `e`, and print the others. */
+static void note(int rc, struct err *why, struct err *e)
+{
+	if (rc == 0)
+		return;
+	if (e->kind == ERR_NONE) {
+		*e = *why;
+		return;
+	}
+	err_join_hints(why);
+	(void)printf("%s\n", why->text);
+}
+
 int node_preflight_run(const struct node_tar *files, uint64_t database_bytes,
                        _Bool pulls, struct err *e)
 {
 	struct node_needs needs = { .minor = 0 };
 	struct node_profile is;
-	int rc = -1;
+	struct err why = ERR_INIT;
 
-	if (node_profile_read(&is, files, e) == 0 &&
-	    node_needs_read(&needs, files, e) == 0 &&
-	    check_unused(&is, database_bytes, e) == 0 &&
-	    check_kubelet(&needs, e) == 0)
-		rc = check_runtime(&needs, pulls, e);
-	if (rc == 0)
-		warn_of_network(&is);
+	if (node_profile_read(&is, files, e) < 0 ||
+	    node_needs_read(&needs, files, e) < 0) {
+		node_needs_clear(&needs);
+		return -1;
+	}
+	*e = why;
+	note(check_unused(&is, database_bytes, &why), &why, e);
+	note(check_versions(&needs, &why), &why, e);
+	note(check_swap(&needs, &why), &why, e);
+	for (size_t i = 0; i < needs.paths.count; i++)
+		note(check_path(needs.paths.list[i], &why), &why, e);
+	note(check_runtime(&needs, pulls, &why), &why, e);
+	warn_of_network(&is);
 	node_needs_clear(&needs);
-	return rc;
+	return e->kind == ERR_NONE ? 0 : -1;
 }

@@ -20,7 +20,8 @@
 int node_facts_put(struct jsonout *o, struct err *e) MUST_USE;
 /* Add only the facts about an unfinished setup. */
 int node_facts_put_record(struct jsonout *o, struct err *e) MUST_USE;
-/* Print warnings, one per line.  Without `pulls`, a missing image is one. */
+/* Fail with the first problem, and print the others and any warnings, one per
+ * line.  Without `pulls`, a missing image is a warning. */
 int node_preflight_run(const struct node_tar *files, uint64_t database_bytes,
                        _Bool pulls, struct err *e) MUST_USE;
 /* Stop the kubelet, and write the record and the files, with kubeadm's static

@@ -157,9 +157,9 @@ static int adapt_files(struct planning *p, struct err *e)
 		    rebuild_is_from_destination(p->b))
 			reporter_warn(&p->session->events, n->host, "the node "
 			              "files have no snapshotd.yml, so its "
-			              "daemon gets the default schedule, and "
-			              "this command's destination and "
-			              "credentials");
+			              "daemon gets the default schedule and "
+			              "retention, and this command's "
+			              "destination and credentials");
 	}
 	return node_host_check_cas(&p->b->hosts, &p->plans[0].files, e);
 }
@@ -205,6 +205,23 @@ static int check_host(struct fleet_host *h, void *arg, struct err *e)
 	                       p->b->r->image_bytes, e);
 }
 
+/* One run shows the problems of all hosts. */
+static int check_hosts(struct planning *p, struct err *e)
+{
+	struct fleet *f = &p->session->fleet;
+	size_t failed = 0;
+
+	if (fleet_all(f, ~0U, check_host, p, e) == 0)
+		return 0;
+	for (struct fleet_host *h = f->hosts; h < f->hosts + f->count; h++)
+		if (h->err.kind != ERR_NONE && failed++ > 0) {
+			err_join_hints(&h->err);
+			reporter_warn(&p->session->events, h->node->address,
+			              "%s", fleet_reason(h));
+		}
+	return -1;
+}
+
 static int install(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct planning *p = arg;
@@ -224,7 +241,7 @@ static int run(struct planning *p, struct err *e)
 	reporter_step(&p->session->events, "hosts");
 	if (match_hosts(p, e) < 0 || check_old_members(p, e) < 0 ||
 	    choose_endpoint(p, e) < 0 || adapt_files(p, e) < 0 ||
-	    fleet_all(f, ~0U, check_host, p, e) < 0)
+	    check_hosts(p, e) < 0)
 		return -1;
 	p->record.request = p->b->request;
 	p->record.id = p->b->r->id;

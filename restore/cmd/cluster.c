@@ -19,6 +19,12 @@ static _Bool rebuilds(const struct recovery *r)
 
 static void print_result(const struct recovery *r, const struct settings *s)
 {
+	char revision[24];
+
+	(void)snprintf(revision, sizeof(revision), "%llu",
+	               (unsigned long long)r->revision);
+	if (r->session.events.json && recovery_rebuilds_unmanaged(r))
+		reporter_change(&r->session.events, NULL, "revision", revision);
 	if (r->session.events.json)
 		reporter_end(&r->session.events, s->dry_run ? "dry run" : NULL,
 		             s->abort && !s->dry_run ? "undone" : "done");
@@ -33,22 +39,22 @@ static void print_result(const struct recovery *r, const struct settings *s)
 	else if (s->abort)
 		(void)printf("the cluster was rolled back to its old data\n");
 	else if (s->dry_run && rebuilds(r))
-		(void)printf("ready to rebuild the cluster at revision %llu; "
+		(void)printf("ready to rebuild the cluster at revision %s; "
 		             "no host was changed\n",
-		             (unsigned long long)r->revision);
+		             revision);
 	else if (recovery_rebuilds_unmanaged(r))
-		(void)printf("the cluster is rebuilt from revision %llu; a "
+		(void)printf("the cluster is rebuilt from revision %s; a "
 		             "kubeconfig is in " KUBEADM_DIR "admin.conf on "
-		             "%s\n", (unsigned long long)r->revision,
+		             "%s\n", revision,
 		             r->session.c.nodes[0].address);
 	else if (s->dry_run)
-		(void)printf("ready to restore revision %llu; no service was "
+		(void)printf("ready to restore revision %s; no service was "
 		             "stopped. The restore makes the API unavailable "
 		             "for about 30 seconds.\n",
-		             (unsigned long long)r->revision);
+		             revision);
 	else
-		(void)printf("the cluster is restored to revision %llu%s\n",
-		             (unsigned long long)r->revision, rebuilds(r) ? ""
+		(void)printf("the cluster is restored to revision %s%s\n",
+		             revision, rebuilds(r) ? ""
 		             : "; the old data is kept on the hosts");
 }
 

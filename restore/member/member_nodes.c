@@ -119,16 +119,45 @@ static int set_members(const struct addition *a, struct node_plan *p,
 	return rc;
 }
 
+/* Is this the Node of a lost member, whose name no host has? */
+static _Bool is_vacant(const struct addition *a, size_t node)
+{
+	const struct nodes_one *n = &a->nodes.list[node];
+
+	return node_objects_is_control_plane(node_at(a, node)) &&
+	       !is_new_host(a, n->name) &&
+	       (is_named(a, n->name) || is_named(a, n->address));
+}
+
+/* A host follows the Node that has its name, or else the next vacant one. */
+static void find_predecessors(struct addition *a, struct word_map *moved)
+{
+	size_t next = 0;
+
+	for (size_t i = 0; i < a->count; i++) {
+		const struct nodes_one *found = NULL;
+
+		for (size_t k = 0; k < a->nodes.count; k++)
+			if (node_objects_is_control_plane(node_at(a, k)) &&
+			    !strcmp(a->nodes.list[k].name, a->plans[i].name))
+				found = &a->nodes.list[k];
+		for (; found == NULL && next < a->nodes.count; next++)
+			if (is_vacant(a, next))
+				found = &a->nodes.list[next];
+		a->models[i] = found != NULL ? found->name : a->source.is.name;
+		if (found != NULL)
+			word_map_add(moved, "", found->address,
+			             a->plans[i].address);
+	}
+}
+
 static int plan(struct addition *a, const char *addresses, struct err *e)
 {
-	const struct node_adapt adapt = {
-		.events = &a->s->events, .now = clock_wall_ns() / CLOCK_NS,
-	};
-
 	if (node_plan_identify(a->plans, a->count, addresses, e) < 0 ||
 	    node_host_check_cas(&a->facts, &a->source.files, e) < 0)
 		return -1;
 	member_nodes_check_endpoint(a);
+	find_predecessors(a, &a->adapt.moved);
 	for (size_t i = 0; i < a->count; i++) {
 		struct node_plan *p = &a->plans[i];
 
@@ -136,7 +165,7 @@ static int plan(struct addition *a, const char *addresses, struct err *e)
 			continue;
 		node_plan_report(p, &a->s->events);
 		if (member_nodes_check_unique(a, p, e) < 0 ||
-		    node_adapt_run(&adapt, p, e) < 0 ||
+		    node_adapt_run(&a->adapt, p, e) < 0 ||
 		    node_host_check(a->s, a->hosts[i], p, a->status.db_size,
 		                    e) < 0)
 			return -1;
@@ -174,8 +203,7 @@ static int remove_lost_nodes(const struct addition *a, struct err *e)
 		const struct nodes_one *n = &a->nodes.list[i];
 		int lost;
 
-		if (is_new_host(a, n->name) ||
-		    (!is_named(a, n->name) && !is_named(a, n->address)))
+		if (!is_vacant(a, i))
 			continue;
 		lost = node_objects_is_lost(a->s, node_at(a, i),
 		                            (uint64_t)a->status.revision, e);
@@ -194,7 +222,7 @@ static int check_node(const struct addition *a, struct fleet_host *h,
 	struct daemon_request request = DAEMON_REQUEST_INIT;
 
 	if (node_objects_check_api(a->s, h, e) < 0 ||
-	    node_objects_mark(a->s, p->name, a->source.is.name, e) < 0 ||
+	    node_objects_mark(a->s, p->name, a->models[p - a->plans], e) < 0 ||
 	    node_objects_await_leases(a->s, &names,
 	                              (uint64_t)a->status.revision, e) < 0)
 		return -1;
@@ -272,12 +300,15 @@ int member_nodes_add(struct unmanaged *u, const char *names,
 	struct addition a = {
 		.u = u, .s = u->session, .names = names,
 		.facts.session = u->session,
+		.adapt.events = &u->session->events,
+		.adapt.now = clock_wall_ns() / CLOCK_NS,
 	};
 	const int rc = run(&a, addresses, e);
 
 	for (size_t i = 0; i < a.count; i++)
 		node_tar_clear(&a.plans[i].files);
 	node_tar_clear(&a.source.files);
+	word_map_clear(&a.adapt.moved);
 	nodes_clear(&a.nodes);
 	etcd_cluster_clear(&a.members);
 	etcd_client_free(a.etcd);

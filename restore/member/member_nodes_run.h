@@ -4,6 +4,7 @@
 
 #include "cluster/members/member.h"
 #include "cluster/members/quorum.h"
+#include "cluster/rebuild/node_adapt.h"
 #include "cluster/rebuild/node_host.h"
 #include "cluster/rebuild/node_objects.h"
 #include "cluster/unmanaged/unmanaged.h"
@@ -19,6 +20,8 @@ struct addition {
 	/* The new hosts. */
 	struct fleet_host *hosts[NODE_PLAN_MAX];
 	struct node_plan plans[NODE_PLAN_MAX];
+	const char *models[NODE_PLAN_MAX];      /* Nodes, for their labels */
+	struct node_adapt adapt;
 	size_t count;
 	size_t joined;                  /* of them, by an earlier run */
 	/* The running cluster. */

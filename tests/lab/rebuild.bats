@@ -71,10 +71,11 @@ customise() {
 	age-keygen -o wrong.key
 	refuses 4 key "${rebuild[@]::5}" --identity wrong.key --ssh w2
 	"$lab" install 1.32.3 m1
-	refuses 4 'kubelet has version 1.32' "${rebuild[@]}" --ssh w2,m1
-	install_packages m1
 	on m1 mkdir /var/lib/etcd/member
-	refuses 4 "'/var/lib/etcd' is not empty" "${rebuild[@]}" --ssh w2,m1
+	on m2 mv /usr/bin/kubeadm .
+	refuses 4 "'/var/lib/etcd' is not empty" "${rebuild[@]}" --ssh w2,m1,m2
+	[[ $output == *'kubelet has version 1.32'*'kubeadm is not installed'* ]]
+	in_parallel install_packages m1 m2
 	on m1 'rmdir /var/lib/etcd/member; mount -t tmpfs -o size=1m small /var/lib/etcd'
 	refuses 4 'not enough disk space' "${rebuild[@]}" --ssh w2,m1
 	image=docker.io/lifeboat-lab/etcd:v3.5.16
@@ -83,7 +84,8 @@ customise() {
 	on m1 'sed -i /SystemdCgroup/d /etc/containerd/config.toml
 		systemctl restart containerd'
 	refuses 4 'different cgroup drivers' "${rebuild[@]}" --ssh w2,m1
-	expect 0 "${rebuild[@]}" --ssh w2,m2,m3 --dry-run
+	expect 0 "${rebuild[@]}" --ssh w2,m2,m3 --dry-run --json
+	grep '^{' <<<"$output" | jq -se 'any(.what == "revision")'
 	unchanged
 }
 
@@ -134,10 +136,12 @@ customise() {
 
 @test "a dead node is replaced by a host with another name, despite a kill" {
 	long "another cluster"
+	api label node m3 rack=c
 	"$lab" kill m3
 	kill_after 'etcd  *joining' 3 member replace m3 --ssh m1,m2,w2
 	expect 0 member replace m3 --ssh m1,m2,w2
 	works_with m1 m2 w2
+	prints node/w2 api get nodes -l rack=c -o name
 	"$lab" kill m1
 	await kubectl_at w2 -n shop annotate secret login by=w2
 }
