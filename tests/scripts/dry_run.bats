@@ -63,8 +63,6 @@ interrupted() { # PHASE [ID]
 		done
 	done
 	# Those programs are frozen, so a new command appears only in lifeboat.
-	# `restore rebuild` is tested in tests/unit/scenarios/restore_test.c, and with
-	# --ssh in tests/lab/rebuild.bats.
 	[ "$("$bin/lifeboat" --completion | grep -c " words=.*--dry-run")" -eq 10 ]
 	# These need systemd or etcd, and are tested in tests/etcd/service.bats,
 	# tests/etcd/defrag.bats and tests/unit/scenarios/defrag_test.c.
@@ -122,6 +120,18 @@ interrupted() { # PHASE [ID]
 	dry_run restore cluster --snapshot one
 	[ "$status" -eq 3 ]
 	[[ $output == *"a dry run does not mark the snapshot as damaged"* ]]
+}
+
+# tests/lab/rebuild.bats has the form with --ssh.
+@test "a rebuild does not save the state that it takes from the snapshot" {
+	rm cluster.lifeboat
+	before=$(files)
+	clear_log
+	run -0 "$bin/lifeboat" restore rebuild --dry-run \
+		"$BATS_TEST_DIRNAME/../data/rke/snapshot-s2.zip"
+	[[ $output == *"ready to rebuild"* ]]
+	diff <(echo "$before") <(files)
+	run ! changes
 }
 
 @test "provision cert: no action writes a file" {

@@ -639,20 +639,14 @@ static void restores_on_the_remaining_host(void **state)
 
 static void rebuilds_only_on_empty_hosts(void **state)
 {
-	const char *state_file = world.state_file;
-
 	(void)state;
 	scenario_options.invariant = NULL;
 	scenario_expect_no_change("restore rebuild ./sample.db", EXIT_REFUSED,
 	                          "a rebuild needs empty hosts");
 	(void)memset(world.hosts, 0, sizeof(world.hosts));
 	scenario_configure("ce ce ce", "");
-	world.state_file = NULL;
-	scenario_expect_no_change(world_text("restore rebuild %s --dry-run",
-		scenario_source("tests/data/rke/snapshot-s2.zip")), 0,
-		"ready to rebuild");
-	assert_null(world.state_file);
-	world.state_file = state_file;
+	scenario_expect_no_change("restore rebuild ./sample.db --dry-run", 0,
+	                          "ready to rebuild");
 	scenario_expect("restore rebuild ./sample.db", 0, "is restored");
 	assert_int_equal(world_count_members(world_live_etcd()), 3);
 	assert_int_equal(world_count_healthy("kube-apiserver"), 3);
