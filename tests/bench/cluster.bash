@@ -36,8 +36,6 @@ restore_with_etcdutl() {
 }
 
 measure_upstream_tools() {
-	local etcd
-
 	etcd=$("$root/scripts/etcd-versions" | awk '/^3\.5/ { d = $2 } END { print d }')
 	timed 'etcdctl snapshot save, one member' "$lab" run "$etcd/etcdctl" \
 		--endpoints https://192.168.0.11:2379 --cacert etcd-ca.pem \
