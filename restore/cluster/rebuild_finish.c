@@ -194,6 +194,8 @@ static int install_daemon(struct fleet_host *h, void *arg, struct err *e)
 		                 "daemon");
 	int rc = 0;
 
+	reporter_change(events, h->node->address, "daemon",
+	                "installing, and waiting for its first backup");
 	request.recovery = 1;
 	if (!is_configured && rebuild_is_from_destination(b))
 		rc = request_source(b, &request, e);

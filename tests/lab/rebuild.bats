@@ -52,6 +52,19 @@ customise() {
 		lifeboat snapshot save'
 }
 
+back_up_another_cluster() {
+	local bin pid
+
+	bin=$("$root/scripts/etcd-versions" | sed -n 's/^3\.5\.16 //p')
+	"$lab" run "$bin/etcd" --name other 2>other.log 3>&- &
+	pid=$!
+	mkdir other
+	await "$lab" run "$bin/etcdctl" put key value
+	lifeboat snapshot save --config snapshotd.yml --dir other --node other \
+		--endpoints http://127.0.0.1:2379 --recipients "$(age-keygen -y backup.key)"
+	kill $pid
+}
+
 @test "a rebuild that cannot work is refused before any host changes" {
 	long "another cluster"
 	ssh_hosts=w2
@@ -68,6 +81,9 @@ customise() {
 	reinstall m1 m2 m3
 
 	refuses 4 'has no node files' restore rebuild ./bare.age "${identity[@]}" --ssh w2
+	back_up_another_cluster
+	refuses 4 --timeline "${rebuild[@]}" --ssh w2
+	rm -r minio/data/backups/prod/*-other-*
 	age-keygen -o wrong.key
 	refuses 4 key "${rebuild[@]::5}" --identity wrong.key --ssh w2
 	"$lab" install 1.32.3 m1
