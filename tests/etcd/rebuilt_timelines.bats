@@ -4,9 +4,9 @@
 
 setup() {
 	bats_require_minimum_version 1.5.0
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long"
 	source "$BATS_TEST_DIRNAME/lib.sh"
 	source "$BATS_TEST_DIRNAME/deployment.bash"
+	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long"
 }
 
 teardown() { deployment_stop; }
