@@ -186,6 +186,7 @@ int node_host_install(const struct session *s, struct fleet_host *h,
 	jsonout_str(&o, "oldEndpoint", r->old_endpoint);
 	jsonout_str(&o, "endpoint", r->endpoint);
 	jsonout_str(&o, "name", p->name);
+	jsonout_str(&o, "address", p->address);
 	jsonout_str(&o, "source", p->from->is.name);
 	jsonout_str(&o, "dataDir", p->from->is.data_dir);
 	jsonout_bool(&o, "daemon",

@@ -8,7 +8,8 @@
  *	kubelet         it has joined a cluster
  *	controlPlane    a file that defines etcd or a control plane component
  *	record          of an unfinished setup, with the fields of
- *	                node_host_record, and name, source, dataDir and daemon
+ *	                node_host_record, and name, address, source, dataDir
+ *	                and daemon
  *	hasData         that setup has put etcd's data in place
  *	committed       only its steps in the running cluster remain
  *

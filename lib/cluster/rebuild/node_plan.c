@@ -93,17 +93,24 @@ static _Bool share_prefix(const char *a, const char *b, int64_t bits)
 	return 1;
 }
 
-enum preference { REQUESTED, UNCHANGED, SAME_SUBNET, ANY, PREFERENCES };
+/* A host that an interrupted run has set up may meanwhile hold the virtual IP,
+ * so the address that it was given comes before any other. */
+enum preference {
+	REQUESTED, RECORDED, UNCHANGED, SAME_SUBNET, ANY, PREFERENCES,
+};
 
-static _Bool is_preferred(const struct json *one, const char *old,
+static _Bool is_preferred(const struct node_plan *p, const struct json *one,
                           const char *requested, enum preference level)
 {
+	const char *old = p->from->is.address;
 	const char *address = json_text_at(one, "address");
 
 	if (!share_prefix(address, old, 0))
 		return 0;
 	if (level == REQUESTED)
 		return str_list_has(requested, ",", address);
+	if (level == RECORDED)
+		return json_is_text(p->facts, "record.address", address);
 	if (level == UNCHANGED)
 		return strcmp(address, old) == 0;
 	return level == ANY || share_prefix(
@@ -121,7 +128,7 @@ static int choose_address(struct node_plan *p, const char *requested,
 		for (size_t i = 0; i < json_count(all); i++) {
 			const struct json *one = json_item(all, i);
 
-			if (!is_preferred(one, old, requested, level))
+			if (!is_preferred(p, one, requested, level))
 				continue;
 			if (found == NULL) {
 				found = json_text_at(one, "address");

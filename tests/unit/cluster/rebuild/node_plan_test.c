@@ -84,6 +84,16 @@ static void never_guesses_an_address(void **state)
 	assert_int_equal(PLAN(NULL, HOST("a", AT("fd00::1"))), -1);
 }
 
+static void a_resumed_setup_ignores_the_virtual_ip(void **state)
+{
+	(void)state;
+	assert_int_equal(PLAN(NULL, parse(
+		"{\"hostname\": \"a\", \"record\": {\"address\": \"10.0.0.7\"},"
+		"\"addresses\": [" AT("10.0.0.100") "," AT("10.0.0.7") "]}")),
+		0);
+	assert_string_equal(plans[0].address, "10.0.0.7");
+}
+
 static void names_must_be_usable_and_distinct(void **state)
 {
 	(void)state;
@@ -150,6 +160,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(matches_by_name_then_address_then_order),
 		TEST(never_guesses_an_address),
+		TEST(a_resumed_setup_ignores_the_virtual_ip),
 		TEST(names_must_be_usable_and_distinct),
 		TEST(parses_an_endpoint),
 		TEST(a_new_node_inherits_roles_but_no_conditions),
