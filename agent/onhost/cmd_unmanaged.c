@@ -128,8 +128,8 @@ static int look(const struct unmanaged_etcd *etcd, char **args, struct err *e)
 	(void)args;
 	jsonout_object(&o, NULL);
 	jsonout_list(&o, "components");
-	for (size_t i = 0; rc == 0 && unmanaged_pod_names[i] != NULL; i++)
-		rc = put_component(&o, etcd, unmanaged_pod_names[i], e);
+	for (size_t i = 0; rc == 0 && node_inspect_pods[i] != NULL; i++)
+		rc = put_component(&o, etcd, node_inspect_pods[i], e);
 	if (unmanaged_survey_has_kubelet()) {
 		begin_component(&o, "kubelet", kubelet_runs(), 0);
 		jsonout_end(&o);

@@ -9,6 +9,7 @@
 #include "agent/onhost/containerd.h"
 #include "agent/onhost/host_ns.h"
 #include "agent/onhost/kubelet.h"
+#include "agent/onhost/node_setup.h"
 #include "agent/onhost/static_pod.h"
 #include "cluster/cri/cri.h"
 #include "cluster/plan/desired.h"
@@ -71,20 +72,6 @@ static void put_containerd(struct jsonout *o)
 	cri_close(&c);
 }
 
-/* Report the host's CA certificate. A read error must fail the call, because a
- * host that reports no CA is taken to belong to no cluster. */
-static int put_ca(struct jsonout *o, struct err *e)
-{
-	static const char path[] = KUBEADM_PKI "ca.crt";
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	int rc = host_ns_has(path) ? file_read(path, &text, e) : 0;
-
-	if (rc == 0 && text.data != NULL)
-		jsonout_str(o, "authority", text.data);
-	buf_close(&text);
-	return rc;
-}
-
 /* Report the certificates in kubeadm's directory, by path. A file that cannot
  * be read is reported as empty, so that only `status` fails on it. */
 static void put_certificates(struct jsonout *o)
@@ -120,7 +107,7 @@ int kubeadm_facts_run(int argc, char **argv, struct err *e)
 	jsonout_object(&o, NULL);
 	jsonout_bool(&o, "resolved",
 	             host_ns_has("/run/systemd/resolve/resolv.conf"));
-	if (put_ca(&o, e) < 0) {
+	if (node_facts_put_ca(&o, "authority", e) < 0) {
 		buf_close(&text);
 		return -1;
 	}

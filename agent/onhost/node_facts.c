@@ -71,8 +71,12 @@ int node_facts_put_record(struct jsonout *o, struct err *e)
 	if (!host_ns_has(path))
 		return 0;
 	rc = file_read(path, &text, e);
-	if (rc == 0 && json_parse_buf(&record, &text, e) < 0)
-		rc = err_wrap(e, "'%s'", path);
+	if (rc == 0 && json_parse_buf(&record, &text, e) < 0) {
+		(void)err_wrap(e, "'%s'", path);
+		rc = err_hint(e, "it records an unfinished 'restore rebuild' "
+		              "or 'member replace'; if this node has served "
+		              "the cluster since, move the file away");
+	}
 	if (rc == 0) {
 		(void)snprintf(member, sizeof(member), "%s/member",
 		               json_text_at(record, "dataDir"));
@@ -85,14 +89,14 @@ int node_facts_put_record(struct jsonout *o, struct err *e)
 	return rc;
 }
 
-static int put_ca(struct jsonout *o, struct err *e)
+int node_facts_put_ca(struct jsonout *o, const char *key, struct err *e)
 {
 	static const char path[] = KUBEADM_PKI "ca.crt";
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	int rc = host_ns_has(path) ? file_read(path, &text, e) : 0;
 
 	if (rc == 0 && text.len > 0)
-		jsonout_str(o, "clusterCa", text.data);
+		jsonout_str(o, key, text.data);
 	buf_close(&text);
 	return rc;
 }
@@ -104,8 +108,8 @@ static int put_control_plane(struct jsonout *o, struct err *e)
 	char path[PATH_MAX];
 	int found;
 
-	for (size_t i = 0; unmanaged_pod_names[i] != NULL; i++)
-		if (unmanaged_pod_manifest(unmanaged_pod_names[i], path)) {
+	for (size_t i = 0; node_inspect_pods[i] != NULL; i++)
+		if (unmanaged_pod_manifest(node_inspect_pods[i], path)) {
 			jsonout_str(o, "controlPlane", path);
 			return 0;
 		}
@@ -128,7 +132,8 @@ int node_facts_put(struct jsonout *o, struct err *e)
 	jsonout_str(o, "hostname", name);
 	jsonout_bool(o, "kubelet", host_ns_has(KUBEADM_DIR "kubelet.conf"));
 	if (put_addresses(o, e) < 0 || put_control_plane(o, e) < 0 ||
-	    put_ca(o, e) < 0 || node_facts_put_record(o, e) < 0)
+	    node_facts_put_ca(o, "clusterCa", e) < 0 ||
+	    node_facts_put_record(o, e) < 0)
 		return -1;
 	jsonout_end(o);
 	return 0;

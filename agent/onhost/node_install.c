@@ -22,7 +22,7 @@ struct installation {
 static void target_of(const struct installation *in,
                       const struct node_tar_file *f, char out[PATH_MAX])
 {
-	for (const char *const *pod = unmanaged_pod_names; *pod; pod++) {
+	for (const char *const *pod = node_inspect_pods; *pod; pod++) {
 		(void)snprintf(out, PATH_MAX, "%s/%s.yaml", in->manifests,
 		               *pod);
 		if (strcmp(out, f->path) != 0)

@@ -18,6 +18,10 @@
 #define NODE_SETUP_COMMITTED DISTRO_MANIFESTS ".lifeboat-setup-committed"
 
 int node_facts_put(struct jsonout *o, struct err *e) MUST_USE;
+/* Add the cluster's CA certificate, if the host has one.  A read error fails,
+ * because a host that reports no CA is taken to belong to no cluster. */
+int node_facts_put_ca(struct jsonout *o, const char *key,
+                      struct err *e) MUST_USE;
 /* Add only the facts about an unfinished setup. */
 int node_facts_put_record(struct jsonout *o, struct err *e) MUST_USE;
 /* Fail with the first problem, and print the others and any warnings, one per

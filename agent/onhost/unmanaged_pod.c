@@ -17,11 +17,6 @@
 #define TEMPORARY "# Written by 'lifeboat member replace'.  The original is " \
 	DISTRO_STOPPED "etcd.yaml.\n"
 
-const char *const unmanaged_pod_names[] = {
-	"etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler",
-	NULL,
-};
-
 struct paths {
 	char live[128], stopped[128];
 };
@@ -75,32 +70,19 @@ static int check_one_copy(const struct paths *p, struct err *e)
 	return err_hint(e, "move one of them out of that directory");
 }
 
-static const struct yaml_node *first_container(const struct yaml *manifest)
-{
-	const struct yaml_node *all = yaml_get(
-		yaml_get(yaml_root(manifest), "spec"), "containers");
-
-	return all != NULL ? all->first : NULL;
-}
-
 /* The kubelet also ignores a file that it cannot parse. */
 static int check_file(const char *path, struct err *e)
 {
 	const struct yaml_notes quiet = { .report = NULL };
 	struct err ignored = ERR_INIT;
 	struct yaml *manifest = NULL;
+	const char *name;
 	int rc = 0;
 
 	if (yaml_read_loose(&manifest, path, &quiet, &ignored) < 0)
 		return 0;
-	for (const struct yaml_node *n = first_container(manifest);
-	     rc == 0 && n != NULL; n = n->next) {
-		const char *name = config_text_in(n, "name", "");
-		const struct paths p = paths_of(name);
-
-		if (!str_is_one_of(name, unmanaged_pod_names) ||
-		    strcmp(path, p.live) == 0)
-			continue;
+	name = node_inspect_stray_pod(manifest, strrchr(path, '/') + 1);
+	if (name != NULL) {
 		(void)err_set(e, ERR_REFUSED, "'%.200s' defines %s, so the "
 		              "kubelet would keep running it without %s.yaml",
 		              path, name, name);
@@ -120,8 +102,8 @@ int unmanaged_pod_check_unique(struct err *e)
 	for (size_t i = 0; rc == 0 && found == 0 && i < all.gl_pathc; i++)
 		rc = check_file(all.gl_pathv[i], e);
 	globfree(&all);
-	for (size_t i = 0; rc == 0 && unmanaged_pod_names[i] != NULL; i++) {
-		const struct paths p = paths_of(unmanaged_pod_names[i]);
+	for (size_t i = 0; rc == 0 && node_inspect_pods[i] != NULL; i++) {
+		const struct paths p = paths_of(node_inspect_pods[i]);
 
 		rc = check_one_copy(&p, e);
 	}
@@ -218,7 +200,8 @@ static _Bool has_config_file(const struct yaml_node *list)
 /* Return the list to which etcd's flags can be appended, or NULL. */
 static const struct yaml_node *find_words(const struct yaml *manifest)
 {
-	const struct yaml_node *container = first_container(manifest);
+	const struct yaml_node *container =
+		yaml_first(yaml_get(yaml_root(manifest), "spec"), "containers");
 	const struct yaml_node *command = yaml_get(container, "command");
 	const struct yaml_node *args = yaml_get(container, "args");
 	const char *program;

@@ -9,10 +9,8 @@
 
 #include <limits.h>
 
+#include "cluster/plan/node_inspect.h"
 #include "util/base/err.h"
-
-/* The pods, in the order in which they start; NULL-terminated. */
-extern const char *const unmanaged_pod_names[];
 
 /* Get the path of the user's manifest, and return whether it exists. */
 _Bool unmanaged_pod_manifest(const char *name, char out[PATH_MAX]);

@@ -239,8 +239,8 @@ _Bool unmanaged_survey_has_kubelet(void)
 
 static _Bool has_stopped_component(void)
 {
-	for (size_t i = 0; unmanaged_pod_names[i] != NULL; i++)
-		if (unmanaged_pod_is_stopped(unmanaged_pod_names[i]))
+	for (size_t i = 0; node_inspect_pods[i] != NULL; i++)
+		if (unmanaged_pod_is_stopped(node_inspect_pods[i]))
 			return 1;
 	return unmanaged_unit_is_stopped();
 }

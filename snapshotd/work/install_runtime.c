@@ -23,7 +23,7 @@ static void find_home(const char *command, char out[HOME_MAX])
 	               command);
 }
 
-/* The ID only tells builds apart. */
+/* The ID only distinguishes builds, so it needs no cryptographic hash. */
 static int identify(const struct strvec *files, char out[ID_DIGITS + 1],
                     struct err *e)
 {

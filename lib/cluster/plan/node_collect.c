@@ -131,7 +131,7 @@ static const char *descend(struct walk *w, const char *path)
 	return problem;
 }
 
-/* Whoever can read one backup must not get the key to all the others. */
+/* One backup must not contain the key that decrypts all the others. */
 static _Bool has_age_identity(const struct buf *text)
 {
 	static const char mark[] = "AGE-SECRET-KEY-";

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cluster/config/config.h"
 #include "cluster/plan/custom_files_scan.h"
 #include "db/distro/distro.h"
 #include "db/distro/launch_read.h"
@@ -17,6 +18,27 @@ static const char *const control_plane[] = {
 	API_SERVER ".yaml", "kube-controller-manager.yaml",
 	"kube-scheduler.yaml", NULL,
 };
+
+const char *const node_inspect_pods[] = {
+	"etcd", API_SERVER, "kube-controller-manager", "kube-scheduler", NULL,
+};
+
+const char *node_inspect_stray_pod(const struct yaml *manifest,
+                                   const char *file_name)
+{
+	const struct yaml_node *spec = yaml_get(yaml_root(manifest), "spec");
+
+	for (const struct yaml_node *c = yaml_first(spec, "containers");
+	     c != NULL; c = c->next) {
+		const char *name = config_text_in(c, "name", "");
+		const char *suffix = str_skip_prefix(file_name, name);
+
+		if (str_is_one_of(name, node_inspect_pods) &&
+		    (suffix == NULL || strcmp(suffix, ".yaml") != 0))
+			return name;
+	}
+	return NULL;
+}
 
 static int read_pod(const struct node_tar *t, const char *path,
                     const char *container, struct launch *out, struct err *e)
@@ -51,6 +73,16 @@ static void read_env(const struct node_tar *t, const char *path,
 		launch_add_env_file(out, f->data.data);
 }
 
+void node_inspect_kubelet_flags(struct launch *out, const struct node_tar *t)
+{
+	read_env(t, NODE_INSPECT_KUBELET_DIR "/kubeadm-flags.env", out);
+	read_env(t, "/etc/kubernetes/kubelet.env", out);
+	read_env(t, "/etc/default/kubelet", out);
+	read_env(t, "/etc/sysconfig/kubelet", out);
+	launch_add_command(out, "kubelet $KUBELET_KUBEADM_ARGS "
+	                   "$KUBELET_HOSTNAME $KUBELET_EXTRA_ARGS");
+}
+
 /* ---- the owner ---- */
 
 /* Set an empty `out` to `value`, up to any of the characters `ends`. */
@@ -69,9 +101,7 @@ void node_inspect_owner(const struct node_tar *t,
 	const char *host;
 
 	(void)memset(out, 0, sizeof(*out));
-	read_env(t, NODE_INSPECT_KUBELET_DIR "/kubeadm-flags.env", &kubelet);
-	read_env(t, "/etc/kubernetes/kubelet.env", &kubelet);
-	launch_add_command(&kubelet, "$KUBELET_KUBEADM_ARGS $KUBELET_HOSTNAME");
+	node_inspect_kubelet_flags(&kubelet, t);
 	set_once(out->name, launch_flag(&kubelet, "hostname-override"), "");
 	if (node_inspect_pod(t, API_SERVER, &api, &ignored) == 1)
 		set_once(out->address, launch_flag(&api, "advertise-address"),

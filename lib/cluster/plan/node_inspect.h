@@ -4,6 +4,7 @@
 
 #include "backup/archive/node_tar.h"
 #include "db/distro/launch.h"
+#include "util/formats/yaml.h"
 
 #define NODE_INSPECT_KUBELET_DIR "/var/lib/kubelet"
 #define NODE_INSPECT_KUBELET_CONFIG NODE_INSPECT_KUBELET_DIR "/config.yaml"
@@ -14,6 +15,15 @@ struct node_inspect_owner {
 	char address[256];              /* advertised; IPv6 has no brackets */
 };
 
+/* kubeadm's static pods, in the order in which they start; NULL-terminated. */
+extern const char *const node_inspect_pods[];
+
+/* Return the one of these pods that a manifest defines although its file has
+ * another name, such as etcd.yaml.bak.  Returns NULL if there is none. */
+const char *node_inspect_stray_pod(const struct yaml *manifest,
+                                   const char *file_name);
+/* Add the kubelet's flags from kubeadm, kubespray and the operator. */
+void node_inspect_kubelet_flags(struct launch *out, const struct node_tar *t);
 /* Read the static pod of a component, such as "etcd".  Returns as
  * launch_read_pod() does, and the error never quotes the file. */
 int node_inspect_pod(const struct node_tar *t, const char *component,

@@ -13,23 +13,13 @@
 static _Bool is_stray_copy(const struct node_tar *files, const char *path,
                            const char *file_name)
 {
-	const struct yaml_node *all;
 	struct err ignored = ERR_INIT;
 	struct yaml *manifest = NULL;
-	_Bool is = 0;
+	_Bool is;
 
 	if (node_profile_yaml(&manifest, files, path, &ignored) < 0)
 		return 0;
-	all = yaml_get(yaml_get(yaml_root(manifest), "spec"), "containers");
-	for (const struct yaml_node *c = all != NULL ? all->first : NULL;
-	     c != NULL; c = c->next) {
-		const char *name = config_text_in(c, "name", "");
-		const char *suffix = str_skip_prefix(file_name, name);
-
-		is |= str_list_has("etcd kube-apiserver kube-scheduler "
-		                   "kube-controller-manager", " ", name) &&
-		      (suffix == NULL || strcmp(suffix, ".yaml") != 0);
-	}
+	is = node_inspect_stray_pod(manifest, file_name) != NULL;
 	yaml_free(manifest);
 	return is;
 }
@@ -134,7 +124,7 @@ int node_adapt_exclude_identity(const struct node_adapt *a,
 	if (node_profile_yaml(&config, &p->files, NODE_INSPECT_KUBELET_CONFIG,
 	                      e) < 0)
 		return -1;
-	node_profile_kubelet_flags(&l, &p->files);
+	node_inspect_kubelet_flags(&l, &p->files);
 	map_node_ip(a, p, launch_flag(&l, "node-ip"), m);
 	map_provider_id(a, p, launch_flag(&l, "provider-id"), m);
 	map_provider_id(a, p,

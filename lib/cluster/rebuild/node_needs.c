@@ -37,7 +37,7 @@ static int read_kubelet(struct node_needs *n, const struct node_tar *files,
 	if (node_profile_yaml(&config, files, NODE_INSPECT_KUBELET_CONFIG,
 	                      e) < 0)
 		return -1;
-	node_profile_kubelet_flags(&l, files);
+	node_inspect_kubelet_flags(&l, files);
 	runtime = setting(&l, "container-runtime-endpoint", config,
 	                  "containerRuntimeEndpoint");
 	(void)snprintf(n->runtime, sizeof(n->runtime), "%s%s",
@@ -56,14 +56,6 @@ static int read_kubelet(struct node_needs *n, const struct node_tar *files,
 }
 
 /* ---- static pods ---- */
-
-static const struct yaml_node *first_in(const struct yaml_node *spec,
-                                        const char *key)
-{
-	const struct yaml_node *list = yaml_get(spec, key);
-
-	return list != NULL ? list->first : NULL;
-}
 
 static void add_images(struct node_needs *n, const struct yaml_node *container)
 {
@@ -92,9 +84,9 @@ static void read_pod(struct node_needs *n, const struct node_tar *files,
 	if (node_profile_yaml(&manifest, files, path, &ignored) < 0)
 		return;
 	spec = yaml_get(yaml_root(manifest), "spec");
-	add_images(n, first_in(spec, "initContainers"));
-	add_images(n, first_in(spec, "containers"));
-	for (const struct yaml_node *v = first_in(spec, "volumes"); v != NULL;
+	add_images(n, yaml_first(spec, "initContainers"));
+	add_images(n, yaml_first(spec, "containers"));
+	for (const struct yaml_node *v = yaml_first(spec, "volumes"); v != NULL;
 	     v = v->next) {
 		const struct yaml_node *host = yaml_get(v, "hostPath");
 

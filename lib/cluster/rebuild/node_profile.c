@@ -51,20 +51,6 @@ struct node_tar_file *node_profile_file(struct node_tar *files,
 	return f != NULL ? &files->list[f - files->list] : NULL;
 }
 
-void node_profile_kubelet_flags(struct launch *out,
-                                const struct node_tar *files)
-{
-	static const char *const paths[] = {
-		(NODE_PROFILE_KUBELET_DIR "kubeadm-flags.env"),
-		"/etc/default/kubelet", "/etc/sysconfig/kubelet", NULL,
-	};
-
-	for (const char *const *path = paths; *path != NULL; path++)
-		launch_add_env_file(out, node_profile_text(files, *path)->data);
-	launch_add_command(out, "kubelet $KUBELET_KUBEADM_ARGS "
-	                   "$KUBELET_EXTRA_ARGS");
-}
-
 const char *node_profile_manifest_name(const struct node_tar *files,
                                        const struct node_tar_file *f)
 {
@@ -184,7 +170,7 @@ int node_profile_read(struct node_profile *out, const struct node_tar *files,
 	struct launch kubelet = LAUNCH_INIT;
 	int rc = -1;
 
-	node_profile_kubelet_flags(&kubelet, files);
+	node_inspect_kubelet_flags(&kubelet, files);
 	*out = (struct node_profile){
 		.overrides_hostname =
 			launch_flag(&kubelet, "hostname-override") != NULL,

@@ -39,9 +39,6 @@ struct node_tar_file *node_profile_file(struct node_tar *files,
 /* Parse a file, or fail with ERR_REFUSED if it does not exist. */
 int node_profile_yaml(struct yaml **out, const struct node_tar *files,
                       const char *path, struct err *e) MUST_USE;
-/* Add the flags that kubeadm and the operator give the kubelet. */
-void node_profile_kubelet_flags(struct launch *out,
-                                const struct node_tar *files);
 /* Return the file's name if the kubelet reads it as a manifest, or NULL. */
 const char *node_profile_manifest_name(const struct node_tar *files,
                                        const struct node_tar_file *f);

@@ -93,14 +93,6 @@ int launch_read_env_file(struct launch *l, const char *root, const char *path,
 
 /* ---- YAML files ---- */
 
-static const struct yaml_node *first_in(const struct yaml_node *map,
-                                        const char *key)
-{
-	const struct yaml_node *n = yaml_get(map, key);
-
-	return n == NULL ? NULL : n->first;
-}
-
 static const char *text_in(const struct yaml_node *map, const char *key)
 {
 	const struct yaml_node *n = yaml_get(map, key);
@@ -127,8 +119,8 @@ int launch_read_yaml(struct launch *l, const char *root, const char *path,
 		const struct yaml_node *top = yaml_root(file);
 
 		add_keys(l, top->first, "");
-		add_keys(l, first_in(top, "client-transport-security"), "");
-		add_keys(l, first_in(top, "peer-transport-security"), "peer-");
+		add_keys(l, yaml_first(top, "client-transport-security"), "");
+		add_keys(l, yaml_first(top, "peer-transport-security"), "peer-");
 	}
 	yaml_free(file);
 	return found;
@@ -181,14 +173,14 @@ static void add_container(struct launch *l, const struct yaml_node *spec,
 {
 	const struct yaml_node *n;
 
-	for (n = first_in(container, "env"); n != NULL; n = n->next)
+	for (n = yaml_first(container, "env"); n != NULL; n = n->next)
 		strvec_set(&l->env, text_in(n, "name"), "%s",
 		           text_in(n, "value"));
-	add_words(l, first_in(container, "command"));
-	add_words(l, first_in(container, "args"));
-	for (n = first_in(container, "volumeMounts"); n != NULL; n = n->next) {
+	add_words(l, yaml_first(container, "command"));
+	add_words(l, yaml_first(container, "args"));
+	for (n = yaml_first(container, "volumeMounts"); n != NULL; n = n->next) {
 		const struct yaml_node *volume = find_named(
-			first_in(spec, "volumes"), text_in(n, "name"));
+			yaml_first(spec, "volumes"), text_in(n, "name"));
 		const char *host = text_in(yaml_get(volume, "hostPath"),
 		                           "path");
 		const char *below = text_in(n, "subPath");
@@ -211,7 +203,7 @@ int launch_read_pod_text(struct launch *l, const char *path,
 	                     &(struct yaml_notes){ .report = NULL }, e) < 0)
 		return -1;
 	spec = yaml_get(yaml_root(file), "spec");
-	first = first_in(spec, "containers");
+	first = yaml_first(spec, "containers");
 	named = find_named(first, container);
 	add_container(l, spec, named != NULL ? named : first);
 	yaml_free(file);

@@ -167,6 +167,14 @@ const struct yaml_node *yaml_get(const struct yaml_node *map, const char *key)
 	return NULL;
 }
 
+const struct yaml_node *yaml_first(const struct yaml_node *map,
+                                   const char *key)
+{
+	const struct yaml_node *n = yaml_get(map, key);
+
+	return n != NULL ? n->first : NULL;
+}
+
 _Bool yaml_is_null(const struct yaml_node *n)
 {
 	return n->kind == YAML_SCALAR && !n->quoted &&

@@ -54,6 +54,9 @@ void yaml_free(struct yaml *c);
 const struct yaml_node *yaml_root(const struct yaml *c);
 /* Return the child with that key, or NULL. */
 const struct yaml_node *yaml_get(const struct yaml_node *map, const char *key);
+/* Return the first item of the list or map with that key, or NULL. */
+const struct yaml_node *yaml_first(const struct yaml_node *map,
+                                   const char *key);
 /* Return whether `n` is an unquoted scalar that is empty, "null" or "~". */
 _Bool yaml_is_null(const struct yaml_node *n);
 /* Set ERR_USAGE with the position of `at`, or of its key if it has one. */

@@ -1,4 +1,4 @@
-/* node_inspect_test.c - tests which node files count as missing. */
+/* node_inspect_test.c - tests what node files say about their node. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -86,12 +86,24 @@ static void other_files_may_be_empty(void **state)
 	expect_missing(PKI "users.csv");
 }
 
+static void the_operators_flags_name_the_owner(void **state)
+{
+	struct node_inspect_owner owner;
+
+	(void)state;
+	put("/etc/default/kubelet",
+	    "KUBELET_EXTRA_ARGS=--hostname-override=cp1\n");
+	node_inspect_owner(&t, &owner);
+	assert_string_equal(owner.name, "cp1");
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 	const struct CMUnitTest tests[] = {
 		TEST(an_empty_key_or_manifest_is_missing),
 		TEST(other_files_may_be_empty),
+		TEST(the_operators_flags_name_the_owner),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
