@@ -94,7 +94,7 @@ static _Bool share_prefix(const char *a, const char *b, int64_t bits)
 }
 
 /* A host that an interrupted run has set up may meanwhile hold the virtual IP,
- * so the address that it was given comes before any other. */
+ * so it keeps the recorded address unless another one is requested. */
 enum preference {
 	REQUESTED, RECORDED, UNCHANGED, SAME_SUBNET, ANY, PREFERENCES,
 };

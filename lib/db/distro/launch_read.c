@@ -120,7 +120,8 @@ int launch_read_yaml(struct launch *l, const char *root, const char *path,
 
 		add_keys(l, top->first, "");
 		add_keys(l, yaml_first(top, "client-transport-security"), "");
-		add_keys(l, yaml_first(top, "peer-transport-security"), "peer-");
+		add_keys(l, yaml_first(top, "peer-transport-security"),
+		         "peer-");
 	}
 	yaml_free(file);
 	return found;
@@ -178,7 +179,8 @@ static void add_container(struct launch *l, const struct yaml_node *spec,
 		           text_in(n, "value"));
 	add_words(l, yaml_first(container, "command"));
 	add_words(l, yaml_first(container, "args"));
-	for (n = yaml_first(container, "volumeMounts"); n != NULL; n = n->next) {
+	for (n = yaml_first(container, "volumeMounts"); n != NULL;
+	     n = n->next) {
 		const struct yaml_node *volume = find_named(
 			yaml_first(spec, "volumes"), text_in(n, "name"));
 		const char *host = text_in(yaml_get(volume, "hostPath"),
