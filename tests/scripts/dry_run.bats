@@ -163,8 +163,8 @@ interrupted() { # PHASE [ID]
 
 @test "snapshotd prune: no file is deleted or created" {
 	cp "${archive%/*}/zip-3.4.23.zip" "$MOCK_DIR/snapshots"
-	# Retention also keeps a snapshot that has arrived recently.
-	touch -d 2026-01-01 "$MOCK_DIR/snapshots/zip-3.4.23.zip"
+	# Retention also measures ages by upload time, from the newest file back.
+	touch -d 2026-01-01 "$MOCK_DIR"/snapshots/{one.tar.zst,zip-3.4.23.zip}
 	: >"$MOCK_DIR/snapshots/.two.tar.zst.part"
 	options=(--dir "$MOCK_DIR/snapshots" --keep 1 --keep-at-least 1 --retention 1s)
 	dry_run_with_flags snapshotd prune "${options[@]}"
