@@ -46,7 +46,7 @@
 #define RETENTION RETENTION_RULES(RULE) "keep-at-least delete-named "
 #define DAEMON TAKES "full-compare-at interval interval-hours cron timezone " \
 	"jitter retries " RETENTION "pitr-window drill-every etcd listen " \
-	"log-format log-level "
+	"reconcile-every read-back-every log-format log-level "
 
 static const struct cli_schema empty_schema = {
 	.opts = (const struct cli_opt[]){ { .name = NULL } }, .size = 1,
@@ -92,14 +92,19 @@ static int print_completion(void *config, int argc, char **argv)
 static const struct cli_cmd commands[] = {
 	{ .name = "status", .default_cluster = BACKUP_FLAGS_CLUSTER,
 	  .handler = { &snapshotd_schema, snapshotd_cmd_status,
-		"config dir listen json" },
+		"config dir listen destination ssh/status "
+		"accept-new-hosts/source json" },
 	  .on_cluster = { &provision_schema, provision_cmd_status,
 		"cluster/instead json " HOSTS },
 	  .help = "show the status of the backups or of a cluster",
-	  .example = "lifeboat status",
+	  .example = "lifeboat status\n"
+	  "lifeboat status --ssh cp1,cp2,cp3\n"
+	  "lifeboat status --destination s3://backups/prod",
 	  .text = "The local daemon reports its last and next snapshot, the "
-	  "snapshot directory, the destinations and the last drill. The exit "
-	  "code is 1 if there is a problem.\n\n"
+	  "snapshot directory, what each destination can restore, and the "
+	  "last drill. The exit code is 1 if the health check fails.\n\n"
+	  "--ssh asks the daemon on each host, and --destination reads the "
+	  "backups there without any daemon. Both show one row per member.\n\n"
 	  "With --cluster, or if the current directory has a cluster.yml, the "
 	  "command is the same as 'lifeboat cluster status'. To query the "
 	  "local daemon from such a directory, give --config or --listen." },
@@ -239,6 +244,7 @@ static const struct cli_cmd commands[] = {
 		"quiet " S3_FLAGS_IDS },
 	  .help = "test that etcd starts from a snapshot",
 	  .example = "lifeboat snapshot drill --etcd /usr/local/bin/etcd\n"
+	  "lifeboat snapshot drill s3://backups/prod --identity backup.key\n"
 	  "lifeboat snapshot drill --cluster cluster.yml",
 	  .text = "The drill builds a data directory, starts an isolated etcd "
 	  "on it, compares all keys, and cleans up. It needs an etcd binary, "

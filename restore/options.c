@@ -1,6 +1,7 @@
 /* options.c - the options of the restore and inspection commands. */
 #include "restore/options.h"
 
+#include "backup/datadir/pitr_flags.h"
 #include "restore/conf/settings.h"
 #include "util/cli/cli_timeouts.h"
 
@@ -198,20 +199,7 @@ static const struct cli_opt opts[] = {
 	{ .name = "top", .type = CLI_FLAG, .offset = AT(top),
 	  .help = "show the kinds, objects and field managers with the most "
 	  "writes, including leases and events" },
-	{ .name = "at", .similar = "time target-time", .type = CLI_TEXT,
-	  .offset = AT(at), .arg = "TIME",
-	  .help = "use the change log to recover the data as of this time: "
-	  "14:32, \"2026-12-24 14:32:10\", RFC 3339, or an age such as 10m; "
-	  "'latest' applies the whole log; with two snapshots, it applies "
-	  "to the first" },
-	{ .name = "revision", .type = CLI_COUNT, .offset = AT(revision),
-	  .dflt = "0", .arg = "N", .max = INT64_MAX,
-	  .help = "recover the data as of this etcd revision; 0 is the "
-	  "newest" },
-	{ .name = "timeline", .type = CLI_TEXT, .offset = AT(timeline),
-	  .arg = "ID",
-	  .help = "use this timeline, such as the one before a restore; "
-	  "'lifeboat snapshot list' and 'lifeboat log' show the IDs" },
+	PITR_FLAGS(AT(at), AT(revision), AT(timeline)),
 	{ .name = "output", .letter = 'o', .type = CLI_CHOICE,
 	  .offset = AT(output), .dflt = "yaml", .arg = "FORMAT",
 	  .choices = outputs,

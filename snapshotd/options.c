@@ -3,6 +3,7 @@
 
 #include <unistd.h>
 
+#include "backup/datadir/pitr_flags.h"
 #include "backup/retention/retention_options.h"
 #include "backup/source/location.h"
 #include "snapshotd/cmd/check.h"
@@ -159,7 +160,8 @@ static const struct cli_opt opts[] = {
 	{ .name = "jitter", .type = CLI_SPAN, .offset = AT(jitter_ms),
 	  .dflt = "60s", .arg = "TIME", .yaml = "jitter", .max = 86400000,
 	  .help = "delay snapshots by a fixed, per-node fraction of this "
-	  "time, so that the nodes do not all start at once" },
+	  "time, so that the nodes do not all start at once; unless it is "
+	  "set, nodes that share a destination take turns instead" },
 	{ .name = "retries", .type = CLI_COUNT, .offset = AT(retries),
 	  .dflt = "4", .arg = "N", .yaml = "retries", .max = 100,
 	  .help = "number of retries after a failed snapshot, before "
@@ -192,6 +194,18 @@ static const struct cli_opt opts[] = {
 	  .help = "use this destination instead of the snapshot directory: "
 	  "a name from snapshotd.yml, or a URL" },
 
+	{ .name = "reconcile-every", .type = CLI_SPAN,
+	  .offset = AT(reconcile_ms), .dflt = "10m", .arg = "TIME",
+	  .yaml = "reconcile.every", .min = 1000, .max = 86400000,
+	  .help = "interval at which each destination is compared with the "
+	  "snapshot directory, and repaired" },
+	{ .name = "read-back-every", .type = CLI_SPAN,
+	  .offset = AT(read_back_ms), .dflt = "24h", .arg = "TIME",
+	  .yaml = "reconcile.read_back",
+	  .help = "interval at which this node's newest copy in each "
+	  "destination is downloaded and checked; 0 disables that" },
+
+	PITR_FLAGS(AT(at), AT(revision), AT(timeline)),
 	{ .name = "drill-every", .type = CLI_SPAN, .offset = AT(drill_every_ms),
 	  .dflt = "0", .arg = "TIME", .yaml = "drill.every",
 	  .help = "interval between drills, which test that etcd starts "
@@ -231,6 +245,11 @@ static const struct cli_opt opts[] = {
 	  .offset = AT(install.ssh), .arg = "HOST,...",
 	  .help = "install on these etcd hosts instead of this machine, each "
 	  "as [USER@]HOST[:PORT]" },
+	{ .name = "ssh", .id = "ssh/status", .type = CLI_LIST,
+	  .offset = AT(backups.ssh), .arg = "HOST,...",
+	  .excludes = "dir listen destination",
+	  .help = "ask the daemons on these etcd hosts, each as "
+	  "[USER@]HOST[:PORT]" },
 	{ .name = "destination", .id = "destination/install", .type = CLI_TEXT,
 	  .offset = AT(install.destination.at), .arg = "DEST",
 	  .help = "add or update this destination: s3://bucket/prefix, "

@@ -106,7 +106,7 @@ static int read_owner(int fd, const struct buf *tar, struct catalog_node *out,
 }
 
 /* A shared destination has the snapshots of all nodes. */
-static void name_node(int fd, const char *dir)
+static void report_node(int fd, const char *dir)
 {
 	struct buf tar = BUF_INIT(BUF_MAX_STATE);
 	struct catalog_node n = { .name = "" };
@@ -234,7 +234,7 @@ static int unpack(const struct settings *s, const struct backup_ref *ref,
 		if (rc == 0 && p != NULL)
 			rc = unpack_one(a, p, dir, &seen, e);
 		if (rc == 0 && p != NULL && p->role == TAR_ENTRY_NODE_FILES)
-			name_node(fd, dir);
+			report_node(fd, dir);
 	} while (rc == 0 && p != NULL);
 	strvec_clear(&seen);
 	archive_in_close(a);

@@ -36,13 +36,11 @@ uint64_t capture_mark(const char *name)
 
 _Bool capture_is_own(const char *node, const char *name)
 {
-	char stem[NAME_MAX_LEN + 1];
-	struct name own, n;
+	char own[NAME_NODE_MAX + 1];
+	struct name n;
 
-	if (!name_parse_changelog(name, &n))
-		return 0;
-	name_make(stem, 0, node, 0);
-	return name_parse(stem, &own) && strcmp(n.node, own.node) == 0;
+	name_node(node, own);
+	return name_parse_changelog(name, &n) && strcmp(n.node, own) == 0;
 }
 
 /* ---- startup ---- */

@@ -30,6 +30,9 @@ struct capture_state {
 	/* Everything that etcd had committed by this time (monotonic clock) is
 	 * on disk. It is 0 before the first write. */
 	_Atomic int64_t safe_ms;
+	/* The Unix time in milliseconds up to which the files on disk allow a
+	 * recovery.  On an idle etcd, it advances less often than `safe_ms`. */
+	_Atomic int64_t until_ms;
 	/* capture_mark() of the file being written; 0 if unknown. */
 	_Atomic uint64_t file;
 	/* Failed or costly attempts to catch up with etcd since the change log

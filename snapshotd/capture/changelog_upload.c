@@ -11,6 +11,7 @@
 
 #include "backup/changelog/changelog_index.h"
 #include "backup/store/store_url.h"
+#include "snapshotd/conf/destinations.h"
 #include "snapshotd/conf/reserve.h"
 #include "util/base/array.h"
 #include "util/base/clock.h"
@@ -21,6 +22,7 @@
 
 enum {
 	BUCKET_MS = 10000,              /* each upload is a billed request */
+	IDLE_BUCKET_MS = 60000,         /* if there are only heartbeats */
 	POLL_MS = 40,                   /* check for new data this often */
 	IDLE_MS = 5000,                 /* rescan the directory when idle */
 };
@@ -28,6 +30,9 @@ enum {
 struct file {
 	char name[STORE_NAME_MAX + 1];
 	uint64_t sent;                  /* bytes at the destination */
+	uint64_t confirmed;             /* the highest value of `sent` */
+	/* The copy has lost confirmed bytes, or cannot be extended. */
+	_Bool is_short, is_damaged;
 	/* `sent` was initialised from the destination's listing. */
 	_Bool known;
 	_Bool in_pieces;
@@ -40,17 +45,33 @@ struct shipper {
 	const char *node;
 	int dir;
 	struct store *to;
-	struct store_list remote;        /* the listing at startup */
+	struct store_list remote;        /* the last listing */
 	const char *last_remote;         /* this node's last upload, or NULL */
 	struct file *files;             /* sorted by name */
 	size_t count, capacity;
 	unsigned char *bytes;           /* STORE_BYTES_MAX */
+	unsigned compares;              /* the last request that was served */
+	_Bool may_repair, has_repaired; /* since the last listing */
+	/* Of the last upload: its start, capture_state.file, and whether it had
+	 * no new revision. */
+	int64_t sent_ms;
+	uint64_t sent_file;
+	_Bool was_idle;
 };
 
 int64_t changelog_upload_every_ms(const struct destination *p)
 {
 	return p->changes_ms == 0 && store_url_is_bucket(p->at) ? BUCKET_MS
 	       : p->changes_ms;
+}
+
+int64_t changelog_upload_turn_ms(int64_t wall_ms, int64_t every_ms,
+                                 unsigned turn, unsigned nodes)
+{
+	const int64_t offset_ms = every_ms * turn / nodes;
+
+	return every_ms - (wall_ms % every_ms + every_ms - offset_ms) %
+	                  every_ms;
 }
 
 /* ---- local files ---- */
@@ -177,6 +198,9 @@ static int read_progress(struct shipper *s, struct file *f, int fd,
 	struct store_item item;
 
 	f->known = 1;
+	f->sent = 0;
+	f->in_pieces = f->is_damaged = 0;
+	f->is_short = remote == NULL && f->confirmed > 0;
 	/* Segments in a directory, copied from a bucket, cannot be extended. */
 	if (remote == NULL ||
 	    (remote->in_pieces && !store_uses_segments(s->to)))
@@ -186,9 +210,16 @@ static int read_progress(struct shipper *s, struct file *f, int fd,
 	if (remote->size == size && !remote->in_pieces &&
 	    remote->name != s->last_remote)
 		return 0;
-	if (check_head(s, remote, fd, e) < 0 ||
-	    (remote->in_pieces && store_stat(s->to, f->name, &item, e) < 0))
+	if (check_head(s, remote, fd, e) < 0) {
+		f->is_damaged = e->kind == ERR_CORRUPT;
+		return f->is_damaged ? 0 : -1;
+	}
+	if (remote->in_pieces && store_stat(s->to, f->name, &item, e) < 0)
 		return -1;
+	/* A whole object takes precedence over any segments after it. */
+	f->is_damaged = store_uses_segments(s->to) && !remote->in_pieces &&
+	                remote->size < size;
+	f->is_short = (remote->in_pieces ? item.size : f->sent) < f->confirmed;
 	if (remote->in_pieces)
 		f->sent = item.size;
 	/* The last block may not have reached the remote disk: resend it. */
@@ -246,6 +277,52 @@ static void join(struct shipper *s, const struct file *f, int fd)
 		        LOG_TEXT("destination", destination_name(p)));
 }
 
+/* Decide about a copy that is missing, short or damaged.  Return 1 if the file
+ * is to be left as it is. */
+static int prepare_repair(struct shipper *s, struct file *f, int fd,
+                          const struct stat *st, _Bool grows, struct err *e)
+{
+	struct changelog_upload_state *state = s->task->state;
+	struct err damage = ERR_INIT;   /* verifying the log reports it */
+
+	if (!grows && !f->is_damaged && st->st_mtime < state->needed_from)
+		return 1;
+	if ((!grows && !s->may_repair) ||
+	    (f->is_damaged && (s->task->dest->append_only ||
+	                       check_original(fd, f->sent, &damage) < 0))) {
+		state->unrepaired++;
+		return 1;
+	}
+	if (!grows && !s->has_repaired)
+		throttle_note(&state->repairs, clock_monotonic_ms());
+	s->has_repaired |= !grows;
+	if (!f->is_damaged)
+		return 0;
+	/* The copy is unusable, and the local file has just been verified.  If
+	 * the credentials cannot delete it, later files must still follow. */
+	if (store_remove(s->to, f->name, e) == 0) {
+		f->sent = 0;
+		f->in_pieces = 0;
+		return 0;
+	}
+	state->unrepaired++;
+	return e->kind == ERR_REMOTE ? -1 : 1;
+}
+
+static void note_sent(const struct shipper *s, struct file *f)
+{
+	f->confirmed = f->sent;
+	if (!f->is_short && !f->is_damaged)
+		return;
+	s->task->state->repaired++;
+	log_say(LOG_WARN_LINE, "copy-repaired",
+	        LOG_TEXT("destination", destination_name(s->task->dest)),
+	        LOG_TEXT("file", f->name),
+	        LOG_TEXT("reason", f->is_damaged ? "it was damaged"
+	                 : "it was missing or incomplete"));
+	f->is_short = f->is_damaged = 0;
+}
+
 static int ship_open(struct shipper *s, struct file *f, int fd, _Bool grows,
                      struct err *e)
 {
@@ -257,17 +334,26 @@ static int ship_open(struct shipper *s, struct file *f, int fd, _Bool grows,
 	size = (uint64_t)st.st_size;
 	if (!S_ISREG(st.st_mode) || size < CHANGELOG_FORMAT_HEAD)
 		return 0;
-	if (!f->known && read_progress(s, f, fd, size, e) < 0)
-		return -1;
+	if (!f->known) {
+		int rc = read_progress(s, f, fd, size, e);
+
+		if (rc == 0 && (f->is_short || f->is_damaged))
+			rc = prepare_repair(s, f, fd, &st, grows, e);
+		f->done = rc == 1;
+		if (rc != 0)
+			return rc < 0 ? -1 : 0;
+	}
 	if (size > f->sent &&
 	    reserve_check_copy(s->task->settings, s->to, size - f->sent, e) < 0)
 		return -1;
 	if (!grows && f->sent == 0) {
 		if (store_put(s->to, f->name, fd, e) < 0)
 			return -1;
+		f->sent = size;
 	} else if (send_rest(s, f, fd, size, e) < 0) {
 		return -1;
 	}
+	note_sent(s, f);
 	if (grows || (f->in_pieces && settings_stop != 0))
 		return 0;
 	if (f->in_pieces)
@@ -294,9 +380,13 @@ static int ship(struct shipper *s, struct file *f, _Bool grows, struct err *e)
 static int ship_all(struct shipper *s, struct err *e)
 {
 	const struct capture_state *from = s->task->capture;
-	int64_t safe_ms = from->safe_ms;
+	struct changelog_upload_state *state = s->task->state;
+	const int64_t safe_ms = from->safe_ms, until_ms = from->until_ms;
+	const uint64_t revision = from->revision;
+	_Bool is_complete = 1;
 	uint64_t growing;
 
+	s->sent_ms = clock_monotonic_ms();
 	if (read_dir(s, e) < 0)
 		return -1;
 	/* Find out which file is being written only after listing the
@@ -311,9 +401,16 @@ static int ship_all(struct shipper *s, struct err *e)
 
 		if (!f->done && ship(s, f, grows, e) < 0)
 			return -1;
+		is_complete &= !grows || !f->is_damaged;
 	}
-	s->task->state->safe_ms = safe_ms;
-	s->task->state->good_ms = clock_monotonic_ms();
+	s->was_idle = revision == state->revision;
+	s->sent_file = growing;
+	state->good_ms = clock_monotonic_ms();
+	if (!is_complete)
+		return 0;
+	state->safe_ms = safe_ms;
+	state->until_ms = until_ms;
+	state->revision = revision;
 	return 0;
 }
 
@@ -321,14 +418,75 @@ static int ship_all(struct shipper *s, struct err *e)
 
 static void wait_for_more(const struct shipper *s, int64_t since_ms)
 {
+	const struct changelog_upload_state *state = s->task->state;
+	const unsigned turn = state->turn, nodes = state->nodes;
 	int64_t every = changelog_upload_every_ms(s->task->dest), waited;
 
+	if (every > 0 && turn < nodes && nodes > 1) {
+		since_ms = clock_monotonic_ms();
+		every = changelog_upload_turn_ms(clock_wall_ns() / CLOCK_MS,
+		                                 every, turn, nodes);
+	}
 	while (settings_stop == 0 &&
 	       ((waited = clock_monotonic_ms() - since_ms) < every ||
-	        (s->task->capture->safe_ms == s->task->state->safe_ms &&
+	        (s->task->capture->safe_ms == state->safe_ms &&
 	         waited < every + IDLE_MS)))
-		clock_pause(every - waited > POLL_MS
-		            ? (unsigned)(every - waited) : POLL_MS);
+		clock_pause(waited < every ? (unsigned)(every - waited)
+		                           : POLL_MS);
+}
+
+/* Heartbeats only extend the recovery window, so a bucket gets them less often.
+ * One upload follows the last revision, for the TTLs of its leases. */
+static _Bool skips_idle(const struct shipper *s)
+{
+	const struct capture_state *from = s->task->capture;
+	struct changelog_upload_state *state = s->task->state;
+	const int64_t safe_ms = from->safe_ms;
+
+	if (s->task->dest->changes_ms != 0 || !store_uses_segments(s->to) ||
+	    !s->was_idle || from->revision != state->revision ||
+	    from->file != s->sent_file ||
+	    clock_monotonic_ms() - s->sent_ms >= IDLE_BUCKET_MS - BUCKET_MS / 2)
+		return 0;
+	state->safe_ms = safe_ms;
+	return 1;
+}
+
+/* The destination is opened again, because a share may have been remounted.
+ * Signals must not interrupt requests: the last changes are uploaded during
+ * shutdown. */
+static int compare(struct shipper *s, struct err *e)
+{
+	const struct changelog_upload_task *t = s->task;
+
+	s->compares = t->state->compares;
+	s->may_repair = throttle_wait_ms(&t->state->repairs,
+	                                 t->settings->reconcile_ms,
+	                                 clock_monotonic_ms()) == 0;
+	s->has_repaired = s->was_idle = 0;
+	s->last_remote = NULL;
+	t->state->unrepaired = 0;
+	for (size_t i = 0; i < s->count; i++)
+		s->files[i].known = s->files[i].done = 0;
+	store_list_clear(&s->remote);
+	store_close(s->to);
+	s->to = NULL;
+	if (destinations_open(&s->to, t->settings, t->dest, NULL, e) < 0)
+		return -1;
+	return store_list(s->to, &s->remote, e);
+}
+
+static int run_round(struct shipper *s, _Bool is_last, struct err *e)
+{
+	if (!is_last && s->compares != s->task->state->compares &&
+	    compare(s, e) < 0)
+		return -1;
+	if ((!is_last && skips_idle(s)) || ship_all(s, e) == 0)
+		return 0;
+	/* A directory reports at once that the copy has disappeared. */
+	if (e->kind != ERR_MISSING || compare(s, e) < 0)
+		return -1;
+	return ship_all(s, e);
 }
 
 static int open_all(struct shipper *s, struct err *e)
@@ -341,10 +499,7 @@ static int open_all(struct shipper *s, struct err *e)
 	s->dir = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (s->dir < 0)
 		return err_sys(e, "cannot open directory '%s'", dir);
-	/* Signals must not interrupt requests: the last changes are uploaded
-	 * during shutdown. */
-	if (destination_open(&s->to, s->task->dest, dir, NULL, e) < 0 ||
-	    store_list(s->to, &s->remote, e) < 0)
+	if (compare(s, e) < 0)
 		return -1;
 	s->last_remote = changelog_upload_last_written(&s->remote, s->node);
 	return 0;
@@ -364,7 +519,7 @@ void changelog_upload_run(const struct changelog_upload_task *task,
 		int64_t begun = clock_monotonic_ms();
 		_Bool is_last = settings_stop != 0;
 
-		rc = ship_all(&s, &out->err);
+		rc = run_round(&s, is_last, &out->err);
 		out->ok = rc == 0 && is_last;
 		if (rc == 0)
 			wait_for_more(&s, begun);

@@ -111,6 +111,7 @@ static int write_section(struct recorder *r, struct err *e)
 	r->section_ms = clock_monotonic_ms();
 	r->o.after_ms = time_ms > r->last_ms ? time_ms : r->last_ms;
 	state->revision = changelog_writer_revision(r->out, &r->o.after_crc);
+	state->until_ms = time_ms;
 	return 0;
 }
 

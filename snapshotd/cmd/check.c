@@ -313,6 +313,7 @@ void check_settings(struct cli *cli, void *config)
 	s->config_read = cli->file;
 	s->cli = cli;
 	s->backups.legacy = cli->program->is_legacy;
+	s->has_jitter = cli_is_given(cli, "jitter");
 	s->has_endpoints = cli_is_given(cli, "endpoints");
 	s->has_connection = s->has_endpoints || is_given(s->etcd.cacert) ||
 	                    is_given(s->etcd.cert) || is_given(s->etcd.key);

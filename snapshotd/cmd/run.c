@@ -18,10 +18,7 @@
 #include "util/base/version.h"
 #include "util/cli/cli.h"
 
-enum {
-	POLL_MAX_MS = 60000,            /* so that clock changes are noticed */
-	GRACE_S = 900,                  /* for the first snapshot */
-};
+enum { GRACE_S = 900 };                 /* for the first snapshot */
 
 /* The entries of the poll() array. */
 enum { SIGNALS, HTTPD, CAPTURE_BEGUN, TASKS, FDS = TASKS + TASK_SLOTS };
@@ -34,6 +31,8 @@ static int apply_settings(struct daemon *d, struct err *e)
 	log_init(2, (enum log_level)s->log_level, s->log_format == 1);
 	d->metrics.node = settings_node(s, d->hostname);
 	d->metrics.dir = s->dir;
+	d->metrics.configured = metrics_update_now();
+	recipients_from_list(&d->metrics.recipients, s->recipients);
 	return schedule_allows_age(&d->snapshot.schedule,
 	                           metrics_update_now().wall,
 	                           &d->metrics.max_age_s, e);
@@ -66,6 +65,7 @@ static void reload(struct daemon *d)
 		discovery_log(d->settings);
 	}
 	task_configure_all(d);
+	directory_reread(d);
 	(void)notify_ready(&d->notify, NULL, &e);
 }
 
@@ -103,7 +103,7 @@ static void update_dns(struct daemon *d)
 /* Start the due tasks, and return the timeout for poll(). */
 static int start_tasks(struct daemon *d)
 {
-	int64_t ms = task_start_all(d, POLL_MAX_MS);
+	int64_t ms = task_start_all(d, directory_watch(d));
 	int httpd = d->httpd != NULL ? httpd_timeout_ms(d->httpd) : -1;
 
 	if (d->notify.watchdog_ms > 0 && d->notify.watchdog_ms / 2 < ms)

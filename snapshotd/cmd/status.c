@@ -6,9 +6,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "snapshotd/monitor/health.h"
+#include "snapshotd/cmd/status_cluster.h"
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/monitor/status.h"
+#include "snapshotd/monitor/status_json.h"
+#include "util/base/str.h"
 #include "util/cli/cli.h"
 #include "util/net/http.h"
 
@@ -48,7 +50,8 @@ static int print_from_daemon(const struct settings *s, _Bool *healthy,
 }
 
 /* Print the part of the status that the snapshot directory shows. */
-static int print_from_directory(const struct settings *s, struct err *e)
+static int print_from_directory(const struct settings *s, const struct err *why,
+                                struct err *e)
 {
 	struct metrics m = { .dir = s->dir };
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
@@ -56,11 +59,13 @@ static int print_from_directory(const struct settings *s, struct err *e)
 	char node[256];
 	int rc = metrics_update_read(&m, s, node, &warning, e);
 
+	str_copy_upto(m.unreachable, sizeof(m.unreachable), why->text,
+	              strcspn(why->text, "\n"));
 	if (rc == 0) {
 		if (warning.kind != ERR_NONE)
 			warnx("warning: %s", warning.text);
 		if (s->json)
-			(void)health_print_json(&m, &text);
+			(void)status_json_print(&m, &text);
 		else
 			status_print(&m, &text);
 		(void)printf("%s%s", text.data == NULL ? "" : text.data,
@@ -78,11 +83,15 @@ int snapshotd_cmd_status(void *config, int argc, char **argv)
 
 	(void)argc;
 	(void)argv;
+	if (s->backups.ssh != NULL)
+		return status_cluster_ssh(s);
+	if (s->dest != NULL)
+		return status_cluster_destination(s);
 	if (print_from_daemon(s, &healthy, &why) == 0)
 		return healthy ? 0 : err_exit_code(ERR_REMOTE);
 	if (!s->json)
 		(void)printf("%-10s unreachable: %s\n", "daemon", why.text);
-	if (print_from_directory(s, &e) < 0)
+	if (print_from_directory(s, &why, &e) < 0)
 		return cli_fail(&e);
 	(void)err_set(&e, ERR_REMOTE, "the daemon is unreachable");
 	(void)err_hint(&e, "see 'systemctl status lifeboat-snapshotd', or "

@@ -1,11 +1,16 @@
 /* destinations.c - look up and validate the configured destinations. */
 #include "snapshotd/conf/destinations.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "backup/store/aws_keys.h"
 #include "backup/store/store_url.h"
+#include "util/base/crc32c.h"
+#include "util/files/atomic_file.h"
 
 const struct destination *destinations_at(const struct settings *s, size_t i)
 {
@@ -167,4 +172,51 @@ void destinations_warn(const struct settings *s, const struct destination *all,
 			strvec_add(out, "copies are sent to '%s' WITHOUT TLS, "
 			           "and can be read in transit",
 			           destination_name(&all[i]));
+}
+
+/* ---- mounts ---- */
+
+static _Bool is_on_device_of(const struct stat *dir, const char *path)
+{
+	struct stat other;
+
+	return stat(path, &other) == 0 && other.st_dev == dir->st_dev;
+}
+
+/* The mount point of an unmounted share is an empty directory, which would be
+ * filled again and reported as healthy. */
+static int check_mount(const struct settings *s, const char *path,
+                       struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	struct err unsaved = ERR_INIT;  /* the next upload tries again */
+	char record[PATH_MAX];
+	struct stat dir;
+
+	if (stat(path, &dir) < 0)
+		return 0;               /* opening it reports that */
+	(void)snprintf(record, sizeof(record), "%s/.%08x" CATALOG_MOUNTED,
+	               s->dir, crc32c_update(0, path, strlen(path)));
+	if (is_on_device_of(&dir, "/") || is_on_device_of(&dir, s->dir)) {
+		if (access(record, F_OK) < 0)
+			return 0;
+		(void)err_set(e, ERR_REMOTE, "'%.150s' is no longer mounted",
+		              path);
+		return err_hint(e, "mount it, or delete '%.200s' to copy to "
+		                "this host's disk", record);
+	}
+	buf_printf(&text, "%s\n", path);
+	if (access(record, F_OK) < 0)
+		(void)!atomic_file_save(record, &text, 0600, 1, &unsaved);
+	buf_close(&text);
+	return 0;
+}
+
+int destinations_open(struct store **out, const struct settings *s,
+                      const struct destination *p,
+                      const volatile sig_atomic_t *stop, struct err *e)
+{
+	if (!store_url_is_remote(p->at) && check_mount(s, p->at, e) < 0)
+		return -1;
+	return destination_open(out, p, s->dir, stop, e);
 }

@@ -22,6 +22,12 @@ int destinations_choose(const struct settings *s,
                         struct destination out[DESTINATIONS_MAX],
                         size_t *out_count, char **words, struct err *e)
 	MUST_USE;
+/* Open a destination for uploads.  Refuses a directory that was on a file
+ * system of its own at an earlier upload, and is now on this host's. */
+int destinations_open(struct store **out, const struct settings *s,
+                      const struct destination *p,
+                      const volatile sig_atomic_t *stop,
+                      struct err *e) MUST_USE;
 /* Return the destination's retention policy, or the global one if it has
  * none. */
 const struct retention_rules *destinations_keep(const struct settings *s,

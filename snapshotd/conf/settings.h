@@ -78,15 +78,19 @@ struct settings {
 	/* destinations */
 	struct cli_rows dests;          /* of struct destination */
 	char *dest, *to;
+	int64_t reconcile_ms, read_back_ms;
 	/* drills */
 	int64_t drill_every_ms;         /* 0 disables drills */
 	char *drill_etcd;               /* etcd binary */
+	char *at, *timeline;
+	uint64_t revision;
 	char *identity;                 /* age identity file, or NULL */
 	/* monitoring and output */
 	char *listen, *ping_url, *ping_url_file;
 	int log_format, log_level;
 	_Bool json, dry_run, check, quiet;
 	_Bool skip_snapshot;            /* for defrag */
+	_Bool has_jitter;               /* it was set explicitly */
 	_Bool has_endpoints;            /* endpoints were set explicitly */
 	_Bool has_connection;           /* endpoints or a TLS file were set */
 	_Bool connection_from_env;      /* only by ETCDCTL_ variables */

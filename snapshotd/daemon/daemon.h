@@ -16,6 +16,24 @@
 struct daemon_shared {
 	struct capture_state capture;
 	struct changelog_upload_state ship[DESTINATIONS_MAX];
+	struct reconcile_memory reconcile[DESTINATIONS_MAX];
+	/* Of the snapshot directory.  Here, its unused pages cost nothing. */
+	struct changelog_links links;
+};
+
+/* The state of TASK_UPLOAD for one destination. */
+struct daemon_upload {
+	_Bool was_woken;                /* by a snapshot or a reload */
+	_Bool prunes;                   /* until such a run has succeeded */
+	_Bool may_repair, reads_back;   /* in the next or the current run */
+	int64_t read_back_ms;           /* when that is due */
+	struct throttle repairs;
+	unsigned rechecks;              /* since the destination was complete */
+	/* The change log when the last run began. */
+	unsigned chains;
+	uint64_t since, shipped, logs_repaired;
+	_Bool is_catching_up;           /* it had not been uploaded yet */
+	uint64_t repaired, unrepaired;  /* snapshots */
 };
 
 struct daemon {
@@ -39,7 +57,13 @@ struct daemon {
 		uint32_t timeline;
 		/* The newest intact snapshot, or "". */
 		char newest[STORE_NAME_MAX + 1];
+		int64_t newest_at;
+		/* This node's newest snapshot has other recipients. */
+		_Bool has_former_keys;
+		uint32_t checksum;      /* of the listing */
+		int64_t watch_ms;       /* when to compare that again */
 	} dir;
+	struct daemon_upload uploads[DESTINATIONS_MAX];
 	struct task_quotas quotas;
 	struct {
 		/* dir.newest when the task was last started. */
@@ -66,6 +90,10 @@ struct daemon {
 		_Bool requested;        /* by SIGUSR1 */
 		_Bool files_changed;    /* requested by TASK_NODE_FILES */
 		_Bool withheld;         /* requested by TASK_UPLOAD */
+		/* When the newest snapshot was found lost, or 0. */
+		int64_t lost_ms;
+		_Bool is_needed;        /* to complete a destination */
+		struct throttle replacements;   /* for these two reasons */
 		/* Requested by the maintenance window. */
 		_Bool full_compare;
 		int64_t taken_ms;       /* the last success */

@@ -2,13 +2,68 @@
 #include "snapshotd/daemon/directory.h"
 
 #include <stdio.h>
+#include <string.h>
 
+#include "backup/archive/name.h"
+#include "backup/store/local_store.h"
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/work/changelog_retention.h"
+#include "snapshotd/work/node_backup.h"
 #include "snapshotd/work/repository.h"
 #include "util/base/clock.h"
+#include "util/base/crc32c.h"
+#include "util/base/str.h"
 
-enum { DATA_LOSS_POLL_MS = 1000 };
+enum { DATA_LOSS_POLL_MS = 1000, WATCH_MS = 2000 };
+
+/* Summarise what other programs may change.  Change logs grow, and hidden files
+ * come and go, without any effect on the status.  Returns 0 on failure. */
+static uint32_t read_checksum(const char *dir)
+{
+	struct store_list all = STORE_LIST_INIT;
+	struct err ignored = ERR_INIT;  /* directory_read() reports it */
+	struct store *store = NULL;
+	uint32_t crc = 0;
+
+	if (local_store_open(&store, dir, &ignored) == 0 &&
+	    store_list(store, &all, &ignored) == 0)
+		crc = 1;
+	for (size_t i = 0; i < all.count; i++) {
+		const struct store_item *it = &all.items[i];
+		const uint64_t facts[] = {
+			it->size, (uint64_t)it->mtime, it->sidecar_size,
+		};
+
+		if (it->name[0] == '.')
+			continue;
+		crc = crc32c_update(crc, it->name, strlen(it->name));
+		if (!str_has_suffix(it->name, NAME_CHANGES))
+			crc = crc32c_update(crc, facts, sizeof(facts));
+	}
+	store_list_clear(&all);
+	store_close(store);
+	return crc;
+}
+
+static void note_newest(struct daemon *d, const struct catalog *list)
+{
+	const struct catalog_entry *was = catalog_find(list, d->dir.newest);
+	const struct catalog_entry *own = node_backup_newest(list,
+	                                                     d->metrics.node);
+	const struct catalog_entry *newest =
+		catalog_newest(list, DIRECTORY_INTACT, NULL);
+
+	if (d->dir.newest[0] != '\0' &&
+	    (was == NULL || (1U << was->verdict & DIRECTORY_INTACT) == 0))
+		d->snapshot.lost_ms = clock_monotonic_ms();
+	(void)snprintf(d->dir.newest, sizeof(d->dir.newest), "%s",
+	               newest != NULL ? newest->name : "");
+	d->dir.newest_at = newest != NULL ? newest->taken : 0;
+	/* Unknown recipients count as other ones. */
+	d->dir.has_former_keys = own != NULL &&
+		(own->recipients.encrypted != d->metrics.recipients.encrypted ||
+		 own->recipients.crc != d->metrics.recipients.crc);
+}
 
 int directory_read(struct daemon *d, struct err *e)
 {
@@ -17,13 +72,19 @@ int directory_read(struct daemon *d, struct err *e)
 	const struct catalog_entry *newest;
 	_Bool was_lost = d->metrics.data_loss[0] != '\0';
 
-	if (repository_open(&repo, d->settings, e) < 0)
+	d->dir.checksum = read_checksum(d->settings->dir);
+	d->metrics.dir_error[0] = '\0';
+	if (repository_open(&repo, d->settings, e) < 0) {
+		str_copy_upto(d->metrics.dir_error, METRICS_ERROR, e->text,
+		              strcspn(e->text, "\n"));
+		d->dir.checksum = 0;
 		return -1;
+	}
 	d->dir.read_ms = clock_monotonic_ms();
 	d->dir.logged = d->shared->capture.revision;
 	metrics_update_dir(&d->metrics, &repo.list);
 	if (metrics_update_windows(&d->metrics, repo.store, &repo.list,
-	                           &why) < 0)
+	                           &d->shared->links, &why) < 0)
 		task_log_error(NULL, LOG_WARN_LINE, "changes-unreadable", &why);
 	if (!was_lost && d->metrics.data_loss[0] != '\0')
 		log_say(LOG_ERROR_LINE, "data-lost",
@@ -32,9 +93,7 @@ int directory_read(struct daemon *d, struct err *e)
 	d->dir.cluster_id = newest != NULL ? newest->cluster_id : 0;
 	d->dir.revision = newest != NULL ? newest->revision : 0;
 	d->dir.timeline = newest != NULL ? newest->timeline.number : 0;
-	newest = catalog_newest(&repo.list, DIRECTORY_INTACT, NULL);
-	(void)snprintf(d->dir.newest, sizeof(d->dir.newest), "%s",
-	               newest != NULL ? newest->name : "");
+	note_newest(d, &repo.list);
 	if (d->snapshot.state.good.wall == 0)
 		d->snapshot.state.good.wall = metrics_update_newest(&repo.list);
 	repository_close(&repo);
@@ -60,6 +119,20 @@ void directory_refresh(struct daemon *d)
 	if (d->dir.logged < d->dir.revision &&
 	    d->shared->capture.revision >= d->dir.revision)
 		directory_reread(d);
+}
+
+/* A running snapshot is read when its task finishes. */
+int64_t directory_watch(struct daemon *d)
+{
+	const int64_t now_ms = clock_monotonic_ms();
+
+	if (now_ms < d->dir.watch_ms)
+		return d->dir.watch_ms - now_ms;
+	d->dir.watch_ms = now_ms + WATCH_MS;
+	if (d->tasks[TASK_SNAPSHOT]->child.pid == 0 &&
+	    read_checksum(d->settings->dir) != d->dir.checksum)
+		directory_reread(d);
+	return WATCH_MS;
 }
 
 static int prune(struct daemon *d, struct err *e)
@@ -115,4 +188,6 @@ void directory_update(struct daemon *d, _Bool verified, _Bool changed)
 	if (changed)
 		task_wake(d, TASK_UPLOAD);
 	directory_reread(d);
+	if (!verified && changed && d->metrics.deferred_at != 0)
+		directory_prune(d);
 }

@@ -14,10 +14,14 @@ int directory_read(struct daemon *d, struct err *e) MUST_USE;
 void directory_reread(struct daemon *d);
 /* Reread the directory if another process may have changed the status. */
 void directory_refresh(struct daemon *d);
+/* Reread the directory if its listing has changed.  Returns the time until this
+ * should be called again. */
+int64_t directory_watch(struct daemon *d);
 /* Delete what has expired, without waiting for a new snapshot. */
 void directory_prune(struct daemon *d);
 /* React to the result of a task.  A newly `verified` snapshot triggers pruning
- * and a check of the change log.  A `changed` snapshot triggers uploads. */
+ * and a check of the change log.  A `changed` snapshot triggers uploads, and
+ * pruning too if its comparison is deferred. */
 void directory_update(struct daemon *d, _Bool verified, _Bool changed);
 
 #endif

@@ -8,6 +8,7 @@
 enum {
 	SPREAD_S = 3600,                /* jitter across a cluster's nodes */
 	FRESH_S = 20 * 3600,            /* a newer verification suffices */
+	WEEKS_S = 14 * 86400,           /* searched for the longest gap */
 };
 
 static int64_t next_window(const struct maintenance_window *w, int64_t now)
@@ -37,6 +38,19 @@ int maintenance_window_init(struct maintenance_window *w,
 	schedule_spread(&w->schedule, settings_node(s, node), SPREAD_S);
 	w->next = next_window(w, clock_wall_ns() / CLOCK_NS);
 	return 0;
+}
+
+int64_t maintenance_window_gap_s(const struct maintenance_window *w)
+{
+	struct err ignored = ERR_INIT;  /* there is no next window then */
+	int64_t gap_s;
+
+	if (w->next == 0 ||
+	    cron_longest_gap(&w->schedule.cron, w->next, w->next + WEEKS_S,
+	                     &gap_s, &ignored) < 0)
+		return 0;
+	/* A window is skipped if a snapshot was verified shortly before it. */
+	return FRESH_S + gap_s + SPREAD_S;
 }
 
 _Bool maintenance_window_is_due(struct maintenance_window *w,

@@ -18,6 +18,9 @@ struct maintenance_window {
 
 int maintenance_window_init(struct maintenance_window *w,
                             const struct settings *s, struct err *e) MUST_USE;
+/* Return the longest time that can pass between two full comparisons, or 0 if
+ * they are off. */
+int64_t maintenance_window_gap_s(const struct maintenance_window *w);
 /* Return true once per window, if a full comparison is needed. */
 _Bool maintenance_window_is_due(struct maintenance_window *w,
                                 const struct metrics *m, int64_t now);

@@ -54,7 +54,7 @@ void task_configure_all(struct daemon *d)
 		const char *name =
 			destination_name(destinations_at(d->settings, i));
 
-		m->dests[i] = (struct metrics_destination){ .verified = 0 };
+		(void)memset(&m->dests[i], 0, sizeof(m->dests[i]));
 		str_copy_upto(m->dests[i].name, METRICS_NAME, name,
 		              strlen(name));
 	}

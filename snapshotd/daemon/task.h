@@ -11,7 +11,7 @@
 #include "snapshotd/work/consistency_wait.h"
 #include "snapshotd/work/drill.h"
 #include "snapshotd/work/node_changes.h"
-#include "snapshotd/work/upload.h"
+#include "snapshotd/work/reconcile.h"
 #include "util/base/log.h"
 #include "util/base/wait.h"
 #include "util/process/child.h"
@@ -50,7 +50,7 @@ struct task_quotas {
 union task_result {
 	struct child_result any;
 	struct task_snapshot_result snapshot;
-	struct upload_result upload;
+	struct reconcile_result reconcile;
 	struct drill_result drill;
 	struct consistency_wait_result consistency;
 	struct {

@@ -43,6 +43,7 @@ static void refresh(struct task *t)
 {
 	const struct capture_state *state = &t->daemon->shared->capture;
 	struct metrics_changelog *m = &t->daemon->metrics.changes;
+	struct recovery_points_spans *spans = &t->daemon->metrics.history.spans;
 
 	m->on = t->daemon->settings->changes_ms != 0;
 	m->off = m->on ? NULL : "disabled";
@@ -53,8 +54,8 @@ static void refresh(struct task *t)
 		task_note_progress(t, state->safe_ms);
 	(void)memcpy(m->why, t->error, sizeof(m->why));
 	/* The recovery window has grown since the directory was read. */
-	if (m->on && m->spans.is_current && state->revision != 0) {
-		int64_t *until_ms = &m->spans.list[m->spans.count - 1].until_ms;
+	if (m->on && spans->is_current && state->revision != 0) {
+		int64_t *until_ms = &spans->list[spans->count - 1].until_ms;
 		int64_t safe_ms = clock_wall_ns() / CLOCK_MS - m->at_risk_ms;
 
 		if (safe_ms > *until_ms)

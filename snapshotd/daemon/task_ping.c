@@ -48,7 +48,7 @@ static int64_t until_due(struct task *t)
 	/* Send no ping during the startup grace period, before any snapshot is
 	 * verified. A daemon that keeps restarting would otherwise report
 	 * success forever. */
-	if (h.ok && h.age_s < 0)
+	if (h.ok && h.age_s < 0 && !metrics_is_deferring(&d->metrics))
 		return TASK_NEVER;
 	if (h.ok != d->ping.health.ok)
 		task_wake(d, TASK_PING);

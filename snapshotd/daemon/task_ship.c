@@ -35,8 +35,9 @@ static void configure(struct daemon *d)
 		safe_ms[i] = find_safe_ms(d, m->dests[i].name);
 	(void)memset(d->ship_names, 0, sizeof(d->ship_names));
 	for (size_t i = 0; i < m->destination_count; i++) {
+		(void)memset(&d->shared->ship[i], 0, sizeof(*d->shared->ship));
 		d->shared->ship[i].safe_ms = safe_ms[i];
-		d->shared->ship[i].good_ms = 0;
+		d->shared->ship[i].needed_from = INT64_MIN;
 		if (is_enabled(d, i))
 			(void)memcpy(d->ship_names[i], m->dests[i].name,
 			             METRICS_NAME);

@@ -1,5 +1,5 @@
-/* task_snapshot.c - take a snapshot when the schedule, a signal or a new change
- * log chain requires one. */
+/* task_snapshot.c - take a snapshot when the schedule, a signal, a new change
+ * log chain, new recipients or the loss of earlier snapshots requires one. */
 #include "snapshotd/daemon/daemon.h"
 
 #include <stdio.h>
@@ -22,6 +22,9 @@ enum {
 	SETTLE_BYTES_PER_MS = 10000,
 	SETTLE_MAX_MS = 120000,
 	SETTLE_LOG_MS = 1000,           /* a shorter pause is not logged */
+	/* The wait after a loss, in case files are only being moved, and the
+	 * pause before a second replacement. */
+	LOST_MS = 5000, REPLACE_MS = 60000,
 };
 
 /* ---- planning ---- */
@@ -98,6 +101,45 @@ static int64_t until_base_due(struct daemon *d)
 	       (int64_t)(d->metrics.duration_last_s * 1000) * BASE_SHARE;
 }
 
+/* One snapshot with the current settings is enough. */
+static _Bool needs_new_keys(const struct daemon *d)
+{
+	return d->dir.has_former_keys &&
+	       d->snapshot.begun_ms < d->snapshot.configured_ms;
+}
+
+/* Return why a snapshot is needed outside the schedule, or NULL.  A loss is
+ * tolerated while an earlier snapshot is recent enough. */
+static const char *why_needed(const struct daemon *d)
+{
+	if (needs_new_keys(d))
+		return "the recipients have changed";
+	if (d->snapshot.lost_ms != 0 &&
+	    d->snapshot.state.now.wall - d->dir.newest_at >
+	    d->metrics.max_age_s)
+		return "the snapshot directory has no recent usable snapshot";
+	return d->snapshot.is_needed
+	       ? "a destination cannot restore the current state" : NULL;
+}
+
+static _Bool is_replacement(const struct daemon *d)
+{
+	return why_needed(d) != NULL && !needs_new_keys(d);
+}
+
+static int64_t until_needed(const struct daemon *d)
+{
+	const int64_t now_ms = clock_monotonic_ms();
+	const int64_t lost_ms = d->snapshot.lost_ms + LOST_MS - now_ms;
+	const int64_t wait_ms = throttle_wait_ms(&d->snapshot.replacements,
+	                                         REPLACE_MS, now_ms);
+
+	if (!is_replacement(d))
+		return why_needed(d) != NULL ? 0 : TASK_NEVER;
+	return d->snapshot.lost_ms != 0 && lost_ms > wait_ms ? lost_ms
+	                                                     : wait_ms;
+}
+
 static int64_t until_due(struct task *t)
 {
 	struct daemon *d = t->daemon;
@@ -121,7 +163,11 @@ static int64_t until_due(struct task *t)
 	    d->snapshot.files_changed || d->snapshot.withheld)
 		return 0;
 	/* After a failure, only the schedule decides when to retry. */
-	ms = state->failures == 0 ? until_base_due(d) : TASK_NEVER;
+	if (state->failures > 0)
+		return p.wait_s * 1000;
+	ms = until_base_due(d);
+	if (until_needed(d) < ms)
+		ms = until_needed(d);
 	return ms < p.wait_s * 1000 ? ms : p.wait_s * 1000;
 }
 
@@ -134,10 +180,26 @@ static int64_t until_due_or_fits(struct task *t)
 	return fits_ms < due_ms ? fits_ms : due_ms;
 }
 
-static void clear_requests(struct task *t)
+static void started(struct task *t)
 {
-	t->daemon->snapshot.requested = t->daemon->snapshot.full_compare = 0;
-	t->daemon->snapshot.files_changed = t->daemon->snapshot.withheld = 0;
+	struct daemon *d = t->daemon;
+
+	if (d->snapshot.state.failures == 0 && until_needed(d) <= 0) {
+		log_say(LOG_INFO_LINE, "snapshot-needed",
+		        LOG_TEXT("reason", why_needed(d)));
+		if (is_replacement(d))
+			throttle_note(&d->snapshot.replacements, t->started_ms);
+	}
+	d->snapshot.requested = d->snapshot.full_compare = 0;
+	d->snapshot.files_changed = d->snapshot.withheld = 0;
+}
+
+static void configure(struct daemon *d)
+{
+	d->metrics.compare_gap_s =
+		maintenance_window_gap_s(&d->snapshot.window);
+	d->snapshot.configured_ms = clock_monotonic_ms();
+	free_space_configure(d);
 }
 
 /* ---- the child ---- */
@@ -272,10 +334,14 @@ static void finish(struct task *t, union task_result *result)
 			d->snapshot.chains = chains;
 	}
 	directory_update(d, r->ok && r->verdict == VERDICT_VERIFIED, r->ok);
+	if (r->ok) {
+		d->snapshot.lost_ms = 0;
+		d->snapshot.is_needed = 0;
+	}
 }
 
 const struct task_type task_snapshot = {
-	.priority = TASK_CONFIGURABLE, .configure = free_space_configure,
-	.wait_ms = until_due_or_fits, .run = run, .started = clear_requests,
+	.priority = TASK_CONFIGURABLE, .configure = configure,
+	.wait_ms = until_due_or_fits, .run = run, .started = started,
 	.finish = finish,
 };

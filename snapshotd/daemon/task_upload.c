@@ -1,37 +1,111 @@
-/* task_upload.c - copy snapshots to each destination in a separate process, so
- * that an unreachable one blocks neither the others nor new snapshots. */
+/* task_upload.c - reconcile each destination after a snapshot and at regular
+ * intervals.  Each has its own process, so that an unreachable one blocks
+ * neither the others nor new snapshots. */
 #include "snapshotd/daemon/daemon.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "snapshotd/conf/discovery.h"
+#include "snapshotd/daemon/destination_state.h"
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/work/node_backup.h"
 #include "snapshotd/work/timeline_state.h"
 #include "util/base/clock.h"
+#include "util/base/str.h"
 
-/* A destination may be unreachable for days. */
-enum { RETRY_MS = 60000, RETRY_MAX_MS = 3600000 };
-/* Another node may accept a loss of data. */
-enum { DATA_LOSS_POLL_MS = 300000 };
+enum {
+	RETRY_MS = 60000,
+	/* Another node may accept a loss of data. */
+	DATA_LOSS_POLL_MS = 300000,
+	/* The other nodes are often started just after this one. */
+	YOUNG_MS = 60000,
+	RECHECK_MS = 1000,              /* after the next upload of the log */
+	RECHECKS = 2,                   /* before a new snapshot is requested */
+	LOG_SLACK_MS = 300000,
+};
 
+static int64_t lesser(int64_t a, int64_t b)
+{
+	return a < b ? a : b;
+}
+
+/* A copy has just been verified by its upload, so the first download waits. */
 static void configure(struct daemon *d)
 {
+	const struct settings *s = d->settings;
 	struct metrics *m = &d->metrics;
-	int64_t until_s = metrics_update_now().mono + m->grace_s;
 
-	for (size_t i = 0; i < m->destination_count; i++)
-		m->dests[i].unknown_until_s = until_s;
-	d->snapshot.configured_ms = clock_monotonic_ms();
+	for (size_t i = 0; i < m->destination_count; i++) {
+		m->dests[i].is_unknown = 1;
+		m->dests[i].unknown_until_s = m->configured.mono + m->grace_s;
+		d->uploads[i] = (struct daemon_upload){
+			.read_back_ms = clock_monotonic_ms() +
+			                lesser(s->reconcile_ms, s->read_back_ms),
+		};
+		reconcile_forget(&d->shared->reconcile[i]);
+	}
+	d->snapshot.is_needed = 0;
 	task_reset(d, TASK_UPLOAD);
+}
+
+/* ---- before a run ---- */
+
+static int64_t upload_every_ms(const struct task *t)
+{
+	return changelog_upload_every_ms(destinations_at(t->daemon->settings,
+	                                                 t->index));
+}
+
+static int64_t until_due(struct task *t)
+{
+	struct daemon *d = t->daemon;
+	struct daemon_upload *u = &d->uploads[t->index];
+	const int64_t now_ms = clock_monotonic_ms();
+
+	u->was_woken = t->due_ms == 0;
+	u->prunes |= u->was_woken;
+	u->may_repair = throttle_wait_ms(&u->repairs, d->settings->reconcile_ms,
+	                                 now_ms) == 0;
+	u->reads_back = d->settings->read_back_ms != 0 &&
+	                now_ms >= u->read_back_ms;
+	/* The recovery window is no longer the one that was found. */
+	if (t->failures == 0 &&
+	    (u->logs_repaired != d->shared->ship[t->index].repaired ||
+	     u->chains != d->shared->capture.chains))
+		t->due_ms = lesser(t->due_ms, now_ms + RECHECK_MS);
+	return task_until_due(t);
 }
 
 static void run(const struct task *t, union task_result *out)
 {
-	const struct settings *s = t->daemon->settings;
+	const struct daemon *d = t->daemon;
+	const struct daemon_upload *u = &d->uploads[t->index];
+	const struct reconcile_task task = {
+		.settings = d->settings,
+		.dest = destinations_at(d->settings, t->index),
+		.memory = &d->shared->reconcile[t->index],
+		.prunes = u->prunes, .may_repair = u->may_repair,
+		.reads_back = u->reads_back,
+		.inventory.log_slack_ms = LOG_SLACK_MS + 2 * upload_every_ms(t),
+		.inventory.snapshot_slack_s = d->metrics.max_age_s,
+	};
 
-	upload_all(s, destinations_at(s, t->index), &out->upload);
+	reconcile_run(&task, &out->reconcile);
 }
+
+/* The old window must not be extended by the uploads of a new chain. */
+static void started(struct task *t)
+{
+	struct daemon *d = t->daemon;
+
+	if (d->uploads[t->index].chains != d->shared->capture.chains)
+		d->metrics.dests[t->index].is_current = 0;
+	destination_state_begin(d, t->index);
+	task_sleep(t);
+}
+
+/* ---- after a run ---- */
 
 /* A reinstalled node has no record of the lost cluster, so only the destination
  * can show the loss. */
@@ -53,8 +127,7 @@ static void note_data_loss(struct task *t, _Bool lost)
 	if (!was_known)
 		log_say(LOG_ERROR_LINE, "data-lost",
 		        LOG_TEXT("error", m->data_loss));
-	if (t->due_ms == TASK_NEVER)
-		t->due_ms = clock_monotonic_ms() + DATA_LOSS_POLL_MS;
+	t->due_ms = lesser(t->due_ms, clock_monotonic_ms() + DATA_LOSS_POLL_MS);
 }
 
 /* `save --accept-reset` runs in another process and ends the alarm. */
@@ -64,6 +137,7 @@ static void refresh(struct task *t)
 	struct err ignored = ERR_INIT;  /* the alarm then stays */
 	struct timeline_state state;
 
+	destination_state_refresh(t->daemon, t->index);
 	if (m->data_loss[0] == '\0' ||
 	    timeline_state_read(t->daemon->settings->dir, &state, &ignored) < 0)
 		return;
@@ -100,8 +174,13 @@ static void note_failure(struct task *t, const struct upload_result *r)
 	/* A snapshot that was completed during the attempt has woken it. */
 	const _Bool woken = t->due_ms == 0;
 
-	task_back_off(t, RETRY_MS, RETRY_MAX_MS);
-	task_log_error(t, LOG_ERROR_LINE, "copy-failed", &r->err);
+	task_back_off(t, RETRY_MS, d->settings->reconcile_ms);
+	/* A retry reports only a new error. */
+	if (d->uploads[t->index].was_woken ||
+	    strncmp(t->error, r->err.text, sizeof(t->error) - 1) != 0)
+		task_log_error(t, LOG_ERROR_LINE, "copy-failed", &r->err);
+	str_copy_upto(t->error, sizeof(t->error), r->err.text,
+	              strlen(r->err.text));
 	if (woken)
 		t->due_ms = 0;
 	/* One snapshot with the current settings is enough, even if a wrong
@@ -112,36 +191,97 @@ static void note_failure(struct task *t, const struct upload_result *r)
 		d->snapshot.withheld = needs_snapshot(d->settings);
 }
 
-static void finish(struct task *t, union task_result *result)
+/* A destination that lacks something is checked again after the next upload of
+ * the change log.  If that does not help, only a new snapshot can. */
+static void plan_next(struct task *t, const struct reconcile_result *r)
+{
+	struct daemon *d = t->daemon;
+	struct daemon_upload *u = &d->uploads[t->index];
+	const int64_t now_ms = clock_monotonic_ms();
+	const int64_t age_ms = now_ms - d->snapshot.configured_ms;
+	int64_t ms = lesser(d->settings->reconcile_ms,
+	                    age_ms > YOUNG_MS ? age_ms : YOUNG_MS);
+
+	if (!r->had_snapshot || destination_state_is_complete(d, t->index)) {
+		u->rechecks = 0;
+	} else {
+		ms = lesser(d->settings->reconcile_ms,
+		            (upload_every_ms(t) + RECHECK_MS) <<
+		            lesser(u->rechecks, 10));
+		u->rechecks++;
+	}
+	t->due_ms = lesser(t->due_ms, now_ms + ms);
+}
+
+/* A new chain gets its own snapshot, and a snapshot does not replace a change
+ * log that cannot be recorded or uploaded. */
+static _Bool lacks_snapshot(const struct daemon *d, size_t i)
+{
+	const struct inventory *v = &d->metrics.dests[i].inventory;
+	const struct daemon_upload *u = &d->uploads[i];
+
+	return u->rechecks > RECHECKS && u->chains == d->snapshot.chains &&
+	       (!v->is_recoverable || v->problem[0] != '\0' ||
+	        !u->is_catching_up);
+}
+
+static void note_success(struct task *t, const struct reconcile_result *result)
 {
 	const struct upload_result *r = &result->upload;
-	struct metrics_destination *m = &t->daemon->metrics.dests[t->index];
+	struct daemon *d = t->daemon;
+	struct daemon_upload *u = &d->uploads[t->index];
+	const char *name = d->metrics.dests[t->index].name;
 
-	m->unknown_until_s = 0;
-	m->copied += r->copied;
-	m->removed += r->removed;
-	if (r->verified != 0) {
-		m->verified = r->verified;
-		m->revision = r->revision;
-	}
-	if (r->listed)
-		note_data_loss(t, r->data_lost);
-	if (r->ok) {
-		t->failures = 0;
-		log_say(LOG_INFO_LINE, "copied", LOG_TEXT("place", m->name),
+	if (u->prunes || t->failures > 0 || r->copied > 0)
+		log_say(LOG_INFO_LINE, "copied", LOG_TEXT("place", name),
 		        LOG_U64("snapshots", r->copied),
 		        LOG_U64("bytes", r->bytes),
 		        LOG_U64("removed", r->removed),
 		        LOG_MS(NULL, clock_monotonic_ms() - t->started_ms),
-		        LOG_TEXT("destination", m->name));
-	} else {
-		note_failure(t, r);
+		        LOG_TEXT("destination", name));
+	t->failures = 0;
+	t->error[0] = '\0';
+	/* A new snapshot gets as many rechecks as the previous one. */
+	if (r->copied > r->repaired)
+		u->rechecks = 0;
+	u->prunes = 0;
+	plan_next(t, result);
+	d->snapshot.is_needed = 0;
+	for (size_t i = 0; i < d->metrics.destination_count; i++)
+		d->snapshot.is_needed |= lacks_snapshot(d, i) &&
+		                         d->tasks[TASK_UPLOAD][i].failures == 0;
+}
+
+static void finish(struct task *t, union task_result *result)
+{
+	const struct upload_result *r = &result->reconcile.upload;
+	struct daemon *d = t->daemon;
+	struct daemon_upload *u = &d->uploads[t->index];
+	struct metrics_destination *m = &d->metrics.dests[t->index];
+
+	m->copied += r->copied;
+	m->removed += r->removed;
+	if (r->listed) {
+		m->verified = r->verified;
+		m->revision = r->revision;
+		note_data_loss(t, r->data_lost);
 	}
+	if (r->tried_repair)
+		throttle_note(&u->repairs, clock_monotonic_ms());
+	if (r->read_back)
+		u->read_back_ms = t->started_ms + d->settings->read_back_ms;
+	destination_state_end(d, t->index, &result->reconcile);
+	if (r->ok)
+		note_success(t, &result->reconcile);
+	else
+		note_failure(t, r);
 	m->failures = t->failures;
+	str_copy_upto(m->error, sizeof(m->error), t->error,
+	              strcspn(t->error, "\n"));
 }
 
 const struct task_type task_upload = {
 	.per_destination = 1, .priority = TASK_CONFIGURABLE,
-	.configure = configure, .wait_ms = task_until_due, .run = run,
-	.started = task_sleep, .finish = finish, .refresh = refresh,
+	.configure = configure, .wait_ms = until_due, .run = run,
+	.started = started, .finish = finish, .refresh = refresh,
 };

@@ -95,7 +95,8 @@ static void finish(struct task *t, union task_result *r)
 	}
 	if (check->result == MANIFEST_SKIPPED)
 		return;
-	m->verified = check->result;
+	m->verified = check->result == MANIFEST_OK && !check->compared
+	              ? MANIFEST_SKIPPED : check->result;
 	(void)snprintf(m->verify_note, sizeof(m->verify_note), "%.*s",
 	               (int)sizeof(m->verify_note) - 1, check->note);
 	if (check->result == MANIFEST_OK) {

@@ -1,4 +1,4 @@
-/* health.c - evaluate the daemon's health for /healthz and /healthz.json. */
+/* health.c - evaluate the daemon's health for /healthz and the status. */
 #include "snapshotd/monitor/health.h"
 
 #include <inttypes.h>
@@ -8,7 +8,6 @@
 
 #include "backup/catalog/recency.h"
 #include "util/base/units.h"
-#include "util/formats/jsonout.h"
 
 enum { CHANGES_MS = 60000 };            /* the normal lag is half a second */
 
@@ -45,7 +44,10 @@ static void check_none(const struct metrics *m, struct health *h)
 	char t[UNITS_TEXT];
 
 	h->age_s = -1;
-	if (up <= grace)
+	if (m->had_verified && !metrics_is_deferring(m))
+		fail(h, "the verified snapshots in the snapshot directory are "
+		     "gone or damaged");
+	else if (up <= grace)
 		(void)snprintf(h->why, sizeof(h->why),
 		               "no verified snapshot yet; the grace period "
 		               "ends in %s",
@@ -75,25 +77,40 @@ static void check_age(const struct metrics *m, struct health *h)
 		               duration(max, limit));
 }
 
-/* Check the newest verified snapshot in each destination. It may exceed the
- * local age limit by the grace period, which leaves time for the upload. */
-static void check_destinations(const struct metrics *m, struct health *h)
+/* The newest snapshot in a destination may exceed the local age limit by the
+ * grace period, which leaves time for the upload. */
+static void check_copies(const struct metrics *m,
+                         const struct metrics_destination *d, struct health *h)
 {
-	int64_t limit = metrics_max_age(m) + m->grace_s;
+	const int64_t limit = metrics_max_age(m) + m->grace_s;
+	const int64_t age = m->now.wall - d->verified;
+	const int64_t intact_age = m->now.wall - d->inventory.snapshot_at;
 	char t[UNITS_TEXT];
 
-	for (size_t i = 0; h->ok && i < m->destination_count; i++) {
-		const struct metrics_destination *p = &m->dests[i];
-		int64_t age = m->now.wall - p->verified;
+	if (d->verified == 0 && m->now.mono >= d->unknown_until_s &&
+	    since(&m->started, &m->now) > limit)
+		fail(h, "no verified snapshot in destination '%s'", d->name);
+	else if (d->verified != 0 && age > limit)
+		fail(h, "the newest verified snapshot in destination '%s' is "
+		     "%s old", d->name, duration(age, t));
+	else if (d->inventory.is_recoverable &&
+	         intact_age > m->max_age_s + m->grace_s &&
+	         metrics_is_deferring(m))
+		fail(h, "the newest snapshot in destination '%s' is %s old",
+		     d->name, duration(intact_age, t));
+}
 
-		if (p->verified == 0 && m->now.mono >= p->unknown_until_s &&
-		    since(&m->started, &m->now) > limit)
-			fail(h, "no verified snapshot in destination '%s'",
-			     p->name);
-		else if (p->verified != 0 && age > limit)
-			fail(h, "the newest verified snapshot in destination "
-			     "'%s' is %s old", p->name, duration(age, t));
-	}
+/* After a change of the recipients, the former key may be lost. */
+static _Bool has_former_keys(const struct metrics *m,
+                             const struct metrics_destination *d)
+{
+	const struct inventory_node *own =
+		inventory_nodes_find(&d->inventory, m->node);
+
+	return own != NULL && own->snapshot_at != 0 &&
+	       since(&m->configured, &m->now) > m->grace_s &&
+	       own->snapshot_at < m->configured.wall &&
+	       recipients_differ(&own->recipients, &m->recipients);
 }
 
 _Bool health_log_is_late(const struct metrics_changelog *c)
@@ -121,18 +138,45 @@ static void check_changes(const struct metrics *m, struct health *h)
 		     (int)strcspn(c->why, "\n"), c->why);
 }
 
-static void check_shipped(const struct metrics *m, struct health *h)
+void health_evaluate_destination(const struct metrics *m,
+                                 const struct metrics_destination *d,
+                                 struct health *out)
 {
+	const struct inventory *v = &d->inventory;
+	const struct drill_receipt *drill = drill_receipts_last(&v->drills, 0);
 	char t[UNITS_TEXT];
 
-	for (size_t i = 0; h->ok && i < m->destination_count; i++) {
-		const struct metrics_shipped *c = &m->dests[i].changes;
+	*out = (struct health){ .ok = 1 };
+	if (d->is_unknown && m->now.mono >= d->unknown_until_s)
+		fail(out, "destination '%s' cannot be read: %s", d->name,
+		     d->error[0] != '\0' ? d->error : "it does not respond");
+	else if (d->checked != 0 && !v->is_recoverable && !d->awaits_snapshot)
+		fail(out, "destination '%s' can restore nothing: %.240s",
+		     d->name, d->error[0] != '\0' ? d->error : v->problem);
+	else
+		check_copies(m, d, out);
+	if (!out->ok)
+		return;
+	if (health_copy_is_late(m, &d->changes))
+		fail(out, "the change log is %s behind etcd in destination "
+		     "'%s'", duration(d->changes.at_risk_ms / 1000, t),
+		     d->name);
+	else if (drill != NULL && !drill->ok)
+		fail(out, "the last drill of destination '%s' failed: %s",
+		     d->name, drill->reason);
+	else if (has_former_keys(m, d))
+		fail(out, "destination '%s' has no snapshot of this node for "
+		     "the current recipients", d->name);
+}
 
-		if (health_copy_is_late(m, c))
-			fail(h, "the change log is %s behind etcd in "
-			     "destination '%s'",
-			     duration(c->at_risk_ms / 1000, t),
-			     m->dests[i].name);
+static void check_destinations(const struct metrics *m, struct health *h)
+{
+	struct health one;
+
+	for (size_t i = 0; h->ok && i < m->destination_count; i++) {
+		health_evaluate_destination(m, &m->dests[i], &one);
+		if (!one.ok)
+			fail(h, "%s", one.why);
 	}
 }
 
@@ -148,9 +192,8 @@ void health_evaluate(const struct metrics *m, struct health *out)
 	if (m->members_diverged > 0)
 		fail(out, "etcd members have diverged: the last comparison "
 		     "found %.180s", m->diverged_note);
-	check_destinations(m, out);
 	check_changes(m, out);
-	check_shipped(m, out);
+	check_destinations(m, out);
 	if (out->ok && m->changes.on && m->changes.verified == MANIFEST_FAILED)
 		fail(out, "%s", m->changes.verify_note);
 	if (m->refused[0] != '\0')
@@ -160,6 +203,10 @@ void health_evaluate(const struct metrics *m, struct health *out)
 	if (out->ok && m->missing_files[0] != '\0')
 		fail(out, "the newest snapshot cannot rebuild this node: it "
 		     "lacks %s", m->missing_files);
+	if (m->dir_error[0] != '\0')
+		fail(out, "%s", m->dir_error);
+	if (m->unreachable[0] != '\0')
+		fail(out, "the daemon is unreachable: %s", m->unreachable);
 	if (metrics_data_loss(m) != NULL)
 		fail(out, "%s", metrics_data_loss(m));
 	n = strlen(out->why);
@@ -175,98 +222,5 @@ unsigned health_print(const struct metrics *m, struct buf *b)
 
 	health_evaluate(m, &h);
 	buf_printf(b, "%s: %s\n", h.ok ? "ok" : "failing", h.why);
-	return h.ok ? 200 : 503;
-}
-
-static void print_destinations(const struct metrics *m, const char *key,
-                               struct jsonout *o)
-{
-	jsonout_list(o, key);
-	for (size_t i = 0; i < m->destination_count; i++) {
-		const struct metrics_shipped *c = &m->dests[i].changes;
-
-		if (!c->on)
-			continue;
-		jsonout_object(o, NULL);
-		jsonout_str(o, "name", m->dests[i].name);
-		jsonout_i64(o, "at_risk_ms", c->at_risk_ms);
-		jsonout_bool(o, "late", health_copy_is_late(m, c));
-		jsonout_str(o, "reason", c->why);
-		jsonout_str(o, "why", c->why);
-		jsonout_end(o);
-	}
-	jsonout_end(o);
-}
-
-static void print_changes(const struct metrics *m, struct jsonout *o)
-{
-	const char *verified = manifest_result_word(m->changes.verified);
-
-	jsonout_object(o, "changes");
-	jsonout_i64(o, "at_risk_ms", m->changes.at_risk_ms);
-	jsonout_bool(o, "late", health_log_is_late(&m->changes));
-	jsonout_u64(o, "revision", m->changes.revision);
-	jsonout_u64(o, "gaps", m->changes.gaps);
-	jsonout_u64(o, "holes", m->changes.gaps);
-	jsonout_str(o, "verified", verified);
-	jsonout_str(o, "proof", verified);
-	print_destinations(m, "destinations", o);
-	print_destinations(m, "places", o);
-	jsonout_end(o);
-}
-
-static void print_database(const struct database_status *s, struct jsonout *o)
-{
-	char usage[DB_USAGE_TEXT];
-
-	jsonout_object(o, "database");
-	jsonout_u64(o, "size_bytes", s->size);
-	if (s->quota > 0)
-		jsonout_u64(o, "quota_bytes", s->quota);
-	jsonout_bool(o, "nospace", s->no_space);
-	jsonout_bool(o, "warning", database_status_warns(s));
-	if (database_status_has_parts(s)) {
-		jsonout_str(o, "largest",
-		            db_usage_format(&s->parts.usage, usage));
-		jsonout_str(o, "snapshot", s->parts.snapshot);
-	}
-	jsonout_end(o);
-}
-
-/* Some values are written twice: under their current name, and then under the
- * name that earlier releases used. */
-unsigned health_print_json(const struct metrics *m, struct buf *b)
-{
-	struct jsonout o = JSONOUT_INIT(b, 1);
-	struct health h;
-
-	health_evaluate(m, &h);
-	jsonout_object(&o, NULL);
-	jsonout_bool(&o, "healthy", h.ok);
-	jsonout_str(&o, "reason", h.why);
-	jsonout_str(&o, "why", h.why);
-	jsonout_bool(&o, "data_lost", metrics_data_loss(m) != NULL);
-	jsonout_str(&o, "node", m->node);
-	if (h.age_s >= 0) {
-		jsonout_object(&o, "last_verified");
-		jsonout_i64(&o, "time", m->verified.wall);
-		jsonout_i64(&o, "age_s", h.age_s);
-		jsonout_u64(&o, "revision", m->verified_revision);
-		jsonout_u64(&o, "size_bytes", m->verified_bytes);
-		jsonout_end(&o);
-	}
-	jsonout_i64(&o, "max_age_s", metrics_max_age(m));
-	jsonout_i64(&o, "next_run", m->next_at);
-	jsonout_u64(&o, "failures_consecutive", m->consecutive_failures);
-	jsonout_u64(&o, "failures_in_row", m->consecutive_failures);
-	if (m->space_warning[0] != '\0')
-		jsonout_str(&o, "space_warning", m->space_warning);
-	if (m->database.known)
-		print_database(&m->database, &o);
-	if (m->changes.on)
-		print_changes(m, &o);
-	recovery_points_print_json(&m->changes.spans, "recoveryWindows", &o);
-	recovery_points_print_json(&m->changes.spans, "moments", &o);
-	jsonout_end(&o);
 	return h.ok ? 200 : 503;
 }

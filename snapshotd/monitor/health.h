@@ -1,12 +1,12 @@
-/* health.h - check whether the backups are up to date.
+/* health.h - check whether the cluster can be recovered now.
  *
- * The daemon is healthy if it has a recent verified snapshot; running is not
- * enough. The check fails when:
+ * Running is not enough. The check fails when:
  * - the last verified snapshot, locally or in a destination, is older than the
  *   schedule allows, or there is none after a grace period;
+ * - a destination can restore nothing, lags, or cannot be read;
  * - snapshots are refused, members have diverged, or etcd has lost its data;
  * - the change log is a minute behind, or has failed verification;
- * - the last restore drill failed. */
+ * - the last restore drill failed, here or of a destination. */
 #ifndef SNAPSHOTD_HEALTH_H
 #define SNAPSHOTD_HEALTH_H
 
@@ -20,13 +20,16 @@ struct health {
 
 /* Evaluate the health, with an explanation in either case. */
 void health_evaluate(const struct metrics *m, struct health *out);
+/* Evaluate one destination.  `why` is "" if it passes. */
+void health_evaluate_destination(const struct metrics *m,
+                                 const struct metrics_destination *d,
+                                 struct health *out);
 /* Check whether the change log lags too far behind etcd, locally or in one
  * destination. */
 _Bool health_log_is_late(const struct metrics_changelog *c);
 _Bool health_copy_is_late(const struct metrics *m,
                           const struct metrics_shipped *c);
-/* Append a line of text or a JSON object; return the status, 200 or 503. */
+/* Append a line of text; return the HTTP status, 200 or 503. */
 unsigned health_print(const struct metrics *m, struct buf *b);
-unsigned health_print_json(const struct metrics *m, struct buf *b);
 
 #endif

@@ -7,6 +7,8 @@
 
 #include "snapshotd/monitor/health.h"
 #include "snapshotd/monitor/status.h"
+#include "snapshotd/monitor/status_json.h"
+#include "snapshotd/monitor/status_page.h"
 #include "util/base/utf8.h"
 #include "util/base/version.h"
 
@@ -47,8 +49,16 @@ const char *metrics_data_loss(const struct metrics *m)
 	return NULL;
 }
 
+_Bool metrics_is_deferring(const struct metrics *m)
+{
+	return m->deferred_at != 0 && m->compare_gap_s != 0 &&
+	       m->now.wall - m->deferred_at <= m->max_age_s;
+}
+
 int64_t metrics_max_age(const struct metrics *m)
 {
+	if (metrics_is_deferring(m))
+		return m->max_age_s + m->compare_gap_s;
 	return m->max_age_s + (m->waiting > 0 ? COMPARED_S : 0);
 }
 
@@ -279,7 +289,7 @@ static void print_dir(const struct metrics *m, struct buf *b)
 static void print_changes(const struct metrics *m, struct buf *b)
 {
 	const struct metrics_changelog *c = &m->changes;
-	const struct recovery_points_span *spans = c->spans.list;
+	const struct recovery_points_spans *spans = &m->history.spans;
 	struct sample at_risk[DESTINATIONS_MAX];
 	size_t n = 0;
 
@@ -288,10 +298,10 @@ static void print_changes(const struct metrics *m, struct buf *b)
 	put_seconds(b, CHANGES_AT_RISK, (double)c->at_risk_ms / 1000);
 	put(b, CHANGES_REVISION, c->revision);
 	put(b, CHANGES_GAPS, c->gaps);
-	if (c->spans.count > 0) {
-		put(b, PITR_FIRST, (uint64_t)spans[0].from_ms / 1000);
+	if (spans->count > 0) {
+		put(b, PITR_FIRST, (uint64_t)spans->list[0].from_ms / 1000);
 		put(b, PITR_UNBROKEN,
-		    (uint64_t)spans[c->spans.count - 1].from_ms / 1000);
+		    (uint64_t)spans->list[spans->count - 1].from_ms / 1000);
 	}
 	if (c->verified != MANIFEST_SKIPPED)
 		put(b, CHANGES_VERIFIED, c->verified == MANIFEST_OK);
@@ -330,6 +340,71 @@ static void print_destinations(const struct metrics *m, struct buf *b)
 	put_all(b, DESTINATION_FAILURES, failures, n);
 }
 
+/* Get a metric's value for one destination.  Return false if it is unknown. */
+static _Bool offsite_value(const struct metrics *m,
+                           const struct metrics_destination *d, enum metric id,
+                           int64_t *out)
+{
+	const struct inventory *v = &d->inventory;
+	const struct recovery_points_spans *spans = &v->history.spans;
+	const struct drill_receipt *drill = drill_receipts_last(
+		&v->drills, id == DESTINATION_DRILL_TIME);
+	const struct inventory_node *pair[2];
+	struct health h;
+
+	switch (id) {
+	case DESTINATION_HEALTHY:
+		health_evaluate_destination(m, d, &h);
+		*out = h.ok;
+		return !h.ok || v->is_recoverable;
+	case DESTINATION_CHECKED:
+		*out = d->checked;
+		return d->checked != 0;
+	case DESTINATION_LAG:
+		*out = (d->lag_ms + 999) / 1000;
+		return v->is_recoverable;
+	case DESTINATION_WINDOW_START:
+		*out = spans->count > 0
+		       ? spans->list[spans->count - 1].from_ms / 1000 : 0;
+		return spans->count > 0;
+	case DESTINATION_WINDOW_END:
+		*out = v->until_ms / 1000;
+		return v->is_recoverable;
+	case DESTINATION_REPAIRS:
+		*out = (int64_t)d->repaired;
+		return 1;
+	case DESTINATION_SHARED:
+		*out = v->other_cluster[0] != '\0';
+		return d->checked != 0;
+	case DESTINATION_KEYS_DIFFER:
+		*out = inventory_nodes_disagree(v, pair);
+		return d->checked != 0;
+	default:
+		if (drill != NULL)
+			*out = id == DESTINATION_DRILL_OK ? drill->ok
+			                                  : drill->at;
+		return drill != NULL;
+	}
+}
+
+static void print_offsite(const struct metrics *m, struct buf *b)
+{
+	struct sample all[DESTINATIONS_MAX];
+	int64_t value = 0;
+
+	for (enum metric id = DESTINATION_HEALTHY; id <= DESTINATION_DRILL_OK;
+	     id++) {
+		size_t n = 0;
+
+		for (size_t i = 0; i < m->destination_count; i++)
+			if (offsite_value(m, &m->dests[i], id, &value))
+				all[n++] = integer(m->dests[i].name,
+				                   (uint64_t)value);
+		if (n > 0)
+			put_all(b, id, all, n);
+	}
+}
+
 static void print_drill(const struct metrics *m, struct buf *b)
 {
 	if (m->drill.at == 0)
@@ -349,6 +424,7 @@ void metrics_print(const struct metrics *m, struct buf *b)
 	print_dir(m, b);
 	print_changes(m, b);
 	print_destinations(m, b);
+	print_offsite(m, b);
 	print_drill(m, b);
 	if (m->ping.on)
 		put(b, PING_FAILURES, m->ping.failures);
@@ -379,7 +455,7 @@ static void on_health(void *ctx, struct httpd_response *a)
 static void on_health_json(void *ctx, struct httpd_response *a)
 {
 	a->type = "application/json";
-	a->status = health_print_json(ctx, &a->body);
+	a->status = status_json_print(ctx, &a->body);
 }
 
 static void on_status(void *ctx, struct httpd_response *a)
@@ -394,7 +470,7 @@ static void on_status(void *ctx, struct httpd_response *a)
 static void on_page(void *ctx, struct httpd_response *a)
 {
 	a->type = "text/html; charset=utf-8";
-	status_print_page(ctx, &a->body);
+	status_page_print(ctx, &a->body);
 }
 
 const struct httpd_route metrics_routes[] = {

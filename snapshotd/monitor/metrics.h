@@ -15,6 +15,7 @@
 #include "db/etcd/disk_space.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/monitor/database_status.h"
+#include "snapshotd/work/inventory.h"
 #include "util/base/buf.h"
 #include "util/base/err.h"
 #include "util/net/httpd.h"
@@ -26,7 +27,7 @@ enum {
 	METRICS_STEPS = 10,             /* buckets of the duration histogram */
 	METRICS_NAME = 100,             /* bytes of a destination name */
 	METRICS_ERROR = 240,            /* bytes of an error message */
-	METRICS_SNAPSHOTS = 500,        /* shown on the status page's chart */
+	METRICS_SNAPSHOTS = 50,         /* listed on the status page */
 };
 
 /* The copy of the change log in one destination. */
@@ -44,9 +45,22 @@ struct metrics_destination {
 	uint64_t revision;
 	uint64_t copied, removed;
 	uint64_t failures;      /* consecutive */
-	/* Until this monotonic time, `verified` may be 0 only because the first
-	 * upload since the last reload has not finished. */
+	char error[METRICS_ERROR];      /* of the last attempt, or "" */
+	/* The contents have not been read since a reload or an error.  That is
+	 * tolerated until the monotonic time `unknown_until_s`. */
+	_Bool is_unknown;
 	int64_t unknown_until_s;
+	/* What the last reconciliation found, at the Unix time `checked`, or 0.
+	 * While `is_current`, each upload of the change log extends it. */
+	struct inventory inventory;
+	int64_t checked;
+	_Bool is_current;
+	_Bool awaits_snapshot;  /* this node had none to copy yet */
+	int64_t lag_ms;         /* the changes that a restore would lack */
+	/* Files that were uploaded again, when that last happened, and those
+	 * that are still missing or damaged. */
+	uint64_t repaired, unrepaired;
+	int64_t repaired_at;
 	char data_loss[400];    /* as in struct metrics, but found here */
 	struct metrics_shipped changes;
 };
@@ -74,9 +88,8 @@ struct metrics_changelog {
 	uint64_t revision;      /* the last revision on disk */
 	uint64_t gaps;          /* since the daemon started */
 	char why[METRICS_ERROR];   /* the last error; "" after recovery */
-	struct recovery_points_spans spans;  /* recovery windows */
-	/* Whether a replay reproduced the last snapshot; MANIFEST_SKIPPED until
-	 * one has run. */
+	/* Whether a replay reproduced the last snapshot.  MANIFEST_SKIPPED with
+	 * a note means that only the checksums could be verified. */
 	enum manifest_result verified;
 	char verify_note[240];
 };
@@ -97,7 +110,17 @@ struct metrics {
 	struct schedule_time verified;
 	uint64_t verified_revision, verified_bytes;
 	char verified_name[256];        /* of its file */
+	_Bool had_verified;             /* at any time since the start */
+	/* When the newest snapshot was taken, if its comparison is deferred. */
+	int64_t deferred_at;
+	/* The setting, and what this node's newest snapshot records. */
+	struct recipients recipients;
+	char member[64], members[CATALOG_MEMBERS_MAX];
+	char unreachable[METRICS_ERROR];        /* why no daemon answers */
 	/* the schedule */
+	struct schedule_time configured;        /* the last start or reload */
+	/* The longest time between two full comparisons; 0 if they are off. */
+	int64_t compare_gap_s;
 	int64_t max_age_s;      /* schedule_allows_age() */
 	int64_t grace_s;        /* until the first snapshot */
 	int64_t next_at;        /* 0: not known */
@@ -117,6 +140,8 @@ struct metrics {
 	/* The essential files that this node's newest snapshot lacks, or "". */
 	char missing_files[160];
 	/* the snapshot directory */
+	char dir_error[METRICS_ERROR];  /* why it cannot be listed, or "" */
+	struct inventory_history history;
 	uint64_t free_bytes, total_bytes, reserve_bytes;
 	struct disk_space_rule space_rule;
 	char space_warning[DISK_SPACE_TEXT];    /* "": there is enough */
@@ -141,8 +166,11 @@ struct metrics {
 void metrics_count(struct metrics *m, enum err_kind cause,
                    enum verdict verdict, double seconds);
 /* Return the maximum healthy age of the last verified snapshot. It is extended
- * while a consistency check waits for etcd's next compactions. */
+ * while a consistency check waits for etcd's next compactions, and while
+ * snapshots are on time but only a full comparison can verify one. */
 int64_t metrics_max_age(const struct metrics *m);
+/* Return true in the latter case. */
+_Bool metrics_is_deferring(const struct metrics *m);
 /* Describe the loss of etcd's data that the snapshot directory or a destination
  * shows, or return NULL. */
 const char *metrics_data_loss(const struct metrics *m);

@@ -110,8 +110,8 @@ METRIC(CHANGES_GAPS, counter, "lifeboat_changes_gaps_total", "",
        "Gaps in the change log since the daemon started.")
 METRIC(CHANGES_VERIFIED, gauge, "lifeboat_changes_verified", "",
        "lifeboat_changes_proof_ok",
-       "1 if the change log up to the last snapshot passed verification; "
-       "absent until it has been checked.")
+       "1 if replaying the change log reproduced the last snapshot; absent "
+       "until that was tested, which needs an unencrypted log.")
 METRIC(PITR_FIRST, gauge, "lifeboat_pitr_first_timestamp_seconds", "",
        "lifeboat_moments_first_timestamp_seconds",
        "Earliest point in time that can be restored.")
@@ -139,6 +139,41 @@ METRIC(DESTINATION_AT_RISK, gauge,
        "lifeboat_destination_changes_at_risk_seconds", "destination",
        "lifeboat_place_changes_at_risk_seconds",
        "How far the change log in the destination may lag behind etcd.")
+
+/* ---- Recovery from destinations ---- */
+
+METRIC(DESTINATION_HEALTHY, gauge, "lifeboat_destination_healthy",
+       "destination", "",
+       "1 if the destination can restore a recent state, 0 if it fails the "
+       "health check; absent until either is known.")
+METRIC(DESTINATION_CHECKED, gauge,
+       "lifeboat_destination_checked_timestamp_seconds", "destination", "",
+       "Time at which the contents of the destination were last read.")
+METRIC(DESTINATION_LAG, gauge, "lifeboat_destination_lag_seconds",
+       "destination", "",
+       "Period of changes that a restore from the destination alone may lack.")
+METRIC(DESTINATION_WINDOW_START, gauge,
+       "lifeboat_destination_window_start_timestamp_seconds", "destination", "",
+       "Start of the destination's newest recovery window, which has no gaps.")
+METRIC(DESTINATION_WINDOW_END, gauge,
+       "lifeboat_destination_window_end_timestamp_seconds", "destination", "",
+       "Time of the newest state that the destination can restore.")
+METRIC(DESTINATION_REPAIRS, counter, "lifeboat_destination_repairs_total",
+       "destination", "",
+       "Missing or damaged files that were uploaded again.")
+METRIC(DESTINATION_SHARED, gauge, "lifeboat_destination_other_cluster",
+       "destination", "",
+       "1 if the destination also has the backups of another cluster.")
+METRIC(DESTINATION_KEYS_DIFFER, gauge,
+       "lifeboat_destination_recipients_differ", "destination", "",
+       "1 if the nodes encrypt their snapshots to different recipients.")
+METRIC(DESTINATION_DRILL_TIME, gauge,
+       "lifeboat_destination_drill_passed_timestamp_seconds", "destination", "",
+       "Time at which the destination's newest state last passed a drill.")
+METRIC(DESTINATION_DRILL_OK, gauge, "lifeboat_destination_drill_ok",
+       "destination", "",
+       "1 if the last drill of the destination's newest state passed, "
+       "otherwise 0.")
 
 /* ---- Restore drills ---- */
 

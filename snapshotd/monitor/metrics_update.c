@@ -92,6 +92,17 @@ static void note_node_files(struct metrics *m, const struct catalog *list)
 	               en != NULL ? en->files.missing : "");
 }
 
+/* The snapshots of a large etcd are intact, but may wait a day for one of them
+ * to be compared. */
+static void note_own_newest(struct metrics *m, const struct catalog *list)
+{
+	const struct catalog_entry *en = catalog_newest(list, COMPLETE, NULL);
+
+	m->deferred_at = en != NULL && catalog_is_deferred(en) ? en->taken : 0;
+	(void)strcpy(m->member, en != NULL ? en->member : "");
+	(void)strcpy(m->members, en != NULL ? en->members : "");
+}
+
 static void note_snapshot(struct metrics_snapshot *s,
                           const struct catalog_entry *en)
 {
@@ -121,13 +132,18 @@ void metrics_update_dir(struct metrics *m, const struct catalog *list)
 			continue;
 		m->archives_before += en->history != 0 &&
 		                      en->history != history;
-		if (list->count - i <= METRICS_SNAPSHOTS)
-			note_snapshot(&m->snapshots[m->snapshot_count++], en);
+		if (m->snapshot_count == METRICS_SNAPSHOTS)
+			(void)memmove(m->snapshots, m->snapshots + 1,
+			              --m->snapshot_count *
+			              sizeof(m->snapshots[0]));
+		note_snapshot(&m->snapshots[m->snapshot_count++], en);
 		m->archives[en->verdict]++;
 		m->archive_bytes[en->verdict] += en->size;
 	}
 	note_divergence(m, list);
 	note_node_files(m, list);
+	note_own_newest(m, list);
+	m->had_verified |= newest != NULL;
 	m->waiting = consistency_pending_count(list);
 	if (newest == NULL)
 		m->verified = (struct schedule_time)SCHEDULE_NEVER;
@@ -146,16 +162,19 @@ static void note_data_loss(struct metrics *m, const struct timelines *t)
 }
 
 int metrics_update_windows(struct metrics *m, struct store *store,
-                           const struct catalog *list, struct err *e)
+                           const struct catalog *list,
+                           struct changelog_links *links, struct err *e)
 {
 	struct recovery_points all = RECOVERY_POINTS_INIT;
 	int rc = recovery_points_read(&all, store, list, e);
 
 	if (rc == 0) {
-		recovery_points_spans(&all, &m->changes.spans);
+		rc = changelog_links_check(&all.changes, links, e);
+		inventory_local_history(&m->history, &all);
 		note_data_loss(m, &all.timelines);
-		rc = changelog_index_check_skipped(&all.changes, e);
 	}
+	if (rc == 0)
+		rc = changelog_index_check_skipped(&all.changes, e);
 	recovery_points_clear(&all);
 	return rc;
 }
@@ -171,6 +190,7 @@ int metrics_update_read(struct metrics *m, const struct settings *s,
 	m->space_rule = settings_space_rule(s, 0);
 	m->node = settings_node(s, node);
 	m->started = metrics_update_now();
+	recipients_from_list(&m->recipients, s->recipients);
 	metrics_update_refresh(m);
 	rc = repository_open(&repo, s, e);
 	if (rc == 0)
@@ -180,7 +200,8 @@ int metrics_update_read(struct metrics *m, const struct settings *s,
 		                         e);
 	if (rc == 0) {
 		metrics_update_dir(m, &repo.list);
-		if (metrics_update_windows(m, repo.store, &repo.list, e) < 0)
+		if (metrics_update_windows(m, repo.store, &repo.list, NULL,
+		                           e) < 0)
 			*warning = *e;
 	}
 	repository_close(&repo);

@@ -13,9 +13,11 @@ void metrics_update_refresh(struct metrics *m);
 /* Update the archive counts and the newest verified snapshot. */
 void metrics_update_dir(struct metrics *m, const struct catalog *list);
 /* Update the recovery windows and the data loss alarm. Fails if a change log is
- * unusable, but still updates the rest. */
+ * unusable, but still updates the rest. `links` may be NULL. */
 int metrics_update_windows(struct metrics *m, struct store *store,
-                           const struct catalog *list, struct err *e) MUST_USE;
+                           const struct catalog *list,
+                           struct changelog_links *links,
+                           struct err *e) MUST_USE;
 /* Without a daemon, fill in what the snapshot directory shows.  `m` borrows
  * from `s` and `node`.  An unusable change log only sets `warning`. */
 int metrics_update_read(struct metrics *m, const struct settings *s,

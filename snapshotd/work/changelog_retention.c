@@ -364,21 +364,39 @@ static int remove_expired(const struct expiry *x, uint64_t *out_removed,
 	return rc;
 }
 
+static int begin(struct expiry *x, const struct settings *s,
+                 const struct prune_plan *plan, struct err *e)
+{
+	*x = (struct expiry){
+		.plan = plan, .scope = &plan->scope,
+		.keep_s = s->changes_ms / 1000,
+		.own_end = INT64_MIN, .latest_end = INT64_MIN,
+	};
+	return plan->scope.own != NULL ? find_ends(x, e) : 0;
+}
+
+int changelog_retention_own_end(const struct settings *s,
+                                const struct prune_plan *plan, int64_t *out,
+                                struct err *e)
+{
+	struct expiry x;
+	const int rc = begin(&x, s, plan, e);
+
+	if (rc == 0)
+		*out = x.own_end;
+	free(x.ends);
+	return rc;
+}
+
 int changelog_retention_remove(const struct settings *s, struct store *store,
                                const struct prune_plan *plan,
                                uint64_t *out_removed, struct err *e)
 {
-	struct expiry x = {
-		.plan = plan, .scope = &plan->scope, .store = store,
-		.keep_s = s->changes_ms / 1000,
-		.own_end = INT64_MIN, .latest_end = INT64_MIN,
-	};
-	int rc;
+	struct expiry x;
+	int rc = begin(&x, s, plan, e);
 
-	if (plan->scope.own == NULL)
-		return 0;
-	rc = find_ends(&x, e);
-	if (rc == 0)
+	x.store = store;
+	if (rc == 0 && plan->scope.own != NULL)
 		rc = remove_expired(&x, out_removed, e);
 	free(x.ends);
 	return rc;

@@ -18,6 +18,11 @@ enum { CHANGELOG_RETENTION_FILE_S = 3600 };
 int64_t changelog_retention_end(const struct prune_plan *plan, int64_t now,
                                 int64_t keep_s, int64_t gap_s);
 
+/* Get that time for this node's timeline in the store that `plan` was made for.
+ * No node deletes a file that reaches beyond it.  INT64_MIN: keep all. */
+int changelog_retention_own_end(const struct settings *s,
+                                const struct prune_plan *plan, int64_t *out,
+                                struct err *e) MUST_USE;
 /* Delete the expired change logs in the store that `plan` was made for. Each
  * timeline keeps the logs after its last snapshot, and those of another cluster
  * or of a lost one are never deleted. Continues after an error, and returns the

@@ -11,19 +11,11 @@
 #include "snapshotd/work/changelog_retention.h"
 #include "snapshotd/work/node_backup.h"
 #include "snapshotd/work/pin_copy.h"
+#include "snapshotd/work/upload_run.h"
+#include "util/base/log.h"
 #include "util/base/wait.h"
 
 enum { TWIN_S = 300, ABANDONED_S = 24 * 3600 };
-
-struct upload {
-	const struct settings *s;
-	const struct destination *dest;
-	struct store *from, *to;
-	struct catalog local, remote;
-	struct catalog expected;        /* `remote` and what it lacks */
-	struct prune_plan plan;
-	struct upload_result *out;
-};
 
 static void note_verified(struct upload *w, const struct catalog_entry *en)
 {
@@ -99,8 +91,7 @@ static int check_allowed(const struct upload *w, const struct catalog_entry *en,
 	               "snapshot", en->name);
 }
 
-/* It is not an error if the snapshot was deleted after the listing. */
-static int copy(struct upload *w, const struct catalog_entry *en, struct err *e)
+int upload_copy(struct upload *w, const struct catalog_entry *en, struct err *e)
 {
 	int fd, rc;
 
@@ -122,15 +113,15 @@ static int copy(struct upload *w, const struct catalog_entry *en, struct err *e)
 	return copy_record(w, en, e);
 }
 
-static int open_both(struct upload *w, struct err *e)
+int upload_open(struct upload *w, struct err *e)
 {
 	if (local_store_open(&w->from, w->s->dir, e) < 0 ||
 	    catalog_read(&w->local, w->from, e) < 0)
 		return -1;
-	return destination_open(&w->to, w->dest, w->s->dir, &settings_stop, e);
+	return destinations_open(&w->to, w->s, w->dest, &settings_stop, e);
 }
 
-static void finish(struct upload *w, int rc, const struct err *e)
+void upload_finish(struct upload *w, int rc, const struct err *e)
 {
 	w->out->ok = rc == 0;
 	if (rc < 0)
@@ -152,20 +143,20 @@ void upload_one(const struct settings *s, const struct destination *p,
 	};
 	struct err e = ERR_INIT;
 	const struct catalog_entry *en = NULL;
-	int rc = open_both(&w, &e);
+	int rc = upload_open(&w, &e);
 
 	if (rc == 0)
 		en = catalog_find(&w.local, name);
 	if (rc == 0 && en == NULL)
 		rc = err_set(&e, ERR_MISSING, "snapshot '%s' not found", name);
 	if (rc == 0)
-		rc = copy(&w, en, &e);
-	finish(&w, rc, &e);
+		rc = upload_copy(&w, en, &e);
+	upload_finish(&w, rc, &e);
 }
 
 /* ---- synchronising a destination ---- */
 
-static const struct catalog_entry *find(const struct catalog *list,
+const struct catalog_entry *upload_find(const struct catalog *list,
                                         const char *name)
 {
 	for (size_t i = 0; i < list->count; i++)
@@ -179,7 +170,7 @@ static const struct catalog_entry *find(const struct catalog *list,
  * snapshot exists. */
 static _Bool stays_local(const struct upload *w, const struct catalog_entry *en)
 {
-	struct err ignored = ERR_INIT;  /* copy() reports it */
+	struct err ignored = ERR_INIT;  /* the upload reports it */
 
 	for (const struct catalog_entry *newer = en + 1;
 	     newer < w->local.entries + w->local.count; newer++)
@@ -205,7 +196,8 @@ static int list_expected(struct upload *w, struct err *e)
 
 		if (!en->ours || !catalog_is_snapshot(en) ||
 		    en->verdict == VERDICT_DAMAGED || en->history != history ||
-		    find(&w->remote, en->name) != NULL || stays_local(w, en))
+		    upload_find(&w->remote, en->name) != NULL ||
+		    stays_local(w, en))
 			continue;
 		while (k < w->remote.count &&
 		       w->remote.entries[k].taken <= en->taken)
@@ -237,8 +229,33 @@ static void note_contents(struct upload *w)
 	w->out->data_lost = prune_scope_is_lost(scope);
 	for (size_t i = 0; i < scope->list->count; i++)
 		if (prune_scope_owner(scope, i) == PRUNE_SCOPE_OWN &&
-		    find(&w->remote, scope->list->entries[i].name) != NULL)
+		    upload_find(&w->remote, scope->list->entries[i].name))
 			note_verified(w, &scope->list->entries[i]);
+}
+
+void upload_note_repair(const struct upload *w, const char *name,
+                        const char *reason)
+{
+	w->out->repaired++;
+	log_say(LOG_WARN_LINE, "copy-repaired",
+	        LOG_TEXT("destination", destination_name(w->dest)),
+	        LOG_TEXT("file", name), LOG_TEXT("reason", reason));
+}
+
+static int copy_or_repair(struct upload *w, const struct catalog_entry *en,
+                          struct err *e)
+{
+	if (upload_find(&w->earlier, en->name) == NULL)
+		return upload_copy(w, en, e);
+	if (!w->may_repair) {
+		w->out->postponed++;
+		return 0;
+	}
+	if (upload_copy(w, en, e) < 0)
+		return -1;
+	w->out->tried_repair = 1;
+	upload_note_repair(w, en->name, "it was missing");
+	return 0;
 }
 
 /* Copy the newest snapshot first, because a restore needs it most. Continue
@@ -251,10 +268,10 @@ static int copy_missing(struct upload *w, struct err *e)
 	for (size_t i = w->local.count; i-- > 0; ) {
 		const struct catalog_entry *en = &w->local.entries[i];
 
-		if (find(&w->remote, en->name) != NULL ||
+		if (upload_find(&w->remote, en->name) != NULL ||
 		    !prune_plan_wants_copy(&w->plan, &w->remote, en))
 			continue;
-		if (copy(w, en, &one) == 0)
+		if (copy_or_repair(w, en, &one) == 0)
 			continue;
 		if (rc == 0)
 			*e = one;
@@ -287,7 +304,8 @@ static int copy_records(const struct upload *w, struct err *e)
 {
 	for (size_t i = 0; i < w->remote.count; i++) {
 		const struct catalog_entry *en = &w->remote.entries[i];
-		const struct catalog_entry *own = find(&w->local, en->name);
+		const struct catalog_entry *own =
+			upload_find(&w->local, en->name);
 		int rc = 0;
 
 		if (!en->ours)
@@ -309,7 +327,8 @@ static int copy_pins(const struct upload *w, struct err *e)
 {
 	for (size_t i = 0; i < w->remote.count; i++) {
 		const struct catalog_entry *en = &w->remote.entries[i];
-		const struct catalog_entry *own = find(&w->local, en->name);
+		const struct catalog_entry *own =
+			upload_find(&w->local, en->name);
 
 		if (own != NULL && own->pinned && !en->pinned &&
 		    pin_copy_add(w->to, en->name, e) < 0)
@@ -349,24 +368,24 @@ static int prune(struct upload *w, struct err *e)
 	return changelog_retention_remove(w->s, w->to, &w->plan, &logs, e);
 }
 
-static int synchronise(struct upload *w, struct err *e)
+int upload_synchronise(struct upload *w, struct err *e)
 {
 	_Bool is_full;
 
-	if (open_both(w, e) < 0 ||
-	    catalog_read_copies(&w->remote, w->to, &w->local, e) < 0)
-		return -1;
 	/* Without a snapshot, this node cannot know which files are its own. */
 	if (catalog_history(&w->local) == 0)
 		return 0;
-	if (list_expected(w, e) < 0 || plan(w, &w->expected, e) < 0)
+	if (list_expected(w, e) < 0 || plan(w, &w->expected, e) < 0 ||
+	    changelog_retention_own_end(w->s, &w->plan,
+	                                &w->out->logs_needed_from, e) < 0)
 		return -1;
 	note_contents(w);
 	is_full = copy_missing(w, e) < 0;
 	if (is_full && !disk_space_was_short(e))
 		return -1;
 	if (copy_pins(w, e) < 0 || copy_records(w, e) < 0 ||
-	    (!w->dest->append_only && prune(w, e) < 0))
+	    ((w->prunes || is_full) && !w->dest->append_only &&
+	     prune(w, e) < 0))
 		return -1;
 	if (!is_full)
 		return 0;
@@ -376,16 +395,4 @@ static int synchronise(struct upload *w, struct err *e)
 	    plan(w, &w->expected, e) < 0)
 		return -1;
 	return copy_missing(w, e);
-}
-
-void upload_all(const struct settings *s, const struct destination *p,
-                struct upload_result *out)
-{
-	struct upload w = {
-		.s = s, .dest = p, .local = CATALOG_INIT,
-		.remote = CATALOG_INIT, .out = out,
-	};
-	struct err e = ERR_INIT;
-
-	finish(&w, synchronise(&w, &e), &e);
 }

@@ -15,15 +15,16 @@ struct upload_result {
 	uint64_t revision;
 	/* The destination was listed; it shows that etcd has lost its data. */
 	_Bool listed, data_lost;
+	/* Copies that were uploaded again, that stay damaged, and that are
+	 * missing while repairs are postponed. */
+	uint64_t repaired, damaged, postponed;
+	_Bool tried_repair, read_back;
+	/* See changelog_retention_own_end(). */
+	int64_t logs_needed_from;
 };
 
 /* Copy one snapshot from the snapshot directory. */
 void upload_one(const struct settings *s, const struct destination *p,
                 const char *name, struct upload_result *out);
-/* Copy the missing snapshots that the destination's retention policy would
- * keep, newest first, and the local pins. Then delete the expired copies of
- * this node's timeline. */
-void upload_all(const struct settings *s, const struct destination *p,
-                struct upload_result *out);
 
 #endif

@@ -38,6 +38,8 @@ void manifest_clear(struct manifest *m)
 	clear_texts(m);
 	for (size_t i = 0; i < m->endpoint_count; i++)
 		free(m->endpoints[i]);
+	for (size_t i = 0; i < m->recipient_count; i++)
+		free(m->recipients[i]);
 	for (size_t i = 0; i < m->bucket_count; i++)
 		free(m->buckets[i].name);
 	for (size_t i = 0; i < m->part_count; i++)
@@ -104,6 +106,12 @@ void manifest_add_endpoint(struct manifest *m, const char *url)
 {
 	if (can_add(m, m->endpoint_count, MANIFEST_ENDPOINTS))
 		m->endpoints[m->endpoint_count++] = copy(m, url);
+}
+
+void manifest_add_recipient(struct manifest *m, const char *key)
+{
+	if (can_add(m, m->recipient_count, MANIFEST_RECIPIENTS))
+		m->recipients[m->recipient_count++] = copy(m, key);
 }
 
 void manifest_add_bucket(struct manifest *m, const char *name, uint64_t keys)

@@ -19,6 +19,7 @@ enum {
 	MANIFEST_SCHEMA = 1,
 	MANIFEST_MEMBERS = 64,
 	MANIFEST_ENDPOINTS = 64,
+	MANIFEST_RECIPIENTS = 64,
 	MANIFEST_BUCKETS = 64,
 	MANIFEST_PARTS = 8,
 	MANIFEST_CHECKS = 64,
@@ -76,6 +77,9 @@ struct manifest {
 	char *started, *finished;       /* RFC 3339 */
 	uint64_t duration_ms;
 	enum manifest_trigger trigger;
+	/* The age public keys of an encrypted archive, if they are known. */
+	char *recipients[MANIFEST_RECIPIENTS];
+	size_t recipient_count;
 
 	uint64_t cluster_id, member_id;
 	char *member_name;
@@ -140,6 +144,7 @@ const struct manifest_part *manifest_find_part(const struct manifest *m,
 /* Copy `text` (NULL: unknown) into a field of `m`. */
 void manifest_set(struct manifest *m, char **field, const char *text);
 void manifest_add_endpoint(struct manifest *m, const char *url);
+void manifest_add_recipient(struct manifest *m, const char *key);
 void manifest_add_bucket(struct manifest *m, const char *name, uint64_t keys);
 void manifest_add_part(struct manifest *m, const char *name, uint64_t size,
                        const unsigned char sha256[DIGEST_LEN]);

@@ -164,6 +164,17 @@ static int parse_endpoint(struct manifest *m, const struct json *j,
 	return 0;
 }
 
+static int parse_recipient(struct manifest *m, const struct json *j,
+                           struct err *e)
+{
+	const char *key;
+
+	if (json_get_str(j, "", &key, e) < 0)
+		return -1;
+	manifest_add_recipient(m, key);
+	return 0;
+}
+
 static int parse_warning(struct manifest *m, const struct json *j,
                          struct err *e)
 {
@@ -254,6 +265,7 @@ static int parse_lists(struct manifest *m, const struct json *root,
 		parse_one one;
 	} lists[] = {
 		{ "etcd.endpoints", MANIFEST_ENDPOINTS, parse_endpoint },
+		{ "recipients", MANIFEST_RECIPIENTS, parse_recipient },
 		{ "database.buckets", MANIFEST_BUCKETS, parse_bucket },
 		{ "members", MANIFEST_MEMBERS, parse_member },
 		{ "parts", MANIFEST_PARTS, parse_part },

@@ -21,6 +21,12 @@ static void print_head(struct jsonout *o, const struct manifest *m)
 	jsonout_str(o, "started", m->started);
 	jsonout_str(o, "finished", m->finished);
 	jsonout_u64(o, "durationMs", m->duration_ms);
+	if (m->recipient_count == 0)
+		return;
+	jsonout_list(o, "recipients");
+	for (size_t i = 0; i < m->recipient_count; i++)
+		jsonout_str(o, NULL, m->recipients[i]);
+	jsonout_end(o);
 }
 
 static void print_etcd(struct jsonout *o, const struct manifest *m)

@@ -277,3 +277,12 @@ int name_check(const char *text, char out[NAME_MAX_LEN + 1], struct err *e)
 	out[n] = '\0';
 	return 0;
 }
+
+void name_node(const char *node, char out[NAME_NODE_MAX + 1])
+{
+	char stem[NAME_MAX_LEN + 1];
+	struct name n;
+
+	name_make(stem, 0, node, 0);
+	(void)strcpy(out, name_parse(stem, &n) ? n.node : "");
+}

@@ -31,6 +31,8 @@ struct name {
  * within the years 1 to 9999. */
 void name_make(char out[NAME_MAX_LEN + 1], int64_t time, const char *node,
                uint64_t revision);
+/* Write `node` as it appears in such a name. */
+void name_node(const char *node, char out[NAME_NODE_MAX + 1]);
 /* Parse a file name, with or without a suffix. Returns false, with `out`
  * unchanged, if the name contains no time. */
 _Bool name_parse(const char *file, struct name *out);

@@ -387,6 +387,12 @@ _Bool catalog_is_usable(const struct catalog_entry *en)
 	        en->verdict == VERDICT_UNPROVEN);
 }
 
+_Bool catalog_is_deferred(const struct catalog_entry *en)
+{
+	return en->verdict == VERDICT_UNPROVEN && en->early &&
+	       en->different == 0;
+}
+
 int catalog_add_timelines(const struct catalog *c, struct timelines *t,
                           struct err *e)
 {
@@ -455,7 +461,7 @@ static unsigned verdict_bits(const struct catalog_entry *en)
 	if (en->verdict != VERDICT_UNPROVEN)
 		return 1U << en->verdict;
 	return 1U << en->verdict | (en->quorum ? CATALOG_QUORUM : 0) |
-	       (en->early && en->different == 0 ? CATALOG_DEFERRED : 0);
+	       (catalog_is_deferred(en) ? CATALOG_DEFERRED : 0);
 }
 
 const struct catalog_entry *catalog_newest_on(const struct catalog *c,

@@ -12,6 +12,7 @@
 
 #include "backup/archive/manifest.h"
 #include "backup/catalog/catalog_node.h"
+#include "backup/catalog/recipients.h"
 #include "backup/catalog/timelines.h"
 #include "backup/store/store.h"
 #include "util/base/err.h"
@@ -38,8 +39,10 @@ enum catalog_kind {
 /* The source of a snapshot's timestamp. */
 enum catalog_source { CATALOG_BY_MANIFEST, CATALOG_BY_NAME, CATALOG_BY_MTIME };
 
-enum { CATALOG_NOTE_MAX = 240 };
+enum { CATALOG_NOTE_MAX = 240, CATALOG_MEMBERS_MAX = 320 };
 #define CATALOG_LATEST "latest"
+/* The suffix of a hidden file which records that a destination is a mount. */
+#define CATALOG_MOUNTED ".mounted"
 
 struct catalog_entry {
 	char name[STORE_NAME_MAX + 1];  /* file name */
@@ -51,6 +54,10 @@ struct catalog_entry {
 	enum catalog_source taken_by;
 	char node[64];                  /* "" when unknown */
 	struct catalog_node files;
+	/* The listing of a host leaves the next three fields empty. */
+	struct recipients recipients;
+	char member[64];                /* that the database was read from */
+	char members[CATALOG_MEMBERS_MAX];      /* all voters, with commas */
 	uint64_t cluster_id;            /* 0 when unknown */
 	/* etcd was restored after this snapshot, and kept its cluster ID. */
 	_Bool restored;
@@ -143,6 +150,8 @@ int catalog_timelines(const struct catalog *c, struct timelines *out,
 /* Return true if the snapshot is verified, or intact but not yet compared, and
  * is not excluded. */
 _Bool catalog_is_usable(const struct catalog_entry *en);
+/* Return true if it is unproven only because its comparison is deferred. */
+_Bool catalog_is_deferred(const struct catalog_entry *en);
 /* Fail if an unreadable snapshot may be newer than `found`, which may be
  * NULL. */
 int catalog_check_latest(const struct catalog *c,

@@ -56,6 +56,27 @@ static void classify_error(struct catalog_entry *en, const struct err *e)
 		mark_foreign(en, "not a snapshot");
 }
 
+/* A name that does not fit is omitted, because a part of it would match no
+ * member. */
+static void note_members(struct catalog_entry *en, const struct manifest *m)
+{
+	size_t len = 0;
+
+	if (m->member_name != NULL)
+		(void)snprintf(en->member, sizeof(en->member), "%s",
+		               m->member_name);
+	for (size_t i = 0; i < m->member_count; i++) {
+		const char *name = m->members[i].name;
+
+		if (name != NULL && name[0] != '\0' &&
+		    len + strlen(name) + 1 < sizeof(en->members))
+			len += (size_t)snprintf(en->members + len,
+			                        sizeof(en->members) - len,
+			                        "%s%s", len > 0 ? "," : "",
+			                        name);
+	}
+}
+
 static void from_manifest(struct catalog_entry *en, enum catalog_kind kind,
                           const struct manifest *m)
 {
@@ -84,6 +105,7 @@ static void from_manifest(struct catalog_entry *en, enum catalog_kind kind,
 	en->different = consistency_count(m, MANIFEST_DIFFERENT);
 	consistency_describe(m, en->note, sizeof(en->note));
 	catalog_node_read(&en->files, m);
+	note_members(en, m);
 	if (m->node != NULL)
 		(void)snprintf(en->node, sizeof(en->node), "%s", m->node);
 	if (m->started != NULL && name_time(m->started, &t) != NULL) {
@@ -119,13 +141,14 @@ static void inspect_packed(struct catalog_entry *en, int fd)
 	archive_in_close(a);
 }
 
-static void inspect_archive(struct catalog_entry *en, int fd)
+static void inspect_archive(struct catalog_entry *en, int fd, _Bool encrypted)
 {
 	struct manifest m = MANIFEST_INIT;
 	struct err e = ERR_INIT;
 
 	if (manifest_parse_fast(&m, fd, &e) == 0) {
 		from_manifest(en, CATALOG_ARCHIVE, &m);
+		recipients_from_manifest(&en->recipients, &m, encrypted);
 	} else if (e.kind == ERR_MISSING) {
 		inspect_packed(en, fd);
 	} else if (e.kind == ERR_REFUSED) {
@@ -186,7 +209,7 @@ static void inspect_content(struct catalog_entry *en, int fd, _Bool remote)
 		note(en, CATALOG_RKE_ZIP, VERDICT_NOT_CHECKED,
 		     "remote zip files are not inspected");
 	else if (form == FILE_TYPE_TAR_ZSTD || form == FILE_TYPE_ENCRYPTED)
-		inspect_archive(en, fd);
+		inspect_archive(en, fd, form == FILE_TYPE_ENCRYPTED);
 	else if (form == FILE_TYPE_RKE_ZIP)
 		inspect_zip(en, fd);
 	else if (form == FILE_TYPE_DB)
@@ -292,6 +315,7 @@ static _Bool is_helper(const char *name)
 	       store_is_sidecar(name, NULL) || consistency_pending_is(name) ||
 	       (name[0] == '.' && (str_has_suffix(name, ".lock") ||
 	                           str_has_suffix(name, ".lifeboat-part") ||
+	                           str_has_suffix(name, CATALOG_MOUNTED) ||
 	                           strcmp(name, TIMELINE_STATE_FILE) == 0 ||
 	                           strcmp(name, ".drill.json") == 0));
 }

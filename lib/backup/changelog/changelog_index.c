@@ -588,6 +588,42 @@ static int check_file(struct changelog_index *l,
 	return report_end(f, f->intact.last, f->intact.rest > 0, e);
 }
 
+/* Like measure_tail(), for a file in a directory. */
+static int measure_local_tail(const struct changelog_index_file *f,
+                              struct changelog_reader_extent *out,
+                              struct err *e)
+{
+	struct buf tail = BUF_INIT(STORE_READ_MAX);
+	int rc;
+
+	if (f->store->path == NULL || f->in_pieces ||
+	    f->size <= STORE_TAIL_BYTES)
+		return 0;
+	rc = f->store->ops->range(f->store, f->name, f->size - STORE_TAIL_BYTES,
+	                          f->size, &tail, e);
+	if (rc == 0)
+		rc = changelog_reader_measure_tail(&f->head, tail.data,
+		                                   tail.len, f->size, out);
+	buf_close(&tail);
+	return rc;
+}
+
+int changelog_index_check_link(struct changelog_index *l, size_t i,
+                               struct err *e)
+{
+	struct changelog_index_file *f = &l->files[i];
+	struct changelog_reader_extent x;
+	const int found = measure_local_tail(f, &x, e);
+
+	if (found > 0 || (found == 0 && measure(l, i, &x, e) == 0))
+		f->broken = x.last != f[1].head.after;
+	else if (e->kind == ERR_CORRUPT || e->kind == ERR_MISSING)
+		f->broken = 1;
+	else
+		return err_wrap(e, "'%s'", f->name);
+	return 0;
+}
+
 /* Announce the files of a range. If the files after it were read before, the
  * caller is searching backwards, so announce as many earlier ones too. */
 static void expect_range(const struct changelog_index *l,

@@ -156,6 +156,11 @@ _Bool changelog_index_needs(const struct changelog_index *l,
 int changelog_index_check(struct changelog_index *l,
                           const struct changelog_index_chain *c, uint64_t from,
                           uint64_t to, struct err *e) MUST_USE;
+/* Check from the end of file `i` alone that it reaches the next file of its
+ * chain.  If not, the file is marked as broken, and changelog_index_relink()
+ * splits the chain there. */
+int changelog_index_check_link(struct changelog_index *l, size_t i,
+                               struct err *e) MUST_USE;
 /* Open the files that hold the revisions after `from`, up to `to`. The caller
  * frees the array. */
 int changelog_index_open(struct changelog_index *l,

@@ -185,7 +185,7 @@ static int try_newest(struct recovery_points *m,
 	}
 	if (p->count > 0)
 		p->point.time_ms = recovery_path_end(p)->until_ms;
-	return check_parts(m, p, e);
+	return w->skips_reading ? 0 : check_parts(m, p, e);
 }
 
 /* Without a change log, a later snapshot may still have the revision. */

@@ -60,6 +60,8 @@ struct recovery_points_request {
 	                                 * choose one */
 	uint64_t cluster_id;            /* 0: any */
 	const char *timeline;           /* as in timeline_select.h, or NULL */
+	/* For the newest state: do not download and verify the change logs. */
+	_Bool skips_reading;
 };
 
 /* Return true if the request names neither a time nor a revision. */

@@ -485,6 +485,40 @@ out:
 	return rc;
 }
 
+/* ---- snapshots whose comparison was deferred ---- */
+
+static int expire_deferred(struct retention_entry *v, size_t n,
+                           const struct retention_rules *r, int64_t now,
+                           struct err *e)
+{
+	_Bool has_verified = 0, has_deferred = 0;
+	struct retention_entry *other;
+	int rc;
+
+	for (size_t i = 0; i < n; i++) {
+		has_verified |= counts(&v[i], now);
+		has_deferred |= v[i].is_deferred;
+	}
+	if (!has_verified || !has_deferred)
+		return 0;
+	other = calloc(n + 1, sizeof(*other));
+	if (other == NULL)
+		return err_nomem(e);
+	for (size_t i = 0; i < n; i++) {
+		other[i] = v[i];
+		if (v[i].is_deferred)
+			other[i].verdict = VERDICT_VERIFIED;
+	}
+	rc = plan_by_date(other, n, r, now, e);
+	if (rc == 0)
+		rc = allow_for_clocks(other, n, r, now, e);
+	for (size_t i = 0; rc == 0 && i < n; i++)
+		if (v[i].is_deferred && v[i].keep && !other[i].keep)
+			decide(&v[i], 0, other[i].reason);
+	free(other);
+	return rc;
+}
+
 int retention_plan(struct retention_entry *v, size_t n,
                    const struct retention_rules *r, int64_t now,
                    struct retention_sum *out, struct err *e)
@@ -499,7 +533,8 @@ int retention_plan(struct retention_entry *v, size_t n,
 		return err_set(e, ERR_USAGE,
 		               "the system clock is set before 1970");
 	if (plan_by_date(v, n, r, now, e) < 0 ||
-	    allow_for_clocks(v, n, r, now, e) < 0)
+	    allow_for_clocks(v, n, r, now, e) < 0 ||
+	    expire_deferred(v, n, r, now, e) < 0)
 		return -1;
 	for (size_t i = 0; i < n; i++) {
 		sum.reported += v[i].report;

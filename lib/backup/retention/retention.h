@@ -26,6 +26,9 @@
  *   that was stored long after its date is kept if either time keeps it.
  * - Unproven and unchecked snapshots are kept while they are younger than
  *   age_ms, or fewer than `at_least` verified ones are newer.
+ * - A large etcd may have only one verified snapshot a day. If there is one,
+ *   a snapshot whose comparison was deferred also expires when it would if all
+ *   such snapshots were verified. They never displace a verified one.
  * - Diverged and damaged snapshots are reported and kept as evidence, for
  *   age_ms (RETENTION_SUSPECT_S without an age rule) and while fewer than
  *   `at_least` verified ones are newer. */
@@ -79,6 +82,7 @@ struct retention_entry {
 	uint64_t revision;      /* 0: unknown */
 	_Bool foreign;          /* Lifeboat did not write it */
 	enum verdict verdict;
+	_Bool is_deferred;      /* see catalog_is_deferred() */
 	_Bool pinned;
 	const char *spared;     /* why it is exempt, or NULL */
 	uint64_t size;

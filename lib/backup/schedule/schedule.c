@@ -98,6 +98,14 @@ void schedule_spread(struct schedule *s, const char *node, int64_t spread_s)
 	s->spread_s = min_i64(max_i64(spread_s, 0), SCHEDULE_INTERVAL_MAX);
 }
 
+void schedule_take_turn(struct schedule *s, unsigned turn, unsigned count,
+                        int64_t spread_s)
+{
+	/* Round up, so that the delay is not a second short. */
+	s->phase = (uint32_t)((((uint64_t)turn << 32) + count - 1) / count);
+	s->spread_s = spread_s;
+}
+
 /* Format as "90s", "15m", "6h" or "3d", with the largest exact unit. */
 static const char *format_duration(int64_t s, char out[24])
 {

@@ -49,6 +49,9 @@ int schedule_cron(struct schedule *s, const char *expr, const char *zone,
                   struct err *e) MUST_USE;
 /* Compute the jitter of `node` within `spread_s`. Call this last. */
 void schedule_spread(struct schedule *s, const char *node, int64_t spread_s);
+/* Instead, give this node turn `turn` of `count` equal ones in `spread_s`. */
+void schedule_take_turn(struct schedule *s, unsigned turn, unsigned count,
+                        int64_t spread_s);
 /* Append "every 6h" or "at '0 2 * * *' in Europe/Berlin". */
 void schedule_print(const struct schedule *s, struct buf *b);
 

@@ -80,6 +80,19 @@ static int choose_name(struct take_run *t, struct err *e)
 	return 0;
 }
 
+/* A partial list would be misleading, so a longer one is not recorded. */
+static void record_recipients(struct take_run *t)
+{
+	char key[AGE_KEY_TEXT];
+
+	if (t->to.count > MANIFEST_RECIPIENTS)
+		return;
+	for (size_t i = 0; i < t->to.count; i++) {
+		age_key_format(t->to.list[i], key);
+		manifest_add_recipient(t->m, key);
+	}
+}
+
 static int open_file(struct take_run *t, struct err *e)
 {
 	char temporary[64];
@@ -87,6 +100,7 @@ static int open_file(struct take_run *t, struct err *e)
 	if (t->o->recipients != NULL && t->o->recipients[0] != '\0' &&
 	    age_key_add_all(&t->to, t->o->recipients, e) < 0)
 		return -1;
+	record_recipients(t);
 	(void)snprintf(temporary, sizeof(temporary), "lifeboat-%ld",
 	               (long)getpid());
 	if (atomic_file_open(&t->stage, t->o->dir, temporary, 0600, e) < 0 ||

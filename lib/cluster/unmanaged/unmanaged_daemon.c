@@ -1,6 +1,7 @@
 /* unmanaged_daemon.c - runs `lifeboat daemon install` on a host. */
 #include "cluster/unmanaged/unmanaged_daemon.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -117,4 +118,27 @@ int unmanaged_daemon_check(struct fleet_host *h, const struct daemon_request *r,
 		return 0;
 	(void)err_set(e, ERR_REMOTE, "etcd's cluster ID is missing");
 	return agent_bad_response(h, e);
+}
+
+int unmanaged_daemon_status(struct fleet_host *h, struct json **out,
+                            struct err *e)
+{
+	const struct sudo_link *l = sudo_link_of(h);
+	struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	char program[200];
+	const char *const args[] = { "host", program, "status", "--json", NULL };
+	const struct agent o = { .args = args, .host_pid = 1 };
+	int rc;
+
+	if (sudo_install_bundle(h, 0, e) < 0)
+		return -1;
+	(void)snprintf(program, sizeof(program), "%s/bundles/%s/launch/lifeboat",
+	               l->home, l->digest);
+	rc = agent_run(h, &o, &output, e);
+	/* An unhealthy daemon gives a report and the exit code 1. */
+	if (rc == 0 || output.len > 0)
+		rc = json_parse_buf(out, &output, e) < 0
+		     ? agent_bad_response(h, e) : 0;
+	buf_close(&output);
+	return rc;
 }

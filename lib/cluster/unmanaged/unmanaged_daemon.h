@@ -21,5 +21,9 @@ int unmanaged_daemon_install(struct fleet_host *h,
 int unmanaged_daemon_check(struct fleet_host *h, const struct daemon_request *r,
                            const struct reporter *events,
                            uint64_t *out_cluster_id, struct err *e) MUST_USE;
+/* Get the output of `lifeboat status --json` on the host, whether or not it is
+ * healthy.  Fails with ERR_MISSING if it has no snapshot directory. */
+int unmanaged_daemon_status(struct fleet_host *h, struct json **out,
+                            struct err *e) MUST_USE;
 
 #endif

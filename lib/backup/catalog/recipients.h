@@ -1,0 +1,25 @@
+/* recipients.h - a summary of the age public keys that a backup is encrypted
+ * to, for comparing and showing them. */
+#ifndef CATALOG_RECIPIENTS_H
+#define CATALOG_RECIPIENTS_H
+
+#include "backup/archive/manifest.h"
+
+struct recipients {
+	_Bool encrypted;
+	/* Independent of the order of the keys.  0 if they are unknown, as in
+	 * the snapshots of earlier releases. */
+	uint32_t crc;
+	char label[64];                 /* the beginning of the first keys */
+};
+
+void recipients_from_manifest(struct recipients *out, const struct manifest *m,
+                              _Bool encrypted);
+/* Summarise the setting `recipients`, which may be NULL. */
+void recipients_from_list(struct recipients *out, const char *list);
+/* Return true if both are known, and are not the same. */
+_Bool recipients_differ(const struct recipients *a, const struct recipients *b);
+/* Return the label, "unknown" or "none". */
+const char *recipients_describe(const struct recipients *r);
+
+#endif

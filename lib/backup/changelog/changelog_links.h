@@ -1,0 +1,23 @@
+/* changelog_links.h - find missing and truncated files within the chains of an
+ * index, without reading the files in full. */
+#ifndef CHANGELOG_CHANGELOG_LINKS_H
+#define CHANGELOG_CHANGELOG_LINKS_H
+
+#include "backup/changelog/changelog_index.h"
+
+enum { CHANGELOG_LINKS_MAX = 32768 };
+
+/* The files that an earlier check of the same store found to reach the next
+ * one, as sorted checksums.  Start with a count of 0. */
+struct changelog_links {
+	size_t count;
+	uint32_t list[CHANGELOG_LINKS_MAX];
+};
+
+/* Split the chains wherever a file does not reach the next one, which
+ * invalidates all pointers into l->chains.  `known` may be NULL. */
+int changelog_links_check(struct changelog_index *l,
+                          struct changelog_links *known,
+                          struct err *e) MUST_USE;
+
+#endif

@@ -1,0 +1,141 @@
+/* drill_receipts.c - read and write the drill receipts of a destination. */
+#include "backup/verify/drill_receipts.h"
+
+#include <string.h>
+
+#include "util/base/str.h"
+#include "util/formats/json.h"
+
+/* The file is named like a verification record, which earlier releases leave
+ * alone. */
+#define OWNER "lifeboat-drills"
+
+#define TIME_MAX INT64_C(9000000000)    /* fits into 64 bits of nanoseconds */
+
+static int parse_one(struct drill_receipt *out, const struct json *j,
+                     struct err *e)
+{
+	const char *reason = "";
+	uint64_t crc = 0;
+
+	*out = (struct drill_receipt){ .at = 0 };
+	if (json_get_i64(j, "time", &out->at, e) < 0 ||
+	    json_get_bool(j, "ok", &out->ok, e) < 0 ||
+	    json_get_bool(j, "latest", &out->is_latest, e) < 0 ||
+	    json_opt_i64(j, "duration_ms", &out->took_ms, e) < 0 ||
+	    json_opt_u64(j, "revision", &out->revision, e) < 0 ||
+	    json_opt_u64(j, "recipients_crc", &crc, e) < 0 ||
+	    json_opt_str(j, "reason", &reason, e) < 0)
+		return -1;
+	if (out->at <= 0 || out->at > TIME_MAX || out->took_ms < 0)
+		return err_set(e, ERR_CORRUPT, "invalid time");
+	out->recipients_crc = (uint32_t)crc;
+	str_copy_upto(out->reason, sizeof(out->reason), reason,
+	              strcspn(reason, "\n"));
+	return 0;
+}
+
+/* Drills of earlier points in time must not displace the receipts that decide
+ * the health. */
+static void append(struct drill_receipts *all, const struct drill_receipt *r)
+{
+	if (all->count == DRILL_RECEIPTS_MAX) {
+		size_t i = 0;
+
+		while (&all->list[i] == drill_receipts_last(all, 0) ||
+		       &all->list[i] == drill_receipts_last(all, 1))
+			i++;
+		all->count--;
+		(void)memmove(all->list + i, all->list + i + 1,
+		              (all->count - i) * sizeof(*r));
+	}
+	all->list[all->count++] = *r;
+}
+
+int drill_receipts_parse(struct drill_receipts *out, const char *text,
+                         size_t len, struct err *e)
+{
+	const struct json *list = NULL;
+	struct drill_receipt one;
+	struct json *j = NULL;
+	int rc = json_parse(&j, text, len, BUF_MAX_TEXT, e);
+
+	out->count = 0;
+	if (rc == 0)
+		rc = json_get_list(j, "drills", &list, e);
+	for (size_t i = 0; rc == 0 && i < json_count(list); i++) {
+		rc = parse_one(&one, json_item(list, i), e);
+		if (rc == 0)
+			append(out, &one);
+	}
+	json_free(j);
+	if (rc < 0)
+		out->count = 0;
+	return rc;
+}
+
+int drill_receipts_read(struct drill_receipts *out, struct store *s,
+                        struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	int rc = store_get_sidecar(s, OWNER, &text, e);
+
+	out->count = 0;
+	if (rc == 0)
+		rc = drill_receipts_parse(out, text.len > 0 ? text.data : "",
+		                          text.len, e);
+	else if (e->kind == ERR_MISSING)
+		rc = 0;
+	buf_close(&text);
+	return rc < 0 ? err_wrap(e, "drill receipts") : 0;
+}
+
+int drill_receipts_add(struct store *s, const struct drill_receipt *r,
+                       struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct jsonout o = JSONOUT_INIT(&text, 1);
+	struct drill_receipts all;
+	int rc;
+
+	if (drill_receipts_read(&all, s, e) < 0 && e->kind != ERR_CORRUPT)
+		return -1;
+	append(&all, r);
+	jsonout_object(&o, NULL);
+	drill_receipts_print(&all, "drills", &o);
+	jsonout_end(&o);
+	rc = buf_check(&text, e);
+	/* This overwrites only earlier receipts, which are no backup data. */
+	if (rc == 0)
+		rc = store_set_sidecar(s, OWNER, &text, e);
+	buf_close(&text);
+	return rc;
+}
+
+const struct drill_receipt *drill_receipts_last(const struct drill_receipts *r,
+                                                _Bool passed)
+{
+	for (size_t i = r->count; i-- > 0; )
+		if (r->list[i].is_latest && (r->list[i].ok || !passed))
+			return &r->list[i];
+	return NULL;
+}
+
+void drill_receipts_print(const struct drill_receipts *r, const char *key,
+                          struct jsonout *o)
+{
+	jsonout_list(o, key);
+	for (const struct drill_receipt *d = r->list; d < r->list + r->count;
+	     d++) {
+		jsonout_object(o, NULL);
+		jsonout_i64(o, "time", d->at);
+		jsonout_bool(o, "ok", d->ok);
+		jsonout_bool(o, "latest", d->is_latest);
+		jsonout_i64(o, "duration_ms", d->took_ms);
+		jsonout_u64(o, "revision", d->revision);
+		jsonout_u64(o, "recipients_crc", d->recipients_crc);
+		jsonout_str(o, "reason", d->ok ? NULL : d->reason);
+		jsonout_end(o);
+	}
+	jsonout_end(o);
+}

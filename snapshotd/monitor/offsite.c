@@ -1,0 +1,193 @@
+/* offsite.c - describe what the destinations can restore. */
+#include "snapshotd/monitor/offsite.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <time.h>
+
+#include "util/base/units.h"
+
+enum { REPAIR_SHOWN_S = 24 * 3600 };
+
+const char *offsite_time(int64_t wall, char out[OFFSITE_TIME])
+{
+	time_t t = (time_t)wall;
+	struct tm tm;
+
+	if (localtime_r(&t, &tm) == NULL ||
+	    strftime(out, OFFSITE_TIME, "%Y-%m-%d %H:%M:%S %Z", &tm) == 0)
+		(void)snprintf(out, OFFSITE_TIME, "%" PRId64, wall);
+	return out;
+}
+
+static const char *age_of(int64_t wall, int64_t now, char out[UNITS_TEXT])
+{
+	return units_format_ms(now > wall ? (now - wall) * 1000 : 0, out);
+}
+
+/* ---- the summary ---- */
+
+static _Bool has_failed_drill(const struct metrics_destination *d)
+{
+	const struct drill_receipt *last =
+		drill_receipts_last(&d->inventory.drills, 0);
+
+	return last != NULL && !last->ok;
+}
+
+static const char *why_none(const struct metrics *m)
+{
+	if (m->destination_count == 0)
+		return "the backups would be lost with them, because no "
+		       "destination is configured";
+	for (size_t i = 0; i < m->destination_count; i++) {
+		const struct metrics_destination *d = &m->dests[i];
+
+		if (d->is_unknown)
+			return "a recovery might be impossible: the contents "
+			       "of a destination are unknown";
+		if (d->inventory.is_recoverable)
+			return "a recovery might be impossible: the last "
+			       "drill failed";
+	}
+	return "no destination could restore the cluster";
+}
+
+_Bool offsite_summary(const struct metrics *m, char out[OFFSITE_TEXT])
+{
+	const struct metrics_destination *best = NULL;
+	char lag[UNITS_TEXT];
+
+	for (const struct metrics_destination *d = m->dests;
+	     d < m->dests + m->destination_count; d++)
+		if (d->inventory.is_recoverable && !d->is_unknown &&
+		    !has_failed_drill(d) &&
+		    (best == NULL || d->lag_ms < best->lag_ms))
+			best = d;
+	if (best == NULL)
+		(void)snprintf(out, OFFSITE_TEXT, "if all nodes were lost now, "
+		               "%s", why_none(m));
+	else
+		(void)snprintf(out, OFFSITE_TEXT, "if all nodes were lost now, "
+		               "a restore from '%s' would lack at most the "
+		               "last %s of changes", best->name,
+		               units_format_ms(best->lag_ms, lag));
+	return best != NULL;
+}
+
+/* ---- one destination ---- */
+
+static void describe_reach(const struct inventory *v, char *out, size_t size)
+{
+	const struct recovery_points_spans *s = &v->history.spans;
+	char from[OFFSITE_TIME], until[OFFSITE_TIME], gaps[40] = "";
+
+	if (s->count == 0 ||
+	    s->list[s->count - 1].until_ms / 1000 < v->snapshot_at) {
+		(void)snprintf(out, size, "restores the snapshot of %s",
+		               offsite_time(v->snapshot_at, until));
+		return;
+	}
+	if (s->count > 1)
+		(void)snprintf(gaps, sizeof(gaps), ", with %zu gap%s",
+		               s->count - 1, s->count == 2 ? "" : "s");
+	(void)snprintf(out, size, "restores from %s until %s%s",
+	               offsite_time(s->list[0].from_ms / 1000, from),
+	               offsite_time(s->list[s->count - 1].until_ms / 1000,
+	                            until), gaps);
+}
+
+const char *offsite_describe(const struct metrics_destination *d, int64_t now,
+                             char out[OFFSITE_TEXT])
+{
+	const struct inventory *v = &d->inventory;
+	const struct drill_receipt *drill = drill_receipts_last(&v->drills, 1);
+	char reach[200], lag[UNITS_TEXT], age[UNITS_TEXT], drilled[60] = "";
+
+	if (d->checked == 0)
+		return "not checked yet";
+	if (!v->is_recoverable) {
+		(void)snprintf(out, OFFSITE_TEXT, "restores nothing: %s",
+		               v->problem);
+		return out;
+	}
+	describe_reach(v, reach, sizeof(reach));
+	if (drill != NULL)
+		(void)snprintf(drilled, sizeof(drilled), "; passed a drill %s "
+		               "ago", age_of(drill->at, now, age));
+	(void)snprintf(out, OFFSITE_TEXT, "%s; lag %s; checked %s ago%s", reach,
+	               units_format_ms(d->lag_ms, lag),
+	               age_of(d->checked, now, age), drilled);
+	return out;
+}
+
+static void warn_about_uploads(const struct metrics_destination *d, int64_t now,
+                               struct strvec *out)
+{
+	if (d->failures == 1)
+		strvec_add(out, "the last attempt failed: %s", d->error);
+	else if (d->failures > 1)
+		strvec_add(out, "the last %" PRIu64 " attempts failed: %s",
+		           d->failures, d->error);
+	if (d->changes.on && d->changes.why[0] != '\0')
+		strvec_add(out, "the change log cannot be uploaded: %s",
+		           d->changes.why);
+	if (d->repaired > 0 && now - d->repaired_at < REPAIR_SHOWN_S)
+		strvec_add(out, "missing or damaged files that were uploaded "
+		           "again: %" PRIu64 "; look for a lifecycle rule or a "
+		           "job that deletes them", d->repaired);
+	if (d->unrepaired > 0)
+		strvec_add(out, "files that are still missing or damaged: %"
+		           PRIu64 "; repeated repairs are delayed, and pinned "
+		           "or append-only copies are not replaced",
+		           d->unrepaired);
+}
+
+static void warn_about_nodes(const struct inventory *v, struct strvec *out)
+{
+	const struct inventory_node *pair[2];
+
+	for (const struct inventory_node *n = v->nodes;
+	     n < v->nodes + v->node_count; n++)
+		if (!n->is_active)
+			strvec_add(out, "it has no %sbackups from %s",
+			           n->snapshot_at != 0 || n->until_ms != 0
+			           ? "recent " : "", n->name);
+	if (inventory_nodes_disagree(v, pair))
+		strvec_add(out, "the nodes have different recipients: %s has "
+		           "%s, and %s has %s", pair[0]->name,
+		           recipients_describe(&pair[0]->recipients),
+		           pair[1]->name,
+		           recipients_describe(&pair[1]->recipients));
+}
+
+static void warn_about_drills(const struct inventory *v, struct strvec *out)
+{
+	const struct drill_receipt *last = drill_receipts_last(&v->drills, 0);
+
+	if (v->drills_error[0] != '\0')
+		strvec_add(out, "%s", v->drills_error);
+	else if (last == NULL)
+		strvec_add(out, "it has never been drilled");
+	else if (last->ok && last->recipients_crc != v->recipients.crc)
+		strvec_add(out, "it has not been drilled since the recipients "
+		           "changed");
+}
+
+void offsite_warnings(const struct metrics_destination *d, int64_t now,
+                      struct strvec *out)
+{
+	const struct inventory *v = &d->inventory;
+
+	warn_about_uploads(d, now, out);
+	if (v->other_cluster[0] != '\0')
+		strvec_add(out, "%s", v->other_cluster);
+	if (!v->is_recoverable)
+		return;
+	if (v->problem[0] != '\0')
+		strvec_add(out, "'latest' is refused: %s", v->problem);
+	warn_about_nodes(v, out);
+	if (!v->recipients.encrypted)
+		strvec_add(out, "its newest snapshot is not encrypted");
+	warn_about_drills(v, out);
+}

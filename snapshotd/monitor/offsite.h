@@ -1,0 +1,22 @@
+/* offsite.h - sentences about the destinations, for every form of the
+ * status. */
+#ifndef SNAPSHOTD_OFFSITE_H
+#define SNAPSHOTD_OFFSITE_H
+
+#include "snapshotd/monitor/metrics.h"
+
+enum { OFFSITE_TEXT = 480, OFFSITE_TIME = 48 };
+
+/* Format a Unix time with its zone, since the reader may be in another one. */
+const char *offsite_time(int64_t wall, char out[OFFSITE_TIME]);
+/* Say what the loss of all nodes would cost now.  Returns true if a destination
+ * is known to restore something. */
+_Bool offsite_summary(const struct metrics *m, char out[OFFSITE_TEXT]);
+/* Say what one destination can restore. */
+const char *offsite_describe(const struct metrics_destination *d, int64_t now,
+                             char out[OFFSITE_TEXT]);
+/* Add what needs attention in a destination, whether or not it is healthy. */
+void offsite_warnings(const struct metrics_destination *d, int64_t now,
+                      struct strvec *out);
+
+#endif

@@ -1,0 +1,46 @@
+/* upload_run.h - the state that the steps of one upload share. */
+#ifndef SNAPSHOTD_UPLOAD_RUN_H
+#define SNAPSHOTD_UPLOAD_RUN_H
+
+#include "snapshotd/work/prune_plan.h"
+#include "snapshotd/work/upload.h"
+
+struct upload {
+	const struct settings *s;
+	const struct destination *dest;
+	struct store *from, *to;
+	struct catalog local, remote;
+	struct catalog expected;        /* `remote` and what it lacks */
+	/* The copies that the destination had at the last reconciliation. */
+	struct catalog earlier;
+	_Bool may_repair, prunes;
+	struct prune_plan plan;
+	struct upload_result *out;
+};
+
+/* Open both stores, and list the snapshot directory. */
+int upload_open(struct upload *w, struct err *e) MUST_USE;
+/* Record the result in w->out, and release everything but `earlier`. */
+void upload_finish(struct upload *w, int rc, const struct err *e);
+/* Find a file by its exact name, or return NULL. */
+const struct catalog_entry *upload_find(const struct catalog *list,
+                                        const char *name);
+/* Copy a local snapshot.  It is not an error if that was deleted after the
+ * listing. */
+int upload_copy(struct upload *w, const struct catalog_entry *en,
+                struct err *e) MUST_USE;
+/* Count and log a copy that was uploaded again. */
+void upload_note_repair(const struct upload *w, const char *name,
+                        const char *reason);
+/* Once `remote` is listed, copy the missing snapshots that the destination's
+ * retention policy would keep, newest first, and the local pins.  With
+ * `prunes`, then delete the expired copies of this node's timeline. */
+int upload_synchronise(struct upload *w, struct err *e) MUST_USE;
+
+/* Check the copies that differ from their originals or have changed, and with
+ * `reads_back` also the newest one.  Damaged copies are marked, and replaced if
+ * that is allowed.  Returns 1 if `remote` is out of date, or else 0 or -1. */
+int upload_repair_run(struct upload *w, _Bool reads_back,
+                      struct err *e) MUST_USE;
+
+#endif
