@@ -6,19 +6,16 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
-#include "backup/changelog/changelog_index.h"
+#include "backup/archive/name.h"
 #include "backup/store/store_url.h"
+#include "snapshotd/capture/changelog_copy.h"
 #include "snapshotd/conf/destinations.h"
-#include "snapshotd/conf/reserve.h"
 #include "util/base/array.h"
 #include "util/base/clock.h"
-#include "util/base/log.h"
 #include "util/base/str.h"
 #include "util/files/dir_iter.h"
-#include "util/files/file.h"
 
 enum {
 	BUCKET_MS = 10000,              /* each upload is a billed request */
@@ -27,31 +24,14 @@ enum {
 	IDLE_MS = 5000,                 /* rescan the directory when idle */
 };
 
-struct file {
-	char name[STORE_NAME_MAX + 1];
-	uint64_t sent;                  /* bytes at the destination */
-	uint64_t confirmed;             /* the highest value of `sent` */
-	/* The copy has lost confirmed bytes, or cannot be extended. */
-	_Bool is_short, is_damaged;
-	/* `sent` was initialised from the destination's listing. */
-	_Bool known;
-	_Bool in_pieces;
-	_Bool done, seen;               /* fully uploaded; still exists
-	                                 * locally */
-};
-
 struct shipper {
 	const struct changelog_upload_task *task;
+	struct changelog_copy_target target;
 	const char *node;
 	int dir;
-	struct store *to;
-	struct store_list remote;        /* the last listing */
-	const char *last_remote;         /* this node's last upload, or NULL */
-	struct file *files;             /* sorted by name */
+	struct changelog_copy *files;   /* sorted by name */
 	size_t count, capacity;
-	unsigned char *bytes;           /* STORE_BYTES_MAX */
 	unsigned compares;              /* the last request that was served */
-	_Bool may_repair, has_repaired; /* since the last listing */
 	/* Of the last upload: its start, capture_state.file, and whether it had
 	 * no new revision. */
 	int64_t sent_ms;
@@ -76,21 +56,17 @@ int64_t changelog_upload_turn_ms(int64_t wall_ms, int64_t every_ms,
 
 /* ---- local files ---- */
 
-/* Both item types have the name as their first field. */
+/* The name is the first field. */
 static int by_name(const void *a, const void *b)
 {
 	return strcmp(a, b);
 }
 
-static void *find(const char *name, void *list, size_t count, size_t size)
-{
-	return count == 0 ? NULL : bsearch(name, list, count, size, by_name);
-}
-
 static int note_file(struct shipper *s, const char *name, size_t sorted,
                      struct err *e)
 {
-	struct file *f = find(name, s->files, sorted, sizeof(*f));
+	struct changelog_copy *f = sorted == 0 ? NULL
+		: bsearch(name, s->files, sorted, sizeof(*f), by_name);
 
 	if (f == NULL && !capture_is_own(s->node, name))
 		return 0;
@@ -100,7 +76,7 @@ static int note_file(struct shipper *s, const char *name, size_t sorted,
 			return err_nomem(e);
 		s->files = f;
 		f += s->count++;
-		*f = (struct file){ .sent = 0 };
+		*f = (struct changelog_copy){ .sent = 0 };
 		str_copy_upto(f->name, sizeof(f->name), name, strlen(name));
 	}
 	f->seen = 1;
@@ -129,7 +105,7 @@ static int read_dir(struct shipper *s, struct err *e)
 	return dir_iter_close(&all, rc, e);
 }
 
-/* ---- how much the destination already has ---- */
+/* ---- uploading ---- */
 
 /* The dates in the names are out of order after a clock was set back. Resending
  * the wrong file would renew its modification time and postpone its expiry. */
@@ -155,216 +131,10 @@ const char *changelog_upload_last_written(const struct store_list *remote,
 	return last != NULL ? last->name : NULL;
 }
 
-/* Check that the remote file is an upload of the local one, and not another
- * daemon's file with the same name: compare the random chain ID and the time in
- * their headers. */
-static int check_head(struct shipper *s, const struct store_item *remote,
-                      int fd, struct err *e)
-{
-	struct changelog_format_head copy;
-	struct changelog_reader_extent own;
-
-	if (changelog_index_head(s->to, remote, &copy, e) < 0 ||
-	    changelog_reader_measure(fd, &own, e) < 0)
-		return -1;
-	if (copy.chain == own.head.chain && copy.time_ms == own.head.time_ms)
-		return 0;
-	(void)err_set(e, ERR_REFUSED,
-	              "the destination has a different file with this name");
-	return err_hint(e, "give each daemon that uses this destination a "
-	                "unique 'node'");
-}
-
-/* The local file may replace uploaded bytes only if it is still intact. */
-static int check_original(int fd, uint64_t sent, struct err *e)
-{
-	struct changelog_reader_extent own;
-
-	if (changelog_reader_check(fd, &own, e) < 0)
-		return -1;
-	if (!own.damaged && own.size + own.rest >= sent)
-		return 0;
-	return err_set(e, ERR_CORRUPT, "the local file is damaged; check the "
-	               "disk");
-}
-
-static int read_progress(struct shipper *s, struct file *f, int fd,
-                         uint64_t size, struct err *e)
-{
-	const struct store_item *remote = find(f->name, s->remote.items,
-	                                       s->remote.count,
-	                                       sizeof(*remote));
-	struct err damage = ERR_INIT;   /* the copy then stays as it is */
-	struct store_item item;
-
-	f->known = 1;
-	f->sent = 0;
-	f->in_pieces = f->is_damaged = 0;
-	f->is_short = remote == NULL && f->confirmed > 0;
-	/* Segments in a directory, copied from a bucket, cannot be extended. */
-	if (remote == NULL ||
-	    (remote->in_pieces && !store_uses_segments(s->to)))
-		return 0;
-	f->sent = remote->size;
-	f->in_pieces = remote->in_pieces;
-	if (remote->size == size && !remote->in_pieces &&
-	    remote->name != s->last_remote)
-		return 0;
-	if (check_head(s, remote, fd, e) < 0) {
-		f->is_damaged = e->kind == ERR_CORRUPT;
-		return f->is_damaged ? 0 : -1;
-	}
-	if (remote->in_pieces && store_stat(s->to, f->name, &item, e) < 0)
-		return -1;
-	/* A whole object takes precedence over any segments after it. */
-	f->is_damaged = store_uses_segments(s->to) && !remote->in_pieces &&
-	                remote->size < size;
-	f->is_short = (remote->in_pieces ? item.size : f->sent) < f->confirmed;
-	if (remote->in_pieces)
-		f->sent = item.size;
-	/* The last block may not have reached the remote disk: resend it. */
-	else if (!store_uses_segments(s->to) &&
-	         check_original(fd, 0, &damage) == 0)
-		f->sent = f->sent > STORE_BYTES_MAX + CHANGELOG_FORMAT_HEAD
-		          ? f->sent - STORE_BYTES_MAX : CHANGELOG_FORMAT_HEAD;
-	return 0;
-}
-
-/* ---- uploading ---- */
-
-/* Sync the local file before uploading from it. Otherwise a power loss could
- * leave the destination with changes that the local file lacks, and the next
- * file, which resumes where the local one ends, would overlap them. */
-static int send_rest(struct shipper *s, struct file *f, int fd, uint64_t size,
-                     struct err *e)
-{
-	if (f->sent < size && fdatasync(fd) < 0)
-		return err_sys(e, "cannot sync the file");
-	while (f->sent < size) {
-		uint64_t left = size - f->sent;
-		const struct store_bytes b = {
-			.at = f->sent, .data = s->bytes,
-			.len = left < STORE_BYTES_MAX ? left : STORE_BYTES_MAX,
-		};
-
-		if (file_read_at(fd, s->bytes, b.len, b.at) != (ssize_t)b.len)
-			return err_sys(e, "cannot read the file");
-		/* This can overwrite only bytes of the same file, because
-		 * read_progress() has compared the headers. */
-		if (store_append(s->to, f->name, &b, e) < 0)
-			return -1;
-		f->sent += b.len;
-		f->in_pieces = store_uses_segments(s->to);
-		if (settings_stop != 0 && f->sent < size)
-			return err_set(e, ERR_STOPPED, "stopped by a signal");
-	}
-	return 0;
-}
-
-/* In S3, a growing file is uploaded as many small objects (segments.h).
- * Replace them with one object now that the file is complete. If that fails,
- * they remain usable. */
-static void join(struct shipper *s, const struct file *f, int fd)
-{
-	const struct destination *p = s->task->dest;
-	struct err e = ERR_INIT;
-
-	if (check_original(fd, f->sent, &e) < 0 ||
-	    store_join(s->to, f->name, fd, !p->append_only, &e) < 0)
-		log_say(LOG_WARN_LINE, "pieces-stay",
-		        LOG_TEXT("place", destination_name(p)),
-		        LOG_TEXT("file", f->name), LOG_TEXT("error", e.text),
-		        LOG_TEXT("destination", destination_name(p)));
-}
-
-/* Decide about a copy that is missing, short or damaged.  Return 1 if the file
- * is to be left as it is. */
-static int prepare_repair(struct shipper *s, struct file *f, int fd,
-                          const struct stat *st, _Bool grows, struct err *e)
-{
-	struct changelog_upload_state *state = s->task->state;
-	struct err damage = ERR_INIT;   /* verifying the log reports it */
-
-	if (!grows && !f->is_damaged && st->st_mtime < state->needed_from)
-		return 1;
-	if ((!grows && !s->may_repair) ||
-	    (f->is_damaged && (s->task->dest->append_only ||
-	                       check_original(fd, f->sent, &damage) < 0))) {
-		state->unrepaired++;
-		return 1;
-	}
-	if (!grows && !s->has_repaired)
-		throttle_note(&state->repairs, clock_monotonic_ms());
-	s->has_repaired |= !grows;
-	if (!f->is_damaged)
-		return 0;
-	/* The copy is unusable, and the local file has just been verified.  If
-	 * the credentials cannot delete it, later files must still follow. */
-	if (store_remove(s->to, f->name, e) == 0) {
-		f->sent = 0;
-		f->in_pieces = 0;
-		return 0;
-	}
-	state->unrepaired++;
-	return e->kind == ERR_REMOTE ? -1 : 1;
-}
-
-static void note_sent(const struct shipper *s, struct file *f)
-{
-	f->confirmed = f->sent;
-	if (!f->is_short && !f->is_damaged)
-		return;
-	s->task->state->repaired++;
-	log_say(LOG_WARN_LINE, "copy-repaired",
-	        LOG_TEXT("destination", destination_name(s->task->dest)),
-	        LOG_TEXT("file", f->name),
-	        LOG_TEXT("reason", f->is_damaged ? "it was damaged"
-	                 : "it was missing or incomplete"));
-	f->is_short = f->is_damaged = 0;
-}
-
-static int ship_open(struct shipper *s, struct file *f, int fd, _Bool grows,
-                     struct err *e)
-{
-	struct stat st;
-	uint64_t size;
-
-	if (fstat(fd, &st) < 0)
-		return err_sys(e, "cannot stat the file");
-	size = (uint64_t)st.st_size;
-	if (!S_ISREG(st.st_mode) || size < CHANGELOG_FORMAT_HEAD)
-		return 0;
-	if (!f->known) {
-		int rc = read_progress(s, f, fd, size, e);
-
-		if (rc == 0 && (f->is_short || f->is_damaged))
-			rc = prepare_repair(s, f, fd, &st, grows, e);
-		f->done = rc == 1;
-		if (rc != 0)
-			return rc < 0 ? -1 : 0;
-	}
-	if (size > f->sent &&
-	    reserve_check_copy(s->task->settings, s->to, size - f->sent, e) < 0)
-		return -1;
-	if (!grows && f->sent == 0) {
-		if (store_put(s->to, f->name, fd, e) < 0)
-			return -1;
-		f->sent = size;
-	} else if (send_rest(s, f, fd, size, e) < 0) {
-		return -1;
-	}
-	note_sent(s, f);
-	if (grows || (f->in_pieces && settings_stop != 0))
-		return 0;
-	if (f->in_pieces)
-		join(s, f, fd);
-	f->done = 1;
-	return 0;
-}
-
 /* Upload the new part of one file. It is not an error if the file was just
  * pruned. */
-static int ship(struct shipper *s, struct file *f, _Bool grows, struct err *e)
+static int ship(struct shipper *s, struct changelog_copy *f, _Bool grows,
+                struct err *e)
 {
 	int rc, fd = openat(s->dir, f->name, O_RDONLY | O_NOFOLLOW |
 	                    O_NONBLOCK | O_CLOEXEC);
@@ -372,7 +142,7 @@ static int ship(struct shipper *s, struct file *f, _Bool grows, struct err *e)
 	if (fd < 0)
 		return errno == ENOENT || errno == ELOOP ? 0
 		       : err_sys(e, "cannot open '%s'", f->name);
-	rc = ship_open(s, f, fd, grows, e);
+	rc = changelog_copy_update(&s->target, f, fd, grows, e);
 	(void)close(fd);
 	return rc < 0 ? err_wrap(e, "'%s'", f->name) : 0;
 }
@@ -383,7 +153,7 @@ static int ship_all(struct shipper *s, struct err *e)
 	struct changelog_upload_state *state = s->task->state;
 	const int64_t safe_ms = from->safe_ms, until_ms = from->until_ms;
 	const uint64_t revision = from->revision;
-	_Bool is_complete = 1;
+	_Bool is_complete = 1, has_growing = 0;
 	uint64_t growing;
 
 	s->sent_ms = clock_monotonic_ms();
@@ -395,18 +165,20 @@ static int ship_all(struct shipper *s, struct err *e)
 	 * still grow. */
 	growing = from->file;
 	for (size_t i = 0; i < s->count; i++) {
-		struct file *f = &s->files[i];
+		struct changelog_copy *f = &s->files[i];
 		_Bool grows = growing == 0 ? i + 1 == s->count || f->sent > 0
 		              : capture_mark(f->name) == growing;
 
 		if (!f->done && ship(s, f, grows, e) < 0)
 			return -1;
 		is_complete &= !grows || !f->is_damaged;
+		has_growing |= grows;
 	}
 	s->was_idle = revision == state->revision;
 	s->sent_file = growing;
 	state->good_ms = clock_monotonic_ms();
-	if (!is_complete)
+	/* The file that is being written may have been deleted. */
+	if (!is_complete || (growing != 0 && !has_growing))
 		return 0;
 	state->safe_ms = safe_ms;
 	state->until_ms = until_ms;
@@ -443,9 +215,9 @@ static _Bool skips_idle(const struct shipper *s)
 	struct changelog_upload_state *state = s->task->state;
 	const int64_t safe_ms = from->safe_ms;
 
-	if (s->task->dest->changes_ms != 0 || !store_uses_segments(s->to) ||
-	    !s->was_idle || from->revision != state->revision ||
-	    from->file != s->sent_file ||
+	if (s->task->dest->changes_ms != 0 ||
+	    !store_uses_segments(s->target.to) || !s->was_idle ||
+	    from->revision != state->revision || from->file != s->sent_file ||
 	    clock_monotonic_ms() - s->sent_ms >= IDLE_BUCKET_MS - BUCKET_MS / 2)
 		return 0;
 	state->safe_ms = safe_ms;
@@ -457,23 +229,24 @@ static _Bool skips_idle(const struct shipper *s)
  * shutdown. */
 static int compare(struct shipper *s, struct err *e)
 {
-	const struct changelog_upload_task *t = s->task;
+	const struct changelog_upload_task *task = s->task;
+	struct changelog_copy_target *t = &s->target;
 
-	s->compares = t->state->compares;
-	s->may_repair = throttle_wait_ms(&t->state->repairs,
-	                                 t->settings->reconcile_ms,
+	s->compares = task->state->compares;
+	t->may_repair = throttle_wait_ms(&task->state->repairs,
+	                                 task->settings->reconcile_ms,
 	                                 clock_monotonic_ms()) == 0;
-	s->has_repaired = s->was_idle = 0;
-	s->last_remote = NULL;
-	t->state->unrepaired = 0;
+	t->has_repaired = s->was_idle = 0;
+	t->last_remote = NULL;
+	task->state->unrepaired = 0;
 	for (size_t i = 0; i < s->count; i++)
 		s->files[i].known = s->files[i].done = 0;
-	store_list_clear(&s->remote);
-	store_close(s->to);
-	s->to = NULL;
-	if (destinations_open(&s->to, t->settings, t->dest, NULL, e) < 0)
+	store_list_clear(&t->remote);
+	store_close(t->to);
+	t->to = NULL;
+	if (destinations_open(&t->to, task->settings, task->dest, NULL, e) < 0)
 		return -1;
-	return store_list(s->to, &s->remote, e);
+	return store_list(t->to, &t->remote, e);
 }
 
 static int run_round(struct shipper *s, _Bool is_last, struct err *e)
@@ -493,15 +266,16 @@ static int open_all(struct shipper *s, struct err *e)
 {
 	const char *dir = s->task->settings->dir;
 
-	s->bytes = malloc(STORE_BYTES_MAX);
-	if (s->bytes == NULL)
+	s->target.bytes = malloc(STORE_BYTES_MAX);
+	if (s->target.bytes == NULL)
 		return err_nomem(e);
 	s->dir = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (s->dir < 0)
 		return err_sys(e, "cannot open directory '%s'", dir);
 	if (compare(s, e) < 0)
 		return -1;
-	s->last_remote = changelog_upload_last_written(&s->remote, s->node);
+	s->target.last_remote =
+		changelog_upload_last_written(&s->target.remote, s->node);
 	return 0;
 }
 
@@ -511,7 +285,7 @@ void changelog_upload_run(const struct changelog_upload_task *task,
 	char node[256];
 	struct shipper s = {
 		.task = task, .node = settings_node(task->settings, node),
-		.dir = -1, .remote = STORE_LIST_INIT,
+		.dir = -1, .target.task = task,
 	};
 	int rc = open_all(&s, &out->err);
 
@@ -524,10 +298,10 @@ void changelog_upload_run(const struct changelog_upload_task *task,
 		if (rc == 0)
 			wait_for_more(&s, begun);
 	}
-	store_list_clear(&s.remote);
-	store_close(s.to);
+	store_list_clear(&s.target.remote);
+	store_close(s.target.to);
 	if (s.dir >= 0)
 		(void)close(s.dir);
 	free(s.files);
-	free(s.bytes);
+	free(s.target.bytes);
 }

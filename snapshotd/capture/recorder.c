@@ -1,7 +1,10 @@
 /* recorder.c - write watch events to the change log in timed sections. */
 #include "snapshotd/capture/recorder.h"
 
+#include <errno.h>
 #include <inttypes.h>
+#include <stdio.h>
+#include <sys/stat.h>
 
 #include "snapshotd/capture/timeline_follow.h"
 #include "snapshotd/work/changelog_retention.h"
@@ -91,6 +94,23 @@ static _Bool is_late(const struct recorder *r)
 	       r->last_ms - r->complete_ms > LATE_MS;
 }
 
+/* Writing to a deleted file would succeed, and protect nothing. */
+static int check_file(const struct recorder *r, struct err *e)
+{
+	char path[PATH_MAX];
+	struct stat st;
+
+	(void)snprintf(path, sizeof(path), "%s/%s", r->task->settings->dir,
+	               changelog_writer_name(r->out));
+	if (stat(path, &st) < 0)
+		return errno == ENOENT
+		       ? err_set(e, ERR_MISSING, "'%.300s' was deleted", path)
+		       : err_sys(e, "cannot access '%.300s'", path);
+	if ((uint64_t)st.st_size < changelog_writer_size(r->out))
+		return err_set(e, ERR_MISSING, "'%.300s' was truncated", path);
+	return 0;
+}
+
 /* Write the pending changes as a section. Readers assume that the log has every
  * change up to a section's timestamp. So use the last time at which etcd
  * confirmed that, and not the current time: a member that has stopped
@@ -102,6 +122,7 @@ static int write_section(struct recorder *r, struct err *e)
 	                                        : r->complete_ms;
 
 	if ((r->last > state->revision && recorder_check_space(r, e) < 0) ||
+	    check_file(r, e) < 0 ||
 	    timeline_follow_check(r->task->settings->dir, r->o.timeline,
 	                          e) < 0 ||
 	    (is_late(r) &&

@@ -11,6 +11,7 @@
 
 #include "db/etcd/etcd_endpoints.h"
 #include "db/etcd/etcd_maintenance.h"
+#include "snapshotd/cmd/check_destinations.h"
 #include "snapshotd/cmd/commands.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/conf/discovery.h"
@@ -356,8 +357,8 @@ static void warn_about_config(const struct settings *s, struct strvec *out)
 
 /* Request the status of each member. etcd may be down temporarily, so an
  * unreachable member is only a warning. */
-static int probe_etcd(const struct settings *s, struct strvec *out,
-                      struct err *e)
+static int probe_etcd(const struct settings *s, uint64_t *out_cluster_id,
+                      struct strvec *out, struct err *e)
 {
 	struct etcd_maintenance_status_result status[ETCD_CLIENT_ENDPOINTS_MAX];
 	struct etcd_client *c = settings_connect(s, e);
@@ -369,86 +370,38 @@ static int probe_etcd(const struct settings *s, struct strvec *out,
 		strvec_add(out, "endpoints: not set, using %s",
 		           s->etcd.endpoints);
 	etcd_maintenance_status_all(c, status);
-	for (size_t i = 0; i < etcd_client_count(c); i++)
-		if (status[i].rc < 0)
+	for (size_t i = 0; i < etcd_client_count(c); i++) {
+		if (status[i].rc < 0) {
 			strvec_add(out, "%s", status[i].err.text);
-		else if (status[i].status.db_size > db_bytes)
+			continue;
+		}
+		*out_cluster_id = status[i].status.cluster_id;
+		if (status[i].status.db_size > db_bytes)
 			db_bytes = status[i].status.db_size;
+	}
 	reserve_warn(s, db_bytes, out);
 	etcd_client_free(c);
 	return 0;
 }
 
-/* A destination may be unreachable or unmounted for a while, and credentials
- * may be set only in the service's environment: those are warnings.  Denied
- * access is an error.  Return 1 if the destination could not be checked. */
-static int check_destination(const struct destination *p,
-                             struct strvec *warnings, struct err *e)
+static void print_text(const char *schedule, const char *next,
+                       const struct check_destinations_result *r)
 {
-	struct err warning = ERR_INIT;
-	struct store *store = NULL;
-	int rc = destination_open(&store, p, NULL, &settings_stop, e);
-	_Bool denied = rc < 0 && (e->kind == ERR_REFUSED || e->sys == EACCES ||
-	                          e->sys == ENOTDIR);
-
-	if (rc == 0) {
-		rc = store_check_access(store, !p->append_only, &warning, e);
-		denied = rc < 0 && e->kind != ERR_REMOTE;
-	}
-	store_close(store);
-	if (rc < 0 && e->kind == ERR_STOPPED)
-		return -1;
-	if (denied) {
-		e->kind = ERR_USAGE;
-		return err_wrap(e, "cannot copy to destination '%s'",
-		                destination_name(p));
-	}
-	if (rc < 0)
-		strvec_add(warnings, "destination '%s' was not checked: %s",
-		           destination_name(p), e->text);
-	else if (warning.kind != ERR_NONE)
-		strvec_add(warnings, "destination '%s': %s",
-		           destination_name(p), warning.text);
-	return rc < 0;
-}
-
-/* Return the number of destinations that could not be checked.  Report every
- * failing destination; the last one is returned in `e`. */
-static int check_destinations(const struct settings *s, struct strvec *warnings,
-                              struct err *e)
-{
-	int unchecked = 0;
-	_Bool failed = 0;
-
-	for (size_t i = 0; i < s->dests.count && settings_stop == 0; i++) {
-		struct err why = ERR_INIT;
-		int rc = check_destination(destinations_at(s, i), warnings,
-		                           &why);
-
-		if (rc >= 0) {
-			unchecked += rc;
-			continue;
-		}
-		if (failed)
-			(void)cli_fail(e);
-		*e = why;
-		failed = 1;
-	}
-	return failed ? -1 : unchecked;
-}
-
-static void print_text(const char *schedule, const char *next, int unchecked)
-{
-	if (unchecked > 0)
+	if (r->unavailable > 0)
 		(void)printf("%d destination%s missing or unreachable, and "
-		             "copies will fail until that is fixed", unchecked,
-		             unchecked == 1 ? " is" : "s are");
+		             "copies will fail until that is fixed",
+		             r->unavailable,
+		             r->unavailable == 1 ? " is" : "s are");
+	else if (r->shared > 0)
+		(void)printf("%d destination%s backups of another cluster",
+		             r->shared, r->shared == 1 ? " has" : "s have");
 	else
 		(void)printf("the configuration is valid");
 	(void)printf("; snapshots run %s, the next at %s\n", schedule, next);
 }
 
-static void print_json(const char *schedule, const char *next, int unchecked,
+static void print_json(const char *schedule, const char *next,
+                       const struct check_destinations_result *r,
                        const struct strvec *warnings)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
@@ -458,7 +411,8 @@ static void print_json(const char *schedule, const char *next, int unchecked,
 	jsonout_bool(&o, "ok", 1);
 	jsonout_str(&o, "schedule", schedule);
 	jsonout_str(&o, "next", next);
-	jsonout_i64(&o, "unavailableDestinations", unchecked);
+	jsonout_i64(&o, "unavailableDestinations", r->unavailable);
+	jsonout_i64(&o, "sharedDestinations", r->shared);
 	json_strvec_put(&o, "warnings", warnings);
 	jsonout_end(&o);
 	if (text.data != NULL)
@@ -478,7 +432,8 @@ static int report(const struct settings *s, struct strvec *warnings,
 	struct schedule schedule;
 	struct schedule_plan next;
 	char at[CLOCK_TEXT];
-	int unchecked;
+	struct check_destinations_result dests;
+	uint64_t cluster_id = 0;
 
 	if (settings_schedule(s, &schedule, e) < 0 ||
 	    schedule_next(&schedule, &state, &next, e) < 0)
@@ -486,17 +441,17 @@ static int report(const struct settings *s, struct strvec *warnings,
 	warn_about_dir(s, warnings);
 	warn_about_config(s, warnings);
 	destinations_warn(s, s->dests.list, s->dests.count, warnings);
-	unchecked = check_destinations(s, warnings, e);
-	if (unchecked < 0 || probe_etcd(s, warnings, e) < 0 ||
+	if (probe_etcd(s, &cluster_id, warnings, e) < 0 ||
+	    check_destinations_run(s, cluster_id, warnings, &dests, e) < 0 ||
 	    strvec_check(warnings, e) < 0)
 		return -1;
 	schedule_print(&schedule, &when);
 	clock_format_utc(next.at * CLOCK_NS, at);
 	buf_puts(&when, "");
 	if (s->json)
-		print_json(when.data, at, unchecked, warnings);
+		print_json(when.data, at, &dests, warnings);
 	else
-		print_text(when.data, at, unchecked);
+		print_text(when.data, at, &dests);
 	(void)fflush(stdout);
 	for (size_t i = 0; !s->json && i < warnings->count; i++)
 		warnx("warning: %s", warnings->list[i]);

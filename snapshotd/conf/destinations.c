@@ -200,8 +200,7 @@ static int check_mount(const struct settings *s, const char *path,
 	if (is_on_device_of(&dir, "/") || is_on_device_of(&dir, s->dir)) {
 		if (access(record, F_OK) < 0)
 			return 0;
-		(void)err_set(e, ERR_REMOTE, "'%.150s' is no longer mounted",
-		              path);
+		(void)err_set(e, ERR_REMOTE, "'%.150s' is not mounted", path);
 		return err_hint(e, "mount it, or delete '%.200s' to copy to "
 		                "this host's disk", record);
 	}

@@ -49,8 +49,7 @@ struct daemon {
 	int signals;                    /* signalfd */
 
 	struct {
-		int64_t read_ms;        /* when it was last read */
-		/* The last revision in the change log at that time. */
+		/* The last revision in the change log when it was read. */
 		uint64_t logged;
 		/* Of the newest verified snapshot, or zeros. */
 		uint64_t cluster_id, revision;
@@ -90,7 +89,8 @@ struct daemon {
 		_Bool requested;        /* by SIGUSR1 */
 		_Bool files_changed;    /* requested by TASK_NODE_FILES */
 		_Bool withheld;         /* requested by TASK_UPLOAD */
-		/* When the newest snapshot was found lost, or 0. */
+		/* When the newest snapshot or the current recovery window was
+		 * found lost, or 0. */
 		int64_t lost_ms;
 		_Bool is_needed;        /* to complete a destination */
 		struct throttle replacements;   /* for these two reasons */

@@ -32,8 +32,8 @@ void destination_state_begin(struct daemon *d, size_t i)
 static _Bool continues_log(const struct daemon *d, size_t i)
 {
 	const struct inventory *v = &d->metrics.dests[i].inventory;
-	const struct inventory_node *own = inventory_nodes_find(v,
-	                                                        d->metrics.node);
+	const struct inventory_node *own =
+		inventory_nodes_find(v, d->metrics.node);
 	const struct daemon_upload *u = &d->uploads[i];
 
 	return has_log(d, i) && v->is_recoverable && own != NULL &&
@@ -44,14 +44,18 @@ static _Bool continues_log(const struct daemon *d, size_t i)
 
 static void take_turns(struct daemon *d, size_t i)
 {
+	struct schedule *schedule = &d->snapshot.schedule;
 	unsigned turn;
 	const unsigned nodes = inventory_nodes_turn(
 		&d->metrics.dests[i].inventory, d->metrics.node, &turn);
 
 	d->shared->ship[i].turn = turn;
 	d->shared->ship[i].nodes = nodes;
-	if (i == 0 && nodes > 1 && !d->settings->has_jitter)
-		schedule_take_turn(&d->snapshot.schedule, turn, nodes, TURNS_S);
+	if (i > 0 || nodes == 1 || d->settings->has_jitter)
+		return;
+	/* A cron expression names the time that the user wants. */
+	schedule_take_turn(schedule, turn, nodes, schedule->interval_s > 0
+	                   ? TURNS_S : schedule->spread_s);
 }
 
 static void log_changes(const struct metrics_destination *m,

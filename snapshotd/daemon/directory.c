@@ -14,7 +14,7 @@
 #include "util/base/crc32c.h"
 #include "util/base/str.h"
 
-enum { DATA_LOSS_POLL_MS = 1000, WATCH_MS = 2000 };
+enum { WATCH_MS = 2000 };
 
 /* Summarise what other programs may change.  Change logs grow, and hidden files
  * come and go, without any effect on the status.  Returns 0 on failure. */
@@ -51,10 +51,10 @@ static void note_newest(struct daemon *d, const struct catalog *list)
 	const struct catalog_entry *own = node_backup_newest(list,
 	                                                     d->metrics.node);
 	const struct catalog_entry *newest =
-		catalog_newest(list, DIRECTORY_INTACT, NULL);
+		catalog_newest(list, CATALOG_INTACT, NULL);
 
 	if (d->dir.newest[0] != '\0' &&
-	    (was == NULL || (1U << was->verdict & DIRECTORY_INTACT) == 0))
+	    (was == NULL || (1U << was->verdict & CATALOG_INTACT) == 0))
 		d->snapshot.lost_ms = clock_monotonic_ms();
 	(void)snprintf(d->dir.newest, sizeof(d->dir.newest), "%s",
 	               newest != NULL ? newest->name : "");
@@ -70,7 +70,8 @@ int directory_read(struct daemon *d, struct err *e)
 	struct repository repo = REPOSITORY_INIT;
 	struct err why = ERR_INIT;
 	const struct catalog_entry *newest;
-	_Bool was_lost = d->metrics.data_loss[0] != '\0';
+	const _Bool was_lost = d->metrics.data_loss[0] != '\0';
+	const _Bool was_current = d->metrics.history.spans.is_current;
 
 	d->dir.checksum = read_checksum(d->settings->dir);
 	d->metrics.dir_error[0] = '\0';
@@ -80,12 +81,13 @@ int directory_read(struct daemon *d, struct err *e)
 		d->dir.checksum = 0;
 		return -1;
 	}
-	d->dir.read_ms = clock_monotonic_ms();
 	d->dir.logged = d->shared->capture.revision;
 	metrics_update_dir(&d->metrics, &repo.list);
 	if (metrics_update_windows(&d->metrics, repo.store, &repo.list,
 	                           &d->shared->links, &why) < 0)
 		task_log_error(NULL, LOG_WARN_LINE, "changes-unreadable", &why);
+	if (was_current && !d->metrics.history.spans.is_current)
+		d->snapshot.lost_ms = clock_monotonic_ms();
 	if (!was_lost && d->metrics.data_loss[0] != '\0')
 		log_say(LOG_ERROR_LINE, "data-lost",
 		        LOG_TEXT("error", d->metrics.data_loss));
@@ -110,10 +112,6 @@ void directory_reread(struct daemon *d)
 
 void directory_refresh(struct daemon *d)
 {
-	/* `save --accept-reset` runs in another process and ends the alarm. */
-	if (d->metrics.data_loss[0] != '\0' &&
-	    clock_monotonic_ms() - d->dir.read_ms >= DATA_LOSS_POLL_MS)
-		directory_reread(d);
 	/* A snapshot opens a recovery window only once the change log has
 	 * reached its revision, which can be after the snapshot is complete. */
 	if (d->dir.logged < d->dir.revision &&
@@ -178,16 +176,14 @@ void directory_prune(struct daemon *d)
 
 void directory_update(struct daemon *d, _Bool verified, _Bool changed)
 {
-	struct err e = ERR_INIT;
-
-	/* Old snapshots are deleted only after a new one is verified. */
-	if (verified && prune(d, &e) < 0)
-		task_log_error(NULL, LOG_WARN_LINE, "prune-failed", &e);
+	if (!verified)
+		directory_reread(d);
+	/* Old snapshots are deleted only after a new one is verified, or is
+	 * intact and waits for a deferred comparison. */
+	if (verified || (changed && d->metrics.deferred_at != 0))
+		directory_prune(d);
 	if (verified)
 		task_wake(d, TASK_VERIFY_LOG);
 	if (changed)
 		task_wake(d, TASK_UPLOAD);
-	directory_reread(d);
-	if (!verified && changed && d->metrics.deferred_at != 0)
-		directory_prune(d);
 }

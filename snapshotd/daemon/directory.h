@@ -4,15 +4,11 @@
 
 #include "snapshotd/daemon/daemon.h"
 
-/* The verdicts of intact snapshots, for catalog_newest(). */
-#define DIRECTORY_INTACT \
-	(CATALOG_VERIFIED | 1U << VERDICT_UNPROVEN | 1U << VERDICT_DIVERGED)
-
 /* List the directory, and update the metrics and the schedule from it. */
 int directory_read(struct daemon *d, struct err *e) MUST_USE;
 /* Like directory_read(), but log the error. */
 void directory_reread(struct daemon *d);
-/* Reread the directory if another process may have changed the status. */
+/* Reread the directory once the change log has reached the newest snapshot. */
 void directory_refresh(struct daemon *d);
 /* Reread the directory if its listing has changed.  Returns the time until this
  * should be called again. */

@@ -42,7 +42,7 @@ int maintenance_window_init(struct maintenance_window *w,
 
 int64_t maintenance_window_gap_s(const struct maintenance_window *w)
 {
-	struct err ignored = ERR_INIT;  /* there is no next window then */
+	struct err ignored = ERR_INIT;  /* the limit is then not extended */
 	int64_t gap_s;
 
 	if (w->next == 0 ||

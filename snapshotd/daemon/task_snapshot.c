@@ -109,7 +109,7 @@ static _Bool needs_new_keys(const struct daemon *d)
 }
 
 /* Return why a snapshot is needed outside the schedule, or NULL.  A loss is
- * tolerated while an earlier snapshot is recent enough. */
+ * tolerated while an earlier, recent snapshot leads to the current state. */
 static const char *why_needed(const struct daemon *d)
 {
 	if (needs_new_keys(d))
@@ -118,6 +118,11 @@ static const char *why_needed(const struct daemon *d)
 	    d->snapshot.state.now.wall - d->dir.newest_at >
 	    d->metrics.max_age_s)
 		return "the snapshot directory has no recent usable snapshot";
+	/* A new chain gets its own snapshot, from until_base_due(). */
+	if (d->snapshot.lost_ms != 0 && d->settings->changes_ms != 0 &&
+	    !d->metrics.history.spans.is_current &&
+	    d->shared->capture.chains == d->snapshot.chains)
+		return "the snapshot directory lacks a part of the change log";
 	return d->snapshot.is_needed
 	       ? "a destination cannot restore the current state" : NULL;
 }

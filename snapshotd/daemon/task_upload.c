@@ -34,15 +34,15 @@ static int64_t lesser(int64_t a, int64_t b)
 static void configure(struct daemon *d)
 {
 	const struct settings *s = d->settings;
+	const int64_t read_back_ms = clock_monotonic_ms() +
+		lesser(s->reconcile_ms, s->read_back_ms);
 	struct metrics *m = &d->metrics;
 
 	for (size_t i = 0; i < m->destination_count; i++) {
 		m->dests[i].is_unknown = 1;
 		m->dests[i].unknown_until_s = m->configured.mono + m->grace_s;
-		d->uploads[i] = (struct daemon_upload){
-			.read_back_ms = clock_monotonic_ms() +
-			                lesser(s->reconcile_ms, s->read_back_ms),
-		};
+		d->uploads[i] =
+			(struct daemon_upload){ .read_back_ms = read_back_ms };
 		reconcile_forget(&d->shared->reconcile[i]);
 	}
 	d->snapshot.is_needed = 0;
@@ -69,7 +69,7 @@ static int64_t until_due(struct task *t)
 	                                 now_ms) == 0;
 	u->reads_back = d->settings->read_back_ms != 0 &&
 	                now_ms >= u->read_back_ms;
-	/* The recovery window is no longer the one that was found. */
+	/* A repair or a new chain changes the recovery window. */
 	if (t->failures == 0 &&
 	    (u->logs_repaired != d->shared->ship[t->index].repaired ||
 	     u->chains != d->shared->capture.chains))

@@ -69,7 +69,7 @@ static void run(const struct task *t, union task_result *result)
 	history = catalog_history(&repo.list);
 	(void)err_set(e, ERR_MISSING, "no intact snapshot found");
 	while (!result->usage.ok && settings_stop == 0 &&
-	       (en = catalog_newest(&repo.list, DIRECTORY_INTACT,
+	       (en = catalog_newest(&repo.list, CATALOG_INTACT,
 	                            en)) != NULL) {
 		if (en->history != history)
 			continue;

@@ -113,6 +113,13 @@ static _Bool has_former_keys(const struct metrics *m,
 	       recipients_differ(&own->recipients, &m->recipients);
 }
 
+static _Bool awaits_first_copy(const struct metrics *m,
+                               const struct metrics_destination *d)
+{
+	return d->awaits_snapshot &&
+	       since(&m->configured, &m->now) <= m->grace_s;
+}
+
 _Bool health_log_is_late(const struct metrics_changelog *c)
 {
 	return c->on && c->at_risk_ms >= CHANGES_MS;
@@ -149,8 +156,10 @@ void health_evaluate_destination(const struct metrics *m,
 	*out = (struct health){ .ok = 1 };
 	if (d->is_unknown && m->now.mono >= d->unknown_until_s)
 		fail(out, "destination '%s' cannot be read: %s", d->name,
-		     d->error[0] != '\0' ? d->error : "it does not respond");
-	else if (d->checked != 0 && !v->is_recoverable && !d->awaits_snapshot)
+		     d->error[0] != '\0' ? d->error : "its first check has "
+		     "not finished");
+	else if (d->checked != 0 && !v->is_recoverable &&
+	         !awaits_first_copy(m, d))
 		fail(out, "destination '%s' can restore nothing: %.240s",
 		     d->name, d->error[0] != '\0' ? d->error : v->problem);
 	else
@@ -205,7 +214,7 @@ void health_evaluate(const struct metrics *m, struct health *out)
 		     "lacks %s", m->missing_files);
 	if (m->dir_error[0] != '\0')
 		fail(out, "%s", m->dir_error);
-	if (m->unreachable[0] != '\0')
+	if (out->ok && m->unreachable[0] != '\0')
 		fail(out, "the daemon is unreachable: %s", m->unreachable);
 	if (metrics_data_loss(m) != NULL)
 		fail(out, "%s", metrics_data_loss(m));

@@ -2,15 +2,11 @@
  * it. */
 #include "snapshotd/work/inventory.h"
 
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "backup/catalog/timeline_lineage.h"
 #include "backup/changelog/recovery_path.h"
 #include "util/base/str.h"
-
-#define INTACT (CATALOG_VERIFIED | 1U << VERDICT_UNPROVEN)
 
 static void describe(char out[INVENTORY_TEXT], const struct err *why)
 {
@@ -25,13 +21,13 @@ static _Bool is_related(const struct timelines *t,
                         const struct timelines_one *one,
                         const struct timelines_one *other)
 {
-	char text[INVENTORY_TEXT];
+	char text[OTHER_CLUSTER_TEXT];
 
 	if (other == one || other == NULL)
 		return other == one;
 	return timeline_lineage_has_successor(t, other) &&
 	       (other->cluster_id == one->cluster_id ||
-	        !inventory_find_other(t, one, text));
+	        !other_cluster_find(t, one, text));
 }
 
 /* With `one`, the files of other clusters are left out. */
@@ -87,28 +83,6 @@ static void note_windows(struct recovery_points_spans *out,
 			path->base->taken * 1000, path->point.time_ms });
 }
 
-/* ---- other clusters ---- */
-
-_Bool inventory_find_other(const struct timelines *t,
-                           const struct timelines_one *one,
-                           char out[INVENTORY_TEXT])
-{
-	for (size_t i = t->count; i-- > 0; ) {
-		const struct timelines_one *other = t->list[i];
-
-		if (other->newest == NULL ||
-		    !timeline_lineage_is_foreign(t, one, other))
-			continue;
-		(void)snprintf(out, INVENTORY_TEXT, "it also has backups of "
-		               "another cluster (ID %" PRIx64 ", node %.64s), "
-		               "so 'latest' is ambiguous; give each cluster "
-		               "its own prefix", other->cluster_id,
-		               other->newest->node);
-		return 1;
-	}
-	return 0;
-}
-
 /* ---- the newest state ---- */
 
 /* Return the name of a file on the timeline of `own`, or NULL. */
@@ -130,7 +104,7 @@ static void note_path(struct inventory *out, const struct recovery_points *m,
                       const struct recovery_path *path)
 {
 	const struct catalog_entry *newest = catalog_newest_on(
-		m->snapshots, &m->timelines, path->timeline, INTACT);
+		m->snapshots, &m->timelines, path->timeline, CATALOG_USABLE);
 
 	if (newest == NULL)
 		newest = path->base;
@@ -174,8 +148,8 @@ static void plan(struct inventory *out, struct recovery_points *m,
 	note_marks(&out->history, m, path.timeline);
 	if (path.timeline != NULL) {
 		inventory_nodes_read(out, m, path.timeline, o);
-		(void)inventory_find_other(&m->timelines, path.timeline,
-		                           out->other_cluster);
+		(void)other_cluster_find(&m->timelines, path.timeline,
+		                         out->other_cluster);
 	}
 	recovery_path_clear(&path);
 }

@@ -9,6 +9,7 @@
 #include "backup/changelog/changelog_links.h"
 #include "backup/changelog/recovery_points.h"
 #include "backup/verify/drill_receipts.h"
+#include "snapshotd/work/other_cluster.h"
 
 enum {
 	INVENTORY_NODES = 16, INVENTORY_MARKS = 300, INVENTORY_TIMELINES = 8,
@@ -53,7 +54,7 @@ struct inventory {
 	struct inventory_history history;
 	struct inventory_node nodes[INVENTORY_NODES];   /* sorted by name */
 	size_t node_count;
-	char other_cluster[INVENTORY_TEXT];             /* "": there is none */
+	char other_cluster[OTHER_CLUSTER_TEXT];         /* "": there is none */
 	struct drill_receipts drills;
 	char drills_error[INVENTORY_TEXT];      /* why they are unknown */
 };
@@ -74,11 +75,6 @@ int inventory_read(struct inventory *out, struct store *store,
 /* Fill in the history of the newest cluster, for the snapshot directory. */
 void inventory_local_history(struct inventory_history *out,
                              const struct recovery_points *m);
-/* Describe a cluster other than that of `one` and return true, if there is
- * one. */
-_Bool inventory_find_other(const struct timelines *t,
-                           const struct timelines_one *one,
-                           char out[INVENTORY_TEXT]);
 
 /* ---- inventory_nodes.c ---- */
 

@@ -190,11 +190,10 @@ int node_backup_collect(const struct settings *s, struct memtar *out,
 const struct catalog_entry *node_backup_newest(const struct catalog *list,
                                                const char *node)
 {
-	const unsigned intact = CATALOG_VERIFIED | 1U << VERDICT_UNPROVEN;
 	const struct catalog_entry *en = NULL;
 
 	do
-		en = catalog_newest(list, intact, en);
+		en = catalog_newest(list, CATALOG_USABLE, en);
 	while (en != NULL &&
 	       strncmp(en->node, node, sizeof(en->node) - 1) != 0);
 	return en;

@@ -7,8 +7,6 @@
 
 #include "snapshotd/work/upload_run.h"
 
-#define INTACT (CATALOG_VERIFIED | 1U << VERDICT_UNPROVEN)
-
 void reconcile_forget(struct reconcile_memory *m)
 {
 	m->count = m->links.count = 0;
@@ -88,6 +86,7 @@ static int update(struct upload *w, _Bool reads_back, struct err *e)
 	struct err failure = ERR_INIT;
 	const int rc = upload_repair_run(w, reads_back, &failure);
 
+	w->is_compared = rc >= 0;
 	if ((rc != 0 && list(w, &w->remote, e) < 0) ||
 	    upload_synchronise(w, e) < 0)
 		return -1;
@@ -102,13 +101,13 @@ static int take_inventory(const struct reconcile_task *t, struct upload *w,
 {
 	struct inventory_options o = t->inventory;
 
-	o.own = catalog_newest(&w->local, INTACT, NULL);
+	o.own = catalog_newest(&w->local, CATALOG_USABLE, NULL);
 	o.links = &t->memory->links;
 	out->had_snapshot = o.own != NULL;
 	if (list(w, &w->remote, e) < 0)
 		return -1;
 	/* A copy that could not be compared must be tried again. */
-	if (out->upload.ok)
+	if (w->is_compared)
 		remember(w, t->memory);
 	if (inventory_read(&t->memory->inventory, w->to, &w->remote, &o, e) < 0)
 		return -1;
@@ -133,7 +132,6 @@ void reconcile_run(const struct reconcile_task *task,
 		rc = list(&w, task->prunes ? &none : &w.earlier, &e);
 	if (rc == 0) {
 		rc = update(&w, task->reads_back, &e);
-		out->upload.ok = rc == 0;
 		if (take_inventory(task, &w, out, &why) < 0 && rc == 0) {
 			e = why;
 			rc = -1;

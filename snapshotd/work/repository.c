@@ -98,8 +98,7 @@ const char *repository_name(const struct settings *s)
 
 static const struct catalog_entry *find_previous(const struct catalog *list)
 {
-	return catalog_newest(list, CATALOG_VERIFIED | 1U << VERDICT_UNPROVEN,
-	                      NULL);
+	return catalog_newest(list, CATALOG_USABLE, NULL);
 }
 
 /* Describe for take_snapshot() the newest snapshot that Lifeboat took and that

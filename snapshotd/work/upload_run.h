@@ -14,6 +14,7 @@ struct upload {
 	/* The copies that the destination had at the last reconciliation. */
 	struct catalog earlier;
 	_Bool may_repair, prunes;
+	_Bool is_compared;              /* upload_repair_run() has succeeded */
 	struct prune_plan plan;
 	struct upload_result *out;
 };

@@ -244,3 +244,37 @@ is_verified() { [ "$(verdict "$1")" = verified ]; }
 	[[ "$stderr" == *"warning: member m2 holds different data: hash "* ]]
 	[ "$(hashes)" = "0 0 0" ]
 }
+
+save_hours_ago() { # HOURS [OPTION...]
+	snap_faketime "-$1h" save "${@:2}"
+	touch -d "$1 hours ago" "$(saved)"
+}
+
+@test "hourly snapshots that are compared once a day stay healthy, and are pruned" {
+	long "another large database"
+	start_three "$(etcd_installed | head -n 1)"
+	save_hours_ago 20 --full-compare
+	verified=$(saved)
+	for hours in 5 4 3 2 1; do save_hours_ago $hours; done
+	mkdir "$BATS_TEST_TMPDIR/nas"
+	start() {
+		snap_run daemon --interval 1h --retention 150m --listen 127.0.0.1:0 \
+			--to "$BATS_TEST_TMPDIR/nas" --full-compare-at "0 $(date -ud 12hours +%-H) * * *"
+		until_true logged 'snapshot name=.* verdict=unproven'
+		until_true has_current_copy
+	}
+	has_current_copy() {
+		curl -s "$(metrics_url)/healthz.json" | jq -e '.destinations[0].lag_ms // 1e9 < 60000'
+	}
+	start
+	curl -sf "$(metrics_url)/healthz"
+	[ "$(grep -c ' pruned ' "$log")" -ge 2 ]
+	[ -e "$verified" ]
+	etcd_kill daemon
+
+	# The daily comparison must still happen.
+	rm "$verified" "$folder"/*.changes
+	save_hours_ago 60 --full-compare
+	start
+	curl -s "$(metrics_url)/healthz" | grep 'failing: the last verified snapshot is 2d'
+}

@@ -5,6 +5,7 @@
 setup() {
 	bats_require_minimum_version 1.5.0
 	source "$BATS_TEST_DIRNAME/lib.sh"
+	source "$BATS_TEST_DIRNAME/snap.bash"
 	source "$BATS_TEST_DIRNAME/deployment.bash"
 }
 
@@ -35,4 +36,27 @@ teardown() { deployment_stop; }
 		'only in the change log' ]
 	deployment start_daemons
 	deployment status m1 | jq -e .healthy
+}
+
+@test "three daemons that prune one destination stay healthy, and take turns" {
+	deployment_start '{"interval": "2s", "pitr_window": "1s",
+		"retention": {"count": 2, "at_least": 1, "age": 0},
+		"reconcile": {"every": "1s", "read_back": "1s"}}'
+	all_statuses() { for node in m1 m2 m3; do deployment status $node; done; }
+	for i in {1..12}; do
+		deployment put /key "$i"
+		[ $((i % 4)) -ne 0 ] || deployment reload "m$((i / 4))"
+		all_statuses | jq -se 'all(.healthy) or error(.)'
+		sleep 0.5
+	done
+	grep -q '"removed": *[1-9]' "$deployment_dir"/*.jsonl
+	run -1 grep -E 'copy-|ship-failed|destination-|snapshot-needed' "$deployment_dir"/*.jsonl
+
+	deployment stop_daemons
+	deployment change_settings '{"interval": "365d"}'
+	deployment start_daemons
+	take_turns() {
+		all_statuses | jq -se '[.[].next_run] | [.[1] - .[0], .[2] - .[1]] == [300, 300]'
+	}
+	until_true take_turns
 }

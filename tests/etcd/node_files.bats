@@ -144,8 +144,8 @@ install_files() { # SNAPSHOT OPTION...
 	[[ $output == *"cannot rebuild the node: it lacks /srv/client.key"* ]]
 	"$lifeboat" snapshot list "$folder" | grep 'lacks /srv/client.key'
 	"$lifeboat" snapshot info "$folder/latest" | grep 'lack /srv/client.key'
-	snap_run daemon --listen off
-	health_says() { "$lifeboat" status --dir "$folder" | grep "$1"; }
+	snap_run daemon --listen 127.0.0.1:0
+	health_says() { "$lifeboat" status --listen "$(metrics_url | cut -c 8-)" | grep "$1"; }
 	until_true logged started
 	until_true health_says 'cannot rebuild.*/srv/client.key'
 	create host/srv/client.key

@@ -87,23 +87,6 @@ matches_local() { # NAME
 	[[ $output == *"$peer: the server does not speak HTTP"* ]]
 }
 
-s3_curl() { # ARG...
-	curl -fsS --user known:secretsecret --aws-sigv4 aws:amz:us-east-1:s3 "$@"
-}
-
-# Create the bucket "locked", in which every version is retained for a day.
-make_locked() {
-	local rule='<ObjectLockConfiguration><ObjectLockEnabled>Enabled'
-
-	rule+='</ObjectLockEnabled><Rule><DefaultRetention><Mode>COMPLIANCE</Mode>'
-	rule+='<Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>'
-	s3_curl --retry 5 -X PUT -H 'x-amz-bucket-object-lock-enabled: true' \
-		"$store/locked"
-	s3_curl -X PUT --data-binary "$rule" -H 'Content-Type: text/xml' \
-		-H "x-amz-content-sha256: $(printf %s "$rule" | sha256sum | cut -c -64)" \
-		"$store/locked?object-lock="
-}
-
 listed() { # DESTINATION JQ-FILTER
 	"$snapshotd" list --place "$1" --json | jq -r "$2"
 }
@@ -115,7 +98,7 @@ in_locked() { # KEY
 @test "a bucket with Object Lock accepts change logs, pins and records" {
 	long "another store"
 	start_minio
-	make_locked
+	make_locked_bucket
 	start_peer locked
 	export AWS_ENDPOINT_URL=$peer
 	echo 'places: [{at: "s3://locked", changes_every: 300ms}]' >"$D/c.yml"
@@ -514,7 +497,7 @@ start_issuer() {
 	long "another store"
 	local lifeboat=${restore%-restore} at=s3://locked/a
 	start_minio
-	make_locked
+	make_locked_bucket
 	echo "places: [{name: off, at: '$at', changes_every: 100ms}]" >"$D/c.yml"
 	snap_run daemon --config "$D/c.yml" --creation 1d --listen off
 	has() { "$lifeboat" ls "${@:2}" 2>/dev/null | grep -q "$1"; }

@@ -223,3 +223,20 @@ start_minio() { # [VARIABLE=VALUE...]
 	until_true curl -fs -o "$D/ready" "$store/minio/health/ready"
 	export AWS_ENDPOINT_URL=$store
 }
+
+s3_curl() { # ARG...
+	curl -fsS --user known:secretsecret --aws-sigv4 aws:amz:us-east-1:s3 "$@"
+}
+
+# Create the bucket "locked", in which every version is retained for a day.
+make_locked_bucket() {
+	local rule='<ObjectLockConfiguration><ObjectLockEnabled>Enabled'
+
+	rule+='</ObjectLockEnabled><Rule><DefaultRetention><Mode>COMPLIANCE</Mode>'
+	rule+='<Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>'
+	s3_curl --retry 5 -X PUT -H 'x-amz-bucket-object-lock-enabled: true' \
+		"$store/locked"
+	s3_curl -X PUT --data-binary "$rule" -H 'Content-Type: text/xml' \
+		-H "x-amz-content-sha256: $(printf %s "$rule" | sha256sum | cut -c -64)" \
+		"$store/locked?object-lock="
+}

@@ -169,6 +169,9 @@ uint64_t catalog_history(const struct catalog *c);
 /* Return the newest Lifeboat snapshot (recency.h) with one of these verdicts,
  * or the next one after `after`. Returns NULL if there is none. */
 #define CATALOG_VERIFIED (1U << VERDICT_VERIFIED)
+#define CATALOG_USABLE (CATALOG_VERIFIED | 1U << VERDICT_UNPROVEN)
+/* Not damaged, although it may differ from other members. */
+#define CATALOG_INTACT (CATALOG_USABLE | 1U << VERDICT_DIVERGED)
 /* Unproven because a member was unavailable, but confirmed by a quorum. */
 #define CATALOG_QUORUM (1U << VERDICT_N)
 #define CATALOG_CONFIRMED (CATALOG_VERIFIED | CATALOG_QUORUM)

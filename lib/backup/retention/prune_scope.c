@@ -8,8 +8,6 @@
 #include "backup/catalog/timeline_select.h"
 #include "backup/retention/retention.h"
 
-#define INTACT (CATALOG_VERIFIED | 1U << VERDICT_UNPROVEN)
-
 /* Return the store's history if it holds only one cluster, or else 0. */
 static uint64_t only_history(const struct catalog *list)
 {
@@ -30,7 +28,8 @@ static uint64_t only_history(const struct catalog *list)
 static const struct catalog_entry *find_anchor(const struct prune_scope *s,
                                                const struct catalog *source)
 {
-	const struct catalog_entry *own = catalog_newest(source, INTACT, NULL);
+	const struct catalog_entry *own = catalog_newest(source, CATALOG_USABLE,
+	                                                 NULL);
 
 	if (own == NULL || s->history == 0 || own->history != s->history)
 		return NULL;

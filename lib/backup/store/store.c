@@ -49,16 +49,25 @@ _Bool store_is_sidecar(const char *name, char of[STORE_NAME_MAX + 1])
 	return 1;
 }
 
+struct store_item *store_list_find(const struct store_list *l, const char *name)
+{
+	struct store_item key = { .size = 0 };
+
+	str_copy_upto(key.name, sizeof(key.name), name, strlen(name));
+	return l->count == 0 ? NULL
+	       : bsearch(&key, l->items, l->count, sizeof(key), by_name);
+}
+
 static void set_sidecar_sizes(const struct store_list *l)
 {
 	for (size_t i = 0; i < l->count; i++) {
 		const struct store_item *r = &l->items[i];
-		struct store_item of = { .size = 0 }, *found;
+		char of[STORE_NAME_MAX + 1];
+		struct store_item *found;
 
-		if (r->type != STORE_FILE ||
-		    !store_is_sidecar(r->name, of.name))
+		if (r->type != STORE_FILE || !store_is_sidecar(r->name, of))
 			continue;
-		found = bsearch(&of, l->items, l->count, sizeof(of), by_name);
+		found = store_list_find(l, of);
 		if (found != NULL)
 			found->sidecar_size = r->size;
 	}

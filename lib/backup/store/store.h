@@ -117,6 +117,9 @@ struct store {
 int store_list(struct store *s, struct store_list *out,
                struct err *e) MUST_USE;
 void store_list_clear(struct store_list *l);
+/* Return the listed item with this name, or NULL. */
+struct store_item *store_list_find(const struct store_list *l,
+                                   const char *name);
 /* Get one item. Fails with ERR_MISSING if it does not exist. */
 int store_stat(struct store *s, const char *name, struct store_item *out,
                struct err *e) MUST_USE;

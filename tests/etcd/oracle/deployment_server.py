@@ -35,6 +35,13 @@ class Commands:
     def snapshot(self, node):
         self.deployment.node(node).daemon.take_snapshot()
 
+    def reload(self, node):
+        self.deployment.node(node).daemon.child.send_signal(signal.SIGHUP)
+
+    def change_settings(self, settings):
+        self.deployment.settings.update(json.loads(settings))
+        self.deployment.configure()
+
     def reinstall(self, *nodes):
         for node in nodes:
             self.deployment.reinstall(self.deployment.node(node))

@@ -1,6 +1,7 @@
 """What must hold in the disaster simulation.  To add an invariant, list it in INVARIANTS."""
 import json
 from collections import namedtuple
+from datetime import datetime
 
 from model import difference, summary
 from promises import INTERVAL_H, may_stay, promise
@@ -152,7 +153,53 @@ def all_timelines_are_recovered(sim, site):
         recover(sim, requests_on(site, timeline))
 
 
+# ---- health
+
+def is_disturbed(site):
+    """Whether a fault is present that the daemons cannot repair."""
+    return (site.timeline.empty or site.wrong_clocks or site.live_nodes != site.nodes
+            or any(file.misdated and file.size for file in site.files.values()))
+
+
+def healthy_without_faults(sim, site):
+    for node, status in site.statuses().items():
+        if not status['healthy'] and not is_disturbed(site):
+            raise Failure(f'{node.name} is unhealthy without a fault: {status["reason"]}')
+        sim.counts['healthy statuses' if status['healthy'] else 'failing statuses'] += 1
+
+
+def window_start_is_recovered(sim, site, window):
+    start, end = (datetime.fromisoformat(window[key]).timestamp() for key in ('from', 'until'))
+    # Only a drill finds a flipped bit in an old file.  --at refuses to guess a cluster.
+    if (start + 1 >= end or sim.neighbour.snapshots() or any(t.empty for t in site.timelines)
+            or any((f.tampered or f.misdated) and f.size for f in site.files.values())):
+        return
+    result = sim.operator.read('ls', 'offsite:latest', '--at', int(start) + 1, runner=run_tool)
+    # Even the good clocks of the simulation differ by seconds.
+    if result.returncode != 0 and 'clocks disagree' not in result.stderr:
+        raise Failure(f'the reported window {window} cannot be recovered\n{result.stderr}')
+    sim.counts['windows recovered'] += result.returncode == 0
+
+
+def healthy_means_recoverable(sim, site):
+    """Recover both ends of what the last reconciliation has reported."""
+    daemon = site.last_started.daemon
+    if not (status := daemon.status())['healthy']:
+        return
+    destination, = status['destinations']
+    if not destination['recoverable']:
+        raise Failure(f'{site.last_started.name} is healthy, but reports {destination}')
+    result = sim.operator.read('ls', 'offsite:latest', '--json',
+                               '--revision', destination['revision'],
+                               '--timeline', daemon.events('snapshot')[-1]['name'])
+    check_data(sim, result, site.timeline.states[destination['revision']])
+    for window in destination['recoveryWindows'][:1]:
+        window_start_is_recovered(sim, site, window)
+
+
 INVARIANTS = {
+    # The daemons of `site` are running, and each has reconciled the destination.
+    'reconciled': [healthy_without_faults, healthy_means_recoverable],
     # A daemon of `site` has taken a snapshot and pruned, or the daemons have exited.
     'step': [promised_files_stay],
     # The daemons of `site` have completed a round.

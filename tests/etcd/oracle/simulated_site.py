@@ -15,6 +15,7 @@ class Site(Deployment):
         self.workload = Workload(self.etcd, self.timelines, sim.generator(f'writes of {prefix}'))
         self.files = {}         # name -> File
         self.wrong_clocks = {}  # node -> seconds that it is fast
+        self.last_started = None
 
     @property
     def timeline(self):
@@ -23,6 +24,9 @@ class Site(Deployment):
     @property
     def live_nodes(self):
         return [node for node in self.nodes if node.member.running]
+
+    def statuses(self):
+        return {node: node.daemon.status() for node in self.live_nodes}
 
     def put(self, key, value):
         self.workload.transact([('put', key, value, 0)])

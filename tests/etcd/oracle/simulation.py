@@ -116,7 +116,9 @@ class Simulation:
             site.workload.write(2)
             node.daemon.start_with_snapshot(site.env(node))
             self.observe(site, node.name)
+            site.last_started = node
         site.workload.write(4)
+        self.check('reconciled', site)
         if self.dying in nodes:
             self.note(f'{self.dying.name} dies')
             self.dying.kill()

@@ -23,6 +23,8 @@ runs until it is killed.
            even an empty one, needs a matching Content-MD5
   failing  fails requests whose path matches the pattern in FAILING, with a
            status that is not retried
+  denying  prints each request, and denies access if it matches the pattern in
+           the file DENIED_FILE
   portal   responds to every request with 200 and a web page, as a proxy may
   nowhere  responds to every request with 404 and no body
   expired  reports that the session token has expired
@@ -147,8 +149,13 @@ class Peer(http.server.BaseHTTPRequestHandler):
     def handle_any(self):
         body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
         joins = self.command == "POST" and "uploadId=" in self.path
-        if SCENARIO == "log":
+        if SCENARIO in ("log", "denying"):
             sys.stderr.write(f"{self.command} {self.path}\n")
+        if SCENARIO == "denying":
+            with open(os.environ["DENIED_FILE"]) as pattern:
+                if re.match(pattern.read().strip() or "$",
+                            f"{self.command} {self.path}"):
+                    return self.refuse(403, "AccessDenied")
         if SCENARIO == "machine":
             return self.tell_keys()
         if SCENARIO == "busy" and first((self.command, self.path)):

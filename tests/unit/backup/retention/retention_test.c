@@ -218,6 +218,28 @@ static void unverified_stay_until_replaced(void **state)
 	expect(&v[5], 0, "diverged, older than 26h, with 1 newer verified");
 }
 
+static void deferred_snapshots_expire_and_displace_nothing(void **state)
+{
+	struct retention_rules p = { .at_least = 3, .age_ms = 6 * H * MS };
+	struct retention_entry v[43];
+
+	(void)state;
+	series(v, 43, H + 1);
+	for (size_t i = 0; i < 43; i++) {
+		v[i].verdict = VERDICT_UNPROVEN;
+		v[i].is_deferred = 1;
+	}
+	/* Nothing is deleted before the first verified snapshot. */
+	assert_int_equal(plan(v, 43, &p).deleted, 0);
+	v[10] = good(10 * H);
+	v[34] = good(34 * H);
+	v[20].is_deferred = 0;
+	(void)plan(v, 43, &p);
+	for (size_t i = 0; i < 43; i++)
+		assert_int_equal(v[i].keep,
+		                 i < 6 || i == 10 || i == 20 || i == 34);
+}
+
 static void future_dates_are_not_counted(void **state)
 {
 	struct retention_entry v[12];
@@ -424,6 +446,8 @@ int main(void)
 		cmocka_unit_test(pinned_and_foreign_stay),
 		cmocka_unit_test(exempt_files_stay_uncounted),
 		cmocka_unit_test(unverified_stay_until_replaced),
+		cmocka_unit_test(
+			deferred_snapshots_expire_and_displace_nothing),
 		cmocka_unit_test(future_dates_are_not_counted),
 		cmocka_unit_test(a_clock_jump_expires_nothing),
 		cmocka_unit_test(one_second_is_one_snapshot),

@@ -1,4 +1,4 @@
-/* changelog_upload_test.c - which copy a restarted upload sends again. */
+/* changelog_upload_test.c - what is uploaded again, and when. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -27,11 +27,25 @@ static void last_upload_is_found_after_the_clock_was_set_back(void **state)
 	assert_null(changelog_upload_last_written(&l, "c"));
 }
 
+static void turns_divide_the_interval_evenly(void **state)
+{
+	(void)state;
+	for (int64_t now = 1795154400000; now < 1795154420000; now += 137)
+		for (unsigned turn = 0; turn < 3; turn++) {
+			const int64_t wait =
+				changelog_upload_turn_ms(now, 10000, turn, 3);
+
+			assert_in_range(wait, 1, 10000);
+			assert_int_equal((now + wait) % 10000, turn * 3333);
+		}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(
 			last_upload_is_found_after_the_clock_was_set_back),
+		cmocka_unit_test(turns_divide_the_interval_evenly),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

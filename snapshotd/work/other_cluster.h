@@ -1,0 +1,22 @@
+/* other_cluster.h - find another cluster's backups in a destination. */
+#ifndef SNAPSHOTD_OTHER_CLUSTER_H
+#define SNAPSHOTD_OTHER_CLUSTER_H
+
+#include "backup/catalog/catalog.h"
+#include "snapshotd/conf/settings.h"
+
+enum { OTHER_CLUSTER_TEXT = 320 };
+
+/* Describe a cluster other than that of `one` and return true, if there is
+ * one. */
+_Bool other_cluster_find(const struct timelines *t,
+                         const struct timelines_one *one,
+                         char out[OTHER_CLUSTER_TEXT]);
+/* List `store`, and return 1 with a description if it has another cluster.
+ * This node's cluster is that of the snapshot directory, or else that with
+ * `cluster_id`.  If neither is known, any two clusters are reported. */
+int other_cluster_read(const struct settings *s, struct store *store,
+                       uint64_t cluster_id, char out[OTHER_CLUSTER_TEXT],
+                       struct err *e) MUST_USE;
+
+#endif

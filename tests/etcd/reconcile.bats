@@ -1,0 +1,274 @@
+#!/usr/bin/env bats
+# The daemon notices lost and damaged backups, repairs them, and is healthy only
+# while a recovery would work.
+# run and the sourced files set variables, and each test runs in a subshell.
+# shellcheck disable=SC2154,SC1091,SC2030,SC2031,SC2034
+
+load one
+
+setup() {
+	one_setup
+	lifeboat=${snapshotd%/*}/lifeboat
+	cd "$D" || return 1
+	mkdir nas
+	export LIFEBOAT_CONFIG=$D/snapshotd.yml AWS_EC2_METADATA_DISABLED=true
+	export AWS_{SHARED_CREDENTIALS,CONFIG}_FILE="$D/none"
+	age-keygen -o key 2>/dev/null
+	read_back=24h
+}
+
+configure() { # DESTINATION...: as the content of YAML maps
+	local each list=
+
+	for each; do list+="{$each, changes_every: 200ms},"; done
+	printf '%s\n' "destinations: [${list%,}]" "dir: $folder" 'node: m' \
+		"recipients: [$(age-keygen -y key)]" \
+		"reconcile: {every: 1s, read_back: $read_back}" >snapshotd.yml
+}
+
+start() {
+	snap_run daemon --config "$LIFEBOAT_CONFIG" --interval 365d --listen 127.0.0.1:0
+	until_true logged 'verdict=verified'
+}
+
+start_with() { # DESTINATION...
+	configure "$@"
+	start
+	recovers_a_new_write
+}
+
+status_is() { curl -s "$(metrics_url)/healthz.json" | jq -e "$1" >/dev/null; }
+count() { grep -c -e "$1" "$log" || true; }
+counts() { [ "$(count "$1")" -ge "$2" ]; }
+has() { [ "$("$lifeboat" get "$1" /probe -o raw -i key 2>/dev/null)" = "$2" ]; }
+only() { find "$1" -maxdepth 1 -name "$2" | sort | tail -n 1; } # DIR PATTERN
+flip() { printf '\xff\xfe' | dd of="$1" bs=1 seek=900 conv=notrunc status=none; }
+
+# Each destination must report the write, and must then really have it.
+recovers_a_new_write() {
+	local revision name value=$RANDOM$RANDOM
+
+	revision=$(etcd_ctl_at one put /probe "$value" -w json | jq .header.revision)
+	until_true status_is ".healthy and all(.destinations[]?; .revision >= $revision)"
+	for name in $(curl -s "$(metrics_url)/healthz.json" | jq -r '.destinations[]?.name'); do
+		until_true has "$name:latest" "$value"
+	done
+	until_true has "$folder/latest" "$value"
+}
+
+# A reload finishes the current change log file.
+next_log() {
+	local n
+
+	n=$(count following)
+	kill -HUP "$daemon"
+	until_true counts following $((n + 1))
+	recovers_a_new_write
+}
+
+start_peer() { # SCENARIO
+	python3 "$BATS_TEST_DIRNAME/peer/store.py" "$1" "$store" \
+		>port 2>peer.log </dev/null 3>&- &
+	snap_register peer $!
+	disown $!
+	until_true test -s port
+	AWS_ENDPOINT_URL=http://127.0.0.1:$(<port)
+}
+
+@test "an emptied directory and an emptied bucket are filled again" {
+	snap_store
+	start_with "name: nas, url: $D/nas" 'name: s3, url: s3://bucket/a'
+	next_log
+	first=$("$lifeboat" snapshot list "$folder" --json | jq '.[0].revision')
+	find nas -mindepth 1 -delete
+	RCLONE_CONFIG=none "$("$etcd_root/scripts/object-store" --list)/rclone" -q \
+		delete --s3-endpoint "$store" --s3-env-auth --s3-provider Other :s3:bucket
+	until_true status_is 'all(.destinations[]; .repaired >= 3 and .unrepaired == 0)'
+	recovers_a_new_write
+	for name in nas s3; do
+		logged "copy-repaired destination=$name file=.*age reason=.it was missing"
+		cmp <("$lifeboat" log $name:latest -i key --json | jq .revision) \
+			<("$lifeboat" log "$folder/latest" -i key --json | jq .revision)
+		"$lifeboat" ls $name:latest -i key --revision $((first + 1)) >/dev/null
+	done
+	status_is '.destinations[0].warnings | any(test("uploaded again"))'
+}
+
+@test "truncated copies are replaced, and reading back finds a flipped bit" {
+	read_back=1s
+	start_with "name: nas, url: $D/nas"
+	changes=$(only nas '*.changes')
+	next_log
+	snapshot=$(only nas '*.age')
+	truncate -s -100 "$snapshot" "$changes"
+	until_true counts copy-repaired 2
+	cmp "$snapshot" "$folder/${snapshot#nas/}"
+	cmp "$changes" "$folder/${changes#nas/}"
+	recovers_a_new_write
+
+	cp -p "$snapshot" flipped
+	flip flipped
+	touch -r "$snapshot" flipped
+	mv flipped "$snapshot"
+	until_true logged 'copy-repaired .*its content differs'
+	cmp "$snapshot" "$folder/${snapshot#nas/}"
+	"$lifeboat" snapshot verify --destination nas -i key
+}
+
+@test "a damaged original does not replace its copy" {
+	read_back=1s
+	start_with "name: nas, url: $D/nas"
+	snapshot=$(only nas '*.age')
+	sha256sum "$snapshot" >before
+	flip "$folder/${snapshot#nas/}"
+	until_true logged 'snapshot-needed'
+	until_true counts 'verdict=verified' 2
+	recovers_a_new_write
+	sha256sum -c before
+	[ "$(count copy-repaired)" -eq 0 ]
+}
+
+@test "an append-only destination with a damaged copy gets a new snapshot" {
+	start_with "name: nas, url: $D/nas, append_only: true"
+	snapshot=$(only nas '*.age')
+	truncate -s 500 "$snapshot"
+	until_true status_is '(.healthy | not) and (.reason | test("can restore nothing"))'
+	until_true logged 'snapshot-needed .*a destination cannot restore'
+	recovers_a_new_write
+	[ "$(stat -c %s "$snapshot")" -eq 500 ]
+	[ "$(count destination-unusable)" -eq 1 ]
+}
+
+@test "deleting the local backups fails the health, until they are replaced" {
+	start_with "name: nas, url: $D/nas"
+	rm "$folder"/*
+	etcd_ctl_at one put /meanwhile 1
+	until_true status_is '(.healthy | not) and (.reason | test("gone or damaged"))'
+	recovers_a_new_write
+	logged 'follow-failed .*was deleted'
+}
+
+@test "the change log continues after its current or an earlier file is deleted" {
+	snap_store
+	start_with "name: nas, url: $D/nas" 'name: s3, url: s3://bucket/a'
+	first=$(only "$folder" '*.changes')
+	next_log
+	rm "$(only "$folder" '*.changes')"
+	recovers_a_new_write
+	recovers_a_new_write
+	rm "$first"
+	until_true logged 'snapshot-needed .*lacks a part of the change log'
+	recovers_a_new_write
+}
+
+@test "a job that keeps deleting causes no upload loop" {
+	start_with "name: nas, url: $D/nas"
+	for _ in {1..100}; do
+		rm -f nas/*.age
+		sleep 0.1
+	done
+	until_true status_is '(.healthy | not) and .destinations[0].unrepaired >= 1'
+	# The pauses double, from one second.
+	repairs=$(count 'copy-repaired .*age')
+	((repairs >= 1 && repairs <= 8))
+	[ "$(count 'snapshot name')" -le 2 ]
+}
+
+@test "credentials that cannot delete or list are reported once" {
+	start_minio
+	DENIED_FILE=$D/denied start_peer denying
+	echo 'DELETE .*\.age|POST .*delete' >denied
+	configure 'name: s3, url: s3://bucket/a'
+	echo 'retention: {count: 1, at_least: 1, age: 0}' >>snapshotd.yml
+	start
+	sleep 1
+	recovers_a_new_write
+	kill -USR1 "$daemon"
+	until_true logged 'copy-failed .*[dD]enied'
+	recovers_a_new_write
+	sleep 3
+	[ "$(count copy-failed)" -eq 1 ]
+	[ "$(grep -c '^PUT .*\.age$' peer.log)" -eq 2 ]
+
+	echo 'GET .*prefix=' >denied
+	until_true counts copy-failed 2
+	kill -USR1 "$daemon"
+	until_true counts 'verdict=verified' 3
+	until_true counts copy-failed 3
+	sleep 3
+	[ "$(count copy-failed)" -eq 3 ]
+	[ "$(count snapshot-needed)" -eq 0 ]
+	"$lifeboat" status --listen "$(metrics_url | cut -c 8-)" |
+		grep 'contents of a destination are unknown'
+}
+
+@test "a destination that hangs delays no snapshot, and fails after the grace period" {
+	long "it speeds up the daemon's clock"
+	start_minio
+	configure "name: nas, url: $D/nas" 'name: s3, url: s3://bucket/a'
+	kill -STOP "$(head -n 1 "$etcd_dir/servers/minio")"
+	snap_need_preload
+	LD_PRELOAD=$(faketime_library libfaketimeMT.so.1) FAKETIME='+0 x50' snap_run daemon \
+		--config "$LIFEBOAT_CONFIG" --interval 365d --listen 127.0.0.1:0 \
+		--connect-timeout 10m --call-timeout 10m --pitr-window 0
+	until_true logged 'copied .*snapshots=1.*destination=nas'
+	until_true status_is "(.healthy | not) and (.reason | test(\"'s3' cannot be read\"))"
+	kill -CONT "$(head -n 1 "$etcd_dir/servers/minio")"
+	until_true status_is '.healthy and .destinations[1].recoverable'
+}
+
+@test "the mount point of an unmounted share is not filled" {
+	unshare -m true 2>/dev/null || skip "mount namespaces are not allowed"
+	printf '#!/bin/sh\nexec unshare -m sh -c %q sh %q "$@"\n' \
+		'mount -t tmpfs none nas && exec "$@"' "$snapshotd" >mounting
+	chmod +x mounting
+	configure "name: nas, url: $D/nas"
+	snapshotd=$D/mounting start
+	until_true status_is '.destinations[0].recoverable'
+	nsenter -m -t "$daemon" umount -l "$D/nas"
+	until_true logged "copy-failed .*'$D/nas' is not mounted"
+	[ "$(count copy-failed)" -eq 1 ]
+	kill -HUP "$daemon"
+	until_true logged "ship-failed .*'$D/nas' is not mounted"
+	[ -z "$(ls -A nas)" ]
+	nsenter -m -t "$daemon" mount -t tmpfs none "$D/nas"
+	until_true counts 'copied .*snapshots=1' 2
+}
+
+@test "another cluster in the destination is reported before and after the start" {
+	configure "name: nas, url: $D/nas"
+	check() { "$lifeboat" daemon check "${to[@]}" --json 2>/dev/null | jq .sharedDestinations; }
+	[ "$(check)" -eq 0 ]
+	start
+	recovers_a_new_write
+	[ "$(check)" -eq 0 ]
+	# A new node of the same cluster has no snapshots.
+	mkdir new staging
+	"$lifeboat" daemon check "${to[@]}" --dir new | grep 'the configuration is valid'
+
+	etcd_start staging "$(etcd_versions | tail -n 1)" "$D/etcd" --unsafe-no-fsync
+	other=(--endpoints "$(etcd_urls staging)" --dir staging --node staging)
+	run -0 "$lifeboat" daemon check "${other[@]}"
+	[[ $output == *"has backups of another cluster"*"node m)"* ]]
+	"$lifeboat" snapshot save "${other[@]}" --to nas
+	until_true logged 'destination-shared .*node staging'
+	until_true status_is '.destinations[0].other_cluster'
+	[ "$(check)" -eq 1 ]
+	[ "$(count destination-shared)" -eq 1 ]
+}
+
+@test "a copy in a bucket with Object Lock is repaired by a new version" {
+	long "another store"
+	start_minio
+	make_locked_bucket
+	start_with 'name: s3, url: s3://locked'
+	snapshot=$(only "$folder" '*.age')
+	head -c 500 "$snapshot" >short
+	s3_curl -T short -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' \
+		-H "Content-MD5: $(openssl md5 -binary short | base64)" \
+		"$store/locked/${snapshot##*/}"
+	until_true logged copy-repaired
+	s3_curl -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "$store/locked/${snapshot##*/}" |
+		cmp - "$snapshot"
+	recovers_a_new_write
+}
