@@ -39,7 +39,9 @@ JSON_SECTIONS = {
     "lib/backup/catalog/catalog_node.c": "snapshot list",
     "snapshotd/cmd/list.c": "snapshot list",
     "snapshotd/cmd/prune.c": "snapshot prune",
-    "snapshotd/monitor/health.c": "status",
+    "snapshotd/cmd/status*.c": "status",
+    "snapshotd/monitor/status_json.c": "status",
+    "lib/backup/verify/drill_receipts.c": "status",
     "*/cmd/drill.c": "snapshot drill",
     "*/cmd/verify.c": "snapshot verify",
 }

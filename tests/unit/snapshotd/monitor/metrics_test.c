@@ -12,7 +12,8 @@
 
 #include "snapshotd/monitor/health.h"
 #include "snapshotd/monitor/metrics_update.h"
-#include "snapshotd/monitor/status.h"
+#include "snapshotd/monitor/status_json.h"
+#include "snapshotd/monitor/status_page.h"
 #include "util/base/version.h"
 
 #define NOW ((int64_t)1795154400)
@@ -40,7 +41,7 @@ static struct metrics sample(void)
 
 static char *page(const struct metrics *m)
 {
-	static char text[16384];
+	static char text[32768];
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
 
@@ -57,8 +58,8 @@ static char *page(const struct metrics *m)
 struct reading {
 	char family[64], type[16];      /* of the last # TYPE */
 	char helped[64];                /* of the last # HELP */
-	char seen[64][64];              /* families so far */
-	char series[128][160];          /* names with labels so far */
+	char seen[96][64];              /* families so far */
+	char series[192][160];          /* names with labels so far */
 	int families, series_n;
 };
 
@@ -352,7 +353,7 @@ static void health_covers_each_destination(void **state)
 	assert_null(strstr(t, "verified_timestamp_seconds{place=\"nas\"}"));
 	has(t, "lifeboat_place_copied_total{place=\"nas\"} 0");
 	has(t, "lifeboat_place_failures_in_row{place=\"nas\"} 2");
-	assert_int_equal(check_page(page(&m)), 38);
+	assert_int_equal(check_page(page(&m)), 39);
 
 	/* Nine hours after startup, a destination may still be empty. */
 	health(&m, 200,
@@ -417,7 +418,7 @@ static size_t count_late(const struct metrics *m)
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
 	size_t n = 0;
 
-	(void)health_print_json(m, &b);
+	(void)status_json_print(m, &b);
 	for (const char *at = b.data;
 	     (at = strstr(at + 1, "\"late\": true")) != NULL;)
 		n++;
@@ -466,11 +467,11 @@ static void prints_health_as_json(void **state)
 	m.node = "m\"1";
 	m.verified_revision = 4711;
 	/* The overlapping windows of two nodes are merged. */
-	recovery_points_add(&m.changes.spans,
+	recovery_points_add(&m.history.spans,
 	                    (struct recovery_points_span){4000, 9000});
-	recovery_points_add(&m.changes.spans,
+	recovery_points_add(&m.history.spans,
 	                    (struct recovery_points_span){1000, 5000});
-	assert_int_equal(health_print_json(&m, &b), 200);
+	assert_int_equal(status_json_print(&m, &b), 200);
 	assert_string_equal(b.data, "{\n"
 		"  \"healthy\": true,\n"
 		"  \"reason\": \"the last verified snapshot is 2h old "
@@ -504,8 +505,8 @@ static void prints_health_as_json(void **state)
 		"}\n");
 	buf_clear(&b);
 	m.verified = (struct schedule_time)SCHEDULE_NEVER;
-	m.changes.spans.count = 0;
-	assert_int_equal(health_print_json(&m, &b), 503);
+	m.history.spans.count = 0;
+	assert_int_equal(status_json_print(&m, &b), 503);
 	assert_string_equal(b.data, "{\n"
 		"  \"healthy\": false,\n"
 		"  \"reason\": \"no verified snapshot since the daemon "
@@ -531,13 +532,22 @@ static struct metrics full_sample(void)
 
 	m.changes = (struct metrics_changelog){ .on = 1, .gaps = 2,
 	                                        .verified = MANIFEST_OK };
-	recovery_points_add(&m.changes.spans,
+	recovery_points_add(&m.history.spans,
 	                    (struct recovery_points_span){1000, 5000});
-	recovery_points_add(&m.changes.spans,
+	recovery_points_add(&m.history.spans,
 	                    (struct recovery_points_span){60000, 90000});
 	m.dests[m.destination_count++] = (struct metrics_destination){
 		.name = "nas", .verified = NOW, .copied = 4, .removed = 1,
 		.changes = { .on = 1, .at_risk_ms = 1500 },
+		.checked = NOW - 60, .lag_ms = 1500,
+		.inventory = {
+			.is_recoverable = 1, .snapshot_at = NOW - H,
+			.until_ms = NOW * 1000 - 1500,
+			.history.spans.list = { { 60000, NOW * 1000 - 1500 } },
+			.history.spans.count = 1,
+			.drills = { { { .at = NOW - H, .ok = 1,
+			                .is_latest = 1 } }, 1 },
+		},
 	};
 	m.drill = (struct metrics_drill){ .at = NOW - H, .ok = 1 };
 	m.database = (struct database_status){
@@ -587,7 +597,7 @@ static _Bool html_has(const struct metrics *m, const char *text)
 	struct buf b = BUF_INIT(BUF_MAX_TEXT);
 	_Bool found;
 
-	status_print_page(m, &b);
+	status_page_print(m, &b);
 	found = strstr(b.data, text) != NULL;
 	buf_close(&b);
 	return found;
@@ -610,7 +620,7 @@ static void status_page_lists_snapshots_with_time_zone(void **state)
 	assert_true(html_has(&m, "<td>&lt;b>.tar.zst\n"));
 }
 
-static void status_page_marks_failures_while_healthy(void **state)
+static void status_page_warns_of_failures_while_healthy(void **state)
 {
 	struct metrics m = full_sample();
 
@@ -622,10 +632,12 @@ static void status_page_marks_failures_while_healthy(void **state)
 	m.dests[0].failures = 1;
 	(void)strcpy(m.changes.why, "disk full");
 	assert_true(html_has(&m, "health<td class=\"ok\">"));
-	assert_true(html_has(&m, "<td class=\"failing\">the last 2 attempts "
+	assert_true(html_has(&m, "<td class=\"warning\">the last 2 attempts "
 	                     "failed: no leader\n"));
-	assert_true(html_has(&m, "copies<td class=\"failing\">nas: "));
-	assert_true(html_has(&m, "change log<td class=\"failing\">"));
+	assert_true(html_has(&m, "<td class=\"warning\">nas: the last attempt "
+	                     "failed"));
+	assert_true(html_has(&m, "change log<td class=\"warning\">"));
+	assert_false(html_has(&m, "class=\"failing\""));
 }
 
 static void status_page_claims_no_changes_that_it_lacks(void **state)
@@ -640,7 +652,8 @@ static void status_page_claims_no_changes_that_it_lacks(void **state)
 	m.dests[0].changes = (struct metrics_shipped){
 		.on = 1, .at_risk_ms = 60000, .why = "not mounted",
 	};
-	assert_true(html_has(&m, "nas: lacks at least the last 1m; failed: "));
+	assert_true(html_has(&m, "nas: the change log cannot be uploaded: not "
+	                     "mounted"));
 }
 
 static void status_page_lists_a_truncated_archive(void **state)
@@ -706,7 +719,7 @@ int main(void)
 		cmocka_unit_test(exports_every_metric_of_the_table),
 		cmocka_unit_test(legacy_metrics_keep_their_labels),
 		cmocka_unit_test(status_page_lists_snapshots_with_time_zone),
-		cmocka_unit_test(status_page_marks_failures_while_healthy),
+		cmocka_unit_test(status_page_warns_of_failures_while_healthy),
 		cmocka_unit_test(status_page_claims_no_changes_that_it_lacks),
 		cmocka_unit_test(status_page_lists_a_truncated_archive),
 		cmocka_unit_test(serves_pages),
