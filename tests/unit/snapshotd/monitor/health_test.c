@@ -1,0 +1,132 @@
+/* health_test.c - when a destination or a deferred comparison fails health. */
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+#include <cmocka.h>
+
+#include "snapshotd/monitor/health.h"
+
+#define NOW ((int64_t)1795154400)
+#define H ((int64_t)3600)
+
+enum { GRACE_S = 900 };
+
+static struct metrics m;
+static struct metrics_destination *const d = m.dests;
+
+/* An hourly schedule, with a destination that has just been checked. */
+static int reset(void **state)
+{
+	(void)state;
+	(void)memset(&m, 0, sizeof(m));
+	m.node = "m1";
+	m.now = (struct schedule_time){ NOW, 100 * H };
+	m.started = m.configured = (struct schedule_time){ NOW - 99 * H, H };
+	m.verified = (struct schedule_time){ NOW, 100 * H };
+	m.max_age_s = 2 * H;
+	m.grace_s = GRACE_S;
+	m.destination_count = 1;
+	(void)strcpy(d->name, "s3");
+	d->verified = d->checked = d->inventory.snapshot_at = NOW;
+	d->inventory.is_recoverable = 1;
+	return 0;
+}
+
+/* `why` is NULL if the check must pass. */
+static void expect(const char *why)
+{
+	struct health h;
+
+	health_evaluate(&m, &h);
+	if (h.ok != (why == NULL) || (!h.ok && strstr(h.why, why) == NULL))
+		fail_msg("%s", h.why);
+}
+
+static void only_a_new_destination_may_be_empty(void **state)
+{
+	(void)state;
+	expect(NULL);
+	d->inventory.is_recoverable = 0;
+	expect("'s3' can restore nothing");
+	d->awaits_snapshot = 1;
+	expect("'s3' can restore nothing");
+	m.configured = (struct schedule_time){ NOW - 60, m.now.mono - 60 };
+	expect(NULL);
+	d->awaits_snapshot = 0;
+	expect("'s3' can restore nothing");
+}
+
+static void a_short_outage_is_tolerated(void **state)
+{
+	(void)state;
+	d->is_unknown = 1;
+	d->unknown_until_s = m.now.mono + 1;
+	(void)strcpy(d->error, "access denied");
+	expect(NULL);
+	d->unknown_until_s--;
+	expect("'s3' cannot be read: access denied");
+}
+
+static void a_failed_drill_lasts_until_the_newest_state_passes(void **state)
+{
+	struct drill_receipts *r = &d->inventory.drills;
+
+	(void)state;
+	r->list[r->count++] = (struct drill_receipt){
+		.at = NOW, .is_latest = 1, .reason = "no key matches" };
+	expect("no key matches");
+	r->list[r->count++] = (struct drill_receipt){ .at = NOW, .ok = 1 };
+	expect("no key matches");
+	r->list[r->count++] =
+		(struct drill_receipt){ .at = NOW, .ok = 1, .is_latest = 1 };
+	expect(NULL);
+}
+
+static void new_recipients_need_a_new_snapshot(void **state)
+{
+	(void)state;
+	m.recipients = (struct recipients){ .encrypted = 1, .crc = 2 };
+	d->inventory.nodes[d->inventory.node_count++] = (struct inventory_node){
+		.name = "m1", .snapshot_at = NOW - H,
+		.recipients = { .encrypted = 1, .crc = 1 },
+	};
+	m.configured = (struct schedule_time){ NOW - 60, m.now.mono - 60 };
+	expect(NULL);
+	m.now.mono += GRACE_S;
+	expect("for the current recipients");
+}
+
+static void a_daily_comparison_suffices_for_timely_snapshots(void **state)
+{
+	(void)state;
+	m.compare_gap_s = 45 * H;
+	m.verified = (struct schedule_time){ NOW - 23 * H, 77 * H };
+	d->verified = m.verified.wall;
+	m.deferred_at = NOW - H;
+	expect(NULL);
+	d->inventory.snapshot_at = NOW - 3 * H;
+	expect("the newest snapshot in destination 's3' is 3h");
+	d->inventory.snapshot_at = NOW;
+	m.deferred_at = NOW - 3 * H;
+	expect("the last verified snapshot is 23h");
+	m.deferred_at = NOW;
+	m.verified = (struct schedule_time){ NOW - 48 * H, 52 * H };
+	expect("the last verified snapshot is 2d");
+}
+
+#define TEST(name) cmocka_unit_test_setup(name, reset)
+
+int main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(only_a_new_destination_may_be_empty),
+		TEST(a_short_outage_is_tolerated),
+		TEST(a_failed_drill_lasts_until_the_newest_state_passes),
+		TEST(new_recipients_need_a_new_snapshot),
+		TEST(a_daily_comparison_suffices_for_timely_snapshots),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
