@@ -3,13 +3,16 @@
 #include "snapshotd/cmd/commands.h"
 
 #include <err.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "snapshotd/cmd/status_cluster.h"
+#include "snapshotd/cmd/status_destination.h"
+#include "snapshotd/cmd/status_ssh.h"
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/monitor/status.h"
 #include "snapshotd/monitor/status_json.h"
+#include "snapshotd/work/repository.h"
 #include "util/base/str.h"
 #include "util/cli/cli.h"
 #include "util/net/http.h"
@@ -49,30 +52,61 @@ static int print_from_daemon(const struct settings *s, _Bool *healthy,
 	return rc;
 }
 
-/* Print the part of the status that the snapshot directory shows. */
+static _Bool has_daemon(const char *dir)
+{
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s/." REPOSITORY_DAEMON ".lock",
+	               dir);
+	return lock_is_held(path);
+}
+
+static int report_missing(const struct settings *s, struct err *e)
+{
+	(void)err_set(e, ERR_MISSING, "the daemon is unreachable, and snapshot "
+	              "directory '%s' does not exist", s->dir);
+	return err_hint(e, "set up backups on an etcd host with 'lifeboat "
+	                "daemon install', or look at other hosts with --ssh "
+	                "or --destination");
+}
+
+static int report_unreachable(const struct metrics *m, struct err *e)
+{
+	(void)err_set(e, ERR_REMOTE, "the daemon is unreachable");
+	if (m->is_running)
+		return err_hint(e, "a daemon is using the snapshot directory; "
+		                "give its address with --listen");
+	return err_hint(e, "see 'systemctl status lifeboat-snapshotd', or "
+	                "'docker logs etcd-rolling-snapshots' if 'lifeboat "
+	                "cluster up' deployed it");
+}
+
+/* Print the part of the status that the snapshot directory shows.  This always
+ * fails, because the daemon is unreachable for the reason `why`. */
 static int print_from_directory(const struct settings *s, const struct err *why,
                                 struct err *e)
 {
-	struct metrics m = { .dir = s->dir };
+	struct metrics m = { .is_running = has_daemon(s->dir) };
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err warning = ERR_INIT;
 	char node[256];
-	int rc = metrics_update_read(&m, s, node, &warning, e);
+	const int rc = metrics_update_read(&m, s, node, &warning, e);
 
+	if (rc < 0 && e->kind != ERR_MISSING)
+		return -1;
+	if (warning.kind != ERR_NONE)
+		warnx("warning: %s", warning.text);
 	str_copy_upto(m.unreachable, sizeof(m.unreachable), why->text,
 	              strcspn(why->text, "\n"));
-	if (rc == 0) {
-		if (warning.kind != ERR_NONE)
-			warnx("warning: %s", warning.text);
-		if (s->json)
-			(void)status_json_print(&m, &text);
-		else
-			status_print(&m, &text);
-		(void)printf("%s%s", text.data == NULL ? "" : text.data,
-		             s->json ? "\n" : "");
-	}
-	buf_close(&text);
-	return rc;
+	if (s->json)
+		(void)status_json_print(&m, &text);
+	else if (rc == 0)
+		status_print(&m, &text);
+	else
+		return report_missing(s, e);
+	if (cli_print(&text, e) < 0)
+		return -1;
+	return rc < 0 ? report_missing(s, e) : report_unreachable(&m, e);
 }
 
 int snapshotd_cmd_status(void *config, int argc, char **argv)
@@ -84,18 +118,13 @@ int snapshotd_cmd_status(void *config, int argc, char **argv)
 	(void)argc;
 	(void)argv;
 	if (s->backups.ssh != NULL)
-		return status_cluster_ssh(s);
+		return status_ssh_run(s);
 	if (s->dest != NULL)
-		return status_cluster_destination(s);
+		return status_destination_run(s);
 	if (print_from_daemon(s, &healthy, &why) == 0)
 		return healthy ? 0 : err_exit_code(ERR_REMOTE);
 	if (!s->json)
 		(void)printf("%-10s unreachable: %s\n", "daemon", why.text);
-	if (print_from_directory(s, &why, &e) < 0)
-		return cli_fail(&e);
-	(void)err_set(&e, ERR_REMOTE, "the daemon is unreachable");
-	(void)err_hint(&e, "see 'systemctl status lifeboat-snapshotd', or "
-	               "'docker logs etcd-rolling-snapshots' if 'lifeboat "
-	               "cluster up' deployed it");
+	(void)print_from_directory(s, &why, &e);
 	return cli_fail(&e);
 }

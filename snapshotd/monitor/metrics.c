@@ -62,6 +62,13 @@ int64_t metrics_max_age(const struct metrics *m)
 	return m->max_age_s + (m->waiting > 0 ? COMPARED_S : 0);
 }
 
+int64_t metrics_max_lag_ms(const struct metrics *m,
+                           const struct metrics_destination *d)
+{
+	return m->grace_s * 1000 + (d->changes.on ? d->changes.every_ms
+	                                          : metrics_max_age(m) * 1000);
+}
+
 /* ---- the exposition format ---- */
 
 enum metric {
@@ -249,7 +256,8 @@ static void print_attempts(const struct metrics *m, struct buf *b)
 	put(b, CONSECUTIVE_FAILURES, m->consecutive_failures);
 	put(b, REFUSED, m->refused[0] != '\0');
 	put(b, HASHKV_MISMATCHES, m->hashkv_mismatches);
-	put(b, MEMBERS_DIVERGED, m->members_diverged);
+	if (m->verified.wall > 0 || m->members_diverged > 0)
+		put(b, MEMBERS_DIVERGED, m->members_diverged);
 }
 
 static void print_database(const struct database_status *s, struct buf *b)
@@ -340,10 +348,17 @@ static void print_destinations(const struct metrics *m, struct buf *b)
 	put_all(b, DESTINATION_FAILURES, failures, n);
 }
 
-/* Get a metric's value for one destination.  Return false if it is unknown. */
-static _Bool offsite_value(const struct metrics *m,
-                           const struct metrics_destination *d, enum metric id,
-                           int64_t *out)
+enum { UNKNOWN = -1 };
+
+static int64_t known_if(_Bool is_known, int64_t value)
+{
+	return is_known ? value : UNKNOWN;
+}
+
+/* Return a metric's value for one destination, or UNKNOWN. */
+static int64_t offsite_value(const struct metrics *m,
+                             const struct metrics_destination *d,
+                             enum metric id)
 {
 	const struct inventory *v = &d->inventory;
 	const struct recovery_points_spans *spans = &v->history.spans;
@@ -355,51 +370,56 @@ static _Bool offsite_value(const struct metrics *m,
 	switch (id) {
 	case DESTINATION_HEALTHY:
 		health_evaluate_destination(m, d, &h);
-		*out = h.ok;
-		return !h.ok || v->is_recoverable;
+		return known_if(status_of_destination(d, &h) != STATUS_WARNING,
+		                h.ok);
+	case DESTINATION_RECOVERABLE:
+		health_evaluate_destination(m, d, &h);
+		return known_if(d->checked != 0 && !d->is_unknown &&
+		                (v->is_recoverable || !h.ok),
+		                v->is_recoverable);
 	case DESTINATION_CHECKED:
-		*out = d->checked;
-		return d->checked != 0;
+		return known_if(d->checked != 0, d->checked);
 	case DESTINATION_LAG:
-		*out = (d->lag_ms + 999) / 1000;
-		return v->is_recoverable;
+		return known_if(v->is_recoverable, (d->lag_ms + 999) / 1000);
+	case DESTINATION_MAX_LAG:
+		return (metrics_max_lag_ms(m, d) + 999) / 1000;
 	case DESTINATION_WINDOW_START:
-		*out = spans->count > 0
-		       ? spans->list[spans->count - 1].from_ms / 1000 : 0;
-		return spans->count > 0;
+		return spans->count > 0
+		       ? spans->list[spans->count - 1].from_ms / 1000 : UNKNOWN;
 	case DESTINATION_WINDOW_END:
-		*out = v->until_ms / 1000;
-		return v->is_recoverable;
+		return known_if(v->is_recoverable, v->until_ms / 1000);
 	case DESTINATION_REPAIRS:
-		*out = (int64_t)d->repaired;
-		return 1;
+		return (int64_t)d->repaired;
 	case DESTINATION_SHARED:
-		*out = v->other_cluster[0] != '\0';
-		return d->checked != 0;
+		return v->other_cluster[0] != '\0'
+		       ? 1 : known_if(v->is_recoverable, 0);
 	case DESTINATION_KEYS_DIFFER:
-		*out = inventory_nodes_disagree(v, pair);
-		return d->checked != 0;
+		return known_if(v->is_recoverable,
+		                inventory_nodes_disagree(v, pair));
+	case DESTINATION_DRILL_TIME:
+		return drill != NULL ? drill->at : UNKNOWN;
+	case DESTINATION_DRILL_OK:
+		return drill != NULL ? drill->ok : UNKNOWN;
 	default:
-		if (drill != NULL)
-			*out = id == DESTINATION_DRILL_OK ? drill->ok
-			                                  : drill->at;
-		return drill != NULL;
+		return UNKNOWN;
 	}
 }
 
 static void print_offsite(const struct metrics *m, struct buf *b)
 {
 	struct sample all[DESTINATIONS_MAX];
-	int64_t value = 0;
 
 	for (enum metric id = DESTINATION_HEALTHY; id <= DESTINATION_DRILL_OK;
 	     id++) {
 		size_t n = 0;
 
-		for (size_t i = 0; i < m->destination_count; i++)
-			if (offsite_value(m, &m->dests[i], id, &value))
-				all[n++] = integer(m->dests[i].name,
-				                   (uint64_t)value);
+		for (const struct metrics_destination *d = m->dests;
+		     d < m->dests + m->destination_count; d++) {
+			const int64_t value = offsite_value(m, d, id);
+
+			if (value >= 0)
+				all[n++] = integer(d->name, (uint64_t)value);
+		}
 		if (n > 0)
 			put_all(b, id, all, n);
 	}

@@ -28,6 +28,7 @@ enum {
 	METRICS_NAME = 100,             /* bytes of a destination name */
 	METRICS_ERROR = 240,            /* bytes of an error message */
 	METRICS_SNAPSHOTS = 50,         /* listed on the status page */
+	METRICS_GRACE_S = 900,          /* the grace period */
 };
 
 /* The copy of the change log in one destination. */
@@ -117,6 +118,7 @@ struct metrics {
 	struct recipients recipients;
 	char member[64], members[CATALOG_MEMBERS_MAX];
 	char unreachable[METRICS_ERROR];        /* why no daemon answers */
+	_Bool is_running;               /* but one has locked the directory */
 	/* the schedule */
 	struct schedule_time configured;        /* the last start or reload */
 	/* The longest time between two full comparisons; 0 if they are off. */
@@ -171,6 +173,10 @@ void metrics_count(struct metrics *m, enum err_kind cause,
 int64_t metrics_max_age(const struct metrics *m);
 /* Return true in the latter case. */
 _Bool metrics_is_deferring(const struct metrics *m);
+/* Return the lag that a destination's upload interval allows, or without a
+ * change log, the schedule. */
+int64_t metrics_max_lag_ms(const struct metrics *m,
+                           const struct metrics_destination *d);
 /* Describe the loss of etcd's data that the snapshot directory or a destination
  * shows, or return NULL. */
 const char *metrics_data_loss(const struct metrics *m);

@@ -59,7 +59,8 @@ METRIC(REFUSED, gauge, "lifeboat_snapshot_refused", "", "",
 METRIC(HASHKV_MISMATCHES, counter, "lifeboat_hashkv_mismatches_total", "", "",
        "Hash mismatches between etcd members and snapshots.")
 METRIC(MEMBERS_DIVERGED, gauge, "lifeboat_members_diverged", "", "",
-       "Members that differed in the last consistency check.")
+       "Members that differed in the last consistency check; absent until one "
+       "has run.")
 METRIC(DATA_LOST, gauge, "lifeboat_data_lost", "", "",
        "1 if etcd restarted empty, until it is restored or the reset is "
        "accepted.")
@@ -145,13 +146,21 @@ METRIC(DESTINATION_AT_RISK, gauge,
 METRIC(DESTINATION_HEALTHY, gauge, "lifeboat_destination_healthy",
        "destination", "",
        "1 if the destination can restore a recent state, 0 if it fails the "
-       "health check; absent until either is known.")
+       "health check; absent while neither is known.")
+METRIC(DESTINATION_RECOVERABLE, gauge, "lifeboat_destination_recoverable",
+       "destination", "",
+       "1 if the destination can restore the cluster, 0 if it can restore "
+       "nothing; absent while its contents are unknown.")
 METRIC(DESTINATION_CHECKED, gauge,
        "lifeboat_destination_checked_timestamp_seconds", "destination", "",
        "Time at which the contents of the destination were last read.")
 METRIC(DESTINATION_LAG, gauge, "lifeboat_destination_lag_seconds",
        "destination", "",
        "Period of changes that a restore from the destination alone may lack.")
+METRIC(DESTINATION_MAX_LAG, gauge, "lifeboat_destination_max_lag_seconds",
+       "destination", "",
+       "Maximum lag that the upload interval allows, or without a change log, "
+       "the schedule.")
 METRIC(DESTINATION_WINDOW_START, gauge,
        "lifeboat_destination_window_start_timestamp_seconds", "destination", "",
        "Start of the destination's newest recovery window, which has no gaps.")
@@ -172,8 +181,8 @@ METRIC(DESTINATION_DRILL_TIME, gauge,
        "Time at which the destination's newest state last passed a drill.")
 METRIC(DESTINATION_DRILL_OK, gauge, "lifeboat_destination_drill_ok",
        "destination", "",
-       "1 if the last drill of the destination's newest state passed, "
-       "otherwise 0.")
+       "1 if the last drill of the destination's newest state passed, 0 if "
+       "it failed; absent without a receipt.")
 
 /* ---- Restore drills ---- */
 

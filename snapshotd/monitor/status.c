@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "snapshotd/monitor/health.h"
 #include "snapshotd/monitor/offsite.h"
 #include "util/base/escape.h"
 #include "util/base/units.h"
@@ -47,7 +46,8 @@ static const char *format_failures(uint64_t count, char out[64])
 
 static void print_snapshots(const struct metrics *m, const struct lines *l)
 {
-	char time[OFFSITE_TIME], bytes[UNITS_TEXT], wait[UNITS_TEXT], failures[64];
+	char time[OFFSITE_TIME], bytes[UNITS_TEXT], wait[UNITS_TEXT];
+	char failures[64];
 
 	if (m->verified.wall > 0)
 		line(l, STATUS_NEUTRAL, "snapshot", "%s, taken %s, %s",
@@ -61,14 +61,15 @@ static void print_snapshots(const struct metrics *m, const struct lines *l)
 		return;
 	units_format_ms((m->next_at > m->now.wall
 	                 ? m->next_at - m->now.wall : 0) * 1000, wait);
-	line(l, STATUS_NEUTRAL, "next", "%s, in %s", offsite_time(m->next_at, time),
-	     wait);
+	line(l, STATUS_NEUTRAL, "next", "%s, in %s",
+	     offsite_time(m->next_at, time), wait);
 }
 
 static void print_database(const struct database_status *s,
                            const struct lines *l)
 {
-	enum status_state state = database_status_warns(s) ? STATUS_WARNING : STATUS_NEUTRAL;
+	enum status_state state = database_status_warns(s) ? STATUS_WARNING
+	                                                   : STATUS_NEUTRAL;
 	char text[DATABASE_STATUS_TEXT];
 
 	if (s->known || s->why[0] != '\0')
@@ -100,41 +101,6 @@ static void print_dir(const struct metrics *m, const struct lines *l)
 	     units_format_bytes(m->free_bytes, available));
 	if (m->space_warning[0] != '\0')
 		line(l, STATUS_WARNING, "directory", "%s", m->space_warning);
-}
-
-static void print_copies(const struct metrics *m,
-                         const struct metrics_destination *d,
-                         const struct lines *l)
-{
-	struct strvec warnings = STRVEC_INIT;
-	char text[OFFSITE_TEXT];
-	struct health h;
-
-	health_evaluate_destination(m, d, &h);
-	line(l, failing_if(!h.ok), "copies", "%s: %s", d->name,
-	     offsite_describe(d, m->now.wall, text));
-	offsite_warnings(d, m->now.wall, &warnings);
-	for (size_t i = 0; i < warnings.count; i++)
-		line(l, STATUS_WARNING, "warning", "%s: %s", d->name,
-		     warnings.list[i]);
-	l->b->failed |= warnings.failed;
-	strvec_clear(&warnings);
-}
-
-/* Without a daemon, nothing is known about the destinations. */
-static void print_offsite(const struct metrics *m, const struct lines *l)
-{
-	char text[OFFSITE_TEXT];
-
-	if (m->unreachable[0] != '\0')
-		return;
-	line(l, STATUS_NEUTRAL, "recipients", "%s", m->recipients.encrypted
-	     ? recipients_describe(&m->recipients)
-	     : "none; new backups are not encrypted");
-	for (size_t i = 0; i < m->destination_count; i++)
-		print_copies(m, &m->dests[i], l);
-	line(l, offsite_summary(m, text) ? STATUS_NEUTRAL : STATUS_WARNING, "off-site", "%s",
-	     text);
 }
 
 static void print_drill(const struct metrics *m, const struct lines *l)
@@ -207,22 +173,22 @@ static void print_windows(const struct metrics *m, const struct lines *l)
 	if (s->count > 0)
 		line(l, STATUS_NEUTRAL, "recovery", "window from %s until %s",
 		     offsite_time(s->list[0].from_ms / 1000, from),
-		     offsite_time(s->list[s->count - 1].until_ms / 1000, until));
+		     offsite_time(s->list[s->count - 1].until_ms / 1000,
+		                  until));
 	for (size_t i = 1; i < s->count; i++)
 		line(l, STATUS_WARNING, "recovery", "gap from %s until %s",
 		     offsite_time(s->list[i - 1].until_ms / 1000, from),
 		     offsite_time(s->list[i].from_ms / 1000, until));
 }
 
-void status_lines(const struct metrics *m, status_line_fn print, struct buf *b)
+void status_node_lines(const struct metrics *m, status_line_fn print,
+                       struct buf *b)
 {
 	struct lines l = { .b = b, .print = print };
 	struct health h;
 
 	health_evaluate(m, &h);
 	l.is_healthy = h.ok;
-	line(&l, h.ok ? STATUS_GOOD : STATUS_FAILING, "health", "%s: %s",
-	     h.ok ? "ok" : "failing", h.why);
 	print_snapshots(m, &l);
 	print_database(&m->database, &l);
 	print_dir(m, &l);
@@ -230,19 +196,81 @@ void status_lines(const struct metrics *m, status_line_fn print, struct buf *b)
 	print_windows(m, &l);
 	print_drill(m, &l);
 	print_ping(&m->ping, &l);
-	print_offsite(m, &l);
+	if (m->unreachable[0] == '\0')
+		line(&l, STATUS_NEUTRAL, "recipients", "%s",
+		     m->recipients.encrypted
+		     ? recipients_describe(&m->recipients)
+		     : "none; new backups are not encrypted");
 }
 
-static void print_text(struct buf *b, enum status_state state, const char *title,
-                       const char *text)
+enum status_state status_of_destination(const struct metrics_destination *d,
+                                        const struct health *h)
+{
+	if (!h->ok)
+		return STATUS_FAILING;
+	return d->inventory.is_recoverable && !d->is_unknown ? STATUS_GOOD
+	                                                     : STATUS_WARNING;
+}
+
+/* ---- plain text ---- */
+
+void status_print_line(struct buf *b, const char *title, const char *text)
 {
 	char shown[ESCAPE_MAX];
 
-	(void)state;
 	buf_printf(b, "%-10s %s\n", title, escape_name(text, shown));
+}
+
+static void print_text(struct buf *b, enum status_state state,
+                       const char *title, const char *text)
+{
+	(void)state;
+	status_print_line(b, title, text);
+}
+
+void status_print_health(struct buf *b, const struct health *h)
+{
+	const struct lines l = { .b = b, .print = print_text };
+
+	line(&l, STATUS_NEUTRAL, "health", "%s%s%s", h->ok ? "ok" : "failing",
+	     h->why[0] != '\0' ? ": " : "", h->why);
+}
+
+/* The health line has only one reason, so the others are shown here. */
+static void print_copies(const struct metrics *m, const struct health *overall,
+                         const struct metrics_destination *d, struct buf *b)
+{
+	const struct lines l = { .b = b, .print = print_text };
+	struct strvec warnings = STRVEC_INIT;
+	char text[OFFSITE_TEXT];
+	struct health h;
+
+	health_evaluate_destination(m, d, &h);
+	line(&l, STATUS_NEUTRAL, "copies", "%s: %s", d->name,
+	     offsite_describe(d, m->now.wall, text));
+	if (!h.ok && strstr(overall->why, h.why) == NULL)
+		status_print_line(b, "problem", h.why);
+	offsite_warnings(d, m->now.wall, &warnings);
+	for (size_t i = 0; i < warnings.count; i++)
+		line(&l, STATUS_WARNING, "warning", "%s: %s", d->name,
+		     warnings.list[i]);
+	b->failed |= warnings.failed;
+	strvec_clear(&warnings);
 }
 
 void status_print(const struct metrics *m, struct buf *b)
 {
-	status_lines(m, print_text, b);
+	char text[OFFSITE_TEXT];
+	struct health h;
+
+	health_evaluate(m, &h);
+	status_print_health(b, &h);
+	status_node_lines(m, print_text, b);
+	/* Without a daemon, nothing is known about the destinations. */
+	if (m->unreachable[0] != '\0')
+		return;
+	for (size_t i = 0; i < m->destination_count; i++)
+		print_copies(m, &h, &m->dests[i], b);
+	(void)offsite_summary(m, text);
+	status_print_line(b, "off-site", text);
 }

@@ -3,7 +3,7 @@
 #ifndef SNAPSHOTD_STATUS_H
 #define SNAPSHOTD_STATUS_H
 
-#include "snapshotd/monitor/metrics.h"
+#include "snapshotd/monitor/health.h"
 
 /* A line is failing only if the health check fails. */
 enum status_state {
@@ -14,8 +14,18 @@ enum status_state {
 typedef void (*status_line_fn)(struct buf *b, enum status_state state,
                                const char *title, const char *text);
 
-void status_lines(const struct metrics *m, status_line_fn print, struct buf *b);
-/* Append the lines as plain text. */
+/* Pass the lines about this node to `print`: all but its health and its
+ * destinations. */
+void status_node_lines(const struct metrics *m, status_line_fn print,
+                       struct buf *b);
+/* Return the state of a destination with the health `h`.  STATUS_WARNING means
+ * that it does not fail yet, but is not known to restore anything either. */
+enum status_state status_of_destination(const struct metrics_destination *d,
+                                        const struct health *h);
+
+/* Append the whole status, or one line, as escaped plain text. */
 void status_print(const struct metrics *m, struct buf *b);
+void status_print_health(struct buf *b, const struct health *h);
+void status_print_line(struct buf *b, const char *title, const char *text);
 
 #endif

@@ -2,43 +2,64 @@
  * the chart fits any width while its text keeps its size. */
 #include "snapshotd/monitor/status_chart.h"
 
+#include <stdio.h>
 #include <time.h>
 
+#include "snapshotd/monitor/health.h"
 #include "snapshotd/monitor/html.h"
 #include "snapshotd/monitor/offsite.h"
+#include "util/base/units.h"
 
 enum {
 	HOUR_S = 3600, DAY_S = 24 * HOUR_S,
-	SHORTEST_S = 60, LONGEST_S = 30 * DAY_S,
-	TICKS_MAX = 4,                  /* as many labels as fit on a phone */
+	SHORTEST_S = 300, LONGEST_S = 30 * DAY_S,
+	TICKS_MAX = 8,                  /* a phone labels every second one */
+	LAST_TICK_PERCENT = 85,         /* the rest is left for "now" */
+	LAST_PHONE_TICK_PERCENT = 62,
 };
 
 const char status_chart_style[] =
-	"figure { margin: 1.5em 0; font-size: .85em }\n"
-	".lane, .axis { position: relative; height: 30px }\n"
-	".lane { background: #8882; margin: .1em 0 .6em }\n"
-	".lane i, .axis span { position: absolute; box-sizing: border-box }\n"
-	".lane i { top: 0; height: 100% }\n"
-	".window { background: var(--good); opacity: .45; min-width: 3px }\n"
-	".gap { min-width: 3px; background: repeating-linear-gradient(45deg,"
-	" var(--bad) 0 2px, transparent 2px 6px) }\n"
-	".snapshot { width: 3px; background: var(--warning) }\n"
-	".snapshot.verified { background: var(--good) }\n"
-	".snapshot.damaged, .snapshot.diverged { background: var(--bad) }\n"
-	".timeline { border-left: 2px dashed }\n"
-	".drill { width: 10px; background: currentColor; rotate: 45deg }\n"
-	".drill.failed { background: var(--bad) }\n"
-	".lane .drill { top: 10px; height: 10px; margin-left: -5px }\n"
-	".axis { height: 3.4em; border-top: 1px solid #888 }\n"
-	".axis span { border-left: 1px solid #888; padding: .2em .3em;"
-	" line-height: 1.2; white-space: nowrap }\n"
-	"figcaption span { white-space: nowrap; margin-right: 1em }\n"
-	"figcaption i { display: inline-block; height: 10px }\n"
-	"figcaption .window, figcaption .gap { width: 20px }\n";
+	"figure { margin: 0; font-size: .875em }\n"
+	"figure p { margin: .7em 0 .2em; color: var(--muted) }\n"
+	"figure strong { color: var(--text) }\n"
+	".lane, .axis { position: relative; height: 38px }\n"
+	".lane { background: var(--panel); border-radius: 4px }\n"
+	".lane.stale { filter: grayscale(1); opacity: .6 }\n"
+	"figure i { box-sizing: border-box; display: inline-block }\n"
+	".lane i { position: absolute; top: 15px }\n"
+	".window, .gap { height: 18px; min-width: 3px }\n"
+	".window { background: var(--window) }\n"
+	".gap { background: repeating-linear-gradient(135deg,"
+	" var(--failing) 0 2px, transparent 2px 5px) }\n"
+	".snapshot { width: 10px; height: 10px; border-radius: 50%;"
+	" border: 2px solid var(--warning); background: var(--page) }\n"
+	".snapshot.verified { border: 0; background: var(--ok) }\n"
+	".snapshot.damaged, .snapshot.diverged { border: 0; border-radius: 0;"
+	" background: var(--failing) }\n"
+	".lane .snapshot { top: 19px; margin-left: -5px }\n"
+	".drill { width: 12px; height: 11px; background: var(--drill);"
+	" clip-path: polygon(0 0, 100% 0, 50% 100%) }\n"
+	".drill.failed { background: var(--failing);"
+	" clip-path: polygon(50% 0, 100% 100%, 0 100%) }\n"
+	".lane .drill { top: 2px; margin-left: -6px }\n"
+	".timeline { height: 14px; border-left: 2px dashed var(--text) }\n"
+	".lane .timeline, .lane .grid { top: 0; height: 100% }\n"
+	".grid { border-left: 1px solid var(--line) }\n"
+	".axis { margin-top: .5em; border-top: 1px solid var(--muted);"
+	" color: var(--muted); line-height: 1.2; white-space: nowrap }\n"
+	".axis span { position: absolute; padding: .3em .3em 0;"
+	" border-left: 1px solid }\n"
+	".axis .now { border-left: 0; border-right: 1px solid;"
+	" text-align: right }\n"
+	"figcaption { display: flex; flex-wrap: wrap; gap: .2em 1.2em;"
+	" margin-top: .8em; color: var(--muted) }\n"
+	"figcaption .window, figcaption .gap { width: 20px; height: 11px }\n"
+	"@media (max-width: 50em) { .axis .wide { display: none } }\n";
 
 struct chart {
 	struct buf *b;
 	int64_t from, now, until;       /* Unix time */
+	int64_t first_tick, step_s;
 };
 
 static double percent(const struct chart *c, int64_t at)
@@ -78,95 +99,139 @@ static void put_span(const struct chart *c, const char *class, int64_t from_ms,
 		           offsite_time(until, last));
 }
 
-/* The caller adds the drills, and closes the element. */
-static void begin_lane(const struct chart *c, const char *name,
-                       const char *note, const struct inventory_history *h)
+static void put_label(const struct chart *c, const char *name, const char *note,
+                      const struct inventory_history *h)
+{
+	size_t older = 0;
+
+	for (size_t i = 0; i < h->snapshot_count; i++)
+		older += h->snapshots[i].taken < c->from;
+	buf_puts(c->b, "<p><strong>");
+	html_put(c->b, name);
+	buf_puts(c->b, "</strong>");
+	if (note[0] != '\0')
+		buf_printf(c->b, " &middot; %s", note);
+	if (older > 0 || h->snapshot_count == INVENTORY_MARKS)
+		buf_puts(c->b, " &middot; older snapshots are not drawn");
+	buf_puts(c->b, "</p>\n");
+}
+
+/* The caller adds the drills, and closes the element.  With `is_late`, the time
+ * since the last window is drawn as a gap. */
+static void begin_lane(const struct chart *c, const struct inventory_history *h,
+                       _Bool is_late, _Bool is_stale)
 {
 	const struct recovery_points_span *spans = h->spans.list;
 
-	buf_puts(c->b, "<b>");
-	html_put(c->b, name);
-	buf_printf(c->b, "</b>%s\n<div class=\"lane\">\n", note);
-	for (size_t i = 0; i < h->spans.count; i++) {
+	buf_printf(c->b, "<div class=\"lane%s\">\n", is_stale ? " stale" : "");
+	for (int64_t at = c->first_tick; at < c->now; at += c->step_s)
+		buf_printf(c->b, "<i class=\"grid\" style=\"left:%.2f%%\">"
+		           "</i>\n", percent(c, at));
+	for (size_t i = 0; i < h->spans.count; i++)
 		put_span(c, "window", spans[i].from_ms, spans[i].until_ms);
-		if (i > 0)
-			put_span(c, "gap", spans[i - 1].until_ms,
-			         spans[i].from_ms);
-	}
-	for (size_t i = 0; i < h->snapshot_count; i++)
-		put_mark(c, "snapshot", verdict_word(h->snapshots[i].verdict),
-		         h->snapshots[i].taken);
+	for (size_t i = 1; i < h->spans.count; i++)
+		put_span(c, "gap", spans[i - 1].until_ms, spans[i].from_ms);
+	if (is_late && h->spans.count > 0)
+		put_span(c, "gap", spans[h->spans.count - 1].until_ms,
+		         c->now * 1000);
 	for (size_t i = 0; i < h->timeline_count; i++)
 		put_mark(c, "timeline", "new", h->timelines_ms[i] / 1000);
+	/* The newest snapshot is drawn last, on top of its neighbours. */
+	for (size_t i = h->snapshot_count; i-- > 0; )
+		put_mark(c, "snapshot", verdict_word(h->snapshots[i].verdict),
+		         h->snapshots[i].taken);
 }
 
-static const char *note_of(const struct metrics_destination *d)
+static void put_directory(const struct chart *c, const struct metrics *m)
 {
-	if (d->checked == 0)
-		return ": not checked yet";
-	if (d->is_unknown)
-		return ": unreadable; shown as last seen";
-	return d->inventory.is_recoverable ? "" : ": restores nothing";
-}
-
-static void put_lanes(const struct chart *c, const struct metrics *m)
-{
-	begin_lane(c, "snapshot directory", "", &m->history);
+	put_label(c, "Snapshot directory",
+	          m->dir_error[0] != '\0' ? "unreadable" : "", &m->history);
+	begin_lane(c, &m->history, health_log_is_late(&m->changes),
+	           m->dir_error[0] != '\0');
 	if (m->drill.at != 0)
 		put_mark(c, "drill", m->drill.ok ? "passed" : "failed",
 		         m->drill.at);
 	buf_puts(c->b, "</div>\n");
-	for (const struct metrics_destination *d = m->dests;
-	     d < m->dests + m->destination_count; d++) {
-		const struct drill_receipts *r = &d->inventory.drills;
+}
 
-		begin_lane(c, d->name, note_of(d), &d->inventory.history);
-		for (size_t i = 0; i < r->count; i++)
-			put_mark(c, "drill",
-			         r->list[i].ok ? "passed" : "failed",
-			         r->list[i].at);
-		buf_puts(c->b, "</div>\n");
-	}
+static const char *note_of(const struct metrics_destination *d, char out[64])
+{
+	char lag[UNITS_TEXT];
+
+	if (d->checked == 0)
+		return "not checked yet";
+	if (d->is_unknown)
+		return "contents unknown; drawn as last seen";
+	if (!d->inventory.is_recoverable)
+		return "restores nothing";
+	(void)snprintf(out, 64, "lag %s", units_format_ms(d->lag_ms, lag));
+	return out;
+}
+
+static void put_destination(const struct chart *c, const struct metrics *m,
+                            const struct metrics_destination *d)
+{
+	const struct drill_receipts *r = &d->inventory.drills;
+	char note[64];
+
+	put_label(c, d->name, note_of(d, note), &d->inventory.history);
+	begin_lane(c, &d->inventory.history,
+	           d->lag_ms > metrics_max_lag_ms(m, d), d->is_unknown);
+	for (size_t i = 0; i < r->count; i++)
+		put_mark(c, "drill", r->list[i].ok ? "passed" : "failed",
+		         r->list[i].at);
+	buf_puts(c->b, "</div>\n");
 }
 
 /* ---- the axis ---- */
 
-static int64_t choose_step_s(int64_t range_s)
+static struct tm local_time(int64_t wall)
+{
+	const time_t t = (time_t)wall;
+	struct tm tm = { .tm_zone = "" };
+
+	(void)localtime_r(&t, &tm);     /* fails only beyond the year 2^31 */
+	return tm;
+}
+
+static void choose_ticks(struct chart *c)
 {
 	static const int steps_s[] = {
-		60, 300, 900, 1800, HOUR_S, 3 * HOUR_S, 6 * HOUR_S,
-		12 * HOUR_S, DAY_S, 2 * DAY_S, 4 * DAY_S, 8 * DAY_S,
+		60, 120, 300, 600, 900, 1800, HOUR_S, 2 * HOUR_S, 3 * HOUR_S,
+		6 * HOUR_S, 12 * HOUR_S, DAY_S, 2 * DAY_S, 4 * DAY_S,
 	};
 	size_t i = 0;
 
 	while (i + 1 < sizeof(steps_s) / sizeof(steps_s[0]) &&
-	       range_s > (int64_t)steps_s[i] * TICKS_MAX)
+	       c->now - c->from > (int64_t)steps_s[i] * TICKS_MAX)
 		i++;
-	return steps_s[i];
+	c->step_s = steps_s[i];
+	c->first_tick = c->from + c->step_s -
+	                (c->from + local_time(c->now).tm_gmtoff) % c->step_s;
 }
 
-/* The last part of the axis is left free for the label "now". */
 static void put_axis(const struct chart *c)
 {
-	const int64_t step = choose_step_s(c->now - c->from);
-	time_t t = (time_t)c->now;
-	struct tm tm = { .tm_zone = "" };
+	_Bool is_second = 0;
 	char label[64];
-	int64_t at;
 
-	(void)localtime_r(&t, &tm);
-	at = c->from + step - (c->from + tm.tm_gmtoff) % step;
-	buf_printf(c->b, "<div class=\"axis\">\n<span style=\"right:%.2f%%;"
-	           "border:0;border-right:1px solid #888\">now<br>%s</span>\n",
-	           100 - percent(c, c->now), tm.tm_zone);
-	for (; percent(c, at) < 72; at += step) {
-		t = (time_t)at;
-		if (localtime_r(&t, &tm) != NULL &&
-		    strftime(label, sizeof(label), "%H:%M<br>%b %d", &tm) > 0)
-			buf_printf(c->b, "<span style=\"left:%.2f%%\">%s"
-			           "</span>\n", percent(c, at), label);
+	buf_puts(c->b, "<div class=\"axis\">\n");
+	for (int64_t at = c->first_tick; percent(c, at) < LAST_TICK_PERCENT;
+	     at += c->step_s, is_second = !is_second) {
+		const struct tm tm = local_time(at);
+		const _Bool is_wide = is_second ||
+		                      percent(c, at) > LAST_PHONE_TICK_PERCENT;
+
+		if (strftime(label, sizeof(label), "%H:%M<br>%b %d", &tm) > 0)
+			buf_printf(c->b, "<span%s style=\"left:%.2f%%\">%s"
+			           "</span>\n",
+			           is_wide ? " class=\"wide\"" : "",
+			           percent(c, at), label);
 	}
-	buf_puts(c->b, "</div>\n");
+	buf_printf(c->b, "<span class=\"now\" style=\"right:%.2f%%\">now<br>",
+	           100 - percent(c, c->now));
+	html_put(c->b, local_time(c->now).tm_zone);
+	buf_puts(c->b, "</span>\n</div>\n");
 }
 
 /* Pinned and monthly snapshots would shrink the windows to a sliver. */
@@ -174,7 +239,7 @@ static void widen(struct chart *c, const struct inventory_history *h)
 {
 	const int64_t start = h->spans.count > 0
 	                      ? h->spans.list[0].from_ms / 1000 : c->now;
-	const int64_t limit = h->spans.count > 0 ? start - 3 * DAY_S
+	const int64_t limit = h->spans.count > 0 ? start - 3 * (int64_t)DAY_S
 	                                         : c->now - LONGEST_S;
 
 	if (start < c->from)
@@ -197,18 +262,23 @@ void status_chart_print(const struct metrics *m, struct buf *b)
 	if (c.from < c.now - LONGEST_S)
 		c.from = c.now - LONGEST_S;
 	/* Margins keep the marks at both ends inside the lanes. */
-	c.until = c.now + (c.now - c.from) / 50;
-	c.from -= (c.now - c.from) / 50;
+	c.until = c.now + (c.now - c.from) / 40;
+	c.from -= (c.now - c.from) / 40;
+	choose_ticks(&c);
 	buf_puts(b, "<figure>\n");
-	put_lanes(&c, m);
+	put_directory(&c, m);
+	for (size_t i = 0; i < m->destination_count; i++)
+		put_destination(&c, m, &m->dests[i]);
 	put_axis(&c);
 	buf_puts(b, "<figcaption>\n"
 	         "<span><i class=\"window\"></i> recovery window</span>\n"
 	         "<span><i class=\"gap\"></i> gap</span>\n"
-	         "<span><i class=\"snapshot verified\"></i> snapshot</span>\n"
-	         "<span><i class=\"snapshot\"></i> unproven</span>\n"
+	         "<span><i class=\"snapshot verified\"></i> verified snapshot"
+	         "</span>\n"
+	         "<span><i class=\"snapshot\"></i> unverified</span>\n"
 	         "<span><i class=\"snapshot damaged\"></i> damaged</span>\n"
 	         "<span><i class=\"timeline\"></i> new timeline</span>\n"
 	         "<span><i class=\"drill\"></i> drill</span>\n"
+	         "<span><i class=\"drill failed\"></i> failed drill</span>\n"
 	         "</figcaption>\n</figure>\n");
 }

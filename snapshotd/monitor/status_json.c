@@ -2,6 +2,7 @@
 #include "snapshotd/monitor/status_json.h"
 
 #include "snapshotd/monitor/offsite.h"
+#include "snapshotd/monitor/status.h"
 #include "util/base/str.h"
 #include "util/formats/json_strvec.h"
 
@@ -29,6 +30,7 @@ static void print_contents(const struct metrics_destination *d,
 	const struct inventory *v = &d->inventory;
 
 	jsonout_i64(o, "checked", d->checked);
+	jsonout_bool(o, "stale", d->is_unknown);
 	jsonout_bool(o, "recoverable", v->is_recoverable);
 	if (v->is_recoverable) {
 		jsonout_u64(o, "revision", v->revision);
@@ -46,18 +48,23 @@ static void print_contents(const struct metrics_destination *d,
 	jsonout_end(o);
 }
 
-void status_json_destination(const struct metrics_destination *d,
-                             const struct health *h, int64_t now,
+void status_json_destination(const struct metrics *m,
+                             const struct metrics_destination *d,
                              struct jsonout *o)
 {
 	struct strvec warnings = STRVEC_INIT;
+	struct health h;
 
+	health_evaluate_destination(m, d, &h);
 	jsonout_str(o, "name", d->name);
-	jsonout_bool(o, "healthy", h->ok);
-	jsonout_str(o, "reason", h->why);
+	if (status_of_destination(d, &h) == STATUS_WARNING)
+		jsonout_raw(o, "healthy", "null");
+	else
+		jsonout_bool(o, "healthy", h.ok);
+	jsonout_str(o, "reason", h.why);
 	if (d->checked != 0)
 		print_contents(d, o);
-	offsite_warnings(d, now, &warnings);
+	offsite_warnings(d, m->now.wall, &warnings);
 	json_strvec_put(o, "warnings", &warnings);
 	o->b->failed |= warnings.failed;
 	strvec_clear(&warnings);
@@ -65,13 +72,10 @@ void status_json_destination(const struct metrics_destination *d,
 
 static void print_offsite(const struct metrics *m, struct jsonout *o)
 {
-	struct health h;
-
 	jsonout_list(o, "destinations");
 	for (size_t i = 0; i < m->destination_count; i++) {
-		health_evaluate_destination(m, &m->dests[i], &h);
 		jsonout_object(o, NULL);
-		status_json_destination(&m->dests[i], &h, m->now.wall, o);
+		status_json_destination(m, &m->dests[i], o);
 		jsonout_u64(o, "repaired", m->dests[i].repaired);
 		jsonout_u64(o, "unrepaired", m->dests[i].unrepaired);
 		jsonout_end(o);
@@ -85,9 +89,8 @@ static void print_identity(const struct metrics *m, struct jsonout *o)
 	size_t len;
 
 	jsonout_str(o, "node", m->node);
-	if (m->recipients.encrypted)
-		jsonout_str(o, "recipients",
-		            recipients_describe(&m->recipients));
+	jsonout_str(o, "recipients", recipients_describe(&m->recipients));
+	jsonout_u64(o, "recipients_crc", m->recipients.crc);
 	if (m->member[0] == '\0')
 		return;
 	jsonout_str(o, "member", m->member);
@@ -152,6 +155,16 @@ static void print_database(const struct database_status *s, struct jsonout *o)
 	jsonout_end(o);
 }
 
+static void print_drill(const struct metrics_drill *d, struct jsonout *o)
+{
+	jsonout_object(o, "drill");
+	jsonout_i64(o, "time", d->at);
+	jsonout_bool(o, "ok", d->ok);
+	jsonout_i64(o, "duration_ms", d->took_ms);
+	jsonout_str(o, "reason", d->ok ? NULL : d->why);
+	jsonout_end(o);
+}
+
 /* Some values are written twice: under their current name, and then under the
  * name that earlier releases used. */
 unsigned status_json_print(const struct metrics *m, struct buf *b)
@@ -165,8 +178,10 @@ unsigned status_json_print(const struct metrics *m, struct buf *b)
 	jsonout_str(&o, "reason", h.why);
 	jsonout_str(&o, "why", h.why);
 	jsonout_bool(&o, "data_lost", metrics_data_loss(m) != NULL);
-	if (m->unreachable[0] != '\0')
-		jsonout_bool(&o, "unreachable", 1);
+	if (m->unreachable[0] != '\0') {
+		jsonout_str(&o, "unreachable", m->unreachable);
+		jsonout_bool(&o, "running", m->is_running);
+	}
 	print_identity(m, &o);
 	if (h.age_s >= 0) {
 		jsonout_object(&o, "last_verified");
@@ -188,6 +203,8 @@ unsigned status_json_print(const struct metrics *m, struct buf *b)
 		print_changes(m, &o);
 	recovery_points_print_json(&m->history.spans, "recoveryWindows", &o);
 	recovery_points_print_json(&m->history.spans, "moments", &o);
+	if (m->drill.at != 0)
+		print_drill(&m->drill, &o);
 	if (m->destination_count > 0)
 		print_offsite(m, &o);
 	jsonout_end(&o);

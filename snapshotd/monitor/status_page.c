@@ -3,9 +3,7 @@
 
 #include <ctype.h>
 #include <inttypes.h>
-#include <string.h>
 
-#include "snapshotd/monitor/health.h"
 #include "snapshotd/monitor/html.h"
 #include "snapshotd/monitor/offsite.h"
 #include "snapshotd/monitor/status.h"
@@ -13,66 +11,165 @@
 #include "util/base/units.h"
 #include "util/base/version.h"
 
+/* Each state has a symbol as well as a colour. */
 static const char style[] =
-	":root { color-scheme: light dark;"
-	" --good: #1a7f45; --warning: #a86a00; --bad: #cf222e }\n"
-	"@media (prefers-color-scheme: dark) { :root {"
-	" --good: #4cc27f; --warning: #e3b341; --bad: #ff7b72 } }\n"
-	"body { font: 16px/1.5 system-ui, sans-serif; max-width: 60em;"
-	" margin: 1.5em auto; padding: 0 1em; overflow-wrap: anywhere }\n"
-	"h1 { font-size: 1.5em }\n"
-	"h2 { font-size: 1.15em; margin-top: 1.5em }\n"
-	".summary { font-size: 1.15em; padding: .2em .8em;"
-	" border-left: 6px solid var(--good) }\n"
-	".summary.warning { border-color: var(--warning) }\n"
-	".summary.failing { border-color: var(--bad) }\n"
-	"table { border-spacing: 0 }\n"
-	"td, th { padding: 0 1em .4em 0; text-align: left;"
-	" vertical-align: top }\n"
-	"th { font-weight: 600; white-space: nowrap }\n"
-	".list { overflow-x: auto; font-size: .9em; white-space: nowrap }\n"
+	":root { color-scheme: light dark; --page: #fff; --panel: #f3f5f7;"
+	" --text: #1f2328; --muted: #59636e; --line: #d8dee4; --ok: #1a7f37;"
+	" --warning: #9a6700; --failing: #cf222e; --window: #aee0bb;"
+	" --drill: #0969da }\n"
+	"@media (prefers-color-scheme: dark) { :root { --page: #0d1117;"
+	" --panel: #1a2029; --text: #e6edf3; --muted: #9ba5b0;"
+	" --line: #333b45; --ok: #56d364; --warning: #e3b341;"
+	" --failing: #ff7b72; --window: #1f5632; --drill: #79c0ff } }\n"
+	"body { font: 16px/1.45 system-ui, sans-serif; max-width: 60em;"
+	" margin: 1.2em auto; padding: 0 1em; overflow-wrap: anywhere;"
+	" background: var(--page); color: var(--text) }\n"
+	"h1 { font-size: 1.3em }\n"
+	"h2 { font-size: 1.1em; margin: 1.6em 0 .5em }\n"
+	".ok { --state: var(--ok); --symbol: '\\25cf' }\n"
+	".warning { --state: var(--warning); --symbol: '\\25b2' }\n"
+	".failing { --state: var(--failing); --symbol: '\\2716' }\n"
+	":is(p, td):is(.ok, .warning, .failing)::before {"
+	" content: var(--symbol); color: var(--state); margin-right: .4em }\n"
+	":is(p, td).failing { color: var(--failing); font-weight: 600 }\n"
+	"header { padding: .6em 1em; background: var(--panel);"
+	" border-left: 6px solid var(--state); border-radius: 4px }\n"
+	"header p { margin: .3em 0 }\n"
+	"header .cost { font-size: 1.2em; font-weight: 600 }\n"
+	"table { border-spacing: 0; width: 100%; font-size: .925em }\n"
+	"td, th { padding: .35em 1em .35em 0; text-align: left;"
+	" vertical-align: top; border-top: 1px solid var(--line) }\n"
+	"th { font-weight: 600 }\n"
+	"td p { margin: 0 }\n"
+	".facts th { width: 8em }\n"
+	".list { overflow-x: auto; white-space: nowrap }\n"
 	".list .number { text-align: right }\n"
-	"td.ok::before { content: '\\25cf  '; color: var(--good) }\n"
-	"td.warning::before { content: '\\25b2  '; color: var(--warning) }\n"
-	"td.failing::before { content: '\\2716  ' }\n"
-	"td.failing { color: var(--bad); font-weight: 600 }\n";
+	"footer { margin-top: 1.5em; color: var(--muted); font-size: .875em }\n"
+	"a { color: var(--drill) }\n"
+	"@media (max-width: 35em) { header .cost { font-size: 1.05em }"
+	" .facts :is(th, td) { display: block; width: auto; padding-right: 0 }"
+	" .facts th { padding-bottom: 0 }"
+	" .facts td { border: 0; padding-top: 0 } }\n";
 
-static void put_cell(struct buf *b, enum status_state state, const char *text)
+static const char *class_of(enum status_state state)
 {
-	static const char *const tags[] = {
-		[STATUS_NEUTRAL] = "<td>",
-		[STATUS_GOOD] = "<td class=\"ok\">",
-		[STATUS_WARNING] = "<td class=\"warning\">",
-		[STATUS_FAILING] = "<td class=\"failing\">",
+	static const char *const attributes[] = {
+		[STATUS_NEUTRAL] = "",
+		[STATUS_GOOD] = " class=\"ok\"",
+		[STATUS_WARNING] = " class=\"warning\"",
+		[STATUS_FAILING] = " class=\"failing\"",
 	};
 
-	buf_puts(b, tags[state]);
+	return attributes[state];
+}
+
+/* Open an element whose end tag is optional, and append its text. */
+static void put_element(struct buf *b, const char *tag, enum status_state state,
+                        const char *text)
+{
+	buf_printf(b, "<%s%s>", tag, class_of(state));
 	html_put(b, text);
 }
 
-/* The summary is already at the top of the page. */
+/* ---- the summary ---- */
+
+/* A drill on this node does not test the copies. */
+static _Bool was_never_drilled(const struct metrics *m)
+{
+	for (const struct metrics_destination *d = m->dests;
+	     d < m->dests + m->destination_count; d++)
+		if (d->checked == 0 || d->inventory.drills_error[0] != '\0' ||
+		    d->inventory.drills.count > 0)
+			return 0;
+	return m->destination_count > 0 || m->drill.at == 0;
+}
+
+/* Health tolerates these destinations for a grace period. */
+static void warn_about_unknown(const struct metrics *m, struct buf *b)
+{
+	for (const struct metrics_destination *d = m->dests;
+	     d < m->dests + m->destination_count; d++) {
+		struct health h;
+
+		health_evaluate_destination(m, d, &h);
+		if (status_of_destination(d, &h) != STATUS_WARNING)
+			continue;
+		put_element(b, "p", STATUS_WARNING, "Destination '");
+		html_put(b, d->name);
+		buf_puts(b, "' is not known to restore anything now.\n");
+	}
+}
+
+static void print_summary(const struct metrics *m, const struct health *h,
+                          struct buf *b)
+{
+	const enum status_state health = h->ok ? STATUS_GOOD : STATUS_FAILING;
+	char cost[OFFSITE_TEXT];
+	const _Bool is_recoverable = offsite_summary(m, cost);
+
+	cost[0] = (char)toupper((unsigned char)cost[0]);
+	buf_printf(b, "<header%s>\n<p class=\"cost\">",
+	           class_of(h->ok && !is_recoverable ? STATUS_WARNING
+	                                             : health));
+	html_put(b, cost);
+	buf_printf(b, ".\n<p id=\"health\"%s>%s: ", class_of(health),
+	           h->ok ? "Healthy" : "Failing");
+	html_put(b, h->why);
+	buf_puts(b, ".\n");
+	warn_about_unknown(m, b);
+	if (!m->recipients.encrypted)
+		put_element(b, "p", STATUS_WARNING,
+		            "Backups are not encrypted.");
+	if (was_never_drilled(m))
+		put_element(b, "p", STATUS_WARNING, "No drill is on record, "
+		            "so a restore is untested.");
+	buf_puts(b, "</header>\n");
+}
+
+/* ---- the details ---- */
+
+static void print_destination(const struct metrics *m,
+                              const struct metrics_destination *d,
+                              struct buf *b)
+{
+	struct strvec warnings = STRVEC_INIT;
+	char text[OFFSITE_TEXT];
+	struct health h;
+
+	health_evaluate_destination(m, d, &h);
+	buf_puts(b, "<tr>");
+	put_element(b, "th", STATUS_NEUTRAL, d->name);
+	buf_puts(b, "<td>");
+	if (!h.ok)
+		put_element(b, "p", STATUS_FAILING, h.why);
+	if (h.ok || d->inventory.is_recoverable)
+		put_element(b, "p", h.ok ? status_of_destination(d, &h)
+		                         : STATUS_NEUTRAL,
+		            offsite_describe(d, m->now.wall, text));
+	offsite_warnings(d, m->now.wall, &warnings);
+	for (size_t i = 0; i < warnings.count; i++)
+		put_element(b, "p", STATUS_WARNING, warnings.list[i]);
+	buf_puts(b, "\n");
+	b->failed |= warnings.failed;
+	strvec_clear(&warnings);
+}
+
+static void print_destinations(const struct metrics *m, struct buf *b)
+{
+	if (m->destination_count == 0)
+		return;
+	buf_puts(b, "<h2>Destinations</h2>\n<table class=\"facts\">\n");
+	for (size_t i = 0; i < m->destination_count; i++)
+		print_destination(m, &m->dests[i], b);
+	buf_puts(b, "</table>\n");
+}
+
 static void print_row(struct buf *b, enum status_state state, const char *title,
                       const char *text)
 {
-	if (strcmp(title, "off-site") == 0)
-		return;
 	buf_printf(b, "<tr><th>%s", title);
-	put_cell(b, state, text);
+	put_element(b, "td", state, text);
 	buf_puts(b, "\n");
-}
-
-static void print_summary(const struct metrics *m, struct buf *b)
-{
-	char text[OFFSITE_TEXT];
-	const char *state = offsite_summary(m, text) ? "ok" : "warning";
-	struct health h;
-
-	health_evaluate(m, &h);
-	text[0] = (char)toupper((unsigned char)text[0]);
-	buf_printf(b, "<p class=\"summary %s\">", h.ok ? state : "failing");
-	html_put(b, text);
-	buf_puts(b, h.ok ? ".\n" : ". <strong>The health check fails."
-	         "</strong>\n");
 }
 
 static enum status_state state_of(enum verdict v)
@@ -96,39 +193,51 @@ static void print_list(const struct metrics *m, struct buf *b)
 		const struct metrics_snapshot *s = &m->snapshots[i];
 
 		buf_printf(b, "<tr><td>%s", offsite_time(s->taken, time));
-		put_cell(b, state_of(s->verdict), verdict_word(s->verdict));
+		put_element(b, "td", state_of(s->verdict),
+		            verdict_word(s->verdict));
 		buf_puts(b, "<td class=\"number\">");
 		if (s->revision != 0)
 			buf_printf(b, "%" PRIu64, s->revision);
 		buf_printf(b, "<td class=\"number\">%s",
 		           units_format_bytes(s->bytes, size));
-		put_cell(b, STATUS_NEUTRAL, s->name);
+		put_element(b, "td", STATUS_NEUTRAL, s->name);
 		buf_puts(b, "\n");
 	}
 	buf_puts(b, "</table></div>\n");
 	if (m->snapshot_count == METRICS_SNAPSHOTS)
 		buf_printf(b, "<p>These are the newest %d. <code>lifeboat "
-		           "snapshot list</code> shows all.\n",
+		           "snapshot list</code> shows all.</p>\n",
 		           METRICS_SNAPSHOTS);
 }
 
 void status_page_print(const struct metrics *m, struct buf *b)
 {
-	buf_puts(b, "<!doctype html>\n<html lang=\"en\">\n"
-	         "<meta charset=\"utf-8\">\n"
-	         "<meta name=\"viewport\" content=\"width=device-width\">\n"
-	         "<meta http-equiv=\"refresh\" content=\"60\">\n<title>");
+	char time[OFFSITE_TIME];
+	struct health h;
+
+	health_evaluate(m, &h);
+	/* The empty icon keeps browsers from requesting one. */
+	buf_printf(b, "<!doctype html>\n<html lang=\"en\">\n"
+	           "<meta charset=\"utf-8\">\n"
+	           "<meta name=\"viewport\" content=\"width=device-width\">\n"
+	           "<meta http-equiv=\"refresh\" content=\"60\">\n"
+	           "<link rel=\"icon\" href=\"data:,\">\n<title>%s",
+	           h.ok ? "" : "Failing: ");
 	html_put(b, m->node);
 	buf_printf(b, ": etcd backups</title>\n<style>\n%s%s</style>\n"
 	           "<h1>etcd backups on ", style, status_chart_style);
 	html_put(b, m->node);
 	buf_puts(b, "</h1>\n");
-	print_summary(m, b);
+	print_summary(m, &h, b);
+	buf_puts(b, "<h2>Recovery windows</h2>\n");
 	status_chart_print(m, b);
-	buf_puts(b, "<table>\n");
-	status_lines(m, print_row, b);
+	print_destinations(m, b);
+	buf_puts(b, "<h2>This node</h2>\n<table class=\"facts\">\n");
+	status_node_lines(m, print_row, b);
 	buf_puts(b, "</table>\n");
 	print_list(m, b);
-	buf_puts(b, "<p><a href=\"/metrics\">metrics</a> &middot; "
-	         "lifeboat " LIFEBOAT_VERSION "\n");
+	buf_printf(b, "<footer>%s &middot; <a href=\"metrics\">metrics</a> "
+	           "&middot; <a href=\"healthz.json\">JSON</a> &middot; "
+	           "lifeboat " LIFEBOAT_VERSION "</footer>\n",
+	           offsite_time(m->now.wall, time));
 }

@@ -1,6 +1,7 @@
-/* unmanaged_daemon.c - runs `lifeboat daemon install` on a host. */
+/* unmanaged_daemon.c - installs or queries the daemon on a host. */
 #include "cluster/unmanaged/unmanaged_daemon.h"
 
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +13,8 @@
 
 /* On the agent's private tmpfs. */
 #define REQUEST "etc/daemon-request"
+/* In the bundle, by the agent's home directory and the bundle's digest. */
+#define PROGRAM "%s/bundles/%s/launch/lifeboat"
 
 /* The credentials travel in a file, because sudo may log the arguments. */
 static int pack(const struct daemon_request *r, struct memtar *out,
@@ -38,7 +41,7 @@ static int add_arguments(struct strvec *out, const struct fleet_host *h,
 
 	strvec_add(out, "host");
 	strvec_add(out, "--input=/" REQUEST);
-	strvec_add(out, "%s/bundles/%s/launch/lifeboat", l->home, l->digest);
+	strvec_add(out, PROGRAM, l->home, l->digest);
 	strvec_add(out, "daemon");
 	strvec_add(out, "install");
 	strvec_add(out, "--request");
@@ -125,20 +128,25 @@ int unmanaged_daemon_status(struct fleet_host *h, struct json **out,
 {
 	const struct sudo_link *l = sudo_link_of(h);
 	struct buf output = BUF_INIT(BUF_MAX_TEXT);
-	char program[200];
-	const char *const args[] = { "host", program, "status", "--json", NULL };
+	struct err invalid = ERR_INIT;
+	char program[PATH_MAX];
+	const char *const args[] = {
+		"host", program, "status", "--json", NULL,
+	};
 	const struct agent o = { .args = args, .host_pid = 1 };
 	int rc;
 
 	if (sudo_install_bundle(h, 0, e) < 0)
 		return -1;
-	(void)snprintf(program, sizeof(program), "%s/bundles/%s/launch/lifeboat",
-	               l->home, l->digest);
+	(void)snprintf(program, sizeof(program), PROGRAM, l->home, l->digest);
 	rc = agent_run(h, &o, &output, e);
-	/* An unhealthy daemon gives a report and the exit code 1. */
-	if (rc == 0 || output.len > 0)
-		rc = json_parse_buf(out, &output, e) < 0
-		     ? agent_bad_response(h, e) : 0;
+	/* Without a healthy daemon, the command reports and then fails. */
+	if (json_parse_buf(out, &output, &invalid) == 0) {
+		rc = 0;
+	} else if (rc == 0) {
+		*e = invalid;
+		rc = agent_bad_response(h, e);
+	}
 	buf_close(&output);
 	return rc;
 }

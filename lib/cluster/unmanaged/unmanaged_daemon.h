@@ -1,4 +1,4 @@
-/* unmanaged_daemon.h - install or upgrade the backup daemon on a host of --ssh.
+/* unmanaged_daemon.h - install, upgrade or query the daemon on a host of --ssh.
  *
  * The host runs `lifeboat daemon install` from the agent bundle.  The service
  * gets its own copy of the program, so it outlasts unmanaged_close(). */
@@ -21,8 +21,8 @@ int unmanaged_daemon_install(struct fleet_host *h,
 int unmanaged_daemon_check(struct fleet_host *h, const struct daemon_request *r,
                            const struct reporter *events,
                            uint64_t *out_cluster_id, struct err *e) MUST_USE;
-/* Get the output of `lifeboat status --json` on the host, whether or not it is
- * healthy.  Fails with ERR_MISSING if it has no snapshot directory. */
+/* Get the output of `lifeboat status --json` on the host, whether or not it has
+ * a healthy daemon.  Free *out with json_free(). */
 int unmanaged_daemon_status(struct fleet_host *h, struct json **out,
                             struct err *e) MUST_USE;
 

@@ -214,7 +214,8 @@ static void omits_unknown_values(void **state)
 	t = page(&m);
 	assert_null(strstr(t, "last_verified"));
 	assert_null(strstr(t, "next_run"));
-	assert_int_equal(check_page(page(&m)), 25);
+	assert_null(strstr(t, "members_diverged"));
+	assert_int_equal(check_page(page(&m)), 24);
 }
 
 static void counts_attempts(void **state)
@@ -353,7 +354,7 @@ static void health_covers_each_destination(void **state)
 	assert_null(strstr(t, "verified_timestamp_seconds{place=\"nas\"}"));
 	has(t, "lifeboat_place_copied_total{place=\"nas\"} 0");
 	has(t, "lifeboat_place_failures_in_row{place=\"nas\"} 2");
-	assert_int_equal(check_page(page(&m)), 39);
+	assert_int_equal(check_page(page(&m)), 40);
 
 	/* Nine hours after startup, a destination may still be empty. */
 	health(&m, 200,
@@ -480,6 +481,8 @@ static void prints_health_as_json(void **state)
 		"(limit 12h 36m)\",\n"
 		"  \"data_lost\": false,\n"
 		"  \"node\": \"m\\\"1\",\n"
+		"  \"recipients\": \"none\",\n"
+		"  \"recipients_crc\": 0,\n"
 		"  \"last_verified\": {\n"
 		"    \"time\": 1795147200,\n"
 		"    \"age_s\": 7200,\n"
@@ -515,6 +518,8 @@ static void prints_health_as_json(void **state)
 		"started 9h ago\",\n"
 		"  \"data_lost\": false,\n"
 		"  \"node\": \"m\\\"1\",\n"
+		"  \"recipients\": \"none\",\n"
+		"  \"recipients_crc\": 0,\n"
 		"  \"max_age_s\": 45360,\n"
 		"  \"next_run\": 1795168800,\n"
 		"  \"failures_consecutive\": 0,\n"
@@ -631,10 +636,10 @@ static void status_page_warns_of_failures_while_healthy(void **state)
 	(void)strcpy(m.last_error, "no leader");
 	m.dests[0].failures = 1;
 	(void)strcpy(m.changes.why, "disk full");
-	assert_true(html_has(&m, "health<td class=\"ok\">"));
+	assert_true(html_has(&m, "class=\"ok\">Healthy: "));
 	assert_true(html_has(&m, "<td class=\"warning\">the last 2 attempts "
 	                     "failed: no leader\n"));
-	assert_true(html_has(&m, "<td class=\"warning\">nas: the last attempt "
+	assert_true(html_has(&m, "<p class=\"warning\">the last attempt "
 	                     "failed"));
 	assert_true(html_has(&m, "change log<td class=\"warning\">"));
 	assert_false(html_has(&m, "class=\"failing\""));
@@ -652,7 +657,7 @@ static void status_page_claims_no_changes_that_it_lacks(void **state)
 	m.dests[0].changes = (struct metrics_shipped){
 		.on = 1, .at_risk_ms = 60000, .why = "not mounted",
 	};
-	assert_true(html_has(&m, "nas: the change log cannot be uploaded: not "
+	assert_true(html_has(&m, "the change log cannot be uploaded: not "
 	                     "mounted"));
 }
 
@@ -668,6 +673,116 @@ static void status_page_lists_a_truncated_archive(void **state)
 	metrics_update_dir(&m, &(struct catalog){ &cut, 1 });
 	assert_true(html_has(&m, "<td class=\"warning\">not-checked"));
 	assert_true(html_has(&m, "<td>cut.tar.zst\n"));
+}
+
+static _Bool json_has(const struct metrics *m, const char *text)
+{
+	struct buf b = BUF_INIT(BUF_MAX_TEXT);
+	_Bool found;
+
+	(void)status_json_print(m, &b);
+	found = strstr(b.data, text) != NULL;
+	buf_close(&b);
+	return found;
+}
+
+#define NAS(metric) "lifeboat_destination_" metric "{destination=\"nas\"}"
+
+static void exports_what_a_destination_restores(void **state)
+{
+	struct metrics m = full_sample();
+	struct metrics_destination *d = &m.dests[0];
+
+	(void)state;
+	d->changes.every_ms = 10000;
+	has(page(&m), NAS("healthy") " 1");
+	has(page(&m), NAS("recoverable") " 1");
+	has(page(&m), NAS("lag_seconds") " 2");
+	has(page(&m), NAS("max_lag_seconds") " 3610");
+	has(page(&m), NAS("window_start_timestamp_seconds") " 60");
+	has(page(&m), NAS("drill_passed_timestamp_seconds") " 1795150800");
+	d->changes.on = 0;
+	has(page(&m), NAS("max_lag_seconds") " 48960");
+	d->inventory.drills.list[0].ok = 0;
+	has(page(&m), NAS("drill_ok") " 0");
+	assert_null(strstr(page(&m), NAS("drill_passed_timestamp_seconds")));
+	d->inventory = (struct inventory){ .is_recoverable = 0 };
+	has(page(&m), NAS("healthy") " 0");
+	has(page(&m), NAS("recoverable") " 0");
+	assert_null(strstr(page(&m), NAS("lag_seconds")));
+	assert_true(html_has(&m, "&middot; restores nothing"));
+}
+
+static void check_that_did_not_run_has_not_passed(void **state)
+{
+	struct metrics m = full_sample();
+	struct metrics_destination *d = &m.dests[0];
+
+	(void)state;
+	m.changes.verified = MANIFEST_SKIPPED;
+	assert_null(strstr(page(&m), "lifeboat_changes_verified"));
+	assert_true(json_has(&m, "\"verified\": \"skipped\""));
+	d->is_unknown = 1;
+	d->unknown_until_s = m.now.mono + 1;
+	has(page(&m), "lifeboat_healthy 1");
+	assert_null(strstr(page(&m), NAS("healthy")));
+	assert_null(strstr(page(&m), NAS("recoverable")));
+	assert_true(json_has(&m, "\"healthy\": null"));
+	assert_true(html_has(&m, "'nas' is not known to restore"));
+	assert_true(html_has(&m, "class=\"lane stale\""));
+	d->checked = 0;
+	d->inventory = (struct inventory){ .is_recoverable = 0 };
+	assert_null(strstr(page(&m), NAS("drill_ok")));
+	assert_null(strstr(page(&m), NAS("recipients_differ")));
+	assert_null(strstr(page(&m), NAS("other_cluster")));
+	assert_false(html_has(&m, "No drill"));
+}
+
+/* The axis spans 42 hours: 40 of history, and a margin at each end. */
+static void chart_draws_each_item_at_its_time(void **state)
+{
+	const int64_t hour_ms = H * 1000, now_ms = NOW * 1000;
+	struct metrics m = sample();
+
+	(void)state;
+	m.history = (struct inventory_history){
+		.spans = { { { now_ms - 40 * hour_ms, now_ms - 20 * hour_ms },
+		             { now_ms - 13 * hour_ms, now_ms - 6 * hour_ms } },
+		           2 },
+		.snapshots = { { NOW - 13 * H, VERDICT_DAMAGED },
+		               { NOW - 900 * H, VERDICT_VERIFIED } },
+		.snapshot_count = 2,
+		.timelines_ms = { now_ms - 13 * hour_ms }, .timeline_count = 1,
+	};
+	m.drill = (struct metrics_drill){ .at = NOW - 20 * H, .ok = 1 };
+	assert_true(html_has(&m, "window\" style=\"left:2.38%;width:47.62%"));
+	assert_true(html_has(&m, "gap\" style=\"left:50.00%;width:16.67%"));
+	assert_true(html_has(&m, "snapshot damaged\" style=\"left:66.67%"));
+	assert_true(html_has(&m, "timeline new\" style=\"left:66.67%"));
+	assert_true(html_has(&m, "drill passed\" style=\"left:50.00%"));
+	assert_true(html_has(&m, "older snapshots are not drawn"));
+	assert_false(html_has(&m, "gap\" style=\"left:83.33%"));
+	m.changes = (struct metrics_changelog){ .on = 1,
+	                                        .at_risk_ms = 6 * hour_ms };
+	assert_true(html_has(&m, "gap\" style=\"left:83.33%;width:14.29%"));
+}
+
+static void largest_page_fits_into_a_response(void **state)
+{
+	struct metrics m = full_sample();
+	struct inventory_history *h = &m.dests[0].inventory.history;
+	struct buf b = BUF_INIT(BUF_MAX_TEXT);
+
+	(void)state;
+	while (h->snapshot_count < INVENTORY_MARKS)
+		h->snapshots[h->snapshot_count++] =
+			(struct inventory_mark){ NOW, VERDICT_NOT_CHECKED };
+	m.history = *h;
+	while (m.destination_count < DESTINATIONS_MAX)
+		m.dests[m.destination_count++] = m.dests[0];
+	status_page_print(&m, &b);
+	assert_false(b.failed);
+	buf_close(&b);
 }
 
 static void check_route(const char *path, unsigned status, const char *type,
@@ -722,6 +837,10 @@ int main(void)
 		cmocka_unit_test(status_page_warns_of_failures_while_healthy),
 		cmocka_unit_test(status_page_claims_no_changes_that_it_lacks),
 		cmocka_unit_test(status_page_lists_a_truncated_archive),
+		cmocka_unit_test(exports_what_a_destination_restores),
+		cmocka_unit_test(check_that_did_not_run_has_not_passed),
+		cmocka_unit_test(chart_draws_each_item_at_its_time),
+		cmocka_unit_test(largest_page_fits_into_a_response),
 		cmocka_unit_test(serves_pages),
 	};
 
