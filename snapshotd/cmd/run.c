@@ -18,8 +18,6 @@
 #include "util/base/version.h"
 #include "util/cli/cli.h"
 
-enum { GRACE_S = 900 };                 /* for the first snapshot */
-
 /* The entries of the poll() array. */
 enum { SIGNALS, HTTPD, CAPTURE_BEGUN, TASKS, FDS = TASKS + TASK_SLOTS };
 
@@ -237,7 +235,7 @@ static int start(struct daemon *d, struct err *e)
 int snapshotd_cmd_run(void *config, int argc, char **argv)
 {
 	struct daemon d = {
-		.settings = config, .metrics.grace_s = GRACE_S,
+		.settings = config, .metrics.grace_s = METRICS_GRACE_S,
 		.lock = LOCK_INIT, .notify = NOTIFY_INIT,
 		.signals = -1, .capture.event = -1,
 		.snapshot.state = { .good = SCHEDULE_NEVER,
