@@ -157,6 +157,90 @@ groups:
           summary: "The newest snapshot from {{ $labels.instance }} in destination {{ $labels.place }} is {{ $value | humanizeDuration }} old"
           description: "Look for `copy-failed` events in the daemon's log."
 
+      - alert: LifeboatDestinationUnusable
+        # A destination can restore nothing.
+        expr: lifeboat_destination_recoverable == 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Destination {{ $labels.destination }} of {{ $labels.instance }} can restore nothing"
+          description: "Run `lifeboat status` on the host to see why the daemon cannot repair it."
+
+      - alert: LifeboatDestinationLagging
+        # A restore from a destination would lack more changes than its upload interval or the schedule allows.
+        expr: lifeboat_destination_lag_seconds > lifeboat_destination_max_lag_seconds
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "A restore from destination {{ $labels.destination }} of {{ $labels.instance }} would lack {{ $value | humanizeDuration }} of changes"
+          description: "These changes would be lost with the nodes. Run `lifeboat status` on the host to see the error."
+
+      - alert: LifeboatDestinationUnhealthy
+        # A destination fails the health check for another reason, for example because it is unreadable.
+        expr: >-
+          lifeboat_destination_healthy == 0
+          unless lifeboat_destination_recoverable == 0
+          unless lifeboat_destination_lag_seconds > lifeboat_destination_max_lag_seconds
+          unless lifeboat_destination_drill_ok == 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "Destination {{ $labels.destination }} of {{ $labels.instance }} fails the health check"
+          description: "Run `lifeboat status` on the host to see the reason."
+
+      - alert: LifeboatDestinationShared
+        # A destination also has the backups of another cluster.
+        expr: lifeboat_destination_other_cluster == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Destination {{ $labels.destination }} of {{ $labels.instance }} also has the backups of another cluster"
+          description: "`latest` is ambiguous there. Give each cluster its own prefix."
+
+      - alert: LifeboatRecipientsDiffer
+        # The newest snapshots of two nodes in a destination have different recipients.
+        expr: lifeboat_destination_recipients_differ == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "The nodes encrypt their backups in destination {{ $labels.destination }} to different recipients"
+          description: "`lifeboat status` names the nodes. Set the same `recipients` on all of them."
+
+      - alert: LifeboatDestinationDrillFailed
+        # The last drill of a destination failed.
+        expr: lifeboat_destination_drill_ok == 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The last drill of destination {{ $labels.destination }} failed"
+          description: "`lifeboat status` shows the error. Fix it, and run `lifeboat snapshot drill` again on the machine with the key."
+
+      - alert: LifeboatDestinationDrillTooOld
+        # A destination last passed a drill more than 8 days ago.
+        expr: time() - lifeboat_destination_drill_passed_timestamp_seconds > 8 * 86400
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Destination {{ $labels.destination }} last passed a drill {{ $value | humanizeDuration }} ago"
+          description: "Check the drill's timer on the machine with the key."
+
+      - alert: LifeboatDestinationNeverDrilled
+        # A destination has backups, but no receipt of a drill.
+        expr: lifeboat_destination_recoverable == 1 unless lifeboat_destination_drill_ok
+        for: 1d
+        labels:
+          severity: warning
+        annotations:
+          summary: "Destination {{ $labels.destination }} has no record of a drill"
+          description: "Run `lifeboat snapshot drill` for it on the machine with the key. The drill needs write access to leave its receipt."
+
       - alert: LifeboatDrillFailed
         # The last restore drill failed.
         expr: lifeboat_drill_ok == 0

@@ -1,10 +1,12 @@
 #!/usr/bin/env bats
-# The Grafana dashboard's queries work on the metrics of a real daemon.
+# The Grafana dashboard's queries work on the metrics of a real daemon, and the
+# alerts for destinations fire when they should.
 # lib.sh and snap.bash set variables, and the dashboard has its own.
 # shellcheck disable=SC2154,SC1091,SC2016
 
 load one
 load ping
+load status
 
 queries() {
 	jq -r '.panels[].targets[].expr, (.templating.list[].query |
@@ -25,15 +27,18 @@ scrape() {
 	ping_to /check
 	cat >>"$D/c.yml" <<-END
 	destinations: [{url: $D/copies}]
+	reconcile: {every: 1s}
 	drill: {every: 1d, etcd: $etcd}
 	END
 	snap_run daemon --config "$D/c.yml" --listen 127.0.0.1:0
 	until_true logged verdict=verified
 	etcd_ctl_at one put another revision
 	kill -USR1 "$daemon"
+	write_receipt "$D/copies" true
 	until_true exports lifeboat_changes_verified lifeboat_drill_ok \
 		lifeboat_pitr_unbroken_timestamp_seconds \
-		lifeboat_destination_last_verified_timestamp_seconds
+		lifeboat_destination_last_verified_timestamp_seconds \
+		lifeboat_destination_{drill_ok,window_start_timestamp_seconds}
 }
 
 # Print a promtool test in which the saved metrics stay constant for 5 minutes.
@@ -64,4 +69,10 @@ promtool_test() {
 	promtool_test >"$D/test.yml"
 	"$promtool" test rules "$D/test.yml"
 	"$promtool" check rules "$etcd_root/share/prometheus/lifeboat.rules.yml"
+}
+
+@test "each fault of a destination raises one alert, and a good one raises none" {
+	promtool=$("$etcd_root/scripts/promtool" --list) ||
+		skip "there is no promtool; see scripts/promtool"
+	"$promtool" test rules "$etcd_root/tests/data/destination_alerts.yml"
 }
