@@ -188,7 +188,7 @@ install: all
 	    share/in-cluster/lifeboat.yml share/in-cluster/dashboard.json
 	$(Q)$(I) 644 -t $(DESTDIR)$(DOCDIR) \
 	    $(filter-out docs/contributing.md,$(wildcard docs/*.md)) \
-	    $(wildcard docs/*.svg)
+	    $(wildcard docs/*.svg docs/*.png)
 	$(Q)$(I) 644 -t $(DESTDIR)$(DOCDIR)/reference docs/reference/*.md
 
 uninstall:
