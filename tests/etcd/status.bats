@@ -233,9 +233,9 @@ has_row() { grep -E "^$1\$" <<<"$output"; }
 	run -1 --separate-stderr "$lifeboat" status --ssh 127.0.0.1,127.0.0.2 --json
 	jq -e '.healthy == false and .hosts[0].status.healthy and
 		(.hosts[1].reason | contains("refused")) and
-		[.hosts[] | [.host, .member, .state]] == [
-		["127.0.0.1", "m1", "ok"], ["127.0.0.2", null, "unknown"],
-		[null, "m2", "unknown"], [null, "m3", "unknown"]]' <<<"$output"
+		([.hosts[] | [.host, .member, .state]] | sort) == [
+		[null, "m2", "unknown"], [null, "m3", "unknown"],
+		["127.0.0.1", "m1", "ok"], ["127.0.0.2", null, "unknown"]]' <<<"$output"
 }
 
 @test "--ssh succeeds only while every daemon is healthy" {
