@@ -84,6 +84,8 @@ static int finish(struct pitr_run *j, struct err *e)
 	rc = pitr_replay_run(j, e);
 	if (rc == 0)
 		pitr_report_result(j);
+	if (rc == 0 && j->m->out_time_ms != NULL)
+		*j->m->out_time_ms = j->path.point.time_ms;
 	return rc;
 }
 

@@ -25,6 +25,9 @@ struct pitr {
 	/* If set, and the store is listed to find the target, this receives the
 	 * highest revision of any timeline there. */
 	uint64_t *out_highest;
+	/* If set, a replay stores the time of its result here, or 0 if that is
+	 * unknown. */
+	int64_t *out_time_ms;
 	/* If a snapshot is used as it is, pitr_open() sets *out_fd to -1
 	 * instead of opening it. */
 	_Bool skips_download;
