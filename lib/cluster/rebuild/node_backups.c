@@ -282,6 +282,20 @@ int node_backups_read(struct node_backups *b, struct err *e)
 	return report_problems(b, e);
 }
 
+_Bool node_backups_are_stacked(const struct node_backups *b)
+{
+	struct err why = ERR_INIT;      /* node_backups_read() reports it */
+
+	for (size_t i = 0; i < b->snapshot_count; i++) {
+		const struct node_plan_source *s = b->snapshots[i].source;
+
+		if (s != NULL &&
+		    node_profile_check_stacked(&s->files, &why) == 0)
+			return 1;
+	}
+	return 0;
+}
+
 /* ---- the keys for Secrets ---- */
 
 struct key_trial {

@@ -148,7 +148,7 @@ static int read_endpoint(struct node_profile *p, const struct node_tar *files,
 	return found ? 0 : err_set(e, ERR_REFUSED, "admin.conf has no server");
 }
 
-static int check_stacked(const struct node_tar *files, struct err *e)
+int node_profile_check_stacked(const struct node_tar *files, struct err *e)
 {
 	const _Bool has_api = node_tar_find(
 		files, DISTRO_MANIFESTS "kube-apiserver.yaml") != NULL;
@@ -175,7 +175,8 @@ int node_profile_read(struct node_profile *out, const struct node_tar *files,
 		.overrides_hostname =
 			launch_flag(&kubelet, "hostname-override") != NULL,
 	};
-	if (launch_check(&kubelet, e) == 0 && check_stacked(files, e) == 0 &&
+	if (launch_check(&kubelet, e) == 0 &&
+	    node_profile_check_stacked(files, e) == 0 &&
 	    node_inspect_pod(files, "kube-apiserver", &api, e) >= 0 &&
 	    node_inspect_pod(files, "etcd", &etcd, e) >= 0 &&
 	    read_api(out, &api, e) == 0 && read_etcd(out, &etcd, e) == 0)

@@ -26,6 +26,9 @@ struct node_profile {
  * that runs etcd as a static pod. */
 int node_profile_read(struct node_profile *out, const struct node_tar *files,
                       struct err *e) MUST_USE;
+/* Check only that the manifests of such a node exist. */
+int node_profile_check_stacked(const struct node_tar *files,
+                               struct err *e) MUST_USE;
 
 /* Return the contents of a file, which are empty if it does not exist. */
 const struct buf *node_profile_text(const struct node_tar *files,
