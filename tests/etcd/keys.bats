@@ -3,6 +3,7 @@
 # shellcheck disable=SC2154,SC2030,SC2031
 
 load one
+load secrets
 
 setup() {
 	one_setup
@@ -22,25 +23,6 @@ setup() {
 	echo "{destinations: [{url: $D/far}], listen: off," \
 		"recipients: $(age-keygen -y age.key)}" >daemon.yml
 	etcd_ctl_at one del --prefix /registry/secrets/
-}
-
-# A key's secret is a number of 16 digits.
-configure() { # KEY-NAME SECRET
-	echo "{kind: EncryptionConfiguration, resources: [{resources: [secrets]," \
-		"providers: [aescbc: {keys: [{name: $1," \
-		"secret: $(printf %016d "$2" | base64)}]}]}]}" >"$config"
-}
-
-in_hex() { printf %016d "$1" | sed 's/./3&/g'; }
-
-write_secret() { # NAME KEY-NAME SECRET
-	{
-		printf 'k8s:enc:aescbc:v1:%s:%016d' "$2" 0
-		printf '{"apiVersion":"v1","kind":"Secret","metadata":%s,"data":%s}' \
-			"{\"name\":\"$1\",\"namespace\":\"default\"}" \
-			"{\"v\":\"data${3}000\"}" |
-			openssl enc -aes-128-cbc -K "$(in_hex "$3")" -iv "$(in_hex 0)"
-	} | "${etcd}ctl" --endpoints "$(etcd_url one)" put "/registry/secrets/default/$1"
 }
 
 copies() { [ "$(compgen -G 'far/*.zst.age' | wc -l)" -eq "$1" ]; }

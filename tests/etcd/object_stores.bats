@@ -98,7 +98,7 @@ in_locked() { # KEY
 @test "a bucket with Object Lock accepts change logs, pins and records" {
 	long "another store"
 	start_minio
-	make_locked_bucket
+	make_locked
 	start_peer locked
 	export AWS_ENDPOINT_URL=$peer
 	echo 'places: [{at: "s3://locked", changes_every: 300ms}]' >"$D/c.yml"
@@ -121,25 +121,6 @@ in_locked() { # KEY
 	run -3 "$snapshotd" verify --place s3://locked
 	[ "$(listed s3://locked '.[0].verdict')" = damaged ]
 	run ! grep rejected "$D/peer.log"
-}
-
-# Write $D/keys, with temporary credentials for these S3 actions only.
-limit_keys() { # ACTION...
-	local policy body
-
-	policy=$(jq -rn '{Version: "2012-10-17", Statement: [{Effect: "Allow",
-		Action: $ARGS.positional | map("s3:" + .),
-		Resource: ["arn:aws:s3:::*"]}]} | tojson | @uri' --args "$@")
-	body=$(curl -fsS --retry 5 --user known:secretsecret \
-		--aws-sigv4 aws:amz:us-east-1:sts "$store/" \
-		-d "Action=AssumeRole&Version=2011-06-15&Policy=$policy")
-	field() { sed -n "s|.*<$1>\(.*\)</$1>.*|\1|p" <<<"$body"; }
-	(umask 077; cat >"$D/keys") <<-END
-	[default]
-	aws_access_key_id = $(field AccessKeyId)
-	aws_secret_access_key = $(field SecretAccessKey)
-	aws_session_token = $(field SessionToken)
-	END
 }
 
 check() { # DESTINATION...
@@ -497,7 +478,7 @@ start_issuer() {
 	long "another store"
 	local lifeboat=${restore%-restore} at=s3://locked/a
 	start_minio
-	make_locked_bucket
+	make_locked
 	echo "places: [{name: off, at: '$at', changes_every: 100ms}]" >"$D/c.yml"
 	snap_run daemon --config "$D/c.yml" --creation 1d --listen off
 	has() { "$lifeboat" ls "${@:2}" 2>/dev/null | grep -q "$1"; }

@@ -260,7 +260,7 @@ start_peer() { # SCENARIO
 @test "a copy in a bucket with Object Lock is repaired by a new version" {
 	long "another store"
 	start_minio
-	make_locked_bucket
+	make_locked
 	start_with 'name: s3, url: s3://locked'
 	snapshot=$(only "$folder" '*.age')
 	head -c 500 "$snapshot" >short

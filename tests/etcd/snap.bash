@@ -229,7 +229,7 @@ s3_curl() { # ARG...
 }
 
 # Create the bucket "locked", in which every version is retained for a day.
-make_locked_bucket() {
+make_locked() {
 	local rule='<ObjectLockConfiguration><ObjectLockEnabled>Enabled'
 
 	rule+='</ObjectLockEnabled><Rule><DefaultRetention><Mode>COMPLIANCE</Mode>'
@@ -239,4 +239,23 @@ make_locked_bucket() {
 	s3_curl -X PUT --data-binary "$rule" -H 'Content-Type: text/xml' \
 		-H "x-amz-content-sha256: $(printf %s "$rule" | sha256sum | cut -c -64)" \
 		"$store/locked?object-lock="
+}
+
+# Write $D/keys, with temporary credentials for these S3 actions only.
+limit_keys() { # ACTION...
+	local policy body
+
+	policy=$(jq -rn '{Version: "2012-10-17", Statement: [{Effect: "Allow",
+		Action: $ARGS.positional | map("s3:" + .),
+		Resource: ["arn:aws:s3:::*"]}]} | tojson | @uri' --args "$@")
+	body=$(curl -fsS --retry 5 --user known:secretsecret \
+		--aws-sigv4 aws:amz:us-east-1:sts "$store/" \
+		-d "Action=AssumeRole&Version=2011-06-15&Policy=$policy")
+	field() { sed -n "s|.*<$1>\(.*\)</$1>.*|\1|p" <<<"$body"; }
+	(umask 077; cat >"$D/keys") <<-END
+	[default]
+	aws_access_key_id = $(field AccessKeyId)
+	aws_secret_access_key = $(field SecretAccessKey)
+	aws_session_token = $(field SessionToken)
+	END
 }
