@@ -161,6 +161,8 @@ COMPDIR := $(PREFIX)/share/bash-completion/completions
 ZSHDIR  ?= $(PREFIX)/share/zsh/site-functions
 FISHDIR := $(PREFIX)/share/fish/vendor_completions.d
 UNITDIR ?= $(PREFIX)/lib/systemd/system
+UNITS   := lifeboat-snapshotd.service lifeboat-drill@.service \
+           lifeboat-drill@.timer
 DATADIR := $(PREFIX)/share/lifeboat
 LIBDIR  := $(PREFIX)/lib/lifeboat
 DOCDIR  := $(PREFIX)/share/doc/lifeboat
@@ -178,10 +180,11 @@ install: all
 	    $(I) 644 $(BUILD)/$$p.fish $(DESTDIR)$(FISHDIR)/$$p.fish; \
 	done
 	$(Q)$(I) 755 -t $(DESTDIR)$(LIBDIR) $(HELPERS)
-	$(Q)$(I) 644 share/systemd/lifeboat-snapshotd.service.in \
-	    $(DESTDIR)$(UNITDIR)/lifeboat-snapshotd.service
-	$(Q)sed -i 's|@BINDIR@|$(BINDIR)|g; s|@DATADIR@|$(DATADIR)|g' \
-	    $(DESTDIR)$(UNITDIR)/lifeboat-snapshotd.service
+	$(Q)set -e; for u in $(UNITS); do \
+	    $(I) 644 share/systemd/$$u.in $(DESTDIR)$(UNITDIR)/$$u; \
+	    sed -i 's|@BINDIR@|$(BINDIR)|g; s|@DATADIR@|$(DATADIR)|g' \
+	        $(DESTDIR)$(UNITDIR)/$$u; \
+	done
 	$(Q)$(I) 644 -t $(DESTDIR)$(DATADIR) share/prometheus/lifeboat.rules.yml \
 	    share/snapshotd.yml.example share/systemd/50-dynamic-user.conf.example
 	$(Q)$(I) 644 -t $(DESTDIR)$(DATADIR)/in-cluster $(BUILD)/monitoring.yml \
@@ -195,7 +198,7 @@ uninstall:
 	rm -f $(foreach p,$(PROGRAMS),$(DESTDIR)$(BINDIR)/$(p) \
 	    $(DESTDIR)$(MANDIR)/$(p).8 $(DESTDIR)$(COMPDIR)/$(p) \
 	    $(DESTDIR)$(ZSHDIR)/_$(p) $(DESTDIR)$(FISHDIR)/$(p).fish)
-	rm -f $(DESTDIR)$(UNITDIR)/lifeboat-snapshotd.service
+	rm -f $(addprefix $(DESTDIR)$(UNITDIR)/,$(UNITS))
 	for d in "$(DATADIR)" "$(LIBDIR)" "$(DOCDIR)"; do \
 	    case $$d in \
 	    */lifeboat) rm -rf "$(DESTDIR)$$d" || exit ;; \

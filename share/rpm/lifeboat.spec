@@ -36,6 +36,8 @@ end
 %preun -p <lua>
 if tonumber(arg[2]) == 0 and posix.access("/run/systemd/system") then
 	os.execute("systemctl disable --now lifeboat-snapshotd.service")
+	os.execute("systemctl stop 'lifeboat-drill@*.timer'")
+	os.execute("systemctl disable lifeboat-drill@.timer")
 end
 
 %files

@@ -14,7 +14,7 @@ setup() {
 on_node() { # FUNCTION
 	tar -c -C "$etcd_root/build" lifeboat \
 		-C "$(etcd_bin "$(etcd_versions | tail -n 1)")" etcd \
-		-C "$etcd_root" tests/etcd/pages.sh docs |
+		-C "$etcd_root" tests/etcd/pages.sh docs share/systemd |
 		"$etcd_root/tests/scripts/booted" bash -euxo pipefail -c "
 			$(declare -f node_up expect state "$1"); node_up; $1"
 }
@@ -220,4 +220,30 @@ read_only_then_package() {
 @test "a read-only /usr is avoided, and a package takes over the service" {
 	long
 	on_node read_only_then_package
+}
+
+schedule_drills() {
+	local steps
+
+	install lifeboat etcd /usr/local/bin
+	for file in share/systemd/lifeboat-drill@.*.in; do
+		sed 's|@BINDIR@|/usr/local/bin|' "$file" >"/etc/systemd/system/$(basename "$file" .in)"
+	done
+	mkdir -p /srv/offsite $dir /etc/lifeboat
+	age-keygen -o backup.key
+	lifeboat snapshot save --recipients "$(age-keygen -y backup.key)" --to /srv/offsite
+	rm -r /opt/rke
+	step 1 docs/drills.md 'Schedule drills of a destination' |
+		sed 's|s3://.*|/srv/offsite|; /credentials_file/d' >$config
+	steps=$(step 2 docs/drills.md 'Schedule drills of a destination')
+	bash -ec "$steps" || { journalctl -u lifeboat-drill@offsite; return 1; }
+	systemctl is-active lifeboat-drill@offsite.timer
+	grep '"ok": true' /srv/offsite/.lifeboat-drills.remark
+	bash -ec "$(step 1 docs/drills.md 'Drill a destination')"
+	bash -ec "$(step 2 docs/drills.md 'Drill a destination' | sed 's/ --at .*/ --at latest/')"
+}
+
+@test "the timer of drills.md drills a destination" {
+	long "another systemd"
+	on_node schedule_drills
 }

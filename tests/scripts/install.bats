@@ -29,7 +29,7 @@ keys() { # FILE: print its YAML keys as dotted paths
 		share/zsh/site-functions/_lifeboat-snapshotd \
 		share/fish/vendor_completions.d/lifeboat-snapshotd.fish \
 		share/doc/lifeboat/runbook.md \
-		lib/systemd/system/lifeboat-snapshotd.service \
+		lib/systemd/system/lifeboat-{snapshotd.service,drill@.{service,timer}} \
 		share/lifeboat/lifeboat.rules.yml \
 		share/lifeboat/in-cluster/{lifeboat.yml,monitoring.yml,dashboard.json} \
 		share/lifeboat/50-dynamic-user.conf.example \
@@ -47,13 +47,13 @@ keys() { # FILE: print its YAML keys as dotted paths
 	grep -x " *image: lifeboat-backup:$version" "$dest/usr/share/lifeboat/in-cluster/lifeboat.yml"
 }
 
-@test "systemd accepts the unit with any PREFIX" {
+@test "systemd accepts the units with any PREFIX" {
 	command -v systemd-analyze >/dev/null || skip "systemd is not installed"
 	prefix=$BATS_TEST_TMPDIR/prefix
 	make -s install PREFIX="$prefix" >&2
 	# In user mode, systemd writes its runtime files to the test directory.
 	XDG_RUNTIME_DIR=$BATS_TEST_TMPDIR run systemd-analyze --user verify \
-		--man=no "$prefix/lib/systemd/system/lifeboat-snapshotd.service"
+		--man=no "$prefix"/lib/systemd/system/lifeboat-*
 	echo "$output"
 	[ "$status" -eq 0 ] && [ -z "$output" ]
 }
