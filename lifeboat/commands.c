@@ -238,22 +238,26 @@ static const struct cli_cmd commands[] = {
 	{ .name = "snapshot drill", .args = "[SNAPSHOT]", .max_args = 1,
 	  .operand = "snapshot",
 	  .handler = { &snapshotd_schema, snapshotd_cmd_drill,
-		STORED VERSIONS SSH "etcd reserve identity json quiet" },
+		STORED VERSIONS SSH PITR "etcd reserve identity json quiet" },
 	  .on_cluster = { &restore_schema, restore_cmd_drill,
 		"cluster/drill " LOCATION "host timeout-factor identity json "
 		"quiet " S3_FLAGS_IDS },
-	  .help = "test that etcd starts from a snapshot",
+	  .help = "test a recovery from a backup in a temporary etcd",
 	  .example = "lifeboat snapshot drill --etcd /usr/local/bin/etcd\n"
 	  "lifeboat snapshot drill s3://backups/prod --identity backup.key\n"
+	  "lifeboat snapshot drill latest --at 14:32\n"
 	  "lifeboat snapshot drill --cluster cluster.yml",
-	  .text = "The drill builds a data directory, starts an isolated etcd "
-	  "on it, compares all keys, and cleans up. It needs an etcd binary, "
-	  "and space for the database in the snapshot directory. With "
-	  "--cluster, it runs on an etcd host and uses the cluster's own etcd "
-	  "version.\n\n"
-	  "Without an argument, the newest verified snapshot and the change "
-	  "log after it are tested. If that snapshot fails, older ones are "
-	  "tried and the exit code is 3." },
+	  .text = "The drill restores the backup into an isolated etcd, "
+	  "compares its hash, decrypts the Secrets, checks that the node files "
+	  "suffice for a rebuild, and cleans up. It needs an etcd binary, and "
+	  "space for three times the database. A drill of a destination works "
+	  "in $TMPDIR, and leaves a receipt in the destination for the "
+	  "daemons to report.\n\n"
+	  "Without a snapshot's name or a point in time, the newest snapshot "
+	  "and the change log after it are tested. If that snapshot fails, "
+	  "older ones are tried and the exit code is 3.\n\n"
+	  "With --cluster, the drill runs on an etcd host, uses the cluster's "
+	  "own etcd version, and checks only the data." },
 	{ .name = "snapshot prune",
 	  .handler = { &snapshotd_schema, snapshotd_cmd_prune,
 		STORED "format " RETENTION "dry-run/delete json" },

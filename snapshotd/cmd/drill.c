@@ -5,16 +5,73 @@
 #include <stdio.h>
 
 #include "snapshotd/work/drill.h"
+#include "util/base/clock.h"
+#include "util/base/escape.h"
 #include "util/base/progress.h"
+#include "util/base/units.h"
 #include "util/cli/cli.h"
 #include "util/formats/jsonout.h"
 
-static int print_json(const struct drill_result *r, struct err *e)
+/* A node's clock may be this far ahead without making the age unknown. */
+enum { CLOCK_SKEW_MS = 60000 };
+
+static const struct {
+	const char *key, *label;
+} check_names[DRILL_CHECKS] = {
+	[DRILL_HASH] = { "hash", "hash" },
+	[DRILL_RECIPIENTS] = { "recipients", "recipients" },
+	[DRILL_SECRETS] = { "secrets", "Secrets" },
+	[DRILL_NODE_FILES] = { "nodeFiles", "node files" },
+};
+
+static const char *const verdicts[] = {
+	[DRILL_SKIPPED] = "skipped", [DRILL_PASSED] = "passed",
+	[DRILL_FAILED] = "failed",
+};
+
+/* Return the age of the data when the drill began, or -1 if it is unknown. */
+static int64_t data_age_ms(const struct drill_result *r)
+{
+	const int64_t age = r->began_ms - r->data_ms;
+
+	if (r->data_ms == 0 || age < -CLOCK_SKEW_MS)
+		return -1;
+	return age > 0 ? age : 0;
+}
+
+static void put_findings(const struct drill_result *r, struct jsonout *o)
+{
+	const struct drill_findings *f = r->findings;
+	char time[CLOCK_TEXT];
+
+	clock_format_utc(r->data_ms * CLOCK_MS, time);
+	jsonout_bool(o, "latest", r->is_latest);
+	jsonout_i64(o, "durationMs", r->took_ms);
+	jsonout_str(o, "dataTime", r->data_ms != 0 ? time : NULL);
+	if (data_age_ms(r) < 0)
+		jsonout_str(o, "dataAgeMs", NULL);
+	else
+		jsonout_i64(o, "dataAgeMs", data_age_ms(r));
+	jsonout_object(o, "checks");
+	for (size_t i = 0; i < DRILL_CHECKS; i++) {
+		jsonout_object(o, check_names[i].key);
+		jsonout_str(o, "result", verdicts[f->checks[i].verdict]);
+		jsonout_str(o, "note", f->checks[i].note);
+		jsonout_end(o);
+	}
+	jsonout_end(o);
+	jsonout_bool(o, "receipt", f->has_receipt);
+	jsonout_str(o, "receiptError", f->receipt_error.kind != ERR_NONE
+	                               ? f->receipt_error.text : NULL);
+}
+
+static int print_json(const struct drill_result *r, _Bool passed, struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
 
 	jsonout_object(&o, NULL);
+	jsonout_bool(&o, "ok", passed);
 	jsonout_str(&o, "file", r->name);
 	jsonout_str(&o, "version", r->version);
 	jsonout_u64(&o, "revision", r->revision);
@@ -31,8 +88,32 @@ static int print_json(const struct drill_result *r, struct err *e)
 		jsonout_end(&o);
 	}
 	jsonout_end(&o);
+	put_findings(r, &o);
 	jsonout_end(&o);
 	return cli_print(&text, e);
+}
+
+static void print_findings(const struct drill_result *r)
+{
+	const struct drill_findings *f = r->findings;
+	char shown[ESCAPE_LINES_MAX], time[CLOCK_TEXT], span[UNITS_TEXT];
+
+	for (size_t i = 0; i < DRILL_CHECKS; i++)
+		(void)printf("  %-11s %s: %s\n", check_names[i].label,
+		             verdicts[f->checks[i].verdict],
+		             escape_lines(f->checks[i].note, shown));
+	clock_format_local_seconds(r->data_ms * CLOCK_MS, time);
+	if (r->data_ms == 0)
+		(void)puts("  data        of unknown age");
+	else if (data_age_ms(r) < 0)
+		(void)printf("  data        as of %s, which is in the future\n",
+		             time);
+	else
+		(void)printf("  data        as of %s, %s before the drill\n",
+		             time, units_format_ms(data_age_ms(r), span));
+	(void)printf("  duration    %s\n", units_format_ms(r->took_ms, span));
+	if (f->has_receipt)
+		(void)puts("  receipt     left in the destination");
 }
 
 static void print(const struct drill_result *r)
@@ -51,35 +132,35 @@ static void print(const struct drill_result *r)
 	             "%.1f s, etcd started in %.1f s\n", r->version, r->name,
 	             more, r->keys, r->revision, (double)r->build_ms / 1000,
 	             (double)r->start_ms / 1000);
+	print_findings(r);
 }
 
 int snapshotd_cmd_drill(void *config, int argc, char **argv)
 {
 	const struct settings *s = config;
-	struct drill_result r = { .err = ERR_INIT };
+	struct drill_findings findings = { .receipt_error = ERR_INIT };
+	struct drill_result r = { .err = ERR_INIT, .findings = &findings };
 	const char *name = argc > 0 ? argv[0] : NULL;
 	struct progress bar;
-	struct err e = ERR_INIT;
+	struct err why = ERR_INIT, e = ERR_INIT;
+	_Bool passed;
 
 	if (s->quiet)
 		progress_disable();
 	progress_start_brief(&bar, 2, "drill", 0, 0);
 	drill_try(s, name, &bar, &r);
 	progress_end(&bar);
-	if (!r.ok)
-		return cli_fail(&r.err);
-	if (!s->json && !s->quiet)
+	passed = drill_record_outcome(&r, &why) == 0;
+	if (r.ok && !s->json && !s->quiet)
 		print(&r);
-	else if (s->json && print_json(&r, &e) < 0)
+	else if (r.ok && s->json && print_json(&r, passed, &e) < 0)
 		return cli_fail(&e);
-	if (r.bad_count == 0 && r.changes.kind != ERR_NONE) {
-		(void)err_wrap(&r.changes, "the snapshot passed the drill, but "
-		               "its change log did not");
-		return cli_fail(&r.changes);
+	(void)fflush(stdout);           /* the result precedes the warning */
+	if (findings.receipt_error.kind != ERR_NONE) {
+		err_join_hints(&findings.receipt_error);
+		notice_send(cli_notice, "warning: no receipt was left, so the "
+		            "daemons will not report this drill: %s",
+		            findings.receipt_error.text);
 	}
-	if (r.bad_count == 0)
-		return 0;
-	(void)err_set(&e, ERR_CORRUPT, "etcd does not start from the newest "
-	              "snapshot; the newest usable one is '%s'", r.name);
-	return cli_fail(&e);
+	return passed ? 0 : cli_fail(&why);
 }

@@ -153,7 +153,7 @@ backup_tasks() { # WORK BIN
 		sed 's/minio.example.org/127.0.0.1/; s/@nas/@127.0.0.1/')"
 	check_config "$(step 1 docs/retention.md 'Exempt snapshots')"
 	check_config "$(step 1 docs/change-log.md 'Set the recovery window')"
-	check_config "$(step 1 docs/drills.md 'Schedule drills')"
+	check_config "$(step 1 docs/drills.md 'Schedule drills on an etcd host')"
 	check_config "$(step 2 docs/backup.md 'Set the schedule')"
 	check_config "$(step 1 docs/backup.md 'Set the schedule'
 		step 1 docs/retention.md 'Set the rules'

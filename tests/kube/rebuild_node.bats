@@ -71,6 +71,7 @@ rebuild() { # WORK PATH STEPS
 	token=$(kubectl create token app)
 	lifeboat daemon check --dir home/backup
 	lifeboat snapshot save --dir home/backup
+	lifeboat snapshot drill --dir home/backup
 
 	kill -STOP "${pids[@]}"
 	rm -r /etc/kubernetes /var/lib/etcd /opt/keys
@@ -90,5 +91,6 @@ rebuild() { # WORK PATH STEPS
 		"$kube:$kube/tools:$(etcd_bin "$(etcd_installed | tail -n 1)")" \
 		"$(page docs/rebuild-node.md 'Rebuild the node' | tr -d '\0')"
 	[[ $output == *"encryption   /opt/keys/secrets.yaml"* && $output != *warning:* ]]
+	[[ $output == *"Secrets     passed"*"node files  passed: the files of m1"* ]]
 	[[ $output == *hello*system:node:m1*system:serviceaccount:default:app* ]]
 }

@@ -27,6 +27,12 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 	grep -E '^  members +[^?]+, [^?]+, [^?]+$' <<<"$output"
 }
 
+@test "a drill of the bucket decrypts the Secrets, and accepts the node files" {
+	bin=$("$root/scripts/etcd-versions" | sed -n 's/^3\.5\.16 //p')
+	expect 0 snapshot drill "${bucket[@]}" "${identity[@]}" --etcd "$bin/etcd"
+	[[ $output == *"Secrets     passed"*"node files  passed"*"receipt     left"* ]]
+}
+
 @test "a deleted namespace is recovered from the bucket" {
 	await api delete namespace shop --ignore-not-found --timeout 30s
 	deletion_is_off_site() {

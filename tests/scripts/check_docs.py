@@ -50,6 +50,7 @@ JSON_SECTIONS = {
 JSON_STORED = (
     "lib/backup/archive/manifest_print.c",
     "lib/backup/catalog/sidecar.c",
+    "lib/backup/verify/drill_receipts.c",
     "snapshotd/work/timeline_state.c",
 )
 

@@ -1,6 +1,7 @@
 /* drill_failure.c - the policy for snapshots that fail a drill. */
 #include "backup/verify/drill_failure.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -8,6 +9,11 @@ _Bool drill_failure_is_blamed(const struct err *why, _Bool bad_data)
 {
 	return why->kind == ERR_CORRUPT ||
 	       (bad_data && why->kind != ERR_STOPPED);
+}
+
+_Bool drill_failure_is_wrong_key(const struct err *why)
+{
+	return why->kind == ERR_REFUSED && why->sys == EKEYREJECTED;
 }
 
 void drill_failure_set(struct drill_failure *f, const char *name,

@@ -12,6 +12,16 @@
 
 #define TIME_MAX INT64_C(9000000000)    /* fits into 64 bits of nanoseconds */
 
+/* The text is shown on terminals and in /healthz, and may come from anyone who
+ * can write to the destination. */
+void drill_receipts_set_reason(struct drill_receipt *r, const char *text)
+{
+	str_copy_upto(r->reason, sizeof(r->reason), text, strcspn(text, "\n"));
+	for (char *s = r->reason; *s != '\0'; s++)
+		if (*s < ' ' || *s > '~')
+			*s = '?';
+}
+
 static int parse_one(struct drill_receipt *out, const struct json *j,
                      struct err *e)
 {
@@ -30,8 +40,7 @@ static int parse_one(struct drill_receipt *out, const struct json *j,
 	if (out->at <= 0 || out->at > TIME_MAX || out->took_ms < 0)
 		return err_set(e, ERR_CORRUPT, "invalid time");
 	out->recipients_crc = (uint32_t)crc;
-	str_copy_upto(out->reason, sizeof(out->reason), reason,
-	              strcspn(reason, "\n"));
+	drill_receipts_set_reason(out, out->ok ? "" : reason);
 	return 0;
 }
 
@@ -86,6 +95,8 @@ int drill_receipts_read(struct drill_receipts *out, struct store *s,
 		                          text.len, e);
 	else if (e->kind == ERR_MISSING)
 		rc = 0;
+	else if (text.failed && text.len > text.max / 2)
+		rc = err_set(e, ERR_CORRUPT, "the file is too large");
 	buf_close(&text);
 	return rc < 0 ? err_wrap(e, "drill receipts") : 0;
 }

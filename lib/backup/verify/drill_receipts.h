@@ -32,7 +32,10 @@ int drill_receipts_read(struct drill_receipts *out, struct store *s,
                         struct err *e) MUST_USE;
 int drill_receipts_parse(struct drill_receipts *out, const char *text,
                          size_t len, struct err *e) MUST_USE;
-/* Add a receipt to the store.  An invalid file is replaced. */
+/* Keep the first line of `text`, as printable ASCII. */
+void drill_receipts_set_reason(struct drill_receipt *r, const char *text);
+/* Add a receipt to the store.  An invalid file is replaced.  Nothing is
+ * deleted, so this also suits `append_only` and Object Lock. */
 int drill_receipts_add(struct store *s, const struct drill_receipt *r,
                        struct err *e) MUST_USE;
 /* Return the last drill of the newest state, or with `passed` the last one that
