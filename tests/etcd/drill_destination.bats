@@ -40,7 +40,11 @@ receipts() { jq -e ".drills | $1" far/.lifeboat-drills.remark; }
 put() { etcd_ctl_at one put "$1" 1 -w json | jq .header.revision; }
 is_off_site() { "$lifeboat" get far/latest "$1" -o raw -i backup.key -i new.key &>/dev/null; }
 copies() { [ "$(compgen -G 'far/*.zst.age' | wc -l)" -eq "$1" ]; }
-flip() { printf xx | dd of="$1" bs=1 seek=30000 conv=notrunc status=none; }
+
+# Damage the encrypted data, which a listing does not read.
+flip() { # FILE
+	printf xx | dd of="$1" bs=1 seek=$(($(stat -c %s "$1") - 100)) conv=notrunc status=none
+}
 
 start_daemon() {
 	snap_run daemon --config daemon.yml
@@ -276,7 +280,7 @@ become_kubeadm_node() {
 
 @test "encryption.md rotates the key, and no point in time is lost" {
 	source "$BATS_TEST_DIRNAME/pages.sh"
-	follow() { # STEP
+	follow() { # CODE-BLOCK
 		PATH=${lifeboat%/*}:${etcd%/*}:$PATH LIFEBOAT_CONFIG=$D/daemon.yml \
 			bash -ec "$(step "$1" docs/encryption.md 'Rotate the key')"
 	}
@@ -292,12 +296,12 @@ become_kubeadm_node() {
 	start_daemon
 	old=$(put /old)
 	until_true is_off_site /old
-	run -4 follow 3
+	run -4 follow 2
 
 	reload 2 backup.key new.key
-	follow 3
+	follow 2
 	reload 3 new.key
-	follow 3
+	follow 2
 	until_true status_is .healthy
 	set -- far/*.zst.age
 	drill 4 "$1" --at latest -i new.key

@@ -170,7 +170,9 @@ backup_tasks() { # WORK BIN
 	host_script m1 "$(step 2 docs/backup.md 'Take a snapshot now'); test -f \"\$file\""
 	host_script m1 "$(step 2 docs/retention.md 'Set the rules')"
 	host_script m1 "$(step 1 docs/verification.md 'Check stored snapshots')"
-	host_script m1 "$(step 1 docs/drills.md 'Run a drill on an etcd host')"
+	# These nodes have no real API server, so their files do not suffice.
+	host_script m1 "$(step 1 docs/drills.md 'Run a drill on an etcd host')" ||
+		[ $? -eq 4 ]
 
 	host_etcdctl m1 del /registry/configmaps/shop/prices
 	host_script m1 'lifeboat snapshot save friday'
@@ -192,5 +194,6 @@ backup_tasks() { # WORK BIN
 	long "many commands"
 	run -0 hosts_run backup_tasks "$etcd_dir" "$bin"
 	[[ $output == *"health     ok: "*"matching the snapshot"* ]]
+	[[ $output == *"hash        passed"*"node files  failed"* ]]
 	[[ $output == *"; verified"*"prices"* ]]
 }
