@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # Drills of an encrypted off-site copy: their checks, receipts and key rotation.
 # run, lib.sh and snap.bash set variables, and each test runs in a subshell.
-# shellcheck disable=SC2154,SC1091,SC2030,SC2031
+# shellcheck disable=SC2154,SC1091,SC2030,SC2031,SC2034,SC2086
 
 load one
 load secrets
@@ -106,8 +106,8 @@ become_kubeadm_node() {
 
 	drill 0 --config daemon.yml --destination offsite -i backup.key --json
 	[ -z "$stderr" ]
-	result --argjson last "$last" '.ok and .latest and .receipt and .replayed == 3 and
-		.revision == $last and all(.checks[]; .result == "passed") and
+	result ".revision == $last and .replayed == 3"
+	result '.ok and .latest and .receipt and all(.checks[]; .result == "passed") and
 		(.checks.secrets.note | test("decrypt 1 value")) and
 		.durationMs >= .buildMs + .startMs and .dataAgeMs >= 0'
 	first=$(jq -r .file <<<"$output")

@@ -87,7 +87,9 @@ stop_daemon() { kill "$daemon"; snap_wait; }
 	[[ $output == *data2000* ]]
 	"$lifeboat" log far secret/b --patch --show-secrets "${both[@]}" | grep data2000
 	"$lifeboat" undelete --dir far secret/b -n default "${both[@]}" | grep data2000
-	"$lifeboat" snapshot drill far/second --etcd "$etcd" -i - -i age.key < <(cat new,key)
+	# The snapshot has Secrets whose keys it lacks.
+	run -4 "$lifeboat" snapshot drill far/second --etcd "$etcd" -i - -i age.key < <(cat new,key)
+	[[ $output == *"hash        passed"*"Secrets     failed"*"2 values"* ]]
 }
 
 @test "queries find the keys in each form of the cluster state" {
