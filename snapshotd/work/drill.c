@@ -469,9 +469,10 @@ static int64_t find_data_time(const struct drill_run *w)
 	struct snapshot_file file;
 	int64_t ms = r->data_ms;
 
-	if (ms == 0 && (w->base.revision == r->revision || !w->base.ours))
-		ms = w->base.taken_by == CATALOG_BY_MTIME ? 0
-		                                          : w->base.taken * 1000;
+	if (ms == 0 && w->base.taken_by != CATALOG_BY_MTIME &&
+	    (w->base.ours ? w->base.revision == r->revision
+	                  : w->s->revision == 0))
+		ms = w->base.taken * 1000;
 	backup_set_file(w->set, w->base.store, w->base.name, &file);
 	for (size_t i = 0; r->is_latest && i < m->changes.count; i++) {
 		const struct changelog_index_chain *c = &m->changes.chains[i];
