@@ -91,6 +91,11 @@ static void finish(struct task *t, union task_result *r)
 	if (!r->any.ok) {
 		task_log_error(t, LOG_WARN_LINE, "changes-not-proven",
 		               &r->any.err);
+		/* An earlier success does not cover the changes since. */
+		if (m->verified == MANIFEST_OK) {
+			m->verified = MANIFEST_SKIPPED;
+			m->verify_note[0] = '\0';
+		}
 		return;
 	}
 	if (check->result == MANIFEST_SKIPPED)

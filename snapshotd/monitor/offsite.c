@@ -64,6 +64,11 @@ _Bool offsite_summary(const struct metrics *m, char out[OFFSITE_TEXT])
 		    !has_failed_drill(d) &&
 		    (best == NULL || d->lag_ms < best->lag_ms))
 			best = d;
+	if (metrics_data_loss(m) != NULL) {
+		(void)snprintf(out, OFFSITE_TEXT, "etcd has lost its data; "
+		               "only the backups from before that have it");
+		return 0;
+	}
 	if (best == NULL)
 		(void)snprintf(out, OFFSITE_TEXT, "if all nodes were lost now, "
 		               "%s", why_none(m));

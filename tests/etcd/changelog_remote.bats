@@ -129,7 +129,7 @@ has_one_window() {
 	curl -s "$(metrics_url)/healthz.json" | jq -e '(.moments | length) == 1 and
 		[.changes.places[].name] == ["nas", "s3"]'
 	[ -n "$(metric 'place_changes_at_risk_seconds{place="s3"}')" ]
-	[[ $(curl -s "$(metrics_url)/status") == *"nas: uploaded until "* ]]
+	[[ $(curl -s "$(metrics_url)/status") == *"nas: restores from "* ]]
 	etcd_kill daemon
 	etcd_kill m
 	rm -r "$folder"

@@ -379,15 +379,15 @@ has_watchdog_pings() { # TIMES
 	[[ $output == *$'\n'"snapshot   $name, taken 20"* ]]
 	[[ $output == *$'\n'"next       20"*", in "* ]]
 	[[ $output == *$'\n'"directory  $folder: 1 verified, "* ]]
-	[[ $output == *$'\n'"copies     <b>nas: the newest was taken 20"* ]]
+	[[ $output == *$'\n'"copies     <b>nas: restores "* ]]
 	run -0 "$snapshotd" status --listen "${at#http://}" --json
 	jq -e .healthy <<<"$output"
 
 	# The page has the same facts, escapes names, and loads no resources.
 	run -0 curl -sSf "$at/"
 	[[ $output == "<!doctype html>"*"$name"* ]]
-	[[ $output == *'<path class="verified" '*'health<td class="ok">'* ]]
-	[[ $output == *'&lt;b>nas: the newest'* && $output != *'<b>'* ]]
+	[[ $output == *'class="snapshot verified"'* && $output == *'id="health" class="ok"'* ]]
+	[[ $output == *'<th>&lt;b>nas'* && $output != *'<b>'* ]]
 	run -1 grep -E '<script|src=|url\(|https?:' <<<"$output"
 	stop_cleanly
 

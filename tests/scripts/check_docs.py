@@ -41,7 +41,6 @@ JSON_SECTIONS = {
     "snapshotd/cmd/prune.c": "snapshot prune",
     "snapshotd/cmd/status*.c": "status",
     "snapshotd/monitor/status_json.c": "status",
-    "lib/backup/verify/drill_receipts.c": "status",
     "*/cmd/drill.c": "snapshot drill",
     "*/cmd/verify.c": "snapshot verify",
 }
