@@ -238,6 +238,7 @@ static int run(struct planning *p, struct err *e)
 
 	if (read_backups(p, e) < 0)
 		return -1;
+	recovery_source_keep_upload(p->b->r);
 	reporter_step(&p->session->events, "hosts");
 	if (match_hosts(p, e) < 0 || check_old_members(p, e) < 0 ||
 	    choose_endpoint(p, e) < 0 || adapt_files(p, e) < 0 ||

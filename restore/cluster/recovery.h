@@ -195,6 +195,10 @@ int recovery_source_find(struct recovery *r, const char *arg,
 int recovery_source_open(struct recovery *r, struct pitr target,
                          struct err *e) MUST_USE;
 int recovery_source_open_file(struct recovery *r, struct err *e) MUST_USE;
+/* Has the data been fetched? */
+_Bool recovery_source_is_open(const struct recovery *r);
+/* After the last check of r->file: close it unless r->path refers to it. */
+void recovery_source_keep_upload(struct recovery *r);
 void recovery_source_close(struct recovery *r);
 /* Record the damage of one of the cluster's snapshots, or for NULL withdraw the
  * record.  A failure is a warning. */

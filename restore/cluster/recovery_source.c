@@ -68,6 +68,21 @@ int recovery_source_find(struct recovery *r, const char *arg, struct err *e)
 
 /* ---- opening a backup ---- */
 
+_Bool recovery_source_is_open(const struct recovery *r)
+{
+	return r->file >= 0 || r->archive >= 0;
+}
+
+/* The kernel would keep a replayed database in memory, and write it to disk,
+ * while the hosts stage its archive. */
+void recovery_source_keep_upload(struct recovery *r)
+{
+	if (r->file < 0 || r->archive < 0)
+		return;
+	(void)close(r->file);
+	r->file = -1;
+}
+
 void recovery_source_close(struct recovery *r)
 {
 	verify_clear(&r->report);
@@ -351,7 +366,7 @@ int recovery_source_check_current(struct recovery *r, struct err *e)
 
 int recovery_source(struct recovery *r, const char *arg, struct err *e)
 {
-	if (r->file < 0 && recovery_source_fetch(r, arg, e) < 0)
+	if (!recovery_source_is_open(r) && recovery_source_fetch(r, arg, e) < 0)
 		return -1;
 	return recovery_source_check(r, e);
 }

@@ -111,6 +111,7 @@ static int prepare(struct recovery *r, const char *snapshot, struct err *e)
 		reporter_step(&r->session.events, "snapshot");
 	if (recovery_source(r, snapshot, e) < 0)
 		return -1;
+	recovery_source_keep_upload(r);
 	if (!r->compared_files && !recovery_rebuilds_unmanaged(r))
 		recovery_survivor_changes(r);
 	if (r->session.dry_run)
@@ -158,7 +159,8 @@ static int begin(struct recovery *r, const char *snapshot, struct err *e)
 static _Bool names_data(const struct recovery *r, const char *snapshot)
 {
 	if (recovery_rebuilds_unmanaged(r))
-		return r->file >= 0 || (recovery_has_target(r) && !r->repeats);
+		return recovery_source_is_open(r) ||
+		       (recovery_has_target(r) && !r->repeats);
 	return backup_ref_name(snapshot) != NULL || pitr_is_asked(&r->target) ||
 	       r->target.timeline != NULL;
 }

@@ -227,12 +227,17 @@ int database_done(struct database *d, struct err *e)
 	       : err_wrap(e, "'%s'", d->in.path);
 }
 
-void database_close(struct database *d)
+void database_drop_copy(struct database *d)
 {
 	keyspace_close(&d->view);
-	keyspace_subset_close(&d->subset);
 	tree_close(&d->tree);
 	tempfile_close(&d->copy);
+}
+
+void database_close(struct database *d)
+{
+	database_drop_copy(d);
+	keyspace_subset_close(&d->subset);
 	database_extract_close(&d->in);
 	if (d->scratch >= 0)
 		(void)close(d->scratch);

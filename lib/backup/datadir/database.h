@@ -62,6 +62,8 @@ int database_check(struct database *d, struct err *e) MUST_USE;
 /* Call this after the last read. Like database_check(), but also fails with
  * ERR_REFUSED if the file was modified in the meantime. */
 int database_done(struct database *d, struct err *e) MUST_USE;
+/* After database_done(): free the extracted database.  Only `d->in` remains. */
+void database_drop_copy(struct database *d);
 void database_close(struct database *d);
 
 #endif

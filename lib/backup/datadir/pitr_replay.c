@@ -77,9 +77,12 @@ static int write_to(struct pitr_run *j, const struct replay_options *o, int fd,
 		rc = replay_write(o, &out, e);
 	if (rc == 0)
 		rc = database_done(j->d, e);
-	if (rc == 0)
+	if (rc == 0) {
+		/* Otherwise the kernel would soon write the copy to disk. */
+		database_drop_copy(j->d);
 		rc = adds_digest ? database_rewrite_add_digest(&out, e)
 		                 : outfile_flush(&out, e);
+	}
 	outfile_close(&out);
 	return rc;
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "backup/source/location.h"
@@ -264,6 +265,22 @@ static void require_argument(const struct program *p, const char *wanted)
 	world_violate("the data is built without %s", wanted);
 }
 
+/* Does the command hold a temporary file with a database without a digest? */
+static _Bool holds_bare_database(void)
+{
+	struct err e = ERR_INIT;
+	enum file_type form;
+	struct stat st;
+
+	for (int fd = 0; fd < 256; fd++)
+		if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
+		    st.st_nlink == 0 &&
+		    file_type_recognise(fd, &form, &e) == 0 &&
+		    form == FILE_TYPE_DB_BARE)
+			return 1;
+	return 0;
+}
+
 static void read_snapshot(const struct program *p, struct etcd_data *out)
 {
 	const char *data = agent_uploaded(p, "/stage/file");
@@ -277,6 +294,8 @@ static void read_snapshot(const struct program *p, struct etcd_data *out)
 		world_violate("a damaged snapshot was sent to a host");
 	if (v.form == FILE_TYPE_TAR || v.form == FILE_TYPE_DB_BARE)
 		world_violate("a replayed database was sent uncompressed");
+	if (holds_bare_database())
+		world_violate("a replayed database is kept during the upload");
 	if (v.checks[VERIFY_DIGEST].result != MANIFEST_OK)
 		require_argument(p, "--skip-hash-check");
 	if (strtoul(option(p, "--status-hash="), NULL, 10) != v.sum.status_hash)
