@@ -30,13 +30,15 @@ timed() { # LABEL COMMAND...
 	row "$1" "$from" "$(now)" >>floors
 }
 
+# The directory with etcdctl and etcdutl.
+etcd=$("$root/scripts/etcd-versions" | awk '/^3\.5/ { d = $2 } END { print d }')
+
 restore_with_etcdutl() {
 	printf '%s\n' 1 2 3 | xargs -P 3 -I N "$etcd/etcdutl" snapshot restore raw.db \
 		--data-dir copy-N
 }
 
 measure_upstream_tools() {
-	etcd=$("$root/scripts/etcd-versions" | awk '/^3\.5/ { d = $2 } END { print d }')
 	timed 'etcdctl snapshot save, one member' "$lab" run "$etcd/etcdctl" \
 		--endpoints https://192.168.0.11:2379 --cacert etcd-ca.pem \
 		--cert etcd-client.pem --key etcd-client-key.pem snapshot save raw.db
