@@ -7,6 +7,7 @@
 
 #include "backup/changelog/changelog_index.h"
 #include "snapshotd/conf/reserve.h"
+#include "snapshotd/work/read_back.h"
 #include "util/base/clock.h"
 #include "util/base/log.h"
 #include "util/files/file.h"
@@ -84,6 +85,25 @@ static int read_progress(struct changelog_copy_target *t,
 	         check_original(fd, 0, &damage) == 0)
 		f->sent = f->sent > STORE_BYTES_MAX + CHANGELOG_FORMAT_HEAD
 		          ? f->sent - STORE_BYTES_MAX : CHANGELOG_FORMAT_HEAD;
+	return 0;
+}
+
+/* A copy that is longer than the local file may be the better one. */
+static int read_back(struct changelog_copy_target *t, struct changelog_copy *f,
+                     int fd, uint64_t size, struct err *e)
+{
+	const struct store_item *remote = store_list_find(&t->remote, f->name);
+	_Bool same;
+
+	if (f->is_damaged || f->sent == 0 || f->sent > size || remote == NULL ||
+	    remote->size > size || settings_stop != 0)
+		return 0;
+	/* Another node may have pruned the copy, and the last changes must be
+	 * uploaded during a shutdown. */
+	if (read_back_compare(t->to, f->name, fd, &same, e) < 0)
+		return e->kind == ERR_MISSING || e->kind == ERR_STOPPED
+		       ? 0 : -1;
+	f->is_damaged = !same;
 	return 0;
 }
 
@@ -198,6 +218,8 @@ int changelog_copy_update(struct changelog_copy_target *t,
 	if (!f->known) {
 		int rc = read_progress(t, f, fd, size, e);
 
+		if (rc == 0 && t->reads_back)
+			rc = read_back(t, f, fd, size, e);
 		if (rc == 0 && (f->is_short || f->is_damaged))
 			rc = prepare_repair(t, f, fd, &st, grows, e);
 		f->done = rc == 1;

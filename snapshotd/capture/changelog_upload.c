@@ -4,6 +4,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -174,6 +175,7 @@ static int ship_all(struct shipper *s, struct err *e)
 		is_complete &= !grows || !f->is_damaged;
 		has_growing |= grows;
 	}
+	s->target.reads_back = 0;
 	s->was_idle = revision == state->revision;
 	s->sent_file = growing;
 	state->good_ms = clock_monotonic_ms();
@@ -236,6 +238,8 @@ static int compare(struct shipper *s, struct err *e)
 	t->may_repair = throttle_wait_ms(&task->state->repairs,
 	                                 task->settings->reconcile_ms,
 	                                 clock_monotonic_ms()) == 0;
+	t->reads_back = atomic_exchange(&task->state->reads_back, 0);
+	t->may_repair |= t->reads_back;
 	t->has_repaired = s->was_idle = 0;
 	t->last_remote = NULL;
 	task->state->unrepaired = 0;

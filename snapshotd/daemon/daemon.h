@@ -27,6 +27,7 @@ struct daemon_upload {
 	_Bool prunes;                   /* until such a run has succeeded */
 	_Bool may_repair, reads_back;   /* in the next or the current run */
 	int64_t read_back_ms;           /* when that is due */
+	int64_t failed_drill_at;        /* the last one that was followed up */
 	struct throttle repairs;
 	unsigned rechecks;              /* since the destination was complete */
 	/* The change log when the last run began. */

@@ -74,6 +74,20 @@ static void log_changes(const struct metrics_destination *m,
 		        LOG_TEXT("error", now->problem));
 }
 
+/* A drill finds the damage that a listing cannot show. */
+static void follow_up_drill(struct daemon *d, size_t i)
+{
+	const struct drill_receipt *last =
+		drill_receipts_last(&d->metrics.dests[i].inventory.drills, 0);
+	struct daemon_upload *u = &d->uploads[i];
+
+	if (last == NULL || last->ok || last->at == u->failed_drill_at)
+		return;
+	u->failed_drill_at = last->at;
+	u->read_back_ms = 0;
+	d->shared->ship[i].reads_back = d->settings->read_back_ms != 0;
+}
+
 void destination_state_end(struct daemon *d, size_t i,
                            const struct reconcile_result *r)
 {
@@ -97,6 +111,7 @@ void destination_state_end(struct daemon *d, size_t i,
 	m->is_current = continues_log(d, i);
 	d->uploads[i].unrepaired = r->upload.damaged + r->upload.postponed;
 	take_turns(d, i);
+	follow_up_drill(d, i);
 	d->shared->ship[i].needed_from = r->upload.logs_needed_from;
 	d->shared->ship[i].compares++;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "util/base/clock.h"
+#include "util/base/str.h"
 
 enum { RESTART_MAX_MS = 30000 };
 
@@ -82,7 +83,8 @@ static void refresh(struct task *t)
 	m->at_risk_ms = clock_monotonic_ms() - state->safe_ms;
 	if (t->child.pid != 0)
 		task_note_progress(t, state->good_ms);
-	(void)memcpy(m->why, t->error, sizeof(m->why));
+	str_copy_upto(m->why, sizeof(m->why), t->error,
+	              strcspn(t->error, "\n"));
 }
 
 /* The last upload may have failed, or may have been killed at the deadline. */

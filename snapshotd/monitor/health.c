@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "backup/catalog/recency.h"
+#include "snapshotd/monitor/offsite.h"
 #include "util/base/units.h"
 
 enum { CHANGES_MS = 60000 };            /* the normal lag is half a second */
@@ -160,8 +161,9 @@ void health_evaluate_destination(const struct metrics *m,
 		     "not finished");
 	else if (d->checked != 0 && !v->is_recoverable &&
 	         !awaits_first_copy(m, d))
-		fail(out, "destination '%s' can restore nothing: %.240s",
-		     d->name, d->error[0] != '\0' ? d->error : v->problem);
+		fail(out, "destination '%s' %s: %.240s", d->name,
+		     offsite_inability(v),
+		     d->error[0] != '\0' ? d->error : v->problem);
 	else
 		check_copies(m, d, out);
 	if (!out->ok)
@@ -170,9 +172,13 @@ void health_evaluate_destination(const struct metrics *m,
 		fail(out, "the change log is %s behind etcd in destination "
 		     "'%s'", duration(d->changes.at_risk_ms / 1000, t),
 		     d->name);
+	else if (v->is_recoverable && v->problem[0] != '\0')
+		fail(out, "destination '%s' cannot restore its newest state: "
+		     "%.240s", d->name, v->problem);
 	else if (drill != NULL && !drill->ok)
-		fail(out, "the last drill of destination '%s' failed: %s",
-		     d->name, drill->reason);
+		fail(out, "the last drill of destination '%s' failed: %s; "
+		     "repeat it once the cause is fixed", d->name,
+		     drill->reason);
 	else if (has_former_keys(m, d))
 		fail(out, "destination '%s' has no snapshot of this node for "
 		     "the current recipients", d->name);

@@ -3,7 +3,7 @@
  * Running is not enough. The check fails when:
  * - the last verified snapshot, locally or in a destination, is older than the
  *   schedule allows, or there is none after a grace period;
- * - a destination can restore nothing, lags, or cannot be read;
+ * - a destination cannot restore its newest state, lags, or cannot be read;
  * - snapshots are refused, members have diverged, or etcd has lost its data;
  * - the change log is a minute behind, or has failed verification;
  * - the last restore drill failed, here or of a destination. */

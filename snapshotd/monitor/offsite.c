@@ -82,6 +82,21 @@ _Bool offsite_summary(const struct metrics *m, char out[OFFSITE_TEXT])
 
 /* ---- one destination ---- */
 
+static size_t count_snapshots(const struct inventory *v, unsigned verdicts)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < v->history.snapshot_count; i++)
+		count += 1 & verdicts >> v->history.snapshots[i].verdict;
+	return count;
+}
+
+const char *offsite_inability(const struct inventory *v)
+{
+	return count_snapshots(v, CATALOG_USABLE) == 0 ? "can restore nothing"
+	       : "has snapshots, but cannot restore its newest state";
+}
+
 static void describe_reach(const struct inventory *v, char *out, size_t size)
 {
 	const struct recovery_points_spans *s = &v->history.spans;
@@ -106,18 +121,18 @@ const char *offsite_describe(const struct metrics_destination *d, int64_t now,
                              char out[OFFSITE_TEXT])
 {
 	const struct inventory *v = &d->inventory;
-	const struct drill_receipt *drill = drill_receipts_last(&v->drills, 1);
+	const struct drill_receipt *drill = drill_receipts_last(&v->drills, 0);
 	char reach[200], lag[UNITS_TEXT], age[UNITS_TEXT], drilled[60] = "";
 
 	if (d->checked == 0)
 		return "not checked yet";
 	if (!v->is_recoverable) {
-		(void)snprintf(out, OFFSITE_TEXT, "restores nothing: %s",
-		               v->problem);
+		(void)snprintf(out, OFFSITE_TEXT, "it %s: %s",
+		               offsite_inability(v), v->problem);
 		return out;
 	}
 	describe_reach(v, reach, sizeof(reach));
-	if (drill != NULL)
+	if (drill != NULL && drill->ok)
 		(void)snprintf(drilled, sizeof(drilled), "; passed a drill %s "
 		               "ago", age_of(drill->at, now, age));
 	(void)snprintf(out, OFFSITE_TEXT, "%s; lag %s; checked %s ago%s", reach,
@@ -183,10 +198,14 @@ void offsite_warnings(const struct metrics_destination *d, int64_t now,
                       struct strvec *out)
 {
 	const struct inventory *v = &d->inventory;
+	const size_t damaged = count_snapshots(v, 1U << VERDICT_DAMAGED);
 
 	warn_about_uploads(d, now, out);
 	if (v->other_cluster[0] != '\0')
 		strvec_add(out, "%s", v->other_cluster);
+	if (damaged > 0)
+		strvec_add(out, "damaged snapshots: %zu; 'lifeboat snapshot "
+		           "list' shows them", damaged);
 	if (!v->is_recoverable)
 		return;
 	if (v->problem[0] != '\0')

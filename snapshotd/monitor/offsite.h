@@ -12,6 +12,8 @@ const char *offsite_time(int64_t wall, char out[OFFSITE_TIME]);
 /* Say what the loss of all nodes would cost now.  Returns true if a destination
  * is known to restore something. */
 _Bool offsite_summary(const struct metrics *m, char out[OFFSITE_TEXT]);
+/* Describe a destination that is not recoverable, as a predicate. */
+const char *offsite_inability(const struct inventory *v);
 /* Say what one destination can restore. */
 const char *offsite_describe(const struct metrics_destination *d, int64_t now,
                              char out[OFFSITE_TEXT]);

@@ -134,16 +134,17 @@ static void plan(struct inventory *out, struct recovery_points *m,
 
 	if (o->own != NULL)
 		request.timeline = find_own(&m->timelines, o->own);
-	if (m->timelines.count == 0)
-		(void)strcpy(out->problem, "it has no usable snapshot");
-	else if (o->own != NULL && request.timeline == NULL)
+	(void)strcpy(out->problem, "it has no usable snapshot");
+	if (m->timelines.count == 0) {
+		note_marks(&out->history, m, NULL);
+		return;
+	}
+	if (o->own != NULL && request.timeline == NULL)
 		(void)strcpy(out->problem, "it has no backup of this node's "
 		             "timeline");
 	else if (recovery_path_find(m, &request, &path, &why) < 0)
 		describe(out->problem, &why);
-	else if (!path.found)
-		(void)strcpy(out->problem, "it has no usable snapshot");
-	else
+	else if (path.found)
 		note_path(out, m, &path);
 	note_marks(&out->history, m, path.timeline);
 	if (path.timeline != NULL) {

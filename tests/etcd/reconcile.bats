@@ -42,7 +42,7 @@ count() { grep -c -e "$1" "$log" || true; }
 counts() { [ "$(count "$1")" -ge "$2" ]; }
 has() { [ "$("$lifeboat" get "$1" /probe -o raw -i key 2>/dev/null)" = "$2" ]; }
 only() { find "$1" -maxdepth 1 -name "$2" | sort | tail -n 1; } # DIR PATTERN
-flip() { printf '\xff\xfe' | dd of="$1" bs=1 seek=900 conv=notrunc status=none; }
+flip_at() { printf damage | dd of="$2" bs=1 seek="$1" conv=notrunc status=none; }
 
 # Each destination must report the write, and must then really have it.
 recovers_a_new_write() {
@@ -107,7 +107,7 @@ start_peer() { # SCENARIO
 	recovers_a_new_write
 
 	cp -p "$snapshot" flipped
-	flip flipped
+	flip_at 900 flipped
 	touch -r "$snapshot" flipped
 	mv flipped "$snapshot"
 	until_true logged 'copy-repaired .*its content differs'
@@ -115,12 +115,43 @@ start_peer() { # SCENARIO
 	"$lifeboat" snapshot verify --destination nas -i key
 }
 
+@test "a change log whose damage a drill has found is repaired" {
+	snap_store
+	start_with "name: nas, url: $D/nas" 'name: s3, url: s3://bucket/a'
+	revision=$(etcd_ctl_at one put /noise "$(openssl rand -hex 4000)" -w json | jq .header.revision)
+	until_true status_is "all(.destinations[]; .revision >= $revision)"
+	recovers_a_new_write
+	flip_at 2000 "$(only nas '*.changes')"
+	flip_at 2000 "$(find store/bucket/a/.pieces -type f -size +3k)"
+	drill() { "$lifeboat" snapshot drill --destination "$1" -i key --etcd "$etcd"; }
+	for name in nas s3; do
+		run -3 drill $name
+		until_true logged "copy-repaired destination=$name file=.*changes .*damaged"
+		status_is '.reason | test("last drill .* failed")'
+		until_true has $name:latest "$(etcd_ctl_at one get /probe --print-value-only)"
+		drill $name
+	done
+	recovers_a_new_write
+}
+
+@test "a destination is unhealthy while a gap keeps it from restoring its newest state" {
+	start_with "name: nas, url: $D/nas"
+	first=$(only nas '*.changes')
+	next_log
+	etcd_kill daemon
+	"$lifeboat" status --destination nas
+	rm "$first"
+	run -1 "$lifeboat" status --destination nas
+	[[ $output == *"cannot restore its newest state"* ]]
+	run ! "$lifeboat" ls nas:latest -i key
+}
+
 @test "a damaged original does not replace its copy" {
 	read_back=1s
 	start_with "name: nas, url: $D/nas"
 	snapshot=$(only nas '*.age')
 	sha256sum "$snapshot" >before
-	flip "$folder/${snapshot#nas/}"
+	flip_at 900 "$folder/${snapshot#nas/}"
 	until_true logged 'snapshot-needed'
 	until_true counts 'verdict=verified' 2
 	recovers_a_new_write
@@ -137,6 +168,7 @@ start_peer() { # SCENARIO
 	recovers_a_new_write
 	[ "$(stat -c %s "$snapshot")" -eq 500 ]
 	[ "$(count destination-unusable)" -eq 1 ]
+	status_is '.destinations[0].warnings | any(test("damaged snapshots: 1"))'
 }
 
 @test "deleting the local backups fails the health, until they are replaced" {

@@ -92,8 +92,10 @@ accepts() { # PROGRAM COMMAND OPTION
 }
 
 # Only the default of `reserve` has changed: the earlier one could fill etcd's disk.
+# `reconcile` is new.
 released_settings() {
-	sed 's/^reserve: 67108864$/reserve: auto/' "$released/print-config.yml"
+	sed -e 's/^reserve: 67108864$/reserve: auto/' \
+		-e '30a reconcile:\n  every: 10m\n  read_back: 1d' "$released/print-config.yml"
 }
 
 @test "released configurations are read, and print the same keys" {

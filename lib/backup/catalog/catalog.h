@@ -54,7 +54,6 @@ struct catalog_entry {
 	enum catalog_source taken_by;
 	char node[64];                  /* "" when unknown */
 	struct catalog_node files;
-	/* The listing of a host leaves the next three fields empty. */
 	struct recipients recipients;
 	char member[64];                /* that the database was read from */
 	char members[CATALOG_MEMBERS_MAX];      /* all voters, with commas */

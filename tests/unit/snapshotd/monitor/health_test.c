@@ -56,6 +56,9 @@ static void only_a_new_destination_may_be_empty(void **state)
 	expect(NULL);
 	d->awaits_snapshot = 0;
 	expect("'s3' can restore nothing");
+	d->inventory.history.snapshots[0].verdict = VERDICT_VERIFIED;
+	d->inventory.history.snapshot_count = 1;
+	expect("'s3' has snapshots, but cannot restore its newest state");
 }
 
 static void a_short_outage_is_tolerated(void **state)

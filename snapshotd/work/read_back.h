@@ -1,0 +1,12 @@
+/* read_back.h - compare a copy with its original, without storing the copy. */
+#ifndef SNAPSHOTD_READ_BACK_H
+#define SNAPSHOTD_READ_BACK_H
+
+#include "backup/store/store.h"
+
+/* Set `*out_same` if the file `original` begins with the whole copy `name`.  A
+ * signal interrupts the comparison with ERR_STOPPED. */
+int read_back_compare(struct store *s, const char *name, int original,
+                      _Bool *out_same, struct err *e) MUST_USE;
+
+#endif
