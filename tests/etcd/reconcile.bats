@@ -194,6 +194,7 @@ start_peer() { # SCENARIO
 }
 
 @test "a job that keeps deleting causes no upload loop" {
+	long "it deletes for ten seconds"
 	start_with "name: nas, url: $D/nas"
 	for _ in {1..100}; do
 		rm -f nas/*.age
@@ -207,6 +208,7 @@ start_peer() { # SCENARIO
 }
 
 @test "credentials that cannot delete or list are reported once" {
+	long "it waits for several retries"
 	start_minio
 	DENIED_FILE=$D/denied start_peer denying
 	echo 'DELETE .*\.age|POST .*delete' >denied

@@ -248,5 +248,5 @@ has_row() { grep -E "^$1\$" <<<"$output"; }
 	until_true reports "$at" '.healthy | not'
 	run -1 "$lifeboat" status --ssh 127.0.0.1
 	has_row '127.0.0.1 +one +failing .*'
-	has_row 'problem +127.0.0.1: the last drill .* failed: no key matches'
+	has_row 'problem +127.0.0.1: the last drill .* failed: no key matches; repeat it.*'
 }
