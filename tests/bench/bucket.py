@@ -18,7 +18,7 @@ from deployment import Deployment, Operator
 from stores import Minio, Prefix
 
 TURN_S = 10 / 3
-KILLS, BUSY_S, IDLE_S = (1, 1, 1) if os.environ.get('BENCH_SMOKE') else (7, 60, 180)
+KILLS, BUSY_S, IDLE_S = (1, 1, 1) if os.environ.get('BENCH_SMOKE') else (7, 180, 180)
 
 
 def row(name, value):
@@ -80,6 +80,7 @@ def measure(site, requests):
     site.start_daemons()
     site.stop_daemons()
     site.start_daemons()
+    start_traffic(site, min(BUSY_S, 25)).wait()     # they finish their previous files
     before = [cpu_s(node) for node in site.nodes]
     row('PUTs per day, three busy nodes', puts_per_day(requests, start_traffic(site, BUSY_S).wait))
     used = max(cpu_s(node) - earlier for node, earlier in zip(site.nodes, before))
