@@ -257,9 +257,13 @@ save_hours_ago() { # HOURS [OPTION...]
 	verified=$(saved)
 	for hours in 5 4 3 2 1; do save_hours_ago $hours; done
 	mkdir "$BATS_TEST_TMPDIR/nas"
+	config=$BATS_TEST_TMPDIR/snapshotd.yml
+	echo "destinations: [{url: $BATS_TEST_TMPDIR/nas}]" >"$config"
 	start() {
 		snap_run daemon --interval 1h --retention 150m --listen 127.0.0.1:0 \
-			--to "$BATS_TEST_TMPDIR/nas" --full-compare-at "0 $(date -ud 12hours +%-H) * * *"
+			--config "$config" --full-compare-at "0 $(date -ud 12hours +%-H) * * *"
+		until_true logged following
+		kill -USR1 "$daemon"
 		until_true logged 'snapshot name=.* verdict=unproven'
 		until_true has_current_copy
 	}
