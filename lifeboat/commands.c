@@ -353,7 +353,7 @@ static const struct cli_cmd commands[] = {
 	  .operand = "snapshot", .implies = "explicit-target",
 	  .handler = { &restore_schema, restore_cmd_cluster,
 		"cluster ssh lost dry-run abort other-cluster "
-		"accept-loss/cluster " RESTORES },
+		"accept-loss/cluster include-doubtful history " RESTORES },
 	  .help = "restore all etcd members from a snapshot",
 	  .example = "lifeboat restore cluster latest --dry-run\n"
 	  "lifeboat restore cluster --at 14:30\n"
@@ -421,8 +421,8 @@ static const struct cli_cmd commands[] = {
 	  "succeeded." },
 	{ .name = "rescue", .args = "SOURCE...", .min_args = 1, .max_args = -1,
 	  .handler = { &restore_schema, restore_cmd_rescue,
-		"output/file dry-run/rescue accept-loss/rescue " SOURCE
-		"json" },
+		"output/file dry-run/rescue accept-loss/rescue "
+		"include-doubtful " SOURCE "json" },
 	  .help = "recover the data of an etcd that does not start",
 	  .example = "lifeboat rescue /var/lib/etcd --dry-run\n"
 	  "lifeboat rescue m1 m2 m3 --output rescued.tar.zst",
@@ -434,7 +434,10 @@ static const struct cli_cmd commands[] = {
 	  "snapshot. The sources are never modified.\n\n"
 	  "The verdict is 'confirmed', 'complete', 'keys missing' or "
 	  "'uncertain'. With the last two, the exit code is 3, and the "
-	  "snapshot is written only with --accept-loss." },
+	  "snapshot is written only with --accept-loss. The last line says "
+	  "whether etcd may have acknowledged later writes.\n\n"
+	  "If the sources have different histories, as after a restore, the "
+	  "command prints a rescue command for each, and exits with 4." },
 	{ .name = "member list", .default_cluster = BACKUP_FLAGS_CLUSTER,
 	  .handler = { &restore_schema, restore_cmd_member_list,
 		ETCD "json" },

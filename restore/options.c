@@ -78,6 +78,14 @@ static const struct cli_opt opts[] = {
 	  .offset = AT(accept_loss),
 	  .help = "let 'latest' restore the newest data that is left, even if "
 	  "damaged or unreadable files of the members had more" },
+	{ .name = "include-doubtful", .type = CLI_FLAG,
+	  .offset = AT(include_doubtful),
+	  .help = "after a loss, add the keys that only unreachable pages, "
+	  "older backups or the WAL have; they may be stale or deleted" },
+	{ .name = "history", .type = CLI_TEXT, .offset = AT(history),
+	  .arg = "HOST",
+	  .help = "if the members' files have different histories, let "
+	  "'latest' keep that of this host" },
 	{ .name = "output", .id = "output/file", .alias = "output-file",
 	  .letter = 'o', .type = CLI_PATH, .offset = AT(output_file),
 	  .arg = "FILE",

@@ -101,6 +101,8 @@ struct recovery {
 	struct locator locator;
 	_Bool other_cluster;            /* allow a different cluster's
 	                                 * snapshot */
+	const char *history;            /* the host whose history is kept */
+	_Bool include_doubtful;         /* see rescue_options */
 	_Bool accept_loss;              /* continue if the members' files are
 	                                 * damaged or unreadable */
 	_Bool accept_missing_keys;      /* or if Secrets cannot be decrypted */

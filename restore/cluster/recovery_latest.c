@@ -154,10 +154,13 @@ static int fetch_served(struct recovery *r, const struct offer *b,
 static int fetch_rescued(struct recovery *r, struct recovery_rescue *x,
                          const struct offer *b, struct err *e)
 {
-	const int rc = open_backups(r, b, recovery_rescue_revision(x),
-	                            recovery_rescue_beats(x), e);
 	char note[80] = "no verified snapshot exists";
+	int rc = 1;
 
+	/* The backups may have the history that the user has rejected. */
+	if (r->history == NULL)
+		rc = open_backups(r, b, recovery_rescue_revision(x),
+		                  recovery_rescue_beats(x), e);
 	r->own_data = rc > 0;
 	r->compared_files = 1;
 	if (rc < 0 || recovery_rescue_check_loss(x, r->own_data, e) < 0)
@@ -209,6 +212,9 @@ int recovery_latest(struct recovery *r, struct err *e)
 	recovery_rescue_report(x);
 	if (recovery_rescue_revision(x) > 0)
 		rc = fetch_rescued(r, x, &b, e);
+	else if (r->history != NULL)
+		(void)err_set(e, ERR_CORRUPT, "--history: no data can be "
+		              "rescued from the files of '%.200s'", r->history);
 	else if (recovery_rescue_check_loss(x, 0, e) == 0)
 		rc = fetch_served(r, &b, e);
 out:

@@ -9,52 +9,19 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/rescue/rescue.h"
-#include "restore/cluster/member_copy.h"
+#include "restore/cluster/recovery_rescue_run.h"
 #include "util/files/file.h"
-#include "util/files/socket_dir.h"
 #include "util/files/tempfile.h"
 
+#define KEEP_HINT \
+	"pass --accept-loss to restore the backups, or --history HOST to " \
+	"keep the data of that host's history"
+
 enum { SHOWN_RANGES = 8, SHOWN_KEYS = 20 };
-
-struct member_files {
-	struct member_copy copy;
-	_Bool unread;                   /* the copy is incomplete */
-	_Bool unusable;                 /* the rescue of its cluster failed */
-};
-
-/* The rescue of one etcd cluster. */
-struct attempt {
-	uint64_t cluster_id;            /* 0: no WAL names one */
-	_Bool with_backups;
-	struct strvec paths;
-	struct rescue_options options;
-	struct rescue *rescue;
-};
-
-struct recovery_rescue {
-	struct recovery *r;
-	struct socket_dir links;        /* has the directories of the copies */
-	struct progress bar;
-	struct member_copy backups;
-	struct strvec backup_paths;
-	/* These are 0 if unknown. */
-	uint64_t backup_revision;       /* the highest in the backups */
-	uint64_t newest_cluster_id;     /* of the newest snapshot */
-	uint64_t backup_cluster_id;     /* of `backups` */
-	struct attempt *best;           /* NULL if all have failed */
-	size_t count;
-	struct member_files of[];       /* indexed by host number */
-};
 
 static const struct rescue_report *result_of(const struct recovery_rescue *x)
 {
 	return x->best != NULL ? rescue_result(x->best->rescue) : NULL;
-}
-
-static const char *address_of(const struct recovery_rescue *x, size_t host)
-{
-	return x->r->session.c.nodes[host].address;
 }
 
 /* ---- reporting ---- */
@@ -90,6 +57,20 @@ static void report_lines(const struct recovery_rescue *x, const char *subject,
 	}
 }
 
+static void report_doubtful(const struct recovery_rescue *x,
+                            const struct rescue_report *result)
+{
+	struct buf text = BUF_INIT(BUF_MAX_LINE);
+
+	if (result->doubtful_count > 0)
+		rescue_report_doubtful(result, &text);
+	if (text.len > 0)
+		reporter_warn(&x->r->session.events, "doubtful", "%s",
+		              text.data);
+	buf_close(&text);
+	report_lines(x, "doubtful", &result->doubtful_keys, SHOWN_KEYS);
+}
+
 static void report_loss(const struct recovery_rescue *x,
                         const struct rescue_report *result)
 {
@@ -101,6 +82,7 @@ static void report_loss(const struct recovery_rescue *x,
 		reporter_warn(&x->r->session.events, "data loss",
 		              "revisions %s", ranges.data);
 	buf_close(&ranges);
+	report_doubtful(x, result);
 	report_lines(x, "probably lost", &result->named_keys, SHOWN_KEYS);
 }
 
@@ -131,45 +113,6 @@ static void report_quorum(const struct recovery_rescue *x,
 	reporter_change(events, NULL, "last WAL entries:", text);
 }
 
-/* ---- choosing the members ---- */
-
-/* The files of a host without an etcd may be left over from any cluster, unless
- * the backups have the same cluster ID. */
-static _Bool is_candidate(const struct recovery_rescue *x, size_t host)
-{
-	const struct member_copy *c = &x->of[host].copy;
-
-	return c->has_data &&
-	       (x->r->of[host].etcd.has_container ||
-	        (c->cluster_id != 0 && c->cluster_id == x->newest_cluster_id));
-}
-
-static _Bool takes_part(const struct recovery_rescue *x, size_t host,
-                        uint64_t cluster_id)
-{
-	const struct member_copy *c = &x->of[host].copy;
-
-	if (c->cluster_id == 0)
-		return is_candidate(x, host);
-	return c->has_data && c->cluster_id == cluster_id;
-}
-
-/* A member that lost its data may have started another cluster.  Check whether
- * the host is the first that represents its cluster. */
-static _Bool is_first(const struct recovery_rescue *x, size_t host)
-{
-	const uint64_t id = x->of[host].copy.cluster_id;
-
-	for (size_t i = 0; i < x->count; i++) {
-		const uint64_t other = x->of[i].copy.cluster_id;
-
-		if (is_candidate(x, i) &&
-		    ((i < host && other == id) || (id == 0 && other != 0)))
-			return 0;
-	}
-	return is_candidate(x, host);
-}
-
 /* ---- rescuing ---- */
 
 static void free_attempt(struct attempt *a)
@@ -196,7 +139,7 @@ static int run_attempt(const struct recovery_rescue *x, struct attempt *a,
                        struct err *e)
 {
 	for (size_t i = 0; i < x->count; i++)
-		if (takes_part(x, i, a->cluster_id))
+		if (a->history->has_host[i])
 			strvec_add(&a->paths, "%s", x->of[i].copy.path);
 	for (size_t i = 0; i < x->backup_paths.count; i++)
 		strvec_add(&a->paths, "%s", x->backup_paths.list[i]);
@@ -208,12 +151,12 @@ static int run_attempt(const struct recovery_rescue *x, struct attempt *a,
 	a->options = (struct rescue_options){
 		.paths = a->paths.list, .path_count = a->paths.count,
 		.identity = x->r->identity,
+		.include_doubtful = x->r->include_doubtful,
 	};
 	return rescue_new(&a->rescue, &a->options, e);
 }
 
-/* Of two clusters, the one with the higher revision has the data.  Of two
- * attempts for one cluster, the later one has more sources. */
+/* Of two attempts for one history, the later one has more sources. */
 static _Bool is_better(const struct attempt *a, const struct attempt *best)
 {
 	const struct rescue_report *x = rescue_result(a->rescue), *y;
@@ -221,58 +164,104 @@ static _Bool is_better(const struct attempt *a, const struct attempt *best)
 	if (best == NULL)
 		return 1;
 	y = rescue_result(best->rescue);
-	if (a->cluster_id != best->cluster_id)
+	if (a->history != best->history)
 		return x->revision > y->revision;
 	return x->verdict <= y->verdict &&
 	       (x->revision >= y->revision || !rescue_has_loss(x));
 }
 
-static int rescue_cluster(struct recovery_rescue *x, size_t first,
-                          struct err *e)
+static void mark_unusable(struct recovery_rescue *x, const struct history *h,
+                          _Bool unusable)
 {
-	struct attempt *a = calloc(1, sizeof(*a));
+	for (size_t i = 0; i < x->count; i++)
+		if (h->has_host[i])
+			x->of[i].unusable = unusable;
+}
+
+/* This takes over `a`. */
+static void keep_better(struct recovery_rescue *x, struct attempt *a)
+{
+	struct attempt *worse = a;
+
+	mark_unusable(x, a->history, 0);
+	a->history->revision = rescue_result(a->rescue)->revision;
+	if (is_better(a, x->best)) {
+		worse = x->best;
+		x->best = a;
+	}
+	free_attempt(worse);
+}
+
+static size_t count_histories(const struct attempt *a, const struct err *e)
+{
+	return a->rescue != NULL && e->kind == ERR_REFUSED
+	       ? rescue_result(a->rescue)->history_count : 0;
+}
+
+static int report_failure(struct recovery_rescue *x, const struct attempt *a,
+                          const struct err *e)
+{
 	char text[BUF_MAX_LINE];
 
-	if (a == NULL)
-		return err_nomem(e);
-	a->cluster_id = x->of[first].copy.cluster_id;
-	if (run_attempt(x, a, e) == 0) {
-		struct attempt *worse = a;
-
-		x->of[first].unusable = 0;
-		if (is_better(a, x->best)) {
-			worse = x->best;
-			x->best = a;
-		}
-		free_attempt(worse);
-		return 0;
-	}
 	if (a->rescue != NULL && e->kind == ERR_CORRUPT)
 		report_lines(x, NULL, &rescue_result(a->rescue)->sources,
 		             SIZE_MAX);
-	free_attempt(a);
 	if (e->kind == ERR_STOPPED)
 		return -1;
 	if (x->backup_paths.count == 0)
-		x->of[first].unusable = 1;
+		mark_unusable(x, a->history, 1);
+	else if (count_histories(a, e) > 1)
+		x->backups_differ = 1;
 	/* This drops the hints, which are for `lifeboat rescue`. */
 	shorten(x, e->text, text);
 	reporter_warn(&x->r->session.events, "etcd files", "%s", text);
 	return 0;
 }
 
-static int rescue_all(struct recovery_rescue *x, struct err *e)
+static int rescue_history(struct recovery_rescue *x, struct history *h,
+                          _Bool may_split, struct err *e)
 {
-	for (size_t i = 0; i < x->count; i++) {
-		const uint64_t id = x->of[i].copy.cluster_id;
+	struct attempt *a = calloc(1, sizeof(*a));
+	int rc;
 
-		if (is_first(x, i) &&
-		    (x->backup_cluster_id == 0 || id == 0 ||
-		     id == x->backup_cluster_id) &&
-		    rescue_cluster(x, i, e) < 0)
+	if (a == NULL)
+		return err_nomem(e);
+	a->history = h;
+	if (run_attempt(x, a, e) == 0) {
+		keep_better(x, a);
+		return 0;
+	}
+	if (may_split && count_histories(a, e) > 1)
+		rc = recovery_histories_split(x, rescue_result(a->rescue), e);
+	else
+		rc = report_failure(x, a, e);
+	free_attempt(a);
+	return rc;
+}
+
+static int rescue_each(struct recovery_rescue *x, struct err *e)
+{
+	for (size_t i = 0; i < x->history_count; i++) {
+		struct history *h = &x->histories[i];
+
+		if ((x->chosen == NULL || x->chosen == h) &&
+		    (x->backup_cluster_id == 0 || h->cluster_id == 0 ||
+		     h->cluster_id == x->backup_cluster_id) &&
+		    rescue_history(x, h, 0, e) < 0)
 			return -1;
 	}
-	return 0;
+	return recovery_histories_check(x, e);
+}
+
+static int rescue_members(struct recovery_rescue *x, struct err *e)
+{
+	if (recovery_histories_open(x, e) < 0 ||
+	    (x->history_count == 1 &&
+	     rescue_history(x, x->histories, 1, e) < 0))
+		return -1;
+	if (x->r->history != NULL && recovery_histories_choose(x, e) < 0)
+		return -1;
+	return x->history_count > 1 ? rescue_each(x, e) : 0;
 }
 
 /* ---- copying ---- */
@@ -320,7 +309,7 @@ int recovery_rescue_new(struct recovery_rescue **out, struct recovery *r,
 	progress_start_brief(&x->bar, 2, "fetch", 0, 0);
 	rc = fleet_all(&r->session.fleet, CONFIG_ETCD, copy_member, x, e);
 	progress_end(&x->bar);
-	return rc < 0 ? -1 : rescue_all(x, e);
+	return rc < 0 ? -1 : rescue_members(x, e);
 }
 
 /* This takes over `fd`. */
@@ -363,7 +352,7 @@ int recovery_rescue_add_backups(struct recovery_rescue *x,
 		if (add_backup(x, log.name, fd, e) < 0)
 			return -1;
 	}
-	return rescue_all(x, e);
+	return rescue_each(x, e);
 }
 
 /* ---- the result ---- */
@@ -379,7 +368,7 @@ static _Bool has_unusable(const struct recovery_rescue *x)
 /* Check whether the result has every write that its members acknowledged. */
 static _Bool is_whole_history(const struct recovery_rescue *x)
 {
-	return x->best != NULL && rescue_has_quorum(result_of(x)) &&
+	return x->best != NULL && result_of(x)->unknown_end == NULL &&
 	       !rescue_has_loss(result_of(x));
 }
 
@@ -404,8 +393,14 @@ static _Bool has_files(const struct recovery_rescue *x)
 
 _Bool recovery_rescue_has_gaps(const struct recovery_rescue *x)
 {
+	const struct rescue_report *result = result_of(x);
+
+	/* Later backups either continue the files, or have another history. */
 	return has_unusable(x) ||
-	       (x->best != NULL && rescue_has_loss(result_of(x)));
+	       (result != NULL &&
+	        (rescue_has_loss(result) ||
+	         (result->unknown_end != NULL &&
+	          x->backup_revision > result->revision)));
 }
 
 uint64_t recovery_rescue_revision(const struct recovery_rescue *x)
@@ -437,12 +432,12 @@ static _Bool report_unused(const struct recovery_rescue *x)
 			                "database and WAL", "not found");
 			continue;
 		}
-		if (x->best != NULL ? takes_part(x, i, x->best->cluster_id)
-		                    : is_candidate(x, i))
+		if (x->best != NULL ? x->best->history->has_host[i]
+		                    : recovery_histories_is_candidate(x, i))
 			continue;
 		reporter_warn(events, address_of(x, i), "the files in '%.200s' "
 		              "are not used: they may belong to another etcd "
-		              "cluster", x->r->of[i].etcd.is.data);
+		              "cluster or history", x->r->of[i].etcd.is.data);
 		found = 1;
 	}
 	return found;
@@ -481,15 +476,21 @@ int recovery_rescue_check_loss(const struct recovery_rescue *x, _Bool is_chosen,
 
 	if (x->r->accept_loss)
 		return 0;
-	if (is_whole_history(x) && x->backup_revision > result->revision) {
+	if (!is_chosen && is_whole_history(x) &&
+	    x->backup_revision > result->revision) {
 		(void)err_set(e, ERR_REFUSED, "the backups reach revision %"
 		              PRIu64 ", but the WALs of a quorum end at %"
 		              PRIu64 ": etcd has lost data, or was restored "
 		              "after the backups", x->backup_revision,
 		              result->revision);
-		return err_hint(e, "pass --accept-loss to restore the backups, "
-		                "or use 'lifeboat rescue' to keep the members' "
-		                "data");
+		return err_hint(e, KEEP_HINT);
+	}
+	if (!is_chosen && result != NULL && x->backups_differ) {
+		(void)err_set(e, ERR_REFUSED, "the backups reach revision %"
+		              PRIu64 ", but have another history than the "
+		              "members' files, which end at %" PRIu64,
+		              x->backup_revision, result->revision);
+		return err_hint(e, KEEP_HINT);
 	}
 	for (size_t i = 0; !covers_all_hosts(x) && i < x->count; i++) {
 		if (!x->of[i].unread)
@@ -546,6 +547,7 @@ void recovery_rescue_free(struct recovery_rescue *x)
 	free_attempt(x->best);
 	for (size_t i = 0; i < x->count; i++)
 		member_copy_close(&x->of[i].copy);
+	recovery_histories_close(x);
 	member_copy_close(&x->backups);
 	strvec_clear(&x->backup_paths);
 	socket_dir_close(&x->links);

@@ -254,6 +254,11 @@ int recovery_source_fetch(struct recovery *r, const char *arg, struct err *e)
 	/* A host that cannot be listed may have the newest backups. */
 	if (fleet_failure(&r->session.fleet, CONFIG_ETCD, e) < 0 || rc < 0)
 		return -1;
+	if ((r->history != NULL || r->include_doubtful) &&
+	    (!is_latest || !is_on_hosts(r)))
+		return err_set(e, ERR_USAGE, "--history and --include-doubtful "
+		               "apply only to 'latest', which reads the "
+		               "members' files");
 	if (is_latest && (is_on_hosts(r) || (r->explicit_target &&
 	                                     r->task == RECOVERY_NEW)) &&
 	    quorum_has_leader(&r->session))

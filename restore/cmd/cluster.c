@@ -179,6 +179,8 @@ static int run(const struct settings *s, enum recovery_command command)
 	r.target = settings_pitr(s);
 	r.other_cluster = s->other_cluster;
 	r.accept_loss = s->accept_loss;
+	r.include_doubtful = s->include_doubtful;
+	r.history = s->history;
 	r.accept_missing_keys = s->accept_missing_keys;
 	r.explicit_target = s->explicit_target;
 	r.command = command;

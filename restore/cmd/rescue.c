@@ -12,6 +12,7 @@
 #include "backup/rescue/rescue.h"
 #include "restore/cmd/data_dir_report.h"
 #include "restore/cmd/data_dir_steps.h"
+#include "restore/cmd/rescue_histories.h"
 #include "restore/cmd/rescue_summary.h"
 #include "restore/conf/settings.h"
 #include "util/base/escape.h"
@@ -47,16 +48,30 @@ static void format_next_steps(const char *file, struct buf *b)
 	data_dir_steps_restore(path, b);
 }
 
+static void format_last_line(const struct outcome *o, struct buf *b)
+{
+	const struct rescue_report *r = o->report;
+
+	buf_printf(b, "\n%s %" PRIu64 " key%s at revision %" PRIu64 "%s. %s\n",
+	           o->file != NULL ? "Rescued" : "A rescue gives", r->keys,
+	           r->keys == 1 ? "" : "s", r->revision,
+	           rescue_has_loss(r) ? ", with a loss" : "",
+	           r->unknown_end != NULL
+	           ? "The end is unknown: later writes may be missing."
+	           : "The WALs of a quorum have no later write.");
+}
+
 static void format_text(const struct outcome *o, struct buf *b)
 {
 	char shown[ESCAPE_MAX];
 
 	rescue_summary_format(o->report, b);
-	if (o->file == NULL)
-		return;
-	buf_printf(b, "hash-kv      %" PRIu32 "\nfile         %s\n", o->hash_kv,
-	           escape_name(o->file, shown));
-	format_next_steps(o->file, b);
+	if (o->file != NULL) {
+		buf_printf(b, "hash-kv      %" PRIu32 "\nfile         %s\n",
+		           o->hash_kv, escape_name(o->file, shown));
+		format_next_steps(o->file, b);
+	}
+	format_last_line(o, b);
 }
 
 static void format_json(const struct outcome *o, struct buf *b)
@@ -90,14 +105,36 @@ static int print(const struct settings *s, const struct outcome *o,
 static int fail_with_loss(const struct settings *s, const struct outcome *o,
                           struct err *e)
 {
-	(void)err_set(e, ERR_CORRUPT, "data is lost (verdict: %s)%s",
-	              rescue_verdict_word(o->report->verdict),
+	const struct rescue_report *r = o->report;
+
+	(void)err_set(e, ERR_CORRUPT, "data is lost (verdict: %s%s)%s",
+	              rescue_verdict_word(r->verdict),
+	              r->unknown_end != NULL ? "; the end is unknown" : "",
 	              o->file != NULL ? "; the rest was written"
 	                              : "; no file was written");
-	if (s->accept_loss)
-		return -1;
-	return err_hint(e, "add the data directories of other members, "
-	                "snapshots or change logs, or pass --accept-loss");
+	if (!s->accept_loss)
+		(void)err_hint(e, "add the data directories of other members, "
+		               "snapshots or change logs, or pass "
+		               "--accept-loss");
+	if (r->doubtful_omitted > 0)
+		(void)err_hint(e, "--include-doubtful gives %" PRIu64 " more "
+		               "key%s, which may be stale or deleted",
+		               r->doubtful_omitted,
+		               r->doubtful_omitted == 1 ? "" : "s");
+	return -1;
+}
+
+static int explain_failure(const struct settings *s,
+                           const struct rescue_options *o,
+                           const struct rescue *r, struct err *e)
+{
+	if (e->sys == EIO)
+		return err_hint(e, ERR_READ_HINT);
+	if (e->kind == ERR_REFUSED && rescue_result(r)->history_count > 1)
+		return rescue_histories_fail(s, rescue_result(r), o->paths,
+		                             o->path_count + o->stored_count,
+		                             e);
+	return rescue_summary_fail(r, e);
 }
 
 static int run(const struct settings *s, const struct rescue_options *options,
@@ -111,8 +148,7 @@ static int run(const struct settings *s, const struct rescue_options *options,
 	if (s->output_file != NULL && rescue_write_check(s->output_file, e) < 0)
 		return -1;
 	if (rescue_new(r, options, e) < 0)
-		return e->sys == EIO ? err_hint(e, ERR_READ_HINT)
-		                     : rescue_summary_fail(*r, e);
+		return explain_failure(s, options, *r, e);
 	o.report = rescue_result(*r);
 	if (!s->dry_run && (s->accept_loss || !rescue_has_loss(o.report))) {
 		if (rescue_write(*r, s->output_file, &o.hash_kv, e) < 0)
@@ -124,21 +160,28 @@ static int run(const struct settings *s, const struct rescue_options *options,
 	return rescue_has_loss(o.report) ? fail_with_loss(s, &o, e) : 0;
 }
 
-/* An argument that is not an existing path names a snapshot.  Move those from
- * `argv` to `stored`. */
+/* An argument that is not an existing path names a snapshot.  Move those behind
+ * the paths in `argv`, and find them in `stored`. */
 static int find_snapshots(struct locator *l, int argc, char **argv,
                           struct snapshot_file *stored,
                           struct rescue_options *o, struct err *e)
 {
 	if (stored == NULL)
 		return err_nomem(e);
-	for (int i = 0; i < argc; i++)
-		if (l->legacy || (backup_ref_name(argv[i]) != NULL &&
-		                  access(argv[i], F_OK) == 0))
-			argv[o->path_count++] = argv[i];
-		else if (locator_find_file(l, argv[i],
-		                           &stored[o->stored_count++], e) < 0)
+	for (int i = 0; i < argc; i++) {
+		char *argument = argv[i], **names = argv + o->path_count;
+
+		if (l->legacy || (backup_ref_name(argument) != NULL &&
+		                  access(argument, F_OK) == 0)) {
+			(void)memmove(names + 1, names,
+			              o->stored_count * sizeof(*names));
+			argv[o->path_count++] = argument;
+		} else if (locator_find_file(l, argument,
+		                             &stored[o->stored_count++],
+		                             e) < 0) {
 			return -1;
+		}
+	}
 	return 0;
 }
 
@@ -148,6 +191,7 @@ int restore_cmd_rescue(void *config, int argc, char **argv)
 	struct snapshot_file *stored = calloc((size_t)argc, sizeof(*stored));
 	struct rescue_options options = {
 		.paths = argv, .stored = stored, .identity = s->identity,
+		.include_doubtful = s->include_doubtful,
 	};
 	struct locator l = settings_locator(s);
 	struct rescue *r = NULL;

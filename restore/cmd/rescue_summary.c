@@ -37,11 +37,19 @@ static void format_logs(const struct rescue_report *r, struct buf *b)
 	if (rescue_has_quorum(r))
 		buf_puts(b, ", which is a quorum\n");
 	else
-		buf_printf(b,
-		           ", which %s a quorum, so later acknowledged writes "
-		           "may be missing\n",
+		buf_printf(b, ", which %s a quorum\n",
 		           r->voters > 0 || r->intact_logs == 0 ? "is not"
 		                                                : "may not be");
+}
+
+static void format_doubtful(const struct rescue_report *r, struct buf *b)
+{
+	if (r->doubtful_count == 0)
+		return;
+	buf_puts(b, "doubtful     ");
+	rescue_report_doubtful(r, b);
+	buf_puts(b, ":\n");
+	format_lines(b, "", &r->doubtful_keys, SHOWN_KEYS);
 }
 
 void rescue_summary_format(const struct rescue_report *r, struct buf *b)
@@ -58,10 +66,19 @@ void rescue_summary_format(const struct rescue_report *r, struct buf *b)
 		rescue_report_ranges(r, SHOWN_RANGES, b);
 		buf_puts(b, "\n");
 	}
+	if (r->affected > 0)
+		buf_printf(b, "affected     about %" PRIu64 " key%s%s\n",
+		           r->affected, r->affected == 1 ? "" : "s",
+		           r->unknown_end != NULL ? ", and any later writes"
+		                                  : "");
+	format_doubtful(r, b);
 	if (r->named_keys.len > 0)
 		buf_puts(b,
 		         "lost keys    probably these, and possibly others:\n");
 	format_lines(b, "", &r->named_keys, SHOWN_KEYS);
+	buf_printf(b, "end          %s%s\n",
+	           r->unknown_end == NULL ? "known" : "unknown: ",
+	           r->unknown_end == NULL ? "" : r->unknown_end);
 }
 
 int rescue_summary_fail(const struct rescue *r, const struct err *e)

@@ -321,7 +321,7 @@ static int report_salvage(struct undelete *j, const struct rescue_report *r,
 	struct buf b = BUF_INIT(BUF_MAX_RPC);
 	int rc;
 
-	j->uncertain = rescue_has_loss(r) || !rescue_has_quorum(r);
+	j->uncertain = rescue_has_loss(r) || r->unknown_end != NULL;
 	data_dir_report_warnings(&r->warnings);
 	rescue_summary_format(r, &b);
 	if (j->uncertain)

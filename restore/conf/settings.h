@@ -20,7 +20,8 @@ struct settings {
 	uint64_t bump_revision, quota_backend_bytes, status_hash;
 	_Bool mark_compacted, compact, clear_alarms, skip_hash_check, json,
 		quiet;
-	_Bool accept_loss, skip_rescue;
+	_Bool accept_loss, include_doubtful, skip_rescue;
+	char *history;                  /* the host whose history is kept */
 	char *output_file;
 	char *cluster_yml, *snapshot, *host;
 	char *ssh, *lost, *workers, *addresses;         /* comma-separated */

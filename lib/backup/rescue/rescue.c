@@ -34,6 +34,7 @@ int rescue_add_source(struct rescue *r, enum rescue_source_kind kind,
 		return err_nomem(e);
 	*out = list[r->source_count++] = s;
 	s->kind = kind;
+	s->input = r->input_count - 1;
 	s->weight = RESCUE_UNCHECKED;
 	s->name = strdup(escape_name(path, name));
 	return s->name == NULL ? err_nomem(e) : 0;
@@ -60,20 +61,6 @@ void rescue_describe(struct rescue *r, const char *name, const char *fmt, ...)
 	(void)vsnprintf(text, sizeof(text), fmt, ap);
 	va_end(ap);
 	buf_printf(&r->report.sources, "%s: %s\n", name, text);
-}
-
-int rescue_set_cluster(struct rescue *r, uint64_t id, const char *name,
-                       struct err *e)
-{
-	if (r->report.cluster_id == 0)
-		r->report.cluster_id = id;
-	if (id == 0 || id == r->report.cluster_id)
-		return 0;
-	(void)err_set(e, ERR_REFUSED, "'%.200s' belongs to cluster %" PRIx64
-	              ", but the sources before it belong to cluster %" PRIx64,
-	              name, id, r->report.cluster_id);
-	return err_hint(e, "give only the files of one cluster; a restore also "
-	                "changes the cluster ID");
 }
 
 int rescue_check_version(const char *name, const void *version, size_t len,
@@ -131,6 +118,43 @@ void rescue_close_state(struct rescue_state *s)
 		mem_bucket_close(&s->buckets[b]);
 }
 
+const struct mem_bucket_item *rescue_find_member(const struct mem_bucket *b,
+                                                 uint64_t id)
+{
+	char key[17];
+
+	(void)snprintf(key, sizeof(key), "%" PRIx64, id);
+	return mem_bucket_find(b, key, strlen(key));
+}
+
+int rescue_make_row(struct spill_arena *values, const struct record *record,
+                    struct row_store_row *out, struct err *e)
+{
+	struct buf b = BUF_INIT(ROW_STORE_VALUE_MAX);
+	int rc;
+
+	record_format(record, &b);
+	*out = (struct row_store_row){
+		.len = b.len & ROW_STORE_VALUE_MAX,
+		.tombstone = record->version == 0,
+	};
+	rc = buf_check(&b, e);
+	if (rc == 0)
+		rc = spill_arena_copy(values, b.data, b.len, &out->value, e);
+	buf_close(&b);
+	return rc;
+}
+
+_Bool rescue_looks_damaged(const unsigned char *copy,
+                           const unsigned char *original, size_t len)
+{
+	size_t changed = 0;
+
+	for (size_t i = 0; i < len; i++)
+		changed += copy[i] != original[i] && copy[i] != 0;
+	return changed <= 1;
+}
+
 static void close_data(struct rescue_data *d)
 {
 	row_store_list_close(&d->known);
@@ -171,7 +195,7 @@ static int check_related(struct rescue *r, struct err *e)
 			return err_hint(e,
 			                "give only the files of one cluster");
 		}
-		if (s->kind == RESCUE_SNAPSHOT &&
+		if (s->kind == RESCUE_SNAPSHOT && !s->is_origin &&
 		    (s->identified
 		     ? raft_log_find(r->log, s->state.index + 1) != NULL
 		     : s->state.index < r->log->last_index))
@@ -263,6 +287,8 @@ static int derive_all(struct rescue *r, struct err *e)
 		    derive(r, s, e) < 0)
 			return -1;
 	}
+	if (rescue_history_recheck(r, e) < 0)
+		return -1;
 	rescue_doubt_compactions(r);
 	if (merge_all(r, e) < 0)
 		return -1;
@@ -401,7 +427,9 @@ static int run(struct rescue *r, struct err *e)
 	struct rescue_source *base;
 	unsigned disputed = 0;
 
-	if (rescue_input(r, e) < 0 || rescue_align_index(r, e) < 0 ||
+	if (rescue_input(r, e) < 0 || rescue_origin(r, e) < 0 ||
+	    rescue_history_check(r, e) < 0 ||
+	    rescue_input_choose_log(r, e) < 0 || rescue_align_index(r, e) < 0 ||
 	    check_related(r, e) < 0 || survey(r, e) < 0 || derive_all(r, e) < 0)
 		return -1;
 	base = choose_base(r);
@@ -416,11 +444,14 @@ static int run(struct rescue *r, struct err *e)
 		if (s->has_state &&
 		    borrow_buckets(&base->state, &s->state, e) < 0)
 			return -1;
-		row_store_list_close(&s->rows);
+		/* Rows that were not used may be offered as doubtful. */
+		if (s->compacted >= r->data.floor)
+			row_store_list_close(&s->rows);
 	}
 	base->state.damaged |= disputed;
-	if (rescue_replay(r, base, &r->data, e) < 0 ||
-	    rescue_align_ttls(r, &r->data, e) < 0)
+	if (rescue_values(r, base, e) < 0 ||
+	    rescue_replay(r, base, &r->data, e) < 0 ||
+	    rescue_keys(r, &r->data.store, 0, &r->report.wrong_keys, e) < 0)
 		return -1;
 	rescue_doubt_result(r, base);
 	rescue_v2_warn(r);
@@ -439,6 +470,7 @@ int rescue_new(struct rescue **out, const struct rescue_options *o,
 	r->report.sources.max = r->report.losses.max = BUF_MAX_RPC;
 	r->report.warnings.max = r->report.named_keys.max = BUF_MAX_RPC;
 	r->report.incomplete.max = r->report.outvoted.max = BUF_MAX_RPC;
+	r->report.doubtful_keys.max = BUF_MAX_RPC;
 	return run(r, e);
 }
 
@@ -456,6 +488,16 @@ void rescue_free(struct rescue *r)
 		free_source(r->sources[i]);
 	for (size_t i = 0; i < r->log_count; i++)
 		raft_log_close(&r->logs[i].log);
+	for (size_t i = 0; i < r->input_count; i++)
+		free(r->inputs[i].name);
+	for (size_t i = 0; i < r->report.history_count; i++) {
+		free(r->report.histories[i].has_argument);
+		buf_close(&r->report.histories[i].reason);
+	}
+	free(r->report.histories);
+	free(r->inputs);
+	free(r->relations);
+	free(r->anchors.list);
 	free(r->sources);
 	free(r->logs);
 	free(r->puts.list);
@@ -470,6 +512,7 @@ void rescue_free(struct rescue *r)
 	buf_close(&r->report.incomplete);
 	buf_close(&r->report.outvoted);
 	buf_close(&r->report.named_keys);
+	buf_close(&r->report.doubtful_keys);
 	free(r);
 }
 

@@ -5,13 +5,23 @@
  *	rescue_database.c  open a database or a snapshot
  *	rescue_salvage.c   read its intact rows and buckets
  *	rescue_changes.c   read the rows of a change log
+ *	rescue_origin.c    find the snapshot that a member was restored from
+ *	rescue_compare.c   find contradictions between two inputs
+ *	rescue_history.c   group the inputs by history, and require only one
  *	rescue_merge.c     combine the rows, vote, and find the lost revisions
  *	rescue_align.c     find the WAL entry that wrote a row
+ *	rescue_values.c    check the values of the rows against the WAL
  *	rescue_replay.c    rebuild lost and newer revisions from the WAL
+ *	rescue_keys.c      check the last row of each key against the WAL
+ *	rescue_writes.c    guess the state of a key from its requests
+ *	rescue_doubtful.c  collect keys from pages that the tree does not reach
  *	rescue_auth.c      compare the users and roles of the sources
  *	rescue_doubt.c     find sources that cannot be trusted
  *	rescue_v2.c        warn about keys of the v2 API
- *	rescue_report.c    reach a verdict, and name lost keys
+ *	rescue_end.c       count the intact WALs, and judge the end
+ *	rescue_report.c    reach a verdict
+ *	rescue_affected.c  name and count the keys that a loss affects
+ *	rescue_format.c    format the report
  *	rescue_write.c     write the snapshot
  *
  * The sources are only read.  They are mapped, so an I/O error raises SIGBUS.
@@ -26,11 +36,14 @@
 /* Columns: verdict, its name in output and manifests, and its description. */
 #define RESCUE_VERDICTS(X) \
 	X(RESCUE_CONFIRMED, "confirmed", \
-	  "no revision is lost, and independent sources confirm the values") \
+	  "nothing is lost up to this revision, and a second source confirms " \
+	  "every value") \
 	X(RESCUE_COMPLETE, "complete", \
-	  "no revision is lost, but no second source confirms the values") \
+	  "nothing is lost up to this revision, but some values have no " \
+	  "second source to check them against") \
 	X(RESCUE_KEYS_MISSING, "keys missing", \
-	  "an unknown number of keys is lost; the others are current") \
+	  "some keys are lost, but those that are present have their right " \
+	  "values") \
 	X(RESCUE_UNCERTAIN, "uncertain", \
 	  "keys may be missing or stale, and deleted keys may be back")
 
@@ -51,6 +64,21 @@ struct rescue_options {
 	const struct snapshot_file *stored;     /* more snapshots */
 	size_t stored_count;
 	const char *identity;           /* age identity file, or NULL */
+	_Bool include_doubtful;         /* see rescue_report.doubtful_count */
+};
+
+/* Sources that do not contradict each other. */
+struct rescue_history {
+	_Bool *has_argument;            /* for each path, then each stored one
+	                                 */
+	/* Of the newest files, without a replay of their WAL; 0: unknown. */
+	uint64_t cluster_id, revision, index;
+	int64_t modified_ms;
+	_Bool is_restored;              /* a WAL of it begins at a restore */
+	_Bool began_empty;              /* one begins with an empty cluster */
+	_Bool is_usable;                /* it has a state to start from */
+	_Bool is_separable;             /* its arguments have no other files */
+	struct buf reason;              /* why it is not an earlier one */
 };
 
 struct rescue_report {
@@ -63,10 +91,19 @@ struct rescue_report {
 	/* The number of voting members with an intact WAL, and of all voting
 	 * members (0 if unknown).  See rescue_has_quorum(). */
 	unsigned intact_logs, voters;
+	/* Why etcd may have acknowledged writes after `revision`, or NULL. */
+	const char *unknown_end;
 	/* Revisions whose rows are lost or guessed.  The last range ends at
 	 * REVISION_SET_END if the newest writes are among them. */
 	struct revision_set lost;
 	_Bool has_dispute;              /* sources differ in an intact row */
+	/* The rows and the keys that the WAL or a compaction contradicts. */
+	uint64_t wrong_values, wrong_keys;
+	uint64_t affected;              /* estimated keys that a loss affects */
+	/* The keys that only unreachable pages, older backups or the WAL have.
+	 * They may have been deleted or changed. */
+	uint64_t doubtful_count;
+	uint64_t doubtful_omitted;      /* those that the result lacks */
 	/* These texts have one item per line, and are safe to print. */
 	struct buf sources;             /* "PATH: its condition" */
 	struct buf losses;              /* why data is lost */
@@ -75,19 +112,24 @@ struct rescue_report {
 	struct buf outvoted;            /* the sources that lost a vote */
 	struct buf named_keys;          /* up to RESCUE_NAMED_MAX keys that are
 	                                 * probably lost; never a full list */
+	struct buf doubtful_keys;       /* up to RESCUE_NAMED_MAX */
+	/* If the sources have several histories.  The order of the arguments
+	 * does not affect theirs. */
+	struct rescue_history *histories;
+	size_t history_count;
 };
 
 struct rescue;
 
 /* Read the sources and compute the result, which writes only anonymous
  * temporary files.  Loss is reported in the verdict.  Fails with ERR_BUSY if
- * etcd is running, with ERR_REFUSED if the sources belong to different clusters
- * or a newer etcd, and with ERR_CORRUPT if nothing is recoverable.  Call
+ * etcd is running, with ERR_REFUSED if the sources have several histories or
+ * belong to a newer etcd, and with ERR_CORRUPT if nothing is recoverable.  Call
  * rescue_free() afterwards, even on failure. */
 int rescue_new(struct rescue **out, const struct rescue_options *o,
                struct err *e) MUST_USE;
 /* The report is valid until rescue_free().  After a failure, only its `sources`
- * are set. */
+ * and `histories` are set. */
 const struct rescue_report *rescue_result(const struct rescue *r);
 /* Write the members of a JSON object that describes the report. */
 struct jsonout;
@@ -95,6 +137,10 @@ void rescue_report_json(const struct rescue_report *r, struct jsonout *out);
 /* Append up to `max` lost ranges as "5-9, 12, 20 and later". */
 void rescue_report_ranges(const struct rescue_report *r, size_t max,
                           struct buf *out);
+/* Append how many keys are doubtful, and how to include them. */
+void rescue_report_doubtful(const struct rescue_report *r, struct buf *out);
+/* Append what is known about the age of a history, as a phrase. */
+void rescue_history_describe(const struct rescue_history *h, struct buf *out);
 /* Check a name for rescue_write() before the work starts. */
 int rescue_write_check(const char *path, struct err *e) MUST_USE;
 /* Write the result, whatever its verdict, to a new file with mode 0600: a plain
@@ -114,7 +160,6 @@ static inline _Bool rescue_has_loss(const struct rescue_report *r)
 {
 	return r->verdict >= RESCUE_KEYS_MISSING;
 }
-/* Only the logs of a quorum are known to have every acknowledged write. */
 static inline _Bool rescue_has_quorum(const struct rescue_report *r)
 {
 	return r->voters > 0 && r->intact_logs > r->voters / 2;

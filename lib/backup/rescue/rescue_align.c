@@ -28,10 +28,10 @@ struct indexer {
 	uint64_t index;
 };
 
-static uint64_t put_id(const struct rescue *r, const void *key, size_t key_len,
+static uint64_t put_id(uint64_t seed, const void *key, size_t key_len,
                        const void *value, size_t value_len)
 {
-	return fingerprint_of(fingerprint_of(r->seed, key, key_len), value,
+	return fingerprint_of(fingerprint_of(seed, key, key_len), value,
 	                      value_len);
 }
 
@@ -56,6 +56,7 @@ static int add_put(void *arg, const struct protobuf_field *put, unsigned depth,
 	const struct protobuf_field value = field_of(put, PUT_VALUE);
 
 	(void)depth;
+	x->r->deletions += put->number != OP_PUT;
 	if (put->number != OP_PUT)
 		return 0;
 	/* A put that keeps the value repeats an earlier row.  It is indexed by
@@ -65,7 +66,7 @@ static int add_put(void *arg, const struct protobuf_field *put, unsigned depth,
 			&x->r->puts,
 			fingerprint_of(x->r->seed, key.data, key.len), x->index,
 			e);
-	return add_mention(&x->r->puts, put_id(x->r, key.data, key.len,
+	return add_mention(&x->r->puts, put_id(x->r->seed, key.data, key.len,
 	                                       value.data, value.len),
 	                   x->index, e);
 }
@@ -134,18 +135,30 @@ static unsigned find_mention(const struct rescue_mentions *m, uint64_t id,
 	return 1;
 }
 
+enum rescue_writers rescue_align_writers(const struct rescue *r,
+                                         const struct row_store_row *row,
+                                         uint64_t *out_index)
+{
+	const struct record p = row_store_record(row);
+	unsigned count;
+
+	if (find_mention(&r->puts, fingerprint_of(r->seed, p.key, p.key_len),
+	                 out_index) > 0)
+		return RESCUE_ANY_WRITER;
+	count = find_mention(&r->puts, put_id(r->seed, p.key, p.key_len,
+	                                      p.value, p.value_len), out_index);
+	if (count == 0)
+		return RESCUE_NO_WRITER;
+	return count == 1 && p.value_len > 0 ? RESCUE_ONE_WRITER
+	                                     : RESCUE_ANY_WRITER;
+}
+
 /* Find the only entry that can have written `row`. */
 static _Bool find_entry(const struct rescue *r, const struct row_store_row *row,
                         uint64_t *out_index)
 {
-	const struct record p = row_store_record(row);
-
-	return !row->tombstone && p.value_len > 0 &&
-	       find_mention(&r->puts, fingerprint_of(r->seed, p.key, p.key_len),
-	                    out_index) == 0 &&
-	       find_mention(&r->puts,
-	                    put_id(r, p.key, p.key_len, p.value, p.value_len),
-	                    out_index) == 1;
+	return !row->tombstone &&
+	       rescue_align_writers(r, row, out_index) == RESCUE_ONE_WRITER;
 }
 
 static _Bool find_anchor(const struct rescue *r, const struct rescue_data *d,
@@ -255,7 +268,87 @@ _Bool rescue_align_compaction(const struct rescue *r,
 	return 0;
 }
 
+/* ---- any log ---- */
+
+struct matcher {
+	const struct row_store_row *row;        /* NULL: any */
+	_Bool found;
+};
+
+static int match_write(void *arg, const struct protobuf_field *op,
+                       unsigned depth, struct err *e)
+{
+	struct matcher *m = arg;
+	const struct protobuf_field key = field_of(op, PUT_KEY);
+	const struct protobuf_field value = field_of(op, PUT_VALUE);
+	struct record r;
+
+	(void)depth;
+	(void)e;
+	if (m->row == NULL) {
+		m->found = 1;
+		return 0;
+	}
+	r = row_store_record(m->row);
+	m->found |= m->row->tombstone == (op->number == OP_DELETE) &&
+	            page_key_cmp(key.data, key.len, r.key, r.key_len) == 0 &&
+	            (m->row->tombstone ||
+	             page_key_cmp(value.data, value.len, r.value,
+	                          r.value_len) == 0);
+	return 0;
+}
+
+_Bool rescue_align_writes(const struct raft_log_entry *entry,
+                          const struct row_store_row *row)
+{
+	const struct protobuf_field body =
+		request_body(entry->request, entry->len);
+	struct matcher m = { .row = row };
+	struct err unused = ERR_INIT;           /* the visitor cannot fail */
+
+	return request_each_write(&body, match_write, &m, &unused) == 0 &&
+	       m.found;
+}
+
+const struct raft_log_entry *rescue_align_first_write(
+	const struct raft_log *log)
+{
+	for (size_t i = 0; i < log->count; i++)
+		if (rescue_align_writes(&log->entries[i], NULL))
+			return &log->entries[i];
+	return NULL;
+}
+
+int rescue_align_wrote_any(const struct raft_log *log,
+                           const struct row_store_list *rows, _Bool *out,
+                           struct err *e)
+{
+	struct rescue index = { .log = log };
+	const int rc = rescue_align_index(&index, e);
+	uint64_t unused;
+
+	*out = 0;
+	for (size_t i = 0; rc == 0 && !*out && i < rows->count; i++)
+		*out = find_entry(&index, &rows->rows[i], &unused);
+	free(index.puts.list);
+	free(index.leases.list);
+	return rc;
+}
+
 /* ---- leases ---- */
+
+_Bool rescue_align_lease_changes(const struct rescue *r, uint64_t lease,
+                                 uint64_t index)
+{
+	const struct rescue_mentions *m = &r->leases;
+
+	for (size_t i = search_lower_bound(m->list, m->count, sizeof(*m->list),
+	                                   &lease, has_lower_id);
+	     i < m->count && m->list[i].id == lease; i++)
+		if (m->list[i].index > index)
+			return 1;
+	return 0;
+}
 
 static struct protobuf_field body_at(const struct rescue *r, uint64_t index)
 {

@@ -65,12 +65,16 @@ static int read_source(struct rescue *r, struct rescue_source *s,
 {
 	const struct changelog_format_head *head = changelog_reader_head(c);
 	const char *damage = s->damaged_until > 0 ? ", then damaged" : "";
+	struct rescue_input *in = rescue_input_current(r);
 
 	s->weight = RESCUE_CHECKED;
 	s->verified = s->identified = 1;
-	s->state.revision = head->after;
-	if (rescue_set_cluster(r, head->cluster_id, s->name, e) < 0)
-		return -1;
+	s->state.revision = s->after = head->after;
+	s->after_crc = head->after_crc;
+	in->cluster_id = head->cluster_id;
+	in->timeline = head->timeline;
+	in->resumed = head->resumed;
+	in->chain = head->chain;
 	if (read_items(r, s, c, e) < 0)
 		return err_wrap(e, "'%s'", s->name);
 	if (s->rows.count == 0) {

@@ -50,8 +50,9 @@ static int read_manifest(struct rescue *r, struct rescue_source *s, int fd,
 	if (manifest_parse_fast(&m, fd, &why) == 0) {
 		s->identified = m.cluster_id != 0;
 		s->verified = !s->corrupt && m.verdict == VERDICT_VERIFIED;
-		rc = rescue_set_cluster(r, m.cluster_id, s->name, e);
-		if (rc == 0 && m.rescue_lost_data) {
+		rescue_input_current(r)->cluster_id = m.cluster_id;
+		rescue_input_current(r)->timeline = m.timeline;
+		if (m.rescue_lost_data) {
 			(void)err_set(e, ERR_REFUSED, "'%.200s' is the result "
 			              "of a rescue that lost data", s->name);
 			rc = err_hint(e, "give the sources of that rescue "

@@ -82,7 +82,7 @@ static _Bool may_be_foreign(const struct rescue *r,
                             const struct rescue_source *base)
 {
 	if ((base->identified && r->log_count > 0) || base->related ||
-	    r->data.aligned)
+	    base->is_origin || r->data.aligned)
 		return 0;
 	return has_other_member(r, base) ||
 	       (r->log_count > 0 && base->own_index > r->log->last_index);
@@ -154,6 +154,10 @@ void rescue_doubt_result(struct rescue *r, const struct rescue_source *base)
 {
 	const uint64_t tainted = first_tainted(&r->data);
 
+	if (r->assumed_origin != NULL)
+		doubt(r, r->assumed_origin, FIRST_REVISION, "gives the exact "
+		      "keys and values if the member was restored from it, "
+		      "but no file confirms that");
 	if (may_be_foreign(r, base))
 		doubt(r, base, FIRST_REVISION, "has no row in common with the "
 		      "members, and may belong to another cluster; rescue it "

@@ -41,6 +41,26 @@ static _Bool exists(const char *path)
 	return access(path, F_OK) == 0 || errno != ENOENT;
 }
 
+/* ---- inputs ---- */
+
+/* Begin the next input, which gets all sources and logs that follow. */
+static int add_input(struct rescue *r, const char *path, struct err *e)
+{
+	struct rescue_input *in = array_grow(r->inputs, r->input_count,
+	                                     &r->input_capacity, sizeof(*in));
+	char name[ESCAPE_MAX];
+
+	if (in == NULL)
+		return err_nomem(e);
+	r->inputs = in;
+	in += r->input_count++;
+	*in = (struct rescue_input){
+		.name = strdup(escape_name(path, name)),
+		.argument = r->argument, .argument_count = r->argument_count,
+	};
+	return in->name == NULL ? err_nomem(e) : 0;
+}
+
 /* ---- WALs ---- */
 
 static void describe_log(struct rescue *r, const char *name,
@@ -86,13 +106,17 @@ static int read_log(struct rescue *r, const char *dir, _Bool is_copy,
 {
 	struct rescue_log *l = array_grow(r->logs, r->log_count,
 	                                  &r->log_capacity, sizeof(*l));
+	struct rescue_input *in = rescue_input_current(r);
 	char name[ESCAPE_MAX];
 
 	if (l == NULL)
 		return err_nomem(e);
 	r->logs = l;
 	l += r->log_count++;
-	*l = (struct rescue_log){ .log = RAFT_LOG_INIT, .is_copy = is_copy };
+	*l = (struct rescue_log){
+		.log = RAFT_LOG_INIT, .input = r->input_count - 1,
+		.is_copy = is_copy,
+	};
 	if (raft_log_read(&l->log, dir, is_copy ? ".wal.broken" : ".wal",
 	                  e) < 0)
 		return -1;
@@ -101,9 +125,11 @@ static int read_log(struct rescue *r, const char *dir, _Bool is_copy,
 		return 0;
 	}
 	describe_log(r, escape_name(dir, name), l);
-	if (check_version(&l->log, name, e) < 0)
-		return -1;
-	return rescue_set_cluster(r, l->log.cluster_id, name, e);
+	if (!is_copy || in->cluster_id == 0)
+		in->cluster_id = l->log.cluster_id;
+	if (l->log.modified_ms > in->modified_ms)
+		in->modified_ms = l->log.modified_ms;
+	return check_version(&l->log, name, e);
 }
 
 static int read_logs(struct rescue *r, const char *dir, struct err *e)
@@ -123,20 +149,6 @@ static _Bool is_better(const struct rescue *r, const struct raft_log *a,
 	if (a_whole != (b->last_index >= r->committed))
 		return a_whole;
 	return raft_log_is_newer(a, b);
-}
-
-static int check_history(const struct raft_log *a, const struct raft_log *b,
-                         struct err *e)
-{
-	const uint64_t index = raft_log_conflict(a, b);
-
-	if (index == 0)
-		return 0;
-	(void)err_set(e, ERR_REFUSED, "the WALs of members %" PRIx64 " and %"
-	              PRIx64 " have different committed entries at index %"
-	              PRIu64 ", so they belong to different clusters",
-	              a->member_id, b->member_id, index);
-	return err_hint(e, "rescue each side of a split brain separately");
 }
 
 /* A source that has applied an entry of a later term shows that a new leader
@@ -161,7 +173,7 @@ static void drop_replaced(struct rescue *r, struct raft_log *log)
 				raft_log_position(log, r->log_committed + 1);
 }
 
-static int choose_log(struct rescue *r, struct err *e)
+int rescue_input_choose_log(struct rescue *r, struct err *e)
 {
 	struct rescue_log *best = r->logs;
 
@@ -181,11 +193,7 @@ static int choose_log(struct rescue *r, struct err *e)
 		const struct rescue_log *l = &r->logs[i];
 
 		r->log = &best->log;
-		if (l == best)
-			continue;
-		if ((!l->is_copy && !best->is_copy &&
-		     check_history(&best->log, &l->log, e) < 0) ||
-		    raft_log_fill(&best->log, &l->log, e) < 0)
+		if (l != best && raft_log_fill(&best->log, &l->log, e) < 0)
 			return -1;
 	}
 	if (r->log_count > 0)
@@ -293,7 +301,7 @@ static int read_directory(struct rescue *r, const char *dir,
 	const size_t logs = r->log_count;
 	char member[PATH_MAX];
 
-	if (find_member(dir, member, e) < 0)
+	if (add_input(r, dir, e) < 0 || find_member(dir, member, e) < 0)
 		return -1;
 	if (wal_dir != NULL || exists(member))
 		return read_member(r, member, wal_dir, e);
@@ -323,6 +331,8 @@ static int read_path(struct rescue *r, const char *path, struct err *e)
 	else if (!S_ISREG(st.st_mode))
 		rc = err_set(e, ERR_USAGE, "'%.200s' is not a regular file or "
 		             "a directory", path);
+	else if (add_input(r, path, e) < 0)
+		rc = -1;
 	else if (str_has_suffix(path, CHANGELOG_FORMAT_SUFFIX))
 		rc = rescue_changes(r, path, fd, e);
 	else
@@ -371,6 +381,71 @@ static _Bool is_in_pairs(const struct rescue_options *o)
 	return !has_data || !has_wal;
 }
 
+/* ---- the order ---- */
+
+enum { RANKS = 7 };
+
+static int compare_ranks(const uint64_t a[RANKS], const uint64_t b[RANKS])
+{
+	for (int i = 0; i < RANKS; i++)
+		if (a[i] != b[i])
+			return a[i] > b[i] ? 1 : -1;
+	return 0;
+}
+
+static int by_source(const void *x, const void *y)
+{
+	const struct rescue_source *const both[2] = {
+		*(struct rescue_source *const *)x,
+		*(struct rescue_source *const *)y,
+	};
+	uint64_t ranks[2][RANKS];
+
+	for (int i = 0; i < 2; i++) {
+		const struct rescue_source *s = both[i];
+		const uint64_t rank[RANKS] = {
+			s->kind, ~s->own_index, s->origin, ~s->rows.count,
+			s->state.revision, s->state.damaged, s->covered.count,
+		};
+
+		(void)memcpy(ranks[i], rank, sizeof(rank));
+	}
+	return compare_ranks(ranks[0], ranks[1]);
+}
+
+static int by_log(const void *x, const void *y)
+{
+	const struct rescue_log *const both[2] = { x, y };
+	uint64_t ranks[2][RANKS];
+
+	for (int i = 0; i < 2; i++) {
+		const struct raft_log *log = &both[i]->log;
+		const uint64_t rank[RANKS] = {
+			both[i]->is_copy, ~log->last_index, ~log->commit_index,
+			log->member_id, ~log->count, log->faults,
+			log->last_term,
+		};
+
+		(void)memcpy(ranks[i], rank, sizeof(rank));
+	}
+	return compare_ranks(ranks[0], ranks[1]);
+}
+
+/* Ties are decided by position, which must not depend on the arguments. */
+static void sort_inputs(struct rescue *r)
+{
+	if (r->sources != NULL)
+		qsort(r->sources, r->source_count,
+		      sizeof(struct rescue_source *), by_source);
+	if (r->logs != NULL)
+		qsort(r->logs, r->log_count, sizeof(*r->logs), by_log);
+	for (size_t i = r->source_count; i-- > 0;)
+		r->inputs[r->sources[i]->input].source = r->sources[i];
+	for (size_t i = 0; i < r->log_count; i++)
+		if (!r->logs[i].is_copy)
+			r->inputs[r->logs[i].input].log = &r->logs[i].log;
+}
+
 int rescue_input(struct rescue *r, struct err *e)
 {
 	const struct rescue_options *o = r->options;
@@ -380,17 +455,20 @@ int rescue_input(struct rescue *r, struct err *e)
 		buf_puts(&r->report.warnings, "the WAL directories were not "
 		         "matched with their members; give each one directly "
 		         "after its data directory\n");
-	for (size_t i = 0; i < o->path_count; i++) {
-		const char *path = o->paths[i];
-		const int rc = in_pairs && starts_pair(o, i)
-		               ? read_directory(r, path, o->paths[++i], e)
-		               : read_path(r, path, e);
+	for (; r->argument < o->path_count; r->argument += r->argument_count) {
+		char *const *path = &o->paths[r->argument];
+		const _Bool is_pair = in_pairs && starts_pair(o, r->argument);
 
-		if (rc < 0)
+		r->argument_count = is_pair ? 2 : 1;
+		if ((is_pair ? read_directory(r, path[0], path[1], e)
+		             : read_path(r, path[0], e)) < 0)
 			return -1;
 	}
-	for (size_t i = 0; i < o->stored_count; i++)
-		if (rescue_database_stored(r, &o->stored[i], e) < 0)
+	r->argument_count = 1;
+	for (size_t i = 0; i < o->stored_count; i++, r->argument++)
+		if (add_input(r, o->stored[i].label, e) < 0 ||
+		    rescue_database_stored(r, &o->stored[i], e) < 0)
 			return -1;
-	return choose_log(r, e);
+	sort_inputs(r);
+	return 0;
 }

@@ -125,11 +125,18 @@ static int find_lost(struct merge *m, struct err *e)
 	if (revision_set_add(&d->lost, revision_set_at(2),
 	                     revision_set_at(m->floor + 1), e) < 0)
 		return -1;
-	for (size_t i = 0; i < m->count; i++)
-		if (m->cursors[i].below_floor &&
-		    remove_covered(&d->lost, m->cursors[i].source, start,
+	d->finished = m->floor;
+	for (size_t i = 0; i < m->count; i++) {
+		const struct rescue_source *s = m->cursors[i].source;
+
+		if (!m->cursors[i].below_floor)
+			continue;
+		if (s->finished < d->finished)
+			d->finished = s->finished;
+		if (remove_covered(&d->lost, s, start,
 		                   revision_set_at(m->floor + 1), e) < 0)
 			return -1;
+	}
 	return 0;
 }
 

@@ -401,6 +401,7 @@ static int finish_with(struct replay *x, struct pass *p, struct err *e)
 	swap_buckets(&s->buckets[RESCUE_LEASE], &p->leases);
 	swap_buckets(&s->buckets[RESCUE_ALARM], &p->alarms);
 	x->d->undecided = p->undecided;
+	x->d->beyond_log = 0;
 	if (p->m.stale_before > 0 && p->m.revision > last_known(x->d))
 		doubt(x->d, last_known(x->d) + 1, "the WAL was replayed onto "
 		      "keys that may be stale");
@@ -443,7 +444,7 @@ static int bridge(struct replay *x, struct err *e)
 	if (last <= d->state.revision)
 		return 0;
 	d->state.revision = last;
-	d->skipped = 1;
+	d->skipped = d->beyond_log = 1;
 	if (!rescue_align_anchor(x->r, d, last + 1, UINT64_MAX,
 	                         &p.from_revision, &p.index))
 		return 0;

@@ -4,6 +4,7 @@
 
 #include <inttypes.h>
 
+#include "backup/archive/timeline.h"
 #include "backup/rescue/rescue.h"
 #include "db/bolt/salvage.h"
 #include "db/mvcc/state_machine.h"
@@ -50,6 +51,7 @@ enum rescue_source_kind {
 struct rescue_source {
 	enum rescue_source_kind kind;
 	char *name;                     /* escaped, for messages */
+	size_t input;                   /* its position in rescue.inputs */
 	uint64_t origin;                /* member ID or RESCUE_COPY; 0: unknown
 	                                 */
 	const struct rescue_source *parent;     /* of unreachable pages */
@@ -57,6 +59,11 @@ struct rescue_source {
 	_Bool verified;                 /* its rows need no confirmation */
 	_Bool identified;               /* its cluster ID is known */
 	_Bool corrupt;                  /* a snapshot that failed its check */
+	_Bool is_origin;                /* the members were restored from it */
+	/* Of a change log: the revision before its first, and the checksum of
+	 * that revision's rows or 0. */
+	uint64_t after;
+	uint32_t after_crc;
 	/* The last revision that a damaged change log had, or REVISION_SET_END
 	 * if that is unknown; 0: it is not damaged. */
 	uint64_t damaged_until;
@@ -97,8 +104,53 @@ static inline _Bool rescue_is_mere_copy(const struct rescue_source *s)
 
 struct rescue_log {
 	struct raft_log log;
+	size_t input;
 	_Bool is_copy;                  /* from the .broken files of a repair */
 	_Bool is_unmatched;             /* its data directory is unknown */
+};
+
+/* Files that are known to belong together: a data directory with its WAL, or a
+ * single WAL directory, database, snapshot or change log. */
+struct rescue_input {
+	char *name;                     /* escaped, for messages */
+	size_t argument, argument_count;        /* see rescue_history */
+	uint64_t cluster_id;            /* 0: unknown */
+	int64_t modified_ms;            /* of its last write; 0: unknown */
+	/* Of a backup; see changelog_format_head. */
+	struct timeline_id timeline;
+	uint32_t resumed;
+	uint64_t chain;
+	/* These are set once all inputs are read, and may be NULL. */
+	const struct rescue_source *source;
+	const struct raft_log *log;
+};
+
+struct rescue_relation {
+	_Bool overlaps;                 /* their WALs share a request */
+	const char *conflict;           /* "have ...", or NULL */
+};
+
+/* A revision, and the entry that wrote it. */
+struct rescue_anchor {
+	uint64_t revision, index;
+};
+
+struct rescue_anchors {
+	struct rescue_anchor *list;     /* the newest first */
+	size_t count, capacity;
+};
+
+/* A put or a deletion in the WAL. */
+struct rescue_write {
+	uint64_t id;                    /* fingerprint of the key */
+	const struct raft_log_entry *entry;
+	struct protobuf_field key, op;
+	_Bool is_certain;               /* etcd has executed it */
+};
+
+struct rescue_writes {
+	struct rescue_write *list;
+	size_t count, capacity;
 };
 
 /* A put or a lease request in the WAL. */
@@ -122,11 +174,14 @@ struct rescue_data {
 	uint64_t compacted;             /* the newest compaction of a source */
 	uint64_t floor;                 /* lost rows up to here cannot have
 	                                 * superseded a known one */
-	/* Set by rescue_replay(). */
+	uint64_t finished;              /* superseded rows up to here are gone
+	                                 */
+	/* Set by rescue_replay().  A `suspect` row in `store` is doubtful. */
 	struct row_store store;
 	struct rescue_state state;
 	_Bool aligned;                  /* the WAL reproduces the last rows */
 	_Bool skipped;                  /* entries were bridged by known rows */
+	_Bool beyond_log;               /* the last rows are in no WAL */
 	const char *undecided;          /* why the next entry was not applied */
 	const char *doubt;              /* why the last revisions are unsure */
 	uint64_t doubt_from;            /* the first of them */
@@ -136,6 +191,10 @@ struct rescue_data {
 
 struct rescue {
 	const struct rescue_options *options;   /* only during rescue_new() */
+	struct rescue_input *inputs;
+	size_t input_count, input_capacity;
+	size_t argument, argument_count;        /* that are being read */
+	struct rescue_relation *relations;      /* of all pairs of inputs */
 	struct rescue_source **sources;
 	size_t source_count, source_capacity;
 	struct rescue_log *logs;
@@ -147,6 +206,10 @@ struct rescue {
 	_Bool from_start;               /* a log begins with an empty cluster */
 	uint64_t seed;
 	struct rescue_mentions puts, leases;
+	size_t deletions;               /* in the log */
+	struct rescue_anchors anchors;  /* set by rescue_values() */
+	/* A snapshot that nothing confirms as the origin of the members. */
+	const struct rescue_source *assumed_origin;
 	struct spill_arena values;
 	uint64_t database_index;        /* of the newest database */
 	struct mem_bucket members;      /* of that database, if intact */
@@ -160,16 +223,13 @@ struct rescue {
 
 /* ---- rescue.c ---- */
 
-/* Add an empty source, which `r` owns. */
+/* Add an empty source, which `r` owns, to the current input. */
 int rescue_add_source(struct rescue *r, enum rescue_source_kind kind,
                       const char *path, struct rescue_source **out,
                       struct err *e) MUST_USE;
 /* Add a line about the source `name` to the report. */
 __attribute__((format(printf, 3, 4)))
 void rescue_describe(struct rescue *r, const char *name, const char *fmt, ...);
-/* Fail with ERR_REFUSED if another source has a different cluster ID. */
-int rescue_set_cluster(struct rescue *r, uint64_t id, const char *name,
-                       struct err *e) MUST_USE;
 /* Fail with ERR_REFUSED if the source `name` records a newer etcd version than
  * Lifeboat supports. */
 int rescue_check_version(const char *name, const void *version, size_t len,
@@ -181,29 +241,94 @@ int rescue_copy_bucket(struct mem_bucket *to, const struct mem_bucket *from,
 int rescue_copy_state(struct rescue_state *to, const struct rescue_state *from,
                       struct err *e) MUST_USE;
 void rescue_close_state(struct rescue_state *s);
+/* Return the entry of a member in a bucket of members, or NULL. */
+const struct mem_bucket_item *rescue_find_member(const struct mem_bucket *b,
+                                                 uint64_t id);
+/* Encode `record` as a row without a revision.  A version of 0 gives a
+ * tombstone. */
+int rescue_make_row(struct spill_arena *values, const struct record *record,
+                    struct row_store_row *out, struct err *e) MUST_USE;
+/* Return whether `copy` differs from `original` in at most one byte, apart from
+ * those that are zero. */
+_Bool rescue_looks_damaged(const unsigned char *copy,
+                           const unsigned char *original, size_t len);
 
 /* ---- the steps ---- */
 
-/* Read all paths, and set r->log. */
+/* Read all arguments, and sort the sources and the logs by their contents. */
 int rescue_input(struct rescue *r, struct err *e) MUST_USE;
+/* Return the input that is being read. */
+static inline struct rescue_input *rescue_input_current(struct rescue *r)
+{
+	return &r->inputs[r->input_count - 1];
+}
+/* Set r->log to the newest log, and fill its gaps from the others. */
+int rescue_input_choose_log(struct rescue *r, struct err *e) MUST_USE;
 /* Add a database or snapshot. */
 int rescue_database(struct rescue *r, const char *path, struct err *e) MUST_USE;
 int rescue_database_stored(struct rescue *r, const struct snapshot_file *f,
                            struct err *e) MUST_USE;
 /* Read the mapped file of `s`. */
 int rescue_salvage(struct rescue_source *s, struct err *e) MUST_USE;
+/* Return false if the entry contradicts itself or its revision. */
+_Bool rescue_salvage_row(const struct page *p, const struct page_item *it,
+                         struct row_store_row *out);
 /* Add the rows in `wanted` from the unreachable pages of `from` to `to`. */
 int rescue_salvage_unreached(const struct rescue_source *from,
                              const struct revision_set *wanted,
                              struct rescue_source *to, struct err *e) MUST_USE;
 int rescue_changes(struct rescue *r, const char *path, int fd, struct err *e)
 	MUST_USE;
+/* Give a snapshot from which a member was restored that member's Raft index. */
+int rescue_origin(struct rescue *r, struct err *e) MUST_USE;
+/* Set `out` from the WALs of two inputs. */
+void rescue_compare_logs(const struct rescue_input *a,
+                         const struct rescue_input *b,
+                         struct rescue_relation *out);
+/* Set `*out` to the conflict of two inputs whose WALs do not overlap, or NULL.
+ * All WALs must have been compared. */
+int rescue_compare(const struct rescue *r, const struct rescue_input *a,
+                   const struct rescue_input *b, const char **out,
+                   struct err *e) MUST_USE;
+/* Return the conflict in the rows of two sources, or NULL. */
+const char *rescue_compare_rows(const struct rescue_source *a,
+                                const struct rescue_source *b);
+/* Return whether they agree at the last revision for which both have a row. */
+_Bool rescue_compare_share_newest(const struct rescue_source *a,
+                                  const struct rescue_source *b);
+const struct rescue_relation *rescue_relation(const struct rescue *r,
+                                              const struct rescue_input *a,
+                                              const struct rescue_input *b);
+/* Fail with ERR_REFUSED, and list the histories, if there are several. */
+int rescue_history_check(struct rescue *r, struct err *e) MUST_USE;
+/* Do the same once the WAL has added its rows to the sources. */
+int rescue_history_recheck(struct rescue *r, struct err *e) MUST_USE;
 /* Set the known rows of `d` and its lost revisions, which include all those
  * after the last row. */
 int rescue_merge(struct rescue_source *const *sources, size_t count,
                  struct rescue_data *d, struct err *e) MUST_USE;
 /* Fill r->puts and r->leases. */
 int rescue_align_index(struct rescue *r, struct err *e) MUST_USE;
+/* Count the entries that can have written `row`, which is not a tombstone.
+ * *out_index is set for RESCUE_ONE_WRITER. */
+enum rescue_writers { RESCUE_NO_WRITER, RESCUE_ONE_WRITER, RESCUE_ANY_WRITER };
+enum rescue_writers rescue_align_writers(const struct rescue *r,
+                                         const struct row_store_row *row,
+                                         uint64_t *out_index);
+/* Return whether `entry` has a put or a deletion that can have written `row`.
+ */
+_Bool rescue_align_writes(const struct raft_log_entry *entry,
+                          const struct row_store_row *row);
+/* Find out whether `log` has the put of any of the `rows`. */
+int rescue_align_wrote_any(const struct raft_log *log,
+                           const struct row_store_list *rows, _Bool *out,
+                           struct err *e) MUST_USE;
+/* Return the first entry that has a put or a deletion, or NULL. */
+const struct raft_log_entry *rescue_align_first_write(
+	const struct raft_log *log);
+/* Return whether a lease is granted or revoked after the entry `index`. */
+_Bool rescue_align_lease_changes(const struct rescue *r, uint64_t lease,
+                                 uint64_t index);
 /* Find a put that occurs once in the WAL, up to the entry `last`, among the
  * rows shortly before the revision `before`.  Returns false if there is
  * none. */
@@ -233,10 +358,34 @@ int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
 /* Give every lease of a key in d->store an entry with a TTL in d->state. */
 int rescue_align_ttls(const struct rescue *r, struct rescue_data *d,
                       struct err *e) MUST_USE;
+/* Repair or reject the known rows whose values the WAL lacks, and set
+ * r->anchors. */
+int rescue_values(struct rescue *r, const struct rescue_source *base,
+                  struct err *e) MUST_USE;
 /* Build d->store and d->state from the known rows, `base` and the WAL, and
  * reduce d->lost. */
 int rescue_replay(struct rescue *r, const struct rescue_source *base,
                   struct rescue_data *d, struct err *e) MUST_USE;
+/* Count the keys in `store` that the WAL contradicts, and add a doubtful row
+ * with the WAL's version of each.  With `add_absent`, do the same for the keys
+ * that may have been lost. */
+int rescue_keys(struct rescue *r, struct row_store *store, _Bool add_absent,
+                uint64_t *out_wrong, struct err *e) MUST_USE;
+int rescue_writes_add(struct rescue_writes *all, const struct rescue_write *w,
+                      struct err *e) MUST_USE;
+/* Return whether one of the `ranges` after the entry `after` includes `key`. */
+_Bool rescue_writes_delete(const struct rescue_writes *ranges,
+                           struct protobuf_field key, uint64_t after);
+/* For each key in `all`, add the row to `store` that the entries at the
+ * positions from `first` up to `end` have probably left. */
+int rescue_writes_apply(struct rescue *r, struct rescue_writes *all,
+                        const struct rescue_writes *ranges, size_t first,
+                        size_t end, struct row_store *store, struct err *e)
+	MUST_USE;
+/* Open `out`, and fill it with the result and all doubtful keys.  The caller
+ * closes it, even on failure. */
+int rescue_doubtful(struct rescue *r, struct row_store *out, struct err *e)
+	MUST_USE;
 /* Give `base` the auth buckets of the majority.  Those without a majority are
  * added to the bit set `*disputed`. */
 int rescue_auth_vote(struct rescue *r, struct rescue_source *base,
@@ -248,6 +397,15 @@ void rescue_doubt_compactions(struct rescue *r);
 void rescue_doubt_result(struct rescue *r, const struct rescue_source *base);
 /* Warn if the WAL or the newest Raft snapshot has keys of the v2 API. */
 void rescue_v2_warn(struct rescue *r);
+/* Return the newest of the given WALs of the member that wrote `log`. */
+const struct raft_log *rescue_newest_copy(const struct rescue *r,
+                                          const struct raft_log *log);
+/* Set the report's `voters` and `intact_logs`. */
+void rescue_end_count(struct rescue *r);
+/* Set the report's `unknown_end`, once its losses are known. */
+void rescue_end_judge(struct rescue *r);
+/* After a loss, offer the doubtful keys, and name and count the lost ones. */
+int rescue_affected(struct rescue *r, struct err *e) MUST_USE;
 int rescue_report(struct rescue *r, struct err *e) MUST_USE;
 
 #endif

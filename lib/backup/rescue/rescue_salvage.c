@@ -37,9 +37,8 @@ static _Bool may_have_lost_block(const struct page *p,
 	return object.form != OBJECT_PROTOBUF;
 }
 
-/* Return false if the entry contradicts itself or its revision. */
-static _Bool parse_row(const struct page *p, const struct page_item *it,
-                       struct row_store_row *out)
+_Bool rescue_salvage_row(const struct page *p, const struct page_item *it,
+                         struct row_store_row *out)
 {
 	struct revision rev;
 	struct record r;
@@ -115,7 +114,7 @@ static int on_row(void *arg, const struct page *p, const struct page_item *it,
 
 	if (interrupt_check(e) < 0)
 		return -1;
-	if (!parse_row(p, it, &row) ||
+	if (!rescue_salvage_row(p, it, &row) ||
 	    revision_set_order(row_store_revision(&row), x->next) < 0)
 		return end_range(x, x->next, e);
 	if (x->source->verified)
@@ -372,7 +371,7 @@ static int on_stray(void *arg, const struct page *p, const struct page_item *it,
 	struct row_store_row row;
 	struct revision from;
 
-	if (!parse_row(p, it, &row) || row.suspect) {
+	if (!rescue_salvage_row(p, it, &row) || row.suspect) {
 		x->next = revision_set_at(0);
 		return 0;
 	}

@@ -36,6 +36,11 @@ _Bool fingerprint_set_add(const struct fingerprint_set *s, uint64_t key)
 	return 1;
 }
 
+_Bool fingerprint_set_has(const struct fingerprint_set *s, uint64_t key)
+{
+	return *find(s, key) == key;
+}
+
 void fingerprint_set_close(struct fingerprint_set *s)
 {
 	spill_array_close(&s->bulk);

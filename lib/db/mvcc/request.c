@@ -235,3 +235,36 @@ int request_each_write(const struct protobuf_field *body,
 	op.number = body->number == REQUEST_PUT ? OP_PUT : OP_DELETE;
 	return visit(arg, &op, 0, e);
 }
+
+_Bool request_guard(const struct protobuf_field *body,
+                    struct protobuf_field *out_key, uint64_t *out_revision)
+{
+	const unsigned char *at = body->data, *end = at + body->len;
+	struct protobuf_field f, compare = { .number = 0 };
+	unsigned count = 0;
+
+	if (body->number != REQUEST_TXN)
+		return 0;
+	while (protobuf_next(&f, &at, end))
+		if (f.number == TXN_COMPARE && count++ == 0)
+			compare = f;
+	if (count != 1 || field_of(&compare, COMPARE_END).len > 0 ||
+	    field_of(&compare, COMPARE_RESULT).varint != EQUAL ||
+	    field_of(&compare, COMPARE_TARGET).varint != TARGET_MOD)
+		return 0;
+	*out_key = field_of(&compare, COMPARE_KEY);
+	*out_revision = field_of(&compare, COMPARE_OPERAND + TARGET_MOD).varint;
+	return 1;
+}
+
+void request_put_record(const struct protobuf_field *put, struct record *r)
+{
+	const struct protobuf_field value = field_of(put, PUT_VALUE);
+
+	if (field_of(put, PUT_KEEP_VALUE).varint == 0) {
+		r->value = value.data;
+		r->value_len = value.len;
+	}
+	if (field_of(put, PUT_KEEP_LEASE).varint == 0)
+		r->lease = (int64_t)field_of(put, PUT_LEASE).varint;
+}

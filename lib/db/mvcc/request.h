@@ -25,6 +25,13 @@ _Bool request_compare(const struct protobuf_field *compare,
 /* Return the field that holds the request itself.  Its number is 0 if there is
  * none, and UINT32_MAX if the message is malformed. */
 struct protobuf_field request_body(const void *request, size_t len);
+/* Return whether `body` is a transaction whose only condition is that a key was
+ * last modified at a revision, as those of Kubernetes are.  The revision 0
+ * stands for a key that does not exist. */
+_Bool request_guard(const struct protobuf_field *body,
+                    struct protobuf_field *out_key, uint64_t *out_revision);
+/* Set the value and the lease of `r` as the request `put` does. */
+void request_put_record(const struct protobuf_field *put, struct record *r);
 /* Call `visit` for each put and delete in any branch of `body`.  The number of
  * `op` is OP_PUT or OP_DELETE, and `depth` is its level of nesting. */
 typedef int (*request_write_fn)(void *arg, const struct protobuf_field *op,

@@ -117,6 +117,15 @@ _Bool revision_set_overlaps(const struct revision_set *s, struct revision from,
 	       is_before(s->ranges[at].from, to);
 }
 
+_Bool revision_set_covers(const struct revision_set *s, struct revision from,
+                          struct revision to)
+{
+	const size_t at = first_after(s, from);
+
+	return at < s->count && !is_before(from, s->ranges[at].from) &&
+	       !is_before(s->ranges[at].to, to);
+}
+
 void revision_set_close(struct revision_set *s)
 {
 	free(s->ranges);

@@ -342,7 +342,6 @@ static int execute_put(struct txn *t, const struct protobuf_field *put,
                        struct err *e)
 {
 	const struct protobuf_field key = field_of(put, PUT_KEY);
-	const struct protobuf_field value = field_of(put, PUT_VALUE);
 	const struct row_store_row *row =
 		row_store_find(t->m->store, key.data, key.len);
 	struct record r = {
@@ -360,12 +359,7 @@ static int execute_put(struct txn *t, const struct protobuf_field *put,
 	}
 	r.mod_revision = (int64_t)t->m->revision + 1;
 	r.version++;
-	if (field_of(put, PUT_KEEP_VALUE).varint == 0) {
-		r.value = value.data;
-		r.value_len = value.len;
-	}
-	if (field_of(put, PUT_KEEP_LEASE).varint == 0)
-		r.lease = (int64_t)field_of(put, PUT_LEASE).varint;
+	request_put_record(put, &r);
 	return add_row(t, &r, approximate, e);
 }
 

@@ -48,6 +48,16 @@ _Bool raft_log_is_whole(const struct raft_log *log, uint64_t first,
 	       raft_log_position(log, first) == last + 1 - first;
 }
 
+size_t raft_log_run_start(const struct raft_log *log, size_t end)
+{
+	size_t first = end > 0 ? end - 1 : 0;
+
+	while (first > 0 &&
+	       log->entries[first - 1].index + 1 == log->entries[first].index)
+		first--;
+	return first;
+}
+
 /* ---- reading ---- */
 
 static uint64_t number_in(const struct wal_record *r, uint32_t field)
@@ -127,8 +137,10 @@ static void note_snapshot(struct raft_log *log, uint64_t index, uint64_t term)
 {
 	const struct raft_log_entry *entry = raft_log_find(log, index);
 
-	if (index > 0 && term <= RAFT_LOG_INITIAL_TERM)
+	if (index > 0 && term <= RAFT_LOG_INITIAL_TERM) {
 		log->may_be_restored = 1;
+		log->restored_index = index;
+	}
 	if (index <= log->commit_index || index > INT64_MAX)
 		return;
 	if (entry != NULL ? entry->term != term : index > log->last_index) {
@@ -183,6 +195,7 @@ int raft_log_read_segment(struct raft_log *log, int fd, struct err *e)
 
 	if (fstat(fd, &st) < 0)
 		return err_sys(e, "cannot stat the WAL segment");
+	log->modified_ms = (int64_t)st.st_mtime * 1000;
 	if (st.st_size == 0) {
 		note_fault(log);
 		return 0;
@@ -244,19 +257,44 @@ _Bool raft_log_is_newer(const struct raft_log *a, const struct raft_log *b)
 	return a->last_index > b->last_index;
 }
 
-uint64_t raft_log_conflict(const struct raft_log *a, const struct raft_log *b)
+/* The terms of committed entries never fall. */
+static _Bool has_later_term(const struct raft_log *a, const struct raft_log *b)
 {
-	for (size_t i = 0; i < a->count; i++) {
-		const struct raft_log_entry *x = &a->entries[i], *y;
+	const size_t end = raft_log_position(a, a->commit_index + 1);
+	size_t next;
 
-		if (x->index > a->commit_index || x->index > b->commit_index)
-			break;
-		y = raft_log_find(b, x->index);
-		if (y != NULL && (x->term != y->term || x->len != y->len ||
-		                  memcmp(x->request, y->request, x->len) != 0))
-			return x->index;
+	if (end == 0)
+		return 0;
+	next = raft_log_position(b, a->entries[end - 1].index);
+	return next < b->count && b->entries[next].index <= b->commit_index &&
+	       b->entries[next].term < a->entries[end - 1].term;
+}
+
+/* A leader writes only one entry for each index, so entries of the same term
+ * must be equal even if they are not committed. */
+enum raft_log_relation raft_log_compare(const struct raft_log *a,
+                                        const struct raft_log *b)
+{
+	enum raft_log_relation found = RAFT_LOG_APART;
+
+	if (has_later_term(a, b) || has_later_term(b, a))
+		return RAFT_LOG_CONFLICTING;
+	for (size_t i = 0; i < a->count; i++) {
+		const struct raft_log_entry *x = &a->entries[i];
+		const struct raft_log_entry *y = raft_log_find(b, x->index);
+
+		if (y == NULL || (x->term != y->term &&
+		                  (x->index > a->commit_index ||
+		                   x->index > b->commit_index)))
+			continue;
+		if (x->term != y->term || x->len != y->len ||
+		    x->changes_members != y->changes_members ||
+		    memcmp(x->request, y->request, x->len) != 0)
+			return RAFT_LOG_CONFLICTING;
+		if (x->len > 0)
+			found = RAFT_LOG_OVERLAPPING;
 	}
-	return 0;
+	return found;
 }
 
 /* Two logs that share an entry are equal up to it, and so are two logs of one

@@ -38,11 +38,14 @@ struct raft_log {
 	uint64_t commit_index;          /* entries up to here are committed */
 	uint64_t known_index;           /* highest index known to be committed,
 	                                 * which may be after the last entry */
+	int64_t modified_ms;            /* of the last segment's file */
 	unsigned faults;                /* damaged areas and missing segments */
 	_Bool damaged_end;              /* no entry follows the last fault */
 	/* The cluster may have started with data that is not in the log, as it
 	 * does after a restore. */
 	_Bool may_be_restored;
+	uint64_t restored_index;        /* of the Raft snapshot that a restore
+	                                 * wrote; 0: the log does not have it */
 };
 #define RAFT_LOG_INIT { .entries = NULL }
 
@@ -61,10 +64,18 @@ const struct raft_log_entry *raft_log_find(const struct raft_log *log,
 /* Return whether the log has all entries from `first` to `last`. */
 _Bool raft_log_is_whole(const struct raft_log *log, uint64_t first,
                         uint64_t last);
+/* Return the position from which the entries before `end` have no gap. */
+size_t raft_log_run_start(const struct raft_log *log, size_t end);
 /* Return whether `a` would win an election against `b`. */
 _Bool raft_log_is_newer(const struct raft_log *a, const struct raft_log *b);
-/* Return an index at which the logs have different committed entries, or 0. */
-uint64_t raft_log_conflict(const struct raft_log *a, const struct raft_log *b);
+enum raft_log_relation {
+	RAFT_LOG_APART,                 /* they have no request in common */
+	RAFT_LOG_OVERLAPPING,
+	RAFT_LOG_CONFLICTING,           /* one cluster cannot have written both
+	                                 */
+};
+enum raft_log_relation raft_log_compare(const struct raft_log *a,
+                                        const struct raft_log *b);
 /* Add the missing entries that Raft guarantees to be the same in `other`, which
  * must stay open. */
 int raft_log_fill(struct raft_log *log, const struct raft_log *other,

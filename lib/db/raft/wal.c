@@ -300,6 +300,7 @@ int wal_in_resume(struct wal_in *w, enum wal_rest *out, struct err *e)
 		return 0;
 	}
 	w->at = s.from;
+	w->is_cut = s.frame_end > s.file_end && s.file_end < WAL_SEGMENT;
 	if (s.data_end == 0)
 		*out = WAL_REST_EMPTY;
 	else
@@ -328,9 +329,10 @@ static int visit_intact(struct wal_in *w, wal_record_fn visit, void *arg,
 		if (wal_in_resume(w, &rest, e) < 0)
 			return -1;
 		/* etcd syncs a segment's first records before it renames the
-		 * segment into place, so an empty one is damaged. */
+		 * segment into place, so an empty one is damaged.  It also
+		 * preallocates the segment, so a torn write cuts no file. */
 		if ((rest == WAL_REST_RECORDS || rest == WAL_REST_DAMAGED ||
-		     w->at == 0) && visit(arg, NULL, e) < 0)
+		     w->at == 0 || w->is_cut) && visit(arg, NULL, e) < 0)
 			return -1;
 	}
 	return 0;

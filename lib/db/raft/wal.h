@@ -59,6 +59,7 @@ struct wal_in {
 	uint64_t at;
 	uint32_t crc;
 	_Bool seeded;                   /* a crc record was seen */
+	_Bool is_cut;                   /* a short file ends inside a record */
 	unsigned false_starts;          /* failed attempts of wal_in_resume() */
 	unsigned char *frame;
 	size_t cap;

@@ -14,6 +14,7 @@
 #include "util/base/env.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
+#include "util/base/shell_quote.h"
 #include "util/base/str.h"
 #include "util/base/version.h"
 #include "util/cli/cli_completion.h"
@@ -116,6 +117,23 @@ _Bool cli_is_given(const struct cli *cli, const char *name)
 	const ptrdiff_t i = find_field(cli, name);
 
 	return i >= 0 && cli->origins[i].from != CLI_FROM_DEFAULT;
+}
+
+void cli_repeat_options(const struct cli *cli, const char *except,
+                        struct buf *out)
+{
+	for (int i = 0; i < cli->n_words; i++) {
+		const struct cli_word *w = &cli->words[i];
+
+		if (w->opt->type == CLI_SECRET ||
+		    cli_has_word(except, w->opt->name))
+			continue;
+		buf_printf(out, " --%s", w->opt->name);
+		if (w->opt->type == CLI_FLAG && strcmp(w->value, "true") == 0)
+			continue;
+		buf_puts(out, w->opt->type == CLI_FLAG ? "=" : " ");
+		shell_quote(out, w->value);
+	}
 }
 
 const char *cli_typed(const struct cli *cli, const char *name)

@@ -234,6 +234,10 @@ void cli_refuse(struct cli *cli, const char *name, const struct err *e);
 _Bool cli_is_given(const struct cli *cli, const char *name);
 /* Return the option's last value on the command line, or NULL. */
 const char *cli_typed(const struct cli *cli, const char *name);
+/* Append the options of the command line for a shell, each after a space.
+ * Secrets and the space-separated options in `except` are left out. */
+void cli_repeat_options(const struct cli *cli, const char *except,
+                        struct buf *out);
 /* Return the first of these space-separated options that the command line sets
  * to anything but false or the default choice, or NULL. */
 const char *cli_first_typed(const struct cli *cli, const char *names);

@@ -1,0 +1,236 @@
+/* rescue_affected.c - names and counts the keys that a loss affects. */
+#include <stdio.h>
+
+#include "backup/rescue/rescue_run.h"
+#include "db/mvcc/fingerprint.h"
+#include "db/mvcc/fingerprint_set.h"
+#include "db/mvcc/request.h"
+#include "db/mvcc/request_fields.h"
+#include "util/base/bytes.h"
+#include "util/base/escape.h"
+
+enum {
+	NAME_BYTES_MAX = 250,           /* of one key */
+	NAMED_BYTES_MAX = 128 << 10,    /* of a list, to fit in a manifest */
+	NEIGHBOURS = 32,                /* rows on each side of a lost range */
+};
+
+static void list_key(struct buf *out, const unsigned char *key, size_t len)
+{
+	char name[NAME_BYTES_MAX + 1], shown[ESCAPE_MAX];
+
+	(void)snprintf(name, sizeof(name), "%.*s",
+	               (int)(len < sizeof(name) ? len : sizeof(name)),
+	               (const char *)key);
+	if (out->len <= NAMED_BYTES_MAX)
+		buf_printf(out, "%s\n", escape_name(name, shown));
+}
+
+/* ---- naming lost keys ---- */
+
+struct namer {
+	struct rescue *r;
+	struct fingerprint_set seen;
+	size_t count;
+};
+
+/* Name a key unless the result has a row of it after `revision`. */
+static void name_key(struct namer *x, const unsigned char *key, size_t len,
+                     uint64_t revision)
+{
+	const struct row_store_row *row =
+		row_store_find(&x->r->data.store, key, len);
+
+	if (x->count == RESCUE_NAMED_MAX ||
+	    len == 0 || (row != NULL && row->main >= revision) ||
+	    !fingerprint_set_add(&x->seen,
+	                         fingerprint_of(x->r->seed, key, len)))
+		return;
+	x->count++;
+	list_key(&x->r->report.named_keys, key, len);
+}
+
+/* A key that the WAL writes, and of which no row is left, is either lost or was
+ * deleted before the compaction.  The entries are read backwards, so that a
+ * later deletion excludes the key. */
+static int name_step(void *arg, const struct protobuf_field *step,
+                     unsigned depth, struct err *e)
+{
+	struct namer *x = arg;
+	const struct protobuf_field key = field_of(step, PUT_KEY);
+	unsigned char lease[8];
+
+	(void)depth;
+	(void)e;
+	bytes_put_be64(lease, step->number == OP_PUT
+	               ? field_of(step, PUT_LEASE).varint : 0);
+	if (step->number == OP_PUT &&
+	    (bytes_are_zero(lease, sizeof(lease)) ||
+	     mem_bucket_find(&x->r->data.state.buckets[RESCUE_LEASE], lease,
+	                     sizeof(lease)) != NULL))
+		name_key(x, key.data, key.len, 0);
+	(void)fingerprint_set_add(
+		&x->seen, fingerprint_of(x->r->seed, key.data, key.len));
+	return 0;
+}
+
+static int each_write(const struct raft_log *log, request_write_fn visit,
+                      void *arg, struct err *e)
+{
+	for (size_t i = log->count; i-- > 0;) {
+		const struct protobuf_field body = request_body(
+			log->entries[i].request, log->entries[i].len);
+
+		if (request_each_write(&body, visit, arg, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+static int name_keys(struct rescue *r, struct err *e)
+{
+	const struct row_store_list *rejected = &r->data.rejected;
+	struct namer x = { .r = r, .seen = FINGERPRINT_SET_INIT };
+	int rc = fingerprint_set_open(&x.seen, RESCUE_NAMED_MAX +
+	                              r->puts.count + r->deletions, e);
+
+	for (size_t i = 0; rc == 0 && i < rejected->count; i++) {
+		const struct record p = row_store_record(&rejected->rows[i]);
+
+		name_key(&x, p.key, p.key_len, rejected->rows[i].main);
+	}
+	if (rc == 0)
+		rc = each_write(r->log, name_step, &x, e);
+	fingerprint_set_close(&x.seen);
+	return rc;
+}
+
+/* ---- doubtful keys ---- */
+
+static void list_doubtful(const struct row_store *all,
+                          const struct row_store *result,
+                          struct rescue_report *out)
+{
+	for (size_t i = 0; i < all->list.count; i++) {
+		const struct row_store_row *row = &all->list.rows[i], *own;
+		struct record r;
+
+		if (!row->suspect || !row_store_is_live(all, i))
+			continue;
+		r = row_store_record(row);
+		own = row_store_find(result, r.key, r.key_len);
+		out->doubtful_omitted += own == NULL || own->value != row->value;
+		if (out->doubtful_count++ < RESCUE_NAMED_MAX)
+			list_key(&out->doubtful_keys, r.key, r.key_len);
+	}
+}
+
+static int offer_doubtful(struct rescue *r, struct err *e)
+{
+	struct rescue_report *out = &r->report;
+	struct row_store all = ROW_STORE_INIT;
+	const int rc = rescue_doubtful(r, &all, e);
+
+	if (rc == 0)
+		list_doubtful(&all, &r->data.store, out);
+	if (r->options->include_doubtful && out->doubtful_omitted > 0) {
+		const struct row_store certain = r->data.store;
+
+		r->data.store = all;
+		all = certain;
+		out->doubtful_omitted = 0;
+		out->verdict = RESCUE_UNCERTAIN;
+		buf_puts(&out->losses, "the doubtful keys come from unreachable "
+		         "pages, older backups or the WAL\n");
+	}
+	row_store_close(&all);
+	return rc;
+}
+
+/* ---- the estimate ---- */
+
+/* Most old revisions are compacted, so assume that a lost range had as many
+ * rows per revision as its neighbourhood. */
+static uint64_t estimate_compacted(const struct rescue_data *d, uint64_t first,
+                                   uint64_t last)
+{
+	const struct row_store_list *rows = &d->known;
+	const size_t end =
+		row_store_position(rows, revision_set_at(d->compacted + 1));
+	const size_t at = row_store_position(rows, revision_set_at(first));
+	const size_t from = at > NEIGHBOURS ? at - NEIGHBOURS : 0;
+	const size_t to = at + NEIGHBOURS < end ? at + NEIGHBOURS : end;
+	const uint64_t lost = last - first + 1;
+	uint64_t span;
+
+	if (to < from + 2)
+		return 1;
+	span = rows->rows[to - 1].main - rows->rows[from].main + 1;
+	if (at > from && at < to && span > lost)
+		span -= lost;
+	/* A revision bump makes a range longer than any page could be. */
+	if (lost / span > end)
+		return to - from;
+	return 1 + (uint64_t)((double)lost * (double)(to - from) /
+	                      (double)span);
+}
+
+static uint64_t count_unreplayed(const struct rescue *r)
+{
+	uint64_t count = 0;
+
+	for (size_t i = raft_log_position(r->log, r->data.state.index + 1);
+	     i < r->log->count; i++)
+		count += rescue_align_writes(&r->log->entries[i], NULL);
+	return count;
+}
+
+/* A lost revision after the compaction changed about one key. */
+static uint64_t estimate_lost(const struct rescue *r)
+{
+	const struct rescue_data *d = &r->data;
+	uint64_t count = 0;
+
+	for (size_t i = 0; i < d->lost.count; i++) {
+		const struct revision_set_range *range = &d->lost.ranges[i];
+		const uint64_t first = range->from.main;
+		const uint64_t last = range->to.main - (range->to.sub == 0);
+
+		if (first <= d->compacted)
+			count += estimate_compacted(
+				d, first, last < d->compacted ? last
+				                              : d->compacted);
+		if (last > d->compacted)
+			count += last - (first > d->compacted ? first - 1
+			                                      : d->compacted);
+	}
+	return count;
+}
+
+static uint64_t count_unsure(const struct rescue *r)
+{
+	const struct row_store *s = &r->data.store;
+	uint64_t from = r->doubt_from != 0 ? r->doubt_from : UINT64_MAX;
+	uint64_t count = 0;
+
+	if (r->data.doubt != NULL && r->data.doubt_from < from)
+		from = r->data.doubt_from;
+	for (size_t i = 0; i < s->list.count; i++)
+		count += s->list.rows[i].main >= from &&
+		         !s->list.rows[i].suspect && row_store_is_live(s, i);
+	return count;
+}
+
+int rescue_affected(struct rescue *r, struct err *e)
+{
+	struct rescue_report *out = &r->report;
+	const uint64_t lost = estimate_lost(r);
+
+	if (offer_doubtful(r, e) < 0)
+		return -1;
+	out->affected = lost + out->wrong_keys;
+	if (out->doubtful_count > out->affected)
+		out->affected = out->doubtful_count;
+	out->affected += count_unsure(r) + count_unreplayed(r);
+	return name_keys(r, e);
+}

@@ -1,0 +1,336 @@
+/* rescue_compare.c - decides whether two inputs can belong to one history.
+ *
+ * A cluster ID does not identify a history.  A restore with the default token,
+ * --force-new-cluster and a wiped member all keep it, and then reuse Raft
+ * indexes and revisions.  Each test below looks for something that one history
+ * cannot contain, and that damage to a file does not produce either. */
+#include "backup/changelog/changelog_format.h"
+#include "backup/rescue/rescue_run.h"
+
+/* The search for the newest row that two sources share skips this many. */
+enum { UNSHARED_ROWS_MAX = 1 << 16 };
+
+/* ---- rows ---- */
+
+struct row_pair {
+	size_t at[2];                   /* the search continues before these */
+	const struct row_store_row *row[2];
+};
+
+static struct row_pair start_pair(const struct rescue_source *a,
+                                  const struct rescue_source *b)
+{
+	const uint64_t end = a->state.revision < b->state.revision
+	                     ? a->state.revision : b->state.revision;
+
+	return (struct row_pair){ .at = {
+		row_store_position(&a->rows, revision_set_at(end + 1)),
+		row_store_position(&b->rows, revision_set_at(end + 1)),
+	} };
+}
+
+/* Move to the previous revision at which both sources have an intact row. */
+static _Bool previous_pair(const struct rescue_source *a,
+                           const struct rescue_source *b, struct row_pair *p)
+{
+	for (unsigned n = 0;
+	     p->at[0] > 0 && p->at[1] > 0 && n < UNSHARED_ROWS_MAX; n++) {
+		int order;
+
+		p->row[0] = &a->rows.rows[p->at[0] - 1];
+		p->row[1] = &b->rows.rows[p->at[1] - 1];
+		order = revision_set_order(row_store_revision(p->row[0]),
+		                           row_store_revision(p->row[1]));
+		p->at[0] -= order >= 0;
+		p->at[1] -= order <= 0;
+		if (order == 0 && !p->row[0]->suspect && !p->row[1]->suspect)
+			return 1;
+	}
+	return 0;
+}
+
+static _Bool has_checksum(const struct rescue_source *s,
+                          const struct row_store_row *row)
+{
+	return s->verified || row->main > s->own_revision;
+}
+
+static _Bool may_be_damaged_copy(const struct row_store_row *a,
+                                 const struct row_store_row *b)
+{
+	return a->len == b->len &&
+	       (rescue_looks_damaged(a->value, b->value, a->len) ||
+	        rescue_looks_damaged(b->value, a->value, a->len));
+}
+
+/* Once two histories have separated, their newest rows differ.  Damage is as
+ * likely in any other row, and changes little. */
+static _Bool have_other_rows(const struct rescue_source *a,
+                             const struct rescue_source *b)
+{
+	struct row_pair p = start_pair(a, b);
+
+	if (!previous_pair(a, b, &p) || row_store_equal(p.row[0], p.row[1]))
+		return 0;
+	if ((has_checksum(a, p.row[0]) && has_checksum(b, p.row[1])) ||
+	    !may_be_damaged_copy(p.row[0], p.row[1]))
+		return 1;
+	return previous_pair(a, b, &p) && !row_store_equal(p.row[0], p.row[1]);
+}
+
+_Bool rescue_compare_share_newest(const struct rescue_source *a,
+                                  const struct rescue_source *b)
+{
+	struct row_pair p = start_pair(a, b);
+
+	return previous_pair(a, b, &p) && row_store_equal(p.row[0], p.row[1]);
+}
+
+/* A change log records the checksum of the revision before its first one. */
+static _Bool starts_elsewhere(const struct rescue_source *log,
+                              const struct rescue_source *s)
+{
+	const struct revision from = revision_set_at(log->after);
+	const struct revision to = revision_set_at(log->after + 1);
+	const size_t first = row_store_position(&s->rows, from);
+	const size_t end = row_store_position(&s->rows, to);
+	uint32_t crc = 0;
+
+	if (log->after_crc == 0 || log->after <= s->compacted || first == end ||
+	    !revision_set_covers(&s->covered, from, to))
+		return 0;
+	for (size_t i = first; i < end; i++) {
+		const struct row_store_row *row = &s->rows.rows[i];
+		const struct revision at = row_store_revision(row);
+
+		/* Only the newest rows are unlikely enough to be damaged. */
+		if (row->suspect ||
+		    (!has_checksum(s, row) && row->main < s->state.revision))
+			return 0;
+		crc = changelog_format_crc(crc, &at, row->value, row->len);
+	}
+	return crc != log->after_crc;
+}
+
+const char *rescue_compare_rows(const struct rescue_source *a,
+                                const struct rescue_source *b)
+{
+	if (have_other_rows(a, b) || starts_elsewhere(a, b) ||
+	    starts_elsewhere(b, a))
+		return "have different changes at the same revision";
+	return NULL;
+}
+
+/* ---- databases and snapshots ---- */
+
+static _Bool has_position(const struct rescue_source *s)
+{
+	return s != NULL && s->has_state && s->has_end && !s->end_unsure &&
+	       !s->corrupt && s->compacted <= s->own_revision;
+}
+
+static struct timeline_position position_of(const struct rescue_source *s)
+{
+	return (struct timeline_position){ s->state.revision, s->state.index };
+}
+
+/* etcd never forgets that it has removed a member. */
+static _Bool forgot_removal(const struct rescue_source *earlier,
+                            const struct rescue_source *later)
+{
+	const struct mem_bucket *removed =
+		&earlier->state.buckets[RESCUE_REMOVED];
+	const struct mem_bucket *members =
+		&later->state.buckets[RESCUE_MEMBERS];
+
+	if (later->state.revision <= earlier->state.revision)
+		return 0;
+	for (size_t i = 0; i < removed->n; i++)
+		if (mem_bucket_find(members, removed->items[i].key,
+		                    removed->items[i].key_len) != NULL)
+			return 1;
+	return 0;
+}
+
+static const char *compare_states(const struct rescue_source *a,
+                                  const struct rescue_source *b)
+{
+	if (!has_position(a) || !has_position(b))
+		return NULL;
+	if (timeline_contradicts(position_of(a), position_of(b)))
+		return "have revisions and Raft indexes that only a restore "
+		       "explains";
+	if (forgot_removal(a, b) || forgot_removal(b, a))
+		return "have different members, as after --force-new-cluster";
+	return NULL;
+}
+
+/* ---- timelines ---- */
+
+static _Bool is_resumed(const struct rescue *r, struct timeline_id earlier,
+                        struct timeline_id later)
+{
+	for (size_t i = 0; i < r->input_count; i++)
+		if (timeline_is_same(r->inputs[i].timeline, later) &&
+		    r->inputs[i].resumed == earlier.number)
+			return 1;
+	return 0;
+}
+
+static _Bool is_abandoned(const struct rescue *r, struct timeline_id earlier,
+                          struct timeline_id later)
+{
+	return timeline_precedes(earlier, later) &&
+	       !is_resumed(r, earlier, later);
+}
+
+/* ---- WALs that do not overlap ---- */
+
+/* Return the newest input that a chain of overlapping WALs leads to. */
+static const struct rescue_input *find_head(const struct rescue *r,
+                                            const struct rescue_input *in)
+{
+	for (size_t i = 0; i < r->input_count;)
+		if (rescue_relation(r, in, &r->inputs[i])->overlaps &&
+		    raft_log_is_newer(r->inputs[i].log, in->log)) {
+			in = &r->inputs[i];
+			i = 0;
+		} else {
+			i++;
+		}
+	return in;
+}
+
+static uint64_t committed_in(const struct rescue_input *in)
+{
+	const uint64_t applied = has_position(in->source)
+	                         ? in->source->own_index : 0;
+
+	return in->log != NULL && in->log->known_index > applied
+	       ? in->log->known_index : applied;
+}
+
+/* Return whether the newest WALs of most members of `later` end before an entry
+ * that it has committed. */
+static _Bool outruns_quorum(const struct rescue *r,
+                            const struct rescue_input *later)
+{
+	const struct mem_bucket *members = later->source != NULL
+		? &later->source->state.buckets[RESCUE_MEMBERS] : NULL;
+	const _Bool is_listed = members != NULL && members->n > 0;
+	size_t given = 0, behind = 0;
+
+	for (size_t i = 0; i < r->input_count; i++) {
+		const struct raft_log *log = r->inputs[i].log;
+
+		if (log == NULL || rescue_newest_copy(r, log) != log ||
+		    (is_listed &&
+		     rescue_find_member(members, log->member_id) == NULL))
+			continue;
+		given++;
+		behind += log->last_index < committed_in(later);
+	}
+	return 2 * behind > (is_listed ? members->n : given);
+}
+
+/* A WAL that ends before `later` begins is that of a lagging member or an old
+ * copy, or else it began anew at a restore.  Only in the first two cases can
+ * `later` have rows that it wrote. */
+static int missed_restore(const struct rescue *r, const struct rescue_input *in,
+                          const struct rescue_input *later, _Bool *out,
+                          struct err *e)
+{
+	const struct rescue_input *head;
+	_Bool has_row = 0;
+
+	*out = 0;
+	if (in->log == NULL)
+		return 0;
+	head = find_head(r, in);
+	if (head == later || rescue_relation(r, head, later)->overlaps ||
+	    committed_in(later) <= head->log->last_index ||
+	    committed_in(head) > head->log->last_index ||
+	    (head->log->restored_index == 0 &&
+	     (later->log == NULL || !outruns_quorum(r, later))))
+		return 0;
+	if (later->source != NULL &&
+	    rescue_align_wrote_any(head->log, &later->source->rows, &has_row,
+	                           e) < 0)
+		return -1;
+	*out = !has_row;
+	return 0;
+}
+
+/* Until its first write, a restored etcd has no row that tells its own change
+ * logs from those of the history that the restore has abandoned. */
+static _Bool continues_abandoned(const struct rescue *r,
+                                 const struct rescue_input *in,
+                                 const struct rescue_input *later)
+{
+	const struct raft_log *log;
+
+	if (in->log == NULL || in->source == NULL || !in->source->has_state ||
+	    later->source == NULL || later->source->kind != RESCUE_CHANGES ||
+	    later->source->state.revision <= in->source->state.revision)
+		return 0;
+	log = find_head(r, in)->log;
+	return log->restored_index > 0 && log->faults == 0 &&
+	       rescue_align_first_write(log) == NULL;
+}
+
+/* ---- the result ---- */
+
+static const char *compare_directly(const struct rescue *r,
+                                    const struct rescue_input *a,
+                                    const struct rescue_input *b)
+{
+	const char *why = NULL;
+
+	if (a->cluster_id != 0 && b->cluster_id != 0 &&
+	    a->cluster_id != b->cluster_id)
+		return "have different cluster IDs";
+	if (is_abandoned(r, a->timeline, b->timeline) ||
+	    is_abandoned(r, b->timeline, a->timeline))
+		return "belong to different timelines";
+	if (a->source != NULL && b->source != NULL)
+		why = rescue_compare_rows(a->source, b->source);
+	if (why == NULL)
+		why = compare_states(a->source, b->source);
+	if (why == NULL &&
+	    (continues_abandoned(r, a, b) || continues_abandoned(r, b, a)))
+		why = "differ in the changes after a restore";
+	return why;
+}
+
+void rescue_compare_logs(const struct rescue_input *a,
+                         const struct rescue_input *b,
+                         struct rescue_relation *out)
+{
+	enum raft_log_relation relation;
+
+	if (a->log == NULL || b->log == NULL || a->cluster_id != b->cluster_id)
+		return;
+	relation = raft_log_compare(a->log, b->log);
+	out->overlaps = relation == RAFT_LOG_OVERLAPPING;
+	if (relation == RAFT_LOG_CONFLICTING)
+		out->conflict = "have different Raft entries, as after a "
+		                "restore or --force-new-cluster";
+}
+
+int rescue_compare(const struct rescue *r, const struct rescue_input *a,
+                   const struct rescue_input *b, const char **out,
+                   struct err *e)
+{
+	_Bool missed = 0;
+
+	*out = compare_directly(r, a, b);
+	if (*out != NULL)
+		return 0;
+	if (missed_restore(r, a, b, &missed, e) < 0 ||
+	    (!missed && missed_restore(r, b, a, &missed, e) < 0))
+		return -1;
+	if (missed)
+		*out = "have Raft logs that do not continue each other, as "
+		       "after a restore";
+	return 0;
+}

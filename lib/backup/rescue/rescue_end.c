@@ -1,0 +1,165 @@
+/* rescue_end.c - decides whether the result has every acknowledged write.
+ *
+ * etcd acknowledges a write once a quorum has it in their WALs, so the WALs of
+ * any quorum have all of them.  Without those, the end is unknown. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "backup/rescue/rescue_run.h"
+#include "util/base/str.h"
+
+/* ---- the voters ---- */
+
+static enum raft_role role_of(const struct rescue *r,
+                              const struct mem_bucket_item *member)
+{
+	static const char learner[] = "\"isLearner\":true";
+	char id[17];
+
+	if (memmem(member->value, member->value_len, learner,
+	           strlen(learner)) == NULL)
+		return RAFT_ROLE_VOTER;
+	str_copy_upto(id, sizeof(id), member->key, member->key_len);
+	return raft_roles_find(&r->roles, r->log, strtoull(id, NULL, 16),
+	                       r->database_index);
+}
+
+static _Bool is_voter(const struct rescue *r, uint64_t member_id)
+{
+	const struct mem_bucket_item *member =
+		rescue_find_member(&r->members, member_id);
+
+	return member != NULL && role_of(r, member) == RAFT_ROLE_VOTER;
+}
+
+/* Returns 0 if the number is unknown. */
+static unsigned count_voters(const struct rescue *r)
+{
+	unsigned voters = 0;
+
+	for (size_t i = raft_log_position(r->log, r->database_index + 1);
+	     i < r->log->count; i++)
+		if (r->log->entries[i].changes_members)
+			return 0;
+	for (size_t i = 0; i < r->members.n; i++) {
+		const enum raft_role role = role_of(r, &r->members.items[i]);
+
+		if (role == RAFT_ROLE_UNKNOWN)
+			return 0;
+		voters += role == RAFT_ROLE_VOTER;
+	}
+	return voters;
+}
+
+/* Count the members of a cluster that has kept those that it began with, or
+ * return 0.  This needs no database. */
+static unsigned count_founders(const struct rescue *r)
+{
+	unsigned count = 0;
+
+	if (!raft_log_is_whole(r->log, 1, r->log->last_index))
+		return 0;
+	for (size_t i = 0; i < r->log->count; i++) {
+		const struct raft_log_entry *entry = &r->log->entries[i];
+
+		if (entry->changes_members &&
+		    entry->term > RAFT_LOG_INITIAL_TERM)
+			return 0;
+		count += entry->changes_members;
+	}
+	return count;
+}
+
+/* ---- their WALs ---- */
+
+const struct raft_log *rescue_newest_copy(const struct rescue *r,
+                                          const struct raft_log *log)
+{
+	const struct raft_log *newest = NULL;
+
+	for (size_t i = 0; i < r->log_count; i++) {
+		const struct raft_log *other = &r->logs[i].log;
+
+		if (!r->logs[i].is_copy && other->member_id == log->member_id &&
+		    (newest == NULL || raft_log_is_newer(other, newest)))
+			newest = other;
+	}
+	return newest;
+}
+
+static _Bool may_belong_to(const struct rescue_log *l,
+                           const struct rescue_source *s)
+{
+	return s->origin == l->log.member_id ||
+	       (l->is_unmatched && s->origin == 0);
+}
+
+/* Of several copies of a member's WAL, the newest counts.  None counts if one
+ * has a damaged end, because that one may have been the newest. */
+static _Bool represents_member(const struct rescue *r, size_t n)
+{
+	const struct raft_log *log = &r->logs[n].log;
+
+	for (size_t i = 0; i < r->log_count; i++)
+		if (!r->logs[i].is_copy && r->logs[i].log.damaged_end &&
+		    r->logs[i].log.member_id == log->member_id)
+			return 0;
+	return rescue_newest_copy(r, log) == log;
+}
+
+static _Bool is_intact_log(const struct rescue *r, size_t n)
+{
+	const struct raft_log *log = &r->logs[n].log;
+
+	if (!represents_member(r, n))
+		return 0;
+	/* A member that starts with an empty data directory gets its old IDs
+	 * again, but has forgotten the writes that it acknowledged. */
+	if (log->last_term <= RAFT_LOG_INITIAL_TERM &&
+	    r->log->last_term > RAFT_LOG_INITIAL_TERM)
+		return 0;
+	/* A log that ends before its own database has been truncated. */
+	for (size_t i = 0; i < r->source_count; i++)
+		if (may_belong_to(&r->logs[n], r->sources[i]) &&
+		    r->sources[i]->own_index > log->last_index)
+			return 0;
+	return log->known_index <= log->last_index;
+}
+
+void rescue_end_count(struct rescue *r)
+{
+	struct rescue_report *out = &r->report;
+	const unsigned founders = count_founders(r);
+	const uint64_t committed = r->committed > r->database_index
+	                           ? r->committed : r->database_index;
+	unsigned behind = 0;
+
+	out->voters = founders > 0 ? founders : count_voters(r);
+	for (size_t i = 0; i < r->log_count; i++) {
+		const struct raft_log *log = &r->logs[i].log;
+
+		if (!is_intact_log(r, i) || (founders == 0 && out->voters > 0 &&
+		                             !is_voter(r, log->member_id)))
+			continue;
+		out->intact_logs++;
+		behind += log->last_index < committed;
+	}
+	/* A quorum has each committed entry, so these are old copies. */
+	if (out->voters > 0 && behind + out->voters / 2 >= out->voters)
+		out->intact_logs -= behind;
+}
+
+void rescue_end_judge(struct rescue *r)
+{
+	struct rescue_report *out = &r->report;
+
+	if (r->log_count == 0)
+		out->unknown_end = "no WAL was read";
+	else if (!rescue_has_quorum(out))
+		out->unknown_end = "no quorum of intact WALs was read";
+	else if (r->data.beyond_log)
+		out->unknown_end = "a backup has later changes than the WALs";
+	else if (revision_set_has(&out->lost,
+	                          revision_set_at(REVISION_SET_END - 1)))
+		out->unknown_end = "the last changes are lost or unconfirmed";
+}

@@ -1,0 +1,342 @@
+/* rescue_history.c - groups the inputs by history, before any are combined.
+ *
+ * A history is a set of inputs of which no two contradict each other.  An input
+ * from before two histories separated belongs to both. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "backup/rescue/rescue_run.h"
+#include "util/base/clock.h"
+#include "util/base/interrupt.h"
+
+/* ---- relations ---- */
+
+static struct rescue_relation *relation_at(const struct rescue *r, size_t a,
+                                           size_t b)
+{
+	return &r->relations[a < b ? a * r->input_count + b
+	                           : b * r->input_count + a];
+}
+
+const struct rescue_relation *rescue_relation(const struct rescue *r,
+                                              const struct rescue_input *a,
+                                              const struct rescue_input *b)
+{
+	return relation_at(r, (size_t)(a - r->inputs), (size_t)(b - r->inputs));
+}
+
+/* Overlapping WALs settle the question, because they have checksums. */
+static _Bool is_open(const struct rescue_relation *relation)
+{
+	return relation->conflict == NULL && !relation->overlaps;
+}
+
+static uint64_t revision_of(const struct rescue_input *in)
+{
+	return in->source != NULL ? in->source->state.revision : 0;
+}
+
+static _Bool continues_timeline(const struct rescue_input *earlier,
+                                const struct rescue_input *later)
+{
+	return ((timeline_is_set(earlier->timeline) &&
+	         timeline_is_same(earlier->timeline, later->timeline)) ||
+	        (earlier->chain != 0 && earlier->chain == later->chain)) &&
+	       revision_of(later) > revision_of(earlier);
+}
+
+/* What contradicts a backup also contradicts the rest of its timeline. */
+static void inherit_conflicts(const struct rescue *r, size_t from, size_t to)
+{
+	for (size_t i = 0; i < r->input_count; i++) {
+		struct rescue_relation *own = relation_at(r, to, i);
+
+		if (i != to && is_open(own) &&
+		    !continues_timeline(&r->inputs[from], &r->inputs[i]))
+			own->conflict = relation_at(r, from, i)->conflict;
+	}
+}
+
+static int spread_conflicts(const struct rescue *r, struct err *e)
+{
+	for (size_t a = 0; a < r->input_count; a++) {
+		if (interrupt_check(e) < 0)
+			return -1;
+		for (size_t b = 0; b < r->input_count; b++)
+			if (continues_timeline(&r->inputs[a], &r->inputs[b]))
+				inherit_conflicts(r, a, b);
+	}
+	return 0;
+}
+
+/* ---- grouping ---- */
+
+static int compare_numbers(uint64_t a, uint64_t b)
+{
+	return (a > b) - (a < b);
+}
+
+/* Members come first, and then the newest backups. */
+static int by_priority(const void *x, const void *y)
+{
+	const struct rescue_input *a = *(const struct rescue_input *const *)x;
+	const struct rescue_input *b = *(const struct rescue_input *const *)y;
+	int order = compare_numbers(b->log != NULL, a->log != NULL);
+
+	if (order == 0)
+		order = compare_numbers(b->timeline.number, a->timeline.number);
+	if (order == 0)
+		order = compare_numbers(revision_of(b), revision_of(a));
+	return order != 0 ? order : strcmp(a->name, b->name);
+}
+
+struct grouping {
+	struct rescue *r;
+	const struct rescue_input **order;      /* by priority */
+	_Bool *placed, *chosen;         /* indexed like `order` */
+};
+
+/* Return an input of the current history that contradicts `in`, or NULL. */
+static const struct rescue_input *find_opponent(const struct grouping *g,
+                                                const struct rescue_input *in)
+{
+	for (size_t i = 0; i < g->r->input_count; i++)
+		if (g->chosen[i] &&
+		    rescue_relation(g->r, in, g->order[i])->conflict != NULL)
+			return g->order[i];
+	return NULL;
+}
+
+/* An input of another history is shared only if it is an older part of this. */
+static _Bool may_share(const struct rescue *r, const struct rescue_input *in,
+                       const struct rescue_input *first)
+{
+	if (in->log != NULL)
+		return rescue_relation(r, in, first)->overlaps &&
+		       !raft_log_is_newer(in->log, first->log);
+	return in->source != NULL && first->source != NULL &&
+	       revision_of(in) <= revision_of(first) &&
+	       (continues_timeline(in, first) ||
+	        rescue_compare_share_newest(in->source, first->source));
+}
+
+static void choose_history(const struct grouping *g, size_t first)
+{
+	const size_t count = g->r->input_count;
+
+	(void)memset(g->chosen, 0, count * sizeof(*g->chosen));
+	g->chosen[first] = 1;
+	for (size_t i = 0; i < count; i++)
+		g->chosen[i] |= !g->placed[i] &&
+		                find_opponent(g, g->order[i]) == NULL;
+	for (size_t i = 0; i < count; i++)
+		g->chosen[i] |= may_share(g->r, g->order[i], g->order[first]) &&
+		                find_opponent(g, g->order[i]) == NULL;
+}
+
+static void describe_input(const struct rescue_input *in,
+                           struct rescue_history *h)
+{
+	const struct rescue_source *s = in->source;
+
+	for (size_t i = 0; i < in->argument_count; i++)
+		h->has_argument[in->argument + i] = 1;
+	if (revision_of(in) > h->revision)
+		h->revision = revision_of(in);
+	if (in->log != NULL && in->log->last_index > h->index)
+		h->index = in->log->last_index;
+	if (in->modified_ms > h->modified_ms)
+		h->modified_ms = in->modified_ms;
+	if (in->cluster_id != 0)
+		h->cluster_id = in->cluster_id;
+	h->is_restored |= in->log != NULL && in->log->restored_index > 0;
+	h->began_empty |= in->log != NULL && !in->log->may_be_restored &&
+	                  raft_log_find(in->log, 1) != NULL;
+	h->is_usable |= h->began_empty || (s != NULL && s->has_state);
+}
+
+/* Give the reason why `first` is not in the first history. */
+static void explain(const struct grouping *g, size_t first,
+                    struct rescue_history *h)
+{
+	const struct rescue_input *in = g->order[first];
+
+	for (size_t i = 0; i < first && h->reason.len == 0; i++) {
+		const char *why =
+			rescue_relation(g->r, in, g->order[i])->conflict;
+
+		if (why != NULL)
+			buf_printf(&h->reason, "%s and %s %s",
+			           g->order[i]->name, in->name, why);
+	}
+}
+
+static int add_history(const struct grouping *g, size_t first, struct err *e)
+{
+	const struct rescue_options *o = g->r->options;
+	struct rescue_report *report = &g->r->report;
+	struct rescue_history *h = &report->histories[report->history_count++];
+
+	h->reason.max = BUF_MAX_TEXT;
+	h->has_argument = calloc(o->path_count + o->stored_count + 1,
+	                         sizeof(*h->has_argument));
+	if (h->has_argument == NULL)
+		return err_nomem(e);
+	choose_history(g, first);
+	for (size_t i = 0; i < g->r->input_count; i++) {
+		if (g->chosen[i])
+			describe_input(g->order[i], h);
+		g->placed[i] |= g->chosen[i];
+	}
+	h->is_separable = 1;
+	for (size_t i = 0; i < g->r->input_count; i++)
+		if (!g->chosen[i] && h->has_argument[g->order[i]->argument])
+			h->is_separable = 0;
+	explain(g, first, h);
+	return buf_check(&h->reason, e);
+}
+
+static int list_histories(struct rescue *r, struct err *e)
+{
+	const size_t count = r->input_count;
+	struct grouping g = {
+		.r = r, .order = calloc(count, sizeof(struct rescue_input *)),
+		.placed = calloc(count, sizeof(*g.placed)),
+		.chosen = calloc(count, sizeof(*g.chosen)),
+	};
+	int rc = -1;
+
+	r->report.histories = calloc(count, sizeof(*r->report.histories));
+	if (g.order == NULL || g.placed == NULL || g.chosen == NULL ||
+	    r->report.histories == NULL) {
+		(void)err_nomem(e);
+		goto out;
+	}
+	for (size_t i = 0; i < count; i++)
+		g.order[i] = &r->inputs[i];
+	qsort(g.order, count, sizeof(struct rescue_input *), by_priority);
+	rc = 0;
+	for (size_t i = 0; rc == 0 && i < count; i++)
+		if (!g.placed[i])
+			rc = add_history(&g, i, e);
+out:
+	free(g.order);
+	free(g.placed);
+	free(g.chosen);
+	return rc;
+}
+
+static int require_one(struct rescue *r, struct err *e)
+{
+	_Bool has_conflict = 0;
+
+	for (size_t i = 0; i < r->input_count * r->input_count; i++)
+		has_conflict |= r->relations[i].conflict != NULL;
+	if (!has_conflict)
+		return 0;
+	if (spread_conflicts(r, e) < 0 || list_histories(r, e) < 0)
+		return -1;
+	return err_set(e, ERR_REFUSED, "the sources belong to %zu different "
+	               "histories: %.600s", r->report.history_count,
+	               r->report.histories[1].reason.data);
+}
+
+void rescue_history_describe(const struct rescue_history *h, struct buf *out)
+{
+	char when[CLOCK_TEXT];
+
+	if (h->revision > 0)
+		buf_printf(out, "revision %" PRIu64 "%s", h->revision,
+		           h->index > 0 ? " or later" : "");
+	else
+		buf_puts(out, "unknown revision");
+	if (h->modified_ms > 0) {
+		clock_format_utc(h->modified_ms * 1000000, when);
+		buf_printf(out, ", last modified %s", when);
+	}
+	if (h->is_restored)
+		buf_puts(out, ", begun by a restore");
+}
+
+/* ---- one history ---- */
+
+/* Say why a data directory is behind, if another one shows the reason. */
+static void describe_outdated(struct rescue *r, const struct rescue_input *in)
+{
+	const struct raft_log *newest = rescue_newest_copy(r, in->log);
+
+	for (size_t i = 0; i < r->input_count; i++) {
+		const struct rescue_input *other = &r->inputs[i];
+		const struct rescue_source *s = other->source;
+
+		if (other->log == newest && raft_log_is_newer(newest, in->log))
+			rescue_describe(r, in->name, "older copy of the member "
+			                "in %s", other->name);
+		else if (newest == in->log && s != NULL &&
+		         rescue_find_member(&s->state.buckets[RESCUE_REMOVED],
+		                            in->log->member_id) != NULL)
+			rescue_describe(r, in->name, "former member; %s has "
+			                "removed it, or was started with "
+			                "--force-new-cluster", other->name);
+		else
+			continue;
+		return;
+	}
+}
+
+int rescue_history_check(struct rescue *r, struct err *e)
+{
+	const size_t count = r->input_count;
+
+	r->relations = calloc(count * count + 1, sizeof(*r->relations));
+	if (r->relations == NULL)
+		return err_nomem(e);
+	for (size_t a = 0; a < count; a++)
+		for (size_t b = 0; b < a; b++)
+			rescue_compare_logs(&r->inputs[a], &r->inputs[b],
+			                    relation_at(r, a, b));
+	for (size_t a = 0; a < count; a++)
+		for (size_t b = 0; b < a; b++)
+			if (interrupt_check(e) < 0 ||
+			    (is_open(relation_at(r, a, b)) &&
+			     rescue_compare(r, &r->inputs[a], &r->inputs[b],
+			                    &relation_at(r, a, b)->conflict,
+			                    e) < 0))
+				return -1;
+	if (require_one(r, e) < 0)
+		return -1;
+	for (size_t i = 0; i < count; i++) {
+		if (r->inputs[i].cluster_id != 0)
+			r->report.cluster_id = r->inputs[i].cluster_id;
+		if (r->inputs[i].log != NULL)
+			describe_outdated(r, &r->inputs[i]);
+	}
+	return 0;
+}
+
+int rescue_history_recheck(struct rescue *r, struct err *e)
+{
+	const struct rescue_source *last = r->source_count > 0
+		? r->sources[r->source_count - 1] : NULL;
+
+	/* The rows that were replayed from the start stand for the database. */
+	for (size_t i = 0; i < r->input_count; i++) {
+		struct rescue_input *in = &r->inputs[i];
+
+		if (r->from_start && in->log != NULL &&
+		    raft_log_find(in->log, 1) != NULL &&
+		    (in->source == NULL || !in->source->has_state))
+			in->source = last;
+	}
+	for (size_t a = 0; a < r->input_count; a++)
+		for (size_t b = 0; b < a; b++) {
+			const struct rescue_source *x = r->inputs[a].source;
+			const struct rescue_source *y = r->inputs[b].source;
+
+			if (x != NULL && y != NULL &&
+			    is_open(relation_at(r, a, b)))
+				relation_at(r, a, b)->conflict =
+					rescue_compare_rows(x, y);
+		}
+	return require_one(r, e);
+}

@@ -1,0 +1,326 @@
+/* rescue_keys.c - checks the last row of each key against the whole WAL.
+ *
+ * If that row is right, then the key has not changed since the request that
+ * wrote it.  The WAL is therefore read backwards, and each later request for
+ * the key is applied to the row alone.  A request that certainly changes it
+ * proves that the row is stale, or that a row is missing.  This needs neither
+ * the revisions of the entries nor the state before the last compaction. */
+#include <stdlib.h>
+
+#include "backup/rescue/rescue_run.h"
+#include "db/mvcc/fingerprint.h"
+#include "db/mvcc/fingerprint_set.h"
+#include "db/mvcc/request.h"
+#include "db/mvcc/request_fields.h"
+#include "util/base/bytes.h"
+#include "util/base/interrupt.h"
+
+struct audit {
+	struct rescue *r;
+	struct row_store *store;
+	_Bool wants_absent;             /* list every put of an absent key */
+	struct rescue_writes *found;
+	const struct raft_log_entry *entry;     /* the current one */
+	struct fingerprint_set settled; /* keys that need no older request */
+	struct rescue_writes ranges;    /* the later deletions of ranges */
+	/* Whether etcd was free of alarms, and had today's auth setting. */
+	_Bool no_alarm, same_auth;
+	/* For applying a request to one key. */
+	struct row_store single;
+	struct row_store_list rows;
+	struct revision_set everything;
+	struct spill_arena values;
+};
+
+static uint64_t id_of(const struct audit *a, const void *key, size_t len)
+{
+	return fingerprint_of(a->r->seed, key, len);
+}
+
+/* Return whether the lease exists from the current entry to the end. */
+static _Bool has_lease(const struct audit *a, uint64_t lease)
+{
+	unsigned char key[8];
+
+	bytes_put_be64(key, lease);
+	return mem_bucket_find(&a->r->data.state.buckets[RESCUE_LEASE], key,
+	                       sizeof(key)) != NULL &&
+	       !rescue_align_lease_changes(a->r, lease, a->entry->index);
+}
+
+/* ---- one request and one key ---- */
+
+/* All other keys count as lost, so that reading one of them is a guess.  So is
+ * any read at a revision, which may have been compacted at the time. */
+static int apply_alone(struct audit *a, struct mem_bucket *leases, _Bool *out,
+                       struct err *e)
+{
+	const struct rescue_state *s = &a->r->data.state;
+	struct mem_bucket alarms = MEM_BUCKET_INIT;
+	struct state_machine m = {
+		.store = &a->single, .values = &a->values, .leases = leases,
+		.alarms = &alarms, .auth = &s->buckets[RESCUE_AUTH],
+		.users = &s->buckets[RESCUE_USERS], .revision = s->revision,
+		.compact_revision = UINT64_MAX, .lost = &a->everything,
+		.leases_unsure = 1,
+	};
+	const char *undecided = NULL;
+	const int rc = state_machine_apply(&m, a->entry->request, a->entry->len,
+	                                   &undecided, e);
+
+	*out = undecided == NULL && m.guessed_from == 0 &&
+	       a->single.links[0].next != 0;
+	state_machine_close(&m);
+	mem_bucket_close(&alarms);
+	return rc;
+}
+
+/* Find out whether the current entry certainly changes a key whose last row is
+ * `row`, or NULL. */
+static int changes_key(struct audit *a, struct protobuf_field key,
+                       const struct row_store_row *row, uint64_t lease,
+                       _Bool *out, struct err *e)
+{
+	struct mem_bucket leases = MEM_BUCKET_INIT;
+	struct row_store_row absent;
+	int rc = 0;
+
+	*out = 0;
+	if (!a->no_alarm || !a->same_auth)
+		return 0;
+	if (row == NULL) {
+		const struct record r = { .key = key.data, .key_len = key.len };
+
+		if (rescue_make_row(&a->values, &r, &absent, e) < 0)
+			return -1;
+		row = &absent;
+	}
+	row_store_truncate(&a->single, 0);
+	if (row_store_add(&a->single, row, e) < 0 ||
+	    (lease != 0 && has_lease(a, lease) &&
+	     state_machine_put_lease(&leases, (int64_t)lease, 1, e) < 0) ||
+	    apply_alone(a, &leases, out, e) < 0)
+		rc = -1;
+	mem_bucket_close(&leases);
+	return rc;
+}
+
+/* ---- the requests for a key ---- */
+
+static int add_found(struct audit *a, const struct protobuf_field *op,
+                     struct protobuf_field key, _Bool is_certain, struct err *e)
+{
+	const struct rescue_write w = {
+		.id = id_of(a, key.data, key.len), .entry = a->entry,
+		.key = key, .op = *op, .is_certain = is_certain,
+	};
+
+	(void)fingerprint_set_add(&a->settled, w.id);
+	return rescue_writes_add(a->found, &w, e);
+}
+
+static _Bool may_have_written(const struct protobuf_field *put,
+                              const struct row_store_row *row)
+{
+	const struct protobuf_field value = field_of(put, PUT_VALUE);
+	const struct record r = row_store_record(row);
+
+	return (field_of(put, PUT_KEEP_VALUE).varint != 0 ||
+	        page_key_cmp(value.data, value.len, r.value,
+	                     r.value_len) == 0) &&
+	       (field_of(put, PUT_KEEP_LEASE).varint != 0 ||
+	        field_of(put, PUT_LEASE).varint == (uint64_t)r.lease);
+}
+
+static int check_live(struct audit *a, const struct protobuf_field *op,
+                      const struct row_store_row *row, struct err *e)
+{
+	const struct record r = row_store_record(row);
+	const struct protobuf_field key = { .data = r.key, .len = r.key_len };
+	const uint64_t id = id_of(a, r.key, r.key_len);
+	const _Bool is_put = op->number == OP_PUT;
+	_Bool changes;
+
+	if (fingerprint_set_has(&a->settled, id))
+		return 0;
+	if (is_put && may_have_written(op, row)) {
+		(void)fingerprint_set_add(&a->settled, id);
+		return 0;
+	}
+	if (changes_key(a, key, row, is_put ? field_of(op, PUT_LEASE).varint
+	                                    : 0, &changes, e) < 0)
+		return -1;
+	return changes ? add_found(a, op, key, 1, e) : 0;
+}
+
+static _Bool may_be_deleted_later(const struct audit *a,
+                                  const struct protobuf_field *put)
+{
+	const uint64_t lease = field_of(put, PUT_LEASE).varint;
+
+	return field_of(put, PUT_KEEP_LEASE).varint != 0 ||
+	       (lease != 0 && !has_lease(a, lease)) ||
+	       rescue_writes_delete(&a->ranges, field_of(put, PUT_KEY), 0);
+}
+
+/* `row` is NULL or a tombstone. */
+static int check_absent(struct audit *a, const struct protobuf_field *op,
+                        const struct row_store_row *row, struct err *e)
+{
+	const struct protobuf_field key = field_of(op, PUT_KEY);
+	const uint64_t id = id_of(a, key.data, key.len);
+	_Bool changes;
+
+	if (fingerprint_set_has(&a->settled, id))
+		return 0;
+	if (op->number != OP_PUT || may_be_deleted_later(a, op)) {
+		(void)fingerprint_set_add(&a->settled, id);
+		return 0;
+	}
+	/* After a loss, a missing row proves nothing new. */
+	if (a->r->data.lost.count > 0)
+		return a->wants_absent && (row == NULL || row->suspect)
+		       ? add_found(a, op, key, 0, e) : 0;
+	if (changes_key(a, key, row, field_of(op, PUT_LEASE).varint, &changes,
+	                e) < 0)
+		return -1;
+	return changes ? add_found(a, op, key, 1, e) : 0;
+}
+
+/* Check the keys in a->rows, which the current entry may delete. */
+static int check_rows(struct audit *a, struct err *e)
+{
+	const struct protobuf_field deletion = { .number = OP_DELETE };
+
+	for (size_t i = 0; i < a->rows.count; i++)
+		if (check_live(a, &deletion, &a->rows.rows[i], e) < 0)
+			return -1;
+	a->rows.count = 0;
+	return 0;
+}
+
+/* One branch of a transaction may have written what the other one deletes, so
+ * all puts of an entry are visited first. */
+static int settle_write(void *arg, const struct protobuf_field *op,
+                        unsigned depth, struct err *e)
+{
+	struct audit *a = arg;
+	const struct protobuf_field key = field_of(op, PUT_KEY);
+	const struct rescue_write range = { .entry = a->entry, .op = *op };
+	const struct row_store_row *row =
+		row_store_find(a->store, key.data, key.len);
+	const _Bool is_live = row != NULL && !row->tombstone;
+
+	(void)depth;
+	if (op->number == OP_DELETE && field_of(op, DELETE_END).len > 0)
+		return rescue_writes_add(&a->ranges, &range, e);
+	if (op->number == OP_PUT ? is_live && may_have_written(op, row)
+	                         : !is_live)
+		(void)fingerprint_set_add(&a->settled,
+		                          id_of(a, key.data, key.len));
+	return 0;
+}
+
+static int check_write(void *arg, const struct protobuf_field *op,
+                       unsigned depth, struct err *e)
+{
+	struct audit *a = arg;
+	const struct protobuf_field key = field_of(op, PUT_KEY);
+	const struct protobuf_field end = field_of(op, DELETE_END);
+	const struct row_store_row *row;
+
+	(void)depth;
+	if (op->number == OP_DELETE && end.len > 0) {
+		if (row_store_range(a->store, key.data, key.len, end.data,
+		                    end.len, &a->rows, e) < 0)
+			return -1;
+		return check_rows(a, e);
+	}
+	if (key.len == 0)
+		return 0;
+	row = row_store_find(a->store, key.data, key.len);
+	return row != NULL && !row->tombstone ? check_live(a, op, row, e)
+	                                      : check_absent(a, op, row, e);
+}
+
+/* ---- the WAL ---- */
+
+static int check_entry(struct audit *a, struct err *e)
+{
+	const struct protobuf_field body =
+		request_body(a->entry->request, a->entry->len);
+	const uint64_t lease = field_of(&body, REVOKE_ID).varint;
+
+	if (body.number == REQUEST_ALARM)
+		a->no_alarm = 0;
+	if (body.number == AUTH_DISABLE)
+		a->same_auth = 0;
+	if (body.number == REQUEST_LEASE_REVOKE && lease != 0) {
+		if (row_store_leased(a->store, (int64_t)lease, &a->rows, e) < 0)
+			return -1;
+		return check_rows(a, e);
+	}
+	if (request_each_write(&body, settle_write, a, e) < 0)
+		return -1;
+	return request_each_write(&body, check_write, a, e);
+}
+
+static int check_entries(struct audit *a, size_t first, size_t end,
+                         struct err *e)
+{
+	const struct rescue_anchors *anchors = &a->r->anchors;
+	size_t n = 0;
+
+	for (size_t i = end; i-- > first;) {
+		a->entry = &a->r->log->entries[i];
+		while (n < anchors->count &&
+		       anchors->list[n].index > a->entry->index)
+			n++;
+		/* An alarm would have rejected the put of an anchor. */
+		if (n < anchors->count &&
+		    anchors->list[n].index == a->entry->index)
+			a->no_alarm = 1;
+		if (interrupt_check(e) < 0 || check_entry(a, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+int rescue_keys(struct rescue *r, struct row_store *store, _Bool add_absent,
+                uint64_t *out_wrong, struct err *e)
+{
+	const struct rescue_state *s = &r->data.state;
+	const size_t end = raft_log_position(r->log, s->index + 1);
+	const size_t first = raft_log_run_start(r->log, end);
+	struct rescue_writes found = { .list = NULL };
+	struct audit a = {
+		.r = r, .store = store, .wants_absent = add_absent,
+		.found = &found, .settled = FINGERPRINT_SET_INIT,
+		.no_alarm = s->buckets[RESCUE_ALARM].n == 0, .same_auth = 1,
+		.single = ROW_STORE_INIT, .values = SPILL_ARENA_INIT,
+	};
+	int rc = -1;
+
+	*out_wrong = 0;
+	if (raft_log_find(r->log, s->index) == NULL || r->data.beyond_log)
+		return 0;
+	if (fingerprint_set_open(&a.settled, r->puts.count + r->deletions +
+	                         store->list.count, e) < 0 ||
+	    row_store_open(&a.single, e) < 0 ||
+	    revision_set_add(&a.everything, revision_set_at(0),
+	                     revision_set_at(REVISION_SET_END), e) < 0 ||
+	    check_entries(&a, first, end, e) < 0)
+		goto out;
+	for (size_t i = 0; i < found.count; i++)
+		*out_wrong += found.list[i].is_certain;
+	rc = rescue_writes_apply(r, &found, &a.ranges, first, end, store, e);
+out:
+	free(found.list);
+	free(a.ranges.list);
+	fingerprint_set_close(&a.settled);
+	row_store_close(&a.single);
+	row_store_list_close(&a.rows);
+	revision_set_close(&a.everything);
+	spill_arena_close(&a.values);
+	return rc;
+}

@@ -1,0 +1,247 @@
+/* rescue_values.c - checks that the WAL has the value of each recent row.
+ *
+ * A replay cannot start before the last compaction, but the WAL usually reaches
+ * much further back.  A row between two anchors was written by an entry between
+ * theirs.  If none of those entries has its value, the row is damaged. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "backup/rescue/rescue_run.h"
+#include "db/mvcc/request.h"
+#include "db/mvcc/request_fields.h"
+#include "util/base/array.h"
+#include "util/base/interrupt.h"
+
+/* Each repair reads the entries between two anchors. */
+enum { REPAIRS_MAX = 1000 };
+
+struct checker {
+	struct rescue *r;
+	const struct rescue_source *base;
+	size_t first, end;              /* of the consecutive entries to use */
+	uint32_t *writes;               /* up to each of them, inclusive */
+	size_t *unmatched, unmatched_count, unmatched_capacity;
+};
+
+static uint64_t writes_up_to(const struct checker *c, uint64_t index)
+{
+	return c->writes[index - c->r->log->entries[c->first].index];
+}
+
+static int open_checker(struct checker *c, struct err *e)
+{
+	const struct raft_log *log = c->r->log;
+	uint32_t writes = 0;
+
+	c->end = raft_log_position(log, c->base->state.index + 1);
+	c->first = raft_log_run_start(log, c->end);
+	c->writes = malloc((c->end - c->first + 1) * sizeof(*c->writes));
+	if (c->writes == NULL)
+		return err_nomem(e);
+	for (size_t i = c->first; i < c->end; i++) {
+		writes += request_changes_data(log->entries[i].request,
+		                               log->entries[i].len, NULL);
+		c->writes[i - c->first] = writes;
+	}
+	return 0;
+}
+
+/* ---- anchors ---- */
+
+/* An old row can have the same value as a later request.  That request then has
+ * too few entries after it for the revisions up to the next anchor. */
+static _Bool fits(const struct checker *c, struct rescue_anchor a,
+                  struct rescue_anchor next)
+{
+	return a.index >= c->r->log->entries[c->first].index &&
+	       a.index <= next.index &&
+	       writes_up_to(c, next.index) - writes_up_to(c, a.index) >=
+	       next.revision - a.revision;
+}
+
+static int add_anchor(struct rescue_anchors *all, struct rescue_anchor a,
+                      struct err *e)
+{
+	struct rescue_anchor *list = array_grow(all->list, all->count,
+	                                        &all->capacity, sizeof(*list));
+
+	if (list == NULL)
+		return err_nomem(e);
+	all->list = list;
+	list[all->count++] = a;
+	return 0;
+}
+
+static int add_unmatched(struct checker *c, size_t position, struct err *e)
+{
+	size_t *list = array_grow(c->unmatched, c->unmatched_count,
+	                          &c->unmatched_capacity, sizeof(*list));
+
+	if (list == NULL)
+		return err_nomem(e);
+	c->unmatched = list;
+	list[c->unmatched_count++] = position;
+	return 0;
+}
+
+/* Walk from the newest row to the oldest one that the WAL can have written. */
+static int match_rows(struct checker *c, struct rescue_anchor next,
+                      struct err *e)
+{
+	const struct row_store_list *known = &c->r->data.known;
+
+	for (size_t i = row_store_position(known,
+	                                   revision_set_at(next.revision + 1));
+	     i-- > 0;) {
+		const struct row_store_row *row = &known->rows[i];
+		struct rescue_anchor a = { .revision = row->main };
+		enum rescue_writers writers;
+
+		if (next.revision - row->main > writes_up_to(c, next.index))
+			break;
+		if (interrupt_check(e) < 0)
+			return -1;
+		if (row->tombstone || row->len == 0)
+			continue;
+		writers = rescue_align_writers(c->r, row, &a.index);
+		if (writers == RESCUE_NO_WRITER && !row->confirmed &&
+		    add_unmatched(c, i, e) < 0)
+			return -1;
+		if (writers != RESCUE_ONE_WRITER || !fits(c, a, next))
+			continue;
+		next = a;
+		if (add_anchor(&c->r->anchors, a, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+/* ---- repairs ---- */
+
+struct original {
+	struct record damaged;
+	struct protobuf_field value;
+	unsigned count;
+};
+
+static int match_put(void *arg, const struct protobuf_field *op, unsigned depth,
+                     struct err *e)
+{
+	struct original *o = arg;
+	const struct protobuf_field key = field_of(op, PUT_KEY);
+	const struct protobuf_field value = field_of(op, PUT_VALUE);
+
+	(void)depth;
+	(void)e;
+	if (op->number != OP_PUT || value.len != o->damaged.value_len ||
+	    page_key_cmp(key.data, key.len, o->damaged.key,
+	                 o->damaged.key_len) != 0 ||
+	    !rescue_looks_damaged(o->damaged.value, value.data, value.len) ||
+	    (o->count > 0 && memcmp(o->value.data, value.data, value.len) == 0))
+		return 0;
+	o->value = value;
+	o->count++;
+	return 0;
+}
+
+/* Replace the value if it is a damaged copy of exactly one in those entries. */
+static int repair(const struct checker *c, struct row_store_row *row,
+                  uint64_t first, uint64_t last, _Bool *out, struct err *e)
+{
+	const struct raft_log *log = c->r->log;
+	struct original o = { .damaged = row_store_record(row) };
+	struct row_store_row made;
+
+	for (size_t i = raft_log_position(log, first);
+	     i < log->count && log->entries[i].index <= last; i++) {
+		const struct protobuf_field body = request_body(
+			log->entries[i].request, log->entries[i].len);
+
+		if (request_each_write(&body, match_put, &o, e) < 0)
+			return -1;
+	}
+	*out = o.count == 1;
+	if (!*out)
+		return 0;
+	o.damaged.value = o.value.data;
+	if (rescue_make_row(&c->r->values, &o.damaged, &made, e) < 0)
+		return -1;
+	row->value = made.value;
+	row->len = made.len;
+	return 0;
+}
+
+static int reject(const struct checker *c, size_t position, struct err *e)
+{
+	struct rescue_data *d = &c->r->data;
+	const struct row_store_row row = d->known.rows[position];
+	const struct revision at = row_store_revision(&row);
+
+	(void)memmove(d->known.rows + position, d->known.rows + position + 1,
+	              (--d->known.count - position) * sizeof(row));
+	/* An unfinished compaction may have left an older row of the key. */
+	if (row.main <= d->floor && row.main > d->finished)
+		d->floor = 0;
+	if (row_store_append(&d->rejected, &row, e) < 0)
+		return -1;
+	return revision_set_add(&d->lost, at, (struct revision){
+		.main = at.main, .sub = at.sub + 1 }, e);
+}
+
+/* The oldest anchor may be a coincidence, unless every request up to the next
+ * one has taken a revision. */
+static _Bool is_reliable(const struct checker *c, size_t n,
+                         struct rescue_anchor next)
+{
+	const struct rescue_anchors *all = &c->r->anchors;
+	const struct rescue_anchor a = all->list[n];
+
+	return all->list[all->count - 1].index < a.index ||
+	       writes_up_to(c, next.index) - writes_up_to(c, a.index) ==
+	       next.revision - a.revision;
+}
+
+static int correct_rows(const struct checker *c, struct rescue_anchor next,
+                        struct err *e)
+{
+	struct rescue *r = c->r;
+	size_t n = 0;
+
+	for (size_t i = 0; i < c->unmatched_count; i++) {
+		struct row_store_row *row =
+			&r->data.known.rows[c->unmatched[i]];
+		_Bool repaired = 0;
+
+		while (n < r->anchors.count &&
+		       r->anchors.list[n].revision > row->main)
+			next = r->anchors.list[n++];
+		if (n == r->anchors.count || !is_reliable(c, n, next))
+			break;
+		r->report.wrong_values++;
+		if ((i < REPAIRS_MAX &&
+		     repair(c, row, r->anchors.list[n].index, next.index,
+		            &repaired, e) < 0) ||
+		    (!repaired && reject(c, c->unmatched[i], e) < 0))
+			return -1;
+	}
+	return 0;
+}
+
+int rescue_values(struct rescue *r, const struct rescue_source *base,
+                  struct err *e)
+{
+	const struct rescue_anchor end = {
+		base->state.revision, base->state.index,
+	};
+	struct checker c = { .r = r, .base = base };
+	int rc = 0;
+
+	if (raft_log_find(r->log, end.index) == NULL)
+		return 0;
+	if (open_checker(&c, e) < 0 || match_rows(&c, end, e) < 0 ||
+	    correct_rows(&c, end, e) < 0)
+		rc = -1;
+	free(c.writes);
+	free(c.unmatched);
+	return rc;
+}
