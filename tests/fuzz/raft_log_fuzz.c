@@ -3,6 +3,7 @@
  * is also applied directly as a request. */
 #include <stdlib.h>
 
+#include "db/mvcc/request.h"
 #include "db/mvcc/state_machine.h"
 #include "db/raft/raft_log.h"
 
@@ -10,9 +11,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 static void apply(struct state_machine *m, const void *request, size_t len)
 {
+	const struct protobuf_field body = request_body(request, len);
+	struct protobuf_field key;
 	const char *undecided;
 	struct err e = ERR_INIT;
+	uint64_t expected;
 
+	if (request_guard(&body, &key, &expected) && key.len > len)
+		abort();
 	if (state_machine_apply(m, request, len, &undecided, &e) < 0)
 		abort();
 }
@@ -43,6 +49,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 			abort();
 		apply(&m, log.entries[i].request, log.entries[i].len);
 	}
+	if (raft_log_compare(&log, &log) == RAFT_LOG_CONFLICTING)
+		abort();
 	apply(&m, data, size);
 	apply(&m, data, size);
 	row_store_truncate(&store, 0);

@@ -211,6 +211,34 @@ static void ignores_a_member_of_another_cluster(void **state)
 	assert_non_null(checks_output_has(NOTHING_LOST));
 }
 
+/* The longer WAL may be that of a member that has missed a restore. */
+static void asks_which_history_to_keep(void **state)
+{
+	(void)state;
+	cut_power(2, 2, 2);
+	give_wal(2, CLUSTER_ID + 1, 9);
+	scenario_expect_no_change(LATEST, EXIT_REFUSED, "add --history HOST");
+	expect_output("192.0.2.1, 192.0.2.2: revision");
+	scenario_expect_no_change(LATEST " --accept-loss", EXIT_REFUSED,
+	                          "2 different histories");
+	scenario_expect_no_change(LATEST " --history 192.0.2.9", 2,
+	                          "is not a host with usable files");
+	scenario_expect_no_change("restore cluster sample.db --history "
+	                          "192.0.2.1", 2, "only to 'latest'");
+	expect_ready(" --history 192.0.2.3", BASE_REVISION + 9);
+	scenario_expect(LATEST " --history 192.0.2.2", 0, "to revision 10;");
+	scenario_assert(checks_cluster_runs);
+}
+
+static void a_chosen_history_wins_over_newer_backups(void **state)
+{
+	(void)state;
+	give_backups("true");
+	cut_power(5, 5, 5);
+	scenario_expect_no_change(LATEST, EXIT_REFUSED, "or --history HOST");
+	expect_ready(" --history 192.0.2.1", BASE_REVISION + 5);
+}
+
 static void newer_backups_win(void **state)
 {
 	(void)state;
@@ -422,6 +450,8 @@ int main(void)
 		SCENARIO(prefers_the_wal_to_a_running_member),
 		SCENARIO(a_minority_of_wals_promises_nothing),
 		SCENARIO(ignores_a_member_of_another_cluster),
+		SCENARIO(asks_which_history_to_keep),
+		SCENARIO(a_chosen_history_wins_over_newer_backups),
 		SCENARIO(newer_backups_win),
 		SCENARIO(an_explicit_target_ignores_the_wals),
 		SCENARIO(damaged_wals_need_consent),

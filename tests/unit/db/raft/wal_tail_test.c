@@ -85,15 +85,31 @@ static void an_intact_log_has_no_damage(void **state)
 static void a_torn_last_record_is_not_damage(void **state)
 {
 	const size_t sector = (offsets[ENTRIES] + 8) / 512 * 512 + 512;
-	struct wal_tail t = read_after(15, (off_t)log_bytes.len - 20);
+	struct wal_tail t;
 
 	(void)state;
-	assert_int_equal(delivered, 4);
-	assert_false(t.has_gap || t.damaged_end);
 	(void)memset(log_bytes.data + sector, 0, log_bytes.len - sector);
 	t = read_after(15, PREALLOCATED);
 	assert_int_equal(delivered, 4);
 	assert_false(t.has_gap || t.damaged_end);
+}
+
+/* etcd preallocates a segment, so only its last write can extend the file. */
+static void a_cut_file_is_damage_unless_it_was_full(void **state)
+{
+	static const unsigned char padding[1 << 20];
+	struct wal_out w;
+
+	(void)state;
+	assert_true(read_after(15, (off_t)log_bytes.len - 20).damaged_end);
+	assert_int_equal(delivered, 4);
+	buf_clear(&log_bytes);
+	log_bytes.max = 2 * (size_t)WAL_SEGMENT;
+	wal_begin(&w, &log_bytes, 0);
+	while (!log_bytes.failed && log_bytes.len < WAL_SEGMENT + 100)
+		wal_put(&w, WAL_METADATA, padding, sizeof(padding));
+	wal_end(&w);
+	assert_false(read_after(0, (off_t)log_bytes.len - 20).damaged_end);
 }
 
 static void a_changed_last_record_is_damage(void **state)
@@ -144,6 +160,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(an_intact_log_has_no_damage),
 		TEST(a_torn_last_record_is_not_damage),
+		TEST(a_cut_file_is_damage_unless_it_was_full),
 		TEST(a_changed_last_record_is_damage),
 		TEST(an_empty_segment_is_damage),
 		TEST(reading_resumes_after_a_zeroed_block),
