@@ -45,7 +45,7 @@ static int read_destination(struct metrics *m, const struct settings *s,
 {
 	struct metrics_destination *d = &m->dests[0];
 	const struct inventory_options o = {
-		.log_slack_ms = d->changes.every_ms + m->grace_s * 1000,
+		.upload_every_ms = d->changes.every_ms,
 		.snapshot_slack_s = m->max_age_s,
 	};
 	const int64_t now_ms = clock_wall_ns() / CLOCK_MS;

@@ -78,10 +78,10 @@ static void log_changes(const struct metrics_destination *m,
 static void follow_up_drill(struct daemon *d, size_t i)
 {
 	const struct drill_receipt *last =
-		drill_receipts_last(&d->metrics.dests[i].inventory.drills, 0);
+		drill_receipts_failed(&d->metrics.dests[i].inventory.drills);
 	struct daemon_upload *u = &d->uploads[i];
 
-	if (last == NULL || last->ok || last->at == u->failed_drill_at)
+	if (last == NULL || last->at == u->failed_drill_at)
 		return;
 	u->failed_drill_at = last->at;
 	u->read_back_ms = 0;

@@ -22,7 +22,6 @@ enum {
 	YOUNG_MS = 60000,
 	RECHECK_MS = 1000,              /* after the next upload of the log */
 	RECHECKS = 2,                   /* before a new snapshot is requested */
-	LOG_SLACK_MS = 300000,
 };
 
 static int64_t lesser(int64_t a, int64_t b)
@@ -87,7 +86,7 @@ static void run(const struct task *t, union task_result *out)
 		.memory = &d->shared->reconcile[t->index],
 		.prunes = u->prunes, .may_repair = u->may_repair,
 		.reads_back = u->reads_back,
-		.inventory.log_slack_ms = LOG_SLACK_MS + 2 * upload_every_ms(t),
+		.inventory.upload_every_ms = upload_every_ms(t),
 		.inventory.snapshot_slack_s = d->metrics.max_age_s,
 	};
 

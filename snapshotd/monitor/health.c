@@ -151,7 +151,7 @@ void health_evaluate_destination(const struct metrics *m,
                                  struct health *out)
 {
 	const struct inventory *v = &d->inventory;
-	const struct drill_receipt *drill = drill_receipts_last(&v->drills, 0);
+	const struct drill_receipt *drill = drill_receipts_failed(&v->drills);
 	char t[UNITS_TEXT];
 
 	*out = (struct health){ .ok = 1 };
@@ -175,7 +175,7 @@ void health_evaluate_destination(const struct metrics *m,
 	else if (v->is_recoverable && v->problem[0] != '\0')
 		fail(out, "destination '%s' cannot restore its newest state: "
 		     "%.240s", d->name, v->problem);
-	else if (drill != NULL && !drill->ok)
+	else if (drill != NULL)
 		fail(out, "the last drill of destination '%s' failed: %s; "
 		     "repeat it once the cause is fixed", d->name,
 		     drill->reason);

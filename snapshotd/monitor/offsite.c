@@ -27,14 +27,6 @@ static const char *age_of(int64_t wall, int64_t now, char out[UNITS_TEXT])
 
 /* ---- the summary ---- */
 
-static _Bool has_failed_drill(const struct metrics_destination *d)
-{
-	const struct drill_receipt *last =
-		drill_receipts_last(&d->inventory.drills, 0);
-
-	return last != NULL && !last->ok;
-}
-
 static const char *why_none(const struct metrics *m)
 {
 	if (m->destination_count == 0)
@@ -61,7 +53,7 @@ _Bool offsite_summary(const struct metrics *m, char out[OFFSITE_TEXT])
 	for (const struct metrics_destination *d = m->dests;
 	     d < m->dests + m->destination_count; d++)
 		if (d->inventory.is_recoverable && !d->is_unknown &&
-		    !has_failed_drill(d) &&
+		    drill_receipts_failed(&d->inventory.drills) == NULL &&
 		    (best == NULL || d->lag_ms < best->lag_ms))
 			best = d;
 	if (metrics_data_loss(m) != NULL) {

@@ -64,8 +64,9 @@ struct inventory_options {
 	 * With NULL, the timeline is that of "latest". */
 	const struct catalog_entry *own;
 	struct changelog_links *links;  /* may be NULL */
-	/* How far a node's change log or snapshots may trail the others'. */
-	int64_t log_slack_ms, snapshot_slack_s;
+	int64_t upload_every_ms;        /* of each node's change log */
+	/* How far a node's snapshots may trail the others'. */
+	int64_t snapshot_slack_s;
 };
 
 /* Fails only if the store cannot be read.  `list` is its catalog. */

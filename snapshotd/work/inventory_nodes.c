@@ -6,6 +6,9 @@
 #include "snapshotd/work/inventory.h"
 #include "util/base/str.h"
 
+/* A change log may trail the others by this much more than two uploads. */
+enum { LOG_SLACK_MS = 300000 };
+
 const struct inventory_node *inventory_nodes_find(const struct inventory *v,
                                                   const char *name)
 {
@@ -87,7 +90,7 @@ static size_t mark_active(struct inventory *v,
 	     n++) {
 		if (n->until_ms != 0)
 			n->is_active = v->until_ms - n->until_ms <=
-			               o->log_slack_ms;
+			               LOG_SLACK_MS + 2 * o->upload_every_ms;
 		else
 			n->is_active = v->snapshot_at - n->snapshot_at <=
 			               o->snapshot_slack_s;

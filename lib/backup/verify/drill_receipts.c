@@ -132,6 +132,14 @@ const struct drill_receipt *drill_receipts_last(const struct drill_receipts *r,
 	return NULL;
 }
 
+const struct drill_receipt *drill_receipts_failed(
+	const struct drill_receipts *r)
+{
+	const struct drill_receipt *last = drill_receipts_last(r, 0);
+
+	return last != NULL && !last->ok ? last : NULL;
+}
+
 void drill_receipts_print(const struct drill_receipts *r, const char *key,
                           struct jsonout *o)
 {

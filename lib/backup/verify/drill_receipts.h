@@ -42,6 +42,9 @@ int drill_receipts_add(struct store *s, const struct drill_receipt *r,
  * passed.  Returns NULL if there is none. */
 const struct drill_receipt *drill_receipts_last(const struct drill_receipts *r,
                                                 _Bool passed);
+/* Return the last drill of the newest state if it failed, or NULL. */
+const struct drill_receipt *drill_receipts_failed(
+	const struct drill_receipts *r);
 void drill_receipts_print(const struct drill_receipts *r, const char *key,
                           struct jsonout *o);
 
