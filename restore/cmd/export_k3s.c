@@ -6,54 +6,29 @@
 #include <strings.h>
 
 #include "db/distro/distro.h"
-#include "db/distro/launch_read.h"
+#include "db/distro/rancher_server.h"
 #include "restore/cmd/data_dir_steps.h"
 #include "util/base/escape.h"
 #include "util/base/shell_quote.h"
 #include "util/base/str.h"
 
 struct server {
-	const char *program, *service;
+	struct rancher_server is;
 	_Bool is_rke2;
 	_Bool is_local;                 /* the settings are this host's */
-	char data_dir[PATH_MAX], config[PATH_MAX];
-	struct launch unit;
 };
 
 /* ---- this host's settings ---- */
 
-static void apply_flag(const struct launch *l, const char *name,
-                       const char *letter, char out[PATH_MAX])
-{
-	const char *value = launch_flag(l, name);
-
-	if (value == NULL)
-		value = launch_flag(l, letter);
-	if (value != NULL)
-		(void)snprintf(out, PATH_MAX, "%s", value);
-}
-
 static int read_settings(struct server *v, struct err *e)
 {
-	const char *root = distro_root(NULL);
-	struct launch file = LAUNCH_INIT;
 	struct distro_etcd d;
-	char unit[PATH_MAX];
 	int rc = distro_find(NULL, &d, e);
 
-	if (rc != 1 || strcasecmp(d.distribution, v->program) != 0)
+	if (rc != 1 || strcasecmp(d.distribution, v->is.program) != 0)
 		return rc < 0 ? -1 : 0;
-	rc = launch_read_unit(&v->unit, root, v->service, unit, e);
-	if (rc < 0 || launch_check(&v->unit, e) < 0)
-		return -1;
+	rc = rancher_server_read(&v->is, distro_root(NULL), e);
 	v->is_local = rc == 1;
-	apply_flag(&v->unit, "config", "c", v->config);
-	rc = launch_read_yaml_all(&file, root, v->config, e);
-	if (rc >= 0)
-		rc = launch_check(&file, e);
-	apply_flag(&file, "data-dir", "d", v->data_dir);
-	apply_flag(&v->unit, "data-dir", "d", v->data_dir);
-	launch_clear(&file);
 	return rc;
 }
 
@@ -105,17 +80,18 @@ static void copy_flags(const struct strvec *args, struct buf *command,
 
 static void name_variables(const struct server *v, struct buf *unknown)
 {
-	const char *prefix = v->is_rke2 ? "RKE2_" : "K3S_";
+	const char *prefix = v->is.env_prefix;
 	char name[64], shown[ESCAPE_MAX];
 
-	for (size_t i = 0; i < v->unit.env.count; i++) {
-		const char *rest = str_skip_prefix(v->unit.env.list[i], prefix);
+	for (size_t i = 0; i < v->is.unit.env.count; i++) {
+		const char *rest =
+			str_skip_prefix(v->is.unit.env.list[i], prefix);
 
 		if (rest == NULL)
 			continue;
 		str_copy_upto(name, sizeof(name), rest, strcspn(rest, "="));
-		if (!str_list_has("URL TOKEN TOKEN_FILE CLUSTER_INIT", " ",
-		                  name))
+		if (!str_list_has("URL TOKEN TOKEN_FILE CLUSTER_INIT DATA_DIR "
+		                  "CONFIG_FILE", " ", name))
 			buf_printf(unknown, " %s%s", prefix,
 			           escape_name(name, shown));
 	}
@@ -136,7 +112,7 @@ static void write_settings(const struct server *v, const struct export_steps *s,
 	                         "and flags are its own."
 	                       : "Choose one restoring server. Check the paths "
 	                         "below against its own.",
-	           escape_name(v->config, shown));
+	           escape_name(v->is.config, shown));
 	if (s->token_file != NULL)
 		buf_printf(out, "  # the contents of %s.\n",
 		           escape_name(s->token_file, shown));
@@ -156,12 +132,12 @@ static void write_settings(const struct server *v, const struct export_steps *s,
 static void write_stop(const struct server *v, struct buf *out)
 {
 	buf_printf(out, "  # 2. On every server:\n  systemctl daemon-reload\n"
-	           "  systemctl stop %s\n", v->service);
+	           "  systemctl stop %s\n", v->is.service);
 	if (!v->is_rke2)
 		return;
 	buf_puts(out, "  # etcd and the API server still run. This stops all "
 	         "pods on the server:\n  RKE2_DATA_DIR=");
-	shell_quote(out, v->data_dir);
+	shell_quote(out, v->is.data_dir);
 	buf_puts(out, " rke2-killall.sh\n");
 }
 
@@ -174,8 +150,13 @@ static void write_reset(const struct server *v, const char *file,
 	/* Elsewhere, a guessed directory would override the configured one. */
 	if (v->is_local) {
 		buf_puts(&flags, " \\\n    --data-dir ");
-		shell_quote(&flags, v->data_dir);
-		copy_flags(&v->unit.args, &flags, &unknown);
+		shell_quote(&flags, v->is.data_dir);
+		/* The first --config counts. */
+		if (v->is.is_config_from_env) {
+			buf_puts(&flags, " \\\n    --config ");
+			shell_quote(&flags, v->is.config);
+		}
+		copy_flags(&v->is.unit.args, &flags, &unknown);
 		name_variables(v, &unknown);
 	} else {
 		buf_puts(&unknown, " all flags and variables, such as "
@@ -184,14 +165,15 @@ static void write_reset(const struct server *v, const char *file,
 	buf_puts(out, "  # 3. On the restoring server:\n");
 	if (unknown.len > 0)
 		buf_printf(out, "  # First copy these from 'systemctl cat %s' "
-		           "to the configuration file:\n  #  %s\n", v->service,
-		           unknown.data);
+		           "to the configuration file:\n  #  %s\n",
+		           v->is.service, unknown.data);
 	buf_printf(out, "  %s server --cluster-reset --etcd-s3=false%s \\\n"
-	           "    --cluster-reset-restore-path=", v->program,
+	           "    --cluster-reset-restore-path=", v->is.program,
 	           flags.len > 0 ? flags.data : "");
 	shell_quote(out, file);
 	buf_printf(out, "\n  # Continue only if it reports that the membership "
-	           "has been reset.\n  systemctl start %s\n", v->service);
+	           "has been reset.\n  systemctl start %s\n",
+	           v->is.service);
 	out->failed |= flags.failed || unknown.failed;
 	buf_close(&flags);
 	buf_close(&unknown);
@@ -203,31 +185,26 @@ static void write_join(const struct server *v, struct buf *out)
 {
 	char db[PATH_MAX + sizeof("/server/db")];
 
-	(void)snprintf(db, sizeof(db), "%s/server/db", v->data_dir);
+	(void)snprintf(db, sizeof(db), "%s/server/db", v->is.data_dir);
 	buf_puts(out, "  # 4. On the other servers, one at a time. Without "
 	         "'server', this does nothing.\n"
 	         "  grep -E '^\"?server\"?: +.?https://' ");
-	shell_quote(out, v->config);
+	shell_quote(out, v->is.config);
 	buf_puts(out, " &&\n  ");
 	data_dir_steps_move_aside(db, out);
 	buf_printf(out, " &&\n  systemctl start %s\n"
 	           "  # 5. On every agent:\n  systemctl restart %s-agent\n",
-	           v->service, v->program);
+	           v->is.service, v->is.program);
 }
 
 void export_k3s_steps(const char *program, const struct export_steps *s,
                       struct buf *out)
 {
-	struct server v = {
-		.program = program, .is_rke2 = strcmp(program, "rke2") == 0,
-	};
+	struct server v = { .is_rke2 = strcmp(program, "rke2") == 0 };
 	struct err why = ERR_INIT;
 	char shown[ESCAPE_MAX];
 
-	v.service = v.is_rke2 ? "rke2-server" : "k3s";
-	(void)snprintf(v.data_dir, PATH_MAX, "/var/lib/rancher/%s", program);
-	(void)snprintf(v.config, PATH_MAX, "/etc/rancher/%s/config.yaml",
-	               program);
+	rancher_server_init(&v.is, program);
 	if (read_settings(&v, &why) < 0) {
 		v.is_local = 0;
 		err_join_hints(&why);
@@ -238,5 +215,5 @@ void export_k3s_steps(const char *program, const struct export_steps *s,
 	write_stop(&v, out);
 	write_reset(&v, s->file, out);
 	write_join(&v, out);
-	launch_clear(&v.unit);
+	launch_clear(&v.is.unit);
 }

@@ -203,6 +203,33 @@ while True:
 	finds RKE2 'certificate /srv/rke2/server/tls/etcd/client.crt'
 }
 
+@test "k3s: variables, --config and drop-ins move the data directory" {
+	local unit=/etc/systemd/system/k3s.service
+
+	is_in() { # DIRECTORY
+		rm -rf "${host:?}/srv"
+		rancher_files "/srv/$1/server"
+		run -0 discover daemon check
+		[[ $output == "found etcd (k3s) in $host/srv/$1/"* ]]
+	}
+	printf '%s\n' "EnvironmentFile=-$unit.env" \
+		'ExecStart=/bin/sh -c "/bin/k3s server"' | put $unit
+	echo K3S_DATA_DIR=/srv/variable | put $unit.env
+	is_in variable
+	echo 'data-dir: /srv/yaml' | put /etc/rancher/k3s/config.yaml.d/1.yaml
+	echo 'data-dir: /srv/yml' | put /etc/rancher/k3s/config.yaml.d/2.YML
+	echo 'data-dir: /srv/unused' | put /etc/rancher/k3s/config.yaml.d/3.yaml/a
+	is_in yml
+	echo 'data-dir: /srv/flag' | put /etc/flag.yaml
+	echo 'data-dir: /srv/named' | put /etc/named.yaml.d/1.yml
+	sed -i 's,=/bin/sh.*,=/bin/k3s server --config /etc/flag.yaml,' "$host$unit"
+	is_in flag
+	echo K3S_CONFIG_FILE=/etc/named.yaml >>"$host$unit.env"
+	is_in named
+	sed -i 's,server,& -d /srv/short,' "$host$unit"
+	is_in short
+}
+
 @test "OpenShift: the flags are in a script" {
 	local r=/etc/kubernetes/static-pod-resources c=/etc/kubernetes/static-pod-certs
 

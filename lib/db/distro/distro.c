@@ -8,7 +8,9 @@
 #include <unistd.h>
 
 #include "db/distro/launch_read.h"
+#include "db/distro/rancher_server.h"
 #include "db/etcd/etcd_endpoints.h"
+#include "db/etcd/etcd_quota.h"
 #include "util/base/env.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
@@ -257,23 +259,17 @@ static int read_rke(struct candidate *c, struct err *e)
 
 /* ---- k3s, RKE2 and k0s ---- */
 
-/* Apply the `data-dir` of a distribution's configuration file and service. */
-static int read_data_dir(const struct candidate *c, const char *config,
-                         const char *service, char out[PATH_MAX], struct err *e)
+static int read_k0s_data_dir(const struct candidate *c, char out[PATH_MAX],
+                             struct err *e)
 {
 	struct launch l = LAUNCH_INIT;
 	char unit[PATH_MAX];
 	const char *dir;
-	int rc = config == NULL ? 0
-	         : launch_read_yaml_all(&l, c->root, config, e);
+	int rc = launch_read_unit(&l, c->root, "k0scontroller", unit, e);
 
-	if (rc >= 0)
-		rc = launch_read_unit(&l, c->root, service, unit, e);
 	if (rc >= 0)
 		rc = launch_check(&l, e);
 	dir = launch_flag(&l, "data-dir");
-	if (dir == NULL && config != NULL)
-		dir = launch_flag(&l, "d");
 	if (dir != NULL)
 		(void)snprintf(out, PATH_MAX, "%s", dir);
 	launch_clear(&l);
@@ -298,18 +294,17 @@ static int refuse_sqlite(struct candidate *c, const char *directory,
 
 static int read_rancher(struct candidate *c, struct err *e)
 {
-	const char *program = c->distro->program;
-	char config[PATH_MAX], dir[PATH_MAX], server[PATH_MAX];
+	struct rancher_server s;
+	char config[PATH_MAX], server[PATH_MAX];
 	char *keys = c->etcd.encryption_config;
 	int found;
 
-	(void)snprintf(config, sizeof(config), "/etc/rancher/%s/config.yaml",
-	               program);
-	(void)snprintf(dir, sizeof(dir), "/var/lib/rancher/%s", program);
-	if (read_data_dir(c, config, strcmp(program, "k3s") == 0 ? "k3s"
-	                  : "rke2-server", dir, e) < 0)
+	rancher_server_init(&s, c->distro->program);
+	found = rancher_server_read(&s, c->root, e);
+	launch_clear(&s.unit);
+	if (found < 0)
 		return -1;
-	(void)snprintf(server, sizeof(server), "%.2000s/server", dir);
+	(void)snprintf(server, sizeof(server), "%.2000s/server", s.data_dir);
 	(void)snprintf(config, sizeof(config), "%.3000s/db/etcd/config",
 	               server);
 	set_host_path(c, c->etcd.source, config);
@@ -335,7 +330,7 @@ static int read_k0s(struct candidate *c, struct err *e)
 	};
 	char dir[PATH_MAX] = "/var/lib/k0s", member[DISTRO_TEXT];
 
-	if (read_data_dir(c, NULL, "k0scontroller", dir, e) < 0)
+	if (read_k0s_data_dir(c, dir, e) < 0)
 		return -1;
 	set_below(c, member, dir, "etcd/member");
 	if (is_missing(member))
@@ -457,6 +452,10 @@ static int describe(struct candidate *c, struct err *e)
 		set_text(d->name, launch_setting(l, "name"));
 	set_path(c, l, d->data_dir, launch_setting(l, "data-dir"));
 	set_path(c, l, d->wal_dir, launch_setting(l, "wal-dir"));
+	/* k0s may pass further flags, which are in none of its files. */
+	if (c->distro->read != read_k0s)
+		d->quota_bytes = etcd_quota_of_setting(
+			launch_setting(l, "quota-backend-bytes"));
 	set_path(c, l, d->server_cert, launch_setting(l, "cert-file"));
 	set_path(c, l, d->peer_cacert,
 	         launch_setting(l, "peer-trusted-ca-file"));

@@ -5,6 +5,8 @@
 #ifndef DISTRO_DISTRO_H
 #define DISTRO_DISTRO_H
 
+#include <stdint.h>
+
 #include "db/distro/launch.h"
 #include "util/base/err.h"
 
@@ -31,6 +33,7 @@ struct distro_etcd {
 	char server_cert[DISTRO_TEXT];
 	char api_cert[DISTRO_TEXT];     /* the API server's, for etcd */
 	char data_dir[DISTRO_TEXT], wal_dir[DISTRO_TEXT];
+	uint64_t quota_bytes;           /* 0: unknown or disabled */
 	char encryption_config[DISTRO_TEXT];    /* the API server's keys */
 	/* Why encryption_config is unknown; ERR_NONE if it is known. */
 	struct err encryption_error;

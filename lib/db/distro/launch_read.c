@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <unistd.h>
 
 #include "util/base/str.h"
@@ -56,22 +57,35 @@ static int read_yaml(const char *root, const char *path, struct yaml **out,
 	return found;
 }
 
-/* Add the host paths of the files in `directory` with this suffix, sorted. */
+static int is_yaml(const struct dirent *d)
+{
+	const char *dot = strrchr(d->d_name, '.');
+
+	return d->d_type != DT_DIR && dot != NULL &&
+	       (strcasecmp(dot, ".yaml") == 0 || strcasecmp(dot, ".yml") == 0);
+}
+
+static int is_unit_drop_in(const struct dirent *d)
+{
+	return str_has_suffix(d->d_name, ".conf");
+}
+
+/* Add the host paths of the wanted files in `directory`, sorted. */
 static int list_files(const char *root, const char *directory,
-                      const char *suffix, struct strvec *out, struct err *e)
+                      int (*is_wanted)(const struct dirent *d),
+                      struct strvec *out, struct err *e)
 {
 	struct dirent **names;
 	char local[PATH_MAX];
 	int count;
 
 	rooted_path(root, directory, local);
-	count = scandir(local, &names, NULL, alphasort);
+	count = scandir(local, &names, is_wanted, alphasort);
 	if (count < 0)
 		return errno == ENOENT || errno == ENOTDIR ? 0
 		       : err_sys(e, "cannot list '%s'", local);
 	for (int i = 0; i < count; i++) {
-		if (str_has_suffix(names[i]->d_name, suffix))
-			strvec_add(out, "%s/%s", directory, names[i]->d_name);
+		strvec_add(out, "%s/%s", directory, names[i]->d_name);
 		free(names[i]);
 	}
 	free(names);
@@ -136,7 +150,7 @@ int launch_read_yaml_all(struct launch *l, const char *root, const char *path,
 
 	(void)snprintf(directory, sizeof(directory), "%s.d", path);
 	strvec_add(&files, "%s", path);
-	rc = list_files(root, directory, ".yaml", &files, e);
+	rc = list_files(root, directory, is_yaml, &files, e);
 	for (size_t i = 0; rc >= 0 && i < files.count; i++) {
 		int found = launch_read_yaml(l, root, files.list[i], e);
 
@@ -352,7 +366,7 @@ static int add_drop_ins(struct launch *l, const char *root, const char *name,
 	for (size_t i = 0; rc == 0 && i < UNIT_DIRS; i++) {
 		(void)snprintf(directory, sizeof(directory), "%s/%s.service.d",
 		               unit_dirs[UNIT_DIRS - 1 - i], name);
-		rc = list_files(root, directory, ".conf", &files, e);
+		rc = list_files(root, directory, is_unit_drop_in, &files, e);
 	}
 	for (size_t i = 0; rc >= 0 && i < files.count; i++)
 		rc = add_unit_file(l, root, files.list[i], name, e);

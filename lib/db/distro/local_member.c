@@ -66,3 +66,23 @@ int local_member_find(const char *root, const char *endpoints,
 	launch_clear(&l);
 	return 1;
 }
+
+int local_member_quota(const char *root, struct etcd_client *c, size_t endpoint,
+                       const struct etcd_maintenance_status *is,
+                       uint64_t *out_bytes, struct err *e)
+{
+	struct err ignored = ERR_INIT;  /* `e` says that the quota is unknown */
+	struct distro_etcd local;
+	_Bool named;
+
+	if (etcd_quota_read(c, endpoint, is, out_bytes, e) == 0)
+		return 0;
+	if (e->kind == ERR_STOPPED ||
+	    local_member_find(root, etcd_client_url(c, endpoint), &local,
+	                      &named, &ignored) != 1 ||
+	    !named || local.quota_bytes == 0)
+		return -1;
+	*out_bytes = local.quota_bytes;
+	*e = (struct err)ERR_INIT;
+	return 0;
+}

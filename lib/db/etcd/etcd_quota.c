@@ -8,6 +8,13 @@
 #include "util/base/units.h"
 
 #define QUOTA_LINE "\netcd_server_quota_backend_bytes "
+#define DEFAULT_BYTES (UINT64_C(2) << 30)
+
+/* A negative value disables the quota. */
+static uint64_t to_bytes(double value)
+{
+	return value >= 1 && value < 0x1p63 ? (uint64_t)value : 0;
+}
 
 uint64_t etcd_quota_parse(const char *metrics)
 {
@@ -18,10 +25,18 @@ uint64_t etcd_quota_parse(const char *metrics)
 	if (line == NULL)
 		return 0;
 	bytes = strtod(line + strlen(QUOTA_LINE), &end);
-	/* A negative value disables the quota. */
-	if (*end != '\n' || !(bytes >= 1 && bytes < 0x1p63))
+	return *end == '\n' ? to_bytes(bytes) : 0;
+}
+
+/* A generated YAML file may have the number in exponential notation. */
+uint64_t etcd_quota_of_setting(const char *value)
+{
+	char *end;
+	const double bytes = strtod(value, &end);
+
+	if (*end != '\0')
 		return 0;
-	return (uint64_t)bytes;
+	return bytes == 0 ? DEFAULT_BYTES : to_bytes(bytes);
 }
 
 int etcd_quota_read(struct etcd_client *c, size_t endpoint,

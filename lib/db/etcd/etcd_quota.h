@@ -19,6 +19,9 @@ int etcd_quota_read(struct etcd_client *c, size_t endpoint,
                     uint64_t *out_bytes, struct err *e) MUST_USE;
 /* Find the quota in the text of /metrics.  Returns 0 if it has none. */
 uint64_t etcd_quota_parse(const char *metrics);
+/* Return the quota that this value of --quota-backend-bytes sets; "" is unset.
+ * Returns 0 if the value is invalid or disables the quota. */
+uint64_t etcd_quota_of_setting(const char *value);
 
 /* In these functions, a quota of 0 is unknown. */
 
