@@ -2,7 +2,7 @@
  * minute. */
 #include "snapshotd/daemon/daemon.h"
 
-#include "db/etcd/etcd_quota.h"
+#include "db/distro/local_member.h"
 #include "snapshotd/monitor/database_status.h"
 #include "util/base/clock.h"
 
@@ -20,7 +20,8 @@ static int64_t until_due(struct task *t)
 
 /* Return the member's quota, or 0 if it is unknown.  If the request fails, the
  * last known quota still applies. */
-static uint64_t read_quota(struct etcd_client *c, size_t endpoint,
+static uint64_t read_quota(const struct settings *s, struct etcd_client *c,
+                           size_t endpoint,
                            const struct etcd_maintenance_status *is,
                            struct task_quotas *known)
 {
@@ -35,15 +36,17 @@ static uint64_t read_quota(struct etcd_client *c, size_t endpoint,
 		known->of[i].bytes = 0;
 	}
 	known->of[i].member_id = is->member_id;
-	if (etcd_quota_read(c, endpoint, is, &known->of[i].bytes, &e) < 0 &&
+	if (local_member_quota(s->host_root, c, endpoint, is,
+	                       &known->of[i].bytes, &e) < 0 &&
 	    e.kind == ERR_MISSING)
 		known->of[i].bytes = 0;
 	return known->of[i].bytes;
 }
 
 /* Measure the fullest member among the endpoints. */
-static int measure(struct etcd_client *c, struct task_quotas *known,
-                   struct database_status *out, struct err *e)
+static int measure(const struct settings *s, struct etcd_client *c,
+                   struct task_quotas *known, struct database_status *out,
+                   struct err *e)
 {
 	for (size_t i = 0; i < etcd_client_count(c); i++) {
 		struct etcd_maintenance_status is;
@@ -51,7 +54,7 @@ static int measure(struct etcd_client *c, struct task_quotas *known,
 
 		if (etcd_maintenance_status(c, i, &is, e) < 0 || is.learner)
 			continue;
-		quota = read_quota(c, i, &is, known);
+		quota = read_quota(s, c, i, &is, known);
 		if (out->known && !etcd_quota_is_fuller(is.db_size, quota,
 		                                        out->size, out->quota))
 			continue;
@@ -67,11 +70,12 @@ static void run(const struct task *t, union task_result *result)
 {
 	struct database_status *out = &result->quota.database;
 	struct err *e = &result->quota.err;
-	struct etcd_client *c = settings_connect(t->daemon->settings, e);
+	const struct settings *s = t->daemon->settings;
+	struct etcd_client *c = settings_connect(s, e);
 
 	result->quota.known = t->daemon->quotas;
 	result->quota.ok = c != NULL &&
-	                   measure(c, &result->quota.known, out, e) == 0;
+	                   measure(s, c, &result->quota.known, out, e) == 0;
 	etcd_client_free(c);
 }
 
