@@ -185,7 +185,8 @@ static void read_quota(struct diagnosis_member *m,
 	struct etcd_client *c = etcd_discovery_connect(reach, m->url, &ignored);
 
 	if (c != NULL)
-		(void)!etcd_quota_read(c, 0, &m->is, &m->quota, &ignored);
+		(void)!local_member_quota(NULL, c, 0, &m->is, &m->quota,
+		                          &ignored);
 	etcd_client_free(c);
 }
 
