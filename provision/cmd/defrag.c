@@ -90,7 +90,7 @@ int provision_cmd_defrag(void *config, int argc, char **argv)
 	struct defrag d = {
 		.events = &session.events, .dry_run = s->dry_run,
 		.snapshot = s->skip_snapshot ? NULL : save, .arg = &session,
-		.free_space = free_space,
+		.free_space = free_space, .host_root = "off",
 	};
 	struct err e = ERR_INIT;
 	int rc;

@@ -1,6 +1,7 @@
 /* defrag.c - `lifeboat defrag` for the local etcd or the given endpoints. */
 #include "snapshotd/cmd/commands.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +9,7 @@
 
 #include "backup/catalog/consistency.h"
 #include "cluster/members/defrag.h"
+#include "db/distro/local_member.h"
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/work/repository.h"
 #include "util/cli/cli.h"
@@ -18,8 +20,24 @@ struct local_defrag {
 	struct take_options take;
 	struct reporter events;
 	struct defrag defrag;
-	struct etcd_maintenance_status own;     /* of the discovered member */
 };
+
+/* The full disk may be that of a member, and etcd can crash if a
+ * defragmentation fills it. */
+static void hint_alternatives(const struct defrag *d, struct err *e)
+{
+	_Bool is_unchecked = 0;
+
+	for (size_t i = 0; i < d->count; i++)
+		is_unchecked |= d->members[i].space_unknown;
+	if (is_unchecked && (e->sys == ENOSPC || e->sys == EDQUOT))
+		(void)err_hint(e, "check that the disk of each member has the "
+		               "space named above; then select a snapshot "
+		               "directory on another disk with --dir");
+	else
+		(void)err_hint(e, "--dir selects another snapshot directory, "
+		               "and --skip-snapshot continues without one");
+}
 
 static int save(void *arg, struct err *e)
 {
@@ -29,8 +47,7 @@ static int save(void *arg, struct err *e)
 	int rc = repository_save(l->s, &l->take, &r, e);
 
 	if (rc < 0 && e->kind != ERR_CORRUPT && e->kind != ERR_STOPPED)
-		(void)err_hint(e, "--dir selects another snapshot directory, "
-		               "and --skip-snapshot continues without one");
+		hint_alternatives(&l->defrag, e);
 	if (rc == 0) {
 		(void)snprintf(text, sizeof(text), "saved as %s/%s (%s)",
 		               l->s->dir, r.file,
@@ -45,30 +62,25 @@ static int save(void *arg, struct err *e)
 	return rc;
 }
 
-/* Only the disk of this host's own member can be measured. */
+/* Only the disk of this host's own member can be measured, whether it was
+ * discovered or named in the endpoints. */
 static int free_space(void *arg, const struct defrag_member *m,
                       uint64_t *out_bytes, struct err *e)
 {
 	const struct local_defrag *l = arg;
-	const struct disk_space_rule *rule = &l->take.space;
+	struct err ignored = ERR_INIT;  /* the caller warns */
+	struct distro_etcd local;
 	struct disk_space space;
+	_Bool named;
 
-	if (rule->data_dir == NULL || access(rule->data_dir, F_OK) < 0 ||
-	    m->is.member_id != l->own.member_id)
+	if (local_member_find(l->s->host_root, etcd_client_url(m->client, 0),
+	                      &local, &named, &ignored) != 1 ||
+	    !named || access(local.data_dir, F_OK) < 0)
 		return 0;
-	if (disk_space_read(rule, rule->data_dir, &space, e) < 0)
+	if (disk_space_read(&l->take.space, local.data_dir, &space, e) < 0)
 		return -1;
 	*out_bytes = space.free_bytes;
 	return 1;
-}
-
-static int identify_own_member(struct local_defrag *l, struct err *e)
-{
-	struct etcd_client *c = etcd_client_new(&l->take.etcd, e);
-	int rc = c == NULL ? -1 : etcd_maintenance_status(c, 0, &l->own, e);
-
-	etcd_client_free(c);
-	return rc;
 }
 
 static int run(struct local_defrag *l, const char *password, struct err *e)
@@ -86,8 +98,7 @@ static int run(struct local_defrag *l, const char *password, struct err *e)
 		return -1;
 	discovery_report(s);
 	settings_take(s, settings_node(s, node), password, &l->take);
-	if (defrag_discover(&l->defrag, &l->take.etcd, e) < 0 ||
-	    (s->discovery.found && identify_own_member(l, e) < 0))
+	if (defrag_discover(&l->defrag, &l->take.etcd, e) < 0)
 		return -1;
 	return defrag_run(&l->defrag, e);
 }
@@ -100,7 +111,7 @@ int snapshotd_cmd_defrag(void *config, int argc, char **argv)
 		.defrag = {
 			.events = &l.events, .dry_run = s->dry_run,
 			.snapshot = s->skip_snapshot ? NULL : save, .arg = &l,
-			.free_space = free_space,
+			.free_space = free_space, .host_root = s->host_root,
 		},
 	};
 	struct buf password = BUF_INIT(BUF_MAX_LINE);

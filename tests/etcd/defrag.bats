@@ -93,6 +93,36 @@ defrag() { "$lifeboat" defrag --dir "$folder" "${to[@]}" "$@"; }
 	done
 }
 
+@test "a full learner is named, and the advice makes etcd accept writes" {
+	version=$(etcd_versions | tail -n 1)
+	start "$version" 1
+	mapfile -t ports < <(etcd_ports 2)
+	cluster=$(etcd_ctl_at m1 member add m2 --learner \
+		--peer-urls "http://127.0.0.1:${ports[1]}" |
+		sed -n 's/^ETCD_INITIAL_CLUSTER="\(.*\)"/\1/p')
+	run -0 defrag --dry-run
+	[[ $output == *"learners cannot be defragmented"*"unknown size"* ]]
+	etcd_prepare m2 "$version" "$etcd_dir/m2" http "${ports[@]}" "$cluster" \
+		--initial-cluster-state existing --quota-backend-bytes 3000000 \
+		--backend-batch-limit 1 --heartbeat-interval 20 --election-timeout 200
+	etcd_launch m2 "$version" "$etcd_dir/m2" "http://127.0.0.1:${ports[0]}"
+	until_true etcd_ctl_at m2 endpoint status
+	run -0 defrag --skip-snapshot
+	[[ $output == *"learners cannot be defragmented"*"of the 2.9 MiB quota"* ]]
+
+	fill /big
+	for option in --dry-run --skip-snapshot; do
+		run -4 defrag $option
+		[[ $output =~ "the learner m2 is full".*"'etcdctl "([^\']*) ]]
+		read -ra advice <<<"${BASH_REMATCH[1]}"
+		has_alarm
+	done
+	etcd_ctl_at m1 "${advice[@]}"
+	run -0 defrag --skip-snapshot
+	etcd_put_noise m1 /new 200000
+	run ! has_alarm
+}
+
 @test "nothing is compacted without a snapshot, or with a CORRUPT alarm" {
 	start "$(etcd_versions | tail -n 1)" 1
 	etcd_ctl_at m1 put key old
@@ -202,6 +232,31 @@ streams() { # the number of snapshots that m1 has sent
 	run ! curl -fsS "$(etcd_url m1)/metrics"
 	kill -HUP "$daemon"
 	until_true serves /status 'nearly full: .* of the 3.8 MiB quota'
+}
+
+@test "without /metrics, the quota comes from the configuration of k3s" {
+	version=$(etcd_installed | grep '3\.5\.' | tail -n 1)
+	[ -n "$version" ] || skip "etcd 3.5 is not installed"
+	etcd_start m1 "$version" "$etcd_dir/c" --unsafe-no-fsync -- \
+		--quota-backend-bytes 1180000 --listen-client-http-urls http://127.0.0.1:0
+	head -c 1000000 /dev/zero | tr '\0' x |
+		"$(etcd_bin "$version")/etcdctl" --endpoints "$(etcd_url m1)" put big
+	export LIFEBOAT_HOST_ROOT=$PWD/host
+	config=host/var/lib/rancher/k3s/server/db/etcd/config to=()
+	mkdir -p ${config%/*}
+	echo "listen-client-urls: $(etcd_url m1)" >$config
+	run -0 defrag --dry-run
+	[[ $output == *"of the 2.0 GiB quota"* ]]
+
+	echo 'quota-backend-bytes: 1.18e+06' >>$config
+	run "$lifeboat" doctor --json
+	[[ $output == *nearly-full* ]]
+	snap_run daemon --listen 127.0.0.1:0 --pitr-window 0
+	until_true serves /status 'nearly full: .* of the 1.1 MiB quota'
+
+	sed -i '1s,:[0-9]*$,:1,' $config
+	run -0 defrag --dry-run --endpoints "$(etcd_url m1)"
+	[[ $output == *"quota unknown"* ]]
 }
 
 @test "the alert names the largest part, and also fires without it" {

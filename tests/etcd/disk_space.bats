@@ -99,8 +99,13 @@ reserve_is() { # TEXT [DIRECTORY]
 		[[ $output == *"not enough disk space to defragment one"* ]]
 	done
 	etcd_ctl_at one get --rev 2 none
-	run -0 "$lifeboat" defrag --dry-run --endpoints "$(etcd_url one)"
+	run -4 "$lifeboat" defrag --skip-snapshot --endpoints "$(etcd_url one)"
+	[[ $output == *"not enough disk space to defragment one"* ]]
+	unknown=(--endpoints "$(etcd_url one)" --host-root off)
+	run -0 "$lifeboat" defrag --dry-run "${unknown[@]}"
 	[[ $output == *"cannot check the free space"* ]]
+	run -4 "$lifeboat" defrag --dir "$folder" "${unknown[@]}"
+	[[ $output == *"check that the disk of each"* && $output != *--skip-snapshot* ]]
 	resize 132m
 	run -0 "$lifeboat" defrag --skip-snapshot
 	etcd_ctl_at one put after defrag

@@ -7,9 +7,10 @@
 #include <string.h>
 
 #include "backup/query/db_usage.h"
+#include "cluster/members/defrag_learner.h"
 #include "cluster/members/defrag_space.h"
+#include "db/distro/local_member.h"
 #include "db/etcd/etcd_kv.h"
-#include "db/etcd/etcd_quota.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/base/units.h"
@@ -73,7 +74,7 @@ int defrag_add(struct defrag *d, const char *name, struct etcd_client *client,
 
 	if (client == NULL)
 		return -1;
-	if (d->count == ETCD_DISCOVERY_MEMBERS) {
+	if (d->count + d->learner_count == ETCD_DISCOVERY_MEMBERS) {
 		etcd_client_free(client);
 		return err_set(e, ERR_LIMIT, "etcd has too many members");
 	}
@@ -86,7 +87,7 @@ int defrag_add(struct defrag *d, const char *name, struct etcd_client *client,
 			return refuse_unhealthy(e);
 	/* A learner refuses maintenance requests. */
 	if (m->is.learner)
-		etcd_client_free(d->members[--d->count].client);
+		d->learners[d->learner_count++] = d->members[--d->count].client;
 	return 0;
 }
 
@@ -167,6 +168,7 @@ int defrag_discover(struct defrag *d, const struct etcd_client_options *o,
 	struct etcd_cluster all = ETCD_CLUSTER_INIT;
 	int rc = s.reach.client == NULL ? -1 : search_members(&s, &all, e);
 
+	d->options = o;
 	etcd_cluster_clear(&all);
 	etcd_client_free(s.reach.client);
 	return rc;
@@ -176,6 +178,9 @@ void defrag_close(struct defrag *d)
 {
 	while (d->count > 0)
 		etcd_client_free(d->members[--d->count].client);
+	while (d->learner_count > 0)
+		etcd_client_free(d->learners[--d->learner_count]);
+	etcd_cluster_clear(&d->listed);
 }
 
 /* ---- checks ---- */
@@ -225,23 +230,19 @@ static size_t count_with_id(const struct defrag *d,
 }
 
 /* Check that the added members are exactly the voters of one cluster. */
-static int check_membership(const struct defrag *d, struct err *e)
+static int check_membership(struct defrag *d, struct err *e)
 {
-	struct etcd_cluster all = ETCD_CLUSTER_INIT;
+	struct etcd_cluster *all = &d->listed;
 	size_t voters = 0, found = 0;
 
 	if (d->count == 0)
 		return err_set(e, ERR_REFUSED, "no etcd member was found");
-	if (list_members(d->members[0].client, 0, &all, e) < 0)
+	if (list_members(d->members[0].client, 0, all, e) < 0)
 		return -1;
-	for (size_t i = 0; i < all.count; i++) {
-		voters += !all.members[i].learner;
-		found += count_with_id(d, &all, all.members[i].id) == 1;
+	for (size_t i = 0; i < all->count; i++) {
+		voters += !all->members[i].learner;
+		found += count_with_id(d, all, all->members[i].id) == 1;
 	}
-	if (voters < all.count)
-		reporter_warn(d->events, "etcd", "learners cannot be "
-		              "defragmented, and are skipped");
-	etcd_cluster_clear(&all);
 	if (found == voters && found == d->count)
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "etcd has %zu voting members, and %zu of "
@@ -259,7 +260,8 @@ static int read_quotas(struct defrag *d, struct err *e)
 		char text[ETCD_QUOTA_TEXT];
 
 		/* Any other failure is reported as "quota unknown". */
-		if (etcd_quota_read(m->client, 0, &m->is, &m->quota, e) < 0 &&
+		if (local_member_quota(d->host_root, m->client, 0, &m->is,
+		                       &m->quota, e) < 0 &&
 		    e->kind == ERR_STOPPED)
 			return -1;
 		report(d, m, "database", "is %s",
@@ -330,6 +332,8 @@ static int show_plan(struct defrag *d, int64_t revision, struct err *e)
 	       "compacted", revision);
 	for (; (m = next_member(d)) != NULL; m->done = 1)
 		report(d, m, role_of(m), "would be defragmented");
+	if (defrag_learner_check(d, e) < 0)
+		return -1;
 	if (d->members[0].is.no_space)
 		report(d, NULL, "NOSPACE alarm", "would be disarmed");
 	(void)snprintf(d->summary, sizeof(d->summary), "dry run: nothing was "
@@ -408,7 +412,7 @@ static int finish(struct defrag *d, struct err *e)
 
 	(void)etcd_quota_format(m->is.db_size, m->quota, size);
 	reporter_step(d->events, "result");
-	if (!full && disarm(d, e) < 0)
+	if (!full && (defrag_learner_check(d, e) < 0 || disarm(d, e) < 0))
 		return -1;
 	if (near && report_usage(d, &usage, e) < 0)
 		reporter_warn(d->events, "etcd", "%s", e->text);

@@ -22,6 +22,7 @@ struct defrag {
 	/* Set by the caller. */
 	const struct reporter *events;
 	_Bool dry_run;
+	const char *host_root;          /* see distro_root() */
 	/* Takes the snapshot, and fails if the members differ; NULL skips the
 	 * step.  It is called again after ERR_REMOTE or ERR_REFUSED. */
 	int (*snapshot)(void *arg, struct err *e);
@@ -33,6 +34,10 @@ struct defrag {
 	/* Private; must be zero at first. */
 	struct defrag_member members[ETCD_DISCOVERY_MEMBERS];
 	size_t count;
+	struct etcd_client *learners[ETCD_DISCOVERY_MEMBERS];
+	size_t learner_count;
+	const struct etcd_client_options *options;      /* or NULL */
+	struct etcd_cluster listed;
 	char summary[160];              /* the result of defrag_run() */
 };
 
@@ -40,13 +45,14 @@ struct defrag {
  * that `e` already describes. */
 int defrag_add(struct defrag *d, const char *name, struct etcd_client *client,
                struct err *e) MUST_USE;
-/* Add all voting members of the cluster at these endpoints. */
+/* Add all voting members of the cluster at these endpoints.  `o` is
+ * borrowed until defrag_close(). */
 int defrag_discover(struct defrag *d, const struct etcd_client_options *o,
                     struct err *e) MUST_USE;
 /* Fails with ERR_REFUSED before any change unless all voting members have been
  * added, are healthy and have disk space, and with ERR_CORRUPT if there is a
- * CORRUPT alarm.  If the current keys alone exceed the quota, the alarm stays
- * and the error is ERR_REFUSED. */
+ * CORRUPT alarm.  If the current keys alone exceed the quota, or a learner is
+ * full, the alarm stays and the error is ERR_REFUSED. */
 int defrag_run(struct defrag *d, struct err *e) MUST_USE;
 void defrag_close(struct defrag *d);
 
