@@ -37,7 +37,9 @@ static const struct cli_opt opts[] = {
 	{ .name = "initial-cluster-token", .type = CLI_TEXT,
 	  .offset = AT(initial_cluster_token), .arg = "TEXT",
 	  .help = "token that distinguishes the restored cluster from "
-	  "earlier ones; must be the same on every member; random by default" },
+	  "earlier ones; must be the same on every member; by default, it is "
+	  "derived from the snapshot and --safe-revision, or random for a "
+	  "single member" },
 	{ .name = "initial-advertise-peer-urls", .type = CLI_TEXT,
 	  .offset = AT(initial_advertise_peer_urls),
 	  .dflt = "http://localhost:2380", .arg = "URL,...",

@@ -4,10 +4,9 @@
 #include "util/base/shell_quote.h"
 
 #define TIME_NOTE \
-	"  # RESTORE_TIME is the output of one 'date +%s', the same on all " \
-	"members.\n"
+	"  # RESTORE_TIME is the output of a new 'date +%s', the same on " \
+	"all members.\n"
 #define TIME_OPTIONS \
-	" \\\n    --initial-cluster-token \"restored-$RESTORE_TIME\"" \
 	" \\\n    --safe-revision \"${RESTORE_TIME:?}\" --clear-alarms\n"
 
 /* The directory itself stays, because it may be a mount point or belong to

@@ -27,7 +27,7 @@ static void write_etcd(const char *program, const struct export_steps *s,
 	         "    --data-dir /var/lib/etcd-restored --name \"$NAME\" \\\n"
 	         "    --initial-advertise-peer-urls \"$PEER_URL\" \\\n"
 	         "    --initial-cluster \"$ALL_MEMBERS\" "
-	         "--initial-cluster-token \"$NEW_TOKEN\"\n"
+	         "--initial-cluster-token \"${NEW_TOKEN:?}\"\n"
 	         "  # Start each member with the new data directory, then the "
 	         "API servers.\n"
 	         "  # Then restart the kubelet on every node.\n");

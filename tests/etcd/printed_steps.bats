@@ -6,6 +6,7 @@
 setup() {
 	bats_require_minimum_version 1.5.0
 	source "$BATS_TEST_DIRNAME/lib.sh"
+	source "$BATS_TEST_DIRNAME/snap.bash"
 	etcd_setup
 	cd "$BATS_TEST_TMPDIR" || return 1
 	mkdir bin
@@ -64,6 +65,80 @@ follow() { # NUMBER
 	[ "$(put key fourth)" -gt "$seen" ]
 }
 
+flag_of() { # NAME FLAG
+	grep -z -x -A 1 -e "$2" "$(etcd_home "$1")/args" | tr '\0' '\n' | sed -n 2p
+}
+
+# Run a script on m1, m2 and m3, and start them.  Their data moves to NAME.old.
+restore_three() { # SCRIPT
+	local m
+
+	for m in m1 m2 m3; do
+		etcd_kill $m
+		rm -rf $m.old
+		mv "$(etcd_home $m)/data" $m.old
+	done
+	for m in m1 m2 m3; do
+		NAME=$m DATA_DIR=$(etcd_home $m)/data \
+			PEER_URL=$(flag_of $m --listen-peer-urls) \
+			ALL_MEMBERS=$(flag_of $m --initial-cluster) bash -e "$1"
+		etcd_relaunch $m
+	done
+	etcd_wait m1 m2 m3
+	etcd_ctl_at m1 put after "$1"
+	[ "$(etcd_ctl_at m3 get after --print-value-only)" = "$1" ]
+}
+
+old_member_cannot_join() {
+	etcd_kill m3
+	rm -r "$(etcd_home m3)/data"
+	mv m3.old "$(etcd_home m3)/data"
+	: >"$(etcd_home m3)/log"
+	etcd_relaunch m3
+	until_true grep -q 'cluster ID mismatch' "$(etcd_home m3)/log"
+	etcd_ctl_at m1 put later 1
+	run ! etcd_ctl_at m3 --command-timeout 300ms --dial-timeout 300ms get later
+}
+
+start_three() {
+	etcd_cluster_start "$version" "$etcd_dir/three" 3 --unsafe-no-fsync -- \
+		--heartbeat-interval 100 --election-timeout 1000
+	etcd_ctl_at m1 put key kept
+	etcd_ctl_at m1 snapshot save in.db
+}
+
+@test "the steps of rescue give one cluster, which no old member can join" {
+	start_three
+	lifeboat rescue in.db --output out.db | sed '1,/^For any other/d' >steps
+	run ! grep token steps
+	RESTORE_TIME=$(date +%s) restore_three steps
+	[ "$(etcd_ctl_at m2 get key --print-value-only)" = kept ]
+	old_member_cannot_join
+}
+
+@test "no member of a restore can join a second one from the same file" {
+	long "another cluster"
+	start_three
+	lifeboat rescue in.db --output out.db | sed '1,/^For any other/d' >steps
+	RESTORE_TIME=$(($(date +%s) - 5)) restore_three steps
+	RESTORE_TIME=$(date +%s) restore_three steps
+	old_member_cannot_join
+}
+
+@test "the steps of export give one cluster, which no old member can join" {
+	long "another cluster"
+	version=$(etcd_installed | tail -n 1)
+	start_three
+	# shellcheck disable=SC2016  # the script expands the variable
+	lifeboat snapshot export in.db out.db --safe-revision now |
+		sed '1,/^To restore/d; s,/var/lib/etcd-restored,"$DATA_DIR",' >steps
+	PATH=$(etcd_bin "$version"):$PATH
+	run ! bash steps
+	[[ $output == *NEW_TOKEN* ]]
+	NEW_TOKEN=new restore_three steps
+	old_member_cannot_join
+}
+
 @test "old data is moved out of a mount point, and never over an earlier copy" {
 	unshare -m true 2>/dev/null || skip "mount namespaces are not allowed"
 	etcd_ctl_at s snapshot save in.db
@@ -106,6 +181,14 @@ follow() { # NUMBER
 	follow 4
 	[[ ! -e $db/etcd && $(<calls) == "systemctl start k3s" ]]
 	ls $db.old.*/etcd/config
+
+	echo 'data-dir: /srv/k3s' >host/etc/k3s.yaml
+	printf '%s\n' Environment=K3S_CONFIG_FILE=/etc/k3s.yaml \
+		'ExecStart=/bin/k3s server' >host/etc/systemd/system/k3s.service
+	mv $db.old.*/etcd $db/
+	LIFEBOAT_HOST_ROOT=$PWD/host export_steps
+	follow 3
+	grep -e "--data-dir $PWD/host/srv/k3s --config $PWD/host/etc/k3s.yaml " calls
 
 	etcd_ctl_at s del k3s/apiaddresses
 	put rke2/apiaddresses '[]'

@@ -10,6 +10,7 @@
 
 #include "backup/datadir/data_dir_digest.h"
 #include "backup/datadir/data_dir_layout.h"
+#include "backup/datadir/data_dir_token.h"
 #include "backup/datadir/database_rewrite.h"
 #include "backup/datadir/etcd_compat.h"
 #include "db/mvcc/revision.h"
@@ -17,8 +18,6 @@
 #include "util/base/clock.h"
 #include "util/base/crc32c.h"
 #include "util/base/units.h"
-
-enum { TOKEN_RANDOM = 8 };
 
 struct builder {
 	const struct data_dir_options *o;
@@ -29,6 +28,9 @@ struct builder {
 	struct data_dir_layout to;
 	struct revision_bump bump;
 	struct database_rewrite db;
+	/* The members as the database stores them. */
+	struct membership_reset_member stored[INITIAL_CLUSTER_MAX];
+	struct buf json[INITIAL_CLUSTER_MAX];
 };
 
 __attribute__((format(printf, 2, 3)))
@@ -46,83 +48,92 @@ static void warn(struct builder *j, const char *fmt, ...)
 
 /* ---- the plan ---- */
 
+/* A random token is replaced later if derives_token() is true. */
 static int choose_token(struct builder *j, struct err *e)
 {
-	unsigned char random[TOKEN_RANDOM];
-	char hex[2 * TOKEN_RANDOM + 1];
-	char *out = j->r->token;
+	if (j->o->token == NULL)
+		return data_dir_token_random(j->r->token, e);
+	if (strlen(j->o->token) > DATA_DIR_TOKEN_MAX)
+		return err_set(e, ERR_USAGE, "the cluster token is longer than "
+		               "%d bytes", DATA_DIR_TOKEN_MAX);
+	(void)strcpy(j->r->token, j->o->token);
+	return 0;
+}
 
-	if (j->o->token != NULL) {
-		if (strlen(j->o->token) > DATA_DIR_TOKEN_MAX)
-			return err_set(e, ERR_USAGE, "the cluster token is "
-			               "longer than %d bytes",
-			               DATA_DIR_TOKEN_MAX);
-		(void)strcpy(out, j->o->token);
-		return 0;
-	}
-	if (digest_random(random, sizeof(random), e) < 0)
+static _Bool derives_token(const struct builder *j)
+{
+	return j->o->token == NULL && j->members.n > 1;
+}
+
+/* Compute the member IDs for the current token. */
+static int read_members(struct builder *j, struct err *e)
+{
+	const struct data_dir_options *o = j->o;
+
+	initial_cluster_close(&j->members);
+	if (initial_cluster_parse(&j->members, o->initial_cluster, j->r->token,
+	                          e) < 0 ||
+	    initial_cluster_self(&j->members, o->name, o->peer_urls, &j->self,
+	                         e) < 0)
 		return -1;
-	digest_hex(random, sizeof(random), hex);
-	(void)snprintf(out, DATA_DIR_TOKEN_MAX + 1, "lifeboat-%s", hex);
+	j->r->member_id = j->self->id;
+	j->r->members = j->members.n;
 	return 0;
 }
 
 static int plan(struct builder *j, struct err *e)
 {
 	const struct data_dir_options *o = j->o;
-	struct data_dir_report *r = j->r;
 
 	if (o->safe_revision == NULL &&
 	    (o->bump_revision > 0) != o->mark_compacted)
 		return err_set(e, ERR_USAGE, "--bump-revision and "
 		               "--mark-compacted must be used together");
-	if (choose_token(j, e) < 0 ||
-	    initial_cluster_parse(&j->members, o->initial_cluster, r->token,
-	                          e) < 0 ||
-	    initial_cluster_self(&j->members, o->name, o->peer_urls, &j->self,
-	                         e) < 0 ||
-	    revision_bump_parse(&j->bump, o->bump_revision, o->safe_revision,
-	                        j->members.n, e) < 0)
+	if (choose_token(j, e) < 0 || read_members(j, e) < 0)
 		return -1;
-	r->member_id = j->self->id;
-	r->members = j->members.n;
-	if (o->token == NULL && j->members.n > 1)
-		warn(j, "the cluster token is random: pass "
-		     "--initial-cluster-token %s when you restore each of the "
-		     "other members", r->token);
-	return 0;
+	return revision_bump_parse(&j->bump, o->bump_revision, o->safe_revision,
+	                           j->members.n, e);
 }
 
 /* ---- the database ---- */
 
+static int store_members(void *arg, struct tree *t, struct err *e)
+{
+	struct builder *j = arg;
+
+	if (derives_token(j) &&
+	    (data_dir_token_derive(t, &j->bump, j->r->token, e) < 0 ||
+	     read_members(j, e) < 0))
+		return -1;
+	for (size_t i = 0; i < j->members.n; i++) {
+		j->json[i] = (struct buf)BUF_INIT(INITIAL_CLUSTER_JSON_MAX);
+		initial_cluster_json(&j->members.list[i], &j->json[i]);
+		if (buf_check(&j->json[i], e) < 0)
+			return -1;
+		j->stored[i].id = j->members.list[i].id;
+		j->stored[i].json = j->json[i].data;
+	}
+	return 0;
+}
+
 static int write_database(struct builder *j, struct err *e)
 {
-	struct membership_reset_member list[INITIAL_CLUSTER_MAX];
-	struct buf json[INITIAL_CLUSTER_MAX];
 	const struct membership_reset_options opts = {
-		.members = list, .n_members = j->members.n,
+		.members = j->stored, .n_members = j->members.n,
 		.index = bootstrap_index(&j->members), .term = BOOTSTRAP_TERM,
 		.clear_alarms = j->o->clear_alarms,
 	};
-	int rc = 0;
+	int rc;
 
-	for (size_t i = 0; i < j->members.n; i++) {
-		json[i] = (struct buf)BUF_INIT(INITIAL_CLUSTER_JSON_MAX);
-		initial_cluster_json(&j->members.list[i], &json[i]);
-		if (rc == 0)
-			rc = buf_check(&json[i], e);
-		list[i].id = j->members.list[i].id;
-		list[i].json = json[i].data;
-	}
 	j->db = (struct database_rewrite){
 		.in = &j->in, .fd = j->to.db, .name = "db", .bump = j->bump,
 		.compact = j->o->compact, .reset = MEMBERSHIP_RESET_INIT,
+		.prepare = store_members, .arg = j,
 	};
-	if (rc == 0)
-		rc = database_rewrite_run(&j->db, &opts, e);
+	rc = database_rewrite_run(&j->db, &opts, e);
 	j->r->size_bytes = j->db.size_bytes;
-	for (size_t i = 0; i < j->members.n; i++)
-		buf_close(&json[i]);
+	for (size_t i = 0; i < opts.n_members; i++)
+		buf_close(&j->json[i]);
 	return rc;
 }
 
@@ -238,6 +249,17 @@ static void warn_of_members(struct builder *j)
 		     new);
 }
 
+/* Nothing on this host shows reliably whether the command has run before. */
+static void warn_of_token(struct builder *j)
+{
+	if (derives_token(j) && !revision_bump_is_recent(&j->bump))
+		warn(j, "each restore of this snapshot with these options gets "
+		     "the same cluster ID, so a member of an earlier one could "
+		     "join and undo this restore; to prevent that, restore all "
+		     "members with --safe-revision %" PRIu64 " or with a new "
+		     "--initial-cluster-token", revision_bump_now().time_s);
+}
+
 /* ---- the whole restore ---- */
 
 static int run_check(struct builder *j, struct err *e)
@@ -283,6 +305,7 @@ static int build(struct builder *j, struct err *e)
 		return -1;
 	warn_of_quota(j);
 	warn_of_members(j);
+	warn_of_token(j);
 	if (fsync(j->to.db) < 0)
 		return err_sys(e, "cannot sync the database");
 	/* A network share may keep the check's temporary files visible while

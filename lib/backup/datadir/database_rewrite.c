@@ -58,6 +58,8 @@ static int patch(struct database_rewrite *w,
 	int rc = tree_open(&t, fd, e);
 
 	w->size_bytes = t.meta.pages * t.meta.page_size;
+	if (rc == 0 && w->prepare != NULL)
+		rc = w->prepare(w->arg, &t, e);
 	if (rc == 0)
 		rc = plan(w, &t, o, e);
 	if (rc == 0 && !unchanged)

@@ -16,6 +16,10 @@ struct database_rewrite {
 	const char *name;               /* of that file, for messages */
 	_Bool compact;                  /* defragment the database */
 	struct revision_bump bump;
+	/* Optional.  It is called once with the input, before the options are
+	 * read, and may fill in their members. */
+	int (*prepare)(void *arg, struct tree *t, struct err *e);
+	void *arg;
 	/* The results. */
 	struct membership_reset reset;
 	uint64_t old_revision, size_bytes;

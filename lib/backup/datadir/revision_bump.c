@@ -69,6 +69,11 @@ _Bool revision_bump_is_set(const struct revision_bump *b)
 	return b->fixed > 0 || b->time_s > 0 || b->is_now;
 }
 
+_Bool revision_bump_is_recent(const struct revision_bump *b)
+{
+	return b->time_s > 0 && b->time_s + BEHIND_S >= now_s();
+}
+
 uint64_t revision_bump_amount(const struct revision_bump *b, uint64_t revision)
 {
 	const uint64_t safe = revision_at(b->time_s);

@@ -29,6 +29,8 @@ struct revision_bump revision_bump_now(void);
 int revision_bump_parse(struct revision_bump *out, uint64_t fixed,
                         const char *safe, size_t runs, struct err *e) MUST_USE;
 _Bool revision_bump_is_set(const struct revision_bump *b);
+/* Return whether the bump has a time, and that is within the last hour. */
+_Bool revision_bump_is_recent(const struct revision_bump *b);
 /* Return the amount to add to a database at `revision`.  Unless `is_now` is
  * set, it depends neither on the clock nor on `recorded`, so it is the same for
  * all members. */

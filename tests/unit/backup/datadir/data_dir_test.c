@@ -6,8 +6,11 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/file.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <cmocka.h>
@@ -463,8 +466,50 @@ static void warns_of_a_cluster_that_would_not_work(void **state)
 	make("tri-3.5.30-restored.db", ERR_NONE, "split brain");
 	options.initial_cluster = THREE;
 	options.token = NULL;
-	make("tri-3.5.30-restored.db", ERR_NONE, "the cluster token is random");
+	make("tri-3.5.30-restored.db", ERR_NONE, "gets the same cluster ID");
 	assert_null(strstr(messages, "split brain"));
+}
+
+static uint64_t cluster_id_of(const char *file)
+{
+	make(file, ERR_NONE, "");
+	return made.cluster_id;
+}
+
+static void members_without_a_token_form_one_new_cluster(void **state)
+{
+	char now[32], earlier[32];
+	uint64_t id, member;
+
+	(void)state;
+	(void)snprintf(now, sizeof(now), "%lld", (long long)time(NULL));
+	(void)snprintf(earlier, sizeof(earlier), "%lld", atoll(now) - 1);
+	options.token = NULL;
+	id = cluster_id_of("good.db");
+	assert_int_not_equal(cluster_id_of("good.db"), id);
+
+	options.initial_cluster = THREE;
+	options.safe_revision = earlier;
+	id = cluster_id_of("good.db");
+	member = made.member_id;
+	assert_null(strstr(messages, "cluster ID"));
+	options.safe_revision = now;
+	assert_int_not_equal(cluster_id_of("good.db"), id);
+	assert_int_not_equal(made.member_id, member);
+
+	options.safe_revision = earlier;
+	options.name = "b";
+	options.peer_urls = "http://b:2380";
+	options.compact = 1;
+	assert_int_equal(cluster_id_of("good.tar.zst"), id);
+	assert_int_not_equal(cluster_id_of("al.db"), id);
+
+	/* The restored cluster has the same keys, but other members. */
+	options.safe_revision = NULL;
+	options.skip_hash_check = 1;
+	id = cluster_id_of("good.db");
+	assert_int_equal(rename("data/member/snap/db", "restored.db"), 0);
+	assert_int_not_equal(cluster_id_of("restored.db"), id);
 }
 
 /* ---- exports ---- */
@@ -686,6 +731,7 @@ int main(void)
 		TEST(a_bump_leaves_no_history_to_compact),
 		TEST(refuses_a_server_that_cannot_read_the_data),
 		TEST(warns_of_a_cluster_that_would_not_work),
+		TEST(members_without_a_token_form_one_new_cluster),
 		TEST(an_export_clears_alarms_only_on_request),
 		TEST(an_export_is_checked_before_it_is_published),
 		TEST(an_export_replaces_no_file),
