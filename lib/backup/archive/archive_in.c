@@ -161,6 +161,9 @@ static int refuse_duplicate(const struct tar_entry *p, struct err *e)
 	(void)err_set(e, ERR_REFUSED, "the archive has more than one %s; the "
 	              "second is '%.200s'", p->role == TAR_ENTRY_DATABASE
 	              ? "database" : tar_entry_name(p->role), p->name);
+	if (strstr(p->name, "member/snap/") != NULL)
+		return err_hint(e, "'lifeboat rescue' combines the data "
+		                "directories in an archive");
 	return err_hint(e, "unpack it, and name the snapshot that you want");
 }
 
@@ -176,6 +179,9 @@ static int check_entry(struct archive_in *a, struct err *e)
 	a->has_own_layout |= p->role == TAR_ENTRY_DATABASE &&
 	                     (a->form != FILE_TYPE_RKE_ZIP ||
 	                      p->name[0] == '/');
+	/* etcd's own files are sparse. */
+	if (p->role == TAR_ENTRY_DATABASE || p->role == TAR_ENTRY_OTHER)
+		tarball_in_allow_holes(a->t, ARCHIVE_PART_DATABASE_MAX);
 	if (!is_name_decisive(a) && detect_role(a, e) < 0)
 		return -1;
 	if (p->role != TAR_ENTRY_OTHER && (a->seen & 1U << p->role) != 0)

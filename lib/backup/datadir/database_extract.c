@@ -10,6 +10,7 @@
 
 #include "backup/archive/manifest_parse.h"
 #include "backup/archive/snapshot_file.h"
+#include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/progress.h"
 #include "util/files/file.h"
@@ -54,6 +55,23 @@ _Bool database_extract_is_plain(const struct database_extract *in)
 	return in->form == FILE_TYPE_DB || in->form == FILE_TYPE_DB_BARE;
 }
 
+/* The database can be read without a valid manifest, and `verify` reports an
+ * invalid one. */
+static int read_manifest(struct database_extract *in, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct manifest m = MANIFEST_INIT;
+	struct err ignored = ERR_INIT;
+	const int rc = archive_in_slurp(in->archive, &text, e);
+
+	if (rc == 0 && text.len > 0 &&
+	    manifest_parse(&m, text.data, text.len, &ignored) == 0)
+		in->is_lossy_rescue = m.rescue_lost_data;
+	manifest_clear(&m);
+	buf_close(&text);
+	return rc;
+}
+
 static int next_entry(struct database_extract *in, const struct tar_entry **p,
                       struct err *e)
 {
@@ -62,6 +80,8 @@ static int next_entry(struct database_extract *in, const struct tar_entry **p,
 	if (archive_in_next(in->archive, p, e) < 0)
 		return -1;
 	role = *p != NULL ? (*p)->role : TAR_ENTRY_OTHER;
+	if (role == TAR_ENTRY_MANIFEST)
+		return read_manifest(in, e);
 	if (role != TAR_ENTRY_CONFIG && role != TAR_ENTRY_STATE &&
 	    role != TAR_ENTRY_NODE_FILES)
 		return 0;
@@ -404,17 +424,31 @@ static int check_digest(struct database_extract *in, struct err *e)
 	               want, got);
 }
 
+/* The search for a WAL reads the archive again, so a stream is reopened. */
+static int check_member_db(struct database_extract *in, struct err *e)
+{
+	int fd = in->fd, rc;
+
+	if (fd < 0 && snapshot_file_open(&in->file, in->identity, &fd, e) < 0)
+		return -1;
+	rc = member_db_check(&in->member, fd, in->form, &in->image, e);
+	if (fd != in->fd)
+		(void)close(fd);
+	return rc;
+}
+
 static int check_losses(struct database_extract *in, struct err *e)
 {
 	if (in->has_digest)
 		return 0;
-	if (member_db_check(&in->member, in->fd, in->form, &in->image, e) < 0)
+	if (check_member_db(in, e) < 0)
 		return -1;
 	if (in->reports_losses || in->file.accepts_loss ||
 	    check_errors_check(&in->member.losses, e) == 0)
 		return 0;
-	return err_hint(e, "'lifeboat rescue DATA-DIR' may recover that data; "
-	                "to use this file as it is, pass --accept-loss");
+	return err_hint(e, "'lifeboat rescue %s' may recover that data; to use "
+	                "this file as it is, pass --accept-loss",
+	                in->member.is_packed_dir ? "ARCHIVE" : "DATA-DIR");
 }
 
 static int check_structure(const struct database_extract *in, struct err *e)
@@ -454,6 +488,12 @@ _Bool database_extract_reject(const struct database_extract *in,
 void database_extract_warnings(const struct database_extract *in,
                                struct buf *lines)
 {
+	char shown[ESCAPE_MAX];
+
+	if (in->is_lossy_rescue)
+		buf_printf(lines, "'%s' is the result of a rescue that lost "
+		           "data, so keys may be missing or stale\n",
+		           escape_name(in->path, shown));
 	if (in->member.warning[0] != '\0')
 		buf_printf(lines, "%s\n", in->member.warning);
 	if (!in->reports_losses)

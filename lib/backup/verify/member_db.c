@@ -10,10 +10,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "backup/archive/packed_dirs.h"
 #include "db/mvcc/request.h"
 #include "db/raft/raft_files.h"
 #include "db/raft/wal_tail.h"
 #include "util/base/array.h"
+#include "util/files/file.h"
 #include "util/files/lock.h"
 
 #define SNAP_DIR "/snap"
@@ -163,8 +165,9 @@ static void report_wal(struct member_db *db, const struct wal_tail *t,
 		            "cannot show whether later writes are missing");
 }
 
-static int compare_with_wal(struct member_db *db, int fd, uint64_t applied,
-                            struct err *e)
+/* `wal_dir` is NULL if the WAL is in the data directory. */
+static int compare_with_wal(struct member_db *db, int fd, const char *wal_dir,
+                            uint64_t applied, struct err *e)
 {
 	struct unapplied u = {
 		.fd = fd, .tree = TREE_INIT, .keys = KEYSPACE_INIT};
@@ -187,7 +190,7 @@ static int compare_with_wal(struct member_db *db, int fd, uint64_t applied,
 	rc = newest_raft_snapshot(dir, &snapshot_index, e);
 	(void)snprintf(dir, sizeof(dir), "%.*s/wal", len, path);
 	if (rc == 0)
-		rc = wal_tail_read(&t, dir, e);
+		rc = wal_tail_read(&t, wal_dir != NULL ? wal_dir : dir, e);
 	if (rc == 0)
 		report_wal(db, &t, &u, snapshot_index);
 	free(u.writes);
@@ -196,7 +199,59 @@ static int compare_with_wal(struct member_db *db, int fd, uint64_t applied,
 	return rc;
 }
 
+static int compare_unpacked(struct member_db *db, const struct packed_dir *d,
+                            uint64_t applied, struct err *e)
+{
+	char path[PATH_MAX];
+	int fd, rc;
+
+	db->is_packed_dir = 1;
+	(void)snprintf(path, sizeof(path), "%s" SNAP_DIR "/db", d->path);
+	if (file_open(path, &fd, e) < 0)
+		return -1;
+	rc = compare_with_wal(db, fd, d->wal_dir, applied, e);
+	(void)close(fd);
+	return rc;
+}
+
 /* ---- the result ---- */
+
+/* Record the failure `e` as a possible loss. */
+static int note_failure(struct member_db *db, const struct err *e)
+{
+	if (e->kind == ERR_STOPPED)
+		return -1;
+	check_errors_add(&db->losses, "the database cannot be compared with "
+	                 "its WAL, and may lack writes: %.*s",
+	                 (int)strcspn(e->text, "\n"), e->text);
+	return 0;
+}
+
+/* The archive has only one database, or it would not have been read.  A lack of
+ * temporary space says nothing about the data. */
+static int check_packed(struct member_db *db, int fd, uint64_t applied,
+                        struct err *e)
+{
+	struct packed_dirs p = PACKED_DIRS_INIT;
+	int rc = packed_dirs_open(&p, fd, NULL, e);
+	const _Bool is_local_failure = rc < 0 && e->kind == ERR_SYS;
+
+	for (size_t i = 0; rc == 0 && i < p.count; i++)
+		if (p.list[i].has_database)
+			rc = compare_unpacked(db, &p.list[i], applied, e);
+	packed_dirs_close(&p);
+	return rc == 0 || is_local_failure ? rc : note_failure(db, e);
+}
+
+static int check_wal(struct member_db *db, int fd, enum file_type form,
+                     uint64_t applied, struct err *e)
+{
+	if (form != FILE_TYPE_DB_BARE)
+		return check_packed(db, fd, applied, e);
+	if (compare_with_wal(db, fd, NULL, applied, e) < 0)
+		return note_failure(db, e);
+	return 0;
+}
 
 /* A lost disk write can leave an older version of a page, which is valid but
  * lacks the rows that were appended to it. */
@@ -219,14 +274,8 @@ int member_db_check(struct member_db *db, int fd, enum file_type form,
 		add_warning(db, "one of the two meta pages is invalid; like "
 		            "etcd, Lifeboat uses the other, which may be one "
 		            "transaction older");
-	if (form == FILE_TYPE_DB_BARE &&
-	    compare_with_wal(db, fd, im->sum.consistent_index, e) < 0) {
-		if (e->kind == ERR_STOPPED)
-			return -1;
-		check_errors_add(&db->losses, "the database cannot be compared "
-		                 "with its WAL, and may lack writes: %.*s",
-		                 (int)strcspn(e->text, "\n"), e->text);
-	}
+	if (check_wal(db, fd, form, im->sum.consistent_index, e) < 0)
+		return -1;
 	report_gap(db, &im->sum);
 	check_errors_merge(&db->losses, &im->zeroed);
 	if (db->losses.count > 0)

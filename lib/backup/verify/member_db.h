@@ -3,7 +3,8 @@
  * Unlike a snapshot, member/snap/db has no checksum and need not be complete.
  * It is checked for zeroed pages inside values and for missing revisions, and
  * compared with the WAL and the Raft snapshots, provided that it is still in a
- * directory named "snap".  Nothing is written, repaired or replayed. */
+ * directory named "snap", which may be in an archive.  Nothing is repaired or
+ * replayed. */
 #ifndef VERIFY_MEMBER_DB_H
 #define VERIFY_MEMBER_DB_H
 
@@ -18,6 +19,8 @@ struct member_db {
 	/* A phrase for messages that says whether the database was compared
 	 * with its WAL, and with what result. */
 	const char *wal_note;
+	_Bool is_packed_dir;            /* the file is an archive of a data
+	                                 * directory */
 };
 #define MEMBER_DB_INIT { .losses = CHECK_ERRORS_INIT, .wal_note = "" }
 

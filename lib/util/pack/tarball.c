@@ -34,6 +34,11 @@ struct tarball_in {
 	char what[TAR_ENTRY_NAME_MAX + 1];  /* the open member, for messages */
 	uint64_t member_size, member_left;
 	int64_t member_at;
+	/* Of a sparse member: the zeros to return before the block `held`. */
+	uint64_t hole_left;
+	const void *held;
+	size_t held_len;
+	uint64_t holes_max, holes;      /* 0: this member must have none */
 	char *data;
 };
 
@@ -395,6 +400,7 @@ static int read_entry(struct tarball_in *t, struct archive_entry *en,
 	(void)memcpy(t->what, out->name, sizeof(t->what));
 	t->member_size = t->member_left = out->size;
 	t->member_at = 0;
+	t->hole_left = t->holes_max = t->held_len = 0;
 	return 0;
 }
 
@@ -448,29 +454,62 @@ static int damaged(struct tarball_in *t, struct err *e)
 	return failed(t->a, &t->err, ERR_CORRUPT, what, e);
 }
 
-int tarball_in_read(struct tarball_in *t, const void **out_data,
-                    size_t *out_len, struct err *e)
+void tarball_in_allow_holes(struct tarball_in *t, uint64_t max_bytes)
 {
-	la_int64_t at = 0;
-	size_t len = 0;
-	int rc;
+	t->holes_max = max_bytes;
+}
 
-	do
-		rc = archive_read_data_block(t->a, out_data, &len, &at);
-	while (rc == ARCHIVE_OK && len == 0 && at == t->member_at);
-	if (rc != ARCHIVE_OK && rc != ARCHIVE_EOF)
-		return damaged(t, e);
-	if (rc == ARCHIVE_EOF && t->member_left > 0 &&
-	    t->member_size != TARBALL_SIZE_UNKNOWN)
-		return err_set(e, ERR_CORRUPT, "archive entry '%.200s' is "
-		               "missing %" PRIu64 " bytes",
-		               t->what, t->member_left);
-	if (rc == ARCHIVE_EOF)
-		len = 0;
-	else if (at != t->member_at)
+static int note_hole(struct tarball_in *t, la_int64_t end, struct err *e)
+{
+	if (t->holes_max == 0 || end < t->member_at ||
+	    (uint64_t)(end - t->member_at) > t->holes_max - t->holes)
 		return err_set(e, ERR_REFUSED,
 		               "archive entry '%.200s' is a sparse file\nhint: "
 		               "create the archive without --sparse", t->what);
+	t->hole_left = (uint64_t)(end - t->member_at);
+	t->holes += t->hole_left;
+	return 0;
+}
+
+/* Read the next block into `held`, and note the hole before it. */
+static int read_block(struct tarball_in *t, struct err *e)
+{
+	la_int64_t at = 0;
+	int rc;
+
+	do
+		rc = archive_read_data_block(t->a, &t->held, &t->held_len, &at);
+	while (rc == ARCHIVE_OK && t->held_len == 0 && at == t->member_at);
+	if (rc != ARCHIVE_OK && rc != ARCHIVE_EOF)
+		return damaged(t, e);
+	if (rc == ARCHIVE_OK)
+		return at == t->member_at ? 0 : note_hole(t, at, e);
+	t->held_len = 0;
+	if (t->member_left == 0 || t->member_size == TARBALL_SIZE_UNKNOWN)
+		return 0;
+	if (!t->zip && t->holes_max > 0 && (uint64_t)at == t->member_size)
+		return note_hole(t, at, e);
+	return err_set(e, ERR_CORRUPT, "archive entry '%.200s' is missing %"
+	               PRIu64 " bytes", t->what, t->member_left);
+}
+
+int tarball_in_read(struct tarball_in *t, const void **out_data,
+                    size_t *out_len, struct err *e)
+{
+	static const char zeros[IN_FIRST];
+	size_t len;
+
+	if (t->hole_left == 0 && t->held_len == 0 && read_block(t, e) < 0)
+		return -1;
+	if (t->hole_left > 0) {
+		len = t->hole_left < IN_FIRST ? (size_t)t->hole_left : IN_FIRST;
+		t->hole_left -= len;
+		*out_data = zeros;
+	} else {
+		len = t->held_len;
+		t->held_len = 0;
+		*out_data = t->held;
+	}
 	if (len > t->member_left)
 		return err_set(e, ERR_CORRUPT, "archive entry '%.200s' is "
 		               "longer than its declared size", t->what);

@@ -70,6 +70,9 @@ int tarball_in_next(struct tarball_in *t, struct tar_entry *out, _Bool *found,
 int tarball_in_next_any(struct tarball_in *t, struct tar_entry *out,
                         const char **out_target, _Bool *found,
                         struct err *e) MUST_USE;
+/* Read the holes of the current member as zeros instead of refusing it, until
+ * those of all members add up to `max_bytes`, which must not change. */
+void tarball_in_allow_holes(struct tarball_in *t, uint64_t max_bytes);
 /* Return the next bytes of the current member, valid until the next call, or a
  * length of 0 at its end. */
 int tarball_in_read(struct tarball_in *t, const void **out_data,
