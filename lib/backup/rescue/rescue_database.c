@@ -76,6 +76,10 @@ static int open_snapshot(struct rescue *r, struct rescue_source *s,
 	rc = database_load_file(&d, f, ignore_notice, e);
 	if (rc == 0)
 		rc = database_check(&d, e);
+	if (rc == 0 && d.in.member.is_packed_dir)
+		rc = err_set(e, ERR_REFUSED, "'%.200s' contains a data "
+		             "directory; download it, and give the path of the "
+		             "file", s->name);
 	if (rc == 0 && d.in.has_digest) {
 		s->kind = RESCUE_SNAPSHOT;
 		rc = read_manifest(r, s, d.in.fd, e);

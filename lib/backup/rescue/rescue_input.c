@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "backup/archive/packed_dirs.h"
 #include "backup/archive/snapshot_file.h"
 #include "backup/changelog/changelog_format.h"
 #include "backup/rescue/rescue_run.h"
@@ -317,6 +318,22 @@ static int read_directory(struct rescue *r, const char *dir,
 	                "snapshots and change logs as files");
 }
 
+/* The file may be an archive of data directories. */
+static int read_file(struct rescue *r, const char *path, int fd, struct err *e)
+{
+	struct packed_dirs p = PACKED_DIRS_INIT;
+	int rc = packed_dirs_open(&p, fd, r->options->identity, e);
+
+	if (rc < 0)
+		(void)err_wrap(e, "'%s'", path);
+	for (size_t i = 0; rc == 0 && i < p.count; i++)
+		rc = read_directory(r, p.list[i].path, p.list[i].wal_dir, e);
+	if (rc == 0 && !p.is_complete)
+		rc = rescue_database(r, path, e);
+	packed_dirs_close(&p);
+	return rc;
+}
+
 static int read_path(struct rescue *r, const char *path, struct err *e)
 {
 	struct stat st;
@@ -336,7 +353,7 @@ static int read_path(struct rescue *r, const char *path, struct err *e)
 	else if (str_has_suffix(path, CHANGELOG_FORMAT_SUFFIX))
 		rc = rescue_changes(r, path, fd, e);
 	else
-		rc = rescue_database(r, path, e);
+		rc = read_file(r, path, fd, e);
 	(void)close(fd);
 	return rc;
 }
