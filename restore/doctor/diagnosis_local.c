@@ -134,7 +134,8 @@ static int add_directory(struct diagnosis *d, const struct settings *s,
 		       : err_sys(e, "cannot stat '%.300s'", dir);
 	if (!S_ISDIR(st.st_mode)) {
 		(void)err_set(e, ERR_USAGE, "'%.300s' is not a directory", dir);
-		return err_hint(e, "use --cluster for a cluster.yml, and "
+		return err_hint(e, "unpack an archive of a data directory "
+		                "first; use --cluster for a cluster.yml, and "
 		                "'lifeboat snapshot verify' for a snapshot");
 	}
 	if (raft_files_has_wal(dir))
