@@ -470,12 +470,6 @@ static void warns_of_a_cluster_that_would_not_work(void **state)
 	assert_null(strstr(messages, "split brain"));
 }
 
-static uint64_t cluster_id_of(const char *file)
-{
-	make(file, ERR_NONE, "");
-	return made.cluster_id;
-}
-
 static void members_without_a_token_form_one_new_cluster(void **state)
 {
 	char now[32], earlier[32];
