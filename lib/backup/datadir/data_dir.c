@@ -256,8 +256,8 @@ static void warn_of_token(struct builder *j)
 		warn(j, "each restore of this snapshot with these options gets "
 		     "the same cluster ID, so a member of an earlier one could "
 		     "join and undo this restore; to prevent that, restore all "
-		     "members with --safe-revision %" PRIu64 " or with a new "
-		     "--initial-cluster-token", revision_bump_now().time_s);
+		     "members with the same new --safe-revision time or "
+		     "--initial-cluster-token");
 }
 
 /* ---- the whole restore ---- */
