@@ -8,7 +8,6 @@
 #include "backup/datadir/etcd_compat.h"
 #include "backup/rescue/rescue_run.h"
 #include "util/base/array.h"
-#include "util/base/escape.h"
 
 #define AUTH_BUCKETS (1u << RESCUE_USERS | 1u << RESCUE_ROLES)
 
@@ -36,7 +35,7 @@ int rescue_add_source(struct rescue *r, enum rescue_source_kind kind,
 	s->kind = kind;
 	s->input = r->input_count - 1;
 	s->weight = RESCUE_UNCHECKED;
-	s->name = strdup(escape_name(path, name));
+	s->name = strdup(rescue_input_name(r, path, name));
 	return s->name == NULL ? err_nomem(e) : 0;
 }
 

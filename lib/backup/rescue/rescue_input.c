@@ -44,6 +44,24 @@ static _Bool exists(const char *path)
 
 /* ---- inputs ---- */
 
+const char *rescue_input_name(const struct rescue *r, const char *path,
+                              char out[ESCAPE_MAX])
+{
+	char packed[PATH_MAX];
+
+	for (size_t i = 0; r->packed != NULL && i < r->packed->count; i++) {
+		const struct packed_dir *dir = &r->packed->list[i];
+		const char *rest = str_skip_prefix(path, dir->path);
+
+		if (rest == NULL || (rest[0] != '\0' && rest[0] != '/'))
+			continue;
+		(void)snprintf(packed, sizeof(packed), "%s:%s%s", r->archive,
+		               dir->name, rest);
+		return escape_name(packed, out);
+	}
+	return escape_name(path, out);
+}
+
 /* Begin the next input, which gets all sources and logs that follow. */
 static int add_input(struct rescue *r, const char *path, struct err *e)
 {
@@ -56,7 +74,7 @@ static int add_input(struct rescue *r, const char *path, struct err *e)
 	r->inputs = in;
 	in += r->input_count++;
 	*in = (struct rescue_input){
-		.name = strdup(escape_name(path, name)),
+		.name = strdup(rescue_input_name(r, path, name)),
 		.argument = r->argument, .argument_count = r->argument_count,
 	};
 	return in->name == NULL ? err_nomem(e) : 0;
@@ -125,10 +143,11 @@ static int read_log(struct rescue *r, const char *dir, _Bool is_copy,
 		r->log_count--;
 		return 0;
 	}
-	describe_log(r, escape_name(dir, name), l);
+	describe_log(r, rescue_input_name(r, dir, name), l);
 	if (!is_copy || in->cluster_id == 0)
 		in->cluster_id = l->log.cluster_id;
-	if (l->log.modified_ms > in->modified_ms)
+	/* An unpacked file does not keep its time. */
+	if (r->packed == NULL && l->log.modified_ms > in->modified_ms)
 		in->modified_ms = l->log.modified_ms;
 	return check_version(&l->log, name, e);
 }
@@ -259,13 +278,14 @@ static int read_member(struct rescue *r, const char *member,
 	/* The database comes first, because it shows whether etcd is running.
 	 */
 	if (!exists(db))
-		rescue_describe(r, escape_name(db, name), "missing");
+		rescue_describe(r, rescue_input_name(r, db, name), "missing");
 	else if (rescue_database(r, db, e) < 0)
 		return -1;
 	if (read_logs(r, wal, e) < 0 || note_raft_snapshots(r, snap, e) < 0)
 		return -1;
 	if (r->log_count == logs)
-		rescue_describe(r, escape_name(wal, name), "missing or empty");
+		rescue_describe(r, rescue_input_name(r, wal, name),
+		                "missing or empty");
 	else if (r->source_count > sources)
 		r->sources[sources]->origin = r->logs[logs].log.member_id;
 	received = r->source_count;
@@ -326,10 +346,14 @@ static int read_file(struct rescue *r, const char *path, int fd, struct err *e)
 
 	if (rc < 0)
 		(void)err_wrap(e, "'%s'", path);
+	r->archive = path;
+	r->packed = &p;
 	for (size_t i = 0; rc == 0 && i < p.count; i++)
 		rc = read_directory(r, p.list[i].path, p.list[i].wal_dir, e);
-	if (rc == 0 && !p.is_complete)
-		rc = rescue_database(r, path, e);
+	r->packed = NULL;
+	if (rc == 0 && !p.is_complete &&
+	    (add_input(r, path, e) < 0 || rescue_database(r, path, e) < 0))
+		rc = -1;
 	packed_dirs_close(&p);
 	return rc;
 }
@@ -348,12 +372,10 @@ static int read_path(struct rescue *r, const char *path, struct err *e)
 	else if (!S_ISREG(st.st_mode))
 		rc = err_set(e, ERR_USAGE, "'%.200s' is not a regular file or "
 		             "a directory", path);
-	else if (add_input(r, path, e) < 0)
-		rc = -1;
-	else if (str_has_suffix(path, CHANGELOG_FORMAT_SUFFIX))
-		rc = rescue_changes(r, path, fd, e);
-	else
+	else if (!str_has_suffix(path, CHANGELOG_FORMAT_SUFFIX))
 		rc = read_file(r, path, fd, e);
+	else if ((rc = add_input(r, path, e)) == 0)
+		rc = rescue_changes(r, path, fd, e);
 	(void)close(fd);
 	return rc;
 }

@@ -25,6 +25,8 @@ struct audit {
 	struct rescue_writes ranges;    /* the later deletions of ranges */
 	/* Whether etcd was free of alarms, and had today's auth setting. */
 	_Bool no_alarm, same_auth;
+	_Bool has_written;              /* the entry has taken a revision */
+	_Bool revokes_later;            /* a later entry revokes a lease */
 	/* For applying a request to one key. */
 	struct row_store single;
 	struct row_store_list rows;
@@ -75,6 +77,17 @@ static int apply_alone(struct audit *a, struct mem_bucket *leases, _Bool *out,
 	return rc;
 }
 
+static int count_write(void *arg, const struct protobuf_field *op,
+                       unsigned depth, struct err *e)
+{
+	(void)depth;
+	(void)e;
+	/* A range may have had other keys. */
+	*(size_t *)arg += op->number == OP_DELETE &&
+	                  field_of(op, DELETE_END).len > 0 ? 2 : 1;
+	return 0;
+}
+
 /* Find out whether the current entry certainly changes a key whose last row is
  * `row`, or NULL. */
 static int changes_key(struct audit *a, struct protobuf_field key,
@@ -82,11 +95,18 @@ static int changes_key(struct audit *a, struct protobuf_field key,
                        _Bool *out, struct err *e)
 {
 	struct mem_bucket leases = MEM_BUCKET_INIT;
+	const struct protobuf_field body =
+		request_body(a->entry->request, a->entry->len);
 	struct row_store_row absent;
-	int rc = 0;
+	size_t writes = 0;
+	int rc = request_each_write(&body, count_write, &writes, e);
 
-	*out = 0;
-	if (!a->no_alarm || !a->same_auth)
+	*out = a->has_written && writes == 1;
+	if (rc < 0 || *out || !a->no_alarm || !a->same_auth)
+		return rc;
+	/* An absent key may have existed at the time, until its lease ended. */
+	if ((row == NULL || row->tombstone) && a->revokes_later &&
+	    body.number == REQUEST_TXN)
 		return 0;
 	if (row == NULL) {
 		const struct record r = { .key = key.data, .key_len = key.len };
@@ -256,6 +276,7 @@ static int check_entry(struct audit *a, struct err *e)
 	if (body.number == AUTH_DISABLE)
 		a->same_auth = 0;
 	if (body.number == REQUEST_LEASE_REVOKE && lease != 0) {
+		a->revokes_later = 1;
 		if (row_store_leased(a->store, (int64_t)lease, &a->rows, e) < 0)
 			return -1;
 		return check_rows(a, e);
@@ -271,15 +292,18 @@ static int check_entries(struct audit *a, size_t first, size_t end,
 	const struct rescue_anchors *anchors = &a->r->anchors;
 	size_t n = 0;
 
+	while (n < anchors->count &&
+	       anchors->list[n].index > a->r->data.state.index)
+		n++;
 	for (size_t i = end; i-- > first;) {
 		a->entry = &a->r->log->entries[i];
-		while (n < anchors->count &&
-		       anchors->list[n].index > a->entry->index)
-			n++;
 		/* An alarm would have rejected the put of an anchor. */
-		if (n < anchors->count &&
-		    anchors->list[n].index == a->entry->index)
+		for (; n < anchors->count &&
+		     anchors->list[n].index == a->entry->index; n++)
 			a->no_alarm = 1;
+		a->has_written = n < anchors->count &&
+		                 anchors->list[n].is_exact &&
+		                 a->entry->index <= anchors->end;
 		if (interrupt_check(e) < 0 || check_entry(a, e) < 0)
 			return -1;
 	}

@@ -10,19 +10,30 @@
 #include "db/mvcc/request_fields.h"
 #include "util/base/interrupt.h"
 
-enum { BUMPS_MAX = 8 };                 /* that are tried */
-
-/* ---- the revision bump ---- */
-
-struct bumps {
-	uint64_t list[BUMPS_MAX];
-	size_t count;
+enum {
+	BUMPS_MAX = 8,                  /* that are tried */
+	MATCHES_MAX = 16,               /* rows that are compared */
 };
+
+/* A replay of the WAL on a snapshot that may be its origin. */
+struct trial {
+	const struct rescue_source *snapshot;
+	const struct raft_log *log;
+	struct row_store store;         /* has the snapshot's rows */
+	/* The bumps that the requests suggest, beginning with 0. */
+	uint64_t bumps[BUMPS_MAX];
+	size_t bump_count;
+	const struct rescue_source *member;     /* to compare with, or NULL */
+	/* The results of the last replay. */
+	uint64_t writes;
+	size_t matches, mismatches;
+};
+
+/* ---- replaying ---- */
 
 /* A client that expects a key at a later revision than the one that the replay
  * gave it may have read it from an etcd whose revision was raised. */
-static void note_bump(const struct state_machine *m, uint64_t start,
-                      const struct raft_log_entry *entry, struct bumps *out)
+static void note_bump(struct trial *t, const struct raft_log_entry *entry)
 {
 	const struct protobuf_field body =
 		request_body(entry->request, entry->len);
@@ -30,45 +41,65 @@ static void note_bump(const struct state_machine *m, uint64_t start,
 	struct protobuf_field key;
 	uint64_t expected;
 
-	if (out->count == BUMPS_MAX || !request_guard(&body, &key, &expected))
+	if (t->bump_count == BUMPS_MAX ||
+	    !request_guard(&body, &key, &expected))
 		return;
-	row = row_store_find(m->store, key.data, key.len);
-	if (row != NULL && row->main > start && expected > row->main &&
-	    expected < INT64_MAX / 2)
-		out->list[out->count++] = expected - row->main;
+	row = row_store_find(&t->store, key.data, key.len);
+	if (row != NULL && row->main > t->snapshot->state.revision &&
+	    expected > row->main && expected < INT64_MAX / 2)
+		t->bumps[t->bump_count++] = expected - row->main;
 }
 
-/* Count the revisions that the WAL writes if `s` was restored with `bump`. */
-static int count_writes(const struct rescue_source *s,
-                        const struct raft_log *log, struct row_store *store,
-                        uint64_t bump, struct bumps *seen, uint64_t *out,
-                        struct err *e)
+/* Compare the new rows from the position `from` on with the member's. */
+static void compare_rows(struct trial *t, size_t from)
 {
-	const uint64_t start = s->state.revision + bump;
+	const struct row_store_list *own = &t->member->rows;
+
+	for (size_t i = from; i < t->store.list.count; i++) {
+		const struct row_store_row *row = &t->store.list.rows[i];
+		const size_t at =
+			row_store_position(own, row_store_revision(row));
+
+		if (at == own->count || own->rows[at].main != row->main ||
+		    own->rows[at].sub != row->sub || own->rows[at].suspect)
+			continue;
+		if (row_store_equal(&own->rows[at], row))
+			t->matches++;
+		else
+			t->mismatches++;
+	}
+}
+
+static int replay(struct trial *t, uint64_t bump, struct err *e)
+{
+	const struct rescue_state *s = &t->snapshot->state;
 	struct spill_arena values = SPILL_ARENA_INIT;
 	struct mem_bucket leases = MEM_BUCKET_INIT, alarms = MEM_BUCKET_INIT;
 	struct state_machine m = {
-		.store = store, .values = &values, .leases = &leases,
-		.alarms = &alarms, .auth = &s->state.buckets[RESCUE_AUTH],
-		.users = &s->state.buckets[RESCUE_USERS], .revision = start,
+		.store = &t->store, .values = &values, .leases = &leases,
+		.alarms = &alarms, .auth = &s->buckets[RESCUE_AUTH],
+		.users = &s->buckets[RESCUE_USERS],
+		.revision = s->revision + bump,
 	};
 	const char *undecided = NULL;
-	int rc = rescue_copy_bucket(&leases, &s->state.buckets[RESCUE_LEASE],
-	                            e);
+	int rc = rescue_copy_bucket(&leases, &s->buckets[RESCUE_LEASE], e);
 
-	for (size_t i = 0; rc == 0 && undecided == NULL && i < log->count;
-	     i++) {
-		const struct raft_log_entry *entry = &log->entries[i];
+	for (size_t i = 0; rc == 0 && undecided == NULL && i < t->log->count &&
+	     t->matches + t->mismatches < MATCHES_MAX; i++) {
+		const struct raft_log_entry *entry = &t->log->entries[i];
+		const size_t count = t->store.list.count;
 
 		if (bump == 0)
-			note_bump(&m, start, entry, seen);
+			note_bump(t, entry);
 		if (interrupt_check(e) < 0 ||
 		    state_machine_apply(&m, entry->request, entry->len,
 		                        &undecided, e) < 0)
 			rc = -1;
+		else if (t->member != NULL)
+			compare_rows(t, count);
 	}
-	*out = m.revision - start;
-	row_store_truncate(store, s->rows.count);
+	t->writes = m.revision - s->revision - bump;
+	row_store_truncate(&t->store, t->snapshot->rows.count);
 	state_machine_close(&m);
 	mem_bucket_close(&leases);
 	mem_bucket_close(&alarms);
@@ -76,26 +107,27 @@ static int count_writes(const struct rescue_source *s,
 	return rc;
 }
 
-/* With any other bump than the real one, guarded transactions fail. */
-static int find_bump(const struct rescue_source *s, const struct raft_log *log,
-                     uint64_t *out, struct err *e)
+/* With any other bump than the real one, guarded transactions fail.  A member
+ * can confirm only a restore without a bump: with one, an earlier snapshot and
+ * a larger bump would give the same revisions. */
+static int run_trial(struct trial *t, uint64_t *out_bump, struct err *e)
 {
-	struct row_store store = ROW_STORE_INIT;
-	struct bumps bumps = { .count = 1 };
-	uint64_t most = 0, writes = 0;
-	int rc = row_store_open(&store, e);
+	const struct row_store_list *rows = &t->snapshot->rows;
+	uint64_t most = 0;
+	int rc = row_store_open(&t->store, e);
 
-	for (size_t i = 0; rc == 0 && i < s->rows.count; i++)
-		rc = row_store_add(&store, &s->rows.rows[i], e);
-	for (size_t i = 0; rc == 0 && i < bumps.count; i++) {
-		rc = count_writes(s, log, &store, bumps.list[i], &bumps,
-		                  &writes, e);
-		if (writes > most) {
-			most = writes;
-			*out = bumps.list[i];
+	for (size_t i = 0; rc == 0 && i < rows->count; i++)
+		rc = row_store_add(&t->store, &rows->rows[i], e);
+	t->bump_count = 1;
+	for (size_t i = 0; rc == 0 && i < t->bump_count &&
+	     (i == 0 || t->member == NULL); i++) {
+		rc = replay(t, t->bumps[i], e);
+		if (t->writes > most) {
+			most = t->writes;
+			*out_bump = t->bumps[i];
 		}
 	}
-	row_store_close(&store);
+	row_store_close(&t->store);
 	return rc;
 }
 
@@ -117,20 +149,15 @@ static _Bool was_taken_later(const struct rescue_source *s,
 	return 0;
 }
 
-/* Return whether the database `member` continues `s` with the WAL's first
- * write. */
-static _Bool is_confirmed(const struct rescue_source *s,
-                          const struct rescue_source *member,
+/* This cheap test spares most snapshots a replay. */
+static _Bool may_continue(const struct rescue_source *member,
+                          const struct rescue_source *s,
                           const struct raft_log *log)
 {
-	const struct raft_log_entry *first = rescue_align_first_write(log);
-	const size_t at = row_store_position(
-		&member->rows, revision_set_at(s->state.revision + 1));
-
-	return first != NULL && at < member->rows.count &&
-	       member->rows.rows[at].main == s->state.revision + 1 &&
-	       rescue_align_writes(first, &member->rows.rows[at]) &&
-	       rescue_compare_share_newest(s, member);
+	return member != NULL && member->has_state &&
+	       member->state.revision > s->state.revision &&
+	       member->state.revision - s->state.revision <= log->count &&
+	       rescue_compare_rows(s, member) == NULL;
 }
 
 static _Bool is_only_state(const struct rescue *r,
@@ -138,6 +165,15 @@ static _Bool is_only_state(const struct rescue *r,
 {
 	for (size_t i = 0; i < r->source_count; i++)
 		if (r->sources[i] != s && r->sources[i]->has_state)
+			return 0;
+	return 1;
+}
+
+static _Bool is_newest(const struct rescue *r, const struct raft_log *log)
+{
+	for (size_t i = 0; i < r->input_count; i++)
+		if (r->inputs[i].log != NULL &&
+		    raft_log_is_newer(r->inputs[i].log, log))
 			return 0;
 	return 1;
 }
@@ -168,21 +204,23 @@ static int try_member(struct rescue *r, struct rescue_source *s,
                       const struct rescue_input *member, struct err *e)
 {
 	const struct raft_log *log = member->log;
+	struct trial t = { .snapshot = s, .log = log, .store = ROW_STORE_INIT };
 	uint64_t bump = 0;
 
 	if (log == NULL || log->restored_index == 0)
 		return 0;
-	if (member->source != NULL && is_confirmed(s, member->source, log))
-		return adopt(r, s, member, 0, e);
-	if (!is_only_state(r, s) || was_taken_later(s, log))
+	if (may_continue(member->source, s, log))
+		t.member = member->source;
+	else if (!is_only_state(r, s) || !is_newest(r, log))
 		return 0;
-	for (size_t i = 0; i < r->input_count; i++)
-		if (r->inputs[i].log != NULL &&
-		    raft_log_is_newer(r->inputs[i].log, log))
-			return 0;
-	r->assumed_origin = s;
-	if (find_bump(s, log, &bump, e) < 0)
+	if (was_taken_later(s, log))
+		return 0;
+	if (run_trial(&t, &bump, e) < 0)
 		return -1;
+	if (t.member == NULL)
+		r->assumed_origin = s;
+	else if (t.matches == 0 || t.mismatches > 0)
+		return 0;
 	return adopt(r, s, member, bump, e);
 }
 

@@ -9,6 +9,7 @@
 #include "db/bolt/salvage.h"
 #include "db/mvcc/state_machine.h"
 #include "db/raft/raft_roles.h"
+#include "util/base/escape.h"
 
 /* All of etcd's buckets except `key`. */
 #define RESCUE_BUCKETS(X) \
@@ -133,10 +134,13 @@ struct rescue_relation {
 /* A revision, and the entry that wrote it. */
 struct rescue_anchor {
 	uint64_t revision, index;
+	/* Every request that may write, up to the next anchor, has written. */
+	_Bool is_exact;
 };
 
 struct rescue_anchors {
 	struct rescue_anchor *list;     /* the newest first */
+	uint64_t end;                   /* the index that follows the newest */
 	size_t count, capacity;
 };
 
@@ -194,6 +198,8 @@ struct rescue {
 	struct rescue_input *inputs;
 	size_t input_count, input_capacity;
 	size_t argument, argument_count;        /* that are being read */
+	const char *archive;            /* that is being read, as `packed` */
+	const struct packed_dirs *packed;
 	struct rescue_relation *relations;      /* of all pairs of inputs */
 	struct rescue_source **sources;
 	size_t source_count, source_capacity;
@@ -257,6 +263,9 @@ _Bool rescue_looks_damaged(const unsigned char *copy,
 
 /* Read all arguments, and sort the sources and the logs by their contents. */
 int rescue_input(struct rescue *r, struct err *e) MUST_USE;
+/* Escape a path for messages.  An unpacked one is shown as "ARCHIVE:PATH". */
+const char *rescue_input_name(const struct rescue *r, const char *path,
+                              char out[ESCAPE_MAX]);
 /* Return the input that is being read. */
 static inline struct rescue_input *rescue_input_current(struct rescue *r)
 {

@@ -109,6 +109,9 @@ static int match_rows(struct checker *c, struct rescue_anchor next,
 			return -1;
 		if (writers != RESCUE_ONE_WRITER || !fits(c, a, next))
 			continue;
+		a.is_exact = writes_up_to(c, next.index) -
+		             writes_up_to(c, a.index) ==
+		             next.revision - a.revision;
 		next = a;
 		if (add_anchor(&c->r->anchors, a, e) < 0)
 			return -1;
@@ -188,17 +191,11 @@ static int reject(const struct checker *c, size_t position, struct err *e)
 		.main = at.main, .sub = at.sub + 1 }, e);
 }
 
-/* The oldest anchor may be a coincidence, unless every request up to the next
- * one has taken a revision. */
-static _Bool is_reliable(const struct checker *c, size_t n,
-                         struct rescue_anchor next)
+/* The oldest anchor may be a coincidence. */
+static _Bool is_reliable(const struct rescue_anchors *all, size_t n)
 {
-	const struct rescue_anchors *all = &c->r->anchors;
-	const struct rescue_anchor a = all->list[n];
-
-	return all->list[all->count - 1].index < a.index ||
-	       writes_up_to(c, next.index) - writes_up_to(c, a.index) ==
-	       next.revision - a.revision;
+	return all->list[n].is_exact ||
+	       all->list[all->count - 1].index < all->list[n].index;
 }
 
 static int correct_rows(const struct checker *c, struct rescue_anchor next,
@@ -215,7 +212,7 @@ static int correct_rows(const struct checker *c, struct rescue_anchor next,
 		while (n < r->anchors.count &&
 		       r->anchors.list[n].revision > row->main)
 			next = r->anchors.list[n++];
-		if (n == r->anchors.count || !is_reliable(c, n, next))
+		if (n == r->anchors.count || !is_reliable(&r->anchors, n))
 			break;
 		r->report.wrong_values++;
 		if ((i < REPAIRS_MAX &&
@@ -231,13 +228,14 @@ int rescue_values(struct rescue *r, const struct rescue_source *base,
                   struct err *e)
 {
 	const struct rescue_anchor end = {
-		base->state.revision, base->state.index,
+		.revision = base->state.revision, .index = base->state.index,
 	};
 	struct checker c = { .r = r, .base = base };
 	int rc = 0;
 
 	if (raft_log_find(r->log, end.index) == NULL)
 		return 0;
+	r->anchors.end = end.index;
 	if (open_checker(&c, e) < 0 || match_rows(&c, end, e) < 0 ||
 	    correct_rows(&c, end, e) < 0)
 		rc = -1;

@@ -270,6 +270,16 @@ static _Bool has_later_term(const struct raft_log *a, const struct raft_log *b)
 	       b->entries[next].term < a->entries[end - 1].term;
 }
 
+/* --force-new-cluster discards the entries that are not recorded as committed,
+ * and puts changes of the members in their place, without a new term. */
+static _Bool is_forced(const struct raft_log *log,
+                       const struct raft_log_entry *entry,
+                       const struct raft_log *other)
+{
+	return entry->changes_members && entry->index <= log->commit_index &&
+	       entry->index > other->commit_index;
+}
+
 /* A leader writes only one entry for each index, so entries of the same term
  * must be equal even if they are not committed. */
 enum raft_log_relation raft_log_compare(const struct raft_log *a,
@@ -287,6 +297,9 @@ enum raft_log_relation raft_log_compare(const struct raft_log *a,
 		                  (x->index > a->commit_index ||
 		                   x->index > b->commit_index)))
 			continue;
+		if (x->changes_members != y->changes_members &&
+		    (is_forced(a, x, b) || is_forced(b, y, a)))
+			return RAFT_LOG_APART;
 		if (x->term != y->term || x->len != y->len ||
 		    x->changes_members != y->changes_members ||
 		    memcmp(x->request, y->request, x->len) != 0)

@@ -69,8 +69,8 @@ size_t raft_log_run_start(const struct raft_log *log, size_t end);
 /* Return whether `a` would win an election against `b`. */
 _Bool raft_log_is_newer(const struct raft_log *a, const struct raft_log *b);
 enum raft_log_relation {
-	RAFT_LOG_APART,                 /* they have no request in common */
-	RAFT_LOG_OVERLAPPING,
+	RAFT_LOG_APART,                 /* the logs alone do not show it */
+	RAFT_LOG_OVERLAPPING,           /* they share their requests */
 	RAFT_LOG_CONFLICTING,           /* one cluster cannot have written both
 	                                 */
 };
