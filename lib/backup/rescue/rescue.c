@@ -178,6 +178,44 @@ static int merge_all(struct rescue *r, struct err *e)
 	return rescue_merge(r->sources, r->source_count, &r->data, e);
 }
 
+/* Old rows in common show a later state of a member only if that member has not
+ * been restored.  Otherwise, a row must be from its WAL. */
+static int find_member(const struct rescue *r, struct rescue_source *s,
+                       struct err *e)
+{
+	for (size_t i = 0; !s->continues_member && i < r->input_count; i++) {
+		const struct rescue_input *in = &r->inputs[i];
+		const struct rescue_source *m = in->source;
+
+		if (m == NULL || !rescue_is_member(m) || !m->has_state ||
+		    m->own_index >= s->own_index ||
+		    !rescue_compare_share_newest(m, s))
+			continue;
+		s->continues_member = !timeline_is_seeded(
+			(struct timeline_position){ m->state.revision,
+			                            m->own_index });
+		if (!s->continues_member && in->log != NULL &&
+		    rescue_align_wrote_any(in->log, &s->rows,
+		                           &s->continues_member, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+/* Another history has entries with the same indexes, so a WAL that the database
+ * did not come with must reproduce its last rows. */
+static _Bool has_foreign_log(const struct rescue *r,
+                             const struct rescue_source *s)
+{
+	const struct rescue_input *in = &r->inputs[s->input];
+	const struct rescue_input *chosen = r->log_input;
+
+	return s->kind == RESCUE_DATABASE && s->has_state && chosen != NULL &&
+	       raft_log_find(r->log, s->own_index + 1) != NULL &&
+	       chosen != in && !rescue_relation(r, in, chosen)->overlaps &&
+	       s->state.revision > 1 && s->own_index != r->log->restored_index;
+}
+
 /* Databases and plain snapshots have no cluster ID, but their rows show whether
  * they share a history.  Until then, the WAL may not continue a snapshot. */
 static int check_related(struct rescue *r, struct err *e)
@@ -187,13 +225,17 @@ static int check_related(struct rescue *r, struct err *e)
 	for (size_t i = r->source_count; i-- > 0;) {
 		struct rescue_source *s = r->sources[i];
 
-		if (is_unrelated(s)) {
+		if (is_unrelated(s) && s->differed > 1 &&
+		    s->compacted >= r->data.floor) {
 			(void)err_set(e, ERR_REFUSED, "'%.200s' has no row in "
 			              "common with the other sources, so it "
 			              "belongs to another cluster", s->name);
 			return err_hint(e,
 			                "give only the files of one cluster");
 		}
+		s->end_unsure |= has_foreign_log(r, s);
+		if (s->has_state && !s->related && find_member(r, s, e) < 0)
+			return -1;
 		if (s->kind == RESCUE_SNAPSHOT && !s->is_origin &&
 		    (s->identified
 		     ? raft_log_find(r->log, s->state.index + 1) != NULL

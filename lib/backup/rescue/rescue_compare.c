@@ -29,6 +29,19 @@ static struct row_pair start_pair(const struct rescue_source *a,
 	} };
 }
 
+static _Bool follows_gap(const struct rescue_source *s, uint64_t revision)
+{
+	return s->kind == RESCUE_DATABASE && revision > s->compacted + 1 &&
+	       !revision_set_has(&s->covered, revision_set_at(revision - 1));
+}
+
+/* A tombstone does not repeat its revision, so a flipped bit can move it. */
+static _Bool is_intact(const struct rescue_source *s,
+                       const struct row_store_row *row)
+{
+	return !row->suspect && (!row->tombstone || !follows_gap(s, row->main));
+}
+
 /* Move to the previous revision at which both sources have an intact row. */
 static _Bool previous_pair(const struct rescue_source *a,
                            const struct rescue_source *b, struct row_pair *p)
@@ -43,7 +56,8 @@ static _Bool previous_pair(const struct rescue_source *a,
 		                           row_store_revision(p->row[1]));
 		p->at[0] -= order >= 0;
 		p->at[1] -= order <= 0;
-		if (order == 0 && !p->row[0]->suspect && !p->row[1]->suspect)
+		if (order == 0 && is_intact(a, p->row[0]) &&
+		    is_intact(b, p->row[1]))
 			return 1;
 	}
 	return 0;
@@ -126,7 +140,8 @@ const char *rescue_compare_rows(const struct rescue_source *a,
 static _Bool has_position(const struct rescue_source *s)
 {
 	return s != NULL && s->has_state && s->has_end && !s->end_unsure &&
-	       !s->corrupt && s->compacted <= s->own_revision;
+	       !s->corrupt && s->compacted <= s->own_revision &&
+	       !follows_gap(s, s->own_revision);
 }
 
 static struct timeline_position position_of(const struct rescue_source *s)
@@ -177,11 +192,15 @@ static _Bool is_resumed(const struct rescue *r, struct timeline_id earlier,
 	return 0;
 }
 
-static _Bool is_abandoned(const struct rescue *r, struct timeline_id earlier,
-                          struct timeline_id later)
+/* The origin of a restore is the last state of one timeline, and the first of
+ * the next. */
+static _Bool is_abandoned(const struct rescue *r,
+                          const struct rescue_input *earlier,
+                          const struct rescue_input *later)
 {
-	return timeline_precedes(earlier, later) &&
-	       !is_resumed(r, earlier, later);
+	return timeline_precedes(earlier->timeline, later->timeline) &&
+	       !rescue_is_origin(earlier) &&
+	       !is_resumed(r, earlier->timeline, later->timeline);
 }
 
 /* ---- WALs that do not overlap ---- */
@@ -253,10 +272,16 @@ static int missed_restore(const struct rescue *r, const struct rescue_input *in,
 	    (head->log->restored_index == 0 &&
 	     (later->log == NULL || !outruns_quorum(r, later))))
 		return 0;
-	if (later->source != NULL &&
-	    rescue_align_wrote_any(head->log, &later->source->rows, &has_row,
-	                           e) < 0)
-		return -1;
+	for (size_t i = 0; !has_row && i < r->input_count; i++) {
+		const struct rescue_input *x = &r->inputs[i];
+
+		if (x->source != NULL &&
+		    committed_in(x) > head->log->last_index &&
+		    (x == later || rescue_relation(r, x, later)->overlaps) &&
+		    rescue_align_wrote_any(head->log, &x->source->rows,
+		                           &has_row, e) < 0)
+			return -1;
+	}
 	*out = !has_row;
 	return 0;
 }
@@ -287,10 +312,10 @@ static const char *compare_directly(const struct rescue *r,
 	const char *why = NULL;
 
 	if (a->cluster_id != 0 && b->cluster_id != 0 &&
-	    a->cluster_id != b->cluster_id)
+	    a->cluster_id != b->cluster_id && !rescue_is_origin(a) &&
+	    !rescue_is_origin(b))
 		return "have different cluster IDs";
-	if (is_abandoned(r, a->timeline, b->timeline) ||
-	    is_abandoned(r, b->timeline, a->timeline))
+	if (is_abandoned(r, a, b) || is_abandoned(r, b, a))
 		return "belong to different timelines";
 	if (a->source != NULL && b->source != NULL)
 		why = rescue_compare_rows(a->source, b->source);

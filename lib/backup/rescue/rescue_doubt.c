@@ -82,7 +82,7 @@ static _Bool may_be_foreign(const struct rescue *r,
                             const struct rescue_source *base)
 {
 	if ((base->identified && r->log_count > 0) || base->related ||
-	    base->is_origin || r->data.aligned)
+	    base->is_origin || base->continues_member || r->data.aligned)
 		return 0;
 	return has_other_member(r, base) ||
 	       (r->log_count > 0 && base->own_index > r->log->last_index);
@@ -159,9 +159,9 @@ void rescue_doubt_result(struct rescue *r, const struct rescue_source *base)
 		      "keys and values if the member was restored from it, "
 		      "but no file confirms that");
 	if (may_be_foreign(r, base))
-		doubt(r, base, FIRST_REVISION, "has no row in common with the "
-		      "members, and may belong to another cluster; rescue it "
-		      "separately");
+		doubt(r, base, FIRST_REVISION, "has none of the members' recent "
+		      "rows, and may belong to another cluster or history; "
+		      "rescue it separately");
 	if (precedes_restore(r, base))
 		doubt(r, base, base->state.revision + 1, "has a higher Raft "
 		      "index than a member that may have later revisions; "

@@ -147,7 +147,7 @@ static void describe_input(const struct rescue_input *in,
 		h->index = in->log->last_index;
 	if (in->modified_ms > h->modified_ms)
 		h->modified_ms = in->modified_ms;
-	if (in->cluster_id != 0)
+	if (in->cluster_id != 0 && !rescue_is_origin(in))
 		h->cluster_id = in->cluster_id;
 	h->is_restored |= in->log != NULL && in->log->restored_index > 0;
 	h->began_empty |= in->log != NULL && !in->log->may_be_restored &&
@@ -306,7 +306,8 @@ int rescue_history_check(struct rescue *r, struct err *e)
 	if (require_one(r, e) < 0)
 		return -1;
 	for (size_t i = 0; i < count; i++) {
-		if (r->inputs[i].cluster_id != 0)
+		if (r->inputs[i].cluster_id != 0 &&
+		    !rescue_is_origin(&r->inputs[i]))
 			r->report.cluster_id = r->inputs[i].cluster_id;
 		if (r->inputs[i].log != NULL)
 			describe_outdated(r, &r->inputs[i]);

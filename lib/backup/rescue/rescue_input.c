@@ -216,8 +216,10 @@ int rescue_input_choose_log(struct rescue *r, struct err *e)
 		if (l != best && raft_log_fill(&best->log, &l->log, e) < 0)
 			return -1;
 	}
-	if (r->log_count > 0)
-		drop_replaced(r, &best->log);
+	if (r->log_count == 0)
+		return 0;
+	r->log_input = &r->inputs[best->input];
+	drop_replaced(r, &best->log);
 	return 0;
 }
 

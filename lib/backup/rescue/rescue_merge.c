@@ -8,7 +8,8 @@
  * row up to the newest compaction is available.  Above the floor, it uses the
  * rows of all sources.  Up to the floor, it uses only sources that were
  * compacted at the floor or later, because each of their rows is either current
- * or superseded by an available one. */
+ * or superseded by an available one.  The other sources can still confirm or
+ * outvote those rows. */
 #include <stdlib.h>
 
 #include "backup/rescue/rescue_run.h"
@@ -142,6 +143,11 @@ static int find_lost(struct merge *m, struct err *e)
 
 /* ---- voting ---- */
 
+static _Bool is_used(const struct merge *m, const struct cursor *c)
+{
+	return c->row != NULL && (c->below_floor || c->row->main > m->floor);
+}
+
 /* Return whether the source of `c` shows that the row that `holder` has at `at`
  * does not exist. */
 static _Bool denies(const struct merge *m, const struct cursor *c,
@@ -149,7 +155,7 @@ static _Bool denies(const struct merge *m, const struct cursor *c,
 {
 	const struct rescue_source *s = c->source;
 
-	/* Up to the floor, the cursor of an unused source has no rows. */
+	/* Up to the floor, an unused source proves no absence. */
 	if (c->row != NULL || (!c->below_floor && at.main <= m->floor))
 		return 0;
 	if (!revision_set_has(&s->covered, at))
@@ -244,8 +250,11 @@ static unsigned support(const struct merge *m, const struct cursor *c,
 				!c->row->suspect && !other->row->suspect;
 			continue;
 		}
-		own->agreed++;
-		own->related |= s->identified || rescue_is_member(s);
+		/* Histories that have separated share their old rows too. */
+		if (is_used(m, c) && is_used(m, other)) {
+			own->agreed++;
+			own->related |= s->identified || rescue_is_member(s);
+		}
 		if (may_share_damage(c->row, other->row))
 			continue;
 		cast(other, weight_of(other));
@@ -378,14 +387,14 @@ static int merge_rows(struct merge *m, struct err *e)
 {
 	struct revision at;
 
-	for (size_t i = 0; i < m->count; i++)
-		if (!m->cursors[i].below_floor)
-			m->cursors[i].at = row_store_position(
-				&m->cursors[i].source->rows,
-				revision_set_at(m->floor + 1));
-	while (advance(m, &at))
-		if (interrupt_check(e) < 0 || vote(m, at, e) < 0)
+	while (advance(m, &at)) {
+		_Bool any_used = 0;
+
+		for (size_t i = 0; i < m->count; i++)
+			any_used = any_used || is_used(m, &m->cursors[i]);
+		if (interrupt_check(e) < 0 || (any_used && vote(m, at, e) < 0))
 			return -1;
+	}
 	return 0;
 }
 

@@ -160,6 +160,28 @@ static _Bool may_continue(const struct rescue_source *member,
 	       rescue_compare_rows(s, member) == NULL;
 }
 
+/* Choose the rows to compare with: the member's own, or else those of the first
+ * backup that has a row from its WAL. */
+static const struct rescue_source *find_later(const struct rescue *r,
+                                              const struct rescue_source *s,
+                                              const struct rescue_input *member)
+{
+	const struct rescue_source *found = NULL;
+
+	if (may_continue(member->source, s, member->log))
+		return member->source;
+	for (size_t i = 0; i < r->source_count; i++) {
+		const struct rescue_source *x = r->sources[i];
+
+		if (may_continue(x, s, member->log) &&
+		    (found == NULL ||
+		     x->state.revision < found->state.revision) &&
+		    was_taken_later(x, member->log))
+			found = x;
+	}
+	return found;
+}
+
 static _Bool is_only_state(const struct rescue *r,
                            const struct rescue_source *s)
 {
@@ -183,11 +205,8 @@ static int adopt(struct rescue *r, struct rescue_source *s,
                  const struct rescue_input *member, uint64_t bump,
                  struct err *e)
 {
-	struct rescue_input *in = &r->inputs[s->input];
 	const uint64_t end = s->state.revision + 1;
 
-	in->cluster_id = member->cluster_id;
-	in->timeline = (struct timeline_id){ .series = 0 };
 	s->is_origin = 1;
 	s->state.index = s->own_index = member->log->restored_index;
 	s->state.term = RAFT_LOG_INITIAL_TERM;
@@ -207,13 +226,10 @@ static int try_member(struct rescue *r, struct rescue_source *s,
 	struct trial t = { .snapshot = s, .log = log, .store = ROW_STORE_INIT };
 	uint64_t bump = 0;
 
-	if (log == NULL || log->restored_index == 0)
+	if (log == NULL || log->restored_index == 0 || was_taken_later(s, log))
 		return 0;
-	if (may_continue(member->source, s, log))
-		t.member = member->source;
-	else if (!is_only_state(r, s) || !is_newest(r, log))
-		return 0;
-	if (was_taken_later(s, log))
+	t.member = find_later(r, s, member);
+	if (t.member == NULL && (!is_only_state(r, s) || !is_newest(r, log)))
 		return 0;
 	if (run_trial(&t, &bump, e) < 0)
 		return -1;

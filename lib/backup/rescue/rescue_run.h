@@ -60,6 +60,7 @@ struct rescue_source {
 	_Bool verified;                 /* its rows need no confirmation */
 	_Bool identified;               /* its cluster ID is known */
 	_Bool corrupt;                  /* a snapshot that failed its check */
+	_Bool continues_member;         /* it is a later state of one */
 	_Bool is_origin;                /* the members were restored from it */
 	/* Of a change log: the revision before its first, and the checksum of
 	 * that revision's rows or 0. */
@@ -125,6 +126,11 @@ struct rescue_input {
 	const struct rescue_source *source;
 	const struct raft_log *log;
 };
+
+static inline _Bool rescue_is_origin(const struct rescue_input *in)
+{
+	return in->source != NULL && in->source->is_origin;
+}
 
 struct rescue_relation {
 	_Bool overlaps;                 /* their WALs share a request */
@@ -207,6 +213,7 @@ struct rescue {
 	size_t log_count, log_capacity;
 	struct raft_log no_log;
 	const struct raft_log *log;     /* the chosen one, or `no_log` */
+	const struct rescue_input *log_input;   /* that has it, or NULL */
 	uint64_t committed;             /* highest index known to be */
 	uint64_t log_committed;         /* likewise, among the log's entries */
 	_Bool from_start;               /* a log begins with an empty cluster */

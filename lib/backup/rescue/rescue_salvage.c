@@ -60,7 +60,8 @@ _Bool rescue_salvage_row(const struct page *p, const struct page_item *it,
 		return 1;
 	return r.key_len > 0 && r.mod_revision == (int64_t)rev.main &&
 	       r.create_revision > 0 && r.create_revision <= r.mod_revision &&
-	       r.version > 0 &&
+	       (r.version > 1 ||
+	        (r.version == 1 && r.create_revision == r.mod_revision)) &&
 	       r.version - 1 <= r.mod_revision - r.create_revision;
 }
 
