@@ -6,7 +6,6 @@ MODE is replay, damage, conflicts, sources, learners or wal-dir.
 """
 import collections
 import hashlib
-import io
 import itertools
 import json
 import math
@@ -19,41 +18,19 @@ import struct
 import sys
 import tempfile
 
+from bolt_file import (BRANCH, LEAF, PAGE, compaction_of, is_page, readable_rows, root_page,
+                       row_paths, walk_rows, with_large_pages, zero)
+from rescue_runner import EXACT, Runner, require_doubt, require_hash
+from rescue_workload import KEYS, live_hash, save, write_like_kubernetes, write_randomly
 from servers import (Cluster, Daemon, Failure, Member, Unavailable, encode, fetch,
                      must_run, run_tool, wait_for)
+from wal_file import (ENTRY_RECORD, TYPE, append_request, cut_wal, pack, read_records,
+                      write_records)
 
-PAGE = 4096
-BRANCH, LEAF = 1, 2
-TYPE, CRC, DATA = 1, 2, 3                   # the fields of a WAL record
-ENTRY_RECORD, CRC_RECORD = 2, 4
-EXACT = ('confirmed', 'complete')
-KEYS = [f'/k/{n:02}' for n in range(30)]
 MODE, TRIALS, SEED, LIFEBOAT, ETCD_BIN, WORK, *PORTS = sys.argv[1:]
 WORK, rng = pathlib.Path(WORK), random.Random(int(SEED))
-
-
-def rescue(*sources, name='out.db'):
-    """Return the report, or None if nothing can be recovered."""
-    (WORK / name).unlink(missing_ok=True)
-    result = run_tool(LIFEBOAT, 'rescue', *sources, '--json', '--accept-loss',
-                      '--output', WORK / name)
-    if 'nothing can be recovered' in result.stderr:
-        return None
-    if not result.stdout:
-        raise Failure(f'exit code {result.returncode}: {result.stderr}')
-    report = json.loads(result.stdout)
-    if result.returncode != (0 if report['verdict'] in EXACT else 3):
-        raise Failure(f'exit code {result.returncode}: {report}')
-    return report
-
-
-def refused(code, message, *sources, limit='unlimited'):
-    """Require a failure that leaves no file."""
-    result = run_tool('sh', '-c', f'trap "" XFSZ; ulimit -f {limit}; exec "$@"', 'sh',
-                      LIFEBOAT, 'rescue', *sources, '--output-file', WORK / 'bad.db')
-    if result.returncode != code or list(WORK.glob('*bad.db*')) or \
-       message not in result.stderr + result.stdout.decode():
-        raise Failure(f'expected "{message}": {result}')
+runner = Runner(LIFEBOAT, WORK)
+rescue, refused, check_lossy = runner.rescue, runner.refused, runner.check_lossy
 
 
 def start(count):
@@ -62,99 +39,20 @@ def start(count):
     return cluster
 
 
-def live_hash(cluster):
-    cluster.call('kv/range', {'key': encode('none')})
-    reply = json.loads(must_run(f'{ETCD_BIN}/etcdctl', '--endpoints', cluster.leader.url,
-                                'endpoint', 'hashkv', '-w', 'json').stdout)[0]['HashKV']
-    return int(reply['header']['revision']), int(reply['hash'])
-
-
-def require_hash(what, report, truth):
-    if not report or report['verdict'] not in EXACT or \
-       (report['revision'], report['hashKv']) != truth:
-        raise Failure(f'{what}: expected revision and hash {truth}: {report}')
-
-
-def require_doubt(what, report, reason):
-    if not report or report['verdict'] != 'uncertain' or reason not in str(report['losses']):
-        raise Failure(f'{what}: expected the loss "{reason}": {report}')
-
-
-def save(member, path):
-    """Taking a snapshot also makes the member commit its database."""
-    must_run(f'{ETCD_BIN}/etcdctl', '--endpoints', member.url, 'snapshot', 'save', path)
-    return path
-
-
-# ---- random requests, many of which etcd rejects
-
-def random_op(key, depth):
-    kind = rng.random()
-    if kind < 0.6:
-        put = {'key': encode(key)}
-        put.update({'ignore_value': True} if rng.random() < 0.1 else
-                   {'value': encode(rng.randbytes(rng.choice([0, 1, 20, 5000])))})
-        put.update(rng.choice([{}, {}, {'ignore_lease': True}, {'lease': rng.randint(1, 6)}]))
-        return {'request_put': put}
-    if kind < 0.8 or depth > 1:
-        end = rng.choice(['', '', key[:-1] + '9', '\0' if key > KEYS[24] else ''])
-        return {'request_delete_range': {'key': encode(key), 'range_end': encode(end)}}
-    if kind < 0.9 or depth < 0:
-        return {'request_range': {'key': encode(key)}}
-    return {'request_txn': random_txn([key], depth + 1)}
-
-
-def random_txn(keys, depth):
-    def compare():
-        target, operand = rng.choice([
-            ('VERSION', {'version': rng.randint(0, 3)}), ('VALUE', {'value': encode('\x40')}),
-            ('CREATE', {'create_revision': rng.randint(0, 99)}),
-            ('MOD', {'mod_revision': rng.randint(0, 200)}), ('LEASE', {'lease': rng.randint(0, 3)})])
-        return {'key': encode(rng.choice(KEYS)), 'target': target, **operand,
-                'range_end': encode(rng.choice(['', '', '', '/k/2'])),
-                'result': rng.choice(['EQUAL', 'GREATER', 'LESS', 'NOT_EQUAL'])}
-    return {'compare': [compare() for _ in range(rng.randint(0, 2))],
-            'success': [random_op(key, depth) for key in keys],
-            'failure': [random_op(key, depth) for key in keys[:rng.randint(0, 2)]]}
-
-
-def write_randomly(member, count, alarm=None):
-    def send(path, request):
-        try:
-            member.call(path, request, accept='etcdserver:')
-        except Unavailable as e:
-            raise Failure(str(e)) from e
-    if alarm:
-        send('maintenance/alarm', {'action': 'ACTIVATE', 'memberID': 7, 'alarm': alarm})
-    for _ in range(count):
-        kind = rng.random()
-        if kind < 0.8:
-            # Releases disagree about nested puts during an alarm.
-            send('kv/txn', random_txn(rng.sample(KEYS, rng.randint(1, 3)), -1 if alarm else 0))
-        elif kind < 0.85:
-            send('kv/put', {'key': encode(rng.choice(KEYS)), 'value': encode(rng.randbytes(9))})
-        elif kind < 0.94:
-            send('lease/grant', {'ID': rng.randint(1, 6), 'TTL': 90000})
-        elif kind < 0.98:
-            send('lease/revoke', {'ID': rng.randint(1, 6)})
-        else:
-            send('kv/compaction', {'revision': rng.randint(1, 150), 'physical': True})
-    if alarm:
-        send('maintenance/alarm', {'action': 'DEACTIVATE', 'memberID': 7, 'alarm': alarm})
-
+# ---- replay
 
 def test_replay():
     cluster = start(1)
     member, old = cluster.members[0], WORK / 'old.db'
     try:
         cluster.call('kv/put', {'key': encode('first')})
-        write_randomly(member, 100)
+        write_randomly(rng, member, 100)
         # These writes show that the WAL continues the snapshot.
         for key in KEYS[:5]:
             cluster.call('kv/put', {'key': encode(key + '/a'), 'value': encode(key)})
         save(member, old)
         for alarm in None, 'NOSPACE', None, 'CORRUPT', None:
-            write_randomly(member, 25 if alarm else 80, alarm)
+            write_randomly(rng, member, 25 if alarm else 80, alarm)
         truth = live_hash(cluster)
         cluster.call('lease/grant', {'ID': 99, 'TTL': 90000})
         member.kill()
@@ -228,142 +126,6 @@ def test_change_log(encrypted):
 
 # ---- damage
 
-def varint(number):
-    return bytes([number & 127 | 128]) + varint(number >> 7) if number > 127 else bytes([number])
-
-
-def pack(fields):
-    """Encode a protobuf message of numbers and byte strings."""
-    return b''.join(varint(number << 3) + varint(value) if isinstance(value, int) else
-                    varint(number << 3 | 2) + varint(len(value)) + value
-                    for number, value in fields.items())
-
-
-def unpack(message):
-    stream, fields = io.BytesIO(message), {}
-    def number():
-        byte, = stream.read(1)
-        return byte if byte < 128 else byte & 127 | number() << 7
-    while stream.tell() < len(message):
-        tag, value = number(), number()
-        fields[tag >> 3] = stream.read(value) if tag & 7 else value
-    return fields
-
-
-def read_records(path):
-    data, records, at = path.read_bytes(), [], 0
-    while length := int.from_bytes(data[at:at + 7], 'little'):
-        records.append(unpack(data[at + 8:at + 8 + length]))
-        at += 8 + length + -length % 8
-    return records
-
-
-def write_records(path, records):
-    with open(path, 'wb') as file:
-        for record in map(pack, records):
-            pad = -len(record) % 8
-            file.write(struct.pack('<Q', len(record) | ((128 | pad) << 56 if pad else 0)))
-            file.write(record + bytes(pad))
-
-
-def cut_wal(directory, keep):
-    """Keep the newest part of the only segment, as if the rest had been purged."""
-    path, = directory.glob('*.wal')
-    records = read_records(path)
-    first = int(len(records) * (1 - keep))
-    write_records(path, records[:2])                # the member's identity
-    write_records(directory / f'{1:016x}-{0:016x}.wal',
-                  [{TYPE: CRC_RECORD, CRC: records[first - 1][CRC]}, *records[first:]])
-    for leftover in directory.glob('*.tmp'):
-        leftover.unlink()
-
-
-def append_request(path, request):
-    records = read_records(path)
-    last = unpack(next(r for r in reversed(records) if r[TYPE] == ENTRY_RECORD)[DATA])
-    entry = pack({1: 0, 2: last[2], 3: last[3] + 1, 4: pack({100: pack({1: 1}), **request})})
-    crc = records[-1][CRC] ^ 0xffffffff
-    for byte in entry:
-        crc ^= byte
-        for _ in range(8):
-            crc = crc >> 1 ^ (0x82f63b78 if crc & 1 else 0)
-    write_records(path, [*records, {TYPE: ENTRY_RECORD, CRC: crc ^ 0xffffffff, DATA: entry}])
-
-
-def root_page(db):
-    return max((struct.unpack_from('<Q', db, at + 64), struct.unpack_from('<Q', db, at + 32))
-               for at in (0, PAGE))[1][0]
-
-
-def walk(db, page):
-    """Yield (page, None) for each page of a tree, and (key, value) for each entry."""
-    at = page * PAGE
-    _, flags, count, overflow = struct.unpack_from('<QHHI', db, at)
-    yield from ((p, None) for p in range(page, page + overflow + 1))
-    for element in range(at + 16, at + 16 + 16 * count, 16):
-        if flags == 1:
-            yield from walk(db, struct.unpack_from('<Q', db, element + 8)[0])
-        else:
-            _, offset, key, value = struct.unpack_from('<IIII', db, element)
-            offset += element
-            yield bytes(db[offset:offset + key]), bytes(db[offset + key:offset + key + value])
-
-
-def walk_rows(db):
-    root, = struct.unpack_from('<Q', dict(walk(db, root_page(db)))[b'key'])
-    return list(walk(db, root)) if root else []
-
-
-def with_large_pages(db, size=1 << 16):
-    """Rewrite a database with 64 KiB pages, one leaf per bucket, and no meta pages."""
-    out = bytearray(2 * size)
-    def leaf(items, flags):
-        page, head, body = len(out) // size, b'', b''
-        for i, (key, value) in enumerate(items):
-            head += struct.pack('<IIII', flags, 16 * (len(items) - i) + len(body),
-                                len(key), len(value))
-            body += key + value
-        out.extend(struct.pack('<QHHI', page, 2, len(items), (15 + len(head + body)) // size))
-        out.extend(head + body)
-        out.extend(bytes(-len(out) % size))
-        return struct.pack('<QQ', page, 0)
-    def entries(page):
-        return [item for item in walk(db, page) if item[1] is not None]
-    leaf([(name, value if len(value) > 16 else leaf(entries(struct.unpack('<QQ', value)[0]), 0))
-          for name, value in entries(root_page(db))], 1)
-    return out
-
-
-def check_lossy(report, state):
-    """Return the keys that are right.
-
-    A declared range must account for each other key.  With "keys missing", every
-    key that is present must be current."""
-    lost = [(r['first'], r['last'] or math.inf) for r in report['lostRevisions']]
-    found, right = {}, set()
-    for revision, row in walk_rows((WORK / 'out.db').read_bytes()):
-        if row:
-            found[row[2:2 + row[1]].decode()] = int.from_bytes(revision[:8], 'big'), row
-    for key in state.keys() | found.keys():
-        want, (mod, row) = state.get(key), found.get(key, (0, b''))
-        if want and want.mod == mod and want.value in row:
-            right.add(key)
-        elif row and report['verdict'] != 'uncertain':
-            raise Failure(f'{key} is stale or deleted: {report}')
-        elif not any(first <= want.mod <= last if want else mod <= last for first, last in lost):
-            raise Failure(f'no lost range accounts for {key}: {report}')
-    return right
-
-
-def zero(db, pages):
-    for page in pages:
-        db[page * PAGE:(page + 1) * PAGE] = bytes(PAGE)
-
-
-def is_page(db, page, kind):
-    return db[page * PAGE:page * PAGE + 9] == struct.pack('<QB', page, kind)
-
-
 def make_stale(db, used):
     page, other = rng.sample([p for p in used if is_page(db, p, LEAF)], 2)
     db[page * PAGE + 8:(page + 1) * PAGE] = db[other * PAGE + 8:(other + 1) * PAGE]
@@ -398,35 +160,6 @@ DAMAGE = {
     '3 members, 1% each': (3, one_percent, 0),
     '3 members, one bit each': (3, flip_bit, 0),
 }
-
-
-def compaction_of(db):
-    at = db.index(b'finishedCompactRev', root_page(db) * PAGE) + len('finishedCompactRev')
-    return int.from_bytes(db[at:at + 8], 'big')
-
-
-def row_paths(db):
-    """Map each revision to the pages that a reader needs to reach and read its row."""
-    def visit(page, path):
-        at = page * PAGE
-        _, flags, count, overflow = struct.unpack_from('<QHHI', db, at)
-        for element in range(at + 16, at + 16 + 16 * count, 16):
-            if flags == BRANCH:
-                yield from visit(struct.unpack_from('<Q', db, element + 8)[0],
-                                 {*path, *range(page, page + overflow + 1)})
-                continue
-            _, offset, key, value = struct.unpack_from('<IIII', db, element)
-            start = element + offset
-            yield int.from_bytes(db[start:start + 8], 'big'), {
-                *path, page, *range(start // PAGE, (start + key + value - 1) // PAGE + 1)}
-    root, = struct.unpack_from('<Q', dict(walk(db, root_page(db)))[b'key'])
-    return dict(visit(root, {root_page(db)}))
-
-
-def readable_rows(paths, intact, db):
-    changed = {at // PAGE for at in range(0, len(intact), PAGE)
-               if db[at:at + PAGE] != intact[at:at + PAGE]}
-    return {revision for revision, pages in paths.items() if changed.isdisjoint(pages)}
 
 
 class Score:
@@ -512,32 +245,6 @@ def test_bad_input(dirs):
         refused(3, 'a change to users or roles', member.data_dir / 'member/wal')
     finally:
         other.destroy()
-
-
-def write_like_kubernetes(cluster, count, snapshot):
-    """With 7,800 requests, the database has about 8 MB and 1,800 keys."""
-    revisions, period = {}, count // 8
-    for n in range(1, count + 1):
-        key = encode(f'/registry/{rng.randrange(count * 27 // 100)}')
-        value = encode(rng.randbytes(rng.choice([300, 300, 500, 500, 900, 900, 1500, 6000])))
-        delete = key in revisions and rng.random() < 0.15
-        # test_lost_compaction() needs requests that succeed around the last compaction.
-        conflict = key in revisions and rng.random() < 0.02 and abs(n / period - 7) > 0.4
-        reply = cluster.call('kv/txn', {
-            'compare': [{'key': key, 'target': 'MOD',
-                         'mod_revision': revisions.get(key, 0) - conflict}],
-            'success': [{'request_delete_range': {'key': key}} if delete else
-                        {'request_put': {'key': key, 'value': value}}]})
-        revision = int(reply['header']['revision'])
-        if not conflict:
-            revisions[key] = revision
-            if delete:
-                del revisions[key]
-        if n % period == 0 and n > period:
-            cluster.call('kv/compaction', {'revision': revision - period, 'physical': True},
-                         accept='has been compacted')
-        if n == count * 7 // 10:
-            save(cluster.leader, snapshot)
 
 
 def test_wal_gaps(dirs, snapshot, truth):
@@ -638,7 +345,7 @@ def keep_trial(dirs, intact):
 def test_damage():
     cluster, old, has_targets = start(3), WORK / 'old.db', int(TRIALS) == 100
     try:
-        write_like_kubernetes(cluster, 7800 if has_targets else 900, old)
+        write_like_kubernetes(rng, cluster, 7800 if has_targets else 900, old)
         truth, (_, state) = live_hash(cluster), cluster.read_all()
         for member in cluster.members:
             cluster.catch_up(member)
