@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# `lifeboat rescue` on the files of real etcd members; see oracle/rescue.py.
+# `lifeboat rescue` on the files of real etcd members; see oracle/rescue*.py.
 #
 # The seed is fixed, or random with LIFEBOAT_LONG.  RESCUE_SEED repeats a run.
 # A failed damage trial leaves its files in TMPDIR, and prints their path.
@@ -9,20 +9,35 @@ setup() {
 	source "$BATS_TEST_DIRNAME/lib.sh"
 }
 
+oracle() { # VERSION SCRIPT ARGUMENT...
+	local ports
+
+	mkdir "$BATS_TEST_TMPDIR/$1"
+	mapfile -t ports < <(etcd_ports 7)
+	python3 -B "$BATS_TEST_DIRNAME/oracle/$2" "${@:3}" \
+		"$etcd_root/${BUILD:-build}/lifeboat" "$(etcd_bin "$1")" \
+		"$BATS_TEST_TMPDIR/$1" "${ports[@]}" 3>&-
+}
+
 trials() { # MODE COUNT LONG-COUNT
-	local version seed=1 count=$2 ports
+	local version seed=1 count=$2
 
 	etcd_installed >/dev/null
 	for version in $(etcd_versions); do
 		[ -z "${LIFEBOAT_LONG-}" ] || seed=$RANDOM count=$3
 		seed=${RESCUE_SEED:-$seed}
 		echo "etcd $version, RESCUE_SEED=$seed"
-		mkdir "$BATS_TEST_TMPDIR/$version"
-		mapfile -t ports < <(etcd_ports 6)
-		python3 -B "$BATS_TEST_DIRNAME/oracle/rescue.py" "$1" "$count" \
-			"$seed" "$etcd_root/${BUILD:-build}/lifeboat" \
-			"$(etcd_bin "$version")" "$BATS_TEST_TMPDIR/$version" \
-			"${ports[@]}" 3>&-
+		oracle "$version" rescue.py "$1" "$count" "$seed"
+	done
+}
+
+scenarios() { # MEMBERS
+	local version
+
+	etcd_installed >/dev/null
+	for version in $(etcd_versions); do
+		echo "etcd $version"
+		oracle "$version" rescue_scenarios.py "$1"
 	done
 }
 
@@ -36,6 +51,34 @@ trials() { # MODE COUNT LONG-COUNT
 
 @test "neither an added source nor another order makes a verdict false" {
 	trials sources 1 6
+}
+
+@test "the verdicts about random histories with random damage are true" {
+	local versions version seeds=1,2 count=50 n
+
+	etcd_installed >/dev/null
+	mapfile -t versions < <(etcd_versions)
+	for version in "${versions[@]}"; do
+		if [ -n "${LIFEBOAT_LONG-}" ]; then
+			# All versions together get at least 1,000 trials.
+			seeds=$RANDOM
+			for ((n = 1; n * count * ${#versions[@]} < 1000; n++)); do
+				seeds+=,$RANDOM
+			done
+		fi
+		seeds=${RESCUE_SEED:-$seeds}
+		echo "etcd $version, RESCUE_SEED=$seeds"
+		oracle "$version" rescue_trials.py "$seeds" "$count"
+	done
+}
+
+@test "one member: abandoned timelines, stale pages, unknown ends and doubtful keys" {
+	scenarios 1
+}
+
+@test "three members: a missed restore, a deposed leader and a forced member" {
+	long "the random histories also have three members"
+	scenarios 3
 }
 
 @test "bad input is refused, and no verdict about damaged files is false" {

@@ -1,6 +1,9 @@
 """Read and edit the bytes of etcd's bbolt database."""
 import struct
 
+from model import Record
+from wal_file import unpack
+
 PAGE = 4096
 BRANCH, LEAF = 1, 2
 
@@ -85,3 +88,43 @@ def readable_rows(paths, intact, db):
     changed = {at // PAGE for at in range(0, len(intact), PAGE)
                if db[at:at + PAGE] != intact[at:at + PAGE]}
     return {revision for revision, pages in paths.items() if changed.isdisjoint(pages)}
+
+
+def tree_pages(db, kind):
+    """Return the branch or leaf pages of the bucket `key`, in the order of their rows."""
+    return [page for page, value in walk_rows(db) if value is None and is_page(db, page, kind)]
+
+
+def leaf_rows(db, page):
+    return [item for item in walk(db, page) if item[1] is not None]
+
+
+def write_leaf(db, page, rows):
+    """Replace the rows of a leaf.  They must fit into its pages."""
+    overflow, = struct.unpack_from('<I', db, page * PAGE + 12)
+    head, body, size = struct.pack('<QHHI', page, LEAF, len(rows), overflow), b'', overflow + 1
+    for i, (key, value) in enumerate(rows):
+        head += struct.pack('<IIII', 0, 16 * (len(rows) - i) + len(body), len(key), len(value))
+        body += key + value
+    db[page * PAGE:(page + size) * PAGE] = head + body + bytes(size * PAGE - len(head + body))
+
+
+def revision_of(row_key):
+    return int.from_bytes(row_key[:8], 'big')
+
+
+def last_revision(db):
+    return max((revision_of(key) for key, value in walk_rows(db) if value is not None), default=0)
+
+
+def read_state(db):
+    """Return the keys that etcd would serve, in the model's form."""
+    state = {}
+    for row_key, row in walk_rows(db):
+        fields = unpack(row or b'')
+        key = fields.get(1, b'').decode('latin-1')
+        if key and row_key[17:] == b't':
+            state.pop(key, None)
+        elif key:
+            state[key] = Record(fields.get(5, b''), *(fields.get(n, 0) for n in (2, 3, 4, 6)))
+    return state

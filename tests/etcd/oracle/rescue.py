@@ -869,7 +869,7 @@ def test_learners():
 
 def test_wal_dirs():
     """Members with --wal-dir give the same results as those without it."""
-    cluster = Cluster(pathlib.Path(ETCD_BIN), WORK, 'm', [int(p) for p in PORTS])
+    cluster = Cluster(pathlib.Path(ETCD_BIN), WORK, 'm', [int(p) for p in PORTS[:6]])
     dirs = [member.data_dir for member in cluster.members]
     wals = [WORK / f'{member.name}-wal' for member in cluster.members]
     pairs = [path for pair in zip(dirs, wals) for path in pair]

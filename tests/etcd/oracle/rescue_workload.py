@@ -105,3 +105,59 @@ def write_like_kubernetes(rng, cluster, count, snapshot):
                          accept='has been compacted')
         if n == count * 7 // 10:
             save(cluster.leader, snapshot)
+
+
+class MixedWorkload:
+    """Kubernetes objects, plain keys and random transactions.
+
+    These keys sort before KEYS, because the random transactions delete open ranges."""
+
+    def __init__(self, rng, cluster):
+        self.rng, self.cluster = rng, cluster
+        self.seen = {}          # the mod_revision of each object, which may be out of date
+
+    def value(self):
+        return encode(self.rng.randbytes(self.rng.choice([40, 40, 300, 300, 700, 1500, 5000])))
+
+    def send(self, path, request):
+        return self.cluster.call(path, request, accept='etcdserver:')
+
+    def update_object(self):
+        rng = self.rng
+        is_event = rng.random() < 0.2
+        key = encode(f'/api/{"events" if is_event else "pods"}/{rng.randrange(60)}')
+        expected = self.seen.get(key, 0)
+        operation = {'request_put': {'key': key, 'value': self.value(),
+                                     'lease': rng.randint(1, 6) if is_event else 0}}
+        if expected and rng.random() < 0.25:
+            operation = {'request_delete_range': {'key': key}}
+        conflict = expected > 0 and rng.random() < 0.1
+        reply = self.send('kv/txn', {
+            'compare': [{'key': key, 'target': 'MOD', 'mod_revision': expected - conflict}],
+            'success': [operation], 'failure': [{'request_range': {'key': key}}]})
+        if reply.get('succeeded'):
+            self.seen[key] = int(reply['header']['revision']) if 'request_put' in operation else 0
+        elif 'responses' in reply:
+            found = reply['responses'][0]['response_range'].get('kvs')
+            self.seen[key] = int(found[0]['mod_revision']) if found else 0
+
+    def write_one(self, with_random_txns):
+        rng, kind = self.rng, self.rng.random()
+        key = f'/data/{rng.randrange(40):02}'
+        if kind < 0.5:
+            self.update_object()
+        elif kind < 0.6:                # never changed again
+            self.send('kv/put', {'key': encode(f'/fixed/{rng.getrandbits(32):08x}'),
+                                 'value': self.value()})
+        elif kind < 0.73:
+            self.send('kv/put', {'key': encode(key), 'value': self.value()})
+        elif kind < 0.76:
+            self.send('kv/deleterange', {'key': encode(key), 'range_end': encode(key[:-1] + ':')})
+        elif kind < 0.82:
+            self.send('lease/grant', {'ID': rng.randint(1, 6), 'TTL': 90000})
+        elif kind < 0.86:
+            self.send('lease/revoke', {'ID': rng.randint(1, 6)})
+        elif with_random_txns:
+            self.send('kv/txn', random_txn(rng, rng.sample(KEYS, rng.randint(1, 3)), 0))
+        else:
+            self.update_object()

@@ -3,7 +3,8 @@ import io
 import struct
 
 TYPE, CRC, DATA = 1, 2, 3                   # the fields of a WAL record
-ENTRY_RECORD, CRC_RECORD = 2, 4
+ENTRY_RECORD, STATE_RECORD, CRC_RECORD = 2, 3, 4
+CRC_POLYNOMIAL = 0x82f63b78
 
 
 def varint(number):
@@ -28,20 +29,31 @@ def unpack(message):
     return fields
 
 
+def read_frames(path):
+    """Return the records as they are stored, without reading the preallocated zeros."""
+    frames = []
+    with open(path, 'rb') as file:
+        while length := int.from_bytes((head := file.read(8))[:7], 'little'):
+            frames.append(head + file.read(length + -length % 8))
+    return frames
+
+
+def record_of(frame):
+    return unpack(frame[8:8 + int.from_bytes(frame[:7], 'little')])
+
+
 def read_records(path):
-    data, records, at = path.read_bytes(), [], 0
-    while length := int.from_bytes(data[at:at + 7], 'little'):
-        records.append(unpack(data[at + 8:at + 8 + length]))
-        at += 8 + length + -length % 8
-    return records
+    return [record_of(frame) for frame in read_frames(path)]
+
+
+def frame_of(record):
+    data = pack(record)
+    pad = -len(data) % 8
+    return struct.pack('<Q', len(data) | ((128 | pad) << 56 if pad else 0)) + data + bytes(pad)
 
 
 def write_records(path, records):
-    with open(path, 'wb') as file:
-        for record in map(pack, records):
-            pad = -len(record) % 8
-            file.write(struct.pack('<Q', len(record) | ((128 | pad) << 56 if pad else 0)))
-            file.write(record + bytes(pad))
+    path.write_bytes(b''.join(map(frame_of, records)))
 
 
 def cut_wal(directory, keep):
@@ -64,5 +76,34 @@ def append_request(path, request):
     for byte in entry:
         crc ^= byte
         for _ in range(8):
-            crc = crc >> 1 ^ (0x82f63b78 if crc & 1 else 0)
+            crc = crc >> 1 ^ (CRC_POLYNOMIAL if crc & 1 else 0)
     write_records(path, [*records, {TYPE: ENTRY_RECORD, CRC: crc ^ 0xffffffff, DATA: entry}])
+
+
+def entry_index(frame):
+    """Return the Raft index of an entry, or 0 for another record."""
+    record = record_of(frame)
+    return unpack(record[DATA])[3] if record[TYPE] == ENTRY_RECORD else 0
+
+
+def crc_before(crc, data):
+    """Run CRC-32C backwards: return the value that `data` turns into `crc`."""
+    crc ^= 0xffffffff
+    for byte in reversed(data):
+        for _ in range(8):
+            crc = (crc ^ CRC_POLYNOMIAL) << 1 | 1 if crc >> 31 else crc << 1
+        crc ^= byte
+    return crc ^ 0xffffffff
+
+
+def later_segment(frames, index):
+    """Return the name and the frames of the segment that etcd would have begun after `index`."""
+    first = max(n for n, frame in enumerate(frames) if entry_index(frame) == index) + 1
+    earlier = [record_of(frame) for frame in frames[:first]]
+    metadata = earlier[1]
+    state = next(record for record in reversed(earlier) if record[TYPE] == STATE_RECORD)
+    state[CRC] = earlier[-1][CRC]
+    metadata[CRC] = crc_before(state[CRC], state[DATA])
+    seed = {TYPE: CRC_RECORD, CRC: crc_before(metadata[CRC], metadata[DATA])}
+    return (f'{1:016x}-{index + 1:016x}.wal',
+            [*map(frame_of, (seed, metadata, state)), *frames[first:]])
