@@ -54,7 +54,7 @@ scenarios() { # MEMBERS
 }
 
 @test "the verdicts about random histories with random damage are true" {
-	local versions version seeds=1,2 count=50 n
+	local versions version seeds=16,18 count=50 n
 
 	etcd_installed >/dev/null
 	mapfile -t versions < <(etcd_versions)

@@ -92,13 +92,16 @@ def find_witness(sources, timeline, revision, key, got):
     return None
 
 
+def is_quorum(members):
+    return any(len({s.member for s in members}) > source.voters // 2 for source in members)
+
+
 def apparent_quorum(sources):
     """Return the members whose WALs look intact, if they are a quorum."""
     logs = [s for s in sources if s.kind == MEMBER and s.wal_damage != WAL_MISSING]
-    cut = {source.member for source in logs if source.wal_damage.startswith(WAL_CUT)}
-    logs = [source for source in logs if source.member not in cut]
-    return logs if any(len({s.member for s in logs}) > source.voters // 2
-                       for source in logs) else []
+    cut = {(s.member, s.timeline) for s in logs if s.wal_damage.startswith(WAL_CUT)}
+    logs = [source for source in logs if (source.member, source.timeline) not in cut]
+    return logs if is_quorum(logs) else []
 
 
 def reason_for_loss(sources, report):
@@ -222,7 +225,7 @@ class Judge:
             if (source in own or is_later) and shown_revision(source) > revision or \
                is_later and any(count_conflicts(source, s) for s in own if not s.is_damaged):
                 raise Violation('newer data is ignored', f'{source.name}: {report}')
-        self.check_end(own, report)
+        self.check_end(sources, timeline, report)
 
     def require_undetectable(self, sources, own, timeline, result, wrong):
         revision, verdict = result.report['revision'], result.report['verdict']
@@ -239,22 +242,23 @@ class Judge:
                     f'{f", as {witness.name} shows" if witness else ""}: {result.report}')
         self.counts['undetectable damage'] += 1
 
-    def check_end(self, sources, report):
+    def check_end(self, sources, timeline, report):
+        """Old copies of a quorum look like the end, unless a source is newer than they are."""
         if report.get('end') not in ('known', 'unknown'):
             raise Violation('the end is not reported', report)
         if report['end'] == 'unknown':
             return
-        quorum = apparent_quorum(sources)
-        logs = [s for s in sources if s.kind == MEMBER and s.wal_damage != WAL_MISSING]
-        if not any(len({s.member for s in logs}) > source.voters // 2 for source in logs):
+        if not is_quorum([s for s in sources if s.kind == MEMBER and s.wal_damage != WAL_MISSING]):
             raise Violation('the end is known without a quorum', report)
-        newest = max(source.revision for source in sources)
-        if report['revision'] >= newest:
+        if report['revision'] >= timeline.head:
             return
         # One more write than the quorum has could be a proposal that was never committed.
+        quorum = apparent_quorum(sources)
         if not quorum or report['revision'] > max(source.revision for source in quorum) + 1:
-            raise Violation('a known end is too early', f'expected revision {newest}: {report}')
-        self.counts['undetectable end'] += 1
+            raise Violation('a known end is too early',
+                            f'the history ends at revision {timeline.head}: {report}')
+        if any(s.revision > report['revision'] for s in sources if s.timeline is timeline):
+            self.counts['undetectable end'] += 1
 
     def check_no_alarm(self, sources, report):
         if report['verdict'] not in EXACT:

@@ -48,8 +48,8 @@ def run_period(rng, recorder, with_random_txns):
 def record_history(seed, lifeboat, etcd_bin, directory, ports):
     """Return the sources, and a description of the events."""
     # The choice of events does not depend on how many numbers the workload draws.
-    plan, rng = random.Random(seed), random.Random(f'{seed} workload')
-    count, with_random_txns = plan.choice([1, 3]), plan.random() < 0.6
+    plan, rng = random.Random(f'{seed} events'), random.Random(f'{seed} workload')
+    count, with_random_txns = plan.choice([1, 3, 3]), plan.random() < 0.6
     with Recorder(lifeboat, etcd_bin, directory, ports, count) as recorder:
         def period():
             run_period(rng, recorder, with_random_txns)
