@@ -20,6 +20,7 @@ from wal_file import entry_index, later_segment, read_frames
 MEMBER, SNAPSHOT, CHANGES = 'member', 'snapshot', 'changes'
 DEFAULT_TOKEN = 'etcd-cluster'
 SEGMENT_BYTES = 64000000
+UNUSED_LEASE = 999
 
 
 class Branch(Timeline):
@@ -302,7 +303,7 @@ class Recorder:
         --force-new-cluster discards the entries after the recorded commit index, so the last
         entries change no data."""
         for _ in range(3):
-            self.cluster.call('maintenance/alarm', {'action': 'GET'})
+            self.cluster.call('lease/revoke', {'ID': UNUSED_LEASE}, accept='lease not found')
             status = self.sync()
             for member in self.cluster.members:
                 self.wait_until_logged(member, int(status['raftIndex']))

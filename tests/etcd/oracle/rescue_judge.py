@@ -183,7 +183,9 @@ class Judge:
                 raise Violation('one history is refused', report or result.stderr)
             if not may_split:
                 raise Violation('a printed command is refused', report or result.stderr)
+            command = self.commands[-1]
             self.check_histories(sources, result)
+            self.commands.append(command)       # for keep()
             self.counts['several histories'] += 1
             return result
         for a, b in itertools.combinations(intact, 2):

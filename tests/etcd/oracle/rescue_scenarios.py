@@ -75,12 +75,14 @@ def require_histories(judge, *groups):
         found = {frozenset(item['sources']): item for item in result.report['histories']}
         for group in groups:
             item = found.pop(frozenset(source.name for source in group), None)
-            require(item and item['reason'], f'a history of {[s.name for s in group]}', result)
+            require(item, f'a history of {[s.name for s in group]}', result)
             require((item['command'] is None) == all(s.kind == CHANGES for s in group),
                     'a command unless there are only change logs', result)
             require(any(source.is_damaged for source in group) or
                     item['revision'] == max(source.revision for source in group),
                     'the last revision of each history', result)
+        require(all(item['reason'] for item in result.report['histories'][1:]),
+                'the reason why each further history differs', result)
         require(not found, 'no other history', result)
     text, state = judge.run_text(sources)
     commands = re.findall(r'^\s*(lifeboat rescue .*)$', text.stdout.decode() + text.stderr, re.M)
