@@ -61,9 +61,18 @@ def is_page(db, page, kind):
     return db[page * PAGE:page * PAGE + 9] == struct.pack('<QB', page, kind)
 
 
-def compaction_of(db):
-    at = db.index(b'finishedCompactRev', root_page(db) * PAGE) + len('finishedCompactRev')
+def meta_number(db, name):
+    at = db.index(name, root_page(db) * PAGE) + len(name)
     return int.from_bytes(db[at:at + 8], 'big')
+
+
+def compaction_of(db):
+    return meta_number(db, b'finishedCompactRev')
+
+
+def consistent_index(db):
+    name = b'consistent_index'
+    return meta_number(db, name) if db.find(name, root_page(db) * PAGE) >= 0 else 0
 
 
 def row_paths(db):

@@ -11,15 +11,15 @@ import os
 import shutil
 import struct
 
-from bolt_file import last_revision
+from bolt_file import consistent_index, last_revision
 from model import Record, Timeline, difference
 from rescue_workload import save
 from servers import DEADLINE_S, Cluster, Daemon, Failure, encode, must_run, run_tool, wait_for
-from wal_file import entry_index, later_segment, read_frames
+from wal_file import commit_index, entry_index, later_segment, read_frames
 
 MEMBER, SNAPSHOT, CHANGES = 'member', 'snapshot', 'changes'
 DEFAULT_TOKEN = 'etcd-cluster'
-SEGMENT_BYTES = 64000000
+FIRST_SEGMENT, SEGMENT_BYTES = f'{0:016x}-{0:016x}.wal', 64000000
 UNUSED_LEASE = 999
 
 
@@ -28,7 +28,13 @@ class Branch(Timeline):
 
     def __init__(self, number, parent=None, point=1, bump=0, snapshot=None):
         super().__init__(parent, point, bump)
-        self.number, self.snapshot = number, snapshot
+        self.number, self.bump, self.snapshot = number, bump, snapshot
+        self.kept_index = 0     # --force-new-cluster discarded the later entries
+
+    @property
+    def origin(self):
+        """The timeline that began with the last restore, or else the first one."""
+        return self.parent.origin if self.parent and not self.snapshot else self
 
     def revisions(self):
         inherited = self.parent.revisions() if self.parent else []
@@ -42,6 +48,7 @@ class Branch(Timeline):
         if self.snapshot:
             return source.name == self.snapshot.name and source.name.endswith('.db')
         return bool(self.parent) and source.revision <= self.restore_point and \
+            (source.timeline is not self.parent or source.applied_index <= self.kept_index) and \
             self.parent.contains(source)
 
 
@@ -61,6 +68,7 @@ class Source:
     member: str = ''
     voters: int = 0
     cluster_id: str = ''
+    applied_index: int = 0      # the last entry that the files show as committed
     wal_name: str = ''
     frames: tuple = ()          # of the WAL
     wal_size: int = 0           # with the preallocated zeros, if it has any
@@ -211,13 +219,14 @@ class Recorder:
     def read_member(self, member, status):
         snap, (wal,) = member.data_dir / 'member/snap', member.data_dir.glob('member/wal/*.wal')
         db, snapshots = (snap / 'db').read_bytes(), sorted(snap.glob('*.snap'))[-2:]
+        frames = tuple(read_frames(wal))
         # etcd purges no entry after its last Raft snapshot.
         limit = int(snapshots[-1].stem[17:], 16) if snapshots else 0
         return self.add(
             MEMBER, f'{member.name}-{len(self.sources)}', db, data_revision=last_revision(db),
             log_start=self.log_start, member=member.name, voters=self.voters,
             cluster_id=status['header']['cluster_id'], wal_name=wal.name,
-            frames=tuple(read_frames(wal)),
+            frames=frames, applied_index=max(commit_index(frames), consistent_index(db)),
             raft_snapshots=tuple((path.name, path.read_bytes()) for path in snapshots),
             purge_points=tuple(point for point in self.positions if 10 < point[0] <= limit),
             old_databases=self.old_databases.get(member.name, ()))
@@ -348,6 +357,8 @@ class Recorder:
             run_peers()
             self.stop()
         self.branch(*fork)
+        wal, = member.data_dir.glob('member/wal/*.wal')
+        self.timeline.kept_index = commit_index(read_frames(wal))
         self.voters, (self.compacted, self.positions) = 1, before
         self.note(f'{member.name} starts with --force-new-cluster')
         self.start([member], '--force-new-cluster')

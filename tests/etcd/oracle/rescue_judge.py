@@ -11,7 +11,7 @@ import tempfile
 from bolt_file import read_state
 from model import difference
 from rescue_damage import SILENT, WAL_CUT, WAL_GAP, WAL_MISSING
-from rescue_history import CHANGES, MEMBER
+from rescue_history import CHANGES, FIRST_SEGMENT, MEMBER
 from rescue_runner import EXACT
 from servers import Failure, run_tool
 
@@ -33,6 +33,11 @@ class Violation(Failure):
 # ---- what the sources show
 
 def is_one_history(sources):
+    """A snapshot from before a restore counts only if a whole WAL can confirm it."""
+    if len({source.timeline.origin for source in sources}) > 1 and not any(
+            source.kind == MEMBER and not source.wal_damage and not source.timeline.origin.bump and
+            source.wal_name == FIRST_SEGMENT for source in sources):
+        return False
     return any(all(map(source.timeline.contains, sources)) for source in sources)
 
 

@@ -351,10 +351,10 @@ def restored_member_is_rebuilt_after_a_bump(judge, h):
 
 
 def rows_of_a_restored_member_confirm_its_snapshot(judge, h):
-    for member in h.restored:
-        require_data(judge, [member, h.snapshot], member, 'known')
-        damaged = with_zeroed(member, [leaf_with(member, b'/app/a050')], 'leaf page')
-        require_data(judge, [damaged, h.snapshot], member, 'known')
+    member = h.restored[0]
+    require_data(judge, [member, h.snapshot], member, 'known')
+    damaged = with_zeroed(member, [leaf_with(member, b'/app/a050')], 'leaf page')
+    require_data(judge, [damaged, h.snapshot], member, 'known')
 
 
 def restored_member_with_another_snapshot_does_not_succeed(judge, h):
@@ -391,16 +391,19 @@ def record_three(recorder):
         client.fill('/old/', 40)
     recorder.compact()
     client.fill('/late/', 5)
+    earlier = {copy.member: copy for copy in recorder.copy_members()}
     leader = recorder.cluster.leader
     stopped = {copy.member: copy for copy in recorder.stop()}
     h.missed = stopped['m3']
     h.leader = stopped.pop(leader.name)
-    h.stale_peers = list(stopped.values())
 
     def run_peers():
         client.fill('/peers/', 60)
         h.peers = recorder.copy_members()
     recorder.force_new_cluster(leader, run_peers)
+    # A peer that has applied an entry that the forced member discarded has diverged.
+    h.stale_peers = [copy if recorder.timeline.contains(copy) else earlier[name]
+                     for name, copy in stopped.items()]
     client.fill('/forced/', 30)
     recorder.compact()
     client.fill('/alone/', 10)

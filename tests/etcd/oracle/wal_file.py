@@ -86,6 +86,11 @@ def entry_index(frame):
     return unpack(record[DATA])[3] if record[TYPE] == ENTRY_RECORD else 0
 
 
+def commit_index(frames):
+    state = next(r for r in map(record_of, reversed(frames)) if r[TYPE] == STATE_RECORD)
+    return unpack(state[DATA])[3]
+
+
 def crc_before(crc, data):
     """Run CRC-32C backwards: return the value that `data` turns into `crc`."""
     crc ^= 0xffffffff
