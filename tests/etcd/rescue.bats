@@ -54,14 +54,14 @@ scenarios() { # MEMBERS
 }
 
 @test "the verdicts about random histories with random damage are true" {
-	local versions version seeds=16,18 count=50 n
+	local versions version seeds=16,18 count=20 n
 
 	etcd_installed >/dev/null
 	mapfile -t versions < <(etcd_versions)
 	for version in "${versions[@]}"; do
 		if [ -n "${LIFEBOAT_LONG-}" ]; then
 			# All versions together get at least 1,000 trials.
-			seeds=$RANDOM
+			seeds=$RANDOM count=50
 			for ((n = 1; n * count * ${#versions[@]} < 1000; n++)); do
 				seeds+=,$RANDOM
 			done

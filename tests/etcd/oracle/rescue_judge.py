@@ -301,7 +301,8 @@ class Judge:
                (state != expected.state and (state is not None or expected.code == 0)):
                 raise Violation('a printed command fails',
                                 f'exit code {printed.returncode}, expected {expected.code}; '
-                                f'{difference(state or {}, expected.state or {})}: {printed.stderr}')
+                                f'{difference(state or {}, expected.state or {})}: '
+                                f'{printed.stderr}')
 
 
 def describe(record):

@@ -160,7 +160,8 @@ def run_trials(seed, count, judge, history, violations):
         except Violation as violation:
             violations[violation.name] += 1
             if violations[violation.name] <= KEPT_PER_PROPERTY:
-                print(f'seed {seed}, trial {trial}: {violation}\n  {judge.keep(events)}', flush=True)
+                print(f'seed {seed}, trial {trial}: {violation}\n  {judge.keep(events)}',
+                      flush=True)
         judge.counts['trials'] += 1
 
 
