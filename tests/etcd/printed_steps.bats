@@ -37,6 +37,9 @@ follow() { # NUMBER
 		sed -E "s#( |=)/(etc|srv|var)/#\1$PWD/host/\2/#g" | bash
 }
 
+# Keep the steps for a plain etcd, without the summary in the last line.
+rescue_steps() { sed '1,/^For any other/d;$d'; }
+
 @test "the steps of rescue and of the undo never lower the revision" {
 	export NAME=s PEER_URL=http://127.0.0.1:1 DATA_DIR=$etcd_dir/s/s/data
 	export ALL_MEMBERS=s=$PEER_URL OLD_DATA_DIR=old
@@ -46,7 +49,7 @@ follow() { # NUMBER
 	etcd_stop s
 	mv "$DATA_DIR" old
 
-	lifeboat rescue first.db --output "it's.db" | sed '1,/^For any other/d' >steps
+	lifeboat rescue first.db --output "it's.db" | rescue_steps >steps
 	run ! bash steps
 	RESTORE_TIME=$(($(date +%s) - 5)) bash -e steps >report
 	etcd_relaunch s
@@ -109,7 +112,7 @@ start_three() {
 
 @test "the steps of rescue give one cluster, which no old member can join" {
 	start_three
-	lifeboat rescue in.db --output out.db | sed '1,/^For any other/d' >steps
+	lifeboat rescue in.db --output out.db | rescue_steps >steps
 	run ! grep token steps
 	RESTORE_TIME=$(date +%s) restore_three steps
 	[ "$(etcd_ctl_at m2 get key --print-value-only)" = kept ]
@@ -119,7 +122,7 @@ start_three() {
 @test "no member of a restore can join a second one from the same file" {
 	long "another cluster"
 	start_three
-	lifeboat rescue in.db --output out.db | sed '1,/^For any other/d' >steps
+	lifeboat rescue in.db --output out.db | rescue_steps >steps
 	RESTORE_TIME=$(($(date +%s) - 5)) restore_three steps
 	RESTORE_TIME=$(date +%s) restore_three steps
 	old_member_cannot_join

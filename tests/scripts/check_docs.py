@@ -29,6 +29,7 @@ JSON_SECTIONS = {
     "restore/cmd/export*.c": "snapshot export",
     "restore/cmd/ls.c": "ls, diff and log",
     "restore/cmd/rescue.c": "rescue",
+    "restore/cmd/rescue_histories.c": "rescue",
     "restore/cmd/info.c": "snapshot info",
     "restore/doctor/*.c": "doctor",
     "restore/history/*.c": "ls, diff and log",

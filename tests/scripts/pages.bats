@@ -27,7 +27,9 @@ docs/replace-member.md|With a cluster.yml|tests/lab/restore.bats
 docs/replace-member.md|With --ssh|tests/lab/unmanaged.bats
 docs/replace-member.md|On empty hosts|tests/lab/rebuild.bats
 docs/replace-member.md|Without a cluster.yml|tests/etcd/member_replace.bats
+docs/rescue.md|Recover doubtful keys|tests/etcd/rescue.bats
 docs/rescue.md|Rescue a cluster|tests/etcd/rescue.bats
+docs/rescue.md|Rescue a member that was restored|tests/etcd/rescue.bats
 docs/restore-cluster.md|Restore the cluster|tests/lab/restore.bats
 docs/restore-ssh.md|Restore the cluster|tests/lab/unmanaged.bats
 docs/restore-ssh.md|If hosts are permanently lost|tests/lab/unmanaged.bats

@@ -17,11 +17,17 @@ struct row_pair {
 	const struct row_store_row *row[2];
 };
 
+/* Rows from another input's WAL are no evidence about the history of `s`. */
+static uint64_t end_of(const struct rescue_source *s)
+{
+	return s->derived && !s->has_own_log && s->kind != RESCUE_EMPTY
+	       ? s->own_revision : s->state.revision;
+}
+
 static struct row_pair start_pair(const struct rescue_source *a,
                                   const struct rescue_source *b)
 {
-	const uint64_t end = a->state.revision < b->state.revision
-	                     ? a->state.revision : b->state.revision;
+	const uint64_t end = end_of(a) < end_of(b) ? end_of(a) : end_of(b);
 
 	return (struct row_pair){ .at = {
 		row_store_position(&a->rows, revision_set_at(end + 1)),
@@ -111,6 +117,7 @@ static _Bool starts_elsewhere(const struct rescue_source *log,
 	uint32_t crc = 0;
 
 	if (log->after_crc == 0 || log->after <= s->compacted || first == end ||
+	    log->after > end_of(s) ||
 	    !revision_set_covers(&s->covered, from, to))
 		return 0;
 	for (size_t i = first; i < end; i++) {

@@ -111,7 +111,8 @@ static _Bool precedes_restore(const struct rescue *r,
 	       r->log->last_index < base->own_index;
 }
 
-static _Bool has_own_log(const struct rescue *r, const struct rescue_source *s)
+static _Bool is_in_own_log(const struct rescue *r,
+                           const struct rescue_source *s)
 {
 	for (size_t i = 0; s->origin != 0 && i < r->log_count; i++)
 		if (r->logs[i].log.member_id == s->origin &&
@@ -131,7 +132,7 @@ static _Bool may_have_other_entries(const struct rescue *r,
 	               NULL &&
 	       raft_log_position(r->log, r->log_committed + 1) <
 	               r->log->count &&
-	       !has_own_log(r, s) &&
+	       !is_in_own_log(r, s) &&
 	       (s->differed > 0 || s->outvoted > 0 || has_other_member(r, s));
 }
 

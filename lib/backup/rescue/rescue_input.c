@@ -485,6 +485,9 @@ static void sort_inputs(struct rescue *r)
 	for (size_t i = 0; i < r->log_count; i++)
 		if (!r->logs[i].is_copy)
 			r->inputs[r->logs[i].input].log = &r->logs[i].log;
+	for (size_t i = 0; i < r->source_count; i++)
+		r->sources[i]->has_own_log =
+			r->inputs[r->sources[i]->input].log != NULL;
 }
 
 int rescue_input(struct rescue *r, struct err *e)

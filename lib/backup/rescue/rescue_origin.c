@@ -207,7 +207,7 @@ static int adopt(struct rescue *r, struct rescue_source *s,
 {
 	const uint64_t end = s->state.revision + 1;
 
-	s->is_origin = 1;
+	s->is_origin = s->has_own_log = 1;
 	s->state.index = s->own_index = member->log->restored_index;
 	s->state.term = RAFT_LOG_INITIAL_TERM;
 	s->state.revision += bump;

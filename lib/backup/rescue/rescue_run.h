@@ -60,6 +60,7 @@ struct rescue_source {
 	_Bool verified;                 /* its rows need no confirmation */
 	_Bool identified;               /* its cluster ID is known */
 	_Bool corrupt;                  /* a snapshot that failed its check */
+	_Bool has_own_log;              /* it came with the WAL */
 	_Bool continues_member;         /* it is a later state of one */
 	_Bool is_origin;                /* the members were restored from it */
 	/* Of a change log: the revision before its first, and the checksum of

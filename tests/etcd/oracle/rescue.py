@@ -241,7 +241,7 @@ def test_bad_input(dirs):
         refused(5, 'running etcd', member.data_dir)
         other.call('auth/role/add', {'name': 'late'}, accept='already exists')
         member.kill()
-        refused(4, 'belongs to cluster', dirs[0], member.data_dir)
+        refused(4, 'different cluster IDs', dirs[0], member.data_dir)
         refused(3, 'a change to users or roles', member.data_dir / 'member/wal')
     finally:
         other.destroy()
@@ -481,15 +481,20 @@ def test_other_histories(snapshot):
     """Both a new and a restored cluster have a lower Raft index than the snapshot."""
     cluster = Cluster(pathlib.Path(ETCD_BIN), WORK, 'other', [int(p) for p in PORTS[:2]])
     member, tool = cluster.members[0], pathlib.Path(ETCD_BIN) / 'etcdutl'
-    for restored, reason in (False, 'another cluster'), (True, 'restored since'):
+    for restored in False, True:
         try:
             if restored:
                 must_run(tool if tool.exists() else tool.with_name('etcdctl'),
                          'snapshot', 'restore', snapshot, *member.identity)
             cluster.start()
             cluster.call('kv/put', {'key': encode('new'), 'value': encode('new')})
+            truth = live_hash(cluster)
+            save(member, WORK / 'unused.db')
             member.kill()
-            require_doubt(reason, rescue(member.data_dir, snapshot), reason)
+            if restored:
+                require_hash('the origin of a restore', rescue(member.data_dir, snapshot), truth)
+            else:
+                refused(4, '2 different histories', member.data_dir, snapshot)
         finally:
             cluster.destroy()
 
