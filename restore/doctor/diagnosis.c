@@ -49,6 +49,7 @@ void diagnosis_free(struct diagnosis *d)
 	if (d == NULL)
 		return;
 	rescue_free(d->rescue);
+	free(d->removals);
 	buf_close(&d->recoverable);
 	for (size_t i = 0; i < DIAGNOSIS_STEPS_MAX; i++) {
 		buf_close(&d->steps[i].text);
@@ -89,6 +90,15 @@ const struct diagnosis_finding *diagnosis_find(const struct diagnosis *d,
 	return NULL;
 }
 
+_Bool diagnosis_has(const struct diagnosis *d, const struct diagnosis_member *m,
+                    enum diagnosis_cause cause)
+{
+	for (size_t i = 0; i < d->finding_count; i++)
+		if (d->findings[i].member == m && d->findings[i].cause == cause)
+			return 1;
+	return 0;
+}
+
 enum diagnosis_severity diagnosis_worst(const struct diagnosis *d,
                                         const struct diagnosis_member *m)
 {
@@ -115,6 +125,16 @@ struct diagnosis_member *diagnosis_add_member(struct diagnosis *d,
 		return NULL;
 	}
 	return memset(&d->members[d->member_count++], 0, sizeof(*d->members));
+}
+
+const struct diagnosis_member *
+diagnosis_first_damaged(const struct diagnosis *d)
+{
+	for (size_t i = 0; i < d->member_count; i++)
+		if (!d->members[i].copy &&
+		    diagnosis_worst(d, &d->members[i]) == DIAGNOSIS_DAMAGE)
+			return &d->members[i];
+	return NULL;
 }
 
 const char *diagnosis_label(const struct diagnosis_member *m)

@@ -1,15 +1,24 @@
 /* diagnosis.h - why an etcd does not work, and what to do next.
  *
- *	diagnosis_local.c    examine data directories, endpoints or this host
- *	diagnosis_hosts.c    examine the hosts of a cluster.yml
- *	diagnosis_files.c    check one data directory and its database
- *	diagnosis_wal.c      check its WAL and Raft snapshots
- *	diagnosis_peers.c    read the member list from its database
- *	diagnosis_certs.c    check the validity period of certificates
- *	diagnosis_listen.c   check that this host has etcd's listen addresses
- *	diagnosis_members.c  derive findings from the members' responses
- *	diagnosis_advice.c   choose the next steps
- *	diagnosis_print.c    print the result
+ *	diagnosis_select.c    choose the directories and endpoints to examine
+ *	diagnosis_local.c     examine them, and query the members
+ *	diagnosis_hosts.c     examine the hosts of a cluster.yml instead
+ *	diagnosis_files.c     check one data directory and its database
+ *	diagnosis_wal.c       check its WAL and Raft snapshots
+ *	diagnosis_log.c       read what its WAL says about the cluster
+ *	diagnosis_buckets.c   read the small buckets of its database
+ *	diagnosis_peers.c     read the member list from them
+ *	diagnosis_owner.c     check that etcd's user can write its files
+ *	diagnosis_certs.c     check the validity period of certificates
+ *	diagnosis_listen.c    check that this host has etcd's listen addresses
+ *	diagnosis_pod.c       check the image and the log of etcd's static pod
+ *	diagnosis_probe.c     ask a running member for more than its status
+ *	diagnosis_estimate.c  compute what a rescue would recover
+ *	diagnosis_history.c   compare the directories with each other and with
+ *	                      the running cluster
+ *	diagnosis_members.c   derive findings from the members' responses
+ *	diagnosis_advice.c    choose the next steps; see advice.h
+ *	diagnosis_print.c     print the result
  *
  * No step changes etcd or its files.  A problem of etcd is a finding, not a
  * failure. */
@@ -67,6 +76,12 @@ enum diagnosis_severity {
 	X(WAL_SEGMENT, "wal-segment-missing", DAMAGE, "etcd does not start") \
 	X(WAL_BEHIND, "wal-behind", DAMAGE, \
 	  "etcd may start, but then it crashes or its writes time out") \
+	X(WAL_OLD, "wal-rolled-back", DAMAGE, \
+	  "etcd crashes when the leader contacts it") \
+	X(NO_VOTERS, "no-voters", DAMAGE, \
+	  "etcd crashes at startup (\"removed all voters\")") \
+	X(WRITES_HANG, "writes-time-out", DAMAGE, \
+	  "etcd serves reads, but discards writes, which time out") \
 	X(SNAP_LOST, "raft-snapshot-lost", DAMAGE, "etcd does not start") \
 	X(SNAP_UNUSED, "raft-snapshot-unneeded", NOTE, \
 	  "etcd replays the WAL from an earlier entry") \
@@ -78,6 +93,12 @@ enum diagnosis_severity {
 	  "etcd exits when it needs space (\"no space left on device\")") \
 	X(ADDRESS, "address-missing", PROBLEM, \
 	  "etcd does not start (\"cannot assign requested address\")") \
+	X(OWNER, "wrong-owner", PROBLEM, \
+	  "etcd does not start as that user (\"permission denied\")") \
+	X(DOWNGRADE, "data-too-new", PROBLEM, \
+	  "etcd does not start, because it cannot be downgraded") \
+	X(LEFTOVER, "defrag-leftover", NOTE, \
+	  "it takes up disk space, and etcd does not use it") \
 	X(CERTIFICATE, "certificate-expired", PROBLEM, \
 	  "TLS connections to etcd or between its members fail") \
 	X(CA_EXPIRED, "ca-expired", PROBLEM, \
@@ -88,6 +109,13 @@ enum diagnosis_severity {
 	X(UNCHECKED, "not-checked", PROBLEM, "") \
 	X(IN_USE, "running", PROBLEM, "") \
 	X(DOWN, "member-down", PROBLEM, "") \
+	X(REMOVED, "member-removed", PROBLEM, \
+	  "etcd cannot rejoin with these files (\"permanently removed\")") \
+	X(UNSTARTED, "member-never-started", PROBLEM, \
+	  "it counts towards quorum, like a member that is down") \
+	X(COPY, "directory-copy", NOTE, "") \
+	X(AHEAD, "directory-ahead", PROBLEM, \
+	  "starting the other members would lose acknowledged writes") \
 	X(NO_LEADER, "no-leader", PROBLEM, "") \
 	X(PEER_ONLY, "member-not-checked", NOTE, "") \
 	X(NO_QUORUM, "quorum-lost", PROBLEM, "etcd rejects reads and writes") \
@@ -98,6 +126,8 @@ enum diagnosis_severity {
 	X(CORRUPT, "corrupt-alarm", PROBLEM, "etcd rejects writes") \
 	X(NOSPACE, "nospace-alarm", PROBLEM, \
 	  "etcd rejects writes, but has lost no data") \
+	X(LEARNER_FULL, "learner-full", PROBLEM, \
+	  "it raises the NOSPACE alarm, and cannot be defragmented") \
 	X(NEARLY_FULL, "nearly-full", NOTE, \
 	  "etcd rejects writes once it reaches the quota")
 
@@ -111,8 +141,25 @@ enum diagnosis_cause {
 enum {
 	DIAGNOSIS_MEMBERS_MAX = 128,
 	DIAGNOSIS_FINDINGS_MAX = 512,
-	DIAGNOSIS_STEPS_MAX = 4,
+	DIAGNOSIS_STEPS_MAX = 8,
 	DIAGNOSIS_TEXT = 640,
+};
+
+/* The fields of a v2 request and of raftpb.ConfChange, and the type of the
+ * change that removes a member. */
+enum { DIAGNOSIS_V2_PATH = 3, DIAGNOSIS_V2_VALUE };
+enum {
+	DIAGNOSIS_CHANGE_TYPE = 2,
+	DIAGNOSIS_CHANGE_MEMBER,
+	DIAGNOSIS_CHANGE_CONTEXT,
+	DIAGNOSIS_REMOVE = 1,
+};
+
+/* A write that a database contains.  The revision is 0 if there is none. */
+struct diagnosis_write {
+	int64_t revision;
+	unsigned char key[512];
+	size_t key_len;
 };
 
 struct diagnosis_member {
@@ -121,19 +168,39 @@ struct diagnosis_member {
 	char peer_url[ETCD_CLIENT_URL_MAX];     /* "": unknown */
 	uint64_t id, cluster_id;        /* 0: unknown */
 	_Bool listed, learner;          /* according to the member list */
-	/* Its files. */
+	_Bool unstarted;                /* it was added, but has never run */
+	_Bool removed;                  /* from the cluster */
+	/* Its files.  A number is 0 if it is unknown. */
 	const char *dir, *wal_dir;      /* local paths, or NULL; borrowed */
 	_Bool examined;                 /* they were checked completely */
 	_Bool in_use;                   /* by a running etcd */
-	uint64_t revision;              /* of the database; 0: unknown */
-	uint64_t index;                 /* known to be committed; 0: unknown */
+	_Bool copy;                     /* the member has another directory */
+	uint64_t revision;              /* of the database */
+	uint64_t applied;               /* the database's Raft index */
+	uint64_t pending;               /* committed requests after that */
+	uint64_t index;                 /* known to be committed */
+	uint64_t last_index;            /* of the WAL, committed or not */
 	uint64_t bytes;                 /* of the database and the WAL */
+	unsigned minor_version;         /* of the etcd 3 that wrote them */
+	_Bool restored;                 /* the WAL may start with a restore */
+	struct diagnosis_write newest;
+	unsigned etcd_uid;              /* the user that should own them */
+	char leftover[NAME_MAX + 1];    /* of a defragmentation */
+	_Bool ahead;                    /* the running cluster lacks its data */
+	_Bool forked;                   /* it continued after its removal */
 	/* Its response. */
 	_Bool asked, responds;
 	char why[DIAGNOSIS_TEXT / 2];   /* why it does not respond */
 	struct etcd_maintenance_status is;
 	enum divergence_data data;
 	uint64_t quota;                 /* 0: unknown */
+};
+
+/* The files of `witness` record that the member `id` was removed. */
+struct diagnosis_removal {
+	const struct diagnosis_member *witness;
+	uint64_t id;
+	uint64_t index;                 /* of the Raft entry; 0: unknown */
 };
 
 struct diagnosis_finding {
@@ -157,11 +224,14 @@ struct diagnosis {
 	struct diagnosis_member members[DIAGNOSIS_MEMBERS_MAX];
 	size_t member_count;
 	size_t voters;                  /* 0: unknown */
+	struct diagnosis_removal *removals;
+	size_t removal_count, removal_capacity;
 	_Bool split_undecided;          /* it is unclear which side to keep */
 	struct diagnosis_finding findings[DIAGNOSIS_FINDINGS_MAX];
 	size_t finding_count;
 	/* What a rescue of the local directories would recover. */
 	struct rescue *rescue;          /* NULL unless it has a result */
+	_Bool rescue_refused;           /* it does not accept them together */
 	struct buf recoverable;         /* one statement per line */
 	struct diagnosis_step steps[DIAGNOSIS_STEPS_MAX];
 	size_t step_count;
@@ -181,6 +251,11 @@ void diagnosis_add(struct diagnosis *d, const struct diagnosis_member *m,
 /* Return the first finding with that cause, or NULL. */
 const struct diagnosis_finding *diagnosis_find(const struct diagnosis *d,
                                                enum diagnosis_cause cause);
+_Bool diagnosis_has(const struct diagnosis *d, const struct diagnosis_member *m,
+                    enum diagnosis_cause cause);
+/* Return the first member with damage, or NULL.  Copies do not count. */
+const struct diagnosis_member *
+diagnosis_first_damaged(const struct diagnosis *d);
 /* Return the highest severity among the findings of `m`, or among all findings
  * if `m` is NULL. */
 enum diagnosis_severity diagnosis_worst(const struct diagnosis *d,
@@ -212,10 +287,15 @@ int diagnosis_local(struct diagnosis *d, const struct settings *s,
                     struct err *e) MUST_USE;
 int diagnosis_hosts(struct diagnosis *d, const struct settings *s,
                     struct err *e) MUST_USE;
+/* Add the members and settings that diagnosis_local() examines.  Return 1 if
+ * they are those of this host's etcd, `found`, and otherwise 0 or -1. */
+int diagnosis_select(struct diagnosis *d, const struct settings *s,
+                     char *const *dirs, size_t count, struct distro_etcd *found,
+                     struct err *e) MUST_USE;
 
 /* The paths in a member's data directory. */
 struct diagnosis_paths {
-	char snap[PATH_MAX], db[PATH_MAX], wal[PATH_MAX];
+	char member[PATH_MAX], snap[PATH_MAX], db[PATH_MAX], wal[PATH_MAX];
 };
 int diagnosis_files_paths(const struct diagnosis_member *m,
                           struct diagnosis_paths *out, struct err *e) MUST_USE;
@@ -235,10 +315,30 @@ struct diagnosis_wal {
 int diagnosis_wal(struct diagnosis *d, struct diagnosis_member *m,
                   const struct diagnosis_paths *paths,
                   struct diagnosis_wal *out, struct err *e) MUST_USE;
+/* Set the IDs of `m`, whose etcd is running, if its WAL has them. */
+int diagnosis_wal_identify(struct diagnosis_member *m, const char *wal_dir,
+                           struct err *e) MUST_USE;
 
-/* Add the members that the database of `m` lists.  A damaged database may give
- * none. */
-int diagnosis_peers(struct diagnosis *d, const struct diagnosis_member *m,
+/* Set the position and the version of `m`, and record the removals, from every
+ * intact part of its WAL.  m->applied must be set. */
+int diagnosis_log(struct diagnosis *d, struct diagnosis_member *m,
+                  const char *wal_dir, struct err *e) MUST_USE;
+/* Return the minor number of an etcd version such as "3.5.0", or 0. */
+unsigned diagnosis_log_minor(const void *version, size_t len);
+
+/* Visit a bucket of the database at `path`, which may be damaged or in use.
+ * Return 1, 0 if the bucket or the file is not found, or -1. */
+struct salvage_visitor;
+int diagnosis_buckets_visit(const char *path, const char *bucket,
+                            const struct salvage_visitor *v,
+                            struct err *e) MUST_USE;
+/* Set the database's Raft index and version in `m`, if they are readable. */
+int diagnosis_buckets_position(struct diagnosis_member *m, const char *path,
+                               struct err *e) MUST_USE;
+
+/* Read the member list in the database of `m`.  Its members are added unless an
+ * earlier list was intact.  A damaged database may give none. */
+int diagnosis_peers(struct diagnosis *d, struct diagnosis_member *m,
                     struct err *e) MUST_USE;
 /* Record an entry of the member list, and return its member, or NULL on
  * failure. */
@@ -260,11 +360,49 @@ void diagnosis_certs_files(struct diagnosis *d,
 /* Check the listen URLs of this host's etcd, which is the member `m`. */
 int diagnosis_listen(struct diagnosis *d, const struct diagnosis_member *m,
                      struct err *e) MUST_USE;
+/* Compare the files of `m` with the image and the log of its static pod. */
+void diagnosis_pod(struct diagnosis *d, const struct diagnosis_member *m,
+                   const struct distro_etcd *found);
+/* Check the owner of the files of `m`.  Unless `found` shows which user etcd
+ * runs as, that is taken to be the owner of the data directory. */
+int diagnosis_owner(struct diagnosis *d, struct diagnosis_member *m,
+                    const struct distro_etcd *found, struct err *e) MUST_USE;
+
+/* The probes only read.  They find nothing if the request is not permitted. */
+
+/* Return the Raft index of the database that `c` serves if it is ahead of the
+ * member's own, and otherwise 0.  `is` is the member's status. */
+uint64_t diagnosis_probe_index(struct etcd_client *c,
+                               const struct etcd_maintenance_status *is);
+/* Set m->ahead if the cluster of `c` has another write at the revision of
+ * m->newest. */
+void diagnosis_probe_write(struct etcd_client *c, struct diagnosis_member *m);
+
+/* Set d->rescue and d->recoverable, or add a finding that says why not. */
+int diagnosis_estimate(struct diagnosis *d, struct err *e) MUST_USE;
+/* Add the local paths of `m` that a rescue would read. */
+void diagnosis_estimate_sources(const struct diagnosis *d,
+                                const struct diagnosis_member *m,
+                                struct strvec *out);
+
+int diagnosis_history_add_removal(struct diagnosis *d,
+                                  struct diagnosis_removal removal,
+                                  struct err *e) MUST_USE;
+/* Do the files of `witness` record the removal of the member `id`? */
+_Bool diagnosis_history_records(const struct diagnosis *d,
+                                const struct diagnosis_member *witness,
+                                uint64_t id);
+/* Treat a directory as a copy, which does not count as a member. */
+void diagnosis_history_copy(struct diagnosis *d, struct diagnosis_member *m,
+                            const char *reason);
+/* Of several directories of one member, treat all but one as copies. */
+void diagnosis_history_duplicates(struct diagnosis *d);
+/* Find the removed members, and the directories that are ahead of the running
+ * cluster. */
+void diagnosis_history(struct diagnosis *d);
 
 void diagnosis_members(struct diagnosis *d);
 void diagnosis_advice(struct diagnosis *d);
-/* Add the local paths that a rescue would read. */
-void diagnosis_advice_sources(const struct diagnosis *d, struct strvec *out);
 /* Print the diagnosis, and return the exit code or -1. */
 int diagnosis_print(const struct diagnosis *d, _Bool json, struct err *e);
 

@@ -1,4 +1,5 @@
 /* diagnosis_files.c - predicts what etcd does with a data directory. */
+#include <dirent.h>
 #include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,9 +10,11 @@
 
 #include "db/bolt/salvage.h"
 #include "db/mvcc/db_check.h"
+#include "db/mvcc/record.h"
 #include "db/raft/wal.h"
 #include "restore/doctor/diagnosis.h"
 #include "util/base/interrupt.h"
+#include "util/base/str.h"
 #include "util/base/units.h"
 #include "util/files/file.h"
 #include "util/files/lock.h"
@@ -31,6 +34,7 @@ struct database_file {
 	_Bool has_index;
 	uint64_t index;                 /* of the last applied Raft entry */
 	uint64_t revision;
+	struct diagnosis_write newest;
 };
 
 /* A path that cannot be examined counts as existing, so that opening it reports
@@ -55,6 +59,7 @@ int diagnosis_files_paths(const struct diagnosis_member *m,
 	    PATH_MAX)
 		return err_set(e, ERR_LIMIT, "the path '%.200s' is too long",
 		               m->dir);
+	(void)snprintf(out->member, PATH_MAX, "%s%s", m->dir, member);
 	(void)snprintf(out->snap, PATH_MAX, "%s%s/snap", m->dir, member);
 	if (m->wal_dir != NULL)
 		(void)snprintf(out->wal, PATH_MAX, "%s", m->wal_dir);
@@ -89,6 +94,37 @@ static void check_space(struct diagnosis *d, const struct diagnosis_member *m,
 	else if (fs.f_files > 0 && fs.f_ffree == 0)
 		diagnosis_add(d, m, CAUSE_DISK_FULL, "the disk of the %s has "
 		              "no free inodes", what);
+}
+
+/* A running defragmentation locks its file. */
+static int check_leftovers(struct diagnosis *d, struct diagnosis_member *m,
+                           const char *snap, struct err *e)
+{
+	char path[2 * PATH_MAX], size[UNITS_TEXT];
+	struct dirent **names;
+	struct stat st;
+	const int count = scandir(snap, &names, NULL, alphasort);
+
+	if (count < 0)
+		return errno == ENOENT || errno == ENOTDIR ? 0
+		       : err_sys(e, "cannot list '%s'", snap);
+	for (int i = 0; i < count; i++) {
+		const char *name = names[i]->d_name;
+
+		(void)snprintf(path, sizeof(path), "%s/%s", snap, name);
+		if (str_has_prefix(name, "db.tmp") && lstat(path, &st) == 0 &&
+		    S_ISREG(st.st_mode) && !lock_is_held(path)) {
+			units_format_bytes((uint64_t)st.st_size, size);
+			diagnosis_add(d, m, CAUSE_LEFTOVER, "a failed "
+			              "defragmentation has left the file "
+			              "member/snap/%s of %s", name, size);
+			(void)snprintf(m->leftover, sizeof(m->leftover), "%s",
+			               name);
+		}
+		free(names[i]);
+	}
+	free(names);
+	return 0;
 }
 
 /* ---- the database ---- */
@@ -129,11 +165,25 @@ static int read_metas(struct database_file *f, struct err *e)
 	return rc;
 }
 
+static void note_write(void *arg, const struct record *r)
+{
+	struct diagnosis_write *newest = arg;
+
+	if (r->mod_revision <= newest->revision ||
+	    r->key_len > sizeof(newest->key) || r->key_len == 0)
+		return;
+	newest->revision = r->mod_revision;
+	newest->key_len = r->key_len;
+	(void)memcpy(newest->key, r->key, r->key_len);
+}
+
 /* A truncated file is padded, which shows whether it has lost pages in use. */
 static int scan(struct database_file *f, struct db_check *check, struct err *e)
 {
 	if (db_check_open(check, f->needed, 0, tempfile_dir(), e) < 0)
 		return -1;
+	check->on_row = note_write;
+	check->on_row_arg = &f->newest;
 	for (uint64_t at = 0; at < f->needed; at += CHUNK) {
 		const size_t len = f->needed - at < CHUNK
 		                   ? (size_t)(f->needed - at) : CHUNK;
@@ -256,15 +306,12 @@ static void compare_with_snapshot(struct diagnosis *d,
 		              PRIu64, f->index, start);
 }
 
-/* Entries that are not committed may be ahead of a healthy cluster. */
 static void note_position(struct diagnosis_member *m,
                           const struct database_file *f,
                           const struct diagnosis_wal *wal)
 {
 	m->bytes = f->size + (uint64_t)wal->segments * WAL_SEGMENT;
-	m->index = wal->commit_index;
-	if (f->has_index && f->index > m->index)
-		m->index = f->index;
+	m->newest = f->newest;
 	if (f->has_index && f->index >= wal->start_index)
 		m->revision = f->revision;
 }
@@ -276,6 +323,8 @@ static int check_files(struct diagnosis *d, struct diagnosis_member *m,
 	struct diagnosis_wal wal = { .segments = 0 };
 
 	if (check_database(d, m, paths->db, &f, e) < 0 ||
+	    diagnosis_buckets_position(m, paths->db, e) < 0 ||
+	    diagnosis_log(d, m, paths->wal, e) < 0 ||
 	    diagnosis_wal(d, m, paths, &wal, e) < 0)
 		return -1;
 	if (wal.segments == 0 && f.absence != NULL) {
@@ -297,6 +346,17 @@ static int check_files(struct diagnosis *d, struct diagnosis_member *m,
 		diagnosis_add(d, m, CAUSE_WAL_TORN, "the WAL ends in an "
 		              "incomplete record after Raft index %" PRIu64,
 		              wal.last_index);
+	return 0;
+}
+
+/* The rest of the files of a running etcd changes too quickly to be checked. */
+static int read_running(struct diagnosis_member *m,
+                        const struct diagnosis_paths *paths, struct err *e)
+{
+	if (diagnosis_wal_identify(m, paths->wal, e) < 0 ||
+	    diagnosis_buckets_position(m, paths->db, e) < 0)
+		return -1;
+	m->index = m->applied;
 	return 0;
 }
 
@@ -322,10 +382,11 @@ int diagnosis_files(struct diagnosis *d, struct diagnosis_member *m,
 		check_space(d, m, m->wal_dir, "WAL directory");
 	before = modified(paths.db);
 	m->in_use = lock_is_held(paths.db);
-	if (m->in_use)
-		return 0;
+	rc = check_leftovers(d, m, paths.snap, e);
 	earlier = d->finding_count;
-	rc = check_files(d, m, &paths, e);
+	if (rc == 0)
+		rc = m->in_use ? read_running(m, &paths, e)
+		               : check_files(d, m, &paths, e);
 	if (rc < 0 && e->sys == EIO) {
 		diagnosis_add(d, m, CAUSE_READ_ERROR, "%s", e->text);
 		return 0;
@@ -333,6 +394,8 @@ int diagnosis_files(struct diagnosis *d, struct diagnosis_member *m,
 	if (rc < 0)
 		return e->sys == EACCES ? err_hint(e, "run the command as root")
 		                        : -1;
+	if (m->in_use)
+		return 0;
 	/* An etcd that starts during the check invalidates its results.  One
 	 * that has already crashed again changed no damaged page. */
 	after = modified(paths.db);

@@ -12,6 +12,7 @@
 
 struct host_report {
 	uint64_t quota;
+	uint64_t applied;               /* see diagnosis_probe_index() */
 	struct json *files;             /* the output of `doctor` on the host */
 	struct err why;                 /* why there is none */
 };
@@ -36,6 +37,17 @@ static void read_quota(const struct hosts *all, const struct fleet_host *h)
 		(void)!etcd_quota_read(c, 0, &all->etcd[h->number].is,
 		                       &all->reports[h->number].quota,
 		                       &ignored);
+	etcd_client_free(c);
+}
+
+static void probe_index(const struct hosts *all, const struct fleet_host *h)
+{
+	struct err ignored = ERR_INIT;
+	struct etcd_client *c = member_client(h, &all->session.id, &ignored);
+
+	if (c != NULL)
+		all->reports[h->number].applied =
+			diagnosis_probe_index(c, &all->etcd[h->number].is);
 	etcd_client_free(c);
 }
 
@@ -78,6 +90,9 @@ static int examine_host(struct fleet_host *h, void *arg, struct err *e)
 	(void)e;
 	if (all->etcd[h->number].answers)
 		read_quota(all, h);
+	if (all->etcd[h->number].answers &&
+	    etcd_maintenance_leads(&all->etcd[h->number].is))
+		probe_index(all, h);
 	(void)check_files(all, h, &own->files, &own->why);
 	return 0;
 }
@@ -102,15 +117,36 @@ static int refresh_position(struct fleet_host *h, void *arg, struct err *e)
 
 /* ---- the results ---- */
 
+static int import_removals(struct diagnosis *d,
+                           const struct diagnosis_member *m,
+                           const struct json *list, struct err *e)
+{
+	for (size_t i = 0; i < json_count(list); i++) {
+		const struct json *item = json_item(list, i);
+		struct diagnosis_removal r = { .witness = m };
+
+		if (json_opt_hex(item, "memberId", &r.id, e) < 0 ||
+		    json_opt_u64(item, "raftIndex", &r.index, e) < 0 ||
+		    diagnosis_history_add_removal(d, r, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
 static void import_position(struct diagnosis *d, struct diagnosis_member *m,
                             const struct json *dir)
 {
+	const char *version = json_text_at(dir, "etcdVersion");
 	struct err why = ERR_INIT;
 
+	m->minor_version = diagnosis_log_minor(version, strlen(version));
 	if (dir != NULL &&
 	    (json_opt_hex(dir, "clusterId", &m->cluster_id, &why) < 0 ||
+	     json_opt_hex(dir, "memberId", &m->id, &why) < 0 ||
 	     json_opt_u64(dir, "revision", &m->revision, &why) < 0 ||
-	     json_opt_u64(dir, "raftIndex", &m->index, &why) < 0))
+	     json_opt_u64(dir, "raftIndex", &m->index, &why) < 0 ||
+	     json_opt_u64(dir, "lastRaftIndex", &m->last_index, &why) < 0 ||
+	     import_removals(d, m, json_find(dir, "removedMembers"), &why) < 0))
 		diagnosis_add(d, m, CAUSE_UNCHECKED, "cannot compare its files "
 		              "with the cluster: %s", why.text);
 }
@@ -125,7 +161,9 @@ static void import_finding(struct diagnosis *d, struct diagnosis_member *m,
 		cause++;
 	if (cause == CAUSE_IN_USE)
 		m->in_use = 1;
-	else
+	/* The member list in one host's files may be out of date. */
+	else if (cause != CAUSE_REMOVED && cause != CAUSE_UNSTARTED &&
+	         cause != CAUSE_AHEAD)
 		diagnosis_add(d, m, cause < CAUSE_COUNT ? cause
 		                                        : CAUSE_UNCHECKED,
 		              "%s", json_text_at(finding, "message"));
@@ -172,6 +210,8 @@ static int import_host(struct diagnosis *d, const struct hosts *all, size_t i,
 	m->listed = m->asked = 1;
 	m->responds = etcd->answers;
 	m->is = etcd->is;
+	m->id = etcd->is.member_id;
+	m->applied = all->reports[i].applied;
 	m->learner = etcd->is.learner;
 	m->data = etcd->data;
 	m->quota = all->reports[i].quota;

@@ -1,179 +1,17 @@
 /* diagnosis_local.c - examines data directories, endpoints, or the etcd of this
  * host. */
-#include <err.h>
-#include <errno.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "db/distro/local_member.h"
 #include "db/etcd/etcd_peer.h"
 #include "db/etcd/etcd_quota.h"
-#include "db/raft/raft_files.h"
-#include "restore/cluster/member_copy.h"
 #include "restore/doctor/diagnosis.h"
 #include "restore/member/member_replace.h"
-#include "util/base/env.h"
-#include "util/base/escape.h"
+#include "util/base/interrupt.h"
 #include "util/base/str.h"
+#include "util/files/file.h"
 #include "util/files/lock.h"
-#include "util/files/rooted.h"
-
-/* ---- choosing what to examine ---- */
-
-static char *unless_empty(char *text)
-{
-	return text[0] != '\0' ? text : NULL;
-}
-
-static int add_local_member(struct diagnosis *d, struct distro_etcd *found,
-                            struct err *e)
-{
-	struct diagnosis_member *m;
-
-	d->distribution = found->distribution;
-	if (found->data_dir[0] == '\0')
-		return 0;
-	m = diagnosis_add_member(d, e);
-	if (m == NULL)
-		return -1;
-	str_copy_upto(m->name, sizeof(m->name), found->name,
-	              strlen(found->name));
-	m->dir = found->data_dir;
-	m->wal_dir = unless_empty(found->wal_dir);
-	return 0;
-}
-
-/* Data that has outlasted its configuration may be newer than any backup. */
-static int explain_no_etcd(struct err *e)
-{
-	const char *root = distro_root(NULL);
-	char member[PATH_MAX] = "";
-
-	if (root != NULL)
-		rooted_path(root, "/var/lib/etcd/member", member);
-	(void)err_set(e, ERR_MISSING, "no etcd was found on this host");
-	if (access(member, F_OK) == 0 || errno == EACCES) {
-		(void)err_hint(e, "the host may still have etcd's data; run "
-		               "'lifeboat doctor /var/lib/etcd' there as root");
-	} else {
-		(void)err_hint(e, "if all control plane nodes of a kubeadm "
-		               "cluster are lost, run '" DIAGNOSIS_REBUILD
-		               "'; see rebuild.md in the manual");
-		(void)err_hint(e, "if the other members have quorum, run '"
-		               DIAGNOSIS_REPLACE "THIS_HOST'");
-	}
-	return err_hint(e, "to examine another etcd, give a data directory, "
-	                "--endpoints, or a cluster.yml with --cluster");
-}
-
-static int discover(struct diagnosis *d, struct distro_etcd *found,
-                    struct err *e)
-{
-	const int rc = distro_find(NULL, found, e);
-
-	if (rc == 0)
-		return explain_no_etcd(e);
-	if (rc < 0 || distro_check_access(found, e) < 0)
-		return -1;
-	d->etcd.endpoints = found->endpoint;
-	d->etcd.cacert = unless_empty(found->cacert);
-	d->etcd.cert = unless_empty(found->cert);
-	d->etcd.key = unless_empty(found->key);
-	return add_local_member(d, found, e);
-}
-
-/* A shell profile often exports the variable, so it does not mean that only the
- * endpoints are of interest.  Return 1 if it names the etcd of this host. */
-static int discover_named(struct diagnosis *d, struct distro_etcd *found,
-                          struct err *e)
-{
-	const char *variable = env_get("ETCDCTL_ENDPOINTS");
-	struct err why = ERR_INIT;
-	_Bool named;
-	int rc;
-
-	if (variable == NULL || strcmp(variable, d->etcd.endpoints) != 0)
-		return 0;
-	rc = local_member_find(NULL, variable, found, &named, &why);
-	if (named)
-		return add_local_member(d, found, e) < 0 ? -1 : 1;
-	if (rc != 0)
-		warnx("warning: this host's etcd files are not examined: %s",
-		      rc < 0 ? why.text : "ETCDCTL_ENDPOINTS names other "
-		      "addresses; unset it to examine them");
-	return 0;
-}
-
-static int add_wal_directory(struct diagnosis *d, const char *dir,
-                             struct err *e)
-{
-	const size_t count = d->member_count;
-
-	if (count == 0 || d->members[count - 1].wal_dir != NULL) {
-		(void)err_set(e, ERR_USAGE, "the WAL directory '%.300s' has no "
-		              "data directory", dir);
-		return err_hint(e, "give each WAL directory directly after its "
-		                "data directory");
-	}
-	d->members[count - 1].wal_dir = dir;
-	return 0;
-}
-
-static int add_directory(struct diagnosis *d, const struct settings *s,
-                         const char *dir, struct err *e)
-{
-	struct diagnosis_member *m;
-	struct stat st;
-
-	if (stat(dir, &st) < 0)
-		return errno == ENOENT
-		       ? err_set(e, ERR_MISSING, "data directory '%.300s' does "
-		                 "not exist", dir)
-		       : err_sys(e, "cannot stat '%.300s'", dir);
-	if (!S_ISDIR(st.st_mode)) {
-		(void)err_set(e, ERR_USAGE, "'%.300s' is not a directory", dir);
-		return err_hint(e, "use --cluster for a cluster.yml, and "
-		                "'lifeboat snapshot verify' for a snapshot");
-	}
-	if (raft_files_has_wal(dir))
-		return add_wal_directory(d, dir, e);
-	m = diagnosis_add_member(d, e);
-	if (m == NULL)
-		return -1;
-	m->dir = dir;
-	m->wal_dir = s->wal_dir;
-	return 0;
-}
-
-static _Bool is_same_directory(const char *a, const char *b)
-{
-	struct stat x, y;
-
-	return stat(a, &x) == 0 && stat(b, &y) == 0 && x.st_dev == y.st_dev &&
-	       x.st_ino == y.st_ino;
-}
-
-/* If a directory without a WAL belongs to this host's etcd, its configuration
- * shows where the WAL is.  If the search fails, the WAL is reported as missing,
- * with a reference to --wal-dir. */
-static void find_wal_directory(struct diagnosis_member *m,
-                               struct distro_etcd *found)
-{
-	struct diagnosis_paths paths = { .db = "" };
-	struct err ignored = ERR_INIT;
-	struct distro_etcd local;
-
-	if (m->wal_dir != NULL ||
-	    diagnosis_files_paths(m, &paths, &ignored) < 0 ||
-	    raft_files_has_wal(paths.wal) ||
-	    distro_find(NULL, &local, &ignored) != 1 ||
-	    !is_same_directory(m->dir, local.data_dir))
-		return;
-	*found = local;
-	m->wal_dir = unless_empty(found->wal_dir);
-}
 
 /* ---- running members ---- */
 
@@ -221,9 +59,13 @@ static void forget_list(struct diagnosis *d)
 static void check_unlisted(struct diagnosis *d, const struct member_list *l)
 {
 	for (size_t i = 0; i < d->member_count; i++) {
-		const struct diagnosis_member *m = &d->members[i];
+		struct diagnosis_member *m = &d->members[i];
 
-		if (!m->listed && m->id != 0)
+		if (m->listed || m->id == 0 || m->copy)
+			continue;
+		if (m->cluster_id == l->all->cluster_id)
+			m->removed = diagnosis_has_quorum(d);
+		else
 			diagnosis_add(d, m, CAUSE_UNCHECKED, "the directory is "
 			              "from member %" PRIx64 ", which is not "
 			              "in the running cluster %" PRIx64, m->id,
@@ -231,11 +73,96 @@ static void check_unlisted(struct diagnosis *d, const struct member_list *l)
 	}
 }
 
+static _Bool is_locked(const struct diagnosis_member *m)
+{
+	struct diagnosis_paths paths = { .db = "" };
+	struct err ignored = ERR_INIT;
+
+	return diagnosis_files_paths(m, &paths, &ignored) == 0 &&
+	       lock_is_held(paths.db);
+}
+
+/* A directory is a copy if its member responds without using it.  One that has
+ * lost its member ID is a copy if every member responds. */
+static void mark_copies(struct diagnosis *d, const struct member_list *l)
+{
+	_Bool all_respond = 1;
+
+	for (size_t i = 0; i < l->all->count; i++)
+		all_respond &= l->seen[i].answers;
+	for (size_t i = 0; d->distribution == NULL && i < d->member_count;
+	     i++) {
+		struct diagnosis_member *m = &d->members[i];
+		const struct etcd_cluster_member *is =
+			etcd_cluster_find(l->all, m->id);
+
+		if (m->in_use || m->copy || is_locked(m) ||
+		    diagnosis_has(d, m, CAUSE_NO_DATA))
+			continue;
+		if (is != NULL ? l->seen[is - l->all->members].answers
+		               : m->id == 0 && all_respond)
+			diagnosis_history_copy(d, m, "no running member uses "
+			                       "this directory, so it is a "
+			                       "copy");
+	}
+}
+
+/* The survey does not query learners, although their quota applies too. */
+static void query_learner(struct diagnosis_member *m,
+                          const struct etcd_cluster_member *is,
+                          const struct etcd_discovery *reach)
+{
+	for (char **url = is->client_urls; *url != NULL; url++) {
+		struct err ignored = ERR_INIT;
+		struct etcd_client *c =
+			etcd_discovery_connect(reach, *url, &ignored);
+		struct etcd_maintenance_status status;
+		const _Bool responds = c != NULL &&
+			etcd_maintenance_status(c, 0, &status, &ignored) == 0 &&
+			status.member_id == is->id;
+
+		etcd_client_free(c);
+		if (!responds)
+			continue;
+		m->is = status;
+		(void)snprintf(m->url, sizeof(m->url), "%s", *url);
+		read_quota(m, reach);
+		return;
+	}
+}
+
+/* Ask one member, preferably the leader, what its status does not show. */
+static void probe(struct diagnosis *d, const struct etcd_discovery *reach)
+{
+	struct diagnosis_member *asked = NULL;
+	struct err ignored = ERR_INIT;
+	struct etcd_client *c;
+
+	for (size_t i = 0; i < d->member_count; i++) {
+		struct diagnosis_member *m = &d->members[i];
+
+		if (diagnosis_is_serving(m) && !m->learner &&
+		    (asked == NULL || etcd_maintenance_leads(&m->is)))
+			asked = m;
+	}
+	c = asked == NULL ? NULL
+	                  : etcd_discovery_connect(reach, asked->url, &ignored);
+	if (c == NULL)
+		return;
+	if (asked->applied == 0)
+		asked->applied = diagnosis_probe_index(c, &asked->is);
+	for (size_t i = 0; i < d->member_count; i++)
+		if (d->members[i].examined)
+			diagnosis_probe_write(c, &d->members[i]);
+	etcd_client_free(c);
+}
+
 static int use_survey(void *arg, const struct member_list *l, struct err *e)
 {
 	struct diagnosis *d = arg;
 
 	forget_list(d);
+	mark_copies(d, l);
 	for (size_t i = 0; i < l->all->count; i++) {
 		const struct etcd_cluster_member *is = &l->all->members[i];
 		struct diagnosis_member *m = diagnosis_peers_enter(
@@ -246,8 +173,12 @@ static int use_survey(void *arg, const struct member_list *l, struct err *e)
 		if (is->peer_urls[0] != NULL)
 			(void)snprintf(m->peer_url, sizeof(m->peer_url), "%s",
 			               is->peer_urls[0]);
+		m->unstarted = is->name[0] == '\0';
 		note_response(m, &l->seen[i], l);
+		if (is->learner)
+			query_learner(m, is, l->reach);
 	}
+	probe(d, l->reach);
 	diagnosis_peers_identify(d);
 	check_unlisted(d, l);
 	for (size_t i = 0; i < d->member_count; i++) {
@@ -276,26 +207,79 @@ static int survey(struct diagnosis *d, char *endpoints, struct err *e)
 	return member_replace_survey(&s, use_survey, d, e);
 }
 
-/* The user's endpoints may name only the member that is down.  A client cannot
- * mix http and https, and must not send a password without TLS by surprise. */
-static int survey_peers(struct diagnosis *d, struct err *e)
+/* A client cannot mix http and https, and must not send a password without TLS
+ * by surprise. */
+static _Bool can_query(const struct diagnosis *d,
+                       const struct diagnosis_member *m)
 {
 	const _Bool tls = str_has_prefix(d->etcd.endpoints, "https:") ||
 	                  (d->etcd.cacert != NULL &&
 	                   !str_has_prefix(d->etcd.endpoints, "http:"));
+
+	return !m->learner && !m->copy &&
+	       str_has_prefix(m->url, tls ? "https:" : "http:");
+}
+
+/* Query the comma-separated `urls` of `members` concurrently.  Record each
+ * member's own error, and return the number of responses, or -1. */
+static int query_each(const struct diagnosis *d, const char *urls,
+                      struct diagnosis_member **members, struct err *e)
+{
+	struct etcd_maintenance_status_result of[ETCD_CLIENT_ENDPOINTS_MAX];
+	struct buf password = BUF_INIT(BUF_MAX_LINE);
+	struct etcd_client_options options;
+	struct etcd_client *c = NULL;
+	int responses = -1;
+
+	if (etcd_flags_password(&d->etcd, &password, e) < 0)
+		goto out;
+	options = etcd_flags_options(&d->etcd, password.data);
+	options.endpoints = urls;
+	options.stop = interrupt_flag();
+	c = etcd_client_new(&options, e);
+	if (c == NULL)
+		goto out;
+	etcd_maintenance_status_all(c, of);
+	responses = 0;
+	for (size_t i = 0; i < etcd_client_count(c); i++)
+		if (of[i].rc == 0)
+			responses++;
+		else
+			str_copy_upto(members[i]->why, sizeof(members[i]->why),
+			              of[i].err.text, strlen(of[i].err.text));
+out:
+	etcd_client_free(c);
+	file_wipe(&password);
+	return responses;
+}
+
+/* The user's endpoints may name only the member that is down.  Return 0 if
+ * another member responds.  A failure leaves e->kind unset if each member has
+ * its own error. */
+static int survey_peers(struct diagnosis *d, struct err *e)
+{
+	struct diagnosis_member *peers[ETCD_CLIENT_ENDPOINTS_MAX];
 	struct buf urls = BUF_INIT(BUF_MAX_TEXT);
+	size_t count = 0;
 	int rc = -1;
 
 	for (size_t i = 0; i < d->member_count; i++) {
-		const struct diagnosis_member *m = &d->members[i];
+		struct diagnosis_member *m = &d->members[i];
 
-		if (m->dir == NULL && !m->learner &&
-		    str_has_prefix(m->url, tls ? "https:" : "http:"))
-			buf_printf(&urls, "%s%s", urls.len > 0 ? "," : "",
-			           m->url);
+		/* Discovery has chosen the URL of this host's member. */
+		if (count == ETCD_CLIENT_ENDPOINTS_MAX || !can_query(d, m) ||
+		    (m->dir != NULL && d->distribution != NULL) ||
+		    strcmp(m->url, d->etcd.endpoints) == 0 ||
+		    (count > 0 && str_list_has(urls.data, ",", m->url)))
+			continue;
+		buf_printf(&urls, "%s%s", count > 0 ? "," : "", m->url);
+		if (buf_check(&urls, e) < 0)
+			goto out;
+		peers[count++] = m;
 	}
-	if (urls.len > 0)
+	if (count > 0 && query_each(d, urls.data, peers, e) > 0)
 		rc = survey(d, urls.data, e);
+out:
 	buf_close(&urls);
 	return rc;
 }
@@ -315,15 +299,17 @@ static int note_silence(struct diagnosis *d, const struct err *own,
 		const struct err *why =
 			m->dir == NULL && peers->kind != ERR_NONE ? peers : own;
 
-		if (m->listed && m->dir == NULL && m->url[0] == '\0') {
+		if (m->listed && m->dir == NULL && m->url[0] == '\0' &&
+		    (m->learner || !m->unstarted)) {
 			diagnosis_add(d, m, CAUSE_PEER_ONLY, "it was not "
 			              "checked, because its client URL is "
 			              "unknown; add it to --endpoints");
 			continue;
 		}
 		m->asked = 1;
-		str_copy_upto(m->why, sizeof(m->why), why->text,
-		              strlen(why->text));
+		if (m->why[0] == '\0')
+			str_copy_upto(m->why, sizeof(m->why), why->text,
+			              strlen(why->text));
 	}
 	return 0;
 }
@@ -333,157 +319,18 @@ static int query_members(struct diagnosis *d, struct err *e)
 	struct err own = ERR_INIT, peers = ERR_INIT;
 
 	if (survey(d, d->etcd.endpoints, &own) == 0)
-		return 0;
+		return interrupt_check(e);
 	if (own.kind != ERR_REMOTE && !diagnosis_is_tls_error(own.text)) {
 		*e = own;
 		return -1;
 	}
-	if (survey_peers(d, &peers) == 0)
-		return 0;
-	if (peers.kind == ERR_STOPPED) {
-		*e = peers;
+	if (survey_peers(d, &peers) < 0 &&
+	    note_silence(d, &own, &peers, e) < 0)
 		return -1;
-	}
-	return note_silence(d, &own, &peers, e);
+	return interrupt_check(e);
 }
 
-/* ---- what can be recovered ---- */
-
-static _Bool lists_database(const struct buf *lines,
-                            const struct diagnosis_member *m)
-{
-	const char *at = lines->len > 0 ? lines->data : "", *end, *rest;
-	char dir[ESCAPE_MAX];
-
-	(void)escape_name(m->dir, dir);
-	for (; (end = strchr(at, '\n')) != NULL; at = end + 1) {
-		rest = str_skip_prefix(at, dir);
-		if (rest != NULL && rest[0] == '/')
-			rest++;
-		if (rest != NULL && rest[-1] == '/' &&
-		    (str_has_prefix(rest, "member/snap/db\n") ||
-		     str_has_prefix(rest, "snap/db\n")))
-			return 1;
-	}
-	return 0;
-}
-
-/* A flipped bit or a lost write can leave a valid file, so that only the rescue
- * reveals it. */
-static void check_votes(struct diagnosis *d, const struct rescue_report *r)
-{
-	for (size_t i = 0; i < d->member_count; i++) {
-		const struct diagnosis_member *m = &d->members[i];
-
-		if (!m->examined || diagnosis_worst(d, m) == DIAGNOSIS_DAMAGE)
-			continue;
-		if (lists_database(&r->incomplete, m))
-			diagnosis_add(d, m, CAUSE_DB_STALE, "the database "
-			              "lacks revisions that were not "
-			              "compacted, so a page is stale");
-		else if (lists_database(&r->outvoted, m))
-			diagnosis_add(d, m, CAUSE_DIVERGED, "its data is "
-			              "wrong; the WAL or the other members "
-			              "have the right data");
-	}
-	if (r->has_dispute && diagnosis_worst(d, NULL) != DIAGNOSIS_DAMAGE)
-		diagnosis_add(d, NULL, CAUSE_DIVERGED, "the directories have "
-		              "different data, and no majority of them agrees");
-}
-
-static void describe_rescue(struct diagnosis *d, const struct rescue_report *r)
-{
-	buf_printf(&d->recoverable, "%" PRIu64 " key%s at revision %" PRIu64
-	           " (%s: %s)\n", r->keys, r->keys == 1 ? "" : "s",
-	           r->revision, rescue_verdict_word(r->verdict),
-	           rescue_verdict_text(r->verdict));
-	if (!rescue_has_quorum(r))
-		buf_puts(&d->recoverable, "later acknowledged writes may be "
-		         "missing, because no quorum of intact WALs was "
-		         "read\n");
-}
-
-/* This host may still run other components, which need its disk. */
-static _Bool has_room(struct diagnosis *d)
-{
-	struct err why = ERR_INIT;
-	uint64_t most = 0;
-
-	if (diagnosis_find(d, CAUSE_DISK_FULL) != NULL)
-		return 0;
-	for (size_t i = 0; i < d->member_count; i++)
-		if (d->members[i].examined && d->members[i].bytes > most)
-			most = d->members[i].bytes;
-	if (most == 0 || member_copy_check_space(most, &why) == 0)
-		return 1;
-	diagnosis_add(d, NULL, CAUSE_NO_ESTIMATE, "the recoverable data was "
-	              "not determined (TMPDIR selects the directory for "
-	              "temporary files): %s", why.text);
-	return 0;
-}
-
-/* The rescue does not keep etcd from starting, and etcd then changes the files
- * that it reads. */
-static _Bool has_started(const struct diagnosis *d)
-{
-	struct diagnosis_paths paths = { .db = "" };
-	struct err ignored = ERR_INIT;
-
-	for (size_t i = 0; i < d->member_count; i++)
-		if (d->members[i].examined &&
-		    diagnosis_files_paths(&d->members[i], &paths,
-		                          &ignored) == 0 &&
-		    lock_is_held(paths.db))
-			return 1;
-	return 0;
-}
-
-static void report_unrecoverable(struct diagnosis *d, const char *why)
-{
-	buf_puts(&d->recoverable, "nothing from these files alone\n");
-	for (size_t i = 0; i < d->member_count; i++) {
-		const struct diagnosis_member *m = &d->members[i];
-
-		if (m->examined && diagnosis_worst(d, m) != DIAGNOSIS_DAMAGE)
-			diagnosis_add(d, m, CAUSE_UNRECOVERABLE, "%s", why);
-	}
-}
-
-static int estimate(struct diagnosis *d, struct err *e)
-{
-	struct strvec paths = STRVEC_INIT;
-	struct rescue_options o = { .identity = NULL };
-	struct rescue *r = NULL;
-	int rc;
-
-	diagnosis_advice_sources(d, &paths);
-	o.paths = paths.list;
-	o.path_count = paths.count;
-	rc = strvec_check(&paths, e);
-	if (rc == 0 && paths.count > 0)
-		rc = rescue_new(&r, &o, e);
-	strvec_clear(&paths);
-	if (r != NULL && (rc == 0 || e->kind != ERR_STOPPED) && has_started(d))
-		rc = err_set(e, ERR_BUSY, "etcd has started during the check");
-	if (rc == 0 && r != NULL) {
-		d->rescue = r;
-		check_votes(d, rescue_result(r));
-		describe_rescue(d, rescue_result(r));
-		if (d->voters == 0)
-			d->voters = rescue_result(r)->voters;
-		return 0;
-	}
-	rescue_free(r);
-	if (rc < 0 && e->kind == ERR_STOPPED)
-		return -1;
-	if (rc == 0 ? diagnosis_find(d, CAUSE_NO_DATA) != NULL
-	            : e->kind == ERR_CORRUPT)
-		report_unrecoverable(d, rc < 0 ? e->text : "data is missing");
-	else if (rc < 0)
-		diagnosis_add(d, NULL, CAUSE_UNCHECKED, "cannot determine what "
-		              "is recoverable: %s", e->text);
-	return 0;
-}
+/* ---- all steps ---- */
 
 static void check_one_cluster(struct diagnosis *d)
 {
@@ -505,62 +352,74 @@ static void check_one_cluster(struct diagnosis *d)
 	}
 }
 
-/* ---- all steps ---- */
+/* The newest intact member list is used. */
+static int read_member_lists(struct diagnosis *d, struct err *e)
+{
+	_Bool done[DIAGNOSIS_MEMBERS_MAX] = { 0 };
+	const size_t count = d->member_count;
+
+	for (size_t n = 0; n < count; n++) {
+		struct diagnosis_member *m = NULL;
+
+		for (size_t i = 0; i < count; i++)
+			if (!done[i] &&
+			    (m == NULL || d->members[i].index > m->index))
+				m = &d->members[i];
+		done[m - d->members] = 1;
+		/* After a read error, mapping the file would kill the
+		 * process. */
+		if ((m->examined || m->in_use) && diagnosis_peers(d, m, e) < 0)
+			return -1;
+	}
+	return 0;
+}
 
 static int examine_directories(struct diagnosis *d, struct err *e)
 {
-	const size_t count = d->member_count;
-
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; i < d->member_count; i++)
 		if (diagnosis_files(d, &d->members[i], e) < 0)
 			return -1;
 	check_one_cluster(d);
-	/* After a read error, mapping the file would kill the process. */
-	for (size_t i = 0; i < count && d->voters == 0; i++)
-		if ((d->members[i].examined || d->members[i].in_use) &&
-		    diagnosis_peers(d, &d->members[i], e) < 0)
-			return -1;
-	return 0;
+	diagnosis_history_duplicates(d);
+	return read_member_lists(d, e);
+}
+
+/* Find the causes outside a stopped member's data that keep it from starting.
+ * `found` is NULL unless the member is the etcd of this host. */
+static int check_start(struct diagnosis *d, struct diagnosis_member *m,
+                       const struct distro_etcd *found, struct err *e)
+{
+	if (m->dir == NULL || m->in_use)
+		return 0;
+	if (found != NULL && diagnosis_listen(d, m, e) < 0)
+		return -1;
+	if (!m->examined || m->copy)
+		return 0;
+	if (found != NULL)
+		diagnosis_pod(d, m, found);
+	return diagnosis_owner(d, m, found, e);
 }
 
 int diagnosis_local(struct diagnosis *d, const struct settings *s,
                     char *const *dirs, size_t count, struct distro_etcd *found,
                     struct err *e)
 {
-	int discovers = count == 0 && s->etcd.endpoints == NULL;
+	const int discovered = diagnosis_select(d, s, dirs, count, found, e);
+	const struct distro_etcd *local = discovered == 1 ? found : NULL;
 
-	d->etcd = s->etcd;
-	if (s->wal_dir != NULL && count != 1) {
-		(void)err_set(e, ERR_USAGE, "--wal-dir needs exactly one data "
-		              "directory");
-		return err_hint(e, "for several members, give each WAL "
-		                "directory directly after its data directory");
-	}
-	if (discovers && discover(d, found, e) < 0)
+	if (discovered < 0 || examine_directories(d, e) < 0)
 		return -1;
-	if (!discovers && count == 0)
-		discovers = discover_named(d, found, e);
-	if (discovers < 0)
-		return -1;
-	for (size_t i = 0; i < count; i++)
-		if (add_directory(d, s, dirs[i], e) < 0)
+	for (size_t i = 0; i < d->member_count; i++)
+		if (check_start(d, &d->members[i], local, e) < 0)
 			return -1;
-	for (size_t i = 0; !discovers && i < d->member_count; i++)
-		find_wal_directory(&d->members[i], found);
-	if (examine_directories(d, e) < 0)
-		return -1;
-	if (discovers && d->member_count > 0 && !d->members[0].in_use &&
-	    diagnosis_listen(d, &d->members[0], e) < 0)
-		return -1;
 	if (d->etcd.endpoints == NULL) {
 		diagnosis_peers_identify(d);
 	} else {
-		diagnosis_certs_files(d, discovers ? found : NULL);
+		diagnosis_certs_files(d, local);
 		if (query_members(d, e) < 0)
 			return -1;
 	}
-	if (!s->skip_rescue && !diagnosis_has_quorum(d) &&
-	    !d->split_undecided && has_room(d) && estimate(d, e) < 0)
-		return -1;
-	return 0;
+	if (s->skip_rescue || diagnosis_has_quorum(d) || d->split_undecided)
+		return 0;
+	return diagnosis_estimate(d, e);
 }

@@ -4,17 +4,9 @@
 #include "db/etcd/etcd_quota.h"
 #include "restore/doctor/diagnosis.h"
 
-/* ---- single members ---- */
+enum { REQUEST_BYTES_MAX = 3 << 19 };   /* etcd's default */
 
-static _Bool has_finding(const struct diagnosis *d,
-                         const struct diagnosis_member *m,
-                         enum diagnosis_cause cause)
-{
-	for (size_t i = 0; i < d->finding_count; i++)
-		if (d->findings[i].member == m && d->findings[i].cause == cause)
-			return 1;
-	return 0;
-}
+/* ---- single members ---- */
 
 /* An SSH tunnel accepts a connection even if nothing listens at its end, and
  * then closes it during the handshake. */
@@ -49,13 +41,13 @@ static void check_silent(struct diagnosis *d, const struct diagnosis_member *m)
 		              m->why);
 	} else if (diagnosis_worst(d, m) == DIAGNOSIS_NOTE) {
 		diagnosis_add(d, m, CAUSE_DOWN, "etcd is not running, although "
-		              "its files allow it to start");
+		              "no damage was found in its files");
 	}
 }
 
 static void check_member(struct diagnosis *d, const struct diagnosis_member *m)
 {
-	if (has_finding(d, m, CAUSE_SPLIT))
+	if (diagnosis_has(d, m, CAUSE_SPLIT) || m->copy || m->removed)
 		return;
 	if (m->data == DIVERGENCE_FOREIGN && m->responds)
 		diagnosis_add(d, m, CAUSE_SPLIT, "split brain: it is in a "
@@ -64,59 +56,30 @@ static void check_member(struct diagnosis *d, const struct diagnosis_member *m)
 	else if (m->data == DIVERGENCE_FOREIGN)
 		diagnosis_add(d, m, CAUSE_SPLIT, "split brain: it is in a "
 		              "separate cluster");
-	else if (has_finding(d, m, CAUSE_PEER_ONLY))
+	else if (diagnosis_has(d, m, CAUSE_PEER_ONLY))
 		return;
+	else if (m->unstarted && !m->learner && !m->examined && !m->in_use)
+		diagnosis_add(d, m, CAUSE_UNSTARTED, "it was added with the "
+		              "peer URL %s, but has never started",
+		              m->peer_url);
 	else if (m->asked && !m->responds)
 		check_silent(d, m);
 	else if (m->responds && !m->learner && !diagnosis_is_serving(m) &&
 	         diagnosis_has_quorum(d))
 		diagnosis_add(d, m, CAUSE_NO_LEADER, "it has no leader, "
 		              "although the other members have one");
+	else if (diagnosis_is_serving(m) && !m->learner && !m->examined &&
+	         m->applied > m->is.raft_index)
+		diagnosis_add(d, m, CAUSE_WRITES_HANG, "its database is at "
+		              "Raft index %" PRIu64 ", but Raft is only at %"
+		              PRIu64 ", so its WAL was deleted or replaced",
+		              m->applied, m->is.raft_index);
 	else if (m->in_use && !diagnosis_is_live(d))
 		diagnosis_add(d, m, CAUSE_IN_USE, "etcd is running, so its "
 		              "files were not checked");
 }
 
 /* ---- the cluster ---- */
-
-/* A member that has lost its data can start an empty cluster, even with the old
- * cluster ID.  A restore raises the revision but resets the Raft index, so the
- * index counts only if the revision is unknown. */
-static void compare_files(struct diagnosis *d, struct diagnosis_member *m,
-                          const struct etcd_maintenance_status *live)
-{
-	const _Bool known = m->revision != 0;
-	const uint64_t own = known ? m->revision : m->index;
-	const uint64_t served = known ? (uint64_t)live->revision
-	                              : live->raft_index;
-
-	if (m->listed && m->cluster_id != 0 &&
-	    m->cluster_id != live->cluster_id)
-		m->data = DIVERGENCE_FOREIGN;
-	if (own <= served)
-		return;
-	d->split_undecided = 1;
-	diagnosis_add(d, m, CAUSE_SPLIT, "split brain: its files are at %s %"
-	              PRIu64 ", but the running cluster is only at %" PRIu64
-	              ", and may have started empty; do not replace it",
-	              known ? "revision" : "Raft index", own, served);
-}
-
-static void check_directories(struct diagnosis *d)
-{
-	const struct etcd_maintenance_status *live = NULL;
-
-	for (size_t i = 0; i < d->member_count; i++) {
-		const struct diagnosis_member *m = &d->members[i];
-
-		if (diagnosis_is_serving(m) &&
-		    (live == NULL || m->is.raft_index > live->raft_index))
-			live = &m->is;
-	}
-	for (size_t i = 0; live != NULL && i < d->member_count; i++)
-		if (d->members[i].examined)
-			compare_files(d, &d->members[i], live);
-}
 
 /* Discarding a separate cluster is the obvious remedy only if it is the smaller
  * one, and is not ahead.  If its position is unknown, most members must serve
@@ -171,6 +134,24 @@ static void check_data(struct diagnosis *d)
 	buf_close(&right);
 }
 
+/* etcd compares the quota with the size of the file plus that of the request.
+ * If the quota is unknown, an alarm shows that the largest database is full. */
+static void check_learner(struct diagnosis *d, const struct diagnosis_member *m,
+                          const struct diagnosis_member *voter)
+{
+	const uint64_t bytes = m->is.db_size;
+	const uint64_t quota = m->quota != 0 ? m->quota : voter->quota;
+	char size[ETCD_QUOTA_TEXT];
+
+	if (quota == 0 ? voter->is.no_space &&
+	                 etcd_quota_is_near(bytes, voter->is.db_size)
+	               : etcd_quota_is_near(bytes, quota) &&
+	                 bytes + REQUEST_BYTES_MAX >= quota)
+		diagnosis_add(d, m, CAUSE_LEARNER_FULL, "the database of this "
+		              "learner is full: %s",
+		              etcd_quota_format(bytes, quota, size));
+}
+
 /* Each member reports the alarms of the whole cluster. */
 static void check_alarms(struct diagnosis *d)
 {
@@ -181,7 +162,7 @@ static void check_alarms(struct diagnosis *d)
 	for (size_t i = 0; i < d->member_count; i++) {
 		const struct diagnosis_member *m = &d->members[i];
 
-		if (!m->responds || m->data == DIVERGENCE_FOREIGN)
+		if (!m->responds || m->learner || m->data == DIVERGENCE_FOREIGN)
 			continue;
 		full |= m->is.no_space;
 		corrupt |= m->is.corrupt;
@@ -192,6 +173,9 @@ static void check_alarms(struct diagnosis *d)
 	}
 	if (fullest == NULL)
 		return;
+	for (size_t i = 0; i < d->member_count; i++)
+		if (d->members[i].learner)
+			check_learner(d, &d->members[i], fullest);
 	(void)etcd_quota_format(fullest->is.db_size, fullest->quota, size);
 	if (corrupt)
 		diagnosis_add(d, NULL, CAUSE_CORRUPT, "the CORRUPT alarm is "
@@ -217,7 +201,7 @@ static void report_quorum_loss(struct diagnosis *d)
 
 void diagnosis_members(struct diagnosis *d)
 {
-	check_directories(d);
+	diagnosis_history(d);
 	for (size_t i = 0; i < d->member_count; i++)
 		check_member(d, &d->members[i]);
 	if (diagnosis_responding(d) > 0 && !diagnosis_has_quorum(d) &&

@@ -3,29 +3,28 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "db/bolt/salvage.h"
 #include "db/etcd/etcd_endpoints.h"
 #include "db/raft/raft_roles.h"
 #include "restore/doctor/diagnosis.h"
 #include "util/base/str.h"
-#include "util/files/file.h"
 #include "util/formats/json.h"
 #include "util/formats/protobuf.h"
 
-#define MEMBERS_BUCKET "members"
-
-enum { V2_PATH = 3, V2_VALUE = 4 };     /* fields of a v2 request */
+/* From this release on, etcd takes the membership from its database. */
+enum { MINOR_WITH_STORED_MEMBERS = 6 };
 
 struct peer_reader {
 	struct diagnosis *d;
-	struct page_item bucket;        /* its key is NULL until it is found */
-	_Bool damaged;                  /* the voters cannot be counted */
-	const struct diagnosis_member *owner;   /* of the database */
+	struct diagnosis_member *owner; /* of the database */
 	const struct diagnosis_paths *paths;
+	_Bool adds_members;             /* no earlier list was intact */
+	_Bool damaged;                  /* the voters cannot be counted */
+	uint64_t ids[DIAGNOSIS_MEMBERS_MAX];    /* in this list */
+	size_t id_count;
+	_Bool has_urls;                 /* this release updates the entries */
+	size_t voters;                  /* that the WAL does not remove */
 	_Bool has_raft_files;           /* the next fields have been read */
 	struct raft_log log;
 	struct raft_roles roles;
@@ -36,6 +35,8 @@ struct peer_reader {
 static _Bool is_entry_of(const struct diagnosis_member *m, uint64_t id,
                          const char *name)
 {
+	if (m->copy)
+		return 0;
 	return m->id != 0 ? m->id == id
 	                  : name[0] != '\0' && strcmp(m->name, name) == 0;
 }
@@ -69,7 +70,7 @@ void diagnosis_peers_identify(struct diagnosis *d)
 	for (size_t i = 0; i < d->member_count; i++) {
 		struct diagnosis_member *m = &d->members[i];
 
-		if (m->dir != NULL && m->id == 0 && !m->in_use) {
+		if (m->dir != NULL && m->id == 0 && !m->in_use && !m->copy) {
 			unknown = m;
 			unknowns++;
 		} else if (m->dir == NULL && m->listed && !m->responds) {
@@ -81,31 +82,21 @@ void diagnosis_peers_identify(struct diagnosis *d)
 		return;
 	/* Only members with a directory have findings yet, and they come first,
 	 * so the others may move. */
-	match->dir = unknown->dir;
-	match->wal_dir = unknown->wal_dir;
-	match->examined = unknown->examined;
-	match->revision = unknown->revision;
-	match->index = unknown->index;
-	match->bytes = unknown->bytes;
-	*unknown = *match;
+	(void)memcpy(unknown->name, match->name, sizeof(match->name));
+	(void)memcpy(unknown->url, match->url, sizeof(match->url));
+	(void)memcpy(unknown->peer_url, match->peer_url,
+	             sizeof(match->peer_url));
+	(void)memcpy(unknown->why, match->why, sizeof(match->why));
+	unknown->id = match->id;
+	unknown->listed = 1;
+	unknown->learner = match->learner;
+	unknown->unstarted = match->unstarted;
+	unknown->asked = match->asked;
+	unknown->data = match->data;
 	*match = d->members[--d->member_count];
 }
 
 /* ---- the database ---- */
-
-static int on_bucket(void *arg, const struct page *p,
-                     const struct page_item *it, struct err *e)
-{
-	struct peer_reader *x = arg;
-
-	(void)p;
-	(void)e;
-	if (it != NULL && it->is_bucket &&
-	    page_key_cmp(it->key, it->key_len, MEMBERS_BUCKET,
-	                 strlen(MEMBERS_BUCKET)) == 0)
-		x->bucket = *it;
-	return 0;
-}
 
 static int on_lost(void *arg, struct salvage_key from, struct salvage_key to,
                    struct err *e)
@@ -153,6 +144,8 @@ static _Bool is_still_learner(struct peer_reader *x, uint64_t id)
 	const enum raft_role role = raft_roles_find(
 		&x->roles, &x->log, id, x->owner->in_use ? INT64_MAX : last);
 
+	if (x->owner->minor_version >= MINOR_WITH_STORED_MEMBERS)
+		return role != RAFT_ROLE_VOTER;
 	x->damaged |= role == RAFT_ROLE_UNKNOWN;
 	return role == RAFT_ROLE_LEARNER;
 }
@@ -182,12 +175,13 @@ static struct json *find_attributes(const struct peer_reader *x, uint64_t id)
 	               id);
 	for (size_t i = x->log.count; i-- > 0;) {
 		const struct raft_log_entry *entry = &x->log.entries[i];
-		struct protobuf_field f =
-			protobuf_find(entry->request, entry->len, V2_PATH);
+		struct protobuf_field f = protobuf_find(
+			entry->request, entry->len, DIAGNOSIS_V2_PATH);
 
 		if (f.len != strlen(path) || memcmp(f.data, path, f.len) != 0)
 			continue;
-		f = protobuf_find(entry->request, entry->len, V2_VALUE);
+		f = protobuf_find(entry->request, entry->len,
+		                  DIAGNOSIS_V2_VALUE);
 		return parse_or_null(f.data, f.len);
 	}
 	(void)snprintf(path, sizeof(path), "Root.Children.0.Children.members."
@@ -199,37 +193,73 @@ static struct json *find_attributes(const struct peer_reader *x, uint64_t id)
 	return found;
 }
 
+static void set_peer_url(struct diagnosis_member *m, const struct json *stored)
+{
+	const char *url =
+		json_text(json_item(json_find(stored, "peerURLs"), 0));
+
+	if (url != NULL)
+		(void)snprintf(m->peer_url, sizeof(m->peer_url), "%s", url);
+}
+
+/* The owner may be missing from a newer list. */
+static void name_owner(struct peer_reader *x, const struct json *stored)
+{
+	struct diagnosis_member *m = x->owner;
+	const char *name = json_text_at(stored, "name");
+
+	if (m->name[0] == '\0' && !m->copy)
+		(void)snprintf(m->name, sizeof(m->name), "%s", name);
+}
+
 static int enter_stored(struct peer_reader *x, uint64_t id,
                         const struct json *stored, _Bool learner, struct err *e)
 {
 	const _Bool has_urls = json_count(json_find(stored, "clientURLs")) > 0;
-	const char *peer_url =
-		json_text(json_item(json_find(stored, "peerURLs"), 0));
+	const struct json *attributes = stored;
+	struct diagnosis_member *m = NULL;
 	struct json *published = NULL;
-	struct diagnosis_member *m;
+	const char *name;
 
 	if ((learner || !has_urls) && read_raft_files(x, e) < 0)
 		return -1;
 	if (!has_urls)
 		published = find_attributes(x, id);
 	if (published != NULL)
-		stored = published;
-	m = diagnosis_peers_enter(x->d, id, json_text_at(stored, "name"),
-	                          learner && is_still_learner(x, id), e);
-	if (m != NULL)
-		choose_url(m, json_find(stored, "clientURLs"));
-	if (m != NULL && peer_url != NULL)
-		(void)snprintf(m->peer_url, sizeof(m->peer_url), "%s",
-		               peer_url);
+		attributes = published;
+	name = json_text_at(attributes, "name");
+	learner = learner && is_still_learner(x, id);
+	x->has_urls |= has_urls;
+	x->voters += !learner && !diagnosis_history_records(x->d, x->owner, id);
+	if (x->id_count < DIAGNOSIS_MEMBERS_MAX)
+		x->ids[x->id_count++] = id;
+	if (id == x->owner->id) {
+		name_owner(x, attributes);
+		set_peer_url(x->owner, stored);
+	}
+	if (x->adds_members)
+		m = diagnosis_peers_enter(x->d, id, name, learner, e);
+	if (m != NULL) {
+		m->unstarted = name[0] == '\0';
+		choose_url(m, json_find(attributes, "clientURLs"));
+		set_peer_url(m, stored);
+	}
 	json_free(published);
-	return m == NULL ? -1 : 0;
+	return x->adds_members && m == NULL ? -1 : 0;
+}
+
+static uint64_t id_in_key(const struct page_item *it)
+{
+	char id[ETCD_CLUSTER_LABEL];
+
+	str_copy_upto(id, sizeof(id), it->key, it->key_len);
+	return strtoull(id, NULL, 16);
 }
 
 static int on_member(void *arg, const struct page *p,
                      const struct page_item *it, struct err *e)
 {
 	struct peer_reader *x = arg;
-	char id[ETCD_CLUSTER_LABEL];
 	struct json *j = NULL;
 	_Bool learner = 0;
 	int rc;
@@ -244,67 +274,132 @@ static int on_member(void *arg, const struct page *p,
 		json_free(j);
 		return 0;
 	}
-	str_copy_upto(id, sizeof(id), it->key, it->key_len);
-	rc = enter_stored(x, strtoull(id, NULL, 16), j, learner, e);
+	rc = enter_stored(x, id_in_key(it), j, learner, e);
 	json_free(j);
 	return rc;
 }
 
-/* Free pages are not searched for a root, because they may list the addresses
- * of former members. */
-static int read_members(struct peer_reader *x, struct salvage *file,
-                        struct err *e)
+static int read_members(struct peer_reader *x, struct err *e)
 {
-	const struct salvage_visitor buckets = { on_bucket, on_lost, x };
 	const struct salvage_visitor members = { on_member, on_lost, x };
 	struct diagnosis *d = x->d;
+	const int found = diagnosis_buckets_visit(x->paths->db, "members",
+	                                          &members, e);
 
-	for (unsigned i = 0; i < file->meta_count && x->bucket.key == NULL; i++)
-		if (salvage_walk(file, file->metas[i].root, &buckets, e) < 0)
-			return -1;
-	if (x->bucket.key == NULL)
-		return 0;
-	x->damaged = 0;
-	if (salvage_bucket(file, &x->bucket, &members, e) < 0)
-		return -1;
+	x->damaged |= found == 0;
+	if (found <= 0 || !x->adds_members)
+		return found < 0 ? -1 : 0;
 	/* An earlier, damaged database may have listed some of them. */
 	d->voters = 0;
-	for (size_t i = 0; !x->damaged && i < d->member_count; i++)
-		d->voters += d->members[i].listed && !d->members[i].learner;
+	for (size_t i = 0; i < d->member_count; i++) {
+		struct diagnosis_member *m = &d->members[i];
+
+		d->voters += !x->damaged && m->listed && !m->learner;
+		/* The name may be in a part of the WAL that was not read. */
+		if (!x->has_urls && (x->log.count == 0 || x->log.faults > 0))
+			m->unstarted = 0;
+	}
 	return 0;
 }
 
-int diagnosis_peers(struct diagnosis *d, const struct diagnosis_member *m,
+/* ---- removed members ---- */
+
+static _Bool is_listed(const struct peer_reader *x, uint64_t id)
+{
+	for (size_t i = 0; i < x->id_count; i++)
+		if (x->ids[i] == id)
+			return 1;
+	return 0;
+}
+
+static int on_removed(void *arg, const struct page *p,
+                      const struct page_item *it, struct err *e)
+{
+	struct peer_reader *x = arg;
+	struct diagnosis_removal removal = { .witness = x->owner };
+
+	(void)p;
+	if (it == NULL || is_listed(x, id_in_key(it)))
+		return 0;
+	removal.id = id_in_key(it);
+	return diagnosis_history_add_removal(x->d, removal, e);
+}
+
+/* A restore by etcd 3.4 keeps the old cluster's buckets, whose IDs may be in
+ * use again. */
+static int read_removed(struct peer_reader *x, struct err *e)
+{
+	const struct salvage_visitor removed = { on_removed, on_lost, x };
+
+	if (!x->owner->examined || x->owner->restored)
+		return 0;
+	return diagnosis_buckets_visit(x->paths->db, "members_removed",
+	                               &removed, e) < 0 ? -1 : 0;
+}
+
+/* A removed member is missing from its own list, but the WAL may still have the
+ * entry that added it. */
+static int name_removed_owner(struct peer_reader *x, struct err *e)
+{
+	struct json *j;
+
+	if (read_raft_files(x, e) < 0)
+		return -1;
+	j = find_attributes(x, x->owner->id);
+	name_owner(x, j);
+	json_free(j);
+	for (size_t i = 0; i < x->log.count; i++) {
+		const struct raft_log_entry *entry = &x->log.entries[i];
+		struct protobuf_field f =
+			protobuf_find(entry->request, entry->change_len,
+			              DIAGNOSIS_CHANGE_MEMBER);
+
+		if (f.varint != x->owner->id)
+			continue;
+		f = protobuf_find(entry->request, entry->change_len,
+		                  DIAGNOSIS_CHANGE_CONTEXT);
+		j = parse_or_null(f.data, f.len);
+		name_owner(x, j);
+		set_peer_url(x->owner, j);
+		json_free(j);
+	}
+	return 0;
+}
+
+/* --force-new-cluster on a learner removes all voters. */
+static void check_voters(struct peer_reader *x, _Bool owner_removed)
+{
+	struct diagnosis *d = x->d;
+
+	if (x->damaged || x->voters > 0 || !x->owner->examined ||
+	    !(is_listed(x, x->owner->id) || owner_removed))
+		return;
+	diagnosis_add(d, x->owner, CAUSE_NO_VOTERS, "its WAL removes the last "
+	              "voting member, as --force-new-cluster does on a "
+	              "learner");
+}
+
+int diagnosis_peers(struct diagnosis *d, struct diagnosis_member *m,
                     struct err *e)
 {
-	struct salvage file = SALVAGE_INIT;
 	struct diagnosis_paths paths = { .db = "" };
-	struct peer_reader x = { .d = d, .owner = m, .paths = &paths };
-	void *map = MAP_FAILED;
-	struct stat st;
-	int fd, rc;
+	struct peer_reader x = {
+		.d = d, .owner = m, .paths = &paths,
+		.adds_members = d->voters == 0,
+	};
+	_Bool removed;
+	int rc = -1;
 
-	if (diagnosis_files_paths(m, &paths, e) < 0)
-		return -1;
-	if (file_open(paths.db, &fd, e) < 0)
-		return e->kind == ERR_MISSING ? 0 : -1;
-	rc = fstat(fd, &st);
-	if (rc == 0 && st.st_size > 0) {
-		map = mmap(NULL, (size_t)st.st_size, PROT_READ, MAP_SHARED, fd,
-		           0);
-		rc = map == MAP_FAILED ? -1 : 0;
-	}
-	if (rc < 0)
-		(void)err_sys(e, "cannot map '%s'", paths.db);
-	(void)close(fd);
-	if (map == MAP_FAILED)
-		return rc;
-	rc = salvage_open(&file, map, (size_t)st.st_size, e);
-	if (rc == 0)
-		rc = read_members(&x, &file, e);
+	if (diagnosis_files_paths(m, &paths, e) < 0 ||
+	    read_members(&x, e) < 0 || read_removed(&x, e) < 0)
+		goto out;
+	removed = diagnosis_history_records(d, m, m->id);
+	if (removed && !is_listed(&x, m->id) && name_removed_owner(&x, e) < 0)
+		goto out;
+	check_voters(&x, removed);
+	rc = 0;
+out:
 	raft_log_close(&x.log);
 	raft_roles_close(&x.roles);
-	salvage_close(&file);
-	(void)munmap(map, (size_t)st.st_size);
 	return rc;
 }

@@ -36,7 +36,7 @@ static void summarise(const struct diagnosis *d, char out[DIAGNOSIS_TEXT])
 	else
 		(void)snprintf(out, DIAGNOSIS_TEXT, "%s; no member was queried",
 		               worst == DIAGNOSIS_NOTE
-		               ? "etcd can start from these files"
+		               ? "no damage was found in these files"
 		               : "only the files were checked");
 }
 
@@ -95,6 +95,26 @@ static void put_escaped(struct buf *b, const struct buf *text)
 	}
 }
 
+static void format_files(const struct diagnosis *d, struct buf *b)
+{
+	const char *label = "files";
+	char shown[ESCAPE_MAX];
+
+	for (size_t i = 0; i < d->member_count; i++) {
+		const struct diagnosis_member *m = &d->members[i];
+
+		if (!m->examined || m->index == 0)
+			continue;
+		buf_printf(b, LABEL "%s: Raft index %" PRIu64, label,
+		           escape_name(diagnosis_label(m), shown), m->index);
+		if (m->minor_version != 0)
+			buf_printf(b, ", written by etcd 3.%u",
+			           m->minor_version);
+		buf_puts(b, "\n");
+		label = "";
+	}
+}
+
 static void format_text(const struct diagnosis *d, const char *summary,
                         struct buf *b)
 {
@@ -106,6 +126,7 @@ static void format_text(const struct diagnosis *d, const char *summary,
 			if ((int)diagnosis_severity(d->findings[i].cause) ==
 			    severity)
 				format_finding(&d->findings[i], b);
+	format_files(d, b);
 	each_line(&d->recoverable, format_recoverable, b);
 	for (size_t i = 0; i < d->step_count; i++) {
 		const struct diagnosis_step *step = &d->steps[i];
@@ -149,8 +170,28 @@ static void list_findings(const struct diagnosis *d, struct jsonout *j)
 	jsonout_end(j);
 }
 
+static void list_removals(const struct diagnosis *d,
+                          const struct diagnosis_member *m, struct jsonout *j)
+{
+	jsonout_list(j, "removedMembers");
+	for (size_t i = 0; i < d->removal_count; i++) {
+		const struct diagnosis_removal *r = &d->removals[i];
+
+		if (r->witness != m)
+			continue;
+		jsonout_object(j, NULL);
+		jsonout_hex(j, "memberId", r->id);
+		if (r->index != 0)
+			jsonout_u64(j, "raftIndex", r->index);
+		jsonout_end(j);
+	}
+	jsonout_end(j);
+}
+
 static void list_directories(const struct diagnosis *d, struct jsonout *j)
 {
+	char version[16];
+
 	jsonout_list(j, "directories");
 	for (size_t i = 0; i < d->member_count; i++) {
 		const struct diagnosis_member *m = &d->members[i];
@@ -166,6 +207,15 @@ static void list_directories(const struct diagnosis *d, struct jsonout *j)
 			jsonout_u64(j, "revision", m->revision);
 		if (m->index != 0)
 			jsonout_u64(j, "raftIndex", m->index);
+		if (m->last_index != 0)
+			jsonout_u64(j, "lastRaftIndex", m->last_index);
+		if (m->id != 0)
+			jsonout_hex(j, "memberId", m->id);
+		(void)snprintf(version, sizeof(version), "3.%u",
+		               m->minor_version);
+		if (m->minor_version != 0)
+			jsonout_str(j, "etcdVersion", version);
+		list_removals(d, m, j);
 		jsonout_end(j);
 	}
 	jsonout_end(j);

@@ -14,7 +14,11 @@
 #include "util/files/file.h"
 #include "util/formats/protobuf.h"
 
-enum { SECTOR = 512 };
+enum {
+	SECTOR = 512,
+	/* From this release on, etcd ignores the .snap files. */
+	MINOR_WITHOUT_SNAP_FILES = 7,
+};
 
 struct wal_reader {
 	struct diagnosis *d;
@@ -24,7 +28,7 @@ struct wal_reader {
 	char segment[WAL_NAME_LEN + 1]; /* the name of the current one */
 	uint32_t crc;                   /* at the end of the previous one */
 	uint64_t newest_snapshot;       /* that the WAL records */
-	uint64_t usable_snapshot;       /* the newest that has an intact file */
+	uint64_t usable_snapshot;       /* the newest that etcd can load */
 	uint64_t earlier_snapshot;      /* the usable one before that */
 };
 
@@ -35,6 +39,27 @@ static uint64_t number_in(const struct wal_record *r, uint32_t field)
 
 /* ---- records ---- */
 
+/* Return 1 if etcd can start from that Raft snapshot, 0 if not, or -1. */
+static int is_usable(const struct wal_reader *x, const struct raft_file *file,
+                     struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_STATE);
+	struct snapfile parsed;
+	char path[PATH_MAX];
+	int rc;
+
+	if (x->member->minor_version >= MINOR_WITHOUT_SNAP_FILES)
+		return 1;
+	rc = raft_files_path(x->paths->snap, file, ".snap", path, e);
+	if (rc == 0)
+		rc = file_read(path, &text, e);
+	if (rc == 0 && text.len > 0)
+		rc = snapfile_read(&parsed, text.data, text.len, e) < 0 ? -1 : 1;
+	buf_close(&text);
+	return rc < 0 && (e->kind == ERR_MISSING || e->kind == ERR_CORRUPT) ? 0
+	                                                                    : rc;
+}
+
 static int note_snapshot(struct wal_reader *x, const struct wal_record *r,
                          struct err *e)
 {
@@ -42,10 +67,7 @@ static int note_snapshot(struct wal_reader *x, const struct wal_record *r,
 		.sequence = number_in(r, WAL_SNAPSHOT_TERM),
 		.index = number_in(r, WAL_SNAPSHOT_INDEX),
 	};
-	struct buf text = BUF_INIT(BUF_MAX_STATE);
-	struct snapfile parsed;
-	char path[PATH_MAX];
-	int rc;
+	int usable;
 
 	if (file.index <= x->newest_snapshot)
 		return 0;
@@ -55,27 +77,17 @@ static int note_snapshot(struct wal_reader *x, const struct wal_record *r,
 		x->result->restored = 1;
 	if (file.index > x->result->last_index)
 		x->result->last_index = file.index;
-	rc = raft_files_path(x->paths->snap, &file, ".snap", path, e);
-	if (rc == 0)
-		rc = file_read(path, &text, e);
-	if (rc == 0 && text.len > 0)
-		rc = snapfile_read(&parsed, text.data, text.len, e);
-	if (rc == 0 && text.len > 0) {
+	usable = is_usable(x, &file, e);
+	if (usable == 1) {
 		x->earlier_snapshot = x->usable_snapshot;
 		x->usable_snapshot = file.index;
 	}
-	buf_close(&text);
-	return rc < 0 && e->kind != ERR_MISSING && e->kind != ERR_CORRUPT ? -1
-	                                                                  : 0;
+	return usable < 0 ? -1 : 0;
 }
 
 static int note_record(struct wal_reader *x, const struct wal_record *r,
                        struct err *e)
 {
-	if (r->type == WAL_METADATA) {
-		x->member->id = number_in(r, WAL_METADATA_MEMBER);
-		x->member->cluster_id = number_in(r, WAL_METADATA_CLUSTER);
-	}
 	if (r->type == WAL_ENTRY)
 		x->result->last_index = number_in(r, WAL_ENTRY_INDEX);
 	if (r->type == WAL_STATE)
@@ -172,7 +184,7 @@ static int read_segment(struct wal_reader *x, const struct raft_file *file,
 	return rc;
 }
 
-/* etcd loads the newest intact Raft snapshot that the WAL records as committed,
+/* etcd loads the newest usable Raft snapshot that the WAL records as committed,
  * and needs the WAL from there on. */
 static void check_start(struct wal_reader *x, uint64_t first_index)
 {
@@ -191,16 +203,6 @@ static void check_start(struct wal_reader *x, uint64_t first_index)
 		diagnosis_add(x->d, x->member, CAUSE_SNAP_UNUSED, "the .snap "
 		              "file of Raft index %" PRIu64 " is missing or "
 		              "damaged", x->newest_snapshot);
-}
-
-/* A rescue reads beyond the first damage, where the disk may be unreadable. */
-static int check_readable(const char *wal_dir, struct err *e)
-{
-	struct raft_log log = RAFT_LOG_INIT;
-	const int rc = raft_log_read(&log, wal_dir, ".wal", e);
-
-	raft_log_close(&log);
-	return rc;
 }
 
 int diagnosis_wal(struct diagnosis *d, struct diagnosis_member *m,
@@ -225,10 +227,42 @@ int diagnosis_wal(struct diagnosis *d, struct diagnosis_member *m,
 			rc = read_segment(&x, &list[i], i + 1 == out->segments,
 			                  e);
 	}
-	if (rc == 0 && out->damaged)
-		rc = check_readable(paths->wal, e);
 	if (rc == 0 && out->segments > 0)
 		check_start(&x, list[0].index);
 	free(list);
 	return rc;
+}
+
+/* Each segment starts with a checksum and the IDs.  etcd may purge any segment
+ * but the last meanwhile. */
+int diagnosis_wal_identify(struct diagnosis_member *m, const char *wal_dir,
+                           struct err *e)
+{
+	struct wal_in w = WAL_IN_INIT;
+	struct wal_record r = { .type = 0 };
+	struct raft_file *list;
+	char path[PATH_MAX];
+	_Bool found = 1;
+	size_t count;
+	int fd, rc;
+
+	if (raft_files_list(wal_dir, ".wal", &list, &count, e) < 0)
+		return -1;
+	rc = count == 0 ? 0 : raft_files_path(wal_dir, &list[count - 1], ".wal",
+	                                      path, e);
+	free(list);
+	if (rc < 0 || count == 0)
+		return rc;
+	if (file_open(path, &fd, e) < 0)
+		return -1;
+	wal_in_open(&w, fd, 0);
+	for (int i = 0; rc == 0 && found && i < 2; i++)
+		rc = wal_in_next(&w, &r, &found, e);
+	if (rc == 0 && found && r.type == WAL_METADATA) {
+		m->id = number_in(&r, WAL_METADATA_MEMBER);
+		m->cluster_id = number_in(&r, WAL_METADATA_CLUSTER);
+	}
+	wal_in_close(&w);
+	(void)close(fd);
+	return rc < 0 && e->kind != ERR_CORRUPT ? -1 : 0;
 }

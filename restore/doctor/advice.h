@@ -1,0 +1,103 @@
+/* advice.h - the parts of diagnosis_advice(), which chooses the next steps.
+ *
+ *	advice_step.c     build steps and their commands
+ *	advice_host.c     repair a host: clock, certificates, address and disk
+ *	advice_member.c   start, replace or remove one member
+ *	advice_quorum.c   choose the steps while etcd has quorum
+ *	advice_outage.c   choose the steps without quorum
+ *	advice_restore.c  get the data out of a cluster, and restore it
+ *
+ * A `condition` is a prefix for the text of a step, such as "if it fails, ", or
+ * is empty. */
+#ifndef RESTORE_ADVICE_H
+#define RESTORE_ADVICE_H
+
+#include "restore/doctor/diagnosis.h"
+
+#define ADVICE_TLS_HINT "; with TLS, add --cacert, --cert and --key"
+
+/* ---- advice_step.c ---- */
+
+/* How a distribution does what Lifeboat does with a cluster.yml. */
+struct advice_platform {
+	const char *name;
+	const char *start, *stop, *renew;       /* commands, or NULL */
+	const char *stop_note;          /* continues the text, or is NULL */
+	_Bool manages_members;          /* it adds etcd members itself */
+	_Bool supports_ssh;             /* `restore cluster --ssh` works */
+	_Bool needs_export;             /* it restores with its own tool */
+};
+const struct advice_platform *advice_step_platform(const struct diagnosis *d);
+
+/* Add a step, and return the buffer for its command. */
+__attribute__((format(printf, 3, 4)))
+struct buf *advice_step_add(struct diagnosis *d, const char *action,
+                            const char *fmt, ...);
+
+/* These append to a command.  They append nothing for a NULL value. */
+void advice_step_text(struct buf *command, const char *text);
+void advice_step_word(struct buf *command, const char *word);
+void advice_step_option(struct buf *command, const char *name,
+                        const char *value);
+void advice_step_directories(struct buf *command,
+                             const struct diagnosis_member *m);
+/* Append the options that select the same cluster.  Members that are wrong or
+ * down are left out. */
+void advice_step_target(struct buf *command, const struct diagnosis *d);
+/* Append "lifeboat WORDS" or "etcdctl WORDS", with those options. */
+void advice_step_lifeboat(struct buf *command, const struct diagnosis *d,
+                          const char *words);
+void advice_step_etcdctl(struct buf *command, const struct diagnosis *d,
+                         const char *words);
+/* Return where to run etcdctl, as a suffix for the text of a step. */
+const char *advice_step_etcdctl_host(const struct diagnosis *d);
+
+/* ---- advice_host.c ---- */
+
+void advice_host_clock(struct diagnosis *d);
+void advice_host_ca(struct diagnosis *d);
+void advice_host_certificates(struct diagnosis *d);
+void advice_host_address(struct diagnosis *d);
+void advice_host_space(struct diagnosis *d, const struct diagnosis_member *m);
+/* Advise deleting the file that a defragmentation has left in the directory of
+ * `m`, and return whether a step was added. */
+_Bool advice_host_leftover(struct diagnosis *d,
+                           const struct diagnosis_member *m);
+
+/* ---- advice_member.c ---- */
+
+/* Start the `count` members, after fixing what keeps them from starting. */
+void advice_member_start(struct diagnosis *d,
+                         const struct diagnosis_member *const *members,
+                         size_t count, const char *condition);
+/* Start a member that was added, but has never run. */
+void advice_member_first_start(struct diagnosis *d,
+                               const struct diagnosis_member *m);
+void advice_member_replace(struct diagnosis *d,
+                           const struct diagnosis_member *m,
+                           const char *condition);
+void advice_member_remove(struct diagnosis *d, const struct diagnosis_member *m,
+                          const char *condition);
+/* Add a removed member again. */
+void advice_member_rejoin(struct diagnosis *d, const struct diagnosis_member *m,
+                          const char *condition);
+
+/* ---- the choices ---- */
+
+void advice_quorum(struct diagnosis *d);
+/* Advise checking the connections between the members. */
+void advice_quorum_network(struct diagnosis *d);
+void advice_outage(struct diagnosis *d);
+
+/* ---- advice_restore.c ---- */
+
+/* Get the data out of a cluster that will not regain quorum. */
+void advice_restore(struct diagnosis *d, const char *condition);
+/* Restore the cluster from a snapshot of a member that responds. */
+void advice_restore_snapshot(struct diagnosis *d, const char *condition);
+/* Find out which of the members that differ has the right data. */
+void advice_restore_compare(struct diagnosis *d);
+/* Choose one of several clusters, without discarding the data of another. */
+void advice_restore_choose(struct diagnosis *d);
+
+#endif

@@ -1,0 +1,113 @@
+/* advice_host.c - the steps that repair a host's clock, certificates, address
+ * or disk. */
+#include <stdio.h>
+#include <string.h>
+
+#include "restore/doctor/advice.h"
+
+/* Certificates that are issued under a wrong clock are invalid elsewhere. */
+void advice_host_clock(struct diagnosis *d)
+{
+	buf_puts(advice_step_add(d, "check-clock", "correct the clocks of this "
+	                         "machine and the etcd hosts; do not renew "
+	                         "certificates while a clock is wrong"),
+	         "date -u");
+}
+
+void advice_host_ca(struct diagnosis *d)
+{
+	if (d->cluster_yml != NULL)
+		advice_step_lifeboat(
+			advice_step_add(d, "rotate-ca", "replace the CA and "
+			                "the certificates that it signed"),
+			d, "cert rotate --rotate-ca");
+	else
+		(void)advice_step_add(d, "rotate-ca", "if this machine's clock "
+		                      "is right, replace the CA as your "
+		                      "distribution's manual describes; "
+		                      "renewing the certificates does not "
+		                      "renew their CA");
+}
+
+void advice_host_certificates(struct diagnosis *d)
+{
+	const char *renew = advice_step_platform(d)->renew;
+	const char *action = "renew-certificates";
+
+	if (d->cluster_yml != NULL)
+		advice_step_lifeboat(
+			advice_step_add(d, action, "renew the certificates"),
+			d, "cert rotate");
+	else if (renew != NULL)
+		buf_puts(advice_step_add(d, action, "renew the certificates on "
+		                         "each control plane node, and make "
+		                         "sure that etcd and the API server "
+		                         "restart"), renew);
+	else
+		(void)advice_step_add(d, action, "renew the certificates with "
+		                      "the tool that issued them, such as "
+		                      "'kubeadm certs renew all', or 'lifeboat "
+		                      "cert rotate' with a cluster.yml");
+}
+
+void advice_host_address(struct diagnosis *d)
+{
+	buf_puts(advice_step_add(d, "check-address", "if this host's address "
+	                         "has changed, restore the old one; if the "
+	                         "configuration is another node's, do not "
+	                         "start etcd with it"), "ip -brief address");
+	if (strcmp(d->distribution, "kubeadm") != 0)
+		return;
+	if (diagnosis_has_quorum(d))
+		buf_puts(advice_step_add(d, "replace-member", "to use a new "
+		                         "address, replace the failed member "
+		                         "with an empty host"),
+		         DIAGNOSIS_REPLACE "EMPTY_HOST");
+	else if (diagnosis_responding(d) == 0)
+		buf_puts(advice_step_add(d, "rebuild-cluster", "if all control "
+		                         "plane nodes are lost, rebuild them "
+		                         "on empty hosts; keep this data "
+		                         "directory, which may be newer than "
+		                         "the backups"), DIAGNOSIS_REBUILD);
+}
+
+/* Next to a damaged database, the file may be the best copy of the data. */
+_Bool advice_host_leftover(struct diagnosis *d,
+                           const struct diagnosis_member *m)
+{
+	struct diagnosis_paths paths = { .db = "" };
+	struct err ignored = ERR_INIT;
+	char path[2 * PATH_MAX];
+	struct buf *command;
+
+	if (!diagnosis_has(d, m, CAUSE_LEFTOVER) ||
+	    diagnosis_worst(d, m) == DIAGNOSIS_DAMAGE)
+		return 0;
+	command = advice_step_add(d, "delete-leftover", "delete the file that "
+	                          "the failed defragmentation has left on %s, "
+	                          "but no other file in etcd's directories",
+	                          diagnosis_label(m));
+	if (m->dir == NULL)
+		return 1;
+	command->failed |= diagnosis_files_paths(m, &paths, &ignored) < 0;
+	(void)snprintf(path, sizeof(path), "%s/%s", paths.snap, m->leftover);
+	buf_puts(command, "rm --");
+	advice_step_word(command, path);
+	return 1;
+}
+
+void advice_host_space(struct diagnosis *d, const struct diagnosis_member *m)
+{
+	struct buf *command;
+
+	if (advice_host_leftover(d, m))
+		return;
+	command = advice_step_add(d, "free-space", "free space on the disk of "
+	                          "%s, but delete nothing in etcd's "
+	                          "directories", diagnosis_label(m));
+	if (m->dir == NULL)
+		return;
+	buf_puts(command, "df -h");
+	advice_step_word(command, m->dir);
+	advice_step_word(command, m->wal_dir);
+}

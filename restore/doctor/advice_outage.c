@@ -1,0 +1,170 @@
+/* advice_outage.c - chooses the next steps while etcd has no quorum. */
+#include "restore/doctor/advice.h"
+
+/* The voting members, by their state. */
+struct census {
+	size_t running, startable, damaged;
+	const struct diagnosis_member *stopped[DIAGNOSIS_MEMBERS_MAX];
+	uint64_t last_index;            /* of the running and startable ones */
+};
+
+static _Bool is_voter(const struct diagnosis *d,
+                      const struct diagnosis_member *m)
+{
+	/* A running etcd whose member ID is unknown may also have responded as
+	 * a listed member. */
+	if (m->in_use && !m->listed && d->voters > 0 && diagnosis_is_live(d))
+		return 0;
+	return !m->learner && !m->copy && !m->removed;
+}
+
+static _Bool is_usable(const struct diagnosis *d,
+                       const struct diagnosis_member *m)
+{
+	return is_voter(d, m) && diagnosis_worst(d, m) != DIAGNOSIS_DAMAGE;
+}
+
+static uint64_t larger(uint64_t a, uint64_t b)
+{
+	return a > b ? a : b;
+}
+
+static void count_members(const struct diagnosis *d, struct census *c)
+{
+	for (size_t i = 0; i < d->member_count; i++) {
+		const struct diagnosis_member *m = &d->members[i];
+
+		if (!is_usable(d, m)) {
+			c->damaged += is_voter(d, m);
+			continue;
+		}
+		if (m->responds || m->in_use)
+			c->running++;
+		else if (m->examined)
+			c->stopped[c->startable++] = m;
+		c->last_index = larger(larger(c->last_index, m->is.raft_index),
+		                       larger(m->last_index, m->index));
+	}
+}
+
+/* Report a directory with committed entries that the usable members lack, and
+ * return whether there is one. */
+static _Bool would_lose_writes(struct diagnosis *d, const struct census *c)
+{
+	for (size_t i = 0; i < d->member_count; i++) {
+		const struct diagnosis_member *m = &d->members[i];
+
+		if (!m->examined || is_usable(d, m))
+			continue;
+		if (m->forked)
+			diagnosis_add(d, m, CAUSE_AHEAD, "it committed entries "
+			              "after the Raft index at which another "
+			              "member removed it");
+		else if (m->index > c->last_index)
+			diagnosis_add(d, m, CAUSE_AHEAD, "its files have "
+			              "committed entries up to Raft index %"
+			              PRIu64 ", but the intact members end at %"
+			              PRIu64, m->index, c->last_index);
+	}
+	return diagnosis_find(d, CAUSE_AHEAD) != NULL;
+}
+
+static void advise_query(struct diagnosis *d, const char *text)
+{
+	struct buf *command = advice_step_add(d, "check-members",
+	                                      "%s" ADVICE_TLS_HINT, text);
+
+	buf_puts(command, "lifeboat doctor");
+	for (size_t i = 0; i < d->member_count; i++)
+		advice_step_directories(command, &d->members[i]);
+	advice_step_target(command, d);
+}
+
+/* Other members may still have quorum, and a restore would then split it. */
+static void advise_others(struct diagnosis *d)
+{
+	const struct diagnosis_finding *added =
+		diagnosis_find(d, CAUSE_UNSTARTED);
+
+	if (!diagnosis_is_live(d) && d->voters > 0)
+		advise_query(d, "check whether the other members have quorum");
+	else if (added != NULL && diagnosis_find(d, CAUSE_AHEAD) == NULL)
+		advice_member_first_start(d, added->member);
+	else
+		(void)advice_step_add(d, "check-members", "bring the other "
+		                      "members back, if there are any; to see "
+		                      "why one is down, run 'lifeboat doctor' "
+		                      "on its host");
+	advice_restore(d, "if quorum is lost for good, ");
+}
+
+/* A member that starts without quorum serves no clients, and locks its
+ * files. */
+static void advise_start(struct diagnosis *d, const struct census *c,
+                         size_t quorum)
+{
+	const struct diagnosis_finding *added =
+		diagnosis_find(d, CAUSE_UNSTARTED);
+	const struct diagnosis_member *damaged = diagnosis_first_damaged(d);
+	const _Bool too_few = diagnosis_is_live(d) &&
+	                      c->running + c->startable < quorum;
+
+	advice_member_start(d, c->stopped, c->startable, too_few
+	                    ? "if the other members can be started too, " : "");
+	if (too_few && added != NULL)
+		advice_member_first_start(d, added->member);
+	if (too_few)
+		advice_restore(d, "if the other members are lost for good, ");
+	else if (damaged != NULL)
+		advice_member_replace(d, damaged, "once etcd has quorum, ");
+}
+
+static void advise_silent_quorum(struct diagnosis *d)
+{
+	if (d->voters > 1)
+		advice_quorum_network(d);
+	(void)advice_step_add(d, "check-again", "if %s, stop etcd, and run "
+	                      "'lifeboat doctor' again to check its files",
+	                      d->voters > 1 ? "the network works"
+	                                    : "this lasts longer than a start");
+}
+
+/* The cluster may be healthy if TLS fails, and directories that could not be
+ * compared may not belong together. */
+static _Bool is_unchecked(const struct diagnosis *d, const struct census *c)
+{
+	const struct diagnosis_finding *f = diagnosis_find(d, CAUSE_UNCHECKED);
+
+	return f != NULL && (diagnosis_is_tls_error(f->text) ||
+	                     (f->member == NULL && c->damaged == 0));
+}
+
+void advice_outage(struct diagnosis *d)
+{
+	const size_t quorum = d->voters / 2 + 1;
+	const _Bool known = d->voters > 0;
+	struct census c = { .running = 0 };
+	size_t usable;
+
+	count_members(d, &c);
+	usable = c.running + c.startable;
+	if (is_unchecked(d, &c))
+		return;
+	if (!diagnosis_is_live(d) && c.running > 0) {
+		advise_query(d, "query the running etcd");
+	} else if (c.startable > 0 &&
+	           (c.damaged == 0 || (known && usable >= quorum))) {
+		if (!would_lose_writes(d, &c))
+			advise_start(d, &c, quorum);
+		else if (known && usable + c.damaged >= d->voters)
+			advice_restore(d, "");
+		else
+			advise_others(d);
+	} else if (known && c.running >= quorum) {
+		advise_silent_quorum(d);
+	} else if (!known || c.damaged + quorum <= d->voters) {
+		advise_others(d);
+	} else {
+		advice_restore(d, "");
+	}
+}

@@ -1,0 +1,346 @@
+/* advice_restore.c - the steps that get the data out of a cluster, and restore
+ * it. */
+#include <stdio.h>
+
+#include "cluster/unmanaged/url_list.h"
+#include "db/etcd/etcd_endpoints.h"
+#include "db/raft/raft_files.h"
+#include "restore/doctor/advice.h"
+#include "util/base/clock.h"
+
+#define RESCUED "rescued.tar.zst"
+
+/* ---- distributions that restore with their own tool ---- */
+
+/* Return the end of the text of a step that produces a snapshot. */
+static const char *then_restore(const struct diagnosis *d)
+{
+	return advice_step_platform(d)->needs_export
+	       ? "" : ", and restore the result on all members";
+}
+
+static void advise_export(struct diagnosis *d, const char *snapshot)
+{
+	if (!advice_step_platform(d)->needs_export)
+		return;
+	buf_printf(advice_step_add(d, "export-snapshot", "convert that "
+	                           "snapshot for %s, and follow the restore "
+	                           "steps that the command prints",
+	                           d->distribution),
+	           "lifeboat snapshot export %s exported.db --safe-revision "
+	           "now", snapshot);
+}
+
+/* ---- the rescue ---- */
+
+static _Bool runs_here(const struct diagnosis_member *m)
+{
+	return m->dir != NULL && m->in_use;
+}
+
+static _Bool any_runs_here(const struct diagnosis *d)
+{
+	for (size_t i = 0; i < d->member_count; i++)
+		if (runs_here(&d->members[i]))
+			return 1;
+	return 0;
+}
+
+static void advise_stop(struct diagnosis *d, const char *condition)
+{
+	const struct advice_platform *p = advice_step_platform(d);
+	struct buf names = BUF_INIT(BUF_MAX_LINE / 2);
+	struct buf *command;
+
+	for (size_t i = 0; i < d->member_count; i++)
+		if (runs_here(&d->members[i]))
+			buf_printf(&names, "%s%s", names.len > 0 ? ", " : "",
+			           diagnosis_label(&d->members[i]));
+	command = advice_step_add(
+		d, "stop-etcd", "%sstop etcd on %s, and wait until it has "
+		"exited, so that its files can be rescued%s", condition,
+		names.len > 0 ? names.data : "this host",
+		p->stop_note != NULL ? p->stop_note : "");
+	advice_step_text(command, p->stop);
+	buf_close(&names);
+}
+
+/* May the directories of other members have data that the rescue lacks? */
+static _Bool needs_other_directories(const struct diagnosis *d)
+{
+	size_t given = 0;
+
+	for (size_t i = 0; i < d->member_count; i++) {
+		const struct diagnosis_member *m = &d->members[i];
+
+		given += (m->examined || runs_here(m)) && !m->learner &&
+		         !m->copy && !m->removed;
+	}
+	if (d->voters > 0 && given >= d->voters)
+		return 0;
+	return d->rescue == NULL || rescue_has_loss(rescue_result(d->rescue)) ||
+	       !rescue_has_quorum(rescue_result(d->rescue));
+}
+
+/* Append the command for all directories, or for those that are ahead of the
+ * running cluster. */
+static void put_rescue(struct buf *command, const struct diagnosis *d,
+                       _Bool only_ahead)
+{
+	struct strvec paths = STRVEC_INIT;
+
+	for (size_t i = 0; i < d->member_count; i++) {
+		const struct diagnosis_member *m = &d->members[i];
+
+		if (only_ahead ? m->ahead : m->examined || m->in_use)
+			diagnosis_estimate_sources(d, m, &paths);
+	}
+	buf_puts(command, "lifeboat rescue");
+	for (size_t i = 0; i < paths.count; i++)
+		advice_step_word(command, paths.list[i]);
+	command->failed |= paths.failed;
+	strvec_clear(&paths);
+}
+
+static void advise_rescue(struct diagnosis *d, const char *condition)
+{
+	const _Bool partial = needs_other_directories(d);
+	/* The estimate has not read the files of a running member. */
+	const _Bool loses = !partial && !any_runs_here(d) &&
+	                    d->rescue != NULL &&
+	                    rescue_has_loss(rescue_result(d->rescue));
+	const char *text = "rescue the data";
+	struct buf *command;
+
+	if (any_runs_here(d)) {
+		advise_stop(d, condition);
+		condition = "";
+	}
+	if (partial)
+		text = "copy the data directories of the other members, which "
+		       "may have newer data, to this machine if they still "
+		       "exist; rescue the data with them as further arguments";
+	else if (loses)
+		text = "rescue what is left, with any backups as further "
+		       "arguments";
+	command = advice_step_add(d, "rescue", "%s%s%s", condition, text,
+	                          then_restore(d));
+	put_rescue(command, d, 0);
+	buf_printf(command, " --output " RESCUED "%s",
+	           loses ? " --accept-loss" : "");
+	advise_export(d, "./" RESCUED);
+}
+
+/* ---- a failing disk ---- */
+
+static void put_copy_loop(struct buf *command, const char *from,
+                          const char *copy, const char *name)
+{
+	buf_puts(command, " for f in");
+	advice_step_word(command, from);
+	buf_printf(command, "/*; do ddrescue \"$f\" \"%s/%s/${f##*/}\"; done;",
+	           copy, name);
+}
+
+/* Return a local member whose unreadable files a rescue needs, or NULL. */
+static const struct diagnosis_member *find_unreadable(const struct diagnosis *d)
+{
+	const struct diagnosis_finding *f = diagnosis_find(d, CAUSE_READ_ERROR);
+
+	if (f == NULL || f->member->dir == NULL ||
+	    (d->rescue != NULL && rescue_has_quorum(rescue_result(d->rescue)) &&
+	     !rescue_has_loss(rescue_result(d->rescue))))
+		return NULL;
+	return f->member;
+}
+
+/* The copy has zeros for the unreadable blocks, which a rescue can handle. */
+static void advise_copy(struct diagnosis *d, const struct diagnosis_member *m,
+                        const char *condition)
+{
+	struct diagnosis_paths paths = { .db = "" };
+	struct err ignored = ERR_INIT;
+	struct buf *command;
+	char copy[32];
+
+	(void)snprintf(copy, sizeof(copy), "etcd-copy-%td", m - d->members + 1);
+	command = advice_step_add(d, "copy-files", "%scopy the readable blocks "
+	                          "of %s with GNU ddrescue; the current "
+	                          "directory must be on another disk",
+	                          condition, diagnosis_label(m));
+	command->failed |= diagnosis_files_paths(m, &paths, &ignored) < 0;
+	buf_printf(command, "mkdir -m 700 %s %s/snap %s/wal && {", copy, copy,
+	           copy);
+	put_copy_loop(command, paths.snap, copy, "snap");
+	if (raft_files_has_wal(paths.wal))
+		put_copy_loop(command, paths.wal, copy, "wal");
+	buf_puts(command, " }");
+	command = advice_step_add(d, "check-again", "examine the copy instead");
+	buf_puts(command, "lifeboat doctor");
+	for (size_t i = 0; i < d->member_count; i++)
+		if (&d->members[i] == m)
+			advice_step_word(command, copy);
+		else
+			advice_step_directories(command, &d->members[i]);
+}
+
+/* ---- the choice ---- */
+
+/* The local files may have stopped receiving writes long ago. */
+static _Bool prefers_survivor(const struct diagnosis *d)
+{
+	const struct rescue_report *r;
+	uint64_t newest = 0;
+
+	if (d->rescue == NULL)
+		return diagnosis_responding(d) > 0;
+	r = rescue_result(d->rescue);
+	for (size_t i = 0; i < d->member_count; i++) {
+		const struct diagnosis_member *m = &d->members[i];
+
+		if (m->responds && !m->learner &&
+		    diagnosis_worst(d, m) != DIAGNOSIS_DAMAGE &&
+		    (uint64_t)m->is.revision > newest)
+			newest = (uint64_t)m->is.revision;
+	}
+	return newest > r->revision ||
+	       (newest > 0 && newest == r->revision && rescue_has_loss(r));
+}
+
+/* Append the members' addresses, or a placeholder unless all are known. */
+static void put_ssh_hosts(struct buf *command, const struct diagnosis *d)
+{
+	struct buf hosts = BUF_INIT(BUF_MAX_TEXT);
+	_Bool known = d->voters > 0;
+
+	for (size_t i = 0; known && i < d->member_count; i++) {
+		const char *url = d->members[i].peer_url;
+		struct url_list_item peer;
+
+		known = url_list_next(&url, &peer) &&
+		        !etcd_endpoints_is_loopback(peer.url);
+		buf_printf(&hosts, "%s%s", i > 0 ? "," : "", peer.host);
+	}
+	advice_step_option(command, "ssh", known ? hosts.data : "HOST1,HOST2,HOST3");
+	command->failed |= hosts.failed;
+	buf_close(&hosts);
+}
+
+static void advise_ssh_restore(struct diagnosis *d, const char *condition)
+{
+	struct buf *command = advice_step_add(
+		d, "restore-cluster", "%srestore the cluster from a machine "
+		"with SSH access; name all etcd and control plane nodes in "
+		"--ssh, but permanently lost ones in --lost; this dry run "
+		"shows what will be recovered", condition);
+
+	buf_puts(command, "lifeboat restore cluster");
+	put_ssh_hosts(command, d);
+	buf_puts(command, " --dry-run");
+}
+
+static void advise_managed_restore(struct diagnosis *d, const char *condition,
+                                   const char *words)
+{
+	advice_step_lifeboat(
+		advice_step_add(d, "restore-cluster", "%sremove any lost hosts "
+		                "from cluster.yml, and restore the cluster; "
+		                "this dry run shows what will be recovered",
+		                condition), d, words);
+}
+
+/* The name must not be that of a snapshot from an earlier outage. */
+void advice_restore_snapshot(struct diagnosis *d, const char *condition)
+{
+	const _Bool managed = d->cluster_yml != NULL;
+	char name[32], words[80];
+	struct buf *command;
+
+	(void)snprintf(name, sizeof(name), "survivor-%" PRId64,
+	               clock_wall_ns() / CLOCK_NS);
+	command = advice_step_add(d, "save-snapshot", "%stake a snapshot of a "
+	                          "running member%s", condition,
+	                          managed ? "" : then_restore(d));
+	buf_printf(command, "lifeboat snapshot save --name %s%s", name,
+	           diagnosis_has_quorum(d) ? "" : " --without-leader");
+	advice_step_target(command, d);
+	(void)snprintf(words, sizeof(words), "restore cluster %s --dry-run",
+	               name);
+	if (managed)
+		advise_managed_restore(d, "", words);
+	advise_export(d, name);
+}
+
+static void advise_backup(struct diagnosis *d, const char *condition)
+{
+	buf_puts(advice_step_add(d, "restore-backup", "%sstop etcd on every "
+	                         "host that still has a data directory, and "
+	                         "run 'lifeboat doctor' there; restore a "
+	                         "backup only if none can be rescued",
+	                         condition), "lifeboat snapshot list");
+	advise_export(d, "latest");
+}
+
+void advice_restore(struct diagnosis *d, const char *condition)
+{
+	/* --ssh requires an etcd with client certificates. */
+	if (advice_step_platform(d)->supports_ssh && d->etcd.cert != NULL) {
+		advise_ssh_restore(d, condition);
+		condition = "to restore it without SSH instead, ";
+	}
+	if (d->cluster_yml != NULL)
+		advise_managed_restore(d, condition,
+		                       "restore cluster latest --dry-run");
+	else if (prefers_survivor(d) && diagnosis_find(d, CAUSE_AHEAD) == NULL)
+		advice_restore_snapshot(d, condition);
+	else if (find_unreadable(d) != NULL)
+		advise_copy(d, find_unreadable(d), condition);
+	else if (d->rescue != NULL || any_runs_here(d) ||
+	         diagnosis_find(d, CAUSE_NO_ESTIMATE) != NULL)
+		advise_rescue(d, condition);
+	else
+		advise_backup(d, condition);
+}
+
+/* Replaying a WAL shows which member is right, even without a majority. */
+void advice_restore_compare(struct diagnosis *d)
+{
+	if (d->rescue != NULL)
+		advise_rescue(d, "");
+	else
+		(void)advice_step_add(d, "compare-files", "stop etcd on all "
+		                      "members, copy their data directories to "
+		                      "one machine, and run 'lifeboat doctor "
+		                      "DIR...' to compare them with their "
+		                      "WALs");
+}
+
+void advice_restore_choose(struct diagnosis *d)
+{
+	struct buf *command;
+	_Bool ahead = 0;
+
+	if (d->rescue_refused) {
+		command = advice_step_add(
+			d, "choose-cluster", "do not start or replace a member "
+			"before you know which data to keep; the rescue "
+			"refuses these directories, and shows why");
+		put_rescue(command, d, 0);
+		buf_puts(command, " --dry-run");
+		return;
+	}
+	for (size_t i = 0; i < d->member_count; i++)
+		ahead |= d->members[i].ahead && d->members[i].dir != NULL;
+	if (ahead) {
+		command = advice_step_add(d, "rescue", "rescue the data that "
+		                          "the running cluster lacks");
+		put_rescue(command, d, 1);
+		buf_puts(command, " --output " RESCUED);
+	}
+	command = advice_step_add(
+		d, "choose-cluster", "decide which cluster to keep, and stop "
+		"etcd on the hosts of the others%s", ahead ? "; to keep the "
+		"rescued data, restore it on all members" : "");
+	if (diagnosis_is_live(d))
+		advice_step_lifeboat(command, d, "member list");
+}

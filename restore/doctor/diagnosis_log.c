@@ -1,0 +1,97 @@
+/* diagnosis_log.c - reads a member's position, etcd's version and the removed
+ * members from a WAL that may be damaged. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "db/mvcc/request_fields.h"
+#include "db/raft/raft_log.h"
+#include "restore/doctor/diagnosis.h"
+#include "util/base/str.h"
+
+#define V2_VERSION_KEY "/0/version"
+
+enum { VERSION_SET_VERSION = 1 };
+
+unsigned diagnosis_log_minor(const void *version, size_t len)
+{
+	char text[16];
+
+	str_copy_upto(text, sizeof(text), version, len);
+	if (!str_has_prefix(text, "3.") || strspn(text + 2, "0123456789") > 2)
+		return 0;
+	return (unsigned)strtoul(text + 2, NULL, 10);
+}
+
+/* etcd sets the cluster version with a v2 request up to 3.5. */
+static void note_version(struct diagnosis_member *m,
+                         const struct raft_log_entry *entry)
+{
+	struct protobuf_field f =
+		protobuf_find(entry->request, entry->len, REQUEST_VERSION_SET);
+
+	if (f.len > 0) {
+		f = protobuf_find(f.data, f.len, VERSION_SET_VERSION);
+	} else {
+		f = protobuf_find(entry->request, entry->len,
+		                  DIAGNOSIS_V2_PATH);
+		if (f.len != strlen(V2_VERSION_KEY) ||
+		    memcmp(f.data, V2_VERSION_KEY, f.len) != 0)
+			return;
+		f = protobuf_find(entry->request, entry->len,
+		                  DIAGNOSIS_V2_VALUE);
+	}
+	if (f.len > 0)
+		m->minor_version = diagnosis_log_minor(f.data, f.len);
+}
+
+static int note_change(struct diagnosis *d, const struct diagnosis_member *m,
+                       const struct raft_log_entry *entry, struct err *e)
+{
+	const struct diagnosis_removal removal = {
+		.witness = m, .index = entry->index,
+		.id = protobuf_find(entry->request, entry->change_len,
+		                    DIAGNOSIS_CHANGE_MEMBER).varint,
+	};
+
+	if (protobuf_find(entry->request, entry->change_len,
+	                  DIAGNOSIS_CHANGE_TYPE).varint != DIAGNOSIS_REMOVE)
+		return 0;
+	return diagnosis_history_add_removal(d, removal, e);
+}
+
+/* Entries that are not committed may be ahead of a healthy cluster. */
+static int read_committed(struct diagnosis *d, struct diagnosis_member *m,
+                          const struct raft_log *log, struct err *e)
+{
+	const size_t count = raft_log_position(log, m->index + 1);
+
+	for (size_t i = 0; i < count; i++) {
+		const struct raft_log_entry *entry = &log->entries[i];
+
+		if (entry->changes_members && note_change(d, m, entry, e) < 0)
+			return -1;
+		m->pending += entry->len > 0 && entry->index > m->applied;
+		if (entry->index > m->applied || m->minor_version == 0)
+			note_version(m, entry);
+	}
+	return 0;
+}
+
+int diagnosis_log(struct diagnosis *d, struct diagnosis_member *m,
+                  const char *wal_dir, struct err *e)
+{
+	struct raft_log log = RAFT_LOG_INIT;
+	int rc = raft_log_read(&log, wal_dir, ".wal", e);
+
+	if (rc == 0) {
+		m->id = log.member_id;
+		m->cluster_id = log.cluster_id;
+		m->restored = log.may_be_restored;
+		m->last_index = log.last_index;
+		m->index = log.known_index > m->applied ? log.known_index
+		                                        : m->applied;
+		rc = read_committed(d, m, &log, e);
+	}
+	raft_log_close(&log);
+	return rc;
+}

@@ -1,0 +1,109 @@
+/* diagnosis_pod.c - compares a stopped member's files with the image and the
+ * log of kubeadm's static pod.
+ *
+ * Both only explain why etcd exits.  If they cannot be read, the advice to
+ * start etcd still names these causes. */
+#include <glob.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "db/distro/distro.h"
+#include "restore/doctor/diagnosis.h"
+#include "util/files/file.h"
+#include "util/files/rooted.h"
+#include "util/formats/yaml.h"
+
+enum { LOG_TAIL_BYTES = 64 << 10 };
+
+/* Return the minor version in a tag such as "etcd:3.5.16-0" or
+ * "etcd:v3.5.16@sha256:...", or 0. */
+static unsigned minor_of_image(const char *image)
+{
+	const char *name = strrchr(image, '/');
+	const char *tag = strchr(name != NULL ? name : image, ':');
+
+	if (tag == NULL)
+		return 0;
+	tag += tag[1] == 'v' ? 2 : 1;
+	return diagnosis_log_minor(tag, strlen(tag));
+}
+
+static void check_image(struct diagnosis *d, const struct diagnosis_member *m,
+                        const char *manifest)
+{
+	const struct yaml_node *containers, *image;
+	struct err ignored = ERR_INIT;
+	struct yaml *file = NULL;
+	unsigned minor = 0;
+
+	if (yaml_read_loose(&file, manifest,
+	                    &(struct yaml_notes){ .report = NULL },
+	                    &ignored) < 0)
+		return;
+	containers = yaml_first(yaml_get(yaml_root(file), "spec"),
+	                        "containers");
+	image = yaml_get(containers, "image");
+	if (image != NULL && image->kind == YAML_SCALAR &&
+	    containers->next == NULL)
+		minor = minor_of_image(image->text);
+	if (minor != 0 && minor < m->minor_version)
+		diagnosis_add(d, m, CAUSE_DOWNGRADE, "its data was written by "
+		              "etcd 3.%u, but '%.250s' runs the image %.250s",
+		              m->minor_version, manifest, image->text);
+	yaml_free(file);
+}
+
+static _Bool ends_with_text(const char *path, const char *text)
+{
+	char tail[LOG_TAIL_BYTES];
+	struct err ignored = ERR_INIT;
+	struct stat st;
+	ssize_t n = -1;
+	int fd;
+
+	if (file_open(path, &fd, &ignored) < 0)
+		return 0;
+	if (fstat(fd, &st) == 0)
+		n = file_read_at(fd, tail, sizeof(tail),
+		                 st.st_size > LOG_TAIL_BYTES
+		                 ? (uint64_t)st.st_size - LOG_TAIL_BYTES : 0);
+	(void)close(fd);
+	return n > 0 && memmem(tail, (size_t)n, text, strlen(text)) != NULL;
+}
+
+/* Only the leader knows which entries the member has acknowledged.  The index
+ * in the message shows that it is about these files. */
+static void check_log(struct diagnosis *d, const struct diagnosis_member *m)
+{
+	char pods[PATH_MAX], pattern[PATH_MAX + 64], text[80];
+	_Bool found = 0;
+	glob_t logs;
+
+	rooted_path(distro_root(NULL), "/var/log/pods", pods);
+	(void)snprintf(pattern, sizeof(pattern),
+	               "%s/kube-system_etcd-*/etcd/*.log", pods);
+	(void)snprintf(text, sizeof(text), ") is out of range [lastIndex(%"
+	               PRIu64 ")]", m->last_index);
+	if (glob(pattern, 0, NULL, &logs) != 0)
+		return;
+	for (size_t i = 0; !found && i < logs.gl_pathc; i++)
+		found = ends_with_text(logs.gl_pathv[i], text);
+	globfree(&logs);
+	if (found)
+		diagnosis_add(d, m, CAUSE_WAL_OLD, "etcd logs \"tocommit is out "
+		              "of range\": its WAL ends at Raft index %" PRIu64
+		              ", but it has acknowledged later entries",
+		              m->last_index);
+}
+
+void diagnosis_pod(struct diagnosis *d, const struct diagnosis_member *m,
+                   const struct distro_etcd *found)
+{
+	if (strcmp(found->distribution, "kubeadm") != 0 ||
+	    diagnosis_worst(d, m) == DIAGNOSIS_DAMAGE)
+		return;
+	check_image(d, m, found->source);
+	check_log(d, m);
+}

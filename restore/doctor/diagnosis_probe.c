@@ -1,0 +1,66 @@
+/* diagnosis_probe.c - reads from a running member what its status does not
+ * show. */
+#include "db/etcd/etcd_kv.h"
+#include "db/mvcc/db_check.h"
+#include "restore/doctor/diagnosis.h"
+#include "util/files/tempfile.h"
+
+static int on_size(void *check, uint64_t bytes, struct err *e)
+{
+	return db_check_open(check, bytes, 1, tempfile_dir(), e);
+}
+
+static int on_data(void *check, const void *data, size_t len, struct err *e)
+{
+	return db_check_feed(check, data, len, e);
+}
+
+/* Only a snapshot shows the database's index.  It is taken if the database is
+ * small, and has more revisions than Raft has entries.  A restore causes that
+ * too. */
+uint64_t diagnosis_probe_index(struct etcd_client *c,
+                               const struct etcd_maintenance_status *is)
+{
+	struct db_check check = DB_CHECK_INIT;
+	const struct snapshot_stream_sink sink = { on_size, on_data, &check };
+	struct etcd_maintenance_snapshot snapshot;
+	struct etcd_maintenance_status later;
+	struct err ignored = ERR_INIT;
+	uint64_t index = 0;
+
+	if ((uint64_t)is->revision <= is->raft_index ||
+	    !etcd_maintenance_hash_is_quick(is))
+		return 0;
+	if (etcd_maintenance_snapshot(c, 0, &sink, &snapshot, &ignored) == 0 &&
+	    db_check_finish(&check, &ignored) == 0 &&
+	    etcd_maintenance_status(c, 0, &later, &ignored) == 0 &&
+	    check.sum.consistent_index > later.raft_index)
+		index = check.sum.consistent_index;
+	db_check_close(&check);
+	return index;
+}
+
+static int on_pair(void *revision, const struct etcd_kv_pair *pair,
+                   struct err *e)
+{
+	(void)e;
+	*(int64_t *)revision = pair->mod_revision;
+	return 0;
+}
+
+/* The request fails for a revision that is compacted or in the future.  The
+ * positions are compared in any case. */
+void diagnosis_probe_write(struct etcd_client *c, struct diagnosis_member *m)
+{
+	const struct etcd_kv_range range = {
+		.key = { m->newest.key, m->newest.key_len },
+		.revision = m->newest.revision,
+		.keys_only = 1, .serializable = 1,
+	};
+	struct err ignored = ERR_INIT;
+	int64_t revision = 0;
+
+	if (m->newest.revision > 0 &&
+	    etcd_kv_range(c, &range, on_pair, &revision, NULL, &ignored) == 0)
+		m->ahead = revision != m->newest.revision;
+}
