@@ -79,7 +79,7 @@ enum diagnosis_severity {
 	X(WAL_OLD, "wal-rolled-back", DAMAGE, \
 	  "etcd crashes when the leader contacts it") \
 	X(NO_VOTERS, "no-voters", DAMAGE, \
-	  "etcd crashes at startup (\"removed all voters\")") \
+	  "etcd crashes (\"removed all voters\"), or has no leader") \
 	X(WRITES_HANG, "writes-time-out", DAMAGE, \
 	  "etcd serves reads, but discards writes, which time out") \
 	X(SNAP_LOST, "raft-snapshot-lost", DAMAGE, "etcd does not start") \
@@ -145,14 +145,12 @@ enum {
 	DIAGNOSIS_TEXT = 640,
 };
 
-/* The fields of a v2 request and of raftpb.ConfChange, and the type of the
- * change that removes a member. */
+/* The fields of a v2 request and of raftpb.ConfChange. */
 enum { DIAGNOSIS_V2_PATH = 3, DIAGNOSIS_V2_VALUE };
 enum {
 	DIAGNOSIS_CHANGE_TYPE = 2,
 	DIAGNOSIS_CHANGE_MEMBER,
 	DIAGNOSIS_CHANGE_CONTEXT,
-	DIAGNOSIS_REMOVE = 1,
 };
 
 /* A write that a database contains.  The revision is 0 if there is none. */
@@ -170,6 +168,7 @@ struct diagnosis_member {
 	_Bool listed, learner;          /* according to the member list */
 	_Bool unstarted;                /* it was added, but has never run */
 	_Bool removed;                  /* from the cluster */
+	const struct diagnosis_member *witness; /* of that, or NULL */
 	/* Its files.  A number is 0 if it is unknown. */
 	const char *dir, *wal_dir;      /* local paths, or NULL; borrowed */
 	_Bool examined;                 /* they were checked completely */
@@ -323,6 +322,9 @@ int diagnosis_wal_identify(struct diagnosis_member *m, const char *wal_dir,
  * intact part of its WAL.  m->applied must be set. */
 int diagnosis_log(struct diagnosis *d, struct diagnosis_member *m,
                   const char *wal_dir, struct err *e) MUST_USE;
+/* Return the ID of the member that the entry removes, or 0. */
+struct raft_log_entry;
+uint64_t diagnosis_log_removed(const struct raft_log_entry *entry);
 /* Return the minor number of an etcd version such as "3.5.0", or 0. */
 unsigned diagnosis_log_minor(const void *version, size_t len);
 

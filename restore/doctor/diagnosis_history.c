@@ -118,6 +118,7 @@ static void apply_removal(struct diagnosis *d, const struct diagnosis_removal *r
 	if (m->listed && d->cluster_yml == NULL && diagnosis_has_quorum(d))
 		return;
 	m->removed = 1;
+	m->witness = r->witness;
 	m->forked |= r->index != 0 && m->index >= r->index &&
 	             !diagnosis_history_records(d, m, m->id);
 }
@@ -137,6 +138,18 @@ static _Bool is_replaced(const struct diagnosis *d,
 			return 1;
 	}
 	return 0;
+}
+
+static void report_removed(struct diagnosis *d,
+                           const struct diagnosis_member *m)
+{
+	if (m->witness == NULL)
+		diagnosis_add(d, m, CAUSE_REMOVED, "it was removed: the running "
+		              "cluster does not list its ID %" PRIx64, m->id);
+	else
+		diagnosis_add(d, m, CAUSE_REMOVED, "it was removed from the "
+		              "cluster, according to the files of %.300s",
+		              diagnosis_label(m->witness));
 }
 
 static void check_removals(struct diagnosis *d)
@@ -161,8 +174,7 @@ static void check_removals(struct diagnosis *d)
 			                       "that has been replaced; do not "
 			                       "start etcd with it");
 		else if (m->examined || m->in_use || m->responds)
-			diagnosis_add(d, m, CAUSE_REMOVED, "member %" PRIx64
-			              " was removed from the cluster", m->id);
+			report_removed(d, m);
 	}
 }
 

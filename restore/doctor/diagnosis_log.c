@@ -10,7 +10,8 @@
 
 #define V2_VERSION_KEY "/0/version"
 
-enum { VERSION_SET_VERSION = 1 };
+enum { VERSION_SET_VERSION = 1 };       /* a field of that request */
+enum { REMOVE_MEMBER = 1 };             /* a type of raftpb.ConfChange */
 
 unsigned diagnosis_log_minor(const void *version, size_t len)
 {
@@ -44,19 +45,13 @@ static void note_version(struct diagnosis_member *m,
 		m->minor_version = diagnosis_log_minor(f.data, f.len);
 }
 
-static int note_change(struct diagnosis *d, const struct diagnosis_member *m,
-                       const struct raft_log_entry *entry, struct err *e)
+uint64_t diagnosis_log_removed(const struct raft_log_entry *entry)
 {
-	const struct diagnosis_removal removal = {
-		.witness = m, .index = entry->index,
-		.id = protobuf_find(entry->request, entry->change_len,
-		                    DIAGNOSIS_CHANGE_MEMBER).varint,
-	};
-
 	if (protobuf_find(entry->request, entry->change_len,
-	                  DIAGNOSIS_CHANGE_TYPE).varint != DIAGNOSIS_REMOVE)
+	                  DIAGNOSIS_CHANGE_TYPE).varint != REMOVE_MEMBER)
 		return 0;
-	return diagnosis_history_add_removal(d, removal, e);
+	return protobuf_find(entry->request, entry->change_len,
+	                     DIAGNOSIS_CHANGE_MEMBER).varint;
 }
 
 /* Entries that are not committed may be ahead of a healthy cluster. */
@@ -67,8 +62,13 @@ static int read_committed(struct diagnosis *d, struct diagnosis_member *m,
 
 	for (size_t i = 0; i < count; i++) {
 		const struct raft_log_entry *entry = &log->entries[i];
+		const struct diagnosis_removal removal = {
+			.witness = m, .id = diagnosis_log_removed(entry),
+			.index = entry->index,
+		};
 
-		if (entry->changes_members && note_change(d, m, entry, e) < 0)
+		if (removal.id != 0 &&
+		    diagnosis_history_add_removal(d, removal, e) < 0)
 			return -1;
 		m->pending += entry->len > 0 && entry->index > m->applied;
 		if (entry->index > m->applied || m->minor_version == 0)

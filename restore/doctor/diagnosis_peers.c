@@ -22,9 +22,9 @@ struct peer_reader {
 	_Bool adds_members;             /* no earlier list was intact */
 	_Bool damaged;                  /* the voters cannot be counted */
 	uint64_t ids[DIAGNOSIS_MEMBERS_MAX];    /* in this list */
+	_Bool votes[DIAGNOSIS_MEMBERS_MAX];
 	size_t id_count;
 	_Bool has_urls;                 /* this release updates the entries */
-	size_t voters;                  /* that the WAL does not remove */
 	_Bool has_raft_files;           /* the next fields have been read */
 	struct raft_log log;
 	struct raft_roles roles;
@@ -230,9 +230,10 @@ static int enter_stored(struct peer_reader *x, uint64_t id,
 	name = json_text_at(attributes, "name");
 	learner = learner && is_still_learner(x, id);
 	x->has_urls |= has_urls;
-	x->voters += !learner && !diagnosis_history_records(x->d, x->owner, id);
-	if (x->id_count < DIAGNOSIS_MEMBERS_MAX)
+	if (x->id_count < DIAGNOSIS_MEMBERS_MAX) {
+		x->votes[x->id_count] = !learner;
 		x->ids[x->id_count++] = id;
+	}
 	if (id == x->owner->id) {
 		name_owner(x, attributes);
 		set_peer_url(x->owner, stored);
@@ -366,14 +367,27 @@ static int name_removed_owner(struct peer_reader *x, struct err *e)
 	return 0;
 }
 
-/* --force-new-cluster on a learner removes all voters. */
+/* The log has been read if the owner is a learner. */
+static _Bool is_removed(const struct peer_reader *x, uint64_t id)
+{
+	for (size_t i = 0; i < x->log.count; i++)
+		if (diagnosis_log_removed(&x->log.entries[i]) == id)
+			return 1;
+	return diagnosis_history_records(x->d, x->owner, id);
+}
+
+/* --force-new-cluster on a learner removes all voters.  etcd may crash before
+ * it records those entries as committed. */
 static void check_voters(struct peer_reader *x, _Bool owner_removed)
 {
 	struct diagnosis *d = x->d;
 
-	if (x->damaged || x->voters > 0 || !x->owner->examined ||
+	if (x->damaged || !x->owner->examined ||
 	    !(is_listed(x, x->owner->id) || owner_removed))
 		return;
+	for (size_t i = 0; i < x->id_count; i++)
+		if (x->votes[i] && !is_removed(x, x->ids[i]))
+			return;
 	diagnosis_add(d, x->owner, CAUSE_NO_VOTERS, "its WAL removes the last "
 	              "voting member, as --force-new-cluster does on a "
 	              "learner");

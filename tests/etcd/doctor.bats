@@ -152,7 +152,7 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	doctor 0 "" "" --endpoints "$(etcd_url one)"
 
 	# The files of a running etcd are not examined.
-	doctor 1 "$(data one):running" check-members "$(data one)"
+	doctor 1 one:running check-members "$(data one)"
 	run -0 eval "$next"
 }
 
@@ -179,6 +179,23 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	done
 	discover one --listen-peer-urls=http://0.0.0.0:1,http://localhost:2,http://127.0.0.9:3
 	doctor 1 one:member-down start-etcd
+}
+
+@test "a file of a failed defragmentation is named, unless it is still written" {
+	etcd_start one "$version" "$etcd_dir/one" --unsafe-no-fsync
+	args=("$(data one)" --endpoints "$(etcd_url one)")
+	left=$(data one)/member/snap/db.tmp.123
+	cp "$(data one)/member/snap/db" "$left"
+	run -0 flock "$left" lifeboat doctor "${args[@]}"
+	[[ $output != *db.tmp* ]]
+	doctor 0 one:defrag-leftover delete-leftover "${args[@]}"
+	[ "$next" = "rm -- $left" ]
+
+	# It may be the best copy of a damaged database.
+	etcd_stop one
+	dd if=/dev/zero of="$(data one)/member/snap/db" bs=4096 count=2 conv=notrunc
+	run -3 lifeboat doctor "$(data one)"
+	[[ $output == *db.tmp.123* && $output != *"rm --"* ]]
 }
 
 @test "bad input is refused" {
@@ -359,11 +376,26 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	etcd_relaunch one
 	etcd_wait one
 	# The new cluster has the same cluster ID and member ID.
-	doctor 3 one:split-brain choose-cluster old --endpoints "$(etcd_url one)"
+	doctor 3 "old:directory-copy old:split-brain" "rescue choose-cluster" \
+		old --endpoints "$(etcd_url one)"
+	[ "$next" = "lifeboat rescue old --output rescued.tar.zst" ]
 	[[ $output == *"files are at revision 11, but the running cluster is only at 1,"* ]]
 	doctor 0 "" start-etcd old
 	[ "$(jq '.directories[0] | .revision == 11 and .raftIndex > 11 and
 		has("clusterId")' <<<"$output")" = true ]
+
+	# With a higher revision, the new cluster still lacks the old writes.
+	for n in $(seq 20); do etcd_ctl_at one put other "$n"; done
+	doctor 3 "old:directory-copy old:split-brain" "rescue choose-cluster" \
+		old --endpoints "$(etcd_url one)"
+	[[ $output == *"a write at revision 11 that the running cluster lacks"* ]]
+
+	# The WALs contradict each other, so the rescue refuses them.
+	etcd_stop one
+	run lifeboat doctor --json old "$(data one)"
+	[ "$status" -ne 0 ]
+	[ "$(jq -r '[.next[].action] | join(" ")' <<<"$output")" = choose-cluster ]
+	run -4 eval "$(jq -r '.next[0].command' <<<"$output")"
 }
 
 @test "after quorum loss, the data is saved by the printed commands" {

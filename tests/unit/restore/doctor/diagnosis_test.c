@@ -26,6 +26,7 @@ static int setup(void **state)
 		struct diagnosis_member *m = diagnosis_add_member(d, &e);
 
 		(void)snprintf(m->name, sizeof(m->name), "m%zu", d->voters + 1);
+		m->id = d->voters + 1;
 		m->listed = m->asked = 1;
 	}
 	m1 = &d->members[0];
@@ -196,10 +197,139 @@ static void a_damaged_member_is_not_started(void **state)
 	(void)state;
 	d->cluster_yml = "cluster.yml";
 	m1->examined = m2->examined = 1;
+	m1->last_index = m2->last_index = 100;
 	damaged(m3, 100, 100);
 	(void)advises("replace-member");
 	assert_non_null(strstr(d->steps[0].text.data, "only on m1, m2:"));
 	assert_int_equal(d->steps[0].command.len, 0);
+}
+
+/* ---- directories that are ahead of the intact ones ---- */
+
+static void intact(struct diagnosis_member *m, uint64_t index, uint64_t last)
+{
+	m->examined = 1;
+	m->dir = m->name;
+	m->cluster_id = 0xc1;
+	m->index = index;
+	m->last_index = last;
+}
+
+static void removes(const struct diagnosis_member *witness,
+                    const struct diagnosis_member *m, uint64_t index)
+{
+	const struct diagnosis_removal r = { witness, m->id, index };
+	struct err e = ERR_INIT;
+
+	assert_int_equal(diagnosis_history_add_removal(d, r, &e), 0);
+}
+
+static void assert_nothing_is_started_or_replaced(void)
+{
+	for (size_t i = 0; i < d->step_count; i++) {
+		assert_string_not_equal(d->steps[i].action, "start-etcd");
+		assert_string_not_equal(d->steps[i].action, "replace-member");
+	}
+}
+
+static void members_that_lack_committed_entries_are_not_started(void **state)
+{
+	(void)state;
+	intact(m1, 50, 50);
+	intact(m2, 50, 99);
+	damaged(m3, 0, 100);
+	rescues(100, RESCUE_COMPLETE);
+	(void)advises("rescue");
+	assert_nothing_is_started_or_replaced();
+}
+
+static void an_entry_counts_before_it_is_known_to_be_committed(void **state)
+{
+	(void)state;
+	intact(m1, 50, 50);
+	intact(m2, 99, 100);
+	damaged(m3, 0, 100);
+	(void)advises("replace-member");
+	assert_string_equal(d->steps[0].action, "start-etcd");
+}
+
+static void a_member_that_ran_after_its_removal_is_rescued(void **state)
+{
+	(void)state;
+	intact(m1, 60, 60);
+	intact(m2, 50, 50);
+	intact(m3, 100, 100);
+	removes(m3, m1, 51);
+	removes(m3, m2, 52);
+	rescues(100, RESCUE_COMPLETE);
+	(void)advises("rescue");
+	assert_nothing_is_started_or_replaced();
+}
+
+static void a_forced_member_is_not_replaced_from_the_old_ones(void **state)
+{
+	(void)state;
+	responds(m1, 1, 9000);
+	responds(m2, 1, 9000);
+	damaged(m3, 20, 20);
+	removes(m3, m1, 0);
+	(void)advises("choose-cluster");
+	assert_string_equal(d->steps[0].command.data,
+	                    "lifeboat rescue m3 --output rescued.tar.zst");
+}
+
+static void writes_that_are_only_in_the_wal_count(void **state)
+{
+	(void)state;
+	responds(m1, 1, 40);
+	responds(m2, 1, 40);
+	damaged(m3, 30, 90);
+	m3->pending = 55;
+	(void)advises("choose-cluster");
+}
+
+static void two_directories_of_one_member_are_no_quorum(void **state)
+{
+	(void)state;
+	intact(m1, 100, 100);
+	intact(m2, 50, 50);
+	m2->id = m1->id;
+	m2->dir = "last-week";
+	damaged(m3, 100, 100);
+	rescues(100, RESCUE_COMPLETE);
+	diagnosis_history_duplicates(d);
+	assert_true(m2->copy);
+	(void)advises("rescue");
+	assert_nothing_is_started_or_replaced();
+}
+
+static void nothing_is_started_if_the_rescue_refuses(void **state)
+{
+	(void)state;
+	intact(m1, 100, 100);
+	intact(m2, 100, 100);
+	damaged(m3, 100, 100);
+	d->rescue_refused = 1;
+	assert_string_equal(advises("choose-cluster"),
+	                    "lifeboat rescue m1 m2 m3 --dry-run");
+	assert_nothing_is_started_or_replaced();
+}
+
+/* ---- distributions ---- */
+
+static void rke2_gets_an_export_of_the_survivor(void **state)
+{
+	(void)state;
+	lose_quorum_on("RKE2", 1);
+	assert_non_null(strstr(advises("export-snapshot"),
+	                       "lifeboat snapshot export survivor-"));
+}
+
+static void k3s_gets_an_export_of_a_backup(void **state)
+{
+	(void)state;
+	d->distribution = "k3s";
+	assert_non_null(strstr(advises("export-snapshot"), "export latest "));
 }
 
 /* ---- certificates ---- */
@@ -251,6 +381,15 @@ int main(void)
 		TEST(an_incomplete_host_list_is_not_printed),
 		TEST(ssh_is_not_advised_without_tls),
 		TEST(a_damaged_member_is_not_started),
+		TEST(members_that_lack_committed_entries_are_not_started),
+		TEST(an_entry_counts_before_it_is_known_to_be_committed),
+		TEST(a_member_that_ran_after_its_removal_is_rescued),
+		TEST(a_forced_member_is_not_replaced_from_the_old_ones),
+		TEST(writes_that_are_only_in_the_wal_count),
+		TEST(two_directories_of_one_member_are_no_quorum),
+		TEST(nothing_is_started_if_the_rescue_refuses),
+		TEST(rke2_gets_an_export_of_the_survivor),
+		TEST(k3s_gets_an_export_of_a_backup),
 		TEST(a_wrong_clock_renews_nothing),
 		TEST(an_expired_ca_is_rotated),
 	};
