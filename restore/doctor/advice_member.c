@@ -115,6 +115,11 @@ void advice_member_first_start(struct diagnosis *d,
 
 /* ---- changing the membership ---- */
 
+static const char *tls_hint(const struct diagnosis *d)
+{
+	return diagnosis_is_live(d) ? "" : ADVICE_TLS_HINT;
+}
+
 static _Bool advise_distribution(struct diagnosis *d,
                                  const struct diagnosis_member *m,
                                  const char *condition)
@@ -153,7 +158,7 @@ void advice_member_rejoin(struct diagnosis *d, const struct diagnosis_member *m,
 	command = advice_step_add(
 		d, "replace-member", "%sadd %s as a new voting member, which "
 		"receives the data from the other members%s", condition,
-		diagnosis_label(m), diagnosis_is_live(d) ? "" : ADVICE_TLS_HINT);
+		diagnosis_label(m), tls_hint(d));
 	(void)snprintf(word, sizeof(word), "%s=%s",
 	               m->name[0] != '\0' ? m->name : "NAME",
 	               m->peer_url[0] != '\0' ? m->peer_url : "PEER_URL");
@@ -185,7 +190,7 @@ void advice_member_replace(struct diagnosis *d,
 	command = advice_step_add(
 		d, "replace-member", "%s%sreplace %s, which then receives the "
 		"data from the other members%s", condition, stop,
-		diagnosis_label(m), diagnosis_is_live(d) ? "" : ADVICE_TLS_HINT);
+		diagnosis_label(m), tls_hint(d));
 	buf_puts(command, "lifeboat member replace");
 	advice_step_word(command, m->listed ? m->name : "NAME");
 	advice_step_target(command, d);

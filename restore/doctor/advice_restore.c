@@ -221,7 +221,8 @@ static void put_ssh_hosts(struct buf *command, const struct diagnosis *d)
 		        !etcd_endpoints_is_loopback(peer.url);
 		buf_printf(&hosts, "%s%s", i > 0 ? "," : "", peer.host);
 	}
-	advice_step_option(command, "ssh", known ? hosts.data : "HOST1,HOST2,HOST3");
+	advice_step_option(command, "ssh",
+	                   known ? hosts.data : "HOST1,HOST2,HOST3");
 	command->failed |= hosts.failed;
 	buf_close(&hosts);
 }

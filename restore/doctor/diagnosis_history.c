@@ -97,7 +97,8 @@ static void report_ahead(struct diagnosis *d, struct diagnosis_member *m,
 }
 
 /* --force-new-cluster removes the other members without their knowledge. */
-static void apply_removal(struct diagnosis *d, const struct diagnosis_removal *r,
+static void apply_removal(struct diagnosis *d,
+                          const struct diagnosis_removal *r,
                           struct diagnosis_member *m)
 {
 	const uint64_t cluster_id = m->responds ? m->is.cluster_id
@@ -123,7 +124,12 @@ static void apply_removal(struct diagnosis *d, const struct diagnosis_removal *r
 	             !diagnosis_history_records(d, m, m->id);
 }
 
-/* A running member that has taken the name or the address is its successor. */
+static _Bool is_same(const char *a, const char *b)
+{
+	return a[0] != '\0' && strcmp(a, b) == 0;
+}
+
+/* A member that has taken the name or the address is its successor. */
 static _Bool is_replaced(const struct diagnosis *d,
                          const struct diagnosis_member *m)
 {
@@ -132,9 +138,8 @@ static _Bool is_replaced(const struct diagnosis *d,
 
 		if (other != m && other->listed && !other->removed &&
 		    !other->unstarted && !other->learner &&
-		    ((m->name[0] != '\0' && strcmp(m->name, other->name) == 0) ||
-		     (m->peer_url[0] != '\0' &&
-		      strcmp(m->peer_url, other->peer_url) == 0)))
+		    (is_same(m->name, other->name) ||
+		     is_same(m->peer_url, other->peer_url)))
 			return 1;
 	}
 	return 0;
@@ -144,8 +149,9 @@ static void report_removed(struct diagnosis *d,
                            const struct diagnosis_member *m)
 {
 	if (m->witness == NULL)
-		diagnosis_add(d, m, CAUSE_REMOVED, "it was removed: the running "
-		              "cluster does not list its ID %" PRIx64, m->id);
+		diagnosis_add(d, m, CAUSE_REMOVED, "it was removed: the "
+		              "running cluster does not list its ID %" PRIx64,
+		              m->id);
 	else
 		diagnosis_add(d, m, CAUSE_REMOVED, "it was removed from the "
 		              "cluster, according to the files of %.300s",

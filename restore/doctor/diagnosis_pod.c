@@ -92,9 +92,9 @@ static void check_log(struct diagnosis *d, const struct diagnosis_member *m)
 		found = ends_with_text(logs.gl_pathv[i], text);
 	globfree(&logs);
 	if (found)
-		diagnosis_add(d, m, CAUSE_WAL_OLD, "etcd logs \"tocommit is out "
-		              "of range\": its WAL ends at Raft index %" PRIu64
-		              ", but it has acknowledged later entries",
+		diagnosis_add(d, m, CAUSE_WAL_OLD, "etcd logs \"tocommit is "
+		              "out of range\": its WAL ends at Raft index %"
+		              PRIu64 ", but it has acknowledged later entries",
 		              m->last_index);
 }
 

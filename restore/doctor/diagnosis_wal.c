@@ -54,10 +54,13 @@ static int is_usable(const struct wal_reader *x, const struct raft_file *file,
 	if (rc == 0)
 		rc = file_read(path, &text, e);
 	if (rc == 0 && text.len > 0)
-		rc = snapfile_read(&parsed, text.data, text.len, e) < 0 ? -1 : 1;
+		rc = snapfile_read(&parsed, text.data, text.len, e);
+	if (rc == 0)
+		rc = text.len > 0;
+	else if (e->kind == ERR_MISSING || e->kind == ERR_CORRUPT)
+		rc = 0;
 	buf_close(&text);
-	return rc < 0 && (e->kind == ERR_MISSING || e->kind == ERR_CORRUPT) ? 0
-	                                                                    : rc;
+	return rc;
 }
 
 static int note_snapshot(struct wal_reader *x, const struct wal_record *r,

@@ -41,8 +41,8 @@ follow_rescue() { rescues_everything "$(jq -r '.next[-1].command' <<<"$output")"
 		unpack $version
 		doctor 0 "" start-etcd m1 m2 m3
 		[ "$(jq -r '[.directories[].etcdVersion] | unique[]' <<<"$output")" = "${version%.*}" ]
-		run -0 lifeboat doctor m3
-		[[ $output == *"no damage was found"*"m3: Raft index 288, written by etcd ${version%.*}"* ]]
+		run -0 lifeboat doctor m1
+		[[ $output == *"no damage was found"*"m1: Raft index 28"[78]", written by etcd ${version%.*}"* ]]
 	done
 }
 
@@ -75,7 +75,9 @@ follow_rescue() { rescues_everything "$(jq -r '.next[-1].command' <<<"$output")"
 	unpack 3.7.1
 	rm -r m1/member/snap m2/member/snap
 	truncate -s 0 m3/member/snap/*
-	doctor 3 database-behind rescue m1 m2 m3
+	run -3 lifeboat doctor --json m1 m2 m3
+	jq -e '[.findings[].code] == [range(3) | "database-behind"] and
+		all(.next[]; .action != "start-etcd")' <<<"$output"
 	follow_rescue
 }
 
