@@ -73,11 +73,19 @@ static void advise_query(struct diagnosis *d, const char *text)
 {
 	struct buf *command = advice_step_add(d, "check-members",
 	                                      "%s" ADVICE_TLS_HINT, text);
+	_Bool has_url = 0;
 
 	buf_puts(command, "lifeboat doctor");
-	for (size_t i = 0; i < d->member_count; i++)
-		advice_step_directories(command, &d->members[i]);
-	advice_step_target(command, d);
+	for (size_t i = 0; i < d->member_count; i++) {
+		const struct diagnosis_member *m = &d->members[i];
+
+		advice_step_directories(command, m);
+		has_url |= m->url[0] != '\0' && !m->learner && !m->copy;
+	}
+	if (has_url)
+		advice_step_target(command, d);
+	else
+		buf_puts(command, " --endpoints URL");
 }
 
 /* Other members may still have quorum, and a restore would then split it. */

@@ -308,8 +308,10 @@ static int note_silence(struct diagnosis *d, const struct err *own,
 		}
 		m->asked = 1;
 		if (m->why[0] == '\0')
-			str_copy_upto(m->why, sizeof(m->why), why->text,
-			              strlen(why->text));
+			(void)snprintf(m->why, sizeof(m->why), "%s%.290s",
+			               strchr(d->etcd.endpoints, ',') != NULL
+			               ? "all endpoints fail, such as " : "",
+			               why->text);
 	}
 	return 0;
 }

@@ -122,8 +122,8 @@ static void choose_url(struct diagnosis_member *m, const struct json *urls)
 }
 
 /* Some releases, such as 3.5.16, never update an entry of the bucket.  The
- * member's role, name and client URLs are then only in the Raft files.  The WAL
- * of a running etcd is not read, because it changes. */
+ * member's role, name and client URLs are then only in the Raft files.  They
+ * stay unknown if a running etcd purges or extends its WAL meanwhile. */
 static int read_raft_files(struct peer_reader *x, struct err *e)
 {
 	if (x->has_raft_files)
@@ -131,9 +131,10 @@ static int read_raft_files(struct peer_reader *x, struct err *e)
 	x->has_raft_files = 1;
 	if (raft_roles_read(&x->roles, x->paths->snap, e) < 0)
 		return -1;
-	if (x->owner->in_use)
+	if (raft_log_read(&x->log, x->paths->wal, ".wal", e) == 0)
 		return 0;
-	return raft_log_read(&x->log, x->paths->wal, ".wal", e);
+	raft_log_close(&x->log);
+	return x->owner->in_use ? 0 : -1;
 }
 
 /* A member whose role is unknown is queried like a voter. */
@@ -141,8 +142,8 @@ static _Bool is_still_learner(struct peer_reader *x, uint64_t id)
 {
 	const uint64_t last = x->log.last_index > x->owner->index
 	                      ? x->log.last_index : x->owner->index;
-	const enum raft_role role = raft_roles_find(
-		&x->roles, &x->log, id, x->owner->in_use ? INT64_MAX : last);
+	const enum raft_role role = raft_roles_find(&x->roles, &x->log, id,
+	                                            last);
 
 	if (x->owner->minor_version >= MINOR_WITH_STORED_MEMBERS)
 		return role != RAFT_ROLE_VOTER;
