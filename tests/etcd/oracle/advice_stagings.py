@@ -6,7 +6,6 @@ import os
 import re
 import shutil
 
-from advice_site import is_alive
 from servers import Failure, Unavailable, encode, fetch, must_run, run_tool, wait_for
 
 STAGINGS, UNPRIVILEGED = {}, []
@@ -52,6 +51,12 @@ def start_without_quorum(member):
 
 def wait_for_no_leader(member):
     wait_for('quorum loss', lambda: 'leader' not in member.call('maintenance/status', {}))
+
+
+def terminate(member):
+    member.child.terminate()
+    member.child.wait()
+    member.child = None
 
 
 def member_id(member):
@@ -200,7 +205,10 @@ def quorum_of_old_copies(site):
 
 def force(site):
     m1, m2, m3 = site.create(3)
-    site.stop_cleanly(m1, m2, m3)
+    site.cluster.catch_up(m3)
+    site.stop_cleanly(m1, m2)
+    # The option discards the entries that the WAL does not record as committed.
+    terminate(m3)
     site.start(m3, '--force-new-cluster')
     site.write(20)
     site.stop_cleanly(m3)
@@ -239,9 +247,7 @@ def forced_learner(site):
     wait_for('the learner', lambda: m2.call('kv/range', {
         'key': encode(max(site.record)), 'serializable': True}).get('kvs'))
     site.lose(m1)
-    m2.child.terminate()
-    m2.child.wait()
-    is_alive(m2)
+    terminate(m2)
     m2.start('--force-new-cluster')
     site.wait_for_exit(m2, 'removed all voters')
     return ['m2:no-voters']
