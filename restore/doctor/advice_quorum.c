@@ -13,6 +13,16 @@ static const struct diagnosis_member *member_with(const struct diagnosis *d,
 
 /* ---- members ---- */
 
+/* The other members may have started empty when its WAL was deleted. */
+static _Bool is_ahead_of_raft(const struct diagnosis *d,
+                              const struct diagnosis_member *m)
+{
+	for (size_t i = 0; i < d->member_count; i++)
+		if (d->members[i].is.raft_index >= m->applied)
+			return 0;
+	return diagnosis_has(d, m, CAUSE_WRITES_HANG);
+}
+
 /* A running member with wrong data can be replaced only from a quorum of
  * others. */
 static _Bool needs_damaged_member(const struct diagnosis *d)
@@ -26,6 +36,8 @@ static _Bool needs_damaged_member(const struct diagnosis *d)
 		if (!m->listed || m->learner ||
 		    diagnosis_worst(d, m) != DIAGNOSIS_DAMAGE)
 			continue;
+		if (is_ahead_of_raft(d, m))
+			return 1;
 		damaged++;
 		serving |= diagnosis_is_serving(m);
 	}

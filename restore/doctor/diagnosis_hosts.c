@@ -91,7 +91,8 @@ static int examine_host(struct fleet_host *h, void *arg, struct err *e)
 	if (all->etcd[h->number].answers)
 		read_quota(all, h);
 	if (all->etcd[h->number].answers &&
-	    etcd_maintenance_leads(&all->etcd[h->number].is))
+	    (etcd_maintenance_leads(&all->etcd[h->number].is) ||
+	     all->etcd[h->number].data == DIVERGENCE_DIFFERENT))
 		probe_index(all, h);
 	(void)check_files(all, h, &own->files, &own->why);
 	return 0;

@@ -131,30 +131,41 @@ static void query_learner(struct diagnosis_member *m,
 	}
 }
 
-/* Ask one member, preferably the leader, what its status does not show. */
-static void probe(struct diagnosis *d, const struct etcd_discovery *reach)
+static void probe_member(struct diagnosis *d, struct diagnosis_member *m,
+                         const struct etcd_discovery *reach, _Bool compares)
 {
-	struct diagnosis_member *asked = NULL;
 	struct err ignored = ERR_INIT;
-	struct etcd_client *c;
+	struct etcd_client *c = etcd_discovery_connect(reach, m->url, &ignored);
 
-	for (size_t i = 0; i < d->member_count; i++) {
-		struct diagnosis_member *m = &d->members[i];
-
-		if (diagnosis_is_serving(m) && !m->learner &&
-		    (asked == NULL || etcd_maintenance_leads(&m->is)))
-			asked = m;
-	}
-	c = asked == NULL ? NULL
-	                  : etcd_discovery_connect(reach, asked->url, &ignored);
 	if (c == NULL)
 		return;
-	if (asked->applied == 0)
-		asked->applied = diagnosis_probe_index(c, &asked->is);
-	for (size_t i = 0; i < d->member_count; i++)
+	if (m->applied == 0)
+		m->applied = diagnosis_probe_index(c, &m->is);
+	for (size_t i = 0; compares && i < d->member_count; i++)
 		if (d->members[i].examined)
 			diagnosis_probe_write(c, &d->members[i]);
 	etcd_client_free(c);
+}
+
+/* Probe one member, preferably the leader, and those that are ahead of it. */
+static void probe(struct diagnosis *d, const struct etcd_discovery *reach)
+{
+	const struct diagnosis_member *first = NULL;
+
+	for (size_t i = 0; i < d->member_count; i++) {
+		const struct diagnosis_member *m = &d->members[i];
+
+		if (diagnosis_is_serving(m) && !m->learner &&
+		    (first == NULL || etcd_maintenance_leads(&m->is)))
+			first = m;
+	}
+	for (size_t i = 0; first != NULL && i < d->member_count; i++) {
+		struct diagnosis_member *m = &d->members[i];
+
+		if (m == first || (diagnosis_is_serving(m) && !m->learner &&
+		                   m->is.revision > first->is.revision))
+			probe_member(d, m, reach, m == first);
+	}
 }
 
 static int use_survey(void *arg, const struct member_list *l, struct err *e)

@@ -288,6 +288,16 @@ static void writes_that_are_only_in_the_wal_count(void **state)
 	(void)advises("choose-cluster");
 }
 
+static void a_database_that_is_ahead_of_raft_is_not_replaced(void **state)
+{
+	(void)state;
+	responds(m1, 2, 8000);
+	responds(m2, 2, 1);
+	responds(m3, 2, 1);
+	m1->applied = 9000;
+	(void)advises("compare-files");
+}
+
 static void two_directories_of_one_member_are_no_quorum(void **state)
 {
 	(void)state;
@@ -386,6 +396,7 @@ int main(void)
 		TEST(a_member_that_ran_after_its_removal_is_rescued),
 		TEST(a_forced_member_is_not_replaced_from_the_old_ones),
 		TEST(writes_that_are_only_in_the_wal_count),
+		TEST(a_database_that_is_ahead_of_raft_is_not_replaced),
 		TEST(two_directories_of_one_member_are_no_quorum),
 		TEST(nothing_is_started_if_the_rescue_refuses),
 		TEST(rke2_gets_an_export_of_the_survivor),
