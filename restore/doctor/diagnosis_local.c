@@ -5,7 +5,6 @@
 
 #include "db/distro/local_member.h"
 #include "db/etcd/etcd_peer.h"
-#include "db/etcd/etcd_quota.h"
 #include "restore/doctor/diagnosis.h"
 #include "restore/member/member_replace.h"
 #include "util/base/interrupt.h"
@@ -23,7 +22,8 @@ static void read_quota(struct diagnosis_member *m,
 	struct etcd_client *c = etcd_discovery_connect(reach, m->url, &ignored);
 
 	if (c != NULL)
-		(void)!etcd_quota_read(c, 0, &m->is, &m->quota, &ignored);
+		(void)!local_member_quota(NULL, c, 0, &m->is, &m->quota,
+		                          &ignored);
 	etcd_client_free(c);
 }
 
