@@ -63,7 +63,7 @@ static void report_doubtful(const struct recovery_rescue *x,
 	struct buf text = BUF_INIT(BUF_MAX_LINE);
 
 	if (result->doubtful_count > 0)
-		rescue_report_doubtful(result, &text);
+		rescue_format_doubtful(result, &text);
 	if (text.len > 0)
 		reporter_warn(&x->r->session.events, "doubtful", "%s",
 		              text.data);
@@ -77,7 +77,7 @@ static void report_loss(const struct recovery_rescue *x,
 	struct buf ranges = BUF_INIT(BUF_MAX_LINE);
 
 	report_lines(x, "data loss", &result->losses, SIZE_MAX);
-	rescue_report_ranges(result, SHOWN_RANGES, &ranges);
+	rescue_format_ranges(result, SHOWN_RANGES, &ranges);
 	if (ranges.len > 0)
 		reporter_warn(&x->r->session.events, "data loss",
 		              "revisions %s", ranges.data);

@@ -82,7 +82,7 @@ static void format_json(const struct outcome *o, struct buf *b)
 	jsonout_str(&j, "file", o->file);
 	if (o->file != NULL)
 		jsonout_u64(&j, "hashKv", o->hash_kv);
-	rescue_report_json(o->report, &j);
+	rescue_format_json(o->report, &j);
 	jsonout_end(&j);
 }
 

@@ -47,9 +47,37 @@ static void format_doubtful(const struct rescue_report *r, struct buf *b)
 	if (r->doubtful_count == 0)
 		return;
 	buf_puts(b, "doubtful     ");
-	rescue_report_doubtful(r, b);
+	rescue_format_doubtful(r, b);
 	buf_puts(b, ":\n");
 	format_lines(b, "", &r->doubtful_keys, SHOWN_KEYS);
+}
+
+static _Bool has_line(const struct buf *lines, const char *line, size_t len)
+{
+	for (size_t at = 0; at < lines->len;
+	     at += strcspn(lines->data + at, "\n") + 1)
+		if (strncmp(lines->data + at, line, len) == 0)
+			return 1;
+	return 0;
+}
+
+/* The doubtful keys have been listed already. */
+static void format_lost(const struct rescue_report *r, struct buf *b)
+{
+	const struct buf *all = &r->named_keys;
+	struct buf rest = BUF_INIT(BUF_MAX_RPC);
+
+	for (size_t at = 0, len; at < all->len; at += len) {
+		len = strcspn(all->data + at, "\n") + 1;
+		if (!has_line(&r->doubtful_keys, all->data + at, len))
+			buf_append(&rest, all->data + at, len);
+	}
+	if (rest.len > 0)
+		buf_puts(b,
+		         "lost keys    probably these, and possibly others:\n");
+	format_lines(b, "", &rest, SHOWN_KEYS);
+	b->failed |= rest.failed;
+	buf_close(&rest);
 }
 
 void rescue_summary_format(const struct rescue_report *r, struct buf *b)
@@ -63,7 +91,7 @@ void rescue_summary_format(const struct rescue_report *r, struct buf *b)
 	format_lines(b, "cause", &r->losses, SIZE_MAX);
 	if (r->lost.count > 0) {
 		buf_puts(b, "lost         revisions ");
-		rescue_report_ranges(r, SHOWN_RANGES, b);
+		rescue_format_ranges(r, SHOWN_RANGES, b);
 		buf_puts(b, "\n");
 	}
 	if (r->affected > 0)
@@ -72,10 +100,7 @@ void rescue_summary_format(const struct rescue_report *r, struct buf *b)
 		           r->unknown_end != NULL ? ", and any later writes"
 		                                  : "");
 	format_doubtful(r, b);
-	if (r->named_keys.len > 0)
-		buf_puts(b,
-		         "lost keys    probably these, and possibly others:\n");
-	format_lines(b, "", &r->named_keys, SHOWN_KEYS);
+	format_lost(r, b);
 	buf_printf(b, "end          %s%s\n",
 	           r->unknown_end == NULL ? "known" : "unknown: ",
 	           r->unknown_end == NULL ? "" : r->unknown_end);

@@ -324,8 +324,8 @@ void advice_restore_choose(struct diagnosis *d)
 	if (d->rescue_refused) {
 		command = advice_step_add(
 			d, "choose-cluster", "do not start or replace a member "
-			"before you know which data to keep; the rescue "
-			"refuses these directories, and shows why");
+			"before you know which data to keep; this prints the "
+			"command that rescues each history, or why it cannot");
 		put_rescue(command, d, 0);
 		buf_puts(command, " --dry-run");
 		return;

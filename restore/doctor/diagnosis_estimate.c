@@ -71,10 +71,34 @@ static void describe_rescue(struct diagnosis *d, const struct rescue_report *r)
 	           " (%s: %s)\n", r->keys, r->keys == 1 ? "" : "s",
 	           r->revision, rescue_verdict_word(r->verdict),
 	           rescue_verdict_text(r->verdict));
-	if (!rescue_has_quorum(r))
-		buf_puts(&d->recoverable, "later acknowledged writes may be "
-		         "missing, because no quorum of intact WALs was "
-		         "read\n");
+	if (r->doubtful_count > 0) {
+		buf_puts(&d->recoverable, "doubtful: ");
+		rescue_format_doubtful(r, &d->recoverable);
+		buf_puts(&d->recoverable, "\n");
+	}
+	if (r->unknown_end != NULL)
+		buf_printf(&d->recoverable, "later acknowledged writes may be "
+		           "missing, because %s\n", r->unknown_end);
+}
+
+static void describe_histories(struct diagnosis *d,
+                               const struct rescue_report *r,
+                               const struct strvec *paths)
+{
+	char shown[ESCAPE_MAX];
+
+	for (size_t n = 0; n < r->history_count; n++) {
+		const struct rescue_history *h = &r->histories[n];
+
+		buf_puts(&d->recoverable, n == 0 ? "either" : "or");
+		for (size_t i = 0; i < paths->count; i++)
+			if (h->has_argument[i])
+				buf_printf(&d->recoverable, " %s",
+				           escape_name(paths->list[i], shown));
+		buf_puts(&d->recoverable, ": ");
+		rescue_history_describe(h, &d->recoverable);
+		buf_puts(&d->recoverable, "\n");
+	}
 }
 
 /* This host may still run other components, which need its disk. */
@@ -128,6 +152,7 @@ int diagnosis_estimate(struct diagnosis *d, struct err *e)
 	struct strvec paths = STRVEC_INIT;
 	struct rescue_options o = { .identity = NULL };
 	struct rescue *r = NULL;
+	_Bool is_split;
 	int rc;
 
 	if (!has_room(d))
@@ -140,6 +165,9 @@ int diagnosis_estimate(struct diagnosis *d, struct err *e)
 	rc = strvec_check(&paths, e);
 	if (rc == 0 && paths.count > 0)
 		rc = rescue_new(&r, &o, e);
+	if (r != NULL)
+		describe_histories(d, rescue_result(r), &paths);
+	is_split = r != NULL && rescue_result(r)->history_count > 1;
 	strvec_clear(&paths);
 	if (r != NULL && (rc == 0 || e->kind != ERR_STOPPED) && has_started(d))
 		rc = err_set(e, ERR_BUSY, "etcd has started during the check");
@@ -158,6 +186,8 @@ int diagnosis_estimate(struct diagnosis *d, struct err *e)
 	if (rc == 0 ? diagnosis_find(d, CAUSE_NO_DATA) != NULL
 	            : e->kind == ERR_CORRUPT)
 		report_unrecoverable(d, rc < 0 ? e->text : "data is missing");
+	else if (d->rescue_refused && is_split)
+		diagnosis_add(d, NULL, CAUSE_SPLIT, "%s", e->text);
 	else if (rc < 0)
 		diagnosis_add(d, NULL, CAUSE_UNCHECKED, "cannot determine what "
 		              "is recoverable: %s", e->text);

@@ -239,7 +239,7 @@ static void format_json(const struct diagnosis *d, const char *summary,
 	jsonout_end(&j);
 	if (d->rescue != NULL) {
 		jsonout_object(&j, "rescue");
-		rescue_report_json(rescue_result(d->rescue), &j);
+		rescue_format_json(rescue_result(d->rescue), &j);
 		jsonout_end(&j);
 	}
 	jsonout_list(&j, "next");

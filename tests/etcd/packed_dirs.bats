@@ -45,7 +45,7 @@ result() { # ARGUMENT...
 	rm -f out.db
 	lifeboat rescue "$@" --output out.db --accept-loss --json >report || code=$?
 	echo $code
-	jq -e '.sources |= map(sub("^[^:]*"; ""))' report
+	jq -e '.sources |= map(sub("^.*?: "; ": "))' report
 }
 
 is_rescued() { # ARGUMENT...

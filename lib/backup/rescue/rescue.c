@@ -51,6 +51,11 @@ static void free_source(struct rescue_source *s)
 	free(s);
 }
 
+void rescue_drop_last_source(struct rescue *r)
+{
+	free_source(r->sources[--r->source_count]);
+}
+
 void rescue_describe(struct rescue *r, const char *name, const char *fmt, ...)
 {
 	char text[BUF_MAX_LINE];
@@ -154,7 +159,7 @@ _Bool rescue_looks_damaged(const unsigned char *copy,
 	return changed <= 1;
 }
 
-static void close_data(struct rescue_data *d)
+void rescue_close_data(struct rescue_data *d)
 {
 	row_store_list_close(&d->known);
 	row_store_list_close(&d->rejected);
@@ -163,181 +168,6 @@ static void close_data(struct rescue_data *d)
 	row_store_close(&d->store);
 	rescue_close_state(&d->state);
 	*d = (struct rescue_data)RESCUE_DATA_INIT;
-}
-
-/* ---- combining ---- */
-
-static _Bool is_unrelated(const struct rescue_source *s)
-{
-	return s->differed > 0 && s->agreed == 0;
-}
-
-static int merge_all(struct rescue *r, struct err *e)
-{
-	close_data(&r->data);
-	return rescue_merge(r->sources, r->source_count, &r->data, e);
-}
-
-/* Old rows in common show a later state of a member only if that member has not
- * been restored.  Otherwise, a row must be from its WAL. */
-static int find_member(const struct rescue *r, struct rescue_source *s,
-                       struct err *e)
-{
-	for (size_t i = 0; !s->continues_member && i < r->input_count; i++) {
-		const struct rescue_input *in = &r->inputs[i];
-		const struct rescue_source *m = in->source;
-
-		if (m == NULL || !rescue_is_member(m) || !m->has_state ||
-		    m->own_index >= s->own_index ||
-		    !rescue_compare_share_newest(m, s))
-			continue;
-		s->continues_member = !timeline_is_seeded(
-			(struct timeline_position){ m->state.revision,
-			                            m->own_index });
-		if (!s->continues_member && in->log != NULL &&
-		    rescue_align_wrote_any(in->log, &s->rows,
-		                           &s->continues_member, e) < 0)
-			return -1;
-	}
-	return 0;
-}
-
-/* Another history has entries with the same indexes, so a WAL that the database
- * did not come with must reproduce its last rows. */
-static _Bool has_foreign_log(const struct rescue *r,
-                             const struct rescue_source *s)
-{
-	const struct rescue_input *in = &r->inputs[s->input];
-	const struct rescue_input *chosen = r->log_input;
-
-	return s->kind == RESCUE_DATABASE && s->has_state && chosen != NULL &&
-	       raft_log_find(r->log, s->own_index + 1) != NULL &&
-	       chosen != in && !rescue_relation(r, in, chosen)->overlaps &&
-	       s->state.revision > 1 && s->own_index != r->log->restored_index;
-}
-
-/* Databases and plain snapshots have no cluster ID, but their rows show whether
- * they share a history.  Until then, the WAL may not continue a snapshot. */
-static int check_related(struct rescue *r, struct err *e)
-{
-	if (r->source_count > 1 && merge_all(r, e) < 0)
-		return -1;
-	for (size_t i = r->source_count; i-- > 0;) {
-		struct rescue_source *s = r->sources[i];
-
-		if (is_unrelated(s) && s->differed > 1 &&
-		    s->compacted >= r->data.floor) {
-			(void)err_set(e, ERR_REFUSED, "'%.200s' has no row in "
-			              "common with the other sources, so it "
-			              "belongs to another cluster", s->name);
-			return err_hint(e,
-			                "give only the files of one cluster");
-		}
-		s->end_unsure |= has_foreign_log(r, s);
-		if (s->has_state && !s->related && find_member(r, s, e) < 0)
-			return -1;
-		if (s->kind == RESCUE_SNAPSHOT && !s->is_origin &&
-		    (s->identified
-		     ? raft_log_find(r->log, s->state.index + 1) != NULL
-		     : s->state.index < r->log->last_index))
-			s->end_unsure = s->agreed == 0 || s->differed > 0;
-	}
-	return 0;
-}
-
-/* Apply the WAL to one source alone, and keep the result if it is exact. */
-static int derive(struct rescue *r, struct rescue_source *s, struct err *e)
-{
-	struct rescue_data d = RESCUE_DATA_INIT;
-	const struct row_store_list old_rows = s->rows;
-	const struct rescue_state old_state = s->state;
-	int rc = rescue_merge(&s, 1, &d, e);
-
-	if (rc == 0)
-		rc = rescue_replay(r, s, &d, e);
-	if (rc == 0 && d.lost.count == 0 && d.doubt == NULL) {
-		s->rows = d.known;
-		s->state = d.state;
-		d.known = old_rows;
-		d.state = old_state;
-		s->derived = s->has_end = 1;
-		s->end_unsure = 0;
-		if (s->kind == RESCUE_SNAPSHOT && d.aligned)
-			s->weight = RESCUE_CHECKED;
-		rc = revision_set_add(&s->covered, revision_set_at(0),
-		                      revision_set_at(s->state.revision + 1),
-		                      e);
-	}
-	close_data(&d);
-	return rc;
-}
-
-/* A WAL that has not been purged yet needs no database. */
-static int add_empty(struct rescue *r, const struct rescue_source *newest,
-                     struct err *e)
-{
-	static const enum rescue_bucket copied[] = {
-		RESCUE_CLUSTER, RESCUE_MEMBERS, RESCUE_REMOVED, RESCUE_META,
-	};
-	struct rescue_source *s;
-
-	if (rescue_add_source(r, RESCUE_EMPTY, "the WAL", &s, e) < 0)
-		return -1;
-	s->weight = RESCUE_CHECKED;
-	s->verified = s->identified = s->has_state = s->has_end = 1;
-	s->state.revision = 1;
-	for (size_t i = 0; newest != NULL && i < sizeof(copied) /
-	     sizeof(copied[0]); i++)
-		if (rescue_copy_bucket(&s->state.buckets[copied[i]],
-		                       &newest->state.buckets[copied[i]],
-		                       e) < 0)
-			return -1;
-	return 0;
-}
-
-static int survey(struct rescue *r, struct err *e)
-{
-	const struct rescue_source *newest = NULL;
-
-	for (size_t i = 0; i < r->source_count; i++) {
-		const struct rescue_source *s = r->sources[i];
-
-		if (s->has_state &&
-		    (newest == NULL || s->state.index > newest->state.index))
-			newest = s;
-	}
-	if (newest != NULL) {
-		r->database_index = newest->state.index;
-		if ((newest->state.damaged & 1u << RESCUE_MEMBERS) == 0 &&
-		    rescue_copy_bucket(&r->members,
-		                       &newest->state.buckets[RESCUE_MEMBERS],
-		                       e) < 0)
-			return -1;
-	}
-	return r->from_start ? add_empty(r, newest, e) : 0;
-}
-
-/* Bring the sources to the same index, so that they can outvote each other. */
-static int derive_all(struct rescue *r, struct err *e)
-{
-	close_data(&r->data);
-	for (size_t i = 0; r->source_count > 1 && i < r->source_count; i++) {
-		struct rescue_source *s = r->sources[i];
-
-		if (s->has_state && s->state.damaged == 0 &&
-		    derive(r, s, e) < 0)
-			return -1;
-	}
-	if (rescue_history_recheck(r, e) < 0)
-		return -1;
-	rescue_doubt_compactions(r);
-	if (merge_all(r, e) < 0)
-		return -1;
-	if (!r->from_start || !is_unrelated(r->sources[r->source_count - 1]))
-		return 0;
-	/* The cluster was started from a copied database. */
-	free_source(r->sources[--r->source_count]);
-	return merge_all(r, e);
 }
 
 /* ---- the base ---- */
@@ -450,7 +280,7 @@ static int add_unreached(struct rescue *r, const struct rescue_source *base,
 		rc = rescue_salvage_unreached(s, &wanted, pages, e);
 	}
 	revision_set_close(&wanted);
-	return rc < 0 ? -1 : merge_all(r, e);
+	return rc < 0 ? -1 : rescue_combine_rows(r, e);
 }
 
 static int fail_empty(const struct rescue *r, struct err *e)
@@ -470,8 +300,8 @@ static int run(struct rescue *r, struct err *e)
 
 	if (rescue_input(r, e) < 0 || rescue_origin(r, e) < 0 ||
 	    rescue_history_check(r, e) < 0 ||
-	    rescue_input_choose_log(r, e) < 0 || rescue_align_index(r, e) < 0 ||
-	    check_related(r, e) < 0 || survey(r, e) < 0 || derive_all(r, e) < 0)
+	    rescue_wal_choose(r, e) < 0 || rescue_align_index(r, e) < 0 ||
+	    rescue_combine(r, e) < 0)
 		return -1;
 	base = choose_base(r);
 	if (base == NULL)
@@ -496,7 +326,7 @@ static int run(struct rescue *r, struct err *e)
 		return -1;
 	rescue_doubt_result(r, base);
 	rescue_v2_warn(r);
-	return rescue_report(r, e);
+	return rescue_report(r, base, e);
 }
 
 int rescue_new(struct rescue **out, const struct rescue_options *o,
@@ -524,7 +354,7 @@ void rescue_free(struct rescue *r)
 {
 	if (r == NULL)
 		return;
-	close_data(&r->data);
+	rescue_close_data(&r->data);
 	for (size_t i = 0; i < r->source_count; i++)
 		free_source(r->sources[i]);
 	for (size_t i = 0; i < r->log_count; i++)

@@ -1,13 +1,15 @@
 /* rescue.h - builds the newest recoverable state of an etcd cluster from
  * damaged data directories, snapshots and change logs.
  *
- *	rescue_input.c     find the files, and choose the WAL
+ *	rescue_input.c     find the files
  *	rescue_database.c  open a database or a snapshot
  *	rescue_salvage.c   read its intact rows and buckets
  *	rescue_changes.c   read the rows of a change log
  *	rescue_origin.c    find the snapshot that a member was restored from
  *	rescue_compare.c   find contradictions between two inputs
  *	rescue_history.c   group the inputs by history, and require only one
+ *	rescue_wal.c       choose the WAL
+ *	rescue_combine.c   bring the sources to one Raft index
  *	rescue_merge.c     combine the rows, vote, and find the lost revisions
  *	rescue_align.c     find the WAL entry that wrote a row
  *	rescue_values.c    check the values of the rows against the WAL
@@ -109,7 +111,7 @@ struct rescue_report {
 	struct buf losses;              /* why data is lost */
 	struct buf warnings;
 	struct buf incomplete;          /* the databases that lack revisions */
-	struct buf outvoted;            /* the sources that lost a vote */
+	struct buf outvoted;            /* the sources with wrong rows */
 	struct buf named_keys;          /* up to RESCUE_NAMED_MAX keys that are
 	                                 * probably lost; never a full list */
 	struct buf doubtful_keys;       /* up to RESCUE_NAMED_MAX */
@@ -133,12 +135,12 @@ int rescue_new(struct rescue **out, const struct rescue_options *o,
 const struct rescue_report *rescue_result(const struct rescue *r);
 /* Write the members of a JSON object that describes the report. */
 struct jsonout;
-void rescue_report_json(const struct rescue_report *r, struct jsonout *out);
+void rescue_format_json(const struct rescue_report *r, struct jsonout *out);
 /* Append up to `max` lost ranges as "5-9, 12, 20 and later". */
-void rescue_report_ranges(const struct rescue_report *r, size_t max,
+void rescue_format_ranges(const struct rescue_report *r, size_t max,
                           struct buf *out);
 /* Append how many keys are doubtful, and how to include them. */
-void rescue_report_doubtful(const struct rescue_report *r, struct buf *out);
+void rescue_format_doubtful(const struct rescue_report *r, struct buf *out);
 /* Append what is known about the age of a history, as a phrase. */
 void rescue_history_describe(const struct rescue_history *h, struct buf *out);
 /* Check a name for rescue_write() before the work starts. */

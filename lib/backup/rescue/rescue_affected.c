@@ -119,7 +119,8 @@ static void list_doubtful(const struct row_store *all,
 			continue;
 		r = row_store_record(row);
 		own = row_store_find(result, r.key, r.key_len);
-		out->doubtful_omitted += own == NULL || own->value != row->value;
+		if (own == NULL || own->value != row->value)
+			out->doubtful_omitted++;
 		if (out->doubtful_count++ < RESCUE_NAMED_MAX)
 			list_key(&out->doubtful_keys, r.key, r.key_len);
 	}
@@ -140,8 +141,8 @@ static int offer_doubtful(struct rescue *r, struct err *e)
 		all = certain;
 		out->doubtful_omitted = 0;
 		out->verdict = RESCUE_UNCERTAIN;
-		buf_puts(&out->losses, "the doubtful keys come from unreachable "
-		         "pages, older backups or the WAL\n");
+		buf_puts(&out->losses, "the doubtful keys come from "
+		         "unreachable pages, older backups or the WAL\n");
 	}
 	row_store_close(&all);
 	return rc;

@@ -17,11 +17,16 @@ struct row_pair {
 	const struct row_store_row *row[2];
 };
 
-/* Rows from another input's WAL are no evidence about the history of `s`. */
+/* Rows from another input's WAL are no evidence about the history of `s`, and
+ * neither are those of entries that a later leader may have replaced. */
 static uint64_t end_of(const struct rescue_source *s)
 {
-	return s->derived && !s->has_own_log && s->kind != RESCUE_EMPTY
-	       ? s->own_revision : s->state.revision;
+	if (!s->derived)
+		return s->state.revision;
+	if ((!s->has_own_log && s->kind != RESCUE_EMPTY) ||
+	    s->state.revision < s->own_revision + s->uncommitted)
+		return s->own_revision;
+	return s->state.revision - s->uncommitted;
 }
 
 static struct row_pair start_pair(const struct rescue_source *a,
@@ -249,7 +254,7 @@ static _Bool outruns_quorum(const struct rescue *r,
 	for (size_t i = 0; i < r->input_count; i++) {
 		const struct raft_log *log = r->inputs[i].log;
 
-		if (log == NULL || rescue_newest_copy(r, log) != log ||
+		if (log == NULL || rescue_wal_newest(r, log) != log ||
 		    (is_listed &&
 		     rescue_find_member(members, log->member_id) == NULL))
 			continue;

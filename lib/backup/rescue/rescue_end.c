@@ -72,21 +72,6 @@ static unsigned count_founders(const struct rescue *r)
 
 /* ---- their WALs ---- */
 
-const struct raft_log *rescue_newest_copy(const struct rescue *r,
-                                          const struct raft_log *log)
-{
-	const struct raft_log *newest = NULL;
-
-	for (size_t i = 0; i < r->log_count; i++) {
-		const struct raft_log *other = &r->logs[i].log;
-
-		if (!r->logs[i].is_copy && other->member_id == log->member_id &&
-		    (newest == NULL || raft_log_is_newer(other, newest)))
-			newest = other;
-	}
-	return newest;
-}
-
 static _Bool may_belong_to(const struct rescue_log *l,
                            const struct rescue_source *s)
 {
@@ -104,7 +89,7 @@ static _Bool represents_member(const struct rescue *r, size_t n)
 		if (!r->logs[i].is_copy && r->logs[i].log.damaged_end &&
 		    r->logs[i].log.member_id == log->member_id)
 			return 0;
-	return rescue_newest_copy(r, log) == log;
+	return rescue_wal_newest(r, log) == log;
 }
 
 static _Bool is_intact_log(const struct rescue *r, size_t n)

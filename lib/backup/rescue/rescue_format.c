@@ -11,7 +11,7 @@ static uint64_t last_of(const struct revision_set_range *range)
 	return range->to.main - (range->to.sub == 0);
 }
 
-void rescue_report_ranges(const struct rescue_report *r, size_t max,
+void rescue_format_ranges(const struct rescue_report *r, size_t max,
                           struct buf *out)
 {
 	for (size_t i = 0; i < r->lost.count; i++) {
@@ -32,7 +32,7 @@ void rescue_report_ranges(const struct rescue_report *r, size_t max,
 	}
 }
 
-void rescue_report_doubtful(const struct rescue_report *r, struct buf *out)
+void rescue_format_doubtful(const struct rescue_report *r, struct buf *out)
 {
 	buf_printf(out, "%" PRIu64 " key%s that may be stale or deleted",
 	           r->doubtful_count, r->doubtful_count == 1 ? "" : "s");
@@ -77,7 +77,7 @@ static void list_ranges(struct jsonout *out, const struct revision_set *lost)
 	jsonout_end(out);
 }
 
-void rescue_report_json(const struct rescue_report *r, struct jsonout *out)
+void rescue_format_json(const struct rescue_report *r, struct jsonout *out)
 {
 	jsonout_str(out, "verdict", rescue_verdict_word(r->verdict));
 	jsonout_bool(out, "lostData", rescue_has_loss(r));

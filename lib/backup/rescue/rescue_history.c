@@ -14,15 +14,7 @@
 static struct rescue_relation *relation_at(const struct rescue *r, size_t a,
                                            size_t b)
 {
-	return &r->relations[a < b ? a * r->input_count + b
-	                           : b * r->input_count + a];
-}
-
-const struct rescue_relation *rescue_relation(const struct rescue *r,
-                                              const struct rescue_input *a,
-                                              const struct rescue_input *b)
-{
-	return relation_at(r, (size_t)(a - r->inputs), (size_t)(b - r->inputs));
+	return rescue_relation(r, &r->inputs[a], &r->inputs[b]);
 }
 
 /* Overlapping WALs settle the question, because they have checksums. */
@@ -263,7 +255,7 @@ void rescue_history_describe(const struct rescue_history *h, struct buf *out)
 /* Say why a data directory is behind, if another one shows the reason. */
 static void describe_outdated(struct rescue *r, const struct rescue_input *in)
 {
-	const struct raft_log *newest = rescue_newest_copy(r, in->log);
+	const struct raft_log *newest = rescue_wal_newest(r, in->log);
 
 	for (size_t i = 0; i < r->input_count; i++) {
 		const struct rescue_input *other = &r->inputs[i];

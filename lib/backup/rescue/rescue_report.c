@@ -237,7 +237,8 @@ static void add_warnings(struct rescue *r)
 		         "with --clear-alarms\n");
 }
 
-int rescue_report(struct rescue *r, struct err *e)
+int rescue_report(struct rescue *r, const struct rescue_source *base,
+                  struct err *e)
 {
 	struct rescue_report *out = &r->report;
 	const uint64_t index = r->data.state.index;
@@ -261,6 +262,8 @@ int rescue_report(struct rescue *r, struct err *e)
 	rescue_end_judge(r);
 	count_keys(r);
 	add_warnings(r);
+	if (out->wrong_values + out->wrong_keys > 0)
+		buf_printf(&out->outvoted, "%s\n", base->name);
 	if (buf_check(&out->sources, e) < 0 || buf_check(&out->losses, e) < 0 ||
 	    buf_check(&out->warnings, e) < 0 ||
 	    buf_check(&out->doubtful_keys, e) < 0)

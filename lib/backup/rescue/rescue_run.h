@@ -85,6 +85,8 @@ struct rescue_source {
 	_Bool has_end;                  /* state.revision is known */
 	_Bool end_unsure;               /* it may not belong to state.index */
 	_Bool derived;                  /* the WAL has been applied to it */
+	uint64_t uncommitted;           /* of those entries; at most one
+	                                 * revision each */
 	/* Set by rescue_merge(): the rows that it shares with other sources,
 	 * those that differ from another's, and those that lost the vote. */
 	uint64_t agreed, differed, outvoted;
@@ -241,6 +243,7 @@ struct rescue {
 int rescue_add_source(struct rescue *r, enum rescue_source_kind kind,
                       const char *path, struct rescue_source **out,
                       struct err *e) MUST_USE;
+void rescue_drop_last_source(struct rescue *r);
 /* Add a line about the source `name` to the report. */
 __attribute__((format(printf, 3, 4)))
 void rescue_describe(struct rescue *r, const char *name, const char *fmt, ...);
@@ -255,6 +258,7 @@ int rescue_copy_bucket(struct mem_bucket *to, const struct mem_bucket *from,
 int rescue_copy_state(struct rescue_state *to, const struct rescue_state *from,
                       struct err *e) MUST_USE;
 void rescue_close_state(struct rescue_state *s);
+void rescue_close_data(struct rescue_data *d);
 /* Return the entry of a member in a bucket of members, or NULL. */
 const struct mem_bucket_item *rescue_find_member(const struct mem_bucket *b,
                                                  uint64_t id);
@@ -279,8 +283,11 @@ static inline struct rescue_input *rescue_input_current(struct rescue *r)
 {
 	return &r->inputs[r->input_count - 1];
 }
+/* Return the newest of the given WALs of the member that wrote `log`. */
+const struct raft_log *rescue_wal_newest(const struct rescue *r,
+                                         const struct raft_log *log);
 /* Set r->log to the newest log, and fill its gaps from the others. */
-int rescue_input_choose_log(struct rescue *r, struct err *e) MUST_USE;
+int rescue_wal_choose(struct rescue *r, struct err *e) MUST_USE;
 /* Add a database or snapshot. */
 int rescue_database(struct rescue *r, const char *path, struct err *e) MUST_USE;
 int rescue_database_stored(struct rescue *r, const struct snapshot_file *f,
@@ -313,13 +320,24 @@ const char *rescue_compare_rows(const struct rescue_source *a,
 /* Return whether they agree at the last revision for which both have a row. */
 _Bool rescue_compare_share_newest(const struct rescue_source *a,
                                   const struct rescue_source *b);
-const struct rescue_relation *rescue_relation(const struct rescue *r,
-                                              const struct rescue_input *a,
-                                              const struct rescue_input *b);
+/* Return what is known about two inputs.  It is the same in either order. */
+static inline struct rescue_relation *rescue_relation(
+	const struct rescue *r, const struct rescue_input *a,
+	const struct rescue_input *b)
+{
+	const size_t x = (size_t)(a - r->inputs), y = (size_t)(b - r->inputs);
+
+	return &r->relations[x < y ? x * r->input_count + y
+	                           : y * r->input_count + x];
+}
 /* Fail with ERR_REFUSED, and list the histories, if there are several. */
 int rescue_history_check(struct rescue *r, struct err *e) MUST_USE;
 /* Do the same once the WAL has added its rows to the sources. */
 int rescue_history_recheck(struct rescue *r, struct err *e) MUST_USE;
+/* Apply the WAL to each source that it continues, and set r->data. */
+int rescue_combine(struct rescue *r, struct err *e) MUST_USE;
+/* Set r->data from the sources as they are. */
+int rescue_combine_rows(struct rescue *r, struct err *e) MUST_USE;
 /* Set the known rows of `d` and its lost revisions, which include all those
  * after the last row. */
 int rescue_merge(struct rescue_source *const *sources, size_t count,
@@ -414,15 +432,13 @@ void rescue_doubt_compactions(struct rescue *r);
 void rescue_doubt_result(struct rescue *r, const struct rescue_source *base);
 /* Warn if the WAL or the newest Raft snapshot has keys of the v2 API. */
 void rescue_v2_warn(struct rescue *r);
-/* Return the newest of the given WALs of the member that wrote `log`. */
-const struct raft_log *rescue_newest_copy(const struct rescue *r,
-                                          const struct raft_log *log);
 /* Set the report's `voters` and `intact_logs`. */
 void rescue_end_count(struct rescue *r);
 /* Set the report's `unknown_end`, once its losses are known. */
 void rescue_end_judge(struct rescue *r);
 /* After a loss, offer the doubtful keys, and name and count the lost ones. */
 int rescue_affected(struct rescue *r, struct err *e) MUST_USE;
-int rescue_report(struct rescue *r, struct err *e) MUST_USE;
+int rescue_report(struct rescue *r, const struct rescue_source *base,
+                  struct err *e) MUST_USE;
 
 #endif

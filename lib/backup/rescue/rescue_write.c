@@ -243,7 +243,7 @@ static int finish_archive(struct writer *w, struct err *e)
 	int rc = -1;
 
 	jsonout_object(&j, NULL);
-	rescue_report_json(&w->r->report, &j);
+	rescue_format_json(&w->r->report, &j);
 	jsonout_end(&j);
 	fill_manifest(w);
 	w->manifest.rescue_json = report.data;

@@ -107,8 +107,10 @@ static int add_entry(struct raft_log *log, const struct wal_record *r,
 	if (entry.term != log->last_term &&
 	    (log->damaged_end || entry.index > log->last_index + 1))
 		drop_uncommitted(log);
-	if (entry.index <= log->last_index)
+	if (entry.index <= log->last_index) {
 		log->count = raft_log_position(log, entry.index);
+		log->has_discarded = 1;
+	}
 	list = array_grow(log->entries, log->count, &log->capacity,
 	                  sizeof(*list));
 	if (list == NULL)

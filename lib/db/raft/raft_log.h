@@ -41,6 +41,7 @@ struct raft_log {
 	int64_t modified_ms;            /* of the last segment's file */
 	unsigned faults;                /* damaged areas and missing segments */
 	_Bool damaged_end;              /* no entry follows the last fault */
+	_Bool has_discarded;            /* an entry has replaced another */
 	/* The cluster may have started with data that is not in the log, as it
 	 * does after a restore. */
 	_Bool may_be_restored;

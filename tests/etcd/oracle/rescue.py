@@ -537,6 +537,32 @@ def test_repaired_wal():
         cluster.destroy()
 
 
+def test_discarded_entry():
+    """--force-new-cluster discards an entry that the database has already applied."""
+    cluster = start(1)
+    member = cluster.members[0]
+    def put(first):
+        for n in range(first, first + 5):
+            cluster.call('kv/put', {'key': encode(f'/k/{n}'), 'value': encode(f'value {n}')})
+        save(member, WORK / 'unused.db')
+    try:
+        put(0)
+        member.kill()
+        path, = member.data_dir.glob('member/wal/*.wal')
+        records = read_records(path)
+        while records[-1][TYPE] != ENTRY_RECORD:            # they record its commit
+            records.pop()
+        write_records(path, records)
+        member.command.append('--force-new-cluster')
+        member.start()
+        put(5)
+        truth = live_hash(cluster)
+        member.kill()
+        require_hash('a discarded entry', rescue(member.data_dir), truth)
+    finally:
+        cluster.destroy()
+
+
 def test_rejected_before_compaction():
     """A replay that starts too early lets a rejected request take a lost revision."""
     cluster = start(1)
@@ -716,6 +742,7 @@ def test_conflicts():
     test_damaged_sources(dirs, snapshot, truth)
     test_last_byte()
     test_repaired_wal()
+    test_discarded_entry()
     test_rejected_before_compaction()
     test_guesses()
     test_other_histories(snapshot)

@@ -1,0 +1,202 @@
+/* rescue_combine.c - brings the sources to one Raft index and merges them. */
+#include "backup/rescue/rescue_run.h"
+
+static _Bool is_unrelated(const struct rescue_source *s)
+{
+	return s->differed > 0 && s->agreed == 0;
+}
+
+int rescue_combine_rows(struct rescue *r, struct err *e)
+{
+	rescue_close_data(&r->data);
+	return rescue_merge(r->sources, r->source_count, &r->data, e);
+}
+
+/* Old rows in common show a later state of a member only if that member has not
+ * been restored.  Otherwise, a row must be from its WAL. */
+static int find_member(const struct rescue *r, struct rescue_source *s,
+                       struct err *e)
+{
+	for (size_t i = 0; !s->continues_member && i < r->input_count; i++) {
+		const struct rescue_input *in = &r->inputs[i];
+		const struct rescue_source *m = in->source;
+
+		if (m == NULL || !rescue_is_member(m) || !m->has_state ||
+		    m->own_index >= s->own_index ||
+		    !rescue_compare_share_newest(m, s))
+			continue;
+		s->continues_member = !timeline_is_seeded(
+			(struct timeline_position){ m->state.revision,
+			                            m->own_index });
+		if (!s->continues_member && in->log != NULL &&
+		    rescue_align_wrote_any(in->log, &s->rows,
+		                           &s->continues_member, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+/* Another history has entries with the same indexes, so a WAL that the database
+ * did not come with must reproduce its last rows. */
+static _Bool has_foreign_log(const struct rescue *r,
+                             const struct rescue_source *s)
+{
+	const struct rescue_input *in = &r->inputs[s->input];
+	const struct rescue_input *chosen = r->log_input;
+
+	return s->kind == RESCUE_DATABASE && s->has_state && chosen != NULL &&
+	       raft_log_find(r->log, s->own_index + 1) != NULL &&
+	       chosen != in && !rescue_relation(r, in, chosen)->overlaps &&
+	       s->state.revision > 1 && s->own_index != r->log->restored_index;
+}
+
+/* Databases and plain snapshots have no cluster ID, but their rows show whether
+ * they share a history.  Until then, the WAL may not continue a snapshot. */
+static int check_related(struct rescue *r, struct err *e)
+{
+	if (r->source_count > 1 && rescue_combine_rows(r, e) < 0)
+		return -1;
+	for (size_t i = r->source_count; i-- > 0;) {
+		struct rescue_source *s = r->sources[i];
+
+		if (is_unrelated(s) && s->differed > 1 &&
+		    s->compacted >= r->data.floor) {
+			(void)err_set(e, ERR_REFUSED, "'%.200s' has no row in "
+			              "common with the other sources, so it "
+			              "belongs to another cluster", s->name);
+			return err_hint(e,
+			                "give only the files of one cluster");
+		}
+		s->end_unsure |= has_foreign_log(r, s);
+		if (s->has_state && !s->related && find_member(r, s, e) < 0)
+			return -1;
+		if (s->kind == RESCUE_SNAPSHOT && !s->is_origin &&
+		    (s->identified
+		     ? raft_log_find(r->log, s->state.index + 1) != NULL
+		     : s->state.index < r->log->last_index))
+			s->end_unsure = s->agreed == 0 || s->differed > 0;
+	}
+	return 0;
+}
+
+/* Apply the WAL to one source alone, and keep the result if it is exact. */
+static int derive(struct rescue *r, struct rescue_source *s, struct err *e)
+{
+	struct rescue_data d = RESCUE_DATA_INIT;
+	const struct row_store_list old_rows = s->rows;
+	const struct rescue_state old_state = s->state;
+	int rc = rescue_merge(&s, 1, &d, e);
+
+	if (rc == 0)
+		rc = rescue_replay(r, s, &d, e);
+	if (rc == 0 && d.lost.count == 0 && d.doubt == NULL) {
+		s->rows = d.known;
+		s->state = d.state;
+		d.known = old_rows;
+		d.state = old_state;
+		s->derived = s->has_end = 1;
+		if (s->state.index > r->log_committed)
+			s->uncommitted = s->state.index - r->log_committed;
+		s->end_unsure = 0;
+		if (s->kind == RESCUE_SNAPSHOT && d.aligned)
+			s->weight = RESCUE_CHECKED;
+		rc = revision_set_add(&s->covered, revision_set_at(0),
+		                      revision_set_at(s->state.revision + 1),
+		                      e);
+	}
+	rescue_close_data(&d);
+	return rc;
+}
+
+/* A WAL that has not been purged yet needs no database. */
+static int add_empty(struct rescue *r, const struct rescue_source *newest,
+                     struct err *e)
+{
+	static const enum rescue_bucket copied[] = {
+		RESCUE_CLUSTER, RESCUE_MEMBERS, RESCUE_REMOVED, RESCUE_META,
+	};
+	struct rescue_source *s;
+
+	if (rescue_add_source(r, RESCUE_EMPTY, "the WAL", &s, e) < 0)
+		return -1;
+	s->weight = RESCUE_CHECKED;
+	s->verified = s->identified = s->has_state = s->has_end = 1;
+	s->state.revision = 1;
+	for (size_t i = 0; newest != NULL && i < sizeof(copied) /
+	     sizeof(copied[0]); i++)
+		if (rescue_copy_bucket(&s->state.buckets[copied[i]],
+		                       &newest->state.buckets[copied[i]],
+		                       e) < 0)
+			return -1;
+	return 0;
+}
+
+static int survey(struct rescue *r, struct err *e)
+{
+	const struct rescue_source *newest = NULL;
+
+	for (size_t i = 0; i < r->source_count; i++) {
+		const struct rescue_source *s = r->sources[i];
+
+		if (s->has_state &&
+		    (newest == NULL || s->state.index > newest->state.index))
+			newest = s;
+	}
+	if (newest != NULL) {
+		r->database_index = newest->state.index;
+		if ((newest->state.damaged & 1u << RESCUE_MEMBERS) == 0 &&
+		    rescue_copy_bucket(&r->members,
+		                       &newest->state.buckets[RESCUE_MEMBERS],
+		                       e) < 0)
+			return -1;
+	}
+	return r->from_start ? add_empty(r, newest, e) : 0;
+}
+
+/* Return whether a member has data that its WAL does not explain.  The cluster
+ * may have been started from a copied database, or --force-new-cluster may have
+ * discarded entries that the member had already applied. */
+static _Bool has_unlogged_rows(const struct rescue *r,
+                               const struct rescue_source *empty)
+{
+	for (size_t i = 0; i < r->source_count; i++) {
+		const struct rescue_source *s = r->sources[i];
+
+		if (rescue_is_member(s) && s->has_own_log && s->outvoted > 0 &&
+		    (rescue_compare_rows(s, empty) != NULL ||
+		     (r->log->has_discarded &&
+		      s->state.revision > empty->state.revision)))
+			return 1;
+	}
+	return is_unrelated(empty);
+}
+
+/* Bring the sources to the same index, so that they can outvote each other. */
+static int derive_all(struct rescue *r, struct err *e)
+{
+	rescue_close_data(&r->data);
+	for (size_t i = 0; r->source_count > 1 && i < r->source_count; i++) {
+		struct rescue_source *s = r->sources[i];
+
+		if (s->has_state && s->state.damaged == 0 &&
+		    derive(r, s, e) < 0)
+			return -1;
+	}
+	if (rescue_history_recheck(r, e) < 0)
+		return -1;
+	rescue_doubt_compactions(r);
+	if (rescue_combine_rows(r, e) < 0)
+		return -1;
+	if (!r->from_start ||
+	    !has_unlogged_rows(r, r->sources[r->source_count - 1]))
+		return 0;
+	rescue_drop_last_source(r);
+	return rescue_combine_rows(r, e);
+}
+
+int rescue_combine(struct rescue *r, struct err *e)
+{
+	if (check_related(r, e) < 0 || survey(r, e) < 0)
+		return -1;
+	return derive_all(r, e);
+}

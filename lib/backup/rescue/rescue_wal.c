@@ -1,0 +1,81 @@
+/* rescue_wal.c - chooses the WAL to replay. */
+#include "backup/rescue/rescue_run.h"
+
+const struct raft_log *rescue_wal_newest(const struct rescue *r,
+                                         const struct raft_log *log)
+{
+	const struct raft_log *newest = NULL;
+
+	for (size_t i = 0; i < r->log_count; i++) {
+		const struct raft_log *other = &r->logs[i].log;
+
+		if (!r->logs[i].is_copy && other->member_id == log->member_id &&
+		    (newest == NULL || raft_log_is_newer(other, newest)))
+			newest = other;
+	}
+	return newest;
+}
+
+/* Raft elects the member with the newest log.  A log that lacks entries that
+ * are known to be committed was truncated, so any other is preferred. */
+static _Bool is_better(const struct rescue *r, const struct raft_log *a,
+                       const struct raft_log *b)
+{
+	const _Bool a_whole = a->last_index >= r->committed;
+
+	if (a_whole != (b->last_index >= r->committed))
+		return a_whole;
+	return raft_log_is_newer(a, b);
+}
+
+/* A source that has applied an entry of a later term shows that a new leader
+ * may have replaced the uncommitted entries.  Those that it kept are in that
+ * source. */
+static void drop_replaced(struct rescue *r, struct raft_log *log)
+{
+	r->log_committed = log->commit_index;
+	for (size_t i = 0; i < r->source_count; i++) {
+		const struct rescue_source *s = r->sources[i];
+
+		if (rescue_is_member(s) && s->origin == log->member_id &&
+		    s->origin != 0 && s->state.term <= log->last_term &&
+		    s->own_index > r->log_committed &&
+		    s->own_index <= log->last_index)
+			r->log_committed = s->own_index;
+	}
+	for (size_t i = 0; i < r->source_count; i++)
+		if (r->sources[i]->state.term > log->last_term &&
+		    r->sources[i]->own_index > r->log_committed)
+			log->count =
+				raft_log_position(log, r->log_committed + 1);
+}
+
+int rescue_wal_choose(struct rescue *r, struct err *e)
+{
+	struct rescue_log *best = r->logs;
+
+	r->log = &r->no_log;
+	for (size_t i = 0; i < r->log_count; i++) {
+		const struct raft_log *log = &r->logs[i].log;
+
+		if (log->known_index > r->committed)
+			r->committed = log->known_index;
+		if (!log->may_be_restored && raft_log_find(log, 1) != NULL)
+			r->from_start = 1;
+	}
+	for (size_t i = 1; i < r->log_count; i++)
+		if (is_better(r, &r->logs[i].log, &best->log))
+			best = &r->logs[i];
+	for (size_t i = 0; i < r->log_count; i++) {
+		const struct rescue_log *l = &r->logs[i];
+
+		r->log = &best->log;
+		if (l != best && raft_log_fill(&best->log, &l->log, e) < 0)
+			return -1;
+	}
+	if (r->log_count == 0)
+		return 0;
+	r->log_input = &r->inputs[best->input];
+	drop_replaced(r, &best->log);
+	return 0;
+}
