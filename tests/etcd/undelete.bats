@@ -482,7 +482,7 @@ list() { jq -s '{kind: "List", items: .}'; }
 
 	# The WAL has the lost rows.
 	run -0 --separate-stderr "$lifeboat" undelete "$data" -n shop --salvage
-	[[ $stderr == *"no revision is lost"* && $stderr != *outdated* ]]
+	[[ $stderr == *"nothing is lost up to"* && $stderr != *outdated* ]]
 	[ "$output" = "$("$lifeboat" undelete intact.db -n shop)" ]
 	[ "$(undelete "$data" -n shop --salvage --revision 3 | xargs)" = \
 		"Namespace/shop ConfigMap/c10" ]

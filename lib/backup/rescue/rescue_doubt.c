@@ -160,9 +160,9 @@ void rescue_doubt_result(struct rescue *r, const struct rescue_source *base)
 		      "keys and values if the member was restored from it, "
 		      "but no file confirms that");
 	if (may_be_foreign(r, base))
-		doubt(r, base, FIRST_REVISION, "has none of the members' recent "
-		      "rows, and may belong to another cluster or history; "
-		      "rescue it separately");
+		doubt(r, base, FIRST_REVISION, "has none of the members' "
+		      "recent rows, and may belong to another cluster or "
+		      "history; rescue it separately");
 	if (precedes_restore(r, base))
 		doubt(r, base, base->state.revision + 1, "has a higher Raft "
 		      "index than a member that may have later revisions; "
