@@ -182,5 +182,5 @@ interrupted() { # PHASE [ID]
 @test "restore rescue: no file is created" {
 	dry_run_with_flags restore rescue "$archive" --output-file rescued.db
 	dry_run restore rescue "$archive" --output-file rescued.db
-	[[ $output == *"no revision is lost"* ]]
+	[[ $output == *"nothing is lost up to"* ]]
 }
