@@ -109,6 +109,8 @@ static void advise_rescue(struct diagnosis *d, const char *condition)
 	const _Bool loses = !partial && !any_runs_here(d) &&
 	                    d->rescue != NULL &&
 	                    rescue_has_loss(rescue_result(d->rescue));
+	const _Bool doubtful =
+		loses && rescue_result(d->rescue)->doubtful_omitted > 0;
 	const char *text = "rescue the data";
 	struct buf *command;
 
@@ -120,14 +122,18 @@ static void advise_rescue(struct diagnosis *d, const char *condition)
 		text = "copy the data directories of the other members, which "
 		       "may have newer data, to this machine if they still "
 		       "exist; rescue the data with them as further arguments";
+	else if (doubtful)
+		text = "rescue what is left, with any backups as further "
+		       "arguments; check the keys that it lists as doubtful";
 	else if (loses)
 		text = "rescue what is left, with any backups as further "
 		       "arguments";
 	command = advice_step_add(d, "rescue", "%s%s%s", condition, text,
 	                          then_restore(d));
 	put_rescue(command, d, 0);
-	buf_printf(command, " --output " RESCUED "%s",
-	           loses ? " --accept-loss" : "");
+	buf_printf(command, " --output " RESCUED "%s%s",
+	           loses ? " --accept-loss" : "",
+	           doubtful ? " --include-doubtful" : "");
 	advise_export(d, "./" RESCUED);
 }
 

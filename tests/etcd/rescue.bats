@@ -50,6 +50,7 @@ scenarios() { # MEMBERS
 }
 
 @test "neither an added source nor another order makes a verdict false" {
+	long "the random trials check the same properties"
 	trials sources 1 6
 }
 

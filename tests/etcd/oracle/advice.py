@@ -50,7 +50,7 @@ def shell(site, command, **variables):
     if re.search(r' /(etc|root|var/lib)/', command):
         raise Failure(f'the command would change this machine: {command}')
     result = run_tool('bash', '-ec', command, cwd=site.work, env=site.environment | variables)
-    if result.returncode != 0:
+    if result.returncode != (3 if '--accept-loss' in command else 0):
         raise Failure(f'{command}: exit code {result.returncode}\n'
                       f'{result.stdout.decode()}{result.stderr}')
     return result.stdout.decode()

@@ -6,6 +6,7 @@ import os
 import re
 import shutil
 
+from bolt_file import BRANCH, tree_pages, zero
 from servers import Failure, Unavailable, encode, fetch, must_run, run_tool, wait_for
 
 STAGINGS, UNPRIVILEGED = {}, []
@@ -85,6 +86,23 @@ def stopped_survivor(site):
     site.stop_cleanly(m1)
     site.lose(m2, m3)
     return ['m1:member-down: etcd is not running']
+
+
+@staging
+def lost_branch_page(site):
+    member, = site.create(1)
+    # No replay gets past this entry, so the WAL cannot rebuild the compacted rows.
+    site.cluster.call('auth/role/add', {'name': 'reader'}, accept='already exists')
+    site.write(30)
+    revision = site.cluster.call('kv/range', {'key': encode('none')})['header']['revision']
+    site.cluster.call('kv/compaction', {'revision': revision, 'physical': True},
+                      accept='has been compacted')
+    site.write(10)
+    site.stop_cleanly(member)
+    data = bytearray(database(member).read_bytes())
+    zero(data, tree_pages(data, BRANCH))
+    database(member).write_bytes(data)
+    return ['m1:database-damaged']
 
 
 @staging
