@@ -20,6 +20,8 @@
 #include "util/base/shell_quote.h"
 #include "util/formats/jsonout.h"
 
+#define LOCATIONS "dir destination ssh"
+
 struct outcome {
 	const struct rescue_report *report;
 	const char *file;               /* NULL if none was written */
@@ -116,6 +118,10 @@ static int fail_with_loss(const struct settings *s, const struct outcome *o,
 		(void)err_hint(e, "add the data directories of other members, "
 		               "snapshots or change logs, or pass "
 		               "--accept-loss");
+	if (!s->accept_loss && cli_first_typed(s->cli, LOCATIONS) != NULL)
+		(void)err_hint(e, "a named snapshot comes without its change "
+		               "log; 'lifeboat snapshot export' writes both "
+		               "to a file that you can add");
 	if (r->doubtful_omitted > 0)
 		(void)err_hint(e, "--include-doubtful gives %" PRIu64 " more "
 		               "key%s, which may be stale or deleted",
@@ -141,12 +147,18 @@ static int run(const struct settings *s, const struct rescue_options *options,
                struct rescue **r, struct err *e)
 {
 	struct outcome o = { .file = NULL };
+	const char *unused;
 
 	if (s->output_file == NULL && !s->dry_run)
 		return err_set(e, ERR_USAGE, "give --output FILE, or --dry-run "
 		               "to see only what can be recovered");
 	if (s->output_file != NULL && rescue_write_check(s->output_file, e) < 0)
 		return -1;
+	unused = cli_first_typed(s->cli, LOCATIONS);
+	if (unused != NULL && options->stored_count == 0)
+		(void)fprintf(stderr, "warning: --%s adds no backups by "
+		              "itself; name a snapshot, such as 'latest'\n",
+		              unused);
 	if (rescue_new(r, options, e) < 0)
 		return explain_failure(s, options, *r, e);
 	o.report = rescue_result(*r);

@@ -47,14 +47,33 @@ static void count_members(const struct diagnosis *d, struct census *c)
 	}
 }
 
+static size_t count_behind(const struct census *c, uint64_t index)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < c->startable; i++)
+		count += larger(c->stopped[i]->last_index,
+		                c->stopped[i]->index) < index;
+	return count;
+}
+
 /* Report a directory with committed entries that the usable members lack, and
- * return whether there is one. */
+ * return whether there is one.  A quorum of old copies can elect a leader
+ * without the only member that has them. */
 static _Bool would_lose_writes(struct diagnosis *d, const struct census *c)
 {
 	for (size_t i = 0; i < d->member_count; i++) {
 		const struct diagnosis_member *m = &d->members[i];
 
-		if (!m->examined || is_usable(d, m))
+		if (!m->examined)
+			continue;
+		if (is_usable(d, m) && d->voters > 0 &&
+		    count_behind(c, m->index) > d->voters / 2)
+			diagnosis_add(d, m, CAUSE_AHEAD, "its files have "
+			              "committed entries up to Raft index %"
+			              PRIu64 ", which a quorum of the members "
+			              "lacks", m->index);
+		if (is_usable(d, m))
 			continue;
 		if (m->forked)
 			diagnosis_add(d, m, CAUSE_AHEAD, "it committed entries "

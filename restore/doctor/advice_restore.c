@@ -278,8 +278,28 @@ void advice_restore_snapshot(struct diagnosis *d, const char *condition)
 	advise_export(d, name);
 }
 
+/* The WAL of a restored member continues the snapshot that was restored. */
+static void advise_origin(struct diagnosis *d, const char *condition)
+{
+	struct buf *command = advice_step_add(
+		d, "rescue", "%swith the snapshot that the cluster was last "
+		"restored from as SNAPSHOT, rescue the writes since then%s",
+		condition, then_restore(d));
+
+	put_rescue(command, d, 0);
+	buf_puts(command, " SNAPSHOT --output " RESCUED " --accept-loss");
+}
+
 static void advise_backup(struct diagnosis *d, const char *condition)
 {
+	_Bool restored = 0;
+
+	for (size_t i = 0; i < d->member_count; i++)
+		restored |= d->members[i].restored && d->members[i].dir != NULL;
+	if (restored) {
+		advise_origin(d, condition);
+		condition = "without that snapshot, ";
+	}
 	buf_puts(advice_step_add(d, "restore-backup", "%sstop etcd on every "
 	                         "host that still has a data directory, and "
 	                         "run 'lifeboat doctor' there; restore a "

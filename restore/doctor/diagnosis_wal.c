@@ -144,6 +144,8 @@ static int check_end(struct wal_reader *x, struct wal_in *w, _Bool is_last,
 		x->result->damaged = 1;
 		diagnosis_add(x->d, x->member, CAUSE_WAL_BEHIND, "WAL segment "
 		              "%s is empty", x->segment);
+	} else if (w->is_cut && is_last) {
+		report(x, CAUSE_WAL_GAP, "is cut off inside a record", at);
 	} else if (rest == WAL_REST_TORN && is_last && at > 0) {
 		x->result->torn = 1;
 	} else if (rest == WAL_REST_EMPTY) {

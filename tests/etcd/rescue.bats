@@ -107,6 +107,12 @@ rescue_to_disk() { # KIB NAME
 		"$etcd_root/tests/data/rke/snapshot-s2.zip" "$2"
 }
 
+@test "a location without a snapshot name is not ignored in silence" {
+	run "$etcd_root/${BUILD:-build}/lifeboat" rescue --dry-run \
+		"$etcd_root/tests/data/rke/snapshot-s2.zip" --dir "$BATS_TEST_TMPDIR"
+	[[ $output == *"--dir adds no backups by itself"* ]]
+}
+
 @test "a full output disk is named, and no partial file remains" {
 	local name size result
 

@@ -59,8 +59,7 @@ static int check_related(struct rescue *r, struct err *e)
 	for (size_t i = r->source_count; i-- > 0;) {
 		struct rescue_source *s = r->sources[i];
 
-		if (is_unrelated(s) && s->differed > 1 &&
-		    s->compacted >= r->data.floor) {
+		if (is_unrelated(s) && s->differed > 1) {
 			(void)err_set(e, ERR_REFUSED, "'%.200s' has no row in "
 			              "common with the other sources, so it "
 			              "belongs to another cluster", s->name);

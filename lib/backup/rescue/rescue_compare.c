@@ -279,6 +279,7 @@ static int missed_restore(const struct rescue *r, const struct rescue_input *in,
 		return 0;
 	head = find_head(r, in);
 	if (head == later || rescue_relation(r, head, later)->overlaps ||
+	    rescue_relation(r, head, later)->is_forced ||
 	    committed_in(later) <= head->log->last_index ||
 	    committed_in(head) > head->log->last_index ||
 	    (head->log->restored_index == 0 &&
@@ -349,6 +350,7 @@ void rescue_compare_logs(const struct rescue_input *a,
 		return;
 	relation = raft_log_compare(a->log, b->log);
 	out->overlaps = relation == RAFT_LOG_OVERLAPPING;
+	out->is_forced = relation == RAFT_LOG_FORCED;
 	if (relation == RAFT_LOG_CONFLICTING)
 		out->conflict = "have different Raft entries, as after a "
 		                "restore or --force-new-cluster";

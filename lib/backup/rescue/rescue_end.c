@@ -123,8 +123,11 @@ void rescue_end_count(struct rescue *r)
 	for (size_t i = 0; i < r->log_count; i++) {
 		const struct raft_log *log = &r->logs[i].log;
 
-		if (!is_intact_log(r, i) || (founders == 0 && out->voters > 0 &&
-		                             !is_voter(r, log->member_id)))
+		/* A WAL that has lost its member ID may be a second copy. */
+		if (!is_intact_log(r, i) ||
+		    (log->member_id == 0 && founders != 1) ||
+		    (founders == 0 && out->voters > 0 &&
+		     !is_voter(r, log->member_id)))
 			continue;
 		out->intact_logs++;
 		behind += log->last_index < committed;

@@ -242,16 +242,17 @@ static unsigned support(const struct merge *m, const struct cursor *c,
 	for (size_t i = 0; i < m->count; i++) {
 		const struct cursor *other = &m->cursors[i];
 		const struct rescue_source *s = other->source;
+		/* Histories that have separated share their old rows too. */
+		const _Bool both_used = is_used(m, c) && is_used(m, other);
 
 		if (other == c || other->row == NULL)
 			continue;
 		if (!row_store_equal(c->row, other->row)) {
-			own->differed +=
-				!c->row->suspect && !other->row->suspect;
+			own->differed += both_used && !c->row->suspect &&
+			                 !other->row->suspect;
 			continue;
 		}
-		/* Histories that have separated share their old rows too. */
-		if (is_used(m, c) && is_used(m, other)) {
+		if (both_used) {
 			own->agreed++;
 			own->related |= s->identified || rescue_is_member(s);
 		}

@@ -240,14 +240,50 @@ static int try_member(struct rescue *r, struct rescue_source *s,
 	return adopt(r, s, member, bump, e);
 }
 
+/* A database from before the restore may have been put back into the member's
+ * directory.  Its index then has nothing to do with that WAL. */
+static int try_own_database(struct rescue *r, struct rescue_source *s,
+                            struct err *e)
+{
+	const struct rescue_input *in = &r->inputs[s->input];
+	const struct timeline_position at = { s->state.revision, s->own_index };
+	const struct raft_log_entry *first;
+	struct trial t = {
+		.snapshot = s, .log = in->log, .store = ROW_STORE_INIT,
+	};
+	uint64_t bump = 0;
+	_Bool has_row;
+
+	if (in->log == NULL || in->log->restored_index == 0 || s->end_unsure)
+		return 0;
+	first = rescue_align_first_write(in->log);
+	if (first == NULL || s->own_index < first->index ||
+	    (s->own_index <= in->log->last_index && timeline_is_seeded(at)) ||
+	    !revision_set_covers(&s->covered, revision_set_at(2),
+	                         revision_set_at(s->state.revision + 1)) ||
+	    was_taken_later(s, in->log))
+		return 0;
+	if (rescue_align_wrote_any(in->log, &s->rows, &has_row, e) < 0)
+		return -1;
+	if (has_row)
+		return 0;
+	r->assumed_origin = s;
+	if (run_trial(&t, &bump, e) < 0)
+		return -1;
+	return adopt(r, s, in, bump, e);
+}
+
 int rescue_origin(struct rescue *r, struct err *e)
 {
 	for (size_t i = 0; i < r->source_count; i++) {
 		struct rescue_source *s = r->sources[i];
 
-		if (s->kind != RESCUE_SNAPSHOT || !s->has_state || !s->has_end)
+		if (!s->has_state || !s->has_end)
 			continue;
-		for (size_t k = 0; !s->is_origin && k < r->input_count; k++)
+		if (rescue_is_member(s) && try_own_database(r, s, e) < 0)
+			return -1;
+		for (size_t k = 0; s->kind == RESCUE_SNAPSHOT &&
+		     !s->is_origin && k < r->input_count; k++)
 			if (try_member(r, s, &r->inputs[k], e) < 0)
 				return -1;
 	}

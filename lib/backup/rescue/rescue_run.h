@@ -137,6 +137,7 @@ static inline _Bool rescue_is_origin(const struct rescue_input *in)
 
 struct rescue_relation {
 	_Bool overlaps;                 /* their WALs share a request */
+	_Bool is_forced;                /* see RAFT_LOG_FORCED */
 	const char *conflict;           /* "have ...", or NULL */
 };
 

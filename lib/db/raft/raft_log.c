@@ -301,7 +301,8 @@ enum raft_log_relation raft_log_compare(const struct raft_log *a,
 			continue;
 		if (x->changes_members != y->changes_members &&
 		    (is_forced(a, x, b) || is_forced(b, y, a)))
-			return RAFT_LOG_APART;
+			return found == RAFT_LOG_APART ? found
+			                               : RAFT_LOG_FORCED;
 		if (x->term != y->term || x->len != y->len ||
 		    x->changes_members != y->changes_members ||
 		    memcmp(x->request, y->request, x->len) != 0)

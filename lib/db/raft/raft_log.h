@@ -72,6 +72,8 @@ _Bool raft_log_is_newer(const struct raft_log *a, const struct raft_log *b);
 enum raft_log_relation {
 	RAFT_LOG_APART,                 /* the logs alone do not show it */
 	RAFT_LOG_OVERLAPPING,           /* they share their requests */
+	RAFT_LOG_FORCED,                /* until --force-new-cluster discarded
+	                                 * entries that may have been applied */
 	RAFT_LOG_CONFLICTING,           /* one cluster cannot have written both
 	                                 */
 };

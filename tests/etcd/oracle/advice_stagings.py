@@ -89,6 +89,16 @@ def stopped_survivor(site):
 
 
 @staging
+def cut_wal(site):
+    m1, m2, m3 = site.create(3)
+    site.stop_cleanly(m1, m2, m3)
+    database(m1).unlink()
+    path, = m1.data_dir.glob('member/wal/*.wal')
+    os.truncate(path, path.read_bytes().index(b'/k/0020'))
+    return ['m1:wal-gap: .*cut off']
+
+
+@staging
 def lost_branch_page(site):
     member, = site.create(1)
     # No replay gets past this entry, so the WAL cannot rebuild the compacted rows.
@@ -205,6 +215,17 @@ def tocommit_in_pod_log(site):
 
 @staging
 def quorum_of_old_copies(site):
+    zero_key(roll_back_two(site))
+    return ['m3:database-damaged', 'm3:directory-ahead']
+
+
+@staging
+def old_copies_and_an_intact_member(site):
+    roll_back_two(site)
+    return ['m3:directory-ahead']
+
+
+def roll_back_two(site):
     m1, m2, m3 = site.create(3)
     site.stop_cleanly(m1, m2, m3)
     for member in m1, m2, m3:
@@ -215,8 +236,7 @@ def quorum_of_old_copies(site):
     for member in m1, m2:
         shutil.rmtree(member.data_dir)
         (site.work / f'old-{member.name}').rename(member.data_dir)
-    zero_key(m3)
-    return ['m3:database-damaged', 'm3:directory-ahead']
+    return m3
 
 
 # ---- --force-new-cluster

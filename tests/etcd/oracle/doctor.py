@@ -285,7 +285,8 @@ def follow_advice(report, truth):
                       step['command'] + accept + ' --json')
     rescued = json.loads(result.stdout)
     (WORK / rescued['file']).unlink()
-    if rescued['verdict'] != report['rescue']['verdict'] or \
+    promised = 'uncertain' if 'doubtful' in step['command'] else report['rescue']['verdict']
+    if rescued['verdict'] != promised or \
        not rescued['lostData'] and (rescued['revision'], rescued['hashKv']) != truth:
         raise Failure(f'expected revision and hash {truth}: {rescued}')
 

@@ -493,6 +493,11 @@ def test_other_histories(snapshot):
             member.kill()
             if restored:
                 require_hash('the origin of a restore', rescue(member.data_dir, snapshot), truth)
+                (member.data_dir / 'member/snap/db').write_bytes(snapshot.read_bytes()[:-32])
+                report = rescue(member.data_dir)
+                require_doubt('a database from before the restore', report, 'restored from it')
+                if report['revision'] != truth[0]:
+                    raise Failure(f'the WAL was not replayed: {report}')
             else:
                 refused(4, '2 different histories', member.data_dir, snapshot)
         finally:
@@ -512,6 +517,16 @@ def test_wiped_member(cluster, survivor):
             raise Failure('a wiped member counts towards the quorum')
     finally:
         cluster.destroy()
+
+
+def test_unnamed_wal(directory):
+    """A copy whose WAL has lost its member ID is not a second member."""
+    copy = WORK / 'unnamed'
+    must_run('cp', '-r', '--sparse=always', directory, copy)
+    with open(max(copy.glob('member/wal/*.wal')), 'r+b') as file:
+        file.write(bytes(PAGE))
+    if rescue(directory, copy)['end'] != 'unknown':
+        raise Failure('one member counts twice towards the quorum')
 
 
 def test_repaired_wal():
@@ -733,12 +748,14 @@ def test_conflicts():
         for member, directory in zip(cluster.members, dirs):
             must_run('cp', '-r', '--sparse=always', member.data_dir, directory)
             cut_wal(directory / 'member/wal', 0.3)
+        must_run('cp', '-r', '--sparse=always', cluster.members[0].data_dir, WORK / 'whole')
         for member in cluster.members:
             member.resume()
         test_deposed_leader(cluster)
     finally:
         cluster.destroy()
     test_wiped_member(cluster, dirs[0])
+    test_unnamed_wal(WORK / 'whole')
     test_damaged_sources(dirs, snapshot, truth)
     test_last_byte()
     test_repaired_wal()
