@@ -5,6 +5,8 @@
 
 #include "restore/doctor/diagnosis.h"
 #include "util/base/array.h"
+#include "util/base/str.h"
+#include "util/files/dir_swap.h"
 
 /* ---- copies ---- */
 
@@ -34,6 +36,13 @@ static _Bool is_preferred(const struct diagnosis *d,
 	                                      : a < b;
 }
 
+static _Bool is_replaced_data(const struct diagnosis_member *m)
+{
+	return m->dir != NULL && strstr(m->dir, DIR_SWAP_AREA "/") != NULL &&
+	       (str_has_suffix(m->dir, "/old") ||
+	        str_has_suffix(m->dir, "/old/"));
+}
+
 void diagnosis_history_duplicates(struct diagnosis *d)
 {
 	char reason[DIAGNOSIS_TEXT];
@@ -47,6 +56,10 @@ void diagnosis_history_duplicates(struct diagnosis *d)
 			    d->members[k].cluster_id == m->cluster_id &&
 			    is_preferred(d, &d->members[k], best))
 				best = &d->members[k];
+		if (best == m && is_replaced_data(m))
+			diagnosis_history_copy(d, m, "a restore has replaced "
+			                       "this data; do not start etcd "
+			                       "with it");
 		if (best == m)
 			continue;
 		(void)snprintf(reason, sizeof(reason), "it belongs to the same "

@@ -82,12 +82,12 @@ static void check_member(struct diagnosis *d, const struct diagnosis_member *m)
 /* ---- the cluster ---- */
 
 /* Discarding a separate cluster is the obvious remedy only if it is the smaller
- * one, and is not ahead.  If its position is unknown, most members must serve
- * the other cluster. */
+ * one, and is known not to be ahead.  It may be a restore without the others,
+ * which were lost at the time. */
 static void check_sides(struct diagnosis *d)
 {
 	int64_t kept = 0, separate = 0;
-	size_t strays = 0, serving = 0;
+	size_t strays = 0;
 	_Bool unknown = 0;
 
 	for (size_t i = 0; i < d->member_count; i++) {
@@ -96,13 +96,12 @@ static void check_sides(struct diagnosis *d)
 		int64_t *newest = stray ? &separate : &kept;
 
 		strays += stray;
-		serving += diagnosis_is_serving(m);
 		unknown |= stray && !m->responds && m->revision == 0;
 		if (m->responds && m->is.revision > *newest)
 			*newest = m->is.revision;
 	}
-	if (strays > 0 && (strays * 2 >= d->voters || separate > kept ||
-	                   (unknown && serving * 2 <= d->voters)))
+	if (strays > 0 &&
+	    (strays * 2 >= d->voters || separate > kept || unknown))
 		d->split_undecided = 1;
 }
 

@@ -46,6 +46,13 @@ follow_rescue() { rescues_everything "$(jq -r '.next[-1].command' <<<"$output")"
 	done
 }
 
+@test "data that a restore has replaced is not started" {
+	unpack 3.7.1
+	mkdir -p lifeboat-restore/1
+	mv m1 lifeboat-restore/1/old
+	doctor 0 directory-copy "check-members rescue" lifeboat-restore/1/old
+}
+
 @test "a rescue replays the WAL, from all members, one member or one WAL" {
 	for version in 3.6.14 3.7.1; do
 		unpack $version

@@ -119,6 +119,7 @@ static void a_silent_foreign_member_may_be_ahead(void **state)
 {
 	(void)state;
 	responds(m1, 1, 10);
+	responds(m3, 1, 10);
 	m2->data = DIVERGENCE_FOREIGN;
 	(void)advises("choose-cluster");
 }
