@@ -25,7 +25,7 @@ struct audit {
 	struct rescue_writes ranges;    /* the later deletions of ranges */
 	/* Whether etcd was free of alarms, and had today's auth setting. */
 	_Bool no_alarm, same_auth;
-	_Bool has_written;              /* the entry has taken a revision */
+	_Bool has_written;              /* if it may write, it has done so */
 	_Bool revokes_later;            /* a later entry revokes a lease */
 	/* For applying a request to one key. */
 	struct row_store single;
@@ -101,7 +101,8 @@ static int changes_key(struct audit *a, struct protobuf_field key,
 	size_t writes = 0;
 	int rc = request_each_write(&body, count_write, &writes, e);
 
-	*out = a->has_written && writes == 1;
+	*out = a->has_written && writes == 1 &&
+	       request_changes_data(a->entry->request, a->entry->len, NULL);
 	if (rc < 0 || *out || !a->no_alarm || !a->same_auth)
 		return rc;
 	/* An absent key may have existed at the time, until its lease ended. */

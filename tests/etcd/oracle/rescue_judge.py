@@ -185,7 +185,11 @@ class Judge:
         report, intact = result.report or {}, [s for s in sources if not s.is_damaged]
         if result.code == 4:
             if is_one_history(sources):
-                raise Violation('one history is refused', report or result.stderr)
+                # Without rows, a later WAL looks like one from before the other's restore.
+                if not any(h['revision'] == 0 and 'do not continue' in (h['reason'] or '')
+                           for h in report.get('histories', [])):
+                    raise Violation('one history is refused', report or result.stderr)
+                self.counts['no rows connect two WALs'] += 1
             if not may_split:
                 raise Violation('a printed command is refused', report or result.stderr)
             command = self.commands[-1]
