@@ -14,6 +14,8 @@
 
 /* Each repair reads the entries between two anchors. */
 enum { REPAIRS_MAX = 1000 };
+/* This many zeros are a lost sector, if a request has other bytes there. */
+enum { ZEROS_MIN = 64 };
 
 struct checker {
 	struct rescue *r;
@@ -198,10 +200,35 @@ static _Bool is_reliable(const struct rescue_anchors *all, size_t n)
 	       all->list[all->count - 1].index < all->list[n].index;
 }
 
+/* A row before the reliable anchors may be older than the WAL. */
+static int correct_early(const struct checker *c, struct row_store_row *row,
+                         uint64_t last, unsigned *attempts, struct err *e)
+{
+	static const unsigned char zeros[ZEROS_MIN];
+	struct row_store_row whole = *row;
+	_Bool repaired = 0;
+	size_t filled = 0;
+
+	if (memmem(row->value, row->len, zeros, sizeof(zeros)) == NULL ||
+	    ++*attempts > REPAIRS_MAX)
+		return 0;
+	if (repair(c, &whole, c->r->log->entries[c->first].index, last,
+	           &repaired, e) < 0)
+		return -1;
+	for (size_t i = 0; repaired && i < row->len && i < whole.len; i++)
+		filled += row->value[i] != whole.value[i];
+	if (filled < ZEROS_MIN / 2)
+		return 0;
+	*row = whole;
+	c->r->report.wrong_values++;
+	return 0;
+}
+
 static int correct_rows(const struct checker *c, struct rescue_anchor next,
                         struct err *e)
 {
 	struct rescue *r = c->r;
+	unsigned attempts = 0;
 	size_t n = 0;
 
 	for (size_t i = 0; i < c->unmatched_count; i++) {
@@ -212,8 +239,11 @@ static int correct_rows(const struct checker *c, struct rescue_anchor next,
 		while (n < r->anchors.count &&
 		       r->anchors.list[n].revision > row->main)
 			next = r->anchors.list[n++];
-		if (n == r->anchors.count || !is_reliable(&r->anchors, n))
-			break;
+		if (n == r->anchors.count || !is_reliable(&r->anchors, n)) {
+			if (correct_early(c, row, next.index, &attempts, e) < 0)
+				return -1;
+			continue;
+		}
 		r->report.wrong_values++;
 		if ((i < REPAIRS_MAX &&
 		     repair(c, row, r->anchors.list[n].index, next.index,

@@ -186,10 +186,12 @@ class Judge:
         if result.code == 4:
             if is_one_history(sources):
                 # Without rows, a later WAL looks like one from before the other's restore.
-                if not any(h['revision'] == 0 and 'do not continue' in (h['reason'] or '')
-                           for h in report.get('histories', [])):
+                # The daemon may begin a timeline at --force-new-cluster.
+                if not any(h['revision'] == 0 and 'do not continue' in h['reason'] or
+                           'different timelines' in h['reason']
+                           for h in report.get('histories', [])[1:]):
                     raise Violation('one history is refused', report or result.stderr)
-                self.counts['no rows connect two WALs'] += 1
+                self.counts['no proof of one history'] += 1
             if not may_split:
                 raise Violation('a printed command is refused', report or result.stderr)
             command = self.commands[-1]
