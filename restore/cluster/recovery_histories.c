@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/archive/timeline.h"
 #include "restore/cluster/recovery_rescue_run.h"
 
 /* The files of a host without an etcd may be left over from any cluster, unless
@@ -115,7 +116,8 @@ static _Bool is_evident(const struct recovery_rescue *x)
 		const struct history *h = &x->histories[n];
 
 		if (h != best &&
-		    !(h->began_empty && 2 * h->revision <= best->revision) &&
+		    !(h->began_empty &&
+		      timeline_is_reset(h->revision, 0, best->revision, 0)) &&
 		    !(2 * best->host_count > hosts &&
 		      h->revision < best->revision))
 			return 0;
@@ -134,7 +136,7 @@ int recovery_histories_check(const struct recovery_rescue *x, struct err *e)
 	              "histories, as after a restore or --force-new-cluster",
 	              x->history_count);
 	return err_hint(e, "add --history HOST, with a host that your clients "
-	                "used last; a higher revision does not prove that");
+	                "used last; it may not have the highest revision");
 }
 
 void recovery_histories_close(struct recovery_rescue *x)

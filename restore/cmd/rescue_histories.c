@@ -101,5 +101,5 @@ int rescue_histories_fail(const struct settings *s,
 	if (fflush(stdout) != 0)
 		return err_sys(e, "cannot print the histories");
 	return err_hint(e, "run the command of the history that your clients "
-	                "used last; a higher revision does not prove that");
+	                "used last; it may not have the highest revision");
 }

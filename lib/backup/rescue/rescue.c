@@ -194,10 +194,7 @@ static _Bool is_better_base(const struct rescue *r,
 
 		(void)memcpy(ranks[i], rank, sizeof(rank));
 	}
-	for (int i = 0; i < 6; i++)
-		if (ranks[0][i] != ranks[1][i])
-			return ranks[0][i] > ranks[1][i];
-	return 0;
+	return rescue_compare_ranks(ranks[0], ranks[1], 6) > 0;
 }
 
 static struct rescue_source *choose_base(const struct rescue *r)

@@ -74,7 +74,7 @@ struct rescue_history {
 	_Bool *has_argument;            /* for each path, then each stored one
 	                                 */
 	/* Of the newest files, without a replay of their WAL; 0: unknown. */
-	uint64_t cluster_id, revision, index;
+	uint64_t revision, index;
 	int64_t modified_ms;
 	_Bool is_restored;              /* a WAL of it begins at a restore */
 	_Bool began_empty;              /* one begins with an empty cluster */

@@ -319,6 +319,21 @@ const struct raft_log_entry *rescue_align_first_write(
 	return NULL;
 }
 
+_Bool rescue_align_ends_in(const struct rescue_source *s,
+                           const struct raft_log *log)
+{
+	const struct row_store_row *rows = s->rows.rows;
+	size_t last = s->rows.count;
+
+	while (last > 0 && rows[last - 1].tombstone)
+		last--;
+	for (size_t i = raft_log_position(log, s->state.index + 1);
+	     last > 0 && i-- > 0;)
+		if (rescue_align_writes(&log->entries[i], &rows[last - 1]))
+			return 1;
+	return 0;
+}
+
 int rescue_align_wrote_any(const struct raft_log *log,
                            const struct row_store_list *rows, _Bool *out,
                            struct err *e)

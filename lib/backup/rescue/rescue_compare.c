@@ -264,43 +264,8 @@ static _Bool outruns_quorum(const struct rescue *r,
 	return 2 * behind > (is_listed ? members->n : given);
 }
 
-/* A WAL that ends before `later` begins is that of a lagging member or an old
- * copy, or else it began anew at a restore.  Only in the first two cases can
- * `later` have rows that it wrote. */
-static int missed_restore(const struct rescue *r, const struct rescue_input *in,
-                          const struct rescue_input *later, _Bool *out,
-                          struct err *e)
-{
-	const struct rescue_input *head;
-	_Bool has_row = 0;
-
-	*out = 0;
-	if (in->log == NULL)
-		return 0;
-	head = find_head(r, in);
-	if (head == later || rescue_relation(r, head, later)->overlaps ||
-	    rescue_relation(r, head, later)->is_forced ||
-	    committed_in(later) <= head->log->last_index ||
-	    committed_in(head) > head->log->last_index ||
-	    (head->log->restored_index == 0 &&
-	     (later->log == NULL || !outruns_quorum(r, later))))
-		return 0;
-	for (size_t i = 0; !has_row && i < r->input_count; i++) {
-		const struct rescue_input *x = &r->inputs[i];
-
-		if (x->source != NULL &&
-		    committed_in(x) > head->log->last_index &&
-		    (x == later || rescue_relation(r, x, later)->overlaps) &&
-		    rescue_align_wrote_any(head->log, &x->source->rows,
-		                           &has_row, e) < 0)
-			return -1;
-	}
-	*out = !has_row;
-	return 0;
-}
-
-/* Until its first write, a restored etcd has no row that tells its own change
- * logs from those of the history that the restore has abandoned. */
+/* Until its first write, a restored etcd has no row that distinguishes its own
+ * change logs from those of the history that the restore has abandoned. */
 static _Bool continues_abandoned(const struct rescue *r,
                                  const struct rescue_input *in,
                                  const struct rescue_input *later)
@@ -338,6 +303,51 @@ static const char *compare_directly(const struct rescue *r,
 	    (continues_abandoned(r, a, b) || continues_abandoned(r, b, a)))
 		why = "differ in the changes after a restore";
 	return why;
+}
+
+/* Return whether the source of `x` is a state of the same cluster as `in`. */
+static _Bool is_state_of(const struct rescue *r, const struct rescue_input *x,
+                         const struct rescue_input *in)
+{
+	return x == in || rescue_relation(r, x, in)->overlaps ||
+	       (x->log == NULL && in->log != NULL &&
+	        rescue_align_ends_in(x->source, in->log) &&
+	        compare_directly(r, x, in) == NULL);
+}
+
+/* A WAL that ends before `later` begins is that of a lagging member or an old
+ * copy, or else a restore began it.  Only in the first two cases can `later`
+ * have rows that it wrote. */
+static int missed_restore(const struct rescue *r, const struct rescue_input *in,
+                          const struct rescue_input *later, _Bool *out,
+                          struct err *e)
+{
+	const struct rescue_input *head;
+	_Bool has_row = 0;
+
+	*out = 0;
+	if (in->log == NULL)
+		return 0;
+	head = find_head(r, in);
+	if (head == later || rescue_relation(r, head, later)->overlaps ||
+	    rescue_relation(r, head, later)->is_forced ||
+	    committed_in(later) <= head->log->last_index ||
+	    committed_in(head) > head->log->last_index ||
+	    (head->log->restored_index == 0 &&
+	     (later->log == NULL || !outruns_quorum(r, later))))
+		return 0;
+	for (size_t i = 0; !has_row && i < r->input_count; i++) {
+		const struct rescue_input *x = &r->inputs[i];
+
+		if (x->source != NULL &&
+		    committed_in(x) > head->log->last_index &&
+		    is_state_of(r, x, later) &&
+		    rescue_align_wrote_any(head->log, &x->source->rows,
+		                           &has_row, e) < 0)
+			return -1;
+	}
+	*out = !has_row;
+	return 0;
 }
 
 void rescue_compare_logs(const struct rescue_input *a,

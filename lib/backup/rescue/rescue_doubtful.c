@@ -1,7 +1,7 @@
 /* rescue_doubtful.c - collects the keys that a lost range may have had.
  *
  * The leaves below a lost branch page are intact, and free pages and older
- * backups have rows too.  But nothing tells such a row from one that a
+ * backups have rows too.  But such a row looks the same as one that a
  * compaction has since deleted, together with the tombstone of its key.  A row
  * is known to be deleted only if some page or backup has rows on both sides of
  * it, and lacks it.  It then becomes a tombstone, which hides the older rows of

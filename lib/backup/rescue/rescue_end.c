@@ -10,18 +10,22 @@
 
 /* ---- the voters ---- */
 
+/* A removed member is treated like a learner, which has no vote either. */
 static enum raft_role role_of(const struct rescue *r,
                               const struct mem_bucket_item *member)
 {
 	static const char learner[] = "\"isLearner\":true";
-	char id[17];
+	char text[17];
+	uint64_t id;
 
+	str_copy_upto(text, sizeof(text), member->key, member->key_len);
+	id = strtoull(text, NULL, 16);
 	if (memmem(member->value, member->value_len, learner,
-	           strlen(learner)) == NULL)
-		return RAFT_ROLE_VOTER;
-	str_copy_upto(id, sizeof(id), member->key, member->key_len);
-	return raft_roles_find(&r->roles, r->log, strtoull(id, NULL, 16),
-	                       r->database_index);
+	           strlen(learner)) != NULL)
+		return raft_roles_find(&r->roles, r->log, id,
+		                       r->database_index);
+	return raft_roles_is_removed(&r->roles, r->log, id, r->database_index)
+	       ? RAFT_ROLE_LEARNER : RAFT_ROLE_VOTER;
 }
 
 static _Bool is_voter(const struct rescue *r, uint64_t member_id)
@@ -115,8 +119,6 @@ void rescue_end_count(struct rescue *r)
 {
 	struct rescue_report *out = &r->report;
 	const unsigned founders = count_founders(r);
-	const uint64_t committed = r->committed > r->database_index
-	                           ? r->committed : r->database_index;
 	unsigned behind = 0;
 
 	out->voters = founders > 0 ? founders : count_voters(r);
@@ -130,7 +132,7 @@ void rescue_end_count(struct rescue *r)
 		     !is_voter(r, log->member_id)))
 			continue;
 		out->intact_logs++;
-		behind += log->last_index < committed;
+		behind += log->last_index < rescue_known_index(r);
 	}
 	/* A quorum has each committed entry, so these are old copies. */
 	if (out->voters > 0 && behind + out->voters / 2 >= out->voters)

@@ -139,8 +139,6 @@ static void describe_input(const struct rescue_input *in,
 		h->index = in->log->last_index;
 	if (in->modified_ms > h->modified_ms)
 		h->modified_ms = in->modified_ms;
-	if (in->cluster_id != 0 && !rescue_is_origin(in))
-		h->cluster_id = in->cluster_id;
 	h->is_restored |= in->log != NULL && in->log->restored_index > 0;
 	h->began_empty |= in->log != NULL && !in->log->may_be_restored &&
 	                  raft_log_find(in->log, 1) != NULL;

@@ -361,14 +361,6 @@ static _Bool is_in_pairs(const struct rescue_options *o)
 
 enum { RANKS = 7 };
 
-static int compare_ranks(const uint64_t a[RANKS], const uint64_t b[RANKS])
-{
-	for (int i = 0; i < RANKS; i++)
-		if (a[i] != b[i])
-			return a[i] > b[i] ? 1 : -1;
-	return 0;
-}
-
 static int by_source(const void *x, const void *y)
 {
 	const struct rescue_source *const both[2] = {
@@ -386,7 +378,7 @@ static int by_source(const void *x, const void *y)
 
 		(void)memcpy(ranks[i], rank, sizeof(rank));
 	}
-	return compare_ranks(ranks[0], ranks[1]);
+	return rescue_compare_ranks(ranks[0], ranks[1], RANKS);
 }
 
 static int by_log(const void *x, const void *y)
@@ -404,7 +396,7 @@ static int by_log(const void *x, const void *y)
 
 		(void)memcpy(ranks[i], rank, sizeof(rank));
 	}
-	return compare_ranks(ranks[0], ranks[1]);
+	return rescue_compare_ranks(ranks[0], ranks[1], RANKS);
 }
 
 /* Ties are decided by position, which must not depend on the arguments. */

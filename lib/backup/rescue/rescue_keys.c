@@ -3,7 +3,7 @@
  * If that row is right, then the key has not changed since the request that
  * wrote it.  The WAL is therefore read backwards, and each later request for
  * the key is applied to the row alone.  A request that certainly changes it
- * proves that the row is stale, or that a row is missing.  This needs neither
+ * shows that the row is stale, or that a row is missing.  This needs neither
  * the revisions of the entries nor the state before the last compaction. */
 #include <stdlib.h>
 
@@ -198,7 +198,7 @@ static int check_absent(struct audit *a, const struct protobuf_field *op,
 		(void)fingerprint_set_add(&a->settled, id);
 		return 0;
 	}
-	/* After a loss, a missing row proves nothing new. */
+	/* After a loss, a missing row shows nothing new. */
 	if (a->r->data.lost.count > 0)
 		return a->wants_absent && (row == NULL || row->suspect)
 		       ? add_found(a, op, key, 0, e) : 0;

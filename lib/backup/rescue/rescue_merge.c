@@ -155,7 +155,7 @@ static _Bool denies(const struct merge *m, const struct cursor *c,
 {
 	const struct rescue_source *s = c->source;
 
-	/* Up to the floor, an unused source proves no absence. */
+	/* Up to the floor, an unused source may lack any row. */
 	if (c->row != NULL || (!c->below_floor && at.main <= m->floor))
 		return 0;
 	if (!revision_set_has(&s->covered, at))

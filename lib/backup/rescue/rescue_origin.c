@@ -133,22 +133,6 @@ static int run_trial(struct trial *t, uint64_t *out_bump, struct err *e)
 
 /* ---- the snapshot ---- */
 
-/* A snapshot of the restored cluster itself ends with a row from the WAL. */
-static _Bool was_taken_later(const struct rescue_source *s,
-                             const struct raft_log *log)
-{
-	const struct row_store_row *rows = s->rows.rows;
-	size_t last = s->rows.count;
-
-	while (last > 0 && rows[last - 1].tombstone)
-		last--;
-	for (size_t i = raft_log_position(log, s->state.index + 1);
-	     last > 0 && i-- > 0;)
-		if (rescue_align_writes(&log->entries[i], &rows[last - 1]))
-			return 1;
-	return 0;
-}
-
 /* This cheap test spares most snapshots a replay. */
 static _Bool may_continue(const struct rescue_source *member,
                           const struct rescue_source *s,
@@ -176,7 +160,7 @@ static const struct rescue_source *find_later(const struct rescue *r,
 		if (may_continue(x, s, member->log) &&
 		    (found == NULL ||
 		     x->state.revision < found->state.revision) &&
-		    was_taken_later(x, member->log))
+		    rescue_align_ends_in(x, member->log))
 			found = x;
 	}
 	return found;
@@ -219,6 +203,7 @@ static int adopt(struct rescue *r, struct rescue_source *s,
 	                        revision_set_at(end + bump), e);
 }
 
+/* A snapshot that ends with a row from the WAL was taken after the restore. */
 static int try_member(struct rescue *r, struct rescue_source *s,
                       const struct rescue_input *member, struct err *e)
 {
@@ -226,7 +211,8 @@ static int try_member(struct rescue *r, struct rescue_source *s,
 	struct trial t = { .snapshot = s, .log = log, .store = ROW_STORE_INIT };
 	uint64_t bump = 0;
 
-	if (log == NULL || log->restored_index == 0 || was_taken_later(s, log))
+	if (log == NULL || log->restored_index == 0 ||
+	    rescue_align_ends_in(s, log))
 		return 0;
 	t.member = find_later(r, s, member);
 	if (t.member == NULL && (!is_only_state(r, s) || !is_newest(r, log)))
@@ -261,7 +247,7 @@ static int try_own_database(struct rescue *r, struct rescue_source *s,
 	    (s->own_index <= in->log->last_index && timeline_is_seeded(at)) ||
 	    !revision_set_covers(&s->covered, revision_set_at(2),
 	                         revision_set_at(s->state.revision + 1)) ||
-	    was_taken_later(s, in->log))
+	    rescue_align_ends_in(s, in->log))
 		return 0;
 	if (rescue_align_wrote_any(in->log, &s->rows, &has_row, e) < 0)
 		return -1;

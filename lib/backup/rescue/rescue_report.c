@@ -243,8 +243,7 @@ int rescue_report(struct rescue *r, const struct rescue_source *base,
 	struct rescue_report *out = &r->report;
 	const uint64_t index = r->data.state.index;
 	const uint64_t applied = r->database_index;
-	const uint64_t committed =
-		r->committed > applied ? r->committed : applied;
+	const uint64_t committed = rescue_known_index(r);
 
 	out->revision = r->data.state.revision;
 	out->index = index;

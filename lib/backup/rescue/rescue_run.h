@@ -238,6 +238,24 @@ struct rescue {
 	struct rescue_report report;
 };
 
+/* Compare two lists of numbers, the most significant first, as strcmp() does.
+ */
+static inline int rescue_compare_ranks(const uint64_t *a, const uint64_t *b,
+                                       size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (a[i] != b[i])
+			return a[i] > b[i] ? 1 : -1;
+	return 0;
+}
+
+/* Return the highest index that is known to be committed or applied. */
+static inline uint64_t rescue_known_index(const struct rescue *r)
+{
+	return r->committed > r->database_index ? r->committed
+	                                        : r->database_index;
+}
+
 /* ---- rescue.c ---- */
 
 /* Add an empty source, which `r` owns, to the current input. */
@@ -355,6 +373,9 @@ enum rescue_writers rescue_align_writers(const struct rescue *r,
  */
 _Bool rescue_align_writes(const struct raft_log_entry *entry,
                           const struct row_store_row *row);
+/* Return whether `log` has the last put of `s`, at or before its index. */
+_Bool rescue_align_ends_in(const struct rescue_source *s,
+                           const struct raft_log *log);
 /* Find out whether `log` has the put of any of the `rows`. */
 int rescue_align_wrote_any(const struct raft_log *log,
                            const struct row_store_list *rows, _Bool *out,

@@ -149,9 +149,20 @@ static int match_put(void *arg, const struct protobuf_field *op, unsigned depth,
 	return 0;
 }
 
-/* Replace the value if it is a damaged copy of exactly one in those entries. */
+static size_t count_differences(const struct original *o)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < o->value.len; i++)
+		count += o->damaged.value[i] != o->value.data[i];
+	return count;
+}
+
+/* Replace the value if it is a damaged copy of exactly one in those entries,
+ * and differs from it in at least `min_bytes`. */
 static int repair(const struct checker *c, struct row_store_row *row,
-                  uint64_t first, uint64_t last, _Bool *out, struct err *e)
+                  uint64_t first, uint64_t last, size_t min_bytes, _Bool *out,
+                  struct err *e)
 {
 	const struct raft_log *log = c->r->log;
 	struct original o = { .damaged = row_store_record(row) };
@@ -165,7 +176,7 @@ static int repair(const struct checker *c, struct row_store_row *row,
 		if (request_each_write(&body, match_put, &o, e) < 0)
 			return -1;
 	}
-	*out = o.count == 1;
+	*out = o.count == 1 && count_differences(&o) >= min_bytes;
 	if (!*out)
 		return 0;
 	o.damaged.value = o.value.data;
@@ -200,28 +211,11 @@ static _Bool is_reliable(const struct rescue_anchors *all, size_t n)
 	       all->list[all->count - 1].index < all->list[n].index;
 }
 
-/* A row before the reliable anchors may be older than the WAL. */
-static int correct_early(const struct checker *c, struct row_store_row *row,
-                         uint64_t last, unsigned *attempts, struct err *e)
+static _Bool has_zeros(const struct row_store_row *row)
 {
 	static const unsigned char zeros[ZEROS_MIN];
-	struct row_store_row whole = *row;
-	_Bool repaired = 0;
-	size_t filled = 0;
 
-	if (memmem(row->value, row->len, zeros, sizeof(zeros)) == NULL ||
-	    ++*attempts > REPAIRS_MAX)
-		return 0;
-	if (repair(c, &whole, c->r->log->entries[c->first].index, last,
-	           &repaired, e) < 0)
-		return -1;
-	for (size_t i = 0; repaired && i < row->len && i < whole.len; i++)
-		filled += row->value[i] != whole.value[i];
-	if (filled < ZEROS_MIN / 2)
-		return 0;
-	*row = whole;
-	c->r->report.wrong_values++;
-	return 0;
+	return memmem(row->value, row->len, zeros, sizeof(zeros)) != NULL;
 }
 
 static int correct_rows(const struct checker *c, struct rescue_anchor next,
@@ -239,14 +233,19 @@ static int correct_rows(const struct checker *c, struct rescue_anchor next,
 		while (n < r->anchors.count &&
 		       r->anchors.list[n].revision > row->main)
 			next = r->anchors.list[n++];
+		/* A row before the reliable anchors may be older than the WAL,
+		 * so only a lost sector counts as damage there. */
 		if (n == r->anchors.count || !is_reliable(&r->anchors, n)) {
-			if (correct_early(c, row, next.index, &attempts, e) < 0)
+			if (has_zeros(row) && ++attempts <= REPAIRS_MAX &&
+			    repair(c, row, r->log->entries[c->first].index,
+			           next.index, ZEROS_MIN / 2, &repaired, e) < 0)
 				return -1;
+			r->report.wrong_values += repaired;
 			continue;
 		}
 		r->report.wrong_values++;
 		if ((i < REPAIRS_MAX &&
-		     repair(c, row, r->anchors.list[n].index, next.index,
+		     repair(c, row, r->anchors.list[n].index, next.index, 0,
 		            &repaired, e) < 0) ||
 		    (!repaired && reject(c, c->unmatched[i], e) < 0))
 			return -1;

@@ -9,7 +9,7 @@
 
 /* The fields and types of raftpb.ConfChange.  A promotion adds a voter. */
 enum { CHANGE_TYPE = 2, CHANGE_MEMBER = 3 };
-enum { ADD_VOTER = 0, ADD_LEARNER = 3 };
+enum { ADD_VOTER = 0, REMOVE = 1, ADD_LEARNER = 3 };
 
 static void read_snapshot(struct raft_roles *r, const char *snap_dir,
                           const struct raft_file *file)
@@ -47,6 +47,21 @@ static uint64_t number_in(const struct raft_log_entry *entry, uint32_t field)
 	return protobuf_find(entry->request, entry->change_len, field).varint;
 }
 
+static _Bool is_snapshot_voter(const struct raft_roles *r, uint64_t id)
+{
+	for (size_t i = 0; i < r->snapshot.n_voters; i++)
+		if (r->snapshot.voters[i] == id)
+			return 1;
+	return 0;
+}
+
+static _Bool is_change(const struct raft_log_entry *entry, uint64_t type,
+                       uint64_t id)
+{
+	return entry->change_len > 0 && number_in(entry, CHANGE_MEMBER) == id &&
+	       number_in(entry, CHANGE_TYPE) == type;
+}
+
 enum raft_role raft_roles_find(const struct raft_roles *r,
                                const struct raft_log *log, uint64_t id,
                                uint64_t index)
@@ -54,25 +69,31 @@ enum raft_role raft_roles_find(const struct raft_roles *r,
 	uint64_t no_voter_at = r->snapshot.index;
 
 	/* A voter never becomes a learner again. */
-	for (size_t i = 0; i < r->snapshot.n_voters; i++)
-		if (r->snapshot.voters[i] == id)
-			return RAFT_ROLE_VOTER;
+	if (is_snapshot_voter(r, id))
+		return RAFT_ROLE_VOTER;
 	for (size_t i = raft_log_position(log, no_voter_at + 1);
 	     i < log->count && log->entries[i].index <= index; i++) {
-		const struct raft_log_entry *entry = &log->entries[i];
-
-		if (entry->change_len == 0 ||
-		    number_in(entry, CHANGE_MEMBER) != id)
-			continue;
-		if (number_in(entry, CHANGE_TYPE) == ADD_VOTER)
+		if (is_change(&log->entries[i], ADD_VOTER, id))
 			return RAFT_ROLE_VOTER;
-		if (number_in(entry, CHANGE_TYPE) == ADD_LEARNER)
-			no_voter_at = entry->index;
+		if (is_change(&log->entries[i], ADD_LEARNER, id))
+			no_voter_at = log->entries[i].index;
 	}
 	if (no_voter_at >= index ||
 	    raft_log_is_whole(log, no_voter_at + 1, index))
 		return RAFT_ROLE_LEARNER;
 	return RAFT_ROLE_UNKNOWN;
+}
+
+_Bool raft_roles_is_removed(const struct raft_roles *r,
+                            const struct raft_log *log, uint64_t id,
+                            uint64_t index)
+{
+	for (size_t i = 0; i < log->count && log->entries[i].index <= index;
+	     i++)
+		if (is_change(&log->entries[i], REMOVE, id))
+			return 1;
+	return r->snapshot.index > 0 && r->snapshot.index <= index &&
+	       raft_roles_find(r, log, id, index) == RAFT_ROLE_LEARNER;
 }
 
 void raft_roles_close(struct raft_roles *r)

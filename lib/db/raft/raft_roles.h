@@ -1,8 +1,9 @@
-/* raft_roles.h - finds out whether a learner has been promoted.
+/* raft_roles.h - finds out which members are voters.
  *
- * Some releases, such as 3.5.16, do not record a promotion in the database,
- * whose bucket `members` then lists a voter as a learner.  The Raft snapshots
- * and the WAL have the real roles. */
+ * The database's bucket `members` can be wrong.  Some releases, such as 3.5.16,
+ * do not record a promotion there.  And a removal by --force-new-cluster is
+ * missing if it has the index of an entry that the member had already applied.
+ * The Raft snapshots and the WAL have the real roles. */
 #ifndef RAFT_RAFT_ROLES_H
 #define RAFT_RAFT_ROLES_H
 
@@ -26,6 +27,11 @@ int raft_roles_read(struct raft_roles *r, const char *snap_dir, struct err *e)
 enum raft_role raft_roles_find(const struct raft_roles *r,
                                const struct raft_log *log, uint64_t id,
                                uint64_t index);
+/* Return whether the member `id`, which the database lists as a voter, is known
+ * to be removed after the entry `index`. */
+_Bool raft_roles_is_removed(const struct raft_roles *r,
+                            const struct raft_log *log, uint64_t id,
+                            uint64_t index);
 void raft_roles_close(struct raft_roles *r);
 
 #endif

@@ -197,12 +197,15 @@ def record_single(recorder):
         if not bump:
             recorder.start_daemon()
         client.fill('/new/', 8)
+        if not bump:
+            h.just_restored, = recorder.copy_members()
         client.fill('/new/', 4)
         client.put('/changed', 'restored value')
         client.delete('/first/003')
         recorder.compact()
-        client.fill('/last/', 3)
+        client.fill('/last/', 40)
         if not bump:
+            h.later_snapshot = recorder.snapshot()
             h.current_backups = recorder.stop_daemon()
         recorder.commit()
         h.restored += recorder.stop()
@@ -231,6 +234,11 @@ def current_backups_are_the_same_history(judge, h):
 
 def newest_copy_of_a_member_wins(judge, h):
     require_data(judge, [h.last_week, purged_up_to(h.member, h.late_revision)], h.member, 'known')
+
+
+def snapshot_links_two_copies_of_a_restored_member(judge, h):
+    member = remove_database(rng, purged_up_to(h.restored[0], h.later_snapshot.revision - 1))
+    require_data(judge, [h.just_restored, h.later_snapshot, member], h.restored[0])
 
 
 def old_copy_does_not_hide_a_damaged_wal_end(judge, h):
@@ -269,14 +277,23 @@ def keys_missing_has_no_deleted_key(judge, h):
             'the deleted key to be absent', result)
 
 
+def with_zeroed_sector(member, fill):
+    db, (key, value) = bytearray(member.data), find_row(member.data, fill * 1600)
+    at = db.index(fill * 1600, db.index(key + value, leaf_with(member, value) * PAGE))
+    at += -at % SECTOR
+    db[at:at + SECTOR] = bytes(SECTOR)
+    return with_database(member, db, ZEROED_SECTOR)
+
+
 def zeroed_sector_in_a_value_is_detected(judge, h):
     member = purged_up_to(h.member, h.early_revision)
     for fill in b'O', b'N':                     # before and after the compaction
-        db, (key, value) = bytearray(member.data), find_row(member.data, fill * 1600)
-        at = db.index(fill * 1600, db.index(key + value, leaf_with(member, value) * PAGE))
-        at += -at % SECTOR
-        db[at:at + SECTOR] = bytes(SECTOR)
-        require_repair_or_loss(judge, with_database(member, db, ZEROED_SECTOR))
+        require_repair_or_loss(judge, with_zeroed_sector(member, fill))
+
+
+def zeroed_sector_in_the_first_row_of_the_wal_is_detected(judge, h):
+    member = purged_up_to(h.member, h.member.state['/large/old'].mod - 1)
+    require_repair_or_loss(judge, with_zeroed_sector(member, b'O'))
 
 
 def intact_member_has_a_known_end(judge, h):
@@ -367,10 +384,12 @@ def restored_member_with_another_snapshot_does_not_succeed(judge, h):
 SINGLE = [
     abandoned_change_log_is_another_history, abandoned_backups_are_another_history,
     abandoned_backups_are_recognised_after_a_bump, current_backups_are_the_same_history,
+    snapshot_links_two_copies_of_a_restored_member,
     newest_copy_of_a_member_wins, old_copy_does_not_hide_a_damaged_wal_end,
     deleted_key_in_a_stale_page_is_detected, old_value_in_a_stale_page_is_detected,
     key_missing_from_a_stale_page_is_detected, keys_missing_has_no_deleted_key,
-    zeroed_sector_in_a_value_is_detected, intact_member_has_a_known_end,
+    zeroed_sector_in_a_value_is_detected, zeroed_sector_in_the_first_row_of_the_wal_is_detected,
+    intact_member_has_a_known_end,
     database_without_its_wal_has_an_unknown_end, snapshot_has_an_unknown_end,
     wal_cut_inside_a_record_has_an_unknown_end, leaves_of_a_lost_branch_page_come_back,
     values_of_a_lost_leaf_come_back_from_the_wal, nothing_is_doubtful_without_a_loss,
