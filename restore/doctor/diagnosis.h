@@ -106,6 +106,7 @@ enum diagnosis_severity {
 	X(CLOCK, "certificate-not-yet-valid", PROBLEM, \
 	  "TLS connections fail on hosts whose clock is behind") \
 	X(NO_ESTIMATE, "rescue-not-computed", NOTE, "") \
+	X(NO_PROBE, "writes-not-checked", NOTE, "") \
 	X(UNCHECKED, "not-checked", PROBLEM, "") \
 	X(IN_USE, "running", PROBLEM, "") \
 	X(DOWN, "member-down", PROBLEM, "") \
@@ -370,12 +371,17 @@ void diagnosis_pod(struct diagnosis *d, const struct diagnosis_member *m,
 int diagnosis_owner(struct diagnosis *d, struct diagnosis_member *m,
                     const struct distro_etcd *found, struct err *e) MUST_USE;
 
-/* The probes only read.  They find nothing if the request is not permitted. */
+/* The probes only read. */
 
-/* Return the Raft index of the database that `c` serves if it is ahead of the
- * member's own, and otherwise 0.  `is` is the member's status. */
-uint64_t diagnosis_probe_index(struct etcd_client *c,
-                               const struct etcd_maintenance_status *is);
+/* Set `*out` to the Raft index of the database that `c` serves if it is ahead
+ * of the member's own.  `is` is the member's status. */
+int diagnosis_probe_index(struct etcd_client *c,
+                          const struct etcd_maintenance_status *is,
+                          uint64_t *out, struct err *e) MUST_USE;
+/* Add a note that diagnosis_probe_index() has failed. */
+void diagnosis_probe_failed(struct diagnosis *d,
+                            const struct diagnosis_member *m,
+                            const struct err *why);
 /* Set m->ahead if the cluster of `c` has another write at the revision of
  * m->newest. */
 void diagnosis_probe_write(struct etcd_client *c, struct diagnosis_member *m);

@@ -13,6 +13,7 @@
 struct host_report {
 	uint64_t quota;
 	uint64_t applied;               /* see diagnosis_probe_index() */
+	struct err probe;               /* why that has failed */
 	struct json *files;             /* the output of `doctor` on the host */
 	struct err why;                 /* why there is none */
 };
@@ -42,12 +43,13 @@ static void read_quota(const struct hosts *all, const struct fleet_host *h)
 
 static void probe_index(const struct hosts *all, const struct fleet_host *h)
 {
-	struct err ignored = ERR_INIT;
-	struct etcd_client *c = member_client(h, &all->session.id, &ignored);
+	struct host_report *own = &all->reports[h->number];
+	struct err why = ERR_INIT;
+	struct etcd_client *c = member_client(h, &all->session.id, &why);
 
-	if (c != NULL)
-		all->reports[h->number].applied =
-			diagnosis_probe_index(c, &all->etcd[h->number].is);
+	if (c == NULL || diagnosis_probe_index(c, &all->etcd[h->number].is,
+	                                       &own->applied, &why) < 0)
+		own->probe = why;
 	etcd_client_free(c);
 }
 
@@ -217,6 +219,8 @@ static int import_host(struct diagnosis *d, const struct hosts *all, size_t i,
 	m->data = etcd->data;
 	m->quota = all->reports[i].quota;
 	d->voters += !m->learner;
+	if (all->reports[i].probe.kind != ERR_NONE)
+		diagnosis_probe_failed(d, m, &all->reports[i].probe);
 	if (reached)
 		import_files(d, m, &all->reports[i]);
 	else if (strstr(why, "o space left") != NULL)

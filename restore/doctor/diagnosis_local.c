@@ -134,14 +134,14 @@ static void query_learner(struct diagnosis_member *m,
 static void probe_member(struct diagnosis *d, struct diagnosis_member *m,
                          const struct etcd_discovery *reach, _Bool compares)
 {
-	struct err ignored = ERR_INIT;
-	struct etcd_client *c = etcd_discovery_connect(reach, m->url, &ignored);
+	struct err why = ERR_INIT;
+	struct etcd_client *c = etcd_discovery_connect(reach, m->url, &why);
 
-	if (c == NULL)
-		return;
-	if (m->applied == 0)
-		m->applied = diagnosis_probe_index(c, &m->is);
-	for (size_t i = 0; compares && i < d->member_count; i++)
+	if (c == NULL ||
+	    (m->applied == 0 &&
+	     diagnosis_probe_index(c, &m->is, &m->applied, &why) < 0))
+		diagnosis_probe_failed(d, m, &why);
+	for (size_t i = 0; c != NULL && compares && i < d->member_count; i++)
 		if (d->members[i].examined)
 			diagnosis_probe_write(c, &d->members[i]);
 	etcd_client_free(c);

@@ -18,26 +18,35 @@ static int on_data(void *check, const void *data, size_t len, struct err *e)
 /* Only a snapshot shows the database's index.  It is taken if the database is
  * small, and has more revisions than Raft has entries.  A restore causes that
  * too. */
-uint64_t diagnosis_probe_index(struct etcd_client *c,
-                               const struct etcd_maintenance_status *is)
+int diagnosis_probe_index(struct etcd_client *c,
+                          const struct etcd_maintenance_status *is,
+                          uint64_t *out, struct err *e)
 {
 	struct db_check check = DB_CHECK_INIT;
 	const struct snapshot_stream_sink sink = { on_size, on_data, &check };
 	struct etcd_maintenance_snapshot snapshot;
 	struct etcd_maintenance_status later;
-	struct err ignored = ERR_INIT;
-	uint64_t index = 0;
+	int rc = 0;
 
 	if ((uint64_t)is->revision <= is->raft_index ||
 	    !etcd_maintenance_hash_is_quick(is))
 		return 0;
-	if (etcd_maintenance_snapshot(c, 0, &sink, &snapshot, &ignored) == 0 &&
-	    db_check_finish(&check, &ignored) == 0 &&
-	    etcd_maintenance_status(c, 0, &later, &ignored) == 0 &&
-	    check.sum.consistent_index > later.raft_index)
-		index = check.sum.consistent_index;
+	if (etcd_maintenance_snapshot(c, 0, &sink, &snapshot, e) < 0 ||
+	    db_check_finish(&check, e) < 0 ||
+	    etcd_maintenance_status(c, 0, &later, e) < 0)
+		rc = -1;
+	else if (check.sum.consistent_index > later.raft_index)
+		*out = check.sum.consistent_index;
 	db_check_close(&check);
-	return index;
+	return rc;
+}
+
+void diagnosis_probe_failed(struct diagnosis *d,
+                            const struct diagnosis_member *m,
+                            const struct err *why)
+{
+	diagnosis_add(d, m, CAUSE_NO_PROBE, "cannot check from a snapshot "
+	              "whether it accepts writes: %s", why->text);
 }
 
 static int on_pair(void *revision, const struct etcd_kv_pair *pair,

@@ -198,6 +198,26 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	[[ $output == *db.tmp.123* && $output != *"rm --"* ]]
 }
 
+@test "a check of writes that cannot run is named" {
+	long
+	# Later releases refuse even the status to a user without the root role.
+	etcd_start m "$(etcd_installed | head -n 1)" "$etcd_dir/m" --unsafe-no-fsync
+	etcd_ctl_at m snapshot save old.db
+	etcd_kill m
+	rm -r "$(data m)"
+	# The bump gives it more revisions than Raft entries.
+	lifeboat restore data-dir ./old.db --data-dir "$(data m)" --name m \
+		--initial-cluster m=http://localhost:2380 --safe-revision now
+	etcd_restart m
+	doctor 0 "" "" --endpoints "$(etcd_url m)"
+	etcd_ctl_at m user add root:secret
+	etcd_ctl_at m user add reader:secret
+	etcd_ctl_at m auth enable
+	(umask 077 && echo secret >password)
+	doctor 0 m:writes-not-checked "" --endpoints "$(etcd_url m)" \
+		--user reader --password-file password
+}
+
 @test "bad input is refused" {
 	mkdir empty
 	touch file

@@ -26,12 +26,13 @@ ROUNDS = 6
 CONDITIONS = {
     'if the other members can be started too, ': lambda site, _: not site.lost,
     'if the other members are lost for good, ': lambda site, _: site.lost,
-    'if quorum is lost for good, ': lambda site, _: site.lost,
+    'if quorum is lost for good, ': lambda site, _: site.lost or len(site.members) == 1,
     'if it keeps failing, ': lambda site, step: not is_alive(member_in(site, step)),
     'if it cannot be started, ': lambda site, _: site.lost,
     'if you still need it, ': lambda *_: True,
     "if this host's address has changed, ": lambda *_: True,
     'if all control plane nodes are lost, ': lambda *_: False,
+    'without that snapshot, ': lambda *_: False,
     'once etcd has quorum, ': lambda *_: True,
 }
 

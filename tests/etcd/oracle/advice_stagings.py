@@ -170,6 +170,24 @@ def deleted_wal_on_another_host(site):
 
 
 @staging
+def restored_member_loses_database(site):
+    m1, = site.create(1)
+    site.stop_cleanly(m1)
+    site.move_data_aside(m1)
+    # The advice has this word in place of the snapshot's name.
+    snapshot = (site.work / 'unused.db').rename(site.work / 'SNAPSHOT')
+    must_run('lifeboat', 'restore', 'data-dir', snapshot, '--data-dir', m1.data_dir, '--name', 'm1',
+             '--initial-advertise-peer-urls', site.peer_url(m1),
+             '--initial-cluster', f'm1={site.peer_url(m1)}', env=site.environment)
+    site.start(m1)
+    site.settle()
+    site.write(10)
+    site.stop_cleanly(m1)
+    database(m1).unlink()
+    return ['m1:database-behind']
+
+
+@staging
 def torn_copy(site):
     m1, = site.create(1)
     site.stop_cleanly(m1)
