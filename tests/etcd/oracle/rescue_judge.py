@@ -41,6 +41,20 @@ def is_one_history(sources):
     return any(all(map(source.timeline.contains, sources)) for source in sources)
 
 
+def has_unlinked_copy(sources):
+    """Whether the WAL of a member ends before that of a later one begins, and no undamaged
+    database of a later member has a row from it.  The later one then looks like a member from
+    before the other's restore; the manual lists this limit."""
+    members = [source for source in sources if source.kind == MEMBER]
+    def is_linked(early):
+        return any(early.log_start < record.mod <= early.revision and record.value
+                   for later in members if later.revision > early.revision and not later.data_damage
+                   for record in later.state.values())
+    return any(not is_linked(early) for early in members
+               if any(later.log_start >= early.revision or later.wal_damage
+                      for later in members if later.revision > early.revision))
+
+
 def count_conflicts(a, b):
     """Count the keys that show that two undamaged sources are from different timelines."""
     older, newer = sorted((a, b), key=lambda source: (source.kind != CHANGES, source.revision))
@@ -185,9 +199,8 @@ class Judge:
         report, intact = result.report or {}, [s for s in sources if not s.is_damaged]
         if result.code == 4:
             if is_one_history(sources):
-                # Without rows, a later WAL looks like one from before the other's restore.
                 # The daemon may begin a timeline at --force-new-cluster.
-                if not any(h['revision'] == 0 and 'do not continue' in h['reason'] or
+                if not any('do not continue' in h['reason'] and has_unlinked_copy(sources) or
                            'different timelines' in h['reason']
                            for h in report.get('histories', [])[1:]):
                     raise Violation('one history is refused', report or result.stderr)

@@ -418,6 +418,7 @@ def record_three(recorder):
 
     def run_peers():
         client.fill('/peers/', 60)
+        recorder.commit()
         h.peers = recorder.copy_members()
     recorder.force_new_cluster(leader, run_peers)
     # A peer that has applied an entry that the forced member discarded has diverged.
