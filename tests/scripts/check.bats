@@ -215,7 +215,7 @@ bare_tree() {
 	mkdir -p bin tree/scripts tree/tests/{kube,lab}
 	ln -s /usr/bin/* bin
 	rm -f bin/micromamba
-	cp "$root"/scripts/{check,why-failed,run-tests,object-store,kube-versions} \
+	cp "$root"/scripts/{check,why-failed,run-tests,retry,object-store,kube-versions} \
 		tree/scripts
 	program tree/scripts/etcd-versions <<<'echo 3.5.16 /nonexistent'
 	program tree/tests/lab/lab <<<'echo "no loop devices"; exit 1'
@@ -274,4 +274,41 @@ row() { awk -v n="$1" '$1 == n && NF > 4 { NF--; print }' <<<"$output"; }
 	check 0 tree/scripts/check scripts
 	[ "$(row scripts)" = "scripts skipped 0 0 1" ]
 	[ "${lines[-1]}" = "1 passed, 0 failed" ]
+}
+
+@test "--resume repeats only what has not passed with the same source tree" {
+	runs() { paste -sd ' ' runs; rm runs; }
+	bare_tree
+	echo 'all:' >tree/Makefile
+	mkdir tree/tests/scripts
+	bats_file tree/tests/scripts/a.bats <<<"TEST \"a\" { echo a >>$PWD/runs; }"
+	bats_file tree/tests/scripts/b.bats <<<"TEST \"b\" { test -e $PWD/repaired; }"
+	check 1 tree/scripts/check scripts
+	[ "$(runs)" = a ]
+	check 1 tree/scripts/check --resume scripts
+	touch repaired
+	check 0 tree/scripts/check --resume scripts
+	[ "$(row scripts)" = "scripts ok 2 0 0" ]
+	rm repaired
+	check 0 tree/scripts/check --resume scripts
+	[ "$(row scripts)" = "scripts ok 2 0 0" ]
+	[[ $output == *"scripts: note: passed in an earlier run"* ]]
+	[ ! -e runs ]
+
+	check 1 tree/scripts/check --long --resume scripts
+	[ "$(runs)" = a ]
+	echo '# changed' >>tree/Makefile
+	check 1 tree/scripts/check --resume scripts
+	[ "$(runs)" = a ]
+	check 1 tree/scripts/check scripts
+	[ "$(runs)" = a ]
+}
+
+@test "a failed download is retried, and then named in the summary" {
+	bare_tree
+	program bin/micromamba <<<"echo \"\$*\" >>$PWD/calls; exit 1"
+	check 0 tree/scripts/check versions
+	[ "$(grep -c minio-server calls)" -eq 3 ]
+	[[ $output == *"versions: note: cannot fetch Kubernetes 1.17."* ]]
+	[[ $output == *"versions: note: cannot fetch MinIO and rclone"* ]]
 }
