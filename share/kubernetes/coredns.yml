@@ -31,7 +31,7 @@ data:
   Corefile: |
     .:53 {
         errors
-        health
+        health@READY_PLUGIN@
         kubernetes @DOMAIN@ in-addr.arpa ip6.arpa {
             pods insecure
             fallthrough in-addr.arpa ip6.arpa
@@ -89,7 +89,7 @@ spec:
           initialDelaySeconds: 60
           timeoutSeconds: 5
         readinessProbe:
-          httpGet: {path: /health, port: 8080}
+          httpGet: @READY_PROBE@
         securityContext:
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true

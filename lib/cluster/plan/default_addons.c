@@ -65,6 +65,15 @@ static void write_upstream(const struct config *c, struct buf *out)
 			           n->text);
 }
 
+/* The `ready` plugin waits until the Services are loaded.  CoreDNS has had it
+ * since 1.5. */
+static _Bool has_ready_plugin(const char *image)
+{
+	struct version v;
+
+	return !version_of_image(image, &v) || v.major > 1 || v.minor >= 5;
+}
+
 static void write_word(const char *word, size_t len, const struct config *c,
                        const struct k8s_release *k, const char *image,
                        struct buf *out)
@@ -88,6 +97,12 @@ static void write_word(const char *word, size_t len, const struct config *c,
 		         c, "services.kubelet.cluster_dns_server"));
 	else if (strncmp(word, "UPSTREAM", len) == 0)
 		write_upstream(c, out);
+	else if (strncmp(word, "READY_PLUGIN", len) == 0)
+		buf_puts(out, has_ready_plugin(image) ? "\n        ready" : "");
+	else if (strncmp(word, "READY_PROBE", len) == 0)
+		buf_puts(out, has_ready_plugin(image)
+		         ? "{path: /ready, port: 8181}"
+		         : "{path: /health, port: 8080}");
 }
 
 static _Bool is_wanted(const struct default_addons *b, const struct config *c)

@@ -11,6 +11,8 @@
 EMBED_FILE(kube_options, "share/kubernetes/options.json");
 EMBED_FILE(kube_images, "share/kubernetes/images.tsv");
 
+#define DEFAULT_REPOSITORY "registry.k8s.io"
+
 static const char *next_row(const char *row)
 {
 	return strchr(row, '\n') + 1;
@@ -202,6 +204,33 @@ static void choose_etcd(struct k8s_release *k, const struct config *c)
 		k8s_release_set_etcd(k, c, tag);
 }
 
+/* RKE's tables end at 1.32.  Later versions get the CoreDNS of their kubeadm,
+ * which omits the image's directory in a custom repository. */
+static void choose_coredns(struct k8s_release *k, const struct config *c)
+{
+	/* CoreDNSVersion in kubeadm's constants.go, newest first. */
+	static const struct {
+		unsigned minor;
+		const char *tag;
+	} rows[] = {
+		{ 37, "v1.14.6" }, { 36, "v1.14.2" }, { 35, "v1.13.1" },
+		{ 34, "v1.12.1" }, { 33, "v1.12.0" },
+	};
+	char repository[128];
+
+	k8s_release_repository(c, repository);
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		if (k->version.minor < rows[i].minor)
+			continue;
+		(void)snprintf(k->images[K8S_RELEASE_COREDNS],
+		               sizeof(k->images[0]), "%s%s/coredns:%.8s",
+		               repository,
+		               strcmp(repository, DEFAULT_REPOSITORY) == 0
+		               ? "/coredns" : "", rows[i].tag);
+		return;
+	}
+}
+
 /* Set everything that follows from k->version. */
 static void resolve(struct k8s_release *k, const struct config *c)
 {
@@ -228,6 +257,8 @@ static void resolve(struct k8s_release *k, const struct config *c)
 	if (k->source == K8S_RELEASE_GUESS)
 		guess_image(k);
 	choose_etcd(k, c);
+	if (k->engine == ENGINE_KUBEADM)
+		choose_coredns(k, c);
 	read_named_images(k, c);
 }
 
@@ -334,7 +365,7 @@ void k8s_release_repository(const struct config *c, char out[128])
 	k8s_release_registry(c, out);
 	if (named[0] != '\0' || out[0] == '\0')
 		(void)snprintf(out, 128, "%s", named[0] != '\0' ? named
-		               : "registry.k8s.io");
+		               : DEFAULT_REPOSITORY);
 	if (out[strlen(out) - 1] == '/')
 		out[strlen(out) - 1] = '\0';
 }

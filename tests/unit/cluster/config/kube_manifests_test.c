@@ -177,10 +177,16 @@ static void builtin_addons_are_complete(void **state)
 	assert_int_equal(unlink(path), 0);
 	assert_int_equal(print(DEFAULT_ADDONS_DNS, &c, &k, &text), 0);
 	assert_int_equal(text.len, 0);          /* there is no image */
+	(void)snprintf(k.images[K8S_RELEASE_COREDNS], 160, "dns:1.3.1");
+	assert_int_equal(print(DEFAULT_ADDONS_DNS, &c, &k, &text), 0);
+	assert_null(strstr(text.data, "ready"));
+	buf_clear(&text);
 	(void)snprintf(k.images[K8S_RELEASE_COREDNS], 160, "r:5000/dns:1");
 	(void)snprintf(k.images[K8S_RELEASE_METRICS], 160, "m:1");
 	assert_int_equal(print(DEFAULT_ADDONS_DNS, &c, &k, &text), 0);
 	assert_non_null(strstr(text.data, "image: \"r:5000/dns:1\""));
+	assert_non_null(strstr(text.data, "  health\n        ready\n"));
+	assert_non_null(strstr(text.data, "{path: /ready, port: 8181}"));
 	assert_non_null(strstr(text.data, "forward . 1.1.1.1 9.9.9.9\n"));
 	assert_non_null(strstr(text.data, "clusterIP: \"10.43.0.10\""));
 	buf_puts(&text, "---\n");

@@ -303,6 +303,29 @@ static void images_come_from_the_users_registry(void **state)
 	k8s_release_close(&k);
 }
 
+static void expect_coredns(const char *yaml, const char *image)
+{
+	struct k8s_release k = open_with(yaml);
+
+	assert_string_equal(k.images[K8S_RELEASE_COREDNS], image);
+	k8s_release_close(&k);
+}
+
+static void new_versions_get_the_coredns_of_kubeadm(void **state)
+{
+	(void)state;
+	expect_coredns("kubernetes_version: v1.34.3\n",
+	               "registry.k8s.io/coredns/coredns:v1.12.1");
+	expect_coredns("kubernetes_version: v1.33.4\n"
+	               "kubeadm: {image_repository: 'r:5000/k8s'}\n",
+	               "r:5000/k8s/coredns:v1.12.0");
+	expect_coredns("kubernetes_version: v1.34.3\n"
+	               "system_images: {coredns: c}\n", "c");
+	expect_coredns("kubernetes_version: v1.32.4-rancher1-1\n"
+	               "engine: kubeadm\n",
+	               "rancher/mirrored-coredns-coredns:1.11.3");
+}
+
 static void system_images_take_precedence(void **state)
 {
 	struct k8s_release k =
@@ -386,6 +409,7 @@ int main(void)
 		cmocka_unit_test(running_version_beats_unknown_one),
 		cmocka_unit_test(an_invalid_version_is_reported),
 		cmocka_unit_test(images_come_from_the_users_registry),
+		cmocka_unit_test(new_versions_get_the_coredns_of_kubeadm),
 		cmocka_unit_test(system_images_take_precedence),
 		cmocka_unit_test(image_tag_gives_the_version),
 	};
