@@ -331,10 +331,12 @@ static const struct cli_cmd commands[] = {
 	  "earlier time to --at, or an earlier revision to --revision, to "
 	  "recover the data from before a change. Leases and events are shown "
 	  "only if KIND selects them." },
-	{ .name = "undelete", .args = "[A [B]] [KIND[/NAME]]", .max_args = 4,
+	{ .name = "undelete", .args = "[A [B]] [KIND[/NAME]...]",
+	  .max_args = -1,
 	  .handler = { &restore_schema, restore_cmd_undelete,
-		OBJECTS PITR "accept-loss salvage for-version all-kinds apply "
-		"yes kubeconfig context other-cluster timeout-factor" },
+		OBJECTS PITR "selector show-omitted accept-loss salvage "
+		"for-version all-kinds apply dry-run/apply yes kubeconfig "
+		"context other-cluster timeout-factor" },
 	  .help = "print a manifest that recreates deleted objects",
 	  .example = "lifeboat undelete -n shop >shop.yml\n"
 	  "kubectl apply --server-side -f shop.yml",

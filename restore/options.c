@@ -248,6 +248,15 @@ static const struct cli_opt opts[] = {
 	  .help = "read A, a damaged database or data directory, as 'lifeboat "
 	  "rescue' does; if objects may be missing or outdated, the exit code "
 	  "is 3 and --apply is refused" },
+	{ .name = "selector", .letter = 'l', .type = CLI_TEXT,
+	  .offset = AT(labels), .arg = "LABELS",
+	  .help = "select only objects with these labels, such as app=web" },
+	{ .name = "show-omitted", .type = CLI_FLAG, .offset = AT(show_omitted),
+	  .help = "name each missing object that is not restored, and give the "
+	  "reason" },
+	{ .name = "dry-run", .id = "dry-run/apply", .type = CLI_FLAG,
+	  .offset = AT(dry_run),
+	  .help = "with --apply, show the plan but change nothing" },
 	{ .name = "apply", .type = CLI_FLAG, .offset = AT(apply),
 	  .help = "create the objects that are missing from the live cluster "
 	  "instead of printing a manifest; shows the plan and asks for "

@@ -14,6 +14,9 @@
 int apply_connect(struct live_cluster *c, const struct settings *s,
                   struct err *e)
 {
+	if (!s->apply && s->dry_run)
+		return err_set(e, ERR_USAGE, "--dry-run requires --apply; a "
+		               "manifest changes nothing anyway");
 	if (!s->apply && (s->yes || s->other_cluster || s->context != NULL ||
 	                  s->kubeconfig != NULL))
 		return err_set(e, ERR_USAGE, "--yes, --kubeconfig, --context "
@@ -85,7 +88,10 @@ static void print_failure(const struct apply_step *s)
 		reason = "interrupted; the request may have succeeded";
 	else if (s->why.kind == ERR_NONE)
 		reason = "not attempted";
-	(void)printf("  %s: %s\n", object_export_title(&s->at, title),
+	(void)printf("  %s: %s%s\n", object_export_title(&s->at, title),
+	             s->state == APPLY_UNFINISHED
+	             ? "created, but without its field managers and owners: "
+	             : "",
 	             escape_lines(reason, shown));
 	if (s->state == APPLY_EXISTS &&
 	    strcmp(s->resource, "serviceaccounts") == 0 &&
@@ -123,7 +129,7 @@ static int summarize(const struct apply_plan *p, struct err *e)
 	(void)err_set(e, kind, "%zu of the objects were not restored",
 	              p->count - done);
 	return err_hint(e, "resolve the causes above, and run the same command "
-	                "again; it creates only what is still missing");
+	                "again; it does only what is still left");
 }
 
 /* ---- the command ---- */
@@ -132,12 +138,16 @@ static int run_plan(struct apply_plan *p, struct live_cluster *c,
                     const struct settings *s, struct err *e)
 {
 	if (p->count == 0) {
-		(void)printf("nothing to restore\n");
+		(void)printf("nothing to restore%s\n", p->replaced > 0
+		             ? ", but see the warnings about recreated objects"
+		             : "");
 		return 0;
 	}
 	apply_plan_print(p, c);
 	if (fflush(stdout) != 0)
 		return err_sys(e, "cannot print the plan");
+	if (s->dry_run)
+		return 0;
 	if (!s->yes && confirm(e) < 0)
 		return -1;
 	(void)interrupt_by_signal();
@@ -149,7 +159,7 @@ int apply_run(struct live_cluster *c, struct deleted_objects *m,
               const struct deleted_state *found, const struct settings *s,
               struct err *e)
 {
-	struct apply_plan plan = { .steps = NULL };
+	struct apply_plan plan = { .lists_omitted = s->show_omitted };
 	int rc;
 
 	live_cluster_attach(c, m);

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "restore/apply/apply_finish.h"
 #include "restore/apply/apply_order.h"
 #include "restore/conf/print_notice.h"
 #include "restore/objects/recreate.h"
@@ -18,6 +19,7 @@ struct attempt {
 	struct live_cluster *cluster;
 	struct apply_step *step;
 	struct kube_client_call call;   /* the last request */
+	struct json *created;           /* the response to it */
 	struct buf notes;
 };
 
@@ -34,18 +36,19 @@ static int send_call(struct attempt *a, const struct buf *body, struct err *e)
 static int post(struct attempt *a, _Bool dry_run, struct err *e)
 {
 	const struct json *object = a->step->object;
-	char collection[LIVE_CLUSTER_PATH], path[LIVE_CLUSTER_PATH + 16];
+	char collection[LIVE_CLUSTER_PATH], path[LIVE_CLUSTER_PATH + 64];
 	struct buf body = BUF_INIT(BUF_MAX_RPC);
 	int rc;
 
 	live_cluster_path(json_text_at(object, "apiVersion"), a->step->resource,
 	                  json_text_at(object, "metadata.namespace"), "",
 	                  collection);
-	(void)snprintf(path, sizeof(path), "%s%s", collection,
-	               dry_run ? "?dryRun=All" : "");
+	(void)snprintf(path, sizeof(path), "%s?fieldManager=%s%s", collection,
+	               LIVE_CLUSTER_MANAGER, dry_run ? "&dryRun=All" : "");
 	a->call = (struct kube_client_call){
 		.method = "POST", .path = path,
 		.warnings = dry_run ? NULL : &a->notes,
+		.out = dry_run ? NULL : &a->created,
 	};
 	json_print(object, &body, 0);
 	rc = send_call(a, &body, e);
@@ -101,6 +104,39 @@ static int rebind(struct attempt *a, struct err *e)
 	return 0;
 }
 
+static _Bool is_account_of_new_namespace(const struct apply_plan *p,
+                                         const struct apply_step *s)
+{
+	if (strcmp(s->resource, "serviceaccounts") != 0 ||
+	    !json_is_text(s->object, "metadata.name", "default"))
+		return 0;
+	for (size_t i = 0; i < p->count; i++)
+		if (strcmp(p->steps[i].resource, "namespaces") == 0 &&
+		    p->steps[i].state != APPLY_EXISTS &&
+		    json_is_text(p->steps[i].object, "metadata.name",
+		                 json_text_at(s->object, "metadata.namespace")))
+			return 1;
+	return 0;
+}
+
+/* A controller creates the default ServiceAccount as soon as the namespace
+ * exists.  The Pods that follow need its image pull secrets. */
+static int adopt_account(struct attempt *a, struct err *e)
+{
+	struct buf body = BUF_INIT(BUF_MAX_RPC);
+	char path[LIVE_CLUSTER_PATH];
+	int rc;
+
+	live_cluster_path("v1", "serviceaccounts",
+	                  json_text_at(a->step->object, "metadata.namespace"),
+	                  "default", path);
+	json_print(a->step->object, &body, 0);
+	rc = live_cluster_patch(a->cluster, path, &body, &a->created,
+	                        &a->call.status, e);
+	buf_close(&body);
+	return rc;
+}
+
 static int create(struct attempt *a, struct err *e)
 {
 	struct apply_step *s = a->step;
@@ -153,8 +189,11 @@ static _Bool run_step(const struct apply_plan *p, struct live_cluster *c,
 	char title[ESCAPE_MAX];
 
 	(void)object_export_title(&s->at, title);
-	if (create(&a, &why) == 0) {
-		s->state = APPLY_CREATED;
+	if (create(&a, &why) == 0 ||
+	    (strcmp(a.call.reason, "AlreadyExists") == 0 &&
+	     is_account_of_new_namespace(p, s) &&
+	     adopt_account(&a, &why) == 0)) {
+		s->state = s->only_rebinds ? APPLY_CREATED : APPLY_UNFINISHED;
 		if (!s->only_rebinds)
 			(void)printf("created %s\n", title);
 	} else if (strcmp(a.call.reason, "AlreadyExists") == 0) {
@@ -164,9 +203,12 @@ static _Bool run_step(const struct apply_plan *p, struct live_cluster *c,
 	} else if (s->why.kind != why.kind && why.kind != ERR_STOPPED) {
 		notice_send(print_notice, "retrying %s: %s", title, why.text);
 	}
-	s->why = why;
+	s->why = s->state == APPLY_UNFINISHED ? (struct err)ERR_INIT : why;
 	(void)fflush(stdout);
 	recreate_print_notes(&s->at, &a.notes);
+	if (s->state == APPLY_UNFINISHED)
+		apply_finish_early(s, c, a.created);
+	json_free(a.created);
 	buf_close(&a.notes);
 	return a.call.status != 0 || s->state != APPLY_PENDING;
 }
@@ -254,5 +296,8 @@ void apply_create_all(struct apply_plan *p, struct live_cluster *c)
 	for (size_t i = 0; i < webhooks; i++)
 		if (p->steps[i].state == APPLY_PENDING)
 			p->steps[i].state = APPLY_FAILED;
+	/* A restored webhook may refuse patches until its server runs. */
+	apply_finish_range(p, c, 0, p->count);
 	run_range(p, c, webhooks, p->count);
+	apply_finish_range(p, c, webhooks, p->count);
 }

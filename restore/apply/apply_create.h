@@ -1,10 +1,11 @@
-/* apply_create.h - carry out a plan. This is the only module of `undelete` that
- * changes a cluster.
+/* apply_create.h - carry out a plan.
  *
- * Objects are only sent in create requests, which cannot overwrite anything.
- * The one exception removes the old claim's UID from a released volume, on the
- * condition that the volume still has it. No state is kept between runs: a new
- * plan contains exactly what an interrupted one did not finish. */
+ * Objects are sent in create requests, which cannot overwrite anything, and are
+ * then completed by apply_finish.h.  Only two kinds of other objects change: a
+ * released volume loses the UID of its old claim, and the default
+ * ServiceAccount of a restored namespace gets its settings.  No state is kept
+ * between runs: a new plan contains exactly what an interrupted one did not
+ * finish. */
 #ifndef RESTORE_APPLY_CREATE_H
 #define RESTORE_APPLY_CREATE_H
 

@@ -5,6 +5,9 @@
 
 #include "restore/objects/pod_spec.h"
 #include "util/base/str.h"
+#include "util/formats/json_lookup.h"
+
+enum { OWNER_LEVELS_MAX = 8 };          /* references can form a cycle */
 
 static const char *name_of(const struct apply_step *s)
 {
@@ -19,6 +22,39 @@ static const char *space_of(const struct apply_step *s)
 static _Bool is(const struct apply_step *s, const char *resource)
 {
 	return strcmp(s->resource, resource) == 0;
+}
+
+static _Bool owns_any(const struct apply_step *owner,
+                      const struct apply_step *others, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (&others[i] != owner &&
+		    json_lookup_item(others[i].ownership.owners, "uid",
+		                     owner->old_uid) != NULL)
+			return 1;
+	return 0;
+}
+
+/* Each pass moves the owners of one more level to the end. */
+void apply_order_owners_last(struct apply_plan *p)
+{
+	size_t first = 0, end;
+	_Bool any_owned = 0;
+
+	while (first < p->count && !p->steps[first].is_custom)
+		first++;
+	for (end = first; end < p->count && p->steps[end].is_custom; end++)
+		any_owned |= p->steps[end].ownership.owners != NULL;
+	for (int level = 0; any_owned && level < OWNER_LEVELS_MAX; level++)
+		for (size_t i = first; i < end; i++) {
+			const struct apply_step s = p->steps[i];
+
+			if (owns_any(&p->steps[i], p->steps + first,
+			             end - first))
+				continue;
+			p->steps[i] = p->steps[first];
+			p->steps[first++] = s;
+		}
 }
 
 _Bool apply_order_is_definition(const struct apply_step *step,
@@ -81,6 +117,10 @@ _Bool apply_order_needs(const struct apply_step *step,
 		return 1;
 	if (strcmp(space_of(step), space_of(earlier)) != 0)
 		return 0;
+	/* A controller would replace what it owns with an empty or new one. */
+	if (json_lookup_item(earlier->ownership.owners, "uid",
+	                     step->old_uid) != NULL)
+		return 1;
 	/* A token Secret without its ServiceAccount is deleted at once. */
 	if (is(step, "secrets") && is(earlier, "serviceaccounts"))
 		return json_is_text(json_member(

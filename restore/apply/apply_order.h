@@ -7,6 +7,9 @@
 
 #include "restore/apply/apply_plan.h"
 
+/* Move each custom resource behind those that it owns, which its operator would
+ * otherwise create anew. */
+void apply_order_owners_last(struct apply_plan *p);
 /* Must `step` wait until `earlier` has been created? */
 _Bool apply_order_needs(const struct apply_step *step,
                         const struct apply_step *earlier);

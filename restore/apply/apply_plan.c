@@ -5,7 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "restore/apply/apply_order.h"
 #include "restore/objects/recreate.h"
+#include "restore/objects/rollouts.h"
 #include "util/base/array.h"
 #include "util/formats/jsonout.h"
 
@@ -17,7 +19,9 @@ static int add_step(void *arg, const struct document *one, unsigned rank,
 	struct apply_plan *p = arg;
 	struct apply_step *steps = array_grow(p->steps, p->count, &p->capacity,
 	                                      sizeof(*steps));
+	const char *held = rollouts_held_revision(one->json);
 	char *resource = strdup(one->names.resource);
+	struct apply_step *s;
 
 	if (steps != NULL)
 		p->steps = steps;
@@ -26,17 +30,56 @@ static int add_step(void *arg, const struct document *one, unsigned rank,
 		json_free(object);
 		return err_nomem(e);
 	}
-	steps[p->count++] = (struct apply_step){
+	s = &steps[p->count++];
+	*s = (struct apply_step){
 		.at = one->at, .resource = resource, .object = object,
+		.is_custom = rank == DELETED_OBJECTS_CUSTOM,
 		.last = rank == DELETED_OBJECTS_LAST,
+		.held_revision = held != NULL ? strdup(held) : NULL,
+		.state = object != NULL ? APPLY_PENDING : APPLY_UNFINISHED,
 	};
-	return 0;
+	(void)snprintf(s->old_uid, sizeof(s->old_uid), "%s",
+	               json_text_at(one->json, "metadata.uid"));
+	if (held != NULL && s->held_revision == NULL)
+		return err_nomem(e);
+	return ownership_read(&s->ownership, one->json, e);
 }
 
 static void clear_step(struct apply_step *s)
 {
 	free(s->resource);
+	free(s->held_revision);
 	json_free(s->object);
+	ownership_clear(&s->ownership);
+}
+
+/* Add the objects that an interrupted run has created, but not finished. */
+static int add_unfinished(struct apply_plan *p, struct live_cluster *c,
+                          struct err *e)
+{
+	const struct keyspace *view = &c->m->d.view;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && c->unfinished.count > 0 &&
+	     i < view->count; i++) {
+		struct document old = DOCUMENT_INIT;
+		char path[LIVE_CLUSTER_PATH];
+		struct resource_key n;
+		struct record r;
+
+		keyspace_get(view, i, &r);
+		if (c->m->ranks[i] != DELETED_OBJECTS_NOT ||
+		    !resource_key_parse(&n, r.key, r.key_len))
+			continue;
+		live_cluster_path_of(c, &r, &n, path);
+		if (tally_find(&c->unfinished, path) == NULL)
+			continue;
+		rc = object_export_read(c->m->reader, &r, &old, e);
+		if (rc == 0)
+			rc = add_step(p, &old, 0, NULL, e);
+		object_export_free(&old);
+	}
+	return rc;
 }
 
 static int add_steps(struct apply_plan *p, struct live_cluster *c,
@@ -45,12 +88,14 @@ static int add_steps(struct apply_plan *p, struct live_cluster *c,
 	struct undelete_hints hints;
 	struct recreate objects = {
 		.m = c->m, .todo = &hints, .sink = add_step, .arg = p,
+		.lists_omitted = p->lists_omitted,
 	};
 	int rc;
 
 	undelete_hints_init(&hints);
 	recreate_all(&objects);
 	recreate_report(&objects);
+	p->replaced = objects.replaced;
 	object_export_warn(c->m->reader);
 	/* These steps are only needed with kubectl. */
 	buf_clear(&hints.lists[UNDELETE_HINTS_WAIT]);
@@ -150,7 +195,7 @@ static int add_pending_claims(struct apply_plan *p, struct live_cluster *c,
 		struct document old = DOCUMENT_INIT;
 
 		keyspace_get(&m->d.view, i, &old.at);
-		if (selector_has(&m->pick, &old.at, &old.names) &&
+		if (deleted_objects_is_selected(m, &old.at, &old.names) &&
 		    strcmp(old.names.resource, "persistentvolumeclaims") == 0 &&
 		    live_objects_look(&m->now, &old.at, &old.names) ==
 		            LIVE_OBJECTS_YES &&
@@ -250,7 +295,8 @@ static int review_step(struct review *r, const struct apply_step *s,
 		json_text_at(s->object, "metadata.namespace"),
 	}, rebind = { "patch", "v1", "persistentvolumes", "" };
 
-	if (!s->only_rebinds && require(r, &create, e) < 0)
+	if (s->object != NULL && !s->only_rebinds &&
+	    require(r, &create, e) < 0)
 		return -1;
 	return s->old_claim_uid[0] != '\0' ? require(r, &rebind, e) : 0;
 }
@@ -284,8 +330,10 @@ static int check_permissions(const struct apply_plan *p, struct live_cluster *c,
 int apply_plan_make(struct apply_plan *p, struct live_cluster *c, struct err *e)
 {
 	if (add_pending_claims(p, c, e) < 0 || add_steps(p, c, e) < 0 ||
-	    check_exported(c->m->reader, e) < 0)
+	    check_exported(c->m->reader, e) < 0 ||
+	    add_unfinished(p, c, e) < 0)
 		return -1;
+	apply_order_owners_last(p);
 	for (size_t i = 0; i < p->count; i++)
 		if (!p->steps[i].only_rebinds &&
 		    plan_rebind(&p->steps[i], c, e) < 0)
@@ -307,7 +355,8 @@ void apply_plan_print(const struct apply_plan *p, const struct live_cluster *c)
 			(void)printf("  rebind persistentvolumes/%s\n",
 			             escape_name(volume, shown));
 		if (!s->only_rebinds)
-			(void)printf("  create %s\n",
+			(void)printf("  %s %s\n",
+			             s->object != NULL ? "create" : "finish",
 			             object_export_title(&s->at, shown));
 	}
 }

@@ -3,10 +3,11 @@
 #ifndef RESTORE_APPLY_PLAN_H
 #define RESTORE_APPLY_PLAN_H
 
-#include "restore/apply/live_cluster.h"
+#include "restore/apply/ownership.h"
 
 enum apply_state {
 	APPLY_PENDING,
+	APPLY_UNFINISHED,               /* see apply_finish.h */
 	APPLY_CREATED,
 	APPLY_EXISTS,                   /* something else created it first */
 	APPLY_FAILED,
@@ -15,7 +16,11 @@ enum apply_state {
 struct apply_step {
 	struct record at;               /* borrowed from the snapshot */
 	char *resource;                 /* as in struct resource_key */
-	struct json *object;
+	struct json *object;            /* NULL: an earlier run created it */
+	char old_uid[OBJECT_UID];
+	struct ownership ownership;
+	char *held_revision;            /* see rollouts.h; or NULL */
+	_Bool is_custom;
 	_Bool last;                     /* it has the rank of webhooks */
 	_Bool only_rebinds;             /* `object` is a live, pending claim */
 	/* For a claim whose released volume is still reserved for the old
@@ -28,6 +33,8 @@ struct apply_step {
 struct apply_plan {
 	struct apply_step *steps;
 	size_t count, capacity;
+	_Bool lists_omitted;            /* set by the caller; see recreate.h */
+	size_t replaced;                /* see replaced.h */
 };
 
 /* Fill the zeroed plan with the chosen objects of `c`, and print the warnings

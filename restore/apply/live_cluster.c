@@ -6,6 +6,7 @@
 
 #include "backup/query/kube_minor.h"
 #include "util/base/str.h"
+#include "util/formats/json_lookup.h"
 #include "util/net/url.h"
 
 /* ---- paths ---- */
@@ -89,6 +90,32 @@ int live_cluster_get(struct live_cluster *c, const char *path,
 	return 0;
 }
 
+int live_cluster_patch(struct live_cluster *c, const char *path,
+                       const struct buf *body, struct json **out,
+                       int *out_status, struct err *e)
+{
+	char target[LIVE_CLUSTER_PATH + 64];
+	struct kube_client_call call = {
+		.method = "PATCH", .path = target, .body = body->data,
+		.header = "Content-Type: application/merge-patch+json",
+		.out = out,
+	};
+	int rc = buf_check(body, e);
+
+	(void)snprintf(target, sizeof(target),
+	               "%s?fieldManager=" LIVE_CLUSTER_MANAGER, path);
+	if (rc == 0)
+		rc = kube_client_send(&c->client, &call, e);
+	*out_status = call.status;
+	return rc;
+}
+
+_Bool live_cluster_is_unfinished(const struct json *object)
+{
+	return json_lookup_item(json_find(object, "metadata.managedFields"),
+	                        "manager", LIVE_CLUSTER_MANAGER) != NULL;
+}
+
 static enum live_objects_state query(struct live_cluster *c, const char *path)
 {
 	enum live_objects_state state = LIVE_OBJECTS_UNKNOWN;
@@ -103,6 +130,8 @@ static enum live_objects_state query(struct live_cluster *c, const char *path)
 	if (kube_client_send(&c->client, &call, &why) == 0) {
 		state = json_find(meta, "metadata.deletionTimestamp") != NULL
 		        ? LIVE_OBJECTS_TERMINATING : LIVE_OBJECTS_YES;
+		if (live_cluster_is_unfinished(meta))
+			(void)!tally_add(&c->unfinished, path, 0, &c->failure);
 	} else if (call.status == 404) {
 		state = LIVE_OBJECTS_NO;
 	} else if (call.status != 403) {
@@ -181,6 +210,7 @@ int live_cluster_check(const struct live_cluster *c, struct err *e)
 void live_cluster_forget(struct live_cluster *c)
 {
 	tally_clear(&c->states);
+	tally_clear(&c->unfinished);
 	strvec_clear(&c->versions);
 }
 

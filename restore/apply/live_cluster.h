@@ -7,6 +7,9 @@
 #include "restore/objects/custom_resource.h"
 #include "util/base/strvec.h"
 
+/* The field manager of all writes; see ownership.h. */
+#define LIVE_CLUSTER_MANAGER "lifeboat-undelete"
+
 enum { LIVE_CLUSTER_PATH = 2048 };
 
 struct live_cluster {
@@ -14,6 +17,7 @@ struct live_cluster {
 	unsigned minor;                 /* of its Kubernetes version */
 	struct deleted_objects *m;      /* borrowed */
 	struct tally states;            /* by path; `bytes` is the state */
+	struct tally unfinished;        /* paths that an earlier run created */
 	struct strvec versions;         /* "RESOURCE=APIVERSION" */
 	struct err failure;             /* of the first failed lookup */
 };
@@ -36,6 +40,12 @@ int live_cluster_check_identity(struct live_cluster *c,
  * json_free(). */
 int live_cluster_get(struct live_cluster *c, const char *path,
                      struct json **out, struct err *e) MUST_USE;
+/* Send a merge patch.  `out`, which may be NULL, receives the result. */
+int live_cluster_patch(struct live_cluster *c, const char *path,
+                       const struct buf *body, struct json **out,
+                       int *out_status, struct err *e) MUST_USE;
+/* Does the live object still have the field manager LIVE_CLUSTER_MANAGER? */
+_Bool live_cluster_is_unfinished(const struct json *object);
 /* Format the API path of an object, or of its collection if `name` is "".
  * `resource` is as in struct resource_key. */
 void live_cluster_path(const char *api_version, const char *resource,

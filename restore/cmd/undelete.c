@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "backup/query/selector_filter.h"
+#include "db/objects/label_selector.h"
 #include "restore/apply/apply.h"
 #include "restore/cmd/data_dir_report.h"
 #include "restore/cmd/rescue_summary.h"
@@ -17,6 +18,7 @@
 #include "restore/objects/deleted_state.h"
 #include "restore/objects/object_export.h"
 #include "restore/objects/query_args.h"
+#include "restore/objects/query_each.h"
 #include "restore/objects/recreate.h"
 #include "restore/objects/undelete_hints.h"
 #include "util/base/escape.h"
@@ -143,9 +145,14 @@ static int summarize(struct undelete *j, struct err *e)
 	if (j->out.count == 0 && j->out.failed == 0 && m->unknown.count == 0 &&
 	    m->unlisted.count == 0 && !m->now.undecrypted &&
 	    !j->manifest.omitted_volume && j->manifest.ended.count == 0 &&
-	    !j->uncertain)
+	    !j->uncertain && j->manifest.replaced == 0 && m->foreign == 0)
 		(void)fprintf(stderr, "nothing is missing\n");
 	recreate_report(&j->manifest);
+	if (j->out.count > 0)
+		(void)fprintf(stderr, "note: a manifest cannot restore field "
+		              "managers, so the next Helm 4 upgrade or "
+		              "server-side apply may report conflicts; --apply "
+		              "restores them\n");
 	check_namespaces(j);
 	warn_unknown(&j->m);
 	warn_overwrite(j);
@@ -162,6 +169,10 @@ static int fail_empty(struct undelete *j, struct err *e)
 	const char *path = j->q.refs[0].text;
 	const char *space = j->m.pick.space;
 
+	if (j->m.labels != NULL)
+		return err_set(e, ERR_MISSING, "no selected object at revision %"
+		               PRIu64 " has the labels '%.200s'",
+		               j->m.d.view.revision, j->m.labels);
 	if (space == NULL || j->m.pick.prefix != NULL ||
 	    !deleted_state_explain(&j->m, j->q.refs, e)) {
 		check_namespaces(j);
@@ -465,9 +476,13 @@ static int run(struct undelete *j, struct err *e)
 	m->d.in.identity = m->now.d.in.identity = s->identity;
 	m->d.in.target = settings_pitr(s);
 	m->now.all_kinds = s->all_kinds;
+	m->labels = s->labels;
+	j->manifest.lists_omitted = s->show_omitted;
+	if (s->labels != NULL && label_selector_check(s->labels, e) < 0)
+		return -1;
 	if (read_args(j, e) < 0 ||
 	    object_export_open(&j->out, &(struct object_export_options){
-		    .secrets = 1, .omits_managed_fields = 1,
+		    .secrets = 1, .omits_managed_fields = !s->apply,
 		    .version = s->for_version, .token_file = s->token_file,
 		    .encryption_config = s->encryption_config,
 	    }, e) < 0 ||
@@ -489,7 +504,7 @@ static int run(struct undelete *j, struct err *e)
 	return j->uncertain ? fail_uncertain(e) : 0;
 }
 
-int restore_cmd_undelete(void *config, int argc, char **argv)
+static int undelete_one(const struct settings *s, int argc, char **argv)
 {
 	struct undelete j = {
 		.s = &j.q.s,
@@ -501,7 +516,7 @@ int restore_cmd_undelete(void *config, int argc, char **argv)
 	int rc;
 
 	undelete_hints_init(&j.todo);
-	query_args_split(&j.q, config, 1, argc, argv);
+	query_args_split(&j.q, s, 1, argc, argv);
 	rc = run(&j, &e);
 	live_cluster_close(&j.cluster);
 	recreate_clear(&j.manifest);
@@ -517,4 +532,9 @@ int restore_cmd_undelete(void *config, int argc, char **argv)
 		              "objects of a damaged database or data "
 		              "directory\n");
 	return rc;
+}
+
+int restore_cmd_undelete(void *config, int argc, char **argv)
+{
+	return query_each_run(config, argc, argv, undelete_one);
 }

@@ -43,7 +43,8 @@ struct settings {
 	char *files_node;               /* whose node files to extract */
 	char *for_version;              /* Kubernetes version; NULL selects the
 	                                 * cluster's own */
-	_Bool all_kinds, salvage;
+	_Bool all_kinds, salvage, show_omitted;
+	char *labels;                   /* a label selector */
 	char *identity;
 	struct s3_flags store;
 	struct etcd_flags etcd;

@@ -7,6 +7,7 @@
 
 #include "restore/objects/custom_resource.h"
 #include "restore/objects/one_time.h"
+#include "restore/objects/rollouts.h"
 #include "util/base/str.h"
 
 static const char *label(const struct json *j, const char *key)
@@ -138,7 +139,7 @@ static _Bool is_system_managed(const struct deleted_objects *m,
 
 /* ---- objects that an owner creates ---- */
 
-static const struct json *controller_of(const struct json *j)
+const struct json *controller_owned_owner(const struct json *j)
 {
 	const struct json *all = json_find(j, "metadata.ownerReferences");
 	struct err ignored = ERR_INIT;
@@ -154,83 +155,28 @@ static const struct json *controller_of(const struct json *j)
 	return NULL;
 }
 
-/* An operator would recreate a Secret with a new random password, and a claim
- * with an empty disk, so these are restored. Those that a Pod owns are
- * recreated with the Pod. */
-static _Bool is_created_once(const struct resource_key *n,
-                             const struct json *owner)
+/* An operator may keep its state in any object, and would recreate a Secret
+ * with a new password, or a claim with an empty disk.  Only its Pods and Jobs
+ * have no state.  A claim that a StatefulSet owns must be restored as well,
+ * whereas one that a Pod owns is recreated with the Pod. */
+static _Bool is_recreated(const struct resource_key *n,
+                          const struct json *owner)
 {
-	return (strcmp(n->resource, "secrets") == 0 ||
-	        strcmp(n->resource, "persistentvolumes") == 0 ||
-	        strcmp(n->resource, "persistentvolumeclaims") == 0) &&
-	       !json_is_text(owner, "kind", "Pod");
-}
+	static const char *const own_groups[] = {
+		"v1", "apps/v1", "apps/v1beta1", "apps/v1beta2", "batch/v1",
+		"batch/v1beta1", "extensions/v1beta1", NULL,
+	};
+	static const char *const with_data[] = {
+		"secrets", "configmaps", "persistentvolumes",
+		"persistentvolumeclaims", NULL,
+	};
 
-static _Bool is_paused(const struct json *deployment)
-{
-	struct err ignored = ERR_INIT;
-	_Bool paused = 0;
-
-	/* A value of another type counts as false. */
-	return json_opt_bool(deployment, "spec.paused", &paused,
-	                     &ignored) == 0 && paused;
-}
-
-/* An interrupted restore may have created the Deployment `owner` without its
- * ReplicaSet `r`. The Deployment then no longer has the UID `uid`. */
-static int is_left_paused(struct deleted_objects *m, const struct record *r,
-                          const struct record *owner, const char *uid,
-                          _Bool *out, struct err *e)
-{
-	struct resource_key n;
-	struct json *now;
-
-	if (!selector_has(&m->pick, owner, &n) &&
-	    !selector_has(&m->pick, r, &n))
-		return 0;
-	(void)resource_key_parse(&n, r->key, r->key_len);
-	if (!live_objects_is_lost(live_objects_look(&m->now, r, &n)))
-		return 0;
-	if (live_objects_read(&m->now, owner, &now, e) < 0)
-		return err_wrap(e, "cannot read its Deployment");
-	*out = is_paused(now) && !json_is_text(now, "metadata.uid", uid);
-	json_free(now);
-	return 0;
-}
-
-int controller_owned_by_paused(struct deleted_objects *m,
-                               const struct record *r,
-                               const struct resource_key *n,
-                               const struct json *j, _Bool *out, struct err *e)
-{
-	const struct json *owner = controller_of(j);
-	struct document deployment = DOCUMENT_INIT;
-	struct err unused = ERR_INIT;
-	struct record found;
-	uint64_t replicas = 0;
-	char rest[700];
-	size_t at;
-
-	*out = 0;
-	if (strcmp(n->resource, "replicasets") != 0 ||
-	    !json_is_text(owner, "kind", "Deployment") ||
-	    json_opt_u64(j, "spec.replicas", &replicas, &unused) < 0 ||
-	    replicas == 0)
-		return 0;
-	(void)snprintf(rest, sizeof(rest), "deployments/%s/%.300s", n->space,
-	               json_text_at(owner, "name"));
-	at = deleted_objects_find(m, r, rest);
-	if (at == m->d.view.count)
-		return 0;
-	keyspace_get(&m->d.view, at, &found);
-	if (m->ranks[at] >= DELETED_OBJECTS_RANKS)
-		return is_left_paused(m, r, &found, json_text_at(owner, "uid"),
-		                      out, e);
-	/* An unreadable Deployment is reported when it is printed. */
-	if (object_export_read(m->reader, &found, &deployment, &unused) == 0)
-		*out = is_paused(deployment.json);
-	object_export_free(&deployment);
-	return 0;
+	if (json_is_text(owner, "kind", "Pod") ||
+	    strcmp(n->resource, "pods") == 0 ||
+	    strcmp(n->resource, "jobs") == 0)
+		return 1;
+	return str_is_one_of(json_text_at(owner, "apiVersion"), own_groups) &&
+	       !str_is_one_of(n->resource, with_data);
 }
 
 /* ---- the decision ---- */
@@ -239,15 +185,15 @@ int controller_owned_look(struct deleted_objects *m, const struct record *r,
                           const struct resource_key *n, const struct json *j,
                           enum controller_owned *out, struct err *e)
 {
-	const struct json *owner = controller_of(j);
-	_Bool paused, returns = 0;
+	const struct json *owner = controller_owned_owner(j);
+	_Bool held, returns = 0;
 
 	*out = CONTROLLER_OWNED_NOT;
 	if (m->pick.name != NULL)       /* requested by name */
 		return 0;
-	if (controller_owned_by_paused(m, r, n, j, &paused, e) < 0)
+	if (rollouts_needs(m, r, n, j, &held, e) < 0)
 		return -1;
-	if (owner != NULL && !is_created_once(n, owner) && !paused &&
+	if (owner != NULL && is_recreated(n, owner) && !held &&
 	    deleted_objects_returns(m, json_text_at(owner, "uid"), &returns,
 	                            e) < 0)
 		return -1;

@@ -1,6 +1,6 @@
 /* controller_owned.h - detect objects that undelete does not need to restore,
- * because a controller recreates them or they have finished. Objects of the
- * same kinds that users or operators created are still restored. */
+ * because one of Kubernetes' own controllers recreates them or they have
+ * finished.  What users or operators created is restored. */
 #ifndef RESTORE_CONTROLLER_OWNED_H
 #define RESTORE_CONTROLLER_OWNED_H
 
@@ -17,14 +17,8 @@ enum controller_owned {
 int controller_owned_look(struct deleted_objects *m, const struct record *r,
                           const struct resource_key *n, const struct json *j,
                           enum controller_owned *out, struct err *e) MUST_USE;
-/* Is it a ReplicaSet with Pods whose Deployment is paused, and is restored now
- * or was recreated without it? A paused Deployment creates no ReplicaSets, but
- * adopts existing ones. */
-int controller_owned_by_paused(struct deleted_objects *m,
-                               const struct record *r,
-                               const struct resource_key *n,
-                               const struct json *j, _Bool *out, struct err *e)
-	MUST_USE;
+/* Return the owner reference of the object's controller, or NULL. */
+const struct json *controller_owned_owner(const struct json *j);
 /* Up to Kubernetes 1.23, a controller creates a token Secret such as
  * "web-token-x7k2p" for each ServiceAccount. These test a name and a Secret. */
 _Bool controller_owned_is_token_name(const char *name);

@@ -5,10 +5,10 @@
 
 #include "restore/objects/deleted_objects.h"
 
-/* After deleted_objects_choose(), add the ReplicaSets of paused Deployments. If
- * a whole namespace is compared with the current state, also add the admission
- * webhooks that it serves. Those that may still exist are counted in
- * `m->unknown`. Errors are passed to object_export_fail(). */
+/* After deleted_objects_choose(), and if a whole namespace is compared with the
+ * current state, add the admission webhooks that it serves. Those that may
+ * still exist are counted in `m->unknown`. Errors are passed to
+ * object_export_fail(). */
 void dependents_add(struct deleted_objects *m);
 
 #endif

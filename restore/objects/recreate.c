@@ -9,6 +9,8 @@
 #include "restore/objects/export_pipeline.h"
 #include "restore/objects/one_time.h"
 #include "restore/objects/pod_spec.h"
+#include "restore/objects/replaced.h"
+#include "restore/objects/rollouts.h"
 #include "restore/objects/token_references.h"
 #include "restore/objects/volumes.h"
 #include "util/base/str.h"
@@ -167,22 +169,22 @@ static int adapt_built_in(struct recreate *j, const struct document *one,
 	                               e);
 }
 
-static int adapt(struct recreate *j, struct document *one, skip skipped,
-                 struct err *e)
+static int adapt(struct recreate *j, const struct document *one,
+                 struct json *object, skip skipped, struct err *e)
 {
-	struct json *object = one->json;
 	const _Bool had_owner =
 		json_find(object, "metadata.ownerReferences[0]") != NULL;
 	struct buf notes = BUF_INIT(BUF_MAX_RPC);
 	int rc;
 
+	rollouts_note(object, j->sink != NULL, &notes);
 	if (custom_resource_is(&one->names))
 		rc = adapt_custom(j, one, object, &notes, e);
 	else
 		rc = adapt_built_in(j, one, skipped, object, &notes, e);
 	if (rc == 0)
 		rc = token_references_adapt(j->m, one, object, &notes, e);
-	if (rc == 0 && had_owner)
+	if (rc == 0 && had_owner && j->sink == NULL)
 		rc = tally_add(&j->ownerless, one->names.resource, 0, e);
 	if (rc == 0)
 		rc = buf_check(&notes, e);
@@ -201,15 +203,17 @@ static int adapt(struct recreate *j, struct document *one, skip skipped,
 static int emit(struct recreate *j, struct document *one, unsigned rank,
                 skip skipped, struct err *e)
 {
-	struct json *object;
+	struct json *object = NULL;
 
-	if (object_export_convert_in_place(j->m->reader, one, e) < 0 ||
-	    adapt(j, one, skipped, e) < 0)
+	if (object_export_convert_in_place(j->m->reader, one, e) < 0)
 		return -1;
 	if (j->sink == NULL)
-		return 1;
-	object = one->json;
-	one->json = NULL;
+		return adapt(j, one, one->json, skipped, e) < 0 ? -1 : 1;
+	if (json_edit_copy(one->json, &object, e) < 0 ||
+	    adapt(j, one, object, skipped, e) < 0) {
+		json_free(object);
+		return -1;
+	}
 	return j->sink(j->arg, one, rank, object, e);
 }
 
@@ -241,6 +245,32 @@ static int prepare(struct recreate *j, struct document *one, unsigned rank,
 	return emit(j, one, rank, skipped, e);
 }
 
+static void list_omitted(const struct recreate *j, const struct record *r,
+                         const char *reason)
+{
+	char title[ESCAPE_MAX];
+
+	if (j->lists_omitted)
+		(void)fprintf(stderr, "omitted %s: %s\n",
+		              object_export_title(r, title), reason);
+}
+
+static void list_unranked(const struct recreate *j)
+{
+	for (size_t i = 0; j->lists_omitted && i < j->m->d.view.count; i++) {
+		struct resource_key n;
+		struct record r;
+
+		keyspace_get(&j->m->d.view, i, &r);
+		if (j->m->ranks[i] == DELETED_OBJECTS_MADE)
+			list_omitted(j, &r, "Kubernetes maintains it");
+		else if (j->m->ranks[i] == DELETED_OBJECTS_NOT &&
+		         deleted_objects_is_selected(j->m, &r, &n) &&
+		         deleted_objects_is_foreign(j->m, &r, &n))
+			list_omitted(j, &r, "it is not a Kubernetes object");
+	}
+}
+
 static int take_object(void *arg, struct document *one, unsigned rank,
                        struct err *e)
 {
@@ -262,6 +292,8 @@ static int take_object(void *arg, struct document *one, unsigned rank,
 		              object_export_title(&one->at, title));
 	if (remade == CONTROLLER_OWNED_NOT)
 		return prepare(j, one, rank, e);
+	if (remade == CONTROLLER_OWNED_BY_CLUSTER)
+		list_omitted(j, &one->at, "its controller recreates it");
 	return tally_add(remade == CONTROLLER_OWNED_ENDED ? &j->ended
 	                                                  : &j->remade,
 	                 one->names.resource, 0, e);
@@ -270,6 +302,9 @@ static int take_object(void *arg, struct document *one, unsigned rank,
 void recreate_all(struct recreate *j)
 {
 	dependents_add(j->m);
+	rollouts_add(j->m);
+	list_unranked(j);
+	j->replaced = replaced_report(j->m);
 	/* A sink prints nothing, and a signal must interrupt its requests. */
 	export_pipeline_run(&(struct export_pipeline){
 		.m = j->m, .adapt = take_object, .arg = j,
@@ -313,6 +348,11 @@ void recreate_report(struct recreate *j)
 	recreate_print_totals("omitted, because controllers recreate them",
 	                      &j->remade);
 	recreate_print_totals("omitted, because they had finished", &j->ended);
+	if (j->m->foreign > 0)
+		(void)fprintf(stderr, "omitted, because they are not "
+		              "Kubernetes objects: %zu keys\n", j->m->foreign);
+	if (j->remade.count + j->m->foreign > 0 && !j->lists_omitted)
+		(void)fprintf(stderr, "hint: --show-omitted names them\n");
 	if (j->ended.count > 0)
 		(void)fprintf(stderr, "hint: to restore one of them anyway, "
 		              "select it as TYPE/NAME\n");

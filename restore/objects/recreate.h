@@ -14,15 +14,17 @@ struct recreate {
 	struct deleted_objects *m;
 	struct undelete_hints *todo;
 	/* If set, it receives the objects instead of standard output, and takes
-	 * ownership of `object` even if it fails. */
+	 * ownership of `object` even if it fails.  `one` is still as stored. */
 	int (*sink)(void *arg, const struct document *one, unsigned rank,
 	            struct json *object, struct err *e);
 	void *arg;
+	_Bool lists_omitted;            /* name each object that is omitted */
 
 	struct custom_resource definition;
 	struct service_addresses addresses;
 	struct tally remade, ended;     /* omitted objects, by resource */
 	struct tally ownerless, without_status;
+	size_t replaced;                /* see replaced.h */
 	_Bool omitted_volume;           /* `todo` has the reason */
 };
 

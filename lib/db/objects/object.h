@@ -28,9 +28,11 @@ struct object {
 /* Identify a value. Never fails: anything unrecognised is OBJECT_OTHER. */
 void object_read(struct object *out, const void *value, size_t len);
 
+enum { OBJECT_UID = 64 };
+
 struct object_meta {
 	int64_t created;                /* Unix time; 0 if unknown */
-	char uid[64];
+	char uid[OBJECT_UID];
 	_Bool ending;                   /* it is being deleted */
 };
 /* Read the metadata of an object. Fields that are unknown are left empty. */

@@ -1,0 +1,162 @@
+/* apply_finish.c - restore what a create request cannot set. */
+#include "restore/apply/apply_finish.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "restore/objects/recreate.h"
+#include "util/base/interrupt.h"
+#include "util/base/wait.h"
+#include "util/formats/json_lookup.h"
+#include "util/formats/jsonout.h"
+
+/* ---- a held rollout ---- */
+
+/* The controller takes the template for the current revision unless the status
+ * names another.  It would overwrite a status that is set before its own first
+ * one, so this fails with ERR_REMOTE until it has kept the right one. */
+static int hold_rollout(const struct apply_step *s, struct live_cluster *c,
+                        const char *path, const struct json *live,
+                        int *out_status, struct err *e)
+{
+	struct buf body = BUF_INIT(BUF_MAX_LINE);
+	struct jsonout o = JSONOUT_INIT(&body, 0);
+	char status[LIVE_CLUSTER_PATH + 8];
+	int rc;
+
+	if (s->held_revision == NULL ||
+	    json_is_text(live, "status.currentRevision", s->held_revision))
+		return 0;
+	if (json_find(live, "status.observedGeneration") == NULL)
+		return err_set(e, ERR_REMOTE, "the StatefulSet controller has "
+		               "not seen it yet");
+	jsonout_object(&o, NULL);
+	jsonout_object(&o, "status");
+	jsonout_str(&o, "currentRevision", s->held_revision);
+	jsonout_end(&o);
+	jsonout_end(&o);
+	(void)snprintf(status, sizeof(status), "%s/status", path);
+	rc = live_cluster_patch(c, status, &body, NULL, out_status, e);
+	buf_close(&body);
+	if (rc < 0)
+		return -1;
+	return err_set(e, ERR_REMOTE, "the StatefulSet controller does not "
+	               "keep the revision %.100s", s->held_revision);
+}
+
+/* ---- one step ---- */
+
+static void path_of(const struct apply_step *s, struct live_cluster *c,
+                    char out[LIVE_CLUSTER_PATH])
+{
+	struct resource_key n;
+
+	(void)resource_key_parse(&n, s->at.key, s->at.key_len);
+	if (s->object == NULL)
+		live_cluster_path_of(c, &s->at, &n, out);
+	else
+		live_cluster_path(json_text_at(s->object, "apiVersion"),
+		                  s->resource, n.space,
+		                  json_text_at(s->object, "metadata.name"),
+		                  out);
+}
+
+/* A user who may create objects but not patch them still gets the objects. */
+static void record(struct apply_step *s, int rc, int status,
+                   const struct err *why)
+{
+	char title[ESCAPE_MAX], shown[ESCAPE_LINES_MAX];
+
+	s->why = *why;
+	if (rc < 0 && status == 403)
+		(void)fprintf(stderr, "warning: %s lacks its field managers "
+		              "and owners, so its next deployment may report a "
+		              "conflict: %s\n",
+		              object_export_title(&s->at, title),
+		              escape_lines(why->text, shown));
+	if (rc == 0 || status == 403)
+		s->state = APPLY_CREATED;
+}
+
+/* Returns false if the step has failed for good. */
+static _Bool finish(struct apply_step *s, struct live_cluster *c,
+                    const struct json *created)
+{
+	struct buf notes = BUF_INIT(BUF_MAX_TEXT);
+	char path[LIVE_CLUSTER_PATH];
+	struct ownership_patch p = {
+		.path = path, .live = created, .is_new = created != NULL,
+		.notes = &notes,
+	};
+	struct err why = ERR_INIT;
+	struct json *live = NULL;
+	int rc = 0;
+
+	path_of(s, c, path);
+	if (created == NULL) {
+		rc = live_cluster_get(c, path, &live, &why);
+		p.live = live;
+	}
+	if (rc == 0 && p.live == NULL)
+		rc = err_set(&why, ERR_MISSING, "it was deleted again");
+	if (rc == 0)
+		rc = hold_rollout(s, c, path, p.live, &p.status, &why);
+	if (rc == 0)
+		rc = ownership_restore(&s->ownership, c, &p, &why);
+	if (rc == 0)
+		recreate_print_notes(&s->at, &notes);
+	record(s, rc, p.status, &why);
+	json_free(live);
+	buf_close(&notes);
+	return rc == 0 || why.kind == ERR_REMOTE || p.status == 409;
+}
+
+void apply_finish_early(struct apply_step *s, struct live_cluster *c,
+                        const struct json *created)
+{
+	if (s->ownership.owners == NULL && s->held_revision == NULL)
+		(void)finish(s, c, created);
+}
+
+/* ---- all steps ---- */
+
+/* The next run creates the owner, and finishes the step then. */
+static _Bool lacks_owner(struct apply_plan *p, struct apply_step *s)
+{
+	const struct json *owners = s->ownership.owners;
+	char title[ESCAPE_MAX];
+
+	for (size_t n = 0; owners != NULL && n < p->count; n++) {
+		const struct apply_step *owner = &p->steps[n];
+
+		if ((owner->state != APPLY_PENDING &&
+		     owner->state != APPLY_FAILED) ||
+		    json_lookup_item(owners, "uid", owner->old_uid) == NULL)
+			continue;
+		(void)err_set(&s->why, ERR_REFUSED, "its owner %.400s is "
+		              "missing", object_export_title(&owner->at, title));
+		return 1;
+	}
+	return 0;
+}
+
+void apply_finish_range(struct apply_plan *p, struct live_cluster *c,
+                        size_t from, size_t to)
+{
+	struct wait w = wait_begin(WAIT_ADMISSION);
+	size_t retries;
+
+	do {
+		retries = 0;
+		for (size_t i = from; i < to && *interrupt_flag() == 0; i++) {
+			struct apply_step *s = &p->steps[i];
+
+			if (s->state != APPLY_UNFINISHED || lacks_owner(p, s))
+				continue;
+			retries += finish(s, c, NULL) &&
+			           s->state == APPLY_UNFINISHED;
+			if (s->state == APPLY_CREATED)
+				w = wait_begin(WAIT_ADMISSION);
+		}
+	} while (retries > 0 && *interrupt_flag() == 0 && wait_more(&w));
+}

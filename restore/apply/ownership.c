@@ -1,0 +1,248 @@
+/* ownership.c - give a restored object its field managers and its owners. */
+#include "restore/apply/ownership.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "util/formats/json_edit.h"
+#include "util/formats/jsonout.h"
+
+static int copy_list(const struct json *stored, const char *path,
+                     struct json **out, struct err *e)
+{
+	const struct json *list = json_find(stored, path);
+
+	return json_item(list, 0) == NULL ? 0 : json_edit_copy(list, out, e);
+}
+
+int ownership_read(struct ownership *o, const struct json *stored,
+                   struct err *e)
+{
+	if (copy_list(stored, "metadata.managedFields", &o->managers, e) < 0)
+		return -1;
+	return copy_list(stored, "metadata.ownerReferences", &o->owners, e);
+}
+
+void ownership_clear(struct ownership *o)
+{
+	json_free(o->managers);
+	json_free(o->owners);
+	*o = (struct ownership){ .managers = NULL };
+}
+
+/* ---- owners ---- */
+
+/* Set `uid` to that of the live object with the owner's name, or to "". */
+static int find_owner(struct live_cluster *c, const struct json *owner,
+                      char uid[OBJECT_UID], struct err *e)
+{
+	char path[LIVE_CLUSTER_PATH];
+	struct resource_key n;
+	struct json *live;
+	struct record r;
+	size_t at;
+
+	uid[0] = '\0';
+	if (deleted_objects_find_uid(c->m, json_text_at(owner, "uid"), &at,
+	                             e) < 0)
+		return -1;
+	if (at == c->m->d.view.count)
+		return 0;
+	keyspace_get(&c->m->d.view, at, &r);
+	(void)resource_key_parse(&n, r.key, r.key_len);
+	live_cluster_path_of(c, &r, &n, path);
+	if (live_cluster_get(c, path, &live, e) < 0)
+		return err_wrap(e, "cannot read its owner");
+	if (json_find(live, "metadata.deletionTimestamp") == NULL)
+		(void)snprintf(uid, OBJECT_UID, "%s",
+		               json_text_at(live, "metadata.uid"));
+	json_free(live);
+	return 0;
+}
+
+static _Bool has_owner(const struct json *list, const struct json *owner)
+{
+	for (size_t i = 0; i < json_count(list); i++)
+		if (json_is_text(json_item(list, i), "kind",
+		                 json_text_at(owner, "kind")) &&
+		    json_is_text(json_item(list, i), "name",
+		                 json_text_at(owner, "name")))
+			return 1;
+	return 0;
+}
+
+/* managedFields name each owner reference by its UID. */
+static void replace_uid(struct buf *text, const char *old, const char *uid)
+{
+	const size_t len = strlen(old);
+
+	for (char *at = text->len > 0 ? strstr(text->data, old) : NULL;
+	     at != NULL && len > 0 && strlen(uid) == len;
+	     at = strstr(at + len, old))
+		(void)memcpy(at, uid, len);
+}
+
+static void put_value(struct jsonout *out, const struct json *value)
+{
+	struct buf text = BUF_INIT(BUF_MAX_RPC);
+
+	json_print(value, &text, 0);
+	jsonout_raw(out, NULL, text.failed ? "null" : text.data);
+	out->b->failed |= text.failed;
+	buf_close(&text);
+}
+
+/* Write the live owners, and then the missing ones with their new UIDs. */
+static int put_owners(const struct ownership *o, struct live_cluster *c,
+                      const struct ownership_patch *p, struct jsonout *out,
+                      struct buf *managers, size_t *out_added, struct err *e)
+{
+	const struct json *live = json_find(p->live,
+	                                    "metadata.ownerReferences");
+
+	for (size_t i = 0; i < json_count(live); i++)
+		put_value(out, json_item(live, i));
+	for (size_t i = 0; i < json_count(o->owners); i++) {
+		const struct json *old = json_item(o->owners, i);
+		struct json *owner = NULL;
+		char uid[OBJECT_UID];
+		int rc;
+
+		if (find_owner(c, old, uid, e) < 0)
+			return -1;
+		replace_uid(managers, json_text_at(old, "uid"), uid);
+		if (has_owner(live, old))
+			continue;
+		if (uid[0] == '\0') {
+			buf_printf(p->notes, "it no longer belongs to %s %s, "
+			           "which does not exist\n",
+			           json_text_at(old, "kind"),
+			           json_text_at(old, "name"));
+			continue;
+		}
+		rc = json_edit_copy(old, &owner, e);
+		if (rc == 0)
+			rc = json_edit_set_text(owner, "uid", uid, e);
+		if (rc == 0)
+			put_value(out, owner);
+		json_free(owner);
+		if (rc < 0)
+			return -1;
+		++*out_added;
+	}
+	return 0;
+}
+
+/* ---- field managers ---- */
+
+static _Bool is_same_manager(const struct json *a, const struct json *b)
+{
+	static const char *const fields[] = {
+		"manager", "operation", "subresource",
+	};
+
+	for (size_t i = 0; i < sizeof(fields) / sizeof(fields[0]); i++)
+		if (strcmp(json_text_at(a, fields[i]),
+		           json_text_at(b, fields[i])) != 0)
+			return 0;
+	return 1;
+}
+
+static _Bool has_manager(const struct json *list, const struct json *entry)
+{
+	for (size_t i = 0; i < json_count(list); i++)
+		if (is_same_manager(json_item(list, i), entry))
+			return 1;
+	return 0;
+}
+
+static _Bool is_own(const struct json *entry)
+{
+	return json_is_text(entry, "manager", LIVE_CLUSTER_MANAGER);
+}
+
+/* An empty list would leave the managers unchanged, and [{}] removes them. */
+static void put_managers(const struct json *stored, const struct json *live,
+                         struct jsonout *out)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < json_count(stored); i++) {
+		const struct json *entry = json_item(stored, i);
+
+		if (is_own(entry) || has_manager(live, entry))
+			continue;
+		put_value(out, entry);
+		count++;
+	}
+	for (size_t i = 0; i < json_count(live); i++) {
+		if (is_own(json_item(live, i)))
+			continue;
+		put_value(out, json_item(live, i));
+		count++;
+	}
+	if (count == 0)
+		jsonout_raw(out, NULL, "{}");
+}
+
+/* ---- the patches ---- */
+
+/* Begin a patch of the list `key`, which fails if `live` has been replaced or,
+ * unless it is new, changed. */
+static void begin_patch(struct jsonout *out, const struct ownership_patch *p,
+                        const struct json *live, const char *key)
+{
+	jsonout_object(out, NULL);
+	jsonout_object(out, "metadata");
+	jsonout_str(out, "uid", json_text_at(live, "metadata.uid"));
+	if (!p->is_new)
+		jsonout_str(out, "resourceVersion",
+		            json_text_at(live, "metadata.resourceVersion"));
+	jsonout_list(out, key);
+}
+
+static int send_patch(struct live_cluster *c, struct ownership_patch *p,
+                      struct jsonout *out, struct json **result, struct err *e)
+{
+	for (int i = 0; i < 3; i++)
+		jsonout_end(out);
+	return live_cluster_patch(c, p->path, out->b, result, &p->status, e);
+}
+
+/* The patch of the owners makes Lifeboat their manager, so it comes first. */
+int ownership_restore(const struct ownership *o, struct live_cluster *c,
+                      struct ownership_patch *p, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_RPC), body = BUF_INIT(BUF_MAX_RPC);
+	struct jsonout out = JSONOUT_INIT(&body, 0);
+	struct json *managers = NULL, *patched = NULL;
+	const struct json *live = p->live;
+	size_t added = 0;
+	int rc = -1;
+
+	if (o->managers != NULL)
+		json_print(o->managers, &text, 0);
+	begin_patch(&out, p, live, "ownerReferences");
+	if (put_owners(o, c, p, &out, &text, &added, e) < 0 ||
+	    (added > 0 && send_patch(c, p, &out, &patched, e) < 0) ||
+	    (o->managers != NULL &&
+	     (buf_check(&text, e) < 0 ||
+	      json_parse_buf(&managers, &text, e) < 0)))
+		goto out;
+	if (patched != NULL)
+		live = patched;
+	rc = 0;
+	if (managers == NULL && !live_cluster_is_unfinished(live))
+		goto out;
+	buf_clear(&body);
+	out = (struct jsonout)JSONOUT_INIT(&body, 0);
+	begin_patch(&out, p, live, "managedFields");
+	put_managers(managers, json_find(live, "metadata.managedFields"), &out);
+	rc = send_patch(c, p, &out, NULL, e);
+out:
+	json_free(managers);
+	json_free(patched);
+	buf_close(&text);
+	buf_close(&body);
+	return rc;
+}

@@ -1,0 +1,110 @@
+/* query_each.c - run a command once for each namespace and object. */
+#include "restore/objects/query_each.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "db/objects/resource_key.h"
+#include "util/base/escape.h"
+#include "util/base/interrupt.h"
+#include "util/base/strvec.h"
+
+enum { BACKUPS_MAX = 2 };
+
+static void list_namespaces(const struct cli *cli, struct strvec *out)
+{
+	for (int i = 0; i < cli->n_words; i++) {
+		const char *at = cli->words[i].value;
+
+		if (strcmp(cli->words[i].opt->name, "namespace") != 0)
+			continue;
+		for (size_t len; *at != '\0'; at += len + (at[len] == ',')) {
+			char name[256];
+
+			len = strcspn(at, ",");
+			(void)snprintf(name, sizeof(name), "%.*s", (int)len, at);
+			if (len > 0 && !strvec_has(out, name))
+				strvec_add(out, "%s", name);
+		}
+	}
+}
+
+/* A path and a snapshot in a destination can have this form too. */
+static _Bool is_object(const char *argument)
+{
+	const char *slash = strchr(argument, '/');
+	char kind[256];
+
+	if (slash == NULL || strchr(slash + 1, '/') != NULL || slash[1] == '\0')
+		return 0;
+	(void)snprintf(kind, sizeof(kind), "%.*s", (int)(slash - argument),
+	               argument);
+	return resource_key_is_builtin(kind) ? access(argument, F_OK) < 0
+	       : isalpha((unsigned char)kind[0]) && strchr(kind, ':') == NULL &&
+	         access(kind, F_OK) < 0;
+}
+
+static void announce(const char *space, const char *object)
+{
+	char shown[2][ESCAPE_MAX];
+
+	(void)fflush(stdout);
+	(void)fprintf(stderr, "==> %s%s%s%s\n",
+	              object != NULL ? escape_name(object, shown[0]) : "",
+	              object != NULL && space != NULL ? " in " : "",
+	              space != NULL ? "namespace " : "",
+	              space != NULL ? escape_name(space, shown[1]) : "");
+}
+
+/* The arguments from `first` on each name an object. */
+static int run_objects(const struct settings *s, int argc, char **argv,
+                       int first, query_each_fn run)
+{
+	char *own[BACKUPS_MAX + 1];
+	int code = 0;
+
+	(void)memcpy(own, argv, (size_t)first * sizeof(*own));
+	for (int i = first; i < argc && *interrupt_flag() == 0; i++) {
+		int result;
+
+		own[first] = argv[i];
+		announce(s->space, argv[i]);
+		result = run(s, first + 1, own);
+		code = code != 0 ? code : result;
+	}
+	return code;
+}
+
+int query_each_run(const struct settings *s, int argc, char **argv,
+                   query_each_fn run)
+{
+	struct strvec spaces = STRVEC_INIT;
+	struct settings own = *s;
+	struct err e = ERR_INIT;
+	int first = argc, code = 0;
+
+	list_namespaces(s->cli, &spaces);
+	if (strvec_check(&spaces, &e) < 0)
+		return cli_fail(&e);
+	while (first > 0 && !s->backups.legacy && is_object(argv[first - 1]))
+		first--;
+	for (size_t i = 0; i == 0 ||
+	     (i < spaces.count && *interrupt_flag() == 0); i++) {
+		int result;
+
+		if (spaces.count > 0)
+			own.space = spaces.list[i];
+		if (argc - first > 1 && first <= BACKUPS_MAX) {
+			result = run_objects(&own, argc, argv, first, run);
+		} else {
+			if (spaces.count > 1)
+				announce(own.space, NULL);
+			result = run(&own, argc, argv);
+		}
+		code = code != 0 ? code : result;
+	}
+	strvec_clear(&spaces);
+	return code;
+}

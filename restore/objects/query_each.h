@@ -1,0 +1,14 @@
+/* query_each.h - run a command once for each namespace and object that the
+ * command line names, as in "-n a -n b" or "deploy/web secret/db". */
+#ifndef RESTORE_QUERY_EACH_H
+#define RESTORE_QUERY_EACH_H
+
+#include "restore/conf/settings.h"
+
+/* `run` returns an exit code.  A failure does not stop the other runs, but a
+ * signal does.  Returns the first code that is not 0. */
+typedef int (*query_each_fn)(const struct settings *s, int argc, char **argv);
+int query_each_run(const struct settings *s, int argc, char **argv,
+                   query_each_fn run);
+
+#endif
