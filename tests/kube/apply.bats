@@ -79,6 +79,15 @@ webhook() { # NAME RESOURCE CLIENT
 	END
 }
 
+# Deploy a ConfigMap that an operator's resource owns, as Helm 4 would.
+settings() { # DATA
+	k -n shop apply --server-side --field-manager helm -f - <<-END
+	{"apiVersion": "v1", "kind": "ConfigMap", "data": {$1}, "metadata": {"name": "settings",
+	 "ownerReferences": [{"apiVersion": "example.org/v1", "kind": "Database", "name": "orders",
+	  "controller": true, "uid": "$(field database/orders .metadata.uid)"}]}}
+	END
+}
+
 # With the keys, queries work as they do without encryption.
 check_queries() { # VERSION
 	local keys=(-n shop --encryption-config keys.yml) revision
@@ -135,6 +144,7 @@ check_tokens() { # OLD-POD-TOKEN OLD-ACCOUNT-TOKEN
 		eventually grep -q following "$version.log"
 		eventually grep -q verdict=verified "$version.log"
 		k -n shop create secret generic late --from-literal=password=a
+		settings '"debug": "on"'
 		tokens=("$(pod_token)" "$(account_token)")
 
 		k delete namespace shop --wait=false
@@ -157,6 +167,10 @@ check_tokens() { # OLD-POD-TOKEN OLD-ACCOUNT-TOKEN
 		prints YQ== field secret/late .data.password
 		prints 7 field database/orders .status.rows
 		prints true field deployment/web .spec.paused
+		prints "$(field database/orders .metadata.uid)" \
+			field configmap/settings '.metadata.ownerReferences[0].uid'
+		settings '"version": "2"'
+		prints '' field configmap/settings .data.debug
 		k -n shop get role/reader ingress/web endpoints/erp secret/ci-token
 		if kube_before "$version" 1.21; then check_tokens "${tokens[@]}"; fi
 		run -0 lifeboat undelete -n shop --apply --encryption-config keys.yml \
