@@ -12,10 +12,12 @@
 
 /* ---- a held rollout ---- */
 
+enum { HELD_CHECKS = 3 };
+
 /* The controller takes the template for the current revision unless the status
- * names another.  It would overwrite a status that is set before its own first
- * one, so this fails with ERR_REMOTE until it has kept the right one. */
-static int hold_rollout(const struct apply_step *s, struct live_cluster *c,
+ * names another.  While it adopts the Pods, it can overwrite that status from
+ * its cache, so this fails with ERR_REMOTE until the status has lasted. */
+static int hold_rollout(struct apply_step *s, struct live_cluster *c,
                         const char *path, const struct json *live,
                         int *out_status, struct err *e)
 {
@@ -24,12 +26,16 @@ static int hold_rollout(const struct apply_step *s, struct live_cluster *c,
 	char status[LIVE_CLUSTER_PATH + 8];
 	int rc;
 
-	if (s->held_revision == NULL ||
-	    json_is_text(live, "status.currentRevision", s->held_revision))
+	if (s->held_revision == NULL)
 		return 0;
-	if (json_find(live, "status.observedGeneration") == NULL)
+	if (!json_is_text(live, "status.currentRevision", s->held_revision))
+		s->held_checks = 0;
+	else if (++s->held_checks >= HELD_CHECKS)
+		return 0;
+	if (s->held_checks > 0 ||
+	    json_find(live, "status.observedGeneration") == NULL)
 		return err_set(e, ERR_REMOTE, "the StatefulSet controller has "
-		               "not seen it yet");
+		               "not confirmed its status yet");
 	jsonout_object(&o, NULL);
 	jsonout_object(&o, "status");
 	jsonout_str(&o, "currentRevision", s->held_revision);

@@ -20,6 +20,7 @@ struct apply_step {
 	char old_uid[OBJECT_UID];
 	struct ownership ownership;
 	char *held_revision;            /* see rollouts.h; or NULL */
+	unsigned held_checks;           /* in a row that found it in place */
 	_Bool is_custom;
 	_Bool last;                     /* it has the rank of webhooks */
 	_Bool only_rebinds;             /* `object` is a live, pending claim */

@@ -119,7 +119,7 @@ put_bytes() { # KEY FORMAT
 	put_bytes pods/shop/p 'k8s\0\x0a\x09\x0a\x02v1\x12\x03Pod\x12\x15\x0a\x09\x0a\x01p\x1a\x04shop\x12\x03\x98\x06\x05\x1a\x03\x98\x06\x05'
 	save a.db
 	[ "$(undelete a.db pods)" = Pod/p ]
-	grep -v '^note: the snapshot was not compared' stderr >warnings
+	grep -v -e '^note: the snapshot was not compared' -e '^note: a manifest' stderr >warnings
 	diff warnings - <<-'END'
 	warning: pods/p in namespace shop has unknown fields, which are omitted:
 	  spec: field 99
@@ -219,7 +219,8 @@ put_bytes() { # KEY FORMAT
 	put example.org/boats/shop/b1 example.org/v1 Boat b1 "$here,"'"uid":"1"'
 	put secrets/shop/password v1 Secret password "$here,$owner"
 	put configmaps/shop/made v1 ConfigMap made "$here,$owner"
-	put configmaps/shop/orphan v1 ConfigMap orphan "$here,${owner/\"1\"/\"2\"}"
+	put pods/shop/made v1 Pod made "$here,$owner"
+	put pods/shop/orphan v1 Pod orphan "$here,${owner/\"1\"/\"2\"}"
 	put jobs/shop/over batch/v1 Job over "$here" \
 		'"status":{"conditions":[{"type":"Complete","status":"True"}]}'
 	put jobs/shop/open batch/v1 Job open "$here" \
@@ -240,17 +241,45 @@ put_bytes() { # KEY FORMAT
 	done
 	save a.db
 	undelete a.db | sort | diff - <(printf '%s\n' APIService/v1.boats.org \
-		Boat/b1 ConfigMap/orphan EndpointSlice/erp-1 Endpoints/erp \
-		FlowSchema/own Job/open Namespace/shop PodTemplate/t \
+		Boat/b1 ConfigMap/made EndpointSlice/erp-1 Endpoints/erp \
+		FlowSchema/own Job/open Namespace/shop Pod/orphan PodTemplate/t \
 		Secret/ci-token Secret/password Service/erp Service/web \
 		ServiceAccount/default)
 	grep "namespace: other" printed
 	run ! grep -e token: -e uid printed
-	grep "controllers recreate them:.* 1 configmaps" stderr
+	grep "controllers recreate them:.* 1 pods" stderr
+	undelete a.db --show-omitted
+	grep -x "omitted pods/made in namespace shop: its controller recreates it" stderr
 	grep "had finished: 1 jobs" stderr
 	# An object that is requested by name is always printed.
 	[ "$(undelete a.db jobs/over -n shop)" = "$(printf '%s\n' \
 		Namespace/shop Job/over)" ]
+}
+
+@test "several namespaces, objects and labels are all restored" {
+	local n
+
+	for n in a b c; do
+		put "configmaps/$n/one" v1 ConfigMap "one-$n" \
+			'"namespace":"'$n'","labels":{"app":"web"}'
+		put "configmaps/$n/two" v1 ConfigMap "two-$n" '"namespace":"'$n'"'
+	done
+	etcd_ctl_at s put /other/deployments/a/web '{"kind":"Deployment"}'
+	save a.db
+	restore=${restore%-restore}
+	[ "$(undelete a.db -n a -n b | xargs)" = \
+		"ConfigMap/one-a ConfigMap/two-a ConfigMap/one-b ConfigMap/two-b" ]
+	[ "$(undelete a.db -n c,a -l 'app in (web)' | xargs)" = \
+		"ConfigMap/one-c ConfigMap/one-a" ]
+	[ "$(undelete a.db cm/two configmaps/one -n b | xargs)" = \
+		"ConfigMap/two-b ConfigMap/one-b" ]
+	# One missing namespace neither hides nor is hidden by the others.
+	run -6 "$restore" undelete a.db -n nowhere,a
+	[[ $output == *"name: two-a"* ]]
+	run -6 "$restore" undelete a.db -n a -l app=db
+	run -2 "$restore" undelete a.db -n a -l 'app in web'
+	undelete a.db --show-omitted
+	grep 'omitted .*web.*: it is not a Kubernetes object' stderr
 }
 
 @test "a finished database restore is named, and is restored only on request" {

@@ -175,10 +175,10 @@ has() { # TEXT
 	del ''
 	save b.db
 	undelete a.db b.db -n shop
-	[ "$(names)" = "web web-new server own" ]
+	[ "$(names)" = "web-new web server own" ]
 	grep 'without their owner references: 1 replicasets' stderr
 	undelete a.db b.db deploy/web -n shop
-	[ "$(names)" = "web web-new" ]
+	[ "$(names)" = "web-new web" ]
 
 	# The list does not show whether the webhook exists.
 	echo '{"items":[{"kind":"StatefulSet",
