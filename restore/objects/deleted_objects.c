@@ -108,6 +108,9 @@ _Bool deleted_objects_is_selected(struct deleted_objects *m,
 	struct err unused = ERR_INIT;
 	_Bool matches = selector_has(&m->pick, r, n);
 
+	if (matches && m->excluded != NULL)
+		matches = !m->excluded[keyspace_find(&m->d.view, r->key,
+		                                     r->key_len)];
 	if (matches && m->labels != NULL &&
 	    object_export_read(m->reader, r, &one, &unused) == 0)
 		matches = label_selector_matches(
@@ -382,6 +385,7 @@ void deleted_objects_close(struct deleted_objects *m)
 {
 	forget_choice(m);
 	free(m->uids);
+	free(m->excluded);
 	live_objects_close(&m->now);
 	database_close(&m->d);
 	*m = (struct deleted_objects)DELETED_OBJECTS_INIT;

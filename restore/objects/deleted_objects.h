@@ -28,6 +28,9 @@ struct deleted_objects {
 	_Bool compared;                 /* `now` was given */
 	struct selector pick;
 	const char *labels;             /* a label selector, or NULL */
+	_Bool *excluded;                /* NULL, or for each key whether it is
+	                                 * taken out of the selection; it has
+	                                 * one spare element */
 	unsigned char *ranks;           /* one for each key of the snapshot */
 	size_t picked;                  /* number of selected keys */
 	/* Objects that may still exist, by resource type, because the list of
