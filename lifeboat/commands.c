@@ -335,15 +335,17 @@ static const struct cli_cmd commands[] = {
 	  .max_args = -1,
 	  .handler = { &restore_schema, restore_cmd_undelete,
 		OBJECTS PITR "selector show-omitted accept-loss salvage "
+		"list json from-revision/undelete to-revision/undelete "
 		"for-version all-kinds apply dry-run/apply yes kubeconfig "
 		"context other-cluster timeout-factor" },
 	  .help = "print a manifest that recreates deleted objects",
 	  .example = "lifeboat undelete -n shop >shop.yml\n"
 	  "kubectl apply --server-side -f shop.yml",
 	  .text = "Without a snapshot, Lifeboat finds the last deletion of the "
-	  "object or namespace, and takes the state just before it, or the one "
-	  "that --at or --revision selects. Objects that exist in the newest "
-	  "backup are left out.\n\n"
+	  "object, or the last burst of deletions in the namespace, and takes "
+	  "each object as it was just before its deletion. --at and --revision "
+	  "select one state instead. Objects that exist in the newest backup "
+	  "are left out.\n\n"
 	  "With snapshots, the manifest contains the objects that are in A but "
 	  "not in B. B is a later snapshot, or a file with the output of "
 	  "'kubectl get -A -o json' for all kinds. Without B, it contains all "

@@ -254,6 +254,20 @@ static const struct cli_opt opts[] = {
 	{ .name = "show-omitted", .type = CLI_FLAG, .offset = AT(show_omitted),
 	  .help = "name each missing object that is not restored, and give the "
 	  "reason" },
+	{ .name = "list", .type = CLI_FLAG, .offset = AT(list),
+	  .excludes = "apply at revision timeline from-revision to-revision "
+	  "selector salvage dry-run",
+	  .help = "show the recent bursts of deletions, each with the command "
+	  "that undoes it" },
+	{ .name = "from-revision", .id = "from-revision/undelete",
+	  .type = CLI_COUNT, .offset = AT(from_revision), .arg = "N", .min = 1,
+	  .max = INT64_MAX, .excludes = "at revision timeline",
+	  .help = "undo the deletions from this revision on" },
+	{ .name = "to-revision", .id = "to-revision/undelete",
+	  .type = CLI_COUNT, .offset = AT(to_revision), .arg = "N", .min = 1,
+	  .max = INT64_MAX,
+	  .help = "with --from-revision, undo the deletions up to and "
+	  "including this revision" },
 	{ .name = "dry-run", .id = "dry-run/apply", .type = CLI_FLAG,
 	  .offset = AT(dry_run),
 	  .help = "with --apply, show the plan but change nothing" },

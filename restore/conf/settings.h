@@ -43,7 +43,7 @@ struct settings {
 	char *files_node;               /* whose node files to extract */
 	char *for_version;              /* Kubernetes version; NULL selects the
 	                                 * cluster's own */
-	_Bool all_kinds, salvage, show_omitted;
+	_Bool all_kinds, salvage, show_omitted, list;
 	char *labels;                   /* a label selector */
 	char *identity;
 	struct s3_flags store;
