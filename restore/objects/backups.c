@@ -2,6 +2,8 @@
 #include "restore/objects/backups.h"
 
 #include "backup/catalog/timeline_select.h"
+#include "backup/changelog/recovery_faults.h"
+#include "backup/changelog/recovery_unusable.h"
 #include "restore/conf/print_notice.h"
 #include "util/base/str.h"
 
@@ -65,4 +67,91 @@ _Bool backups_is_current(const struct backups *b,
 		return catalog_is_snapshot(en);
 	return catalog_is_usable(en) &&
 	       b->set->points.timelines.items[i].timeline == b->timeline;
+}
+
+/* ---- the change log ---- */
+
+static _Bool is_current(const struct backups *b,
+                        const struct changelog_index_chain *c)
+{
+	return b->timeline != NULL &&
+	       recovery_points_timeline(&b->set->points, c) == b->timeline;
+}
+
+int backups_find_file(struct backups *b, uint64_t revision,
+                      struct changelog_reader_input *out, struct err *e)
+{
+	const struct recovery_unusable_range range = {
+		revision - 1, revision, 0, INT64_MAX,
+	};
+	struct recovery_points *m = &b->set->points;
+	struct changelog_index *l = &m->changes;
+
+	for (size_t i = 0; i < l->count; ) {
+		const struct changelog_index_chain *c = &l->chains[i++];
+		size_t k = c->first;
+		int rc;
+
+		if (!is_current(b, c) || revision <= c->after ||
+		    revision > c->last)
+			continue;
+		rc = recovery_faults_check_log(m, c, range.after, revision, 1,
+		                               e);
+		if (rc < 0)
+			return -1;
+		/* Damage splits a chain and renumbers all of them. */
+		if (rc == RECOVERY_FAULTS_AGAIN) {
+			recovery_faults_report(m, print_notice, NULL);
+			i = 0;
+			continue;
+		}
+		while (k + 1 < c->first + c->count &&
+		       l->files[k + 1].head.after < revision)
+			k++;
+		return changelog_index_input(l, k, out, e) < 0 ? -1 : 1;
+	}
+	return recovery_unusable_check_range(m, b->timeline, range, e);
+}
+
+const struct changelog_index_chain *
+backups_previous_chain(const struct backups *b, uint64_t revision)
+{
+	const struct recovery_points *m = &b->set->points;
+	const struct changelog_index_chain *best = NULL;
+
+	for (size_t i = 0; i < m->changes.count; i++) {
+		const struct changelog_index_chain *c = &m->changes.chains[i];
+
+		if (!is_current(b, c) || c->last >= revision ||
+		    (best != NULL && c->last <= best->last))
+			continue;
+		for (size_t k = 0; k < m->snapshots->count; k++)
+			if (recovery_points_is_base(
+				m, &m->snapshots->entries[k], c))
+				best = c;
+	}
+	return best;
+}
+
+uint64_t backups_earliest(const struct backups *b, uint64_t revision)
+{
+	const struct recovery_points *m = &b->set->points;
+	uint64_t earliest = UINT64_MAX;
+
+	for (size_t i = 0; i < m->changes.count; i++) {
+		const struct changelog_index_chain *c = &m->changes.chains[i];
+
+		if (!is_current(b, c) || revision < c->after ||
+		    revision > c->last)
+			continue;
+		for (size_t k = 0; k < m->snapshots->count; k++) {
+			const struct catalog_entry *en =
+				&m->snapshots->entries[k];
+
+			if (en->revision < earliest &&
+			    recovery_points_is_base(m, en, c))
+				earliest = en->revision;
+		}
+	}
+	return earliest;
 }

@@ -27,4 +27,17 @@ int backups_open(struct backups *b, const char *name, uint64_t revision,
 _Bool backups_is_current(const struct backups *b,
                          const struct catalog_entry *en);
 
+/* Find an intact change log of the current timeline with the changes of
+ * `revision`.  Returns 1, or 0 if there is none.  Damage is reported on
+ * standard error, and invalidates all pointers to chains. */
+int backups_find_file(struct backups *b, uint64_t revision,
+                      struct changelog_reader_input *out, struct err *e)
+	MUST_USE;
+/* Return the recoverable chain that ends last before `revision`, or NULL. */
+const struct changelog_index_chain *
+backups_previous_chain(const struct backups *b, uint64_t revision);
+/* Return the oldest revision that can be recovered through the chains that
+ * contain `revision`, or UINT64_MAX. */
+uint64_t backups_earliest(const struct backups *b, uint64_t revision);
+
 #endif

@@ -3,20 +3,23 @@
 #ifndef RESTORE_DELETED_STATE_H
 #define RESTORE_DELETED_STATE_H
 
-#include "restore/objects/deleted_objects.h"
+#include "restore/objects/accident.h"
 #include "restore/objects/deletion_search.h"
+#include "restore/objects/query_args.h"
 
 struct deleted_state {
 	struct backups backups;         /* see backups.h for what to set */
-	_Bool live;                     /* set it if the cluster is asked */
+	const struct query_args *query; /* set it too; borrowed */
 	struct deletion_search search;
-	struct selector namespace;
+	struct selector subject;        /* of the search */
+	struct accident accident;
 };
 
-/* Find the last deletion of the object that `m->pick` names, or else of its
- * namespace.  Open the state before it as `m->d`, and the newest state as
- * `m->now`.  ERR_MISSING if the backups have no such deletion.  `t` must
- * outlive `m`, and needs no cleanup. */
+/* Find the last deletion of the object that `m->pick` names, the last burst of
+ * deletions in its namespace, or the deletions that --from-revision selects.
+ * Open the deleted objects as `m->d`, and the newest state as `m->now`.
+ * ERR_MISSING if the backups have no such deletion.  Call deleted_state_close()
+ * after closing `m`, even on failure. */
 int deleted_state_open(struct deleted_state *t, struct deleted_objects *m,
                        struct err *e) MUST_USE;
 /* If the namespace `m->pick.space` was deleted before the open state `m->d`,
@@ -29,5 +32,11 @@ _Bool deleted_state_explain(struct deleted_objects *m,
  * longer has that object.  Accepts a zeroed `t`. */
 int deleted_state_check_live(const struct deleted_state *t,
                              struct deleted_objects *m, struct err *e) MUST_USE;
+/* Once the objects are chosen, name the other deleted ones on standard error.
+ * This and the next function accept a zeroed `t` too. */
+int deleted_state_report_others(struct deleted_state *t,
+                                struct deleted_objects *m, struct err *e)
+	MUST_USE;
+void deleted_state_close(struct deleted_state *t);
 
 #endif

@@ -5,9 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "backup/changelog/recovery_faults.h"
-#include "backup/changelog/recovery_unusable.h"
 #include "restore/conf/print_notice.h"
+#include "restore/objects/teardown.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/notice.h"
@@ -46,7 +45,6 @@ static int read_state(struct deletion_search *s, const struct record *r,
                       enum state *out, struct err *e)
 {
 	char shown[ESCAPE_MAX];
-	struct object_meta meta;
 	struct object o;
 
 	if (object_export_decrypt(s->reader, r, &o, e) < 0) {
@@ -54,8 +52,8 @@ static int read_state(struct deletion_search *s, const struct record *r,
 		return err_wrap(e, "cannot read %.100s",
 		                escape_name(s->key, shown));
 	}
-	object_meta(&o, &meta);
-	*out = meta.ending ? TERMINATING : LIVE;
+	*out = teardown_has_begun(s->reader, r, &s->names, &o) ? TERMINATING
+	                                                       : LIVE;
 	return 0;
 }
 
@@ -130,49 +128,6 @@ static int check_readable(const struct row_scan *c, struct err *e)
 
 /* ---- the change log ---- */
 
-static _Bool is_current(const struct backups *b,
-                        const struct changelog_index_chain *c)
-{
-	return b->timeline != NULL &&
-	       recovery_points_timeline(&b->set->points, c) == b->timeline;
-}
-
-/* Find an intact file with the changes of `revision`.  Returns 0 if there is
- * none.  Damage splits a chain and renumbers all of them. */
-static int find_file(struct backups *b, uint64_t revision,
-                     struct changelog_reader_input *out, struct err *e)
-{
-	const struct recovery_unusable_range range = {
-		revision - 1, revision, 0, INT64_MAX,
-	};
-	struct recovery_points *m = &b->set->points;
-	struct changelog_index *l = &m->changes;
-
-	for (size_t i = 0; i < l->count; ) {
-		const struct changelog_index_chain *c = &l->chains[i++];
-		size_t k = c->first;
-		int rc;
-
-		if (!is_current(b, c) || revision <= c->after ||
-		    revision > c->last)
-			continue;
-		rc = recovery_faults_check_log(m, c, range.after, revision, 1,
-		                               e);
-		if (rc < 0)
-			return -1;
-		if (rc == RECOVERY_FAULTS_AGAIN) {
-			recovery_faults_report(m, print_notice, NULL);
-			i = 0;
-			continue;
-		}
-		while (k + 1 < c->first + c->count &&
-		       l->files[k + 1].head.after < revision)
-			k++;
-		return changelog_index_input(l, k, out, e) < 0 ? -1 : 1;
-	}
-	return recovery_unusable_check_range(m, b->timeline, range, e);
-}
-
 /* Add the rows of the file to `c`, and move `p` back to the file's start. */
 static int scan_file(struct row_scan *c, struct changelog_reader_input file,
                      struct deletion_search_point *p, struct err *e)
@@ -203,7 +158,8 @@ static int search_log(struct deletion_search *s,
 	struct changelog_reader_input file;
 	int rc;
 
-	while ((rc = find_file(s->backups, p->revision, &file, e)) > 0) {
+	while ((rc = backups_find_file(s->backups, p->revision, &file,
+	                               e)) > 0) {
 		struct row_scan c = { .s = s, .until = p->revision };
 
 		if (interrupt_check(e) < 0 || scan_file(&c, file, p, e) < 0)
@@ -225,7 +181,7 @@ static int search_earlier(struct deletion_search *s, uint64_t revision,
 	struct changelog_reader_input file;
 	int rc;
 
-	while ((rc = find_file(s->backups, p.revision, &file, e)) > 0) {
+	while ((rc = backups_find_file(s->backups, p.revision, &file, e)) > 0) {
 		struct row_scan c = { .s = s, .until = p.revision };
 
 		if (interrupt_check(e) < 0 || scan_file(&c, file, &p, e) < 0)
@@ -326,34 +282,13 @@ static const struct catalog_entry *previous_snapshot(struct deletion_search *s,
 	return best;
 }
 
-/* Return the recoverable chain that ends last before `revision`, or NULL. */
-static const struct changelog_index_chain *
-previous_chain(const struct backups *b, uint64_t revision)
-{
-	const struct recovery_points *m = &b->set->points;
-	const struct changelog_index_chain *best = NULL;
-
-	for (size_t i = 0; i < m->changes.count; i++) {
-		const struct changelog_index_chain *c = &m->changes.chains[i];
-
-		if (!is_current(b, c) || c->last >= revision ||
-		    (best != NULL && c->last <= best->last))
-			continue;
-		for (size_t k = 0; k < m->snapshots->count; k++)
-			if (recovery_points_is_base(
-				m, &m->snapshots->entries[k], c))
-				best = c;
-	}
-	return best;
-}
-
 /* Open the last state before a gap.  Returns 0 if there is none. */
 static int open_previous(struct deletion_search *s, struct database *d,
                          struct err *e)
 {
 	const uint64_t revision = s->gone.revision;
 	const struct changelog_index_chain *c =
-		previous_chain(s->backups, revision);
+		backups_previous_chain(s->backups, revision);
 	const uint64_t last = c != NULL ? c->last : 0;
 	const int64_t until_ms = c != NULL ? c->until_ms : 0;
 	const struct catalog_entry *en;
@@ -373,7 +308,7 @@ static int open_previous(struct deletion_search *s, struct database *d,
 		return 1;
 	}
 	/* If the attempt found damage, it has split the chain there. */
-	c = previous_chain(s->backups, revision);
+	c = backups_previous_chain(s->backups, revision);
 	if (e->kind == ERR_STOPPED || (c != NULL && c->last == last))
 		return -1;
 	return open_previous(s, d, e);
@@ -416,6 +351,32 @@ static void start_at(struct deletion_search_point *p, enum state state,
 		p->revision = (uint64_t)r->create_revision - 1;
 }
 
+int deletion_search_start(struct deletion_search *s, struct database *newest,
+                          struct err *e)
+{
+	struct record r;
+	enum state state;
+
+	if (look_up(s, newest, &state, &r, e) < 0)
+		return -1;
+	s->exists = state == LIVE;
+	return 0;
+}
+
+int deletion_search_earlier(struct deletion_search *s, uint64_t created,
+                            struct err *e)
+{
+	if (created == 0 || search_earlier(s, created - 1, e) == 0)
+		return 0;
+	if (e->kind == ERR_STOPPED)
+		return -1;
+	/* The state that was found does not depend on an earlier deletion. */
+	notice_send(print_notice, "warning: cannot search for an earlier "
+	            "deletion: %s", e->text);
+	s->earlier.changed = 0;
+	return 0;
+}
+
 int deletion_search_run(struct deletion_search *s, struct database *newest,
                         struct database *d, struct err *e)
 {
@@ -423,6 +384,7 @@ int deletion_search_run(struct deletion_search *s, struct database *newest,
 	struct record r = { .key = NULL };
 	enum state state;
 
+	s->found = 0;
 	s->snapshot = NULL;
 	s->state_ms = timeline != NULL ? timeline->until_ms : 0;
 	s->next_entry = s->backups->set->points.snapshots->count;
@@ -440,14 +402,6 @@ int deletion_search_run(struct deletion_search *s, struct database *newest,
 			return -1;
 		s->found = state == LIVE;
 	}
-	if (search_earlier(s, (uint64_t)r.create_revision - 1, e) == 0)
-		return 0;
-	if (e->kind == ERR_STOPPED)
-		return -1;
-	/* The state that was found does not depend on an earlier deletion. */
-	notice_send(print_notice, "warning: cannot search for an earlier "
-	            "deletion: %s", e->text);
-	s->earlier.changed = 0;
 	return 0;
 }
 
@@ -459,7 +413,7 @@ static int search_up_to(struct deletion_search *s, uint64_t revision,
 
 	if (search_earlier(s, revision, e) < 0)
 		return -1;
-	c = previous_chain(s->backups, revision);
+	c = backups_previous_chain(s->backups, revision);
 	if (s->key[0] != '\0' || c == NULL)
 		return 0;
 	return search_earlier(s, c->last, e);

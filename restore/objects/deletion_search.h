@@ -38,11 +38,18 @@ struct deletion_search {
 	size_t next_entry;              /* for snapshots without a revision */
 };
 
+/* Only look the object up in the newest state, and set `s->exists`. */
+int deletion_search_start(struct deletion_search *s, struct database *newest,
+                          struct err *e) MUST_USE;
 /* Search back from the open database `newest`.  If `s->found` is set
  * afterwards, `d` is the last recoverable state in which the object was live.
  * Several matching objects are ERR_USAGE.  Warnings go to standard error. */
 int deletion_search_run(struct deletion_search *s, struct database *newest,
                         struct database *d, struct err *e) MUST_USE;
+/* Set `s->earlier` to the last deletion before the revision `created`.  An
+ * unreadable history causes only a warning. */
+int deletion_search_earlier(struct deletion_search *s, uint64_t created,
+                            struct err *e) MUST_USE;
 /* Search back from `d` without opening another state: in the change log, unless
  * `s->backups` is NULL, and in the history of `d`.  Sets `s->gone`, and
  * `s->found` unless compaction hides an earlier step of the deletion. */

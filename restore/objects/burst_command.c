@@ -1,0 +1,47 @@
+/* burst_command.c - format the command that undoes a burst of deletions. */
+#include "restore/objects/burst_command.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "util/base/shell_quote.h"
+#include "util/base/str.h"
+
+static void repeat_option(const struct cli_word *w, struct buf *out)
+{
+	static const char *const repeated[] = {
+		"config", "dir", "destination", "versions-at", "cluster", "ssh",
+		"accept-new-hosts", "identity", "encryption-config",
+		"token-file", "accept-loss", "kubeconfig", "context",
+		"other-cluster", "timeout-factor", NULL,
+	};
+
+	if (!str_is_one_of(w->opt->name, repeated))
+		return;
+	buf_printf(out, " --%s", w->opt->name);
+	if (w->opt->type == CLI_FLAG && strcmp(w->value, "true") == 0)
+		return;
+	buf_puts(out, w->opt->type == CLI_FLAG ? "=" : " ");
+	shell_quote(out, w->value);
+}
+
+void burst_command_format(const struct query_args *q, const struct burst *b,
+                          const char *space, struct buf *out)
+{
+	const struct cli *cli = q->s.cli;
+
+	buf_puts(out, "lifeboat undelete");
+	if (q->given > 0) {             /* a directory or a destination */
+		buf_puts(out, " ");
+		shell_quote(out, q->backups[0]);
+	}
+	if (space != NULL) {
+		buf_puts(out, " -n ");
+		shell_quote(out, space);
+	}
+	buf_printf(out, " --from-revision %" PRIu64 " --to-revision %" PRIu64,
+	           b->first, b->last);
+	for (int i = 0; i < cli->n_words; i++)
+		repeat_option(&cli->words[i], out);
+	buf_puts(out, " --apply");
+}

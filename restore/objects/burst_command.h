@@ -1,0 +1,14 @@
+/* burst_command.h - format the command that undoes a burst of deletions. */
+#ifndef RESTORE_BURST_COMMAND_H
+#define RESTORE_BURST_COMMAND_H
+
+#include "restore/objects/burst.h"
+#include "restore/objects/query_args.h"
+
+/* Append an `undelete --apply` command for the burst, or for its part in the
+ * namespace `space` unless that is NULL.  It repeats the options of `q` that
+ * select the backups, the keys and the cluster, but never --yes. */
+void burst_command_format(const struct query_args *q, const struct burst *b,
+                          const char *space, struct buf *out);
+
+#endif
