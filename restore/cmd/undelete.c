@@ -14,8 +14,10 @@
 #include "restore/apply/apply.h"
 #include "restore/cmd/data_dir_report.h"
 #include "restore/cmd/rescue_summary.h"
+#include "restore/objects/burst_list.h"
 #include "restore/objects/deleted_objects.h"
 #include "restore/objects/deleted_state.h"
+#include "restore/objects/dependents.h"
 #include "restore/objects/object_export.h"
 #include "restore/objects/query_args.h"
 #include "restore/objects/query_each.h"
@@ -83,6 +85,7 @@ static void check_namespaces(struct undelete *j)
 		keyspace_get(&j->m.d.view, i, &r);
 		if (!resource_key_parse(&n, r.key, r.key_len) ||
 		    strcmp(n.resource, "namespaces") != 0 ||
+		    (j->m.excluded != NULL && j->m.excluded[i]) ||
 		    (space != NULL && strcmp(space, n.name) != 0))
 			continue;
 		/* Ignore an unreadable Namespace here. If it has to be
@@ -253,6 +256,8 @@ static int choose_states(struct undelete *j, struct err *e)
 	j->searches = !settings_has_pitr(j->s);
 	/* --apply compares with the live cluster instead. */
 	j->m.compared = !j->searches && !j->s->apply;
+	if (j->s->list || j->s->from_revision != 0)
+		return 0;
 	if (j->searches && (p->prefix != NULL ||
 	                    ((p->name == NULL || p->name[0] == '\0') &&
 	                     p->space == NULL)))
@@ -285,6 +290,25 @@ static int read_args(struct undelete *j, struct err *e)
 		return -1;
 	if (q->given == 1 && q->refs[0].is_location)
 		return choose_states(j, e);
+	return 0;
+}
+
+static int check_bursts(const struct undelete *j, struct err *e)
+{
+	const struct settings *s = j->s;
+
+	if (s->json && !s->list)
+		return err_set(e, ERR_USAGE, "--json requires --list");
+	if (s->to_revision != 0 &&
+	    (s->from_revision == 0 || s->from_revision > s->to_revision))
+		return err_set(e, ERR_USAGE, "--to-revision requires a "
+		               "--from-revision that is not higher");
+	if ((s->list || s->from_revision != 0) && !j->searches)
+		return err_set(e, ERR_USAGE, "--list and --from-revision read "
+		               "the change log; omit the snapshot");
+	if (s->list && j->q.argc > 0)
+		return err_set(e, ERR_USAGE, "--list cannot select objects; to "
+		               "select a namespace, use -n");
 	return 0;
 }
 
@@ -427,7 +451,7 @@ static int open_inputs(struct undelete *j, struct err *e)
 			.set = j->q.refs[0].set,
 			.identity = j->s->identity, .filter = o.filter,
 		};
-		j->state.live = j->s->apply;
+		j->state.query = &j->q;
 		return deleted_state_open(&j->state, m, e);
 	}
 	/* Check the files one at a time to limit memory use. */
@@ -480,26 +504,31 @@ static int run(struct undelete *j, struct err *e)
 	j->manifest.lists_omitted = s->show_omitted;
 	if (s->labels != NULL && label_selector_check(s->labels, e) < 0)
 		return -1;
-	if (read_args(j, e) < 0 ||
+	if (read_args(j, e) < 0 || check_bursts(j, e) < 0 ||
 	    object_export_open(&j->out, &(struct object_export_options){
 		    .secrets = 1, .omits_managed_fields = !s->apply,
 		    .version = s->for_version, .token_file = s->token_file,
 		    .encryption_config = s->encryption_config,
-	    }, e) < 0 ||
-	    apply_connect(&j->cluster, s, e) < 0 || open_inputs(j, e) < 0 ||
+	    }, e) < 0)
+		return -1;
+	if (s->list)
+		return burst_list_print(&j->q, &j->out, e);
+	if (apply_connect(&j->cluster, s, e) < 0 || open_inputs(j, e) < 0 ||
 	    load_keys(j, e) < 0)
 		return -1;
 	if (j->out.minor == 0)
 		j->out.minor = m->now.minor;
 	object_export_for(&j->out, m->compared && !m->now.is_list
 	                  ? &m->now.d.view : &m->d.view);
-	if (deleted_objects_choose(m, e) < 0)
+	if (((m->compared || s->apply) && dependents_widen(m, e) < 0) ||
+	    deleted_objects_choose(m, e) < 0)
 		return -1;
 	/* Print no manifest for an empty selection: it may be piped into
 	 * kubectl. */
 	if (m->picked == 0)
 		return fail_empty(j, e);
-	if ((s->apply ? apply_objects(j, e) : print_objects(j, e)) < 0)
+	if ((s->apply ? apply_objects(j, e) : print_objects(j, e)) < 0 ||
+	    deleted_state_report_others(&j->state, m, e) < 0)
 		return -1;
 	return j->uncertain ? fail_uncertain(e) : 0;
 }
@@ -522,6 +551,7 @@ static int undelete_one(const struct settings *s, int argc, char **argv)
 	recreate_clear(&j.manifest);
 	undelete_hints_close(&j.todo);
 	deleted_objects_close(&j.m);
+	deleted_state_close(&j.state);
 	object_export_close(&j.out);
 	if (rc < 0)
 		hint_namespace(&j.q, &e);
