@@ -1,0 +1,201 @@
+#!/usr/bin/env bats
+# Which deletions and versions belong to an accident.  The recorder of the change
+# log has a clock that the tests advance.
+# run, lib.sh and snap.bash set variables, and each test runs in a subshell.
+# shellcheck disable=SC2154,SC1091,SC2030,SC2031
+
+terminating='"deletionTimestamp":"2026-01-01T10:00:00Z"'
+
+setup() {
+	bats_require_minimum_version 1.5.0
+	source "$BATS_TEST_DIRNAME/lib.sh"
+	source "$BATS_TEST_DIRNAME/snap.bash"
+	source "$BATS_TEST_DIRNAME/pages.sh"
+	etcd_setup
+	snap_setup
+	cd "$BATS_TEST_TMPDIR" || return 1
+	PATH=$etcd_root/${BUILD:-build}:$PATH
+	etcd_start live "$(etcd_versions | tail -n 1)" "$etcd_dir/live" \
+		--unsafe-no-fsync
+	printf '%s\n' "endpoints: $(etcd_url live)" "dir: $folder" >config.yml
+	export LIFEBOAT_CONFIG=$PWD/config.yml
+	put namespaces/shop                     # revision 2
+	put configmaps/shop/a                   # 3
+	put configmaps/shop/b                   # 4
+	lifeboat snapshot save first
+	clock=0
+	echo +0 >clock
+}
+
+teardown() { etcd_teardown; }
+
+put() { # KEY [METADATA [FIELDS]]
+	etcd_ctl_at live put "/registry/$1" "{\"apiVersion\":\"v1\",\"kind\":\"Thing\",
+		\"metadata\":{\"name\":\"${1##*/}\"${2:+,$2}}${3:+,$3}}" >/dev/null
+}
+del() { etcd_ctl_at live del "/registry/$1" >/dev/null; }
+revision() { etcd_ctl_at live get x -w fields | sed -n 's/^"Revision" : //p'; }
+
+record() { # FIRST
+	local lib
+
+	lib=$(faketime_library libfaketimeMT.so.1)
+	[ -n "$lib" ] || skip "libfaketime is not installed"
+	ASAN_OPTIONS=verify_asan_link_order=0 LD_PRELOAD=$lib FAKETIME_NO_CACHE=1 \
+		FAKETIME_FORCE_MONOTONIC_FIX=0 FAKETIME_DONT_FAKE_MONOTONIC=1 \
+		FAKETIME_TIMESTAMP_FILE=$PWD/clock \
+		"$etcd_root/${BUILD:-build}/tests/etcd/follow" "$(etcd_url live)" \
+		"$folder" "$1" 1000000 a >/dev/null 3>&- &
+	snap_register "recorder-$1" $!
+	disown $!
+}
+
+is_logged() { lifeboat log --last 1 2>/dev/null | grep -q " $1  "; }
+recorded() { until_true is_logged "$(revision)"; }
+
+pause() { # SECONDS
+	recorded
+	echo "+$((clock += $1))" >clock.new
+	mv clock.new clock
+}
+
+expect() { # NAMES ARG...
+	recorded
+	run -0 --separate-stderr lifeboat undelete "${@:2}"
+	echo "$stderr"
+	[ "$(sed -n 's/^  name: //p' <<<"$output" | xargs)" = "$1" ]
+}
+
+# Print the arguments of the last suggested command, without --apply.
+suggested() { sed -n 's/^  lifeboat undelete \(.*\) --apply$/\1/p' | tail -n 1; }
+
+@test "pauses of minutes connect deletions, but routine deletions do not" {
+	local routine arguments
+
+	record 5
+	del configmaps/shop/a
+	for routine in pods replicasets jobs events leases; do
+		pause 100
+		put $routine/shop/routine
+		del $routine/shop/routine
+		put configmaps/bank/busy        # `log` hides Events and Leases
+	done
+	pause 100
+	put pods/shop/bare
+	put configmaps/shop/c
+	del pods/shop/bare
+	del configmaps/shop/b
+	pause 150
+	del configmaps/shop/c
+	expect "b c bare" -n shop
+	[[ $stderr == *"objects in namespace 'shop' were deleted at "* ]]
+	pause 150
+	put namespaces/shop "$terminating"
+	del namespaces/shop
+	expect "shop b c bare" -n shop
+	[[ $stderr == *"deleted earlier"*$':\n  configmaps/a in namespace shop\n'* ]]
+	read -ra arguments < <(suggested <<<"$stderr")
+	expect "shop a" "${arguments[@]}"
+
+	run -0 lifeboat undelete --list --json
+	[ "$(jq -c '[.bursts[] | [.objects[].name]]' <<<"$output")" = '[["b","c","shop"],["a"]]' ]
+	run -0 env TZ=XYZ-2 bash -c "$(step 1 docs/undelete.md 'List recent deletions') --dir $folder"
+	[[ $output == *"+02:00  3 objects deleted"*"namespace shop: configmaps/b, configmaps/c"* ]]
+	read -ra arguments < <(suggested <<<"$output")
+	[[ ${arguments[*]} == *"--dir $folder" ]]
+	expect "shop a" "${arguments[@]}"
+}
+
+@test "an object comes back in its last version, and a doubtful choice is named" {
+	record 5
+	del configmaps/shop/a
+	put configmaps/shop/a '' '"data":{"version":"again"}'
+	put configmaps/shop/b '' '"data":{"version":"changed"}'
+	put configmaps/shop/b '' '"data":{"version":"changed"},"status":{"effect":"1"}'
+	put configmaps/shop/b "$terminating" '"data":{"version":"effect"}'
+	put configmaps/shop/c '' '"data":{"version":"created"}'
+	put configmaps/shop/hook '"annotations":{"helm.sh/hook":"pre-delete"}'
+	put pods/shop/hook-x '"ownerReferences":[{"kind":"Job","uid":"1","controller":true}]'
+	del pods/shop/hook-x
+	for name in a b c hook; do del configmaps/shop/$name; done
+	expect "a b c" -n shop
+	[ "$(sed -n 's/^  version: //p' <<<"$output" | xargs)" = "again changed created" ]
+	[[ $stderr == *"configmaps/a in namespace shop was deleted, recreated"*"--revision 4"* ]]
+	[[ $stderr != *hook* ]]
+	expect "a b c" --from-revision 1 --to-revision 99
+	[[ $stderr == *"begins after revision 4;"*"end at revision $(revision);"* ]]
+}
+
+@test "a CRD brings its objects, and a Helm release is not left uninstalling" {
+	local crd=apiextensions.k8s.io/customresourcedefinitions/boats.example.org
+	local release=secrets/shop/sh.helm.release.v1.app.v1
+
+	record 5
+	put $crd
+	put example.org/boats/shop/boat '"uid":"1"'
+	put configmaps/shop/sail '"ownerReferences":[{"uid":"1"}]'
+	put $release '"labels":{"status":"deployed"}'
+	del example.org/boats/shop/boat
+	del configmaps/shop/sail
+	del $crd
+	put $release '"labels":{"status":"uninstalling"}'
+	del $release
+	expect "boats.example.org sail boat" crd/boats.example.org
+	expect sh.helm.release.v1.app.v1 secrets -n shop
+	[[ $output == *"status: deployed"* ]]
+}
+
+@test "a namespace that is Terminating for hours is traced to its contents" {
+	record 5
+	del configmaps/shop/a
+	put namespaces/shop "$terminating"
+	del configmaps/shop/b
+	recorded
+	etcd_kill recorder-5
+	lifeboat snapshot save second
+	pause 7200
+	record 8
+	put configmaps/bank/x
+	pause 7200
+	put namespaces/shop "$terminating"
+	del namespaces/shop
+	expect "shop a b" -n shop
+	[[ $stderr == *"at revision 4"* ]]
+}
+
+@test "a newer version in a gap is not replaced by an older one" {
+	record 5
+	del configmaps/shop/a                   # 5
+	recorded
+	etcd_kill recorder-5
+	put configmaps/shop/c                   # 6
+	lifeboat snapshot save second
+	run -0 lifeboat undelete -n shop
+	[[ $output == *"warning: the change log has a gap"*"name: a"* ]]
+	put configmaps/shop/a '' '"data":{"version":"new"}'
+	lifeboat snapshot save third
+	del configmaps/shop/a
+	lifeboat snapshot save fourth
+	run -4 --separate-stderr lifeboat undelete -n shop
+	[[ -z $output && $stderr == *"snapshot third"*"has a newer version"*"--revision 4"* ]]
+	lifeboat undelete third -n shop | grep 'version: new'
+}
+
+@test "without a change log, objects deleted before their namespace are counted" {
+	del configmaps/shop/a                   # 5
+	put namespaces/shop "$terminating"
+	del configmaps/shop/b
+	del namespaces/shop
+	lifeboat snapshot save second
+	run -0 lifeboat undelete -n shop
+	[[ $output == *"warning: objects that were deleted before"*"--revision 4,"* ]]
+	lifeboat undelete -n shop --revision 4 | grep 'name: a'
+	run -6 lifeboat undelete --list
+	run -6 lifeboat undelete --from-revision 5
+	run -2 lifeboat undelete first --list
+	run -2 lifeboat undelete --list --apply
+	run -2 lifeboat undelete --list cm/a
+	run -2 lifeboat undelete -n shop --json
+	run -2 lifeboat undelete --from-revision 6 --to-revision 5
+	run -2 lifeboat undelete --from-revision 6 --at now
+}
