@@ -10,6 +10,7 @@
 #include "restore/objects/volumes.h"
 #include "util/base/interrupt.h"
 #include "util/base/wait.h"
+#include "util/formats/json_lookup.h"
 
 /* Set *out if the object is restored. A volume that is at risk of being deleted
  * with its claim is added to `hints`. */
@@ -88,10 +89,22 @@ static int find_blockers(struct live_cluster *c, struct tally *paths,
 	return rc;
 }
 
+/* A Namespace reports what blocks its deletion, such as an APIService that does
+ * not respond. */
+static void describe_delay(const struct json *object, char out[ESCAPE_MAX])
+{
+	const struct json *cause = json_lookup_item(
+		json_find(object, "status.conditions"), "status", "True");
+
+	(void)escape_name(json_is_text(object, "kind", "Namespace")
+	                  ? json_text_at(cause, "message") : "", out);
+}
+
 /* Set `title` to "Namespace shop" if the object is Terminating, or else to "".
  * One that has already been recreated is not. */
 static int poll_object(struct live_cluster *c, const char *path,
-                       char title[ESCAPE_MAX], struct err *e)
+                       char title[ESCAPE_MAX], char cause[ESCAPE_MAX],
+                       struct err *e)
 {
 	struct json *now;
 	char text[400];
@@ -103,6 +116,7 @@ static int poll_object(struct live_cluster *c, const char *path,
 	               json_text_at(now, "metadata.name"));
 	(void)escape_name(json_find(now, "metadata.deletionTimestamp") != NULL
 	                  ? text : "", title);
+	describe_delay(now, cause);
 	json_free(now);
 	return interrupt_check(e);
 }
@@ -110,16 +124,19 @@ static int poll_object(struct live_cluster *c, const char *path,
 static int wait_for(struct live_cluster *c, const char *path, struct wait *w,
                     struct err *e)
 {
-	char title[ESCAPE_MAX];
+	char title[ESCAPE_MAX], cause[ESCAPE_MAX], last[ESCAPE_MAX] = "";
 
 	for (_Bool first = 1; ; first = 0) {
-		if (poll_object(c, path, title, e) < 0)
+		if (poll_object(c, path, title, cause, e) < 0)
 			return -1;
 		if (title[0] == '\0')
 			return 0;
 		if (first)
 			(void)fprintf(stderr, "waiting for %s to finish "
 			              "terminating\n", title);
+		if (cause[0] != '\0' && strcmp(cause, last) != 0)
+			(void)fprintf(stderr, "  %s\n", cause);
+		(void)memcpy(last, cause, sizeof(last));
 		if (!wait_more(w))
 			break;
 	}

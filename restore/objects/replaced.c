@@ -58,9 +58,10 @@ static int check_claim(struct deleted_objects *m, const struct document *old,
 	(void)fprintf(stderr, "warning: %s was recreated without its data, "
 	              "which is on persistentvolumes/%s, %s\n"
 	              "hint: to use that volume, stop the workloads, delete "
-	              "the new claim, and run this command again\n",
+	              "the new claim, and run this command again; if it names "
+	              "no snapshot, add --revision %" PRId64 "\n",
 	              object_export_title(&old->at, title),
-	              escape_name(volume, shown), state);
+	              escape_name(volume, shown), state, old->at.mod_revision);
 	return 0;
 }
 
@@ -92,9 +93,9 @@ static int check_data(struct deleted_objects *m, const struct document *old,
 		++*count;
 		(void)fprintf(stderr, "warning: %s was recreated with other "
 		              "contents; 'lifeboat get' with --revision %"
-		              PRIu64 " shows the old ones\n",
+		              PRId64 " shows the old ones\n",
 		              object_export_title(&old->at, title),
-		              m->d.view.revision);
+		              old->at.mod_revision);
 	}
 	json_free(now);
 	return 0;
