@@ -107,7 +107,7 @@ has() { # TEXT
 	grep 'sail .*is omitted: .*only a webhook can convert it' stderr
 }
 
-@test "a v1beta1 definition that may still exist keeps unknown fields" {
+@test "a v1beta1 definition keeps unknown fields" {
 	local kind keep='"preserveUnknownFields":true,'
 
 	for kind in boats oars; do
@@ -124,11 +124,13 @@ has() { # TEXT
 	has 'extra: boats'
 	has 'extra: oars'
 	run ! grep 'is omitted' stderr
-	# A missing definition is restored as v1, which prunes.
+	# A missing definition is restored as v1, with a schema that keeps them.
 	del ''
 	save b.db
 	undelete a.db b.db -n shop
-	grep 'field spec.extra is omitted' stderr
+	has 'extra: boats'
+	has 'extra: oars'
+	run ! grep 'is omitted' stderr
 }
 
 @test "a Service gives up only the addresses that another Service has" {

@@ -1,12 +1,29 @@
-/* api_convert.c - the conversion rules for removed Kubernetes API versions. */
+/* api_convert.c - the conversion rules for removed Kubernetes API versions.
+ *
+ * A rule names only the fields that it moves. Every object that it opens goes
+ * through put_members(), which copies the other fields, including future
+ * ones. */
 #include "db/objects/api_convert.h"
 
 #include <string.h>
 
+#include "util/base/str.h"
 #include "util/files/file.h"
 #include "util/formats/jsonout.h"
 
 /* ---- copying ---- */
+
+static const char *const nothing[] = { NULL };
+
+/* Write the JSON in `text`, and release it. */
+static void put_text(struct jsonout *o, const char *key, struct buf *text)
+{
+	if (text->failed || text->data == NULL)
+		o->b->failed = 1;
+	else
+		jsonout_raw(o, key, text->data);
+	file_wipe(text);
+}
 
 static void put(struct jsonout *o, const char *key, const struct json *value)
 {
@@ -15,11 +32,7 @@ static void put(struct jsonout *o, const char *key, const struct json *value)
 	if (value == NULL)
 		return;
 	json_print(value, &text, 0);
-	if (text.failed || text.data == NULL)
-		o->b->failed = 1;
-	else
-		jsonout_raw(o, key, text.data);
-	file_wipe(&text);
+	put_text(o, key, &text);
 }
 
 /* Copy all members except those in the NULL-terminated list `without`. */
@@ -30,14 +43,9 @@ static void put_members(struct jsonout *o, const struct json *from,
 	const char *key;
 	void *it = NULL;
 
-	while ((key = json_each(from, &it, &value)) != NULL) {
-		const char *const *w = without;
-
-		while (*w != NULL && strcmp(*w, key) != 0)
-			w++;
-		if (*w == NULL)
+	while ((key = json_each(from, &it, &value)) != NULL)
+		if (!str_is_one_of(key, without))
 			put(o, key, value);
-	}
 }
 
 static const struct json *either(const struct json *a, const struct json *b)
@@ -67,24 +75,91 @@ static void put_columns(struct jsonout *o, const struct json *columns)
 	jsonout_end(o);
 }
 
-/* v1 prunes unknown fields unless the schema explicitly preserves them. */
+#define PRESERVE "x-kubernetes-preserve-unknown-fields"
+
+static _Bool is_object(const struct json *j)
+{
+	const struct json *object;
+	struct err other_type = ERR_INIT;
+
+	return j != NULL && json_get_object(j, "", &object, &other_type) == 0;
+}
+
+static void put_preserving(struct jsonout *o, const char *key,
+                           const struct json *schema, _Bool root);
+
+static void put_properties(struct jsonout *o, const struct json *properties,
+                           _Bool root)
+{
+	const struct json *schema;
+	const char *name;
+	void *it = NULL;
+
+	jsonout_object(o, "properties");
+	while ((name = json_each(properties, &it, &schema)) != NULL) {
+		/* The API server itself defines the schema of metadata. */
+		if (root && strcmp(name, "metadata") == 0)
+			put(o, name, schema);
+		else
+			put_preserving(o, name, schema, 0);
+	}
+	jsonout_end(o);
+}
+
+/* v1beta1 preserves unknown fields with one setting. v1 prunes them in every
+ * object whose own schema does not preserve them. Each level has its own
+ * writer, because a schema can be deeper than JSONOUT_DEPTH. */
+static void put_preserving(struct jsonout *o, const char *key,
+                           const struct json *schema, _Bool root)
+{
+	static const char *const nested[] = {
+		"items", "additionalProperties", NULL,
+	};
+	struct buf text = BUF_INIT(BUF_MAX_RPC);
+	struct jsonout level = JSONOUT_INIT(&text, 0);
+	const _Bool untyped =
+		json_member(schema, "type") == NULL &&
+		json_member(schema, "x-kubernetes-int-or-string") == NULL;
+	const _Bool preserve = untyped ||
+	                       json_is_text(schema, "type", "object");
+	const struct json *value;
+	const char *name;
+	void *it = NULL;
+
+	if (!root && !is_object(schema)) {
+		put(o, key, schema);
+		return;
+	}
+	jsonout_object(&level, NULL);
+	while ((name = json_each(schema, &it, &value)) != NULL) {
+		if (strcmp(name, "properties") == 0)
+			put_properties(&level, value, root);
+		else if (str_is_one_of(name, nested))
+			put_preserving(&level, name, value, 0);
+		else if (!preserve || strcmp(name, PRESERVE) != 0)
+			put(&level, name, value);
+	}
+	if (root && untyped)
+		jsonout_str(&level, "type", "object");
+	if (preserve)
+		jsonout_bool(&level, PRESERVE, 1);
+	jsonout_end(&level);
+	put_text(o, key, &text);
+}
+
 static void put_schema(struct jsonout *o, const struct json *validation,
                        _Bool keep_unknown)
 {
-	static const char *const own[] = {
-		"type", "x-kubernetes-preserve-unknown-fields", NULL,
-	};
+	static const char *const changed[] = { "openAPIV3Schema", NULL };
 
 	if (validation != NULL && !keep_unknown) {
 		put(o, "schema", validation);
 		return;
 	}
 	jsonout_object(o, "schema");
-	jsonout_object(o, "openAPIV3Schema");
-	put_members(o, json_member(validation, "openAPIV3Schema"), own);
-	jsonout_str(o, "type", "object");
-	jsonout_bool(o, "x-kubernetes-preserve-unknown-fields", 1);
-	jsonout_end(o);
+	put_members(o, validation, changed);
+	put_preserving(o, "openAPIV3Schema",
+	               json_member(validation, "openAPIV3Schema"), 1);
 	jsonout_end(o);
 }
 
@@ -92,7 +167,8 @@ static void put_version(struct jsonout *o, const struct json *spec,
                         const struct json *version)
 {
 	static const char *const moved[] = {
-		"schema", "subresources", "additionalPrinterColumns", NULL,
+		"schema", "subresources", "additionalPrinterColumns",
+		"selectableFields", NULL,
 	};
 	struct err ignored = ERR_INIT;
 	_Bool keep = 1;                 /* the default of v1beta1 */
@@ -109,6 +185,9 @@ static void put_version(struct jsonout *o, const struct json *spec,
 	                     json_member(spec, "validation")), keep);
 	put(o, "subresources", either(json_member(version, "subresources"),
 	                              json_member(spec, "subresources")));
+	put(o, "selectableFields",
+	    either(json_member(version, "selectableFields"),
+	           json_member(spec, "selectableFields")));
 	put_columns(o, either(json_member(version, "additionalPrinterColumns"),
 	                      json_member(spec, "additionalPrinterColumns")));
 	jsonout_end(o);
@@ -116,13 +195,16 @@ static void put_version(struct jsonout *o, const struct json *spec,
 
 static void put_conversion(struct jsonout *o, const struct json *conversion)
 {
+	static const char *const moved[] = {
+		"webhookClientConfig", "conversionReviewVersions", NULL,
+	};
 	const struct json *client = json_member(conversion,
 	                                        "webhookClientConfig");
 
 	if (conversion == NULL)
 		return;
 	jsonout_object(o, "conversion");
-	put(o, "strategy", json_member(conversion, "strategy"));
+	put_members(o, conversion, moved);
 	if (client != NULL) {
 		jsonout_object(o, "webhook");
 		put(o, "clientConfig", client);
@@ -137,7 +219,7 @@ static void put_definition(struct jsonout *o, const struct json *spec)
 {
 	static const char *const moved[] = {
 		"version", "versions", "validation", "subresources",
-		"additionalPrinterColumns", "conversion",
+		"additionalPrinterColumns", "selectableFields", "conversion",
 		"preserveUnknownFields", NULL,
 	};
 	const struct json *versions = json_member(spec, "versions");
@@ -157,12 +239,15 @@ static void put_definition(struct jsonout *o, const struct json *spec)
 static void put_backend(struct jsonout *o, const char *key,
                         const struct json *backend)
 {
+	static const char *const moved[] = {
+		"serviceName", "servicePort", NULL,
+	};
 	const struct json *port = json_member(backend, "servicePort");
 
 	if (backend == NULL)
 		return;
 	jsonout_object(o, key);
-	put(o, "resource", json_member(backend, "resource"));
+	put_members(o, backend, moved);
 	if (json_member(backend, "serviceName") != NULL) {
 		jsonout_object(o, "service");
 		put(o, "name", json_member(backend, "serviceName"));
@@ -189,12 +274,15 @@ static void put_path(struct jsonout *o, const struct json *path)
 static void put_rule(struct jsonout *o, const struct json *rule)
 {
 	static const char *const renamed[] = { "http", NULL };
-	const struct json *paths = json_find(rule, "http.paths");
+	static const char *const changed[] = { "paths", NULL };
+	const struct json *http = json_member(rule, "http");
+	const struct json *paths = json_member(http, "paths");
 
 	jsonout_object(o, NULL);
 	put_members(o, rule, renamed);
-	if (paths != NULL) {
+	if (is_object(http)) {
 		jsonout_object(o, "http");
+		put_members(o, http, changed);
 		jsonout_list(o, "paths");
 		for (size_t i = 0; i < json_count(paths); i++)
 			put_path(o, json_item(paths, i));
@@ -221,15 +309,20 @@ static void put_ingress(struct jsonout *o, const struct json *spec)
 
 /* ---- devices ---- */
 
-/* v1 moves the details of a device request into `exactly`. */
+/* v1 moves the details of a device request into `exactly`. A request with
+ * alternatives has no details, and its device class is empty. */
 static void put_request(struct jsonout *o, const struct json *request)
 {
 	static const char *const own[] = { "name", "firstAvailable", NULL };
+	static const char *const empty[] = { "deviceClassName", NULL };
 
 	jsonout_object(o, NULL);
-	put(o, "name", json_member(request, "name"));
-	put(o, "firstAvailable", json_member(request, "firstAvailable"));
-	if (json_member(request, "deviceClassName") != NULL) {
+	if (json_text_at(request, "deviceClassName")[0] == '\0') {
+		put_members(o, request, empty);
+	} else {
+		put(o, "name", json_member(request, "name"));
+		put(o, "firstAvailable",
+		    json_member(request, "firstAvailable"));
 		jsonout_object(o, "exactly");
 		put_members(o, request, own);
 		jsonout_end(o);
@@ -272,7 +365,6 @@ static void put_slice(struct jsonout *o, const struct json *spec)
 {
 	static const char *const changed[] = { "devices", NULL };
 	static const char *const basic[] = { "basic", NULL };
-	static const char *const nothing[] = { NULL };
 	const struct json *all = json_member(spec, "devices");
 
 	put_members(o, spec, changed);
@@ -323,8 +415,6 @@ static void put_budget(struct jsonout *o, const struct json *spec)
 
 static void put_same(struct jsonout *o, const struct json *spec)
 {
-	static const char *const nothing[] = { NULL };
-
 	put_members(o, spec, nothing);
 }
 

@@ -2,7 +2,8 @@
  *
  * etcd keeps objects in the version in which they were written, possibly years
  * ago and no longer served. CustomResourceDefinitions are stored as v1beta1
- * even today. */
+ * even today. A field that a conversion does not know is copied, so that the
+ * API server either accepts it or reports it. */
 #ifndef OBJECTS_API_CONVERT_H
 #define OBJECTS_API_CONVERT_H
 

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <string.h>
 #include <cmocka.h>
 
@@ -164,11 +165,127 @@ static void new_kinds_wait_for_their_own_version(void **state)
 	      "\"kind\":\"DeviceTaintRule\"}", 36, "");
 }
 
+/* Single quotes stand for double quotes in the following texts. */
+static void print_converted(const char *old, struct buf *out)
+{
+	struct buf text = BUF_INIT(10000);
+	struct json *j = NULL, *now = NULL;
+	struct err e = ERR_INIT;
+
+	for (; *old != '\0'; old++)
+		buf_append(&text, *old == '\'' ? "\"" : old, 1);
+	assert_int_equal(json_parse_buf(&j, &text, &e), 0);
+	assert_int_equal(api_convert_object(j, 0, &now, &e), 0);
+	assert_non_null(now);
+	json_print(now, out, 0);
+	for (char *at = out->data; (at = strchr(at, '"')) != NULL;)
+		*at = '\'';
+	json_free(now);
+	json_free(j);
+	buf_close(&text);
+}
+
+static void check_contains(const char *old, const char *part)
+{
+	struct buf now = BUF_INIT(10000);
+
+	print_converted(old, &now);
+	if (strstr(now.data, part) == NULL)
+		fail_msg("%s\nbecame\n%s\nwithout %s", old, now.data, part);
+	buf_close(&now);
+}
+
+#define OBJECT(version, kind, spec) \
+	"{'apiVersion':'" version "','kind':'" kind "','spec':{" spec "}}"
+#define CRD(spec) OBJECT("apiextensions.k8s.io/v1beta1", \
+                         "CustomResourceDefinition", spec)
+#define DEVICES(kind, spec) OBJECT("resource.k8s.io/v1beta1", kind, spec)
+#define SCHEMA "{'openAPIV3Schema':{'type':'object','properties':{'a':{" \
+	"'type':'array','items':{'type':'object'}}}}}"
+#define PER_VERSION "'subresources':{'status':{'a':1}}," \
+	"'selectableFields':[{'jsonPath':'.a'}]," \
+	"'additionalPrinterColumns':[{'JSONPath':'.a'}]"
+#define REQUESTS "'devices':{'requests':[{'name':'a','deviceClassName':'c'}," \
+	"{'name':'b','deviceClassName':'','firstAvailable':[{'name':'c'}]}]}"
+
+/* Add a field to each object of each sample in turn. */
+static void unknown_fields_are_copied_at_every_level(void **state)
+{
+	static const char *const samples[] = {
+		CRD("'version':'v1','validation':" SCHEMA "," PER_VERSION ","
+		    "'conversion':{'strategy':'Webhook',"
+		    "'webhookClientConfig':{'url':'u'}}"),
+		CRD("'preserveUnknownFields':false,'versions':[{'name':'v1',"
+		    "'schema':" SCHEMA "," PER_VERSION "}]"),
+		OBJECT("extensions/v1beta1", "Ingress",
+		       "'backend':{'resource':{'name':'r'}},'rules':[{'http':{"
+		       "'paths':[{'backend':{'serviceName':'s',"
+		       "'servicePort':1}}]}}]"),
+		DEVICES("ResourceClaim", REQUESTS),
+		DEVICES("ResourceClaimTemplate", "'spec':{" REQUESTS "}"),
+		DEVICES("ResourceSlice", "'devices':[{'basic':{'a':1}}]"),
+		OBJECT("flowcontrol.apiserver.k8s.io/v1beta1",
+		       "PriorityLevelConfiguration",
+		       "'limited':{'assuredConcurrencyShares':1}"),
+		OBJECT("policy/v1beta1", "PodDisruptionBudget",
+		       "'selector':{'matchLabels':{'a':'b'}}"),
+		OBJECT("batch/v1beta1", "CronJob", "'suspend':true"),
+	};
+	char old[1000];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(samples) / sizeof(samples[0]); i++)
+		for (const char *at = samples[i];
+		     (at = strchr(at, '{')) != NULL;) {
+			at++;
+			(void)snprintf(old, sizeof(old), "%.*s'future':7,%s",
+			               (int)(at - samples[i]), samples[i], at);
+			check_contains(old, "'future':7");
+		}
+}
+
+static void selectable_fields_move_into_each_version(void **state)
+{
+	(void)state;
+	check_contains(CRD("'selectableFields':[1],'validation':{},"
+	                   "'preserveUnknownFields':false,"
+	                   "'versions':[{'name':'a'},{'name':'b'}]"),
+	               "'spec':{'versions':["
+	               "{'name':'a','schema':{},'selectableFields':[1]},"
+	               "{'name':'b','schema':{},'selectableFields':[1]}]}");
+}
+
+static void old_definitions_preserve_nested_fields(void **state)
+{
+#define KEEP "'x-kubernetes-preserve-unknown-fields':true"
+	(void)state;
+	check_contains(CRD("'version':'v1','validation':{'openAPIV3Schema':{"
+	                   "'properties':{'metadata':{'type':'object'},"
+	                   "'a':{'type':'array','items':{'type':'object'}},"
+	                   "'b':{'additionalProperties':true},"
+	                   "'c':{'type':'string'}}}}"),
+	               "{'properties':{'metadata':{'type':'object'},"
+	               "'a':{'type':'array','items':{'type':'object'," KEEP
+	               "}},'b':{'additionalProperties':true," KEEP "},"
+	               "'c':{'type':'string'}},'type':'object'," KEEP "}");
+}
+
+static void a_request_with_alternatives_is_not_exact(void **state)
+{
+	(void)state;
+	check_contains(DEVICES("ResourceClaim", REQUESTS),
+	               "{'name':'b','firstAvailable':[{'name':'c'}]}");
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(new_kinds_wait_for_their_own_version),
 		cmocka_unit_test(definitions_become_version_1),
+		cmocka_unit_test(unknown_fields_are_copied_at_every_level),
+		cmocka_unit_test(selectable_fields_move_into_each_version),
+		cmocka_unit_test(old_definitions_preserve_nested_fields),
+		cmocka_unit_test(a_request_with_alternatives_is_not_exact),
 		cmocka_unit_test(ingresses_name_their_services),
 		cmocka_unit_test(others_get_their_version),
 		cmocka_unit_test(devices_and_priorities_are_rewritten),
