@@ -12,7 +12,9 @@
 #include <curl/curl.h>
 
 #include "util/base/clock.h"
+#include "util/base/str.h"
 #include "util/base/wait.h"
+#include "util/files/file.h"
 #include "util/net/ca_bundle.h"
 #include "util/net/http_errors.h"
 #include "util/net/http_header.h"
@@ -28,6 +30,8 @@ struct http {
 	struct http_tls id;
 	const char *ca_bundle;  /* used if `id` has no CA; may be NULL */
 	char *ca_file;          /* for `shares_ca`; may be NULL */
+	struct buf proxy;       /* libcurl's form of the URL; may be empty */
+	struct curl_slist *connect_to;
 	_Bool stale;            /* a call timed out: see reset_stale_pool() */
 };
 
@@ -91,6 +95,26 @@ static int keep_ca_file(struct http *h, const char *path, struct err *e)
 	return h->ca_file == NULL ? err_nomem(e) : 0;
 }
 
+static int keep_route(struct http *h, const struct http_options *o,
+                      struct err *e)
+{
+	char rule[HTTP_ERRORS_ORIGIN_MAX];
+
+	h->proxy = (struct buf)BUF_INIT(BUF_MAX_LINE);
+	/* With "socks5", libcurl would resolve host names itself. */
+	if (o->proxy != NULL && str_has_prefix(o->proxy, "socks5:"))
+		buf_printf(&h->proxy, "socks5h%s", strchr(o->proxy, ':'));
+	else if (o->proxy != NULL)
+		buf_puts(&h->proxy, o->proxy);
+	if (o->connect_host != NULL) {
+		(void)snprintf(rule, sizeof(rule), "::%s:", o->connect_host);
+		h->connect_to = curl_slist_append(NULL, rule);
+		if (h->connect_to == NULL)
+			return err_nomem(e);
+	}
+	return buf_check(&h->proxy, e);
+}
+
 struct http *http_new(const struct http_options *o, struct err *e)
 {
 	struct http *h = calloc(1, sizeof(*h));
@@ -110,7 +134,7 @@ struct http *http_new(const struct http_options *o, struct err *e)
 		(void)err_nomem(e);
 		goto fail;
 	}
-	if (http_tls_init(&h->id, o, e) < 0)
+	if (http_tls_init(&h->id, o, e) < 0 || keep_route(h, o, e) < 0)
 		goto fail;
 	if (h->id.ca.len == 0)
 		h->ca_bundle = ca_bundle_find(
@@ -131,6 +155,8 @@ void http_free(struct http *h)
 	(void)curl_multi_cleanup(h->multi);
 	http_tls_clear(&h->id);
 	free(h->ca_file);
+	file_wipe(&h->proxy);
+	curl_slist_free_all(h->connect_to);
 	free(h);
 	curl_global_cleanup();
 }
@@ -172,6 +198,30 @@ static enum http_errors_what classify(CURLcode code, _Bool unsent)
 	}
 }
 
+/* Fail if the proxy is the cause. libcurl's message for an invalid proxy is not
+ * shown, because it quotes the password. */
+static int check_proxy(const struct transfer *t, CURLcode code,
+                       const struct http_errors *w, struct err *e)
+{
+	long status = 0;
+
+	(void)curl_easy_getinfo(t->easy, CURLINFO_HTTP_CONNECTCODE, &status);
+	if (status >= 300)
+		return err_set(e, ERR_REMOTE, "%s: the proxy refused the "
+		               "connection with HTTP %ld", w->where, status);
+	if (code == CURLE_COULDNT_RESOLVE_PROXY)
+		return err_set(e, ERR_REMOTE, "%s: the address of the proxy is "
+		               "invalid or cannot be resolved", w->where);
+	if (code == CURLE_PEER_FAILED_VERIFICATION && status == 0 &&
+	    str_has_prefix(t->http->proxy.data, "https:"))
+		return err_set(e, ERR_REMOTE, "%s: TLS: cannot verify the "
+		               "proxy's certificate (%s)", w->where, w->detail);
+	if (code == CURLE_PROXY)
+		return err_set(e, ERR_REMOTE, "%s: the proxy failed: %s",
+		               w->where, w->detail);
+	return 0;
+}
+
 static int explain(struct transfer *t, CURLcode code, struct err *e)
 {
 	const struct http_call *c = t->call;
@@ -197,6 +247,8 @@ static int explain(struct transfer *t, CURLcode code, struct err *e)
 		                        &w.verify);
 	if (w.what == HTTP_ERRORS_TIMEOUT)
 		t->http->stale = 1;
+	if (t->http->proxy.len > 0 && check_proxy(t, code, &w, e) < 0)
+		return -1;
 	return http_errors_explain(&w, e);
 }
 
@@ -371,6 +423,35 @@ static void set_tls(struct transfer *t)
 	}
 }
 
+static void set_proxy(struct transfer *t)
+{
+	const struct http_tls *id = &t->http->id;
+	struct curl_blob ca = blob(&id->ca), cert = blob(&id->cert),
+	                 key = blob(&id->key);
+
+	SET(t, PROXY, t->http->proxy.data);
+	SET(t, NOPROXY, "");
+	SET(t, SUPPRESS_CONNECT_HEADERS, 1L);
+	/* libcurl's default port is 1080. */
+	if (str_has_prefix(t->http->proxy.data, "http:"))
+		SET(t, PROXYPORT, 80L);
+	if (id->ca.len > 0) {
+		SET(t, PROXY_CAINFO_BLOB, &ca);
+		SET(t, PROXY_CAPATH, NULL);
+	} else {
+		SET(t, PROXY_CAINFO, t->http->ca_bundle);
+	}
+	if (id->cert.len > 0) {
+		SET(t, PROXY_SSLCERT_BLOB, &cert);
+		SET(t, PROXY_SSLKEY_BLOB, &key);
+	}
+	SET(t, PROXY_SSLVERSION, (long)CURL_SSLVERSION_TLSv1_2);
+	if (id->any_server) {
+		SET(t, PROXY_SSL_VERIFYPEER, 0L);
+		SET(t, PROXY_SSL_VERIFYHOST, 0L);
+	}
+}
+
 static int set_up(struct transfer *t)
 {
 	const struct http_call *c = t->call;
@@ -395,6 +476,9 @@ static int set_up(struct transfer *t)
 	SET(t, WRITEDATA, t);
 	if (t->http->id.unix_socket != NULL)
 		SET(t, UNIX_SOCKET_PATH, t->http->id.unix_socket);
+	SET(t, CONNECT_TO, t->http->connect_to);
+	if (t->http->proxy.len > 0)
+		set_proxy(t);
 	set_version(t);
 	set_tls(t);
 	set_method(t);

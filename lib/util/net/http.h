@@ -4,8 +4,9 @@
  * pool of connections that calls to the same origin reuse. All calls block.
  * Bodies are streamed through callbacks, so memory use is constant, and a
  * callback that blocks applies backpressure. Callbacks must not use the same
- * `struct http`. Redirects, proxies and cookies are not supported. A `struct
- * http` must not be used by two threads at once. */
+ * `struct http`. Redirects and cookies are not supported, and proxy variables
+ * in the environment are ignored. A `struct http` must not be used by two
+ * threads at once. */
 #ifndef NET_HTTP_H
 #define NET_HTTP_H
 
@@ -23,6 +24,13 @@ struct http_options {
 	const char *ca_file, *cert_file, *key_file;     /* PEM; NULL: none */
 	const char *unix_socket;        /* overrides the URL's host and port */
 	const char *name;               /* replaces the origin in messages */
+	/* Connect to this host instead of the URL's, whose name is still used
+	 * for TLS. An IPv6 address needs brackets. */
+	const char *connect_host;
+	/* An http, https or socks5 URL, which may contain a password. The proxy
+	 * resolves host names. An https proxy gets the same TLS settings as the
+	 * server. */
+	const char *proxy;
 	/* Skip server verification. Use this only if the server is
 	 * authenticated in another way, such as by an SSH tunnel to the host's
 	 * loopback address. */
