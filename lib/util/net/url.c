@@ -32,3 +32,11 @@ size_t url_unescape(char *text)
 	*out = '\0';
 	return (size_t)(out - text);
 }
+
+_Bool url_is_one_word(const char *text)
+{
+	for (; *text != '\0'; text++)
+		if (*text <= ' ' || *text > '~')
+			return 0;
+	return 1;
+}
