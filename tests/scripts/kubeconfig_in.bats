@@ -7,11 +7,11 @@ setup() {
 	bats_require_minimum_version 1.5.0
 	restore=$BATS_TEST_DIRNAME/../../${BUILD:-build}/lifeboat-restore
 	cd "$BATS_TEST_TMPDIR" || return 1
-	export HOME=$PWD KUBECONFIG=$PWD/config
+	export HOME=$PWD KUBECONFIG=$PWD/config LIFEBOAT_HOST_ROOT=off
 }
 
 refused() { # TEXT [OPTION...]
-	run -2 "$restore" undelete ./absent.db --apply "${@:2}"
+	run "-${code-2}" "$restore" undelete ./absent.db --apply "${@:2}" </dev/null
 	echo "$output"
 	[[ $output == *"$1"* && $output != *treasure* ]]
 }
@@ -28,8 +28,8 @@ config() { # USER [SERVER]
 @test "unsupported and invalid kubeconfigs are named, and tokens are not shown" {
 	refused "config' does not exist"
 	KUBECONFIG='' refused "$PWD/.kube/config' does not exist"
-	config 'exec: {command: login}'
-	refused 'exec credential plugin'
+	config 'username: me, password: treasure'
+	refused 'basic authentication'
 	[[ $output == *admin.conf*"'kubectl create -f'"* ]]
 	refused "has no context 'other'" --context other
 	sed -i 's/server:/insecure-skip-tls-verify: true, certificate-authority: ca, &/' config
@@ -48,4 +48,81 @@ config() { # USER [SERVER]
 	KUBECONFIG=absent:first:config refused "'first' uses an auth provider"
 	run -2 "$restore" undelete ./absent.db --yes
 	[[ $output == *"require --apply"* ]]
+}
+
+@test "an invalid proxy-url or tls-server-name is named, without the password" {
+	local url
+
+	for url in ftp://me:treasure@127.0.0.1:1 127.0.0.1:1 http:// \
+		http://me:treasure/1@127.0.0.1:1 'http://me:treasure 1@127.0.0.1:1'; do
+		config 'token: treasure'
+		sed -i "s|server:|proxy-url: '$url', &|" config
+		refused 'invalid proxy-url'
+	done
+	config 'token: treasure'
+	sed -i "s|server:|proxy-url: 'http://me:treasure@127.0.0.1:port', &|" config
+	code=1 refused 'the address of the proxy is invalid'
+	sed -i 's/:port/:2/' config
+	code=1 refused 'through proxy http://127.0.0.1:2: cannot connect'
+	config 'token: treasure'
+	sed -i 's|server:|tls-server-name: a/b, &|' config
+	refused 'invalid tls-server-name'
+}
+
+group=client.authentication.k8s.io
+
+plugin() { config "exec: {apiVersion: $group/v1beta1, command: ./login, $1}"; }
+
+@test "invalid settings of an exec credential plugin are named" {
+	config "exec: {apiVersion: $group/v1beta1}"
+	refused "'command' is required"
+	config "exec: {apiVersion: $group/v1alpha1, command: ./login}"
+	refused "'apiVersion' must be"
+	config "exec: {apiVersion: $group/v1, command: ./login}"
+	refused "'interactiveMode' must be"
+	plugin 'interactiveMode: Always'
+	refused 'standard input is not a terminal'
+	plugin 'args: treasure'
+	refused "'args' must be a list"
+	plugin 'env: {A: treasure}'
+	refused "'env' must be a list"
+	plugin 'env: [{value: treasure}]'
+	refused "needs a 'name'"
+	plugin 'installHint: "run\n  apt install login"'
+	refused "login' was not found"
+	[[ $output == *$'run\n'*'apt install login'* ]]
+	touch login
+	code=1 refused "login' cannot be started: Permission denied"
+}
+
+@test "a failing exec credential plugin is explained, without its output" {
+	local code=4
+
+	runs() { printf '#!/bin/sh\n%s\n' "$1" >login && chmod +x login; }
+	returns() { runs "printf %s '{\"apiVersion\": \"$group/${2-v1beta1}\", \"status\": {$1}}'"; }
+
+	plugin 'args: [treasure], env: [{name: A, value: treasure}]'
+	runs 'echo treasure; echo please log in >&2; exit 3'
+	refused "login' exited with code 3"
+	[[ $output == 'please log in'* ]]
+	runs 'kill -KILL $$'
+	refused 'was killed by signal 9'
+	runs 'exec yes treasure 2>&-'
+	refused 'printed more than 1.0 MiB'
+	runs true
+	refused 'printed no credentials'
+	runs 'echo treasure'
+	refused 'did not print valid JSON'
+	returns '"token": "treasure"' v1
+	refused "did not return an ExecCredential of $group/v1beta1"
+	returns ''
+	refused 'neither a token nor a client certificate'
+	returns '"token": "treasure\r\nmore"'
+	refused 'invalid token'
+	returns '"token": "treasure", "expirationTimestamp": "treasure"'
+	refused 'invalid expirationTimestamp'
+	returns '"clientKeyData": "treasure"'
+	refused 'only one of'
+	returns '"clientKeyData": "treasure", "clientCertificateData": "treasure"'
+	code=2 refused 'cannot use the client certificate from the exec credential plugin'
 }

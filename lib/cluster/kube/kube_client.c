@@ -2,58 +2,172 @@
 #include "cluster/kube/kube_client.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "cluster/kube/kubeconfig_in.h"
+#include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/str.h"
 #include "util/base/wait.h"
 #include "util/files/file.h"
+#include "util/net/http_errors.h"
+
+enum { URL_MAX = 4096 };
+
+struct kube_client_session {
+	struct kubeconfig_in config;
+	struct http *http;
+	struct buf authorization;       /* the header line; may be empty */
+	/* With tls-server-name, `url` has that name instead of `host`. */
+	char url[URL_MAX / 2], host[1024], host_header[1040];
+	_Bool has_plugin_cert;
+	int64_t renew_at_ns;            /* when the plugin must run again */
+	struct err plugin_error;
+};
+
+/* ---- connecting ---- */
 
 static const char *path_of(const struct kubeconfig_in_pem *pem)
 {
 	return pem->path[0] != '\0' ? pem->path : NULL;
 }
 
-static int use_config(struct kube_client *c, const struct kubeconfig_in *k,
-                      struct err *e)
+/* libcurl takes the name for SNI and for verification from the URL. */
+static void choose_url(struct kube_client_session *s)
 {
-	const struct http_options o = {
-		.ca_file = path_of(&k->ca), .cert_file = path_of(&k->cert),
-		.key_file = path_of(&k->key), .any_server = k->insecure,
-	};
+	const char *name = s->config.server_name;
+	const char *host = s->config.server + strlen("https://");
+	const size_t with_port = strcspn(host, "/");
+	const size_t len = host[0] == '[' ? strcspn(host, "]") + 1
+	                   : strcspn(host, ":/");
 
-	(void)snprintf(c->context, sizeof(c->context), "%s", k->context);
-	(void)snprintf(c->server, sizeof(c->server), "%s", k->server);
-	c->insecure = k->insecure;
-	if (k->token.len > 0)
-		buf_printf(&c->authorization, "Authorization: Bearer %s",
-		           k->token.data);
-	c->http = http_new(&o, e);
-	if (c->http == NULL)
-		return err_wrap(e, "invalid kubeconfig");
-	return buf_check(&c->authorization, e);
+	if (name[0] == '\0' || len > with_port) {
+		(void)snprintf(s->url, sizeof(s->url), "%s", s->config.server);
+		return;
+	}
+	str_copy_upto(s->host, sizeof(s->host), host, len);
+	(void)snprintf(s->host_header, sizeof(s->host_header), "Host: %.*s",
+	               (int)with_port, host);
+	(void)snprintf(s->url, sizeof(s->url), strchr(name, ':') != NULL
+	               ? "https://[%s]%s" : "https://%s%s", name, host + len);
+}
+
+/* Replace all connections, because each keeps the certificate it began with. */
+static int use_certificate(struct kube_client_session *s, const char *cert_file,
+                           const char *key_file, struct err *e)
+{
+	const struct kubeconfig_in *k = &s->config;
+	char server[HTTP_ERRORS_ORIGIN_MAX], proxy[HTTP_ERRORS_ORIGIN_MAX] = "";
+	char name[3 * HTTP_ERRORS_ORIGIN_MAX];
+	const struct http_options o = {
+		.ca_file = path_of(&k->ca), .any_server = k->insecure,
+		.cert_file = cert_file, .key_file = key_file,
+		.connect_host = s->host[0] != '\0' ? s->host : NULL,
+		.proxy = k->proxy.data, .name = name,
+	};
+	struct http *http;
+
+	http_errors_origin(k->server, NULL, server, sizeof(server));
+	if (o.proxy != NULL)
+		http_errors_origin(o.proxy, NULL, proxy, sizeof(proxy));
+	(void)snprintf(name, sizeof(name), "%s%s%s", server,
+	               o.proxy != NULL ? " through proxy " : "", proxy);
+	http = http_new(&o, e);
+	if (http == NULL)
+		return -1;
+	http_free(s->http);
+	s->http = http;
+	return 0;
+}
+
+static int use_token(struct kube_client_session *s, const struct buf *token,
+                     struct err *e)
+{
+	file_wipe(&s->authorization);
+	if (token->len > 0)
+		buf_printf(&s->authorization, "Authorization: Bearer %s",
+		           token->data);
+	return buf_check(&s->authorization, e);
 }
 
 int kube_client_open(struct kube_client *c, const char *kubeconfig,
                      const char *context, struct err *e)
 {
-	struct kubeconfig_in k;
-	int rc = kubeconfig_in_read(&k, kubeconfig, context, e);
+	struct kube_client_session *s = calloc(1, sizeof(*s));
+	const struct kubeconfig_in *k;
 
-	*c = (struct kube_client){ .authorization = BUF_INIT(BUF_MAX_TEXT) };
-	if (rc == 0)
-		rc = use_config(c, &k, e);
-	kubeconfig_in_close(&k);
-	return rc;
+	*c = (struct kube_client){ .session = s };
+	if (s == NULL)
+		return err_nomem(e);
+	s->authorization = (struct buf)BUF_INIT(BUF_MAX_TEXT);
+	if (kubeconfig_in_read(&s->config, kubeconfig, context, e) < 0)
+		return -1;
+	k = &s->config;
+	(void)snprintf(c->context, sizeof(c->context), "%s", k->context);
+	(void)snprintf(c->server, sizeof(c->server), "%s", k->server);
+	c->insecure = k->insecure;
+	c->node_file = k->node_file[0] != '\0' ? k->node_file : NULL;
+	choose_url(s);
+	if (use_certificate(s, path_of(&k->cert), path_of(&k->key), e) < 0)
+		return err_wrap(e, "invalid kubeconfig");
+	return use_token(s, &k->token, e);
 }
 
 void kube_client_close(struct kube_client *c)
 {
-	http_free(c->http);
-	c->http = NULL;
-	file_wipe(&c->authorization);
+	struct kube_client_session *s = c->session;
+
+	if (s == NULL)
+		return;
+	http_free(s->http);
+	file_wipe(&s->authorization);
+	kubeconfig_in_close(&s->config);
+	free(s);
+	c->session = NULL;
+	c->node_file = NULL;
+}
+
+/* ---- exec credential plugins ---- */
+
+static _Bool has_plugin(const struct kube_client_session *s)
+{
+	return s->config.plugin.argv.count > 0;
+}
+
+static int run_plugin(struct kube_client_session *s, struct err *e)
+{
+	struct exec_plugin_credentials got;
+	int rc = exec_plugin_run(&s->config.plugin, &got, e);
+	const _Bool has_cert = got.cert.fd >= 0;
+
+	if (rc == 0 && (has_cert || s->has_plugin_cert) &&
+	    use_certificate(s, got.cert.path, got.key.path, e) < 0)
+		rc = err_wrap(e, "cannot use the client certificate from the "
+		              "exec credential plugin");
+	if (rc == 0)
+		rc = use_token(s, &got.token, e);
+	if (rc == 0) {
+		s->has_plugin_cert = has_cert;
+		s->renew_at_ns = got.expires_ns;
+	}
+	exec_plugin_forget(&got);
+	return rc;
+}
+
+/* A failure is final, so that a login is not attempted for every object. */
+static int renew(struct kube_client_session *s, struct kube_client_call *call,
+                 struct err *e)
+{
+	if (s->plugin_error.kind == ERR_NONE &&
+	    run_plugin(s, &s->plugin_error) == 0)
+		return 0;
+	s->renew_at_ns = 0;
+	call->status = 0;
+	call->reason[0] = '\0';
+	*e = s->plugin_error;
+	return -1;
 }
 
 /* ---- requests ---- */
@@ -128,13 +242,15 @@ static int send_once(struct kube_client *c, struct kube_client_call *call,
                      struct err *e)
 {
 	struct response r = { BUF_INIT(BUF_MAX_STATE), call->warnings };
-	char url[4096];
-	const char *const headers[] = {
+	const struct kube_client_session *s = c->session;
+	char url[URL_MAX];
+	const char *headers[5] = {
 		call->header != NULL ? call->header
 		: "Content-Type: application/json",
 		/* The API server records it as the field manager. */
-		"User-Agent: lifeboat", c->authorization.data, NULL,
+		"User-Agent: lifeboat",
 	};
+	size_t count = 2;
 	struct http_call request = {
 		.method = call->method, .url = url, .headers = headers,
 		.body = call->body,
@@ -144,8 +260,11 @@ static int send_once(struct kube_client *c, struct kube_client_call *call,
 	};
 	int rc;
 
-	(void)snprintf(url, sizeof(url), "%s%s", c->server, call->path);
-	rc = http_run(c->http, &request, interrupt_flag(), e);
+	if (s->host_header[0] != '\0')
+		headers[count++] = s->host_header;
+	headers[count] = s->authorization.data;
+	(void)snprintf(url, sizeof(url), "%s%s", s->url, call->path);
+	rc = http_run(s->http, &request, interrupt_flag(), e);
 	call->status = rc == 0 ? request.status : 0;
 	call->reason[0] = '\0';
 	if (rc == 0 && call->status / 100 != 2)
@@ -158,12 +277,30 @@ static int send_once(struct kube_client *c, struct kube_client_call *call,
 	return rc;
 }
 
+/* The API server does not process a request that it rejects with 401, so even
+ * a write can be repeated. */
+static int send_authenticated(struct kube_client *c,
+                              struct kube_client_call *call, struct err *e)
+{
+	struct kube_client_session *s = c->session;
+
+	if (!has_plugin(s))
+		return send_once(c, call, e);
+	if (clock_wall_ns() >= s->renew_at_ns && renew(s, call, e) < 0)
+		return -1;
+	if (send_once(c, call, e) == 0)
+		return 0;
+	if (call->status != 401 || renew(s, call, e) < 0)
+		return -1;
+	return send_once(c, call, e);
+}
+
 int kube_client_send(struct kube_client *c, struct kube_client_call *call,
                      struct err *e)
 {
 	struct wait w = wait_begin(WAIT_API_LEADER);
 
-	while (send_once(c, call, e) < 0)
+	while (send_authenticated(c, call, e) < 0)
 		if (call->method != NULL || call->status < 400 ||
 		    e->kind != ERR_REMOTE || !wait_more(&w))
 			return -1;

@@ -6,11 +6,13 @@
 #include "util/formats/json.h"
 #include "util/net/http.h"
 
+struct kube_client_session;
+
 struct kube_client {
 	char context[256], server[1024];
-	struct buf authorization;       /* the header line; may be empty */
 	_Bool insecure;                 /* the server is not verified */
-	struct http *http;
+	const char *node_file;          /* the admin.conf chosen, or NULL */
+	struct kube_client_session *session;
 };
 
 /* One request. Zero means "default" or "none" in every field. */
@@ -34,7 +36,11 @@ int kube_client_open(struct kube_client *c, const char *kubeconfig,
 /* Send a request. A response other than 2xx fails with the server's message:
  * ERR_MISSING for 404, ERR_REMOTE for 429 and 5xx, and otherwise ERR_REFUSED.
  * A GET is retried for a while after 429 and 5xx. A caught signal (interrupt.h)
- * aborts the request with ERR_STOPPED. */
+ * aborts the request with ERR_STOPPED.
+ *
+ * An exec credential plugin runs before the first request, when its credentials
+ * have expired, and after a 401, which repeats the request once. If the plugin
+ * fails, all later requests fail with the same error. */
 int kube_client_send(struct kube_client *c, struct kube_client_call *call,
                      struct err *e) MUST_USE;
 /* Accepts a zeroed client. */

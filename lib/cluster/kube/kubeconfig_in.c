@@ -7,28 +7,37 @@
 #include <unistd.h>
 
 #include "cluster/config/config.h"
+#include "cluster/config/kubeadm.h"
+#include "cluster/config/yaml_json.h"
+#include "db/distro/distro.h"
+#include "util/base/base64.h"
 #include "util/base/env.h"
 #include "util/base/escape.h"
 #include "util/base/str.h"
 #include "util/base/strvec.h"
 #include "util/files/file.h"
+#include "util/files/rooted.h"
 #include "util/formats/yaml.h"
+#include "util/net/http_errors.h"
+#include "util/net/pem.h"
+#include "util/net/url.h"
 
 #define ADMIN_HINT "pass --kubeconfig FILE with a client certificate or a " \
 	"token, such as /etc/kubernetes/admin.conf of a control plane node"
 
-enum { FILES_MAX = 64, TOKEN_MAX = 64 << 10 };
+enum { FILES_MAX = 64, TOKEN_MAX = 64 << 10, PROXY_MAX = 2048 };
 
 /* Several files are merged: the first one that defines a name wins. */
 struct files {
 	struct yaml *yaml[FILES_MAX];
 	struct strvec paths;
+	const char *root;               /* set for a node's admin.conf */
 };
 
 /* A context, cluster or user. */
 struct entry {
 	const struct yaml_node *map;
-	const char *file;
+	const char *file, *root;
 };
 
 /* ---- files ---- */
@@ -48,8 +57,24 @@ static int add_file(struct files *f, const char *path, struct err *e)
 	return strvec_check(&f->paths, e);
 }
 
+static _Bool find_node_file(struct files *f, char out[PATH_MAX])
+{
+	const char *root = distro_root(NULL);
+	char path[PATH_MAX];
+
+	if (root == NULL || geteuid() != 0)
+		return 0;
+	rooted_path(root, KUBEADM_DIR "admin.conf", path);
+	if (access(path, F_OK) < 0 && errno == ENOENT)
+		return 0;
+	f->root = root;
+	(void)snprintf(out, PATH_MAX, "%s", path);
+	return 1;
+}
+
 /* Like kubectl, skip the files that do not exist. */
-static int add_default_files(struct files *f, struct err *e)
+static int add_default_files(struct files *f, char node_file[PATH_MAX],
+                             struct err *e)
 {
 	const char *list = env_get("KUBECONFIG"), *home = env_get("HOME");
 	const char *at, *item;
@@ -67,6 +92,9 @@ static int add_default_files(struct files *f, struct err *e)
 	}
 	if (f->paths.count > 0)
 		return 0;
+	/* A mistyped $KUBECONFIG must not select another cluster. */
+	if (list == NULL && find_node_file(f, node_file))
+		return add_file(f, node_file, e);
 	(void)err_set(e, ERR_USAGE, "kubeconfig '%.200s' does not exist",
 	              list != NULL ? list : standard);
 	return err_hint(e, ADMIN_HINT);
@@ -87,7 +115,7 @@ static int find(const struct files *f, const char *kind, const char *name,
 			if (strcmp(config_text_in(n, "name", ""), name) != 0)
 				continue;
 			*out = (struct entry){
-				yaml_get(n, kind), f->paths.list[i],
+				yaml_get(n, kind), f->paths.list[i], f->root,
 			};
 			return 0;
 		}
@@ -103,14 +131,19 @@ static const char *text_of(const struct entry *from, const char *key)
 	return config_text_in(from->map, key, "");
 }
 
+static _Bool is_true(const struct entry *from, const char *key)
+{
+	static const char *const spellings[] = { "true", "True", "TRUE", NULL };
+
+	return str_is_one_of(text_of(from, key), spellings);
+}
+
 static int refuse_unsupported(const struct entry *from, struct err *e)
 {
 	static const char *const all[][2] = {
-		{ "exec", "an exec credential plugin" },
 		{ "auth-provider", "an auth provider" },
 		{ "password", "basic authentication" },
-		{ "as", "impersonation" }, { "proxy-url", "a proxy" },
-		{ "tls-server-name", "tls-server-name" },
+		{ "as", "impersonation" },
 	};
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
@@ -134,7 +167,15 @@ static void resolve(const struct entry *from, const char *path,
 	const char *slash = strrchr(from->file, '/');
 	const _Bool relative = path[0] != '/' && path[0] != '\0' &&
 	                       slash != NULL;
+	char on_host[PATH_MAX];
 
+	if (from->root != NULL && path[0] != '\0') {
+		(void)snprintf(on_host, sizeof(on_host), "%s%s",
+		               relative ? KUBEADM_DIR : "", path);
+		rooted_path(from->root, on_host, out);
+		if (out[0] != '\0')
+			return;
+	}
 	(void)snprintf(out, PATH_MAX, "%.*s%s",
 	               relative ? (int)(slash + 1 - from->file) : 0, from->file,
 	               path);
@@ -156,12 +197,44 @@ static int read_pem(const struct entry *from, const char *key,
 	return 0;
 }
 
-static _Bool is_one_word(const char *text)
+static int read_proxy(struct kubeconfig_in *k, const struct entry *cluster,
+                      struct err *e)
 {
-	for (; *text != '\0'; text++)
-		if (*text <= ' ' || *text > '~')
+	const char *url = text_of(cluster, "proxy-url");
+
+	if (url[0] == '\0')
+		return 0;
+	buf_puts(&k->proxy, url);
+	/* A path is refused, because it may be the rest of a password with an
+	 * unescaped slash, which messages would then show as the host. */
+	if (!k->proxy.failed && url_is_one_word(url) &&
+	    (str_has_prefix(url, "http://") ||
+	     str_has_prefix(url, "https://") ||
+	     str_has_prefix(url, "socks5://"))) {
+		const char *host = strstr(url, "://") + 3;
+		const char *rest = host + strcspn(host, "/?#");
+
+		if (rest > host && (rest[0] == '\0' || strcmp(rest, "/") == 0))
 			return 0;
-	return 1;
+	}
+	(void)err_set(e, ERR_USAGE, "kubeconfig '%.200s' has an invalid "
+	              "proxy-url", cluster->file);
+	return err_hint(e, "use SCHEME://[USER:PASSWORD@]HOST[:PORT] with the "
+	                "scheme http, https or socks5");
+}
+
+static int read_server_name(struct kubeconfig_in *k,
+                            const struct entry *cluster, struct err *e)
+{
+	const char *name = text_of(cluster, "tls-server-name");
+	const size_t len = strlen(name);
+
+	if (len >= sizeof(k->server_name) || !url_is_one_word(name) ||
+	    strpbrk(name, "/?#@[]\\%") != NULL)
+		return err_set(e, ERR_USAGE, "kubeconfig '%.200s' has an "
+		               "invalid tls-server-name", cluster->file);
+	str_copy_upto(k->server_name, sizeof(k->server_name), name, len);
+	return 0;
 }
 
 static int read_cluster(struct kubeconfig_in *k, const struct entry *cluster,
@@ -170,7 +243,7 @@ static int read_cluster(struct kubeconfig_in *k, const struct entry *cluster,
 	const char *server = text_of(cluster, "server");
 	size_t len = strlen(server);
 
-	if (!str_has_prefix(server, "https://") || !is_one_word(server) ||
+	if (!str_has_prefix(server, "https://") || !url_is_one_word(server) ||
 	    len >= sizeof(k->server))
 		return err_set(e, ERR_USAGE, "kubeconfig '%.200s' has no valid "
 		               "https server for the selected context",
@@ -178,9 +251,9 @@ static int read_cluster(struct kubeconfig_in *k, const struct entry *cluster,
 	while (server[len - 1] == '/')
 		len--;
 	str_copy_upto(k->server, sizeof(k->server), server, len);
-	k->insecure = strcmp(text_of(cluster, "insecure-skip-tls-verify"),
-	                     "true") == 0;
-	if (refuse_unsupported(cluster, e) < 0 ||
+	k->insecure = is_true(cluster, "insecure-skip-tls-verify");
+	if (read_proxy(k, cluster, e) < 0 ||
+	    read_server_name(k, cluster, e) < 0 ||
 	    read_pem(cluster, "certificate-authority", &k->ca, e) < 0)
 		return -1;
 	if (!k->insecure || k->ca.path[0] == '\0')
@@ -207,11 +280,104 @@ static int read_user(struct kubeconfig_in *k, const struct entry *user,
 		return -1;
 	/* The token becomes part of an HTTP header. */
 	if (k->token.failed ||
-	    (k->token.len > 0 && !is_one_word(k->token.data)))
+	    (k->token.len > 0 && !url_is_one_word(k->token.data)))
 		return err_set(e, ERR_USAGE, "kubeconfig '%.200s' has an "
 		               "invalid token", user->file);
 	return 0;
 }
+
+/* ---- exec credential plugins ---- */
+
+static int put_ca(struct jsonout *o, const struct kubeconfig_in *k,
+                  const struct entry *cluster, struct err *e)
+{
+	static const char key[] = "certificate-authority-data";
+	struct buf pem = BUF_INIT(BUF_MAX_TEXT), text = BUF_INIT(BUF_MAX_RPC);
+	int rc = 0;
+
+	if (k->ca.path[0] == '\0')
+		return 0;
+	if (k->ca.data.fd >= 0) {
+		jsonout_str(o, key, text_of(cluster, key));
+		return 0;
+	}
+	rc = pem_read_certs(k->ca.path, "CA", &pem, e);
+	if (rc == 0) {
+		base64_encode(&text, pem.data, pem.len, 0);
+		jsonout_str(o, key, text.data);
+		rc = buf_check(&text, e);
+	}
+	buf_close(&pem);
+	buf_close(&text);
+	return rc;
+}
+
+static void put_plugin_config(struct jsonout *o, const struct entry *cluster)
+{
+	for (const struct yaml_node *n = yaml_first(cluster->map, "extensions");
+	     n != NULL; n = n->next)
+		if (strcmp(config_text_in(n, "name", ""),
+		           "client.authentication.k8s.io/exec") == 0 &&
+		    yaml_get(n, "extension") != NULL) {
+			yaml_json_put(o, "config", yaml_get(n, "extension"));
+			return;
+		}
+	jsonout_str(o, "config", NULL);
+}
+
+/* The plugin receives this in its environment, so the proxy's password is
+ * omitted. */
+static int describe_cluster(struct kubeconfig_in *k,
+                            const struct entry *cluster, struct err *e)
+{
+	struct jsonout o = JSONOUT_INIT(&k->plugin.cluster, 0);
+	char proxy[HTTP_ERRORS_ORIGIN_MAX];
+
+	jsonout_object(&o, NULL);
+	jsonout_str(&o, "server", text_of(cluster, "server"));
+	if (k->server_name[0] != '\0')
+		jsonout_str(&o, "tls-server-name", k->server_name);
+	if (k->insecure)
+		jsonout_bool(&o, "insecure-skip-tls-verify", 1);
+	if (put_ca(&o, k, cluster, e) < 0)
+		return -1;
+	if (k->proxy.len > 0) {
+		http_errors_origin(k->proxy.data, NULL, proxy, sizeof(proxy));
+		jsonout_str(&o, "proxy-url", proxy);
+	}
+	if (is_true(cluster, "disable-compression"))
+		jsonout_bool(&o, "disable-compression", 1);
+	put_plugin_config(&o, cluster);
+	jsonout_end(&o);
+	return buf_check(&k->plugin.cluster, e);
+}
+
+static int read_plugin(struct kubeconfig_in *k, const struct entry *user,
+                       const struct entry *cluster, struct err *e)
+{
+	const struct entry exec = {
+		yaml_get(user->map, "exec"), user->file, user->root,
+	};
+	const char *command = text_of(&exec, "command");
+	char path[PATH_MAX];
+
+	if (exec.map == NULL || yaml_is_null(exec.map) || k->token.len > 0 ||
+	    k->cert.path[0] != '\0')
+		return 0;
+	/* A name without a slash is searched in PATH. */
+	if (strchr(command, '/') != NULL) {
+		resolve(&exec, command, path);
+		command = path;
+	}
+	if (exec_plugin_read(&k->plugin, exec.map, command, e) < 0)
+		return err_wrap(e, "kubeconfig '%.200s' has an invalid exec "
+		                "credential plugin", user->file);
+	if (!is_true(&exec, "provideClusterInfo"))
+		return 0;
+	return describe_cluster(k, cluster, e);
+}
+
+/* ---- contexts ---- */
 
 static int read_context(struct kubeconfig_in *k, const struct files *f,
                         const char *name, struct err *e)
@@ -229,9 +395,9 @@ static int read_context(struct kubeconfig_in *k, const struct files *f,
 	if (find(f, "context", name, &context, e) < 0 ||
 	    find(f, "cluster", text_of(&context, "cluster"), &cluster, e) < 0 ||
 	    find(f, "user", text_of(&context, "user"), &user, e) < 0 ||
-	    read_cluster(k, &cluster, e) < 0)
+	    read_cluster(k, &cluster, e) < 0 || read_user(k, &user, e) < 0)
 		return -1;
-	return read_user(k, &user, e);
+	return read_plugin(k, &user, &cluster, e);
 }
 
 int kubeconfig_in_read(struct kubeconfig_in *k, const char *file,
@@ -243,9 +409,10 @@ int kubeconfig_in_read(struct kubeconfig_in *k, const char *file,
 
 	*k = (struct kubeconfig_in){
 		.ca = none, .cert = none, .key = none,
-		.token = BUF_INIT(TOKEN_MAX),
+		.token = BUF_INIT(TOKEN_MAX), .proxy = BUF_INIT(PROXY_MAX),
 	};
-	rc = file != NULL ? add_file(&f, file, e) : add_default_files(&f, e);
+	rc = file != NULL ? add_file(&f, file, e)
+	     : add_default_files(&f, k->node_file, e);
 	if (rc == 0)
 		rc = read_context(k, &f, context != NULL ? context : "", e);
 	for (size_t i = 0; i < FILES_MAX; i++)
@@ -260,4 +427,6 @@ void kubeconfig_in_close(struct kubeconfig_in *k)
 	memfile_close(&k->cert.data);
 	memfile_close(&k->key.data);
 	file_wipe(&k->token);
+	file_wipe(&k->proxy);
+	exec_plugin_close(&k->plugin);
 }

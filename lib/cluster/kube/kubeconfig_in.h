@@ -1,12 +1,13 @@
 /* kubeconfig_in.h - reading the server and credentials from a kubeconfig.
  *
- * Client certificates and bearer tokens are supported. Settings that Lifeboat
- * cannot honour, such as exec plugins and impersonation, are refused. */
+ * The rules are those of client-go. Settings that Lifeboat cannot honour, such
+ * as auth providers and impersonation, are refused. No program is run. */
 #ifndef KUBE_KUBECONFIG_IN_H
 #define KUBE_KUBECONFIG_IN_H
 
 #include <limits.h>
 
+#include "cluster/kube/exec_plugin.h"
 #include "util/base/buf.h"
 #include "util/files/memfile.h"
 
@@ -21,11 +22,17 @@ struct kubeconfig_in {
 	char server[1024];              /* https URL without a trailing slash */
 	struct kubeconfig_in_pem ca, cert, key;
 	_Bool insecure;                 /* insecure-skip-tls-verify */
+	char server_name[256];          /* tls-server-name, or "" */
+	struct buf proxy;               /* proxy-url; may contain a password */
 	struct buf token;
+	/* Not set if the user also has a token or a certificate. */
+	struct exec_plugin plugin;
+	char node_file[PATH_MAX];       /* the admin.conf chosen, or "" */
 };
 
 /* Read the context `context`, or the current one if that is NULL. If `file` is
  * NULL, use the files in $KUBECONFIG or else ~/.kube/config, as kubectl does.
+ * If neither is there, root uses the node's admin.conf below distro_root().
  * Invalid and unsupported files are ERR_USAGE. Call kubeconfig_in_close() even
  * on failure. */
 int kubeconfig_in_read(struct kubeconfig_in *k, const char *file,
