@@ -280,7 +280,8 @@ static const struct cli_opt opts[] = {
 	{ .name = "kubeconfig", .type = CLI_PATH, .offset = AT(kubeconfig),
 	  .arg = "FILE",
 	  .help = "kubeconfig for --apply; the default is $KUBECONFIG, the "
-	  "one next to the cluster.yml in use, or ~/.kube/config" },
+	  "one next to the cluster.yml in use, ~/.kube/config, or for root "
+	  "/etc/kubernetes/admin.conf" },
 	{ .name = "context", .type = CLI_TEXT, .offset = AT(context),
 	  .arg = "NAME",
 	  .help = "kubeconfig context for --apply, instead of the current "

@@ -286,6 +286,9 @@ int live_cluster_open(struct live_cluster *c, const char *kubeconfig,
 
 	if (kube_client_open(&c->client, kubeconfig, context, e) < 0)
 		return -1;
+	if (c->client.node_file != NULL)
+		(void)fprintf(stderr, "lifeboat: using the kubeconfig %s\n",
+		              c->client.node_file);
 	if (c->client.insecure)
 		(void)fprintf(stderr, "warning: the kubeconfig sets "
 		              "insecure-skip-tls-verify, so credentials and "
