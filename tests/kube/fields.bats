@@ -61,10 +61,10 @@ specs() { k get crd -o json | jq -S '[.items[].spec]'; }
 		   "list": {"type": "array", "items": {"type": "object"}},
 		   "map": {"type": "object", "additionalProperties": {"type": "object"}}}}}}}}}'
 	kube_save a old.db
-	"$restore" undelete ./old.db crd/olds.example.org | sed 's/olds/news/; s/Old/New/' |
+	"$restore" undelete ./old.db crd/olds.example.org | sed 's/example.org/example.com/' |
 		k create -f -
-	k wait --for condition=Established crd/news.example.org
+	k wait --for condition=Established --timeout 120s crd/olds.example.com
 	local spec='{"list":[{"a":1}],"map":{"b":{"c":2}},"other":3}'
-	[ "$(k create --raw /apis/example.org/v1/news -f - <<<'{"apiVersion": "example.org/v1",
-		"kind": "New", "metadata": {"name": "n"}, "spec": '"$spec}" | jq -cS .spec)" = "$spec" ]
+	[ "$(k create --raw /apis/example.com/v1/olds -f - <<<'{"apiVersion": "example.com/v1",
+		"kind": "Old", "metadata": {"name": "n"}, "spec": '"$spec}" | jq -cS .spec)" = "$spec" ]
 }
