@@ -353,6 +353,27 @@ static const struct cli_cmd commands[] = {
 	  "Objects that controllers recreate, such as the Pods of a "
 	  "Deployment, are omitted. Any remaining manual steps are printed to "
 	  "standard error." },
+	{ .name = "revert", .args = "[SNAPSHOT] [KIND[/NAME]...]",
+	  .max_args = -1, .similar = "undo rollback",
+	  .handler = { &restore_schema, restore_cmd_revert,
+		OBJECTS PITR "until/revert to-revision/revert selector "
+		"skip-conflicts apply/revert dry-run/apply yes show-secrets "
+		"json accept-loss kubeconfig context other-cluster "
+		"timeout-factor" },
+	  .help = "undo changes to objects in the live cluster",
+	  .example = "lifeboat revert secret/db -n shop\n"
+	  "lifeboat revert secret/db -n shop --at 14:30 --apply\n"
+	  "lifeboat revert -n shop --at 14:30 --until 14:35",
+	  .text = "The command undoes the changes that were made after the "
+	  "snapshot, --at or --revision. Without one of these, it lists the "
+	  "recorded versions of the selected objects. Without --apply, it only "
+	  "shows the plan.\n\n"
+	  "With --until or --to-revision, later changes are kept. A field that "
+	  "was changed again later is a conflict: nothing is written, and the "
+	  "exit code is 4.\n\n"
+	  "Objects are never created or deleted. The plan lists the objects "
+	  "and fields that are unsafe to revert, and leaves them unchanged. "
+	  "After --apply, the command that undoes the revert is printed." },
 	{ .name = "restore cluster", .args = "[SNAPSHOT]", .max_args = 1,
 	  .operand = "snapshot", .implies = "explicit-target",
 	  .handler = { &restore_schema, restore_cmd_cluster,

@@ -275,17 +275,30 @@ static const struct cli_opt opts[] = {
 	  .help = "create the objects that are missing from the live cluster "
 	  "instead of printing a manifest; shows the plan and asks for "
 	  "confirmation" },
+	{ .name = "apply", .id = "apply/revert", .type = CLI_FLAG,
+	  .offset = AT(apply),
+	  .help = "carry out the plan after asking for confirmation" },
+	{ .name = "until", .id = "until/revert", .type = CLI_TEXT,
+	  .offset = AT(until), .arg = "TIME", .excludes = "to-revision",
+	  .help = "undo only the changes up to this time, and keep later "
+	  "ones" },
+	{ .name = "to-revision", .id = "to-revision/revert", .type = CLI_COUNT,
+	  .offset = AT(to_revision), .arg = "N", .min = 1, .max = INT64_MAX,
+	  .help = "undo only the changes up to and including this revision" },
+	{ .name = "skip-conflicts", .type = CLI_FLAG,
+	  .offset = AT(skip_conflicts),
+	  .help = "leave out each object that has a conflict, and revert the "
+	  "others" },
 	{ .name = "yes", .type = CLI_FLAG, .offset = AT(yes),
 	  .help = "do not ask for confirmation" },
 	{ .name = "kubeconfig", .type = CLI_PATH, .offset = AT(kubeconfig),
 	  .arg = "FILE",
-	  .help = "kubeconfig for --apply; the default is $KUBECONFIG, the "
-	  "one next to the cluster.yml in use, ~/.kube/config, or for root "
+	  .help = "kubeconfig of the cluster; the default is $KUBECONFIG, "
+	  "the one next to the cluster.yml in use, ~/.kube/config, or for root "
 	  "/etc/kubernetes/admin.conf" },
 	{ .name = "context", .type = CLI_TEXT, .offset = AT(context),
 	  .arg = "NAME",
-	  .help = "kubeconfig context for --apply, instead of the current "
-	  "one" },
+	  .help = "kubeconfig context to use instead of the current one" },
 	{ .name = "identity", .letter = 'i', .type = CLI_PATH, .repeats = 1,
 	  .offset = AT(identity), .arg = "FILE",
 	  .help = "decrypt snapshots with the age identity (private key) in "

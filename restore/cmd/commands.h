@@ -26,6 +26,7 @@ int restore_cmd_ls(void *config, int argc, char **argv);
 int restore_cmd_get(void *config, int argc, char **argv);
 int restore_cmd_diff(void *config, int argc, char **argv);
 int restore_cmd_undelete(void *config, int argc, char **argv);
+int restore_cmd_revert(void *config, int argc, char **argv);
 int restore_cmd_log(void *config, int argc, char **argv);
 
 #endif

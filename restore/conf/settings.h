@@ -50,7 +50,7 @@ struct settings {
 	struct etcd_flags etcd;
 	uint64_t timeout_factor;        /* --timeout-factor */
 	char *start;                    /* shell command */
-	_Bool apply, yes;
+	_Bool apply, yes, skip_conflicts;
 	char *kubeconfig, *context;
 };
 
