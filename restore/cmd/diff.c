@@ -247,6 +247,7 @@ int restore_cmd_diff(void *config, int argc, char **argv)
 
 	query_args_split(&q, config, 2, argc, argv);
 	rc = query_args_select(&q, &j.pick, &e);
+	j.pick.accepts_keys = 1;
 	if (rc == 0)
 		rc = check_options(&q, &e);
 	if (rc == 0)

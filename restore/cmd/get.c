@@ -119,7 +119,7 @@ static int print_all(struct query *j, struct err *e)
 	struct record r;
 
 	if (j->pick.name != NULL && j->pick.space == NULL &&
-	    choose_namespace(j, e) < 0)
+	    !j->pick.has_keys && choose_namespace(j, e) < 0)
 		return -1;
 	for (size_t i = 0; i < j->d.view.count; i++) {
 		keyspace_get(&j->d.view, i, &r);
@@ -155,6 +155,7 @@ int restore_cmd_get(void *config, int argc, char **argv)
 
 	query_args_split(&q, config, 1, argc, argv);
 	rc = query_args_select(&q, &j.pick, &e);
+	j.pick.accepts_keys = 1;
 	if (rc == 0)
 		rc = check_object(&q, &e);
 	if (rc == 0)

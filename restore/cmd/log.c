@@ -129,6 +129,7 @@ static int handle_row(void *arg, const struct log_walk_row *row, struct err *e)
 		previous_clear(&j->previous);
 	change_summary_read(c, &it->revision, it->value, it->len);
 	selector_note_kind(&j->pick, c->names.resource);
+	j->pick.has_keys |= selector_has_maybe_key(&j->pick, &c->record);
 	if (!selector_has(&j->pick, &c->record, &c->names) &&
 	    !selector_has_cluster_scoped(&j->pick, &c->names))
 		return 0;
@@ -290,6 +291,7 @@ static int prepare(struct query *j, struct query_args *q, struct err *e)
 		return -1;
 	if (s->identity != NULL && age_key_read(&j->own, s->identity, e) < 0)
 		return -1;
+	j->pick.accepts_keys = 1;
 	j->previous.keys.prefix = j->pick.prefix;
 	j->previous.keys.filter =
 		selector_filter_for(&j->pick, SELECTOR_FILTER_MATCHES);

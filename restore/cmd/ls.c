@@ -187,6 +187,7 @@ int restore_cmd_ls(void *config, int argc, char **argv)
 
 	query_args_split(&q, config, 1, argc, argv);
 	rc = query_args_select(&q, &j.pick, &e);
+	j.pick.accepts_keys = 1;
 	if (rc == 0)
 		rc = query_args_locate(&q, &e);
 	o.revision = s->revision;

@@ -45,6 +45,8 @@ static _Bool is_selector(struct locator *l, const char *arg, _Bool guess)
 
 	if (access(arg, F_OK) == 0 && !is_directory(arg))
 		return 0;
+	if (str_has_prefix(arg, SELECTOR_KEY_MARK))
+		return !locator_is_elsewhere(l, arg);
 	if (arg[0] == '/')
 		return resource_key_has_default_prefix(arg, strlen(arg) + 1);
 	str_copy_upto(word, sizeof(word), arg, strcspn(arg, "/"));
@@ -95,8 +97,14 @@ void query_args_split(struct query_args *q, const struct settings *s, int count,
 int query_args_select(const struct query_args *q, struct selector *out,
                       struct err *e)
 {
-	return selector_parse(out, q->argc, q->argv, settings_namespace(&q->s),
-	                      e);
+	const struct settings *s = &q->s;
+
+	if (selector_parse(out, q->argc, q->argv, settings_namespace(s), e) < 0)
+		return -1;
+	if (q->argc == 1 && out->prefix == NULL && s->space == NULL &&
+	    !s->all_namespaces && !s->backups.legacy)
+		out->maybe_key = q->argv[0];
+	return 0;
 }
 
 /* ---- defaults from the cluster ---- */
@@ -142,13 +150,14 @@ int query_args_locate(struct query_args *q, struct err *e)
 
 /* ---- errors ---- */
 
-/* An absolute path is read as a file name, unless it is below /registry. */
+/* A path is read as a file name, unless it is below /registry. */
 const char *query_args_possible_key(const struct query_args *q)
 {
 	for (int i = q->given; q->argc == 0 && i-- > 0; ) {
 		const char *arg = q->backups[i], *name = basename(arg);
 
-		if (arg[0] == '/' && strchr(name, '.') == NULL &&
+		if (strchr(arg, '/') != NULL && strchr(arg, ':') == NULL &&
+		    strchr(name, '.') == NULL &&
 		    backup_ref_name(name) != NULL && access(arg, F_OK) < 0)
 			return arg;
 	}

@@ -103,6 +103,53 @@ static void add_kinds(struct selector *p)
 	}
 }
 
+/* ---- keys without a leading slash ---- */
+
+const char *selector_key_prefix(const char *arg)
+{
+	const char *slash = strchr(arg, '/');
+
+	if (str_has_prefix(arg, SELECTOR_KEY_MARK))
+		return arg + strlen(SELECTOR_KEY_MARK);
+	/* No object has a slash in its name. */
+	if (slash == arg || (slash != NULL && strchr(slash + 1, '/') != NULL))
+		return arg;
+	return NULL;
+}
+
+_Bool selector_has_maybe_key(const struct selector *p, const struct record *r)
+{
+	const size_t len = p->maybe_key == NULL ? 0 : strlen(p->maybe_key);
+
+	if (len == 0 || r->key_len < len ||
+	    memcmp(r->key, p->maybe_key, len) != 0)
+		return 0;
+	return r->key_len == len || r->key[len] == '/' ||
+	       r->key[len - 1] == '/';
+}
+
+static int check_ambiguity(struct selector *p, const struct keyspace *v,
+                           struct err *e)
+{
+	const char *key = p->maybe_key;
+	struct resource_key n;
+	struct record r;
+
+	for (size_t i = 0; key != NULL && i < v->count; i++) {
+		keyspace_get(v, i, &r);
+		if (selector_has_maybe_key(p, &r))
+			p->has_keys = 1;
+		else if (selector_has(p, &r, &n))
+			p->has_objects = 1;
+	}
+	if (!p->has_keys || (p->accepts_keys && !p->has_objects))
+		return 0;
+	(void)err_set(e, ERR_USAGE, "'%.100s' can mean both Kubernetes objects "
+	              "and etcd keys", key);
+	return err_hint(e, "write '" SELECTOR_KEY_MARK "%.100s' for the keys, "
+	                "or add -n NAMESPACE or -A for the objects", key);
+}
+
 /* ---- CustomResourceDefinitions ---- */
 
 /* Is the word in a list such as ["wg","wdg"]? */
@@ -177,7 +224,9 @@ int selector_learn(struct selector *p, const struct keyspace *v,
 		p->has_encrypted_crds |= o.form == OBJECT_ENCRYPTED;
 		learn_one(p, &r, &n, n_kinds);
 	}
-	return check_overflow(p, e);
+	if (check_overflow(p, e) < 0)
+		return -1;
+	return check_ambiguity(p, v, e);
 }
 
 void selector_warn_encrypted(const struct selector *p, notice_fn notice)
@@ -203,11 +252,13 @@ int selector_parse(struct selector *p, int argc, char **argv, const char *space,
 	*p = (struct selector){ .space = space };
 	if (argc == 0)
 		return 0;
-	if (argv[0][0] == '/') {
-		p->prefix = argv[0];
+	p->prefix = selector_key_prefix(argv[0]);
+	if (p->prefix != NULL && p->prefix[0] == '\0')
+		return err_set(e, ERR_USAGE, "a key must follow '"
+		               SELECTOR_KEY_MARK "'");
+	if (p->prefix != NULL)
 		return argc == 1 ? 0 : err_set(e, ERR_USAGE,
 			"no further argument is allowed after a key");
-	}
 	slash = strchr(argv[0], '/');
 	(void)snprintf(p->word, sizeof(p->word), "%.*s",
 	               (int)strcspn(argv[0], "/"), argv[0]);
@@ -253,7 +304,8 @@ _Bool selector_has(const struct selector *p, const struct record *r,
 	if (p->prefix != NULL)
 		return r->key_len >= strlen(p->prefix) &&
 		       memcmp(r->key, p->prefix, strlen(p->prefix)) == 0;
-	if (p->word[0] == '\0' && p->space == NULL)
+	if ((p->word[0] == '\0' && p->space == NULL) ||
+	    (p->accepts_keys && selector_has_maybe_key(p, r)))
 		return 1;
 	return is_object &&
 	       (p->word[0] == '\0' || has_kind(p, out->resource)) &&
@@ -306,7 +358,7 @@ int selector_check_kinds(const struct selector *p, _Bool strict,
 {
 	const size_t n_own = sizeof(own) / sizeof(own[0]);
 
-	for (size_t i = 0; i < p->n_kinds; i++) {
+	for (size_t i = 0; !p->has_keys && i < p->n_kinds; i++) {
 		const struct selector_kind *k = &p->kinds[i];
 
 		if (k->seen || (k->own && is_well_known(k->word)))

@@ -9,6 +9,9 @@
 
 enum { SELECTOR_KINDS = 256 };
 
+/* Marks an argument as a prefix of etcd keys, whatever follows. */
+#define SELECTOR_KEY_MARK "key:"
+
 struct selector_kind {
 	char word[200];                 /* "deploy", "boats.example.org" */
 	_Bool own, custom;              /* built in, or a custom resource;
@@ -26,14 +29,25 @@ struct selector {
 	_Bool has_encrypted_crds;       /* selector_learn() skipped a CRD */
 	const char *name;               /* "web", or NULL */
 	const char *space;              /* namespace, or NULL: all */
+	/* Set these after parsing.  `maybe_key` is an argument such as
+	 * "config/db", which may be an etcd key instead of objects, or NULL. */
+	const char *maybe_key;
+	_Bool accepts_keys;             /* otherwise, such a key is an error */
+	_Bool has_keys, has_objects;    /* that match it, as far as known */
 };
 
-/* Parse "/KEY", "KINDS", "KINDS/NAME" or "KINDS" "NAME", starting at argv[0].
+/* Return the key prefix if `arg` cannot name objects: "/KEY", "key:KEY" or
+ * "A/B/C".  Otherwise, return NULL. */
+const char *selector_key_prefix(const char *arg);
+/* Is the key `p->maybe_key`, or below it? */
+_Bool selector_has_maybe_key(const struct selector *p, const struct record *r);
+/* Parse a key, "KINDS", "KINDS/NAME" or "KINDS" "NAME", starting at argv[0].
  * KINDS is written as for kubectl: "deploy", "pods,svc" or "all". */
 int selector_parse(struct selector *p, int argc, char **argv, const char *space,
                    struct err *e) MUST_USE;
 /* Resolve the kinds against the CRDs in `v`. Call this before selector_has().
- * `decrypt` may replace the value of each CRD. */
+ * `decrypt` may replace the value of each CRD.  ERR_USAGE if `p->maybe_key`
+ * matches keys, unless they are accepted and no objects match. */
 int selector_learn(struct selector *p, const struct keyspace *v,
                    void (*decrypt)(void *arg, struct record *r), void *arg,
                    struct err *e) MUST_USE;

@@ -86,7 +86,7 @@ static enum keyspace_keep keep(const struct selector *p, const struct record *r,
 	if (p->prefix != NULL ? has_prefix(r, p->prefix)
 	                      : p->word[0] == '\0' && p->space == NULL)
 		return KEYSPACE_ROW;
-	if (has_prefix(r, K3S_BOOTSTRAP_PREFIX))
+	if (has_prefix(r, K3S_BOOTSTRAP_PREFIX) || selector_has_maybe_key(p, r))
 		return KEYSPACE_ROW;
 	(void)resource_key_parse(&n, r->key, r->key_len);
 	if ((needs >= SELECTOR_FILTER_VERSION && shows_version(&n)) ||
