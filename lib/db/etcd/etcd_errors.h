@@ -43,6 +43,7 @@
 	X(CORRUPT, "corrupt cluster", ERR_CORRUPT, \
 	  "the members hold different data; do not compact") \
 	X(TOO_LARGE, "request is too large", ERR_USAGE, "") \
+	X(TOO_MANY_OPS, "too many operations in txn", ERR_USAGE, "") \
 	X(NO_METHOD, "unknown method", ERR_REFUSED, \
 	  "this etcd version is too old for this request")
 

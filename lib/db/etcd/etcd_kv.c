@@ -84,6 +84,7 @@ static int parse_page(struct walk *w, const struct buf *b, struct err *e)
 			w->m.revision = r->header->revision;
 		w->info.revision = w->m.revision;
 		w->info.count = (uint64_t)r->count;
+		w->info.cluster_id = r->header->cluster_id;
 	}
 	if (deliver_pairs(w, r, e) < 0 || next_page(w, r, e) < 0)
 		goto out;
@@ -171,5 +172,72 @@ int etcd_kv_revision(struct etcd_client *c, size_t endpoint, int64_t *out,
 	if (rc == 0)
 		rc = revision_of(&reply, out, rpc.method, e);
 	buf_close(&reply);
+	return rc;
+}
+
+/* ---- transactions ---- */
+
+enum { COMPARE_MOD_REVISION = 2 };      /* Compare.CompareTarget */
+
+struct txn {
+	Etcd__TxnRequest m;
+	Etcd__Compare *compares[ETCD_KV_TXN_MAX];
+	Etcd__RequestOp *ops[ETCD_KV_TXN_MAX];
+	struct txn_key {
+		Etcd__Compare compare;
+		Etcd__RequestOp op;
+		Etcd__PutRequest put;
+		Etcd__DeleteRangeRequest delete;
+	} keys[ETCD_KV_TXN_MAX];
+};
+
+static void add_write(struct txn *t, const struct etcd_kv_write *w)
+{
+	struct txn_key *k = &t->keys[t->m.n_compare];
+
+	*k = (struct txn_key){
+		ETCD__COMPARE__INIT, ETCD__REQUEST_OP__INIT,
+		ETCD__PUT_REQUEST__INIT, ETCD__DELETE_RANGE_REQUEST__INIT,
+	};
+	k->compare.key = k->put.key = k->delete.key = binary(w->key);
+	k->compare.target = COMPARE_MOD_REVISION;
+	k->compare.target_union_case = ETCD__COMPARE__TARGET_UNION_MOD_REVISION;
+	k->compare.mod_revision = w->mod_revision;
+	k->put.value = binary(w->value);
+	t->compares[t->m.n_compare++] = &k->compare;
+	if (w->type == ETCD_KV_COMPARE_ONLY)
+		return;
+	if (w->type == ETCD_KV_PUT)
+		k->op.request_put = &k->put;
+	else
+		k->op.request_delete_range = &k->delete;
+	t->ops[t->m.n_success++] = &k->op;
+}
+
+int etcd_kv_txn(struct etcd_client *c, const struct etcd_kv_write *writes,
+                size_t count, int64_t *out_revision, struct err *e)
+{
+	struct txn t = { .m = ETCD__TXN_REQUEST__INIT };
+	struct etcd_client_rpc rpc = { .method = "KV/Txn",
+		.request = &t.m.base, .slow = 1 };
+	Etcd__TxnResponse *r;
+	int rc = 0;
+
+	if (count > ETCD_KV_TXN_MAX)
+		return err_set(e, ERR_LIMIT, "too many keys for a transaction");
+	t.m.compare = t.compares;
+	t.m.success = t.ops;
+	for (size_t i = 0; i < count; i++)
+		add_write(&t, &writes[i]);
+	rpc.idempotent = t.m.n_success == 0;
+	r = etcd_client_ask(c, ETCD_CLIENT_ANY, &rpc,
+	                    &etcd__txn_response__descriptor, e);
+	if (r == NULL)
+		return -1;
+	if (r->header == NULL || r->header->revision <= 0)
+		rc = etcd_client_undecodable(rpc.method, e);
+	else
+		*out_revision = r->succeeded ? r->header->revision : 0;
+	etcd__txn_response__free_unpacked(r, NULL);
 	return rc;
 }

@@ -1,4 +1,4 @@
-/* etcd_kv.h - reads keys.
+/* etcd_kv.h - reads keys, and writes them in guarded transactions.
  *
  * Keys and values are byte strings. Calls go to any reachable endpoint. */
 #ifndef ETCD_ETCD_KV_H
@@ -33,6 +33,7 @@ struct etcd_kv_range {
 struct etcd_kv_range_info {
 	int64_t revision;               /* the revision that was read */
 	uint64_t count;                 /* ignores `changed_since` */
+	uint64_t cluster_id;
 };
 
 /* Read all pairs of the range at one revision, in key order, page by page. An
@@ -48,5 +49,21 @@ int etcd_kv_range(struct etcd_client *c, const struct etcd_kv_range *range,
  * serves only after it has caught up with a quorum. */
 int etcd_kv_revision(struct etcd_client *c, size_t endpoint, int64_t *out,
                      struct err *e) MUST_USE;
+
+/* The default of etcd's --max-txn-ops. */
+enum { ETCD_KV_TXN_MAX = 128 };
+
+struct etcd_kv_write {
+	enum { ETCD_KV_COMPARE_ONLY, ETCD_KV_PUT, ETCD_KV_DELETE } type;
+	struct etcd_kv_bytes key, value;
+	int64_t mod_revision;           /* expected; 0: the key is absent */
+};
+
+/* Carry out up to ETCD_KV_TXN_MAX writes atomically, if every key has its
+ * expected mod_revision. `*out_revision` is etcd's revision afterwards, or 0 if
+ * a key differed and nothing was written. A request that was sent is not
+ * repeated, so after ERR_REMOTE or ERR_STOPPED it may have succeeded. */
+int etcd_kv_txn(struct etcd_client *c, const struct etcd_kv_write *writes,
+                size_t count, int64_t *out_revision, struct err *e) MUST_USE;
 
 #endif
