@@ -45,6 +45,7 @@ struct settings {
 	                                 * cluster's own */
 	_Bool all_kinds, salvage, show_omitted, list;
 	char *labels;                   /* a label selector */
+	_Bool exact, prune;             /* for plain etcd keys */
 	char *identity;
 	struct s3_flags store;
 	struct etcd_flags etcd;

@@ -65,8 +65,10 @@ static int read_manifest(struct database_extract *in, struct err *e)
 	const int rc = archive_in_slurp(in->archive, &text, e);
 
 	if (rc == 0 && text.len > 0 &&
-	    manifest_parse(&m, text.data, text.len, &ignored) == 0)
+	    manifest_parse(&m, text.data, text.len, &ignored) == 0) {
 		in->is_lossy_rescue = m.rescue_lost_data;
+		in->cluster_id = m.cluster_id;
+	}
 	manifest_clear(&m);
 	buf_close(&text);
 	return rc;

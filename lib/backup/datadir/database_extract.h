@@ -33,6 +33,7 @@ struct database_extract {
 	_Bool is_in_place;              /* a replay wrote to `target.into` */
 	_Bool has_failed;               /* reading or checking it */
 	_Bool is_lossy_rescue;          /* according to its manifest */
+	uint64_t cluster_id;            /* likewise; 0: unknown */
 	int fd;                         /* -1 if `source` is set */
 	struct archive_source *source;
 	struct stat st;                 /* at the time of opening */

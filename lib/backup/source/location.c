@@ -83,20 +83,28 @@ int location_is_destination(const struct location_options *o, const char *name,
 	return rc;
 }
 
+int location_read_config(const struct location_options *o, struct yaml **out,
+                         struct err *e)
+{
+	const char *path;
+
+	*out = NULL;
+	if (config_path(o, &path, e) < 0)
+		return -1;
+	return is_absent(path) ? 0 : yaml_read(out, path, e);
+}
+
 int location_dir(const struct location_options *o, char out[PATH_MAX],
                  struct err *e)
 {
 	struct yaml *file = NULL;
 	const struct yaml_node *dir;
-	const char *path;
 
 	(void)snprintf(out, PATH_MAX, LOCATION_DIR);
-	if (config_path(o, &path, e) < 0)
+	if (location_read_config(o, &file, e) < 0)
 		return -1;
-	if (is_absent(path))
+	if (file == NULL)
 		return 0;
-	if (yaml_read(&file, path, e) < 0)
-		return -1;
 	dir = yaml_get(yaml_root(file), "dir");
 	if (dir != NULL && dir->kind == YAML_SCALAR && !yaml_is_null(dir))
 		(void)snprintf(out, PATH_MAX, "%s", dir->text);

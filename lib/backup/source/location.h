@@ -15,6 +15,7 @@
 #define LOCATION_DIR "/opt/rke/etcd-snapshots"
 
 struct destination;
+struct yaml;
 
 struct location_options {
 	const char *config;                     /* NULL: the default */
@@ -25,6 +26,10 @@ struct location_options {
 /* Get the configuration file that the environment names, or NULL.  It is an
  * error if the variable and its former name disagree. */
 int location_config_from_env(const char **out, struct err *e) MUST_USE;
+/* Parse the configuration file.  *out is NULL if it does not exist; free it
+ * with yaml_free(). */
+int location_read_config(const struct location_options *o, struct yaml **out,
+                         struct err *e) MUST_USE;
 /* Get the path of the snapshot directory. */
 int location_dir(const struct location_options *o, char out[PATH_MAX],
                  struct err *e) MUST_USE;

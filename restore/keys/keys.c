@@ -1,0 +1,291 @@
+/* keys.c - choose the states that `undelete` and `revert` compare for plain
+ * etcd keys. */
+#include "restore/keys/keys.h"
+
+#include <inttypes.h>
+
+#include "restore/keys/keys_apply.h"
+#include "restore/keys/keys_deleted.h"
+#include "restore/keys/keys_versions.h"
+#include "util/base/escape.h"
+
+/* The result of a step that leaves the arguments to the other command. */
+enum { NOT_KEYS = 1 };
+
+struct keys {
+	enum keys_command command;
+	struct keys_args args;
+	const struct settings *s;
+	/* The state to return to, and the end of the period or else B. */
+	struct database before, after;
+	struct keys_history history;    /* if no state is given */
+	struct keyspace deleted;
+	struct keys_etcd etcd;
+	struct keys_plan plan;
+};
+
+/* ---- keys or objects? ---- */
+
+static int fail_empty(const struct keys *j, const char *where, struct err *e)
+{
+	char shown[ESCAPE_MAX];
+
+	(void)err_set(e, ERR_MISSING, "%s no etcd key %s '%.200s'", where,
+	              j->s->exact ? "named" : "that starts with",
+	              escape_name(j->args.prefix, shown));
+	if (j->args.is_certain)
+		return -1;
+	/* The other command looks for a snapshot with that path. */
+	if (j->args.q.given == 0)
+		notice_send(print_notice, "note: %s", e->text);
+	return NOT_KEYS;
+}
+
+/* After a snapshot, a prefix of `undelete` may select Kubernetes objects. */
+static int check_plain(const struct keys *j, const struct keyspace *v,
+                       size_t *out_count, struct err *e)
+{
+	*out_count = 0;
+	for (size_t i = 0; i < v->count; i++) {
+		struct record r;
+
+		keyspace_get(v, i, &r);
+		if (!keys_args_selects(&j->args, &r))
+			continue;
+		if (!keys_args_is_kubernetes(&r))
+			++*out_count;
+		else if (j->command == KEYS_UNDELETE && !j->args.is_certain &&
+		         j->args.q.given > 0)
+			return NOT_KEYS;
+		else
+			return keys_args_refuse(&r, e);
+	}
+	return 0;
+}
+
+/* The other command reports a location that cannot be listed. */
+static _Bool is_of_kubernetes(struct backup_set *set)
+{
+	struct err ignored = ERR_INIT;
+
+	if (set == NULL || backup_set_list(set, &ignored) < 0)
+		return 0;
+	for (size_t i = 0; i < set->snapshots.count; i++)
+		if (set->snapshots.entries[i].kube_uid_crc != 0)
+			return 1;
+	return 0;
+}
+
+static void announce(const struct keys *j)
+{
+	char shown[ESCAPE_MAX];
+
+	if (j->args.may_be_kind)
+		notice_send(print_notice, "reading '%.200s' as an etcd key; for "
+		            "a Kubernetes object, add -n NAMESPACE",
+		            escape_name(j->args.prefix, shown));
+}
+
+/* ---- a given state ---- */
+
+static int open_state(struct keys *j, struct database *d,
+                      const struct backup_ref *ref, struct pitr target,
+                      struct err *e)
+{
+	const struct keyspace_options o =
+		keys_args_view(&j->args, target.revision);
+
+	d->in.identity = j->s->identity;
+	d->in.target = target;
+	if (database_open(d, ref, &o, print_notice, e) < 0)
+		return -1;
+	return database_check(d, e);
+}
+
+static int open_end(struct keys *j, struct pitr end, struct err *e)
+{
+	if (open_state(j, &j->after, &j->args.q.refs[0], end, e) < 0)
+		return -1;
+	j->plan.after = &j->after.view;
+	if (j->after.view.revision >= j->before.view.revision)
+		return 0;
+	return err_set(e, ERR_USAGE, "the period ends at revision %" PRIu64
+	               ", before its start at %" PRIu64, j->after.view.revision,
+	               j->before.view.revision);
+}
+
+static int compare(struct keys *j, struct err *e)
+{
+	const struct query_args *q = &j->args.q;
+
+	if (q->given < 2) {
+		if (keys_etcd_open(&j->etcd, j->s, e) < 0)
+			return -1;
+		return keys_plan_live(&j->plan, &j->etcd, e);
+	}
+	if (j->s->apply)
+		return err_set(e, ERR_REFUSED, "--apply compares with the live "
+		               "etcd; omit the second snapshot");
+	if (open_state(j, &j->after, &q->refs[1], (struct pitr){ 0 }, e) < 0)
+		return -1;
+	return keys_plan_stored(&j->plan, &j->after.view, e);
+}
+
+static int restore_state(struct keys *j, struct err *e)
+{
+	const struct settings *s = j->s;
+	struct pitr start = settings_pitr(s);
+	struct pitr end = {
+		.at = s->until, .revision = s->to_revision,
+		.timeline = s->timeline,
+	};
+	char times[2][TIME_PARSE_TEXT];
+	size_t count;
+	int rc;
+
+	if (pitr_fix_time(&start, times[0], e) < 0 ||
+	    pitr_fix_time(&end, times[1], e) < 0 ||
+	    open_state(j, &j->before, &j->args.q.refs[0], start, e) < 0)
+		return -1;
+	rc = check_plain(j, &j->before.view, &count, e);
+	if (rc != 0)
+		return rc;
+	if (count == 0 && !s->prune)
+		return fail_empty(j, "the selected state has", e);
+	announce(j);
+	j->plan.before = &j->before.view;
+	if ((pitr_is_asked(&end) && open_end(j, end, e) < 0) ||
+	    compare(j, e) < 0 || database_done(&j->before, e) < 0)
+		return -1;
+	return keys_apply_run(&j->plan, &j->etcd,
+	                      keys_history_cluster_id(&j->before), e);
+}
+
+/* ---- no state is given ---- */
+
+static int list_versions(struct keys *j, struct err *e)
+{
+	if (j->s->apply || j->s->until != NULL || j->s->to_revision != 0)
+		return err_set(e, ERR_USAGE, "give the state to return to with "
+		               "--at, --revision or a snapshot");
+	if (keys_history_previous(&j->history, e) < 0)
+		return -1;
+	if (j->history.count == 0)
+		return fail_empty(j, "the newest backups have", e);
+	announce(j);
+	return keys_versions_print(&j->history, e);
+}
+
+/* Does etcd lack keys that the newest backup has? */
+static int has_unrecorded_deletions(struct keys *j, struct err *e)
+{
+	int rc;
+
+	j->plan.before = &j->history.state->view;
+	rc = compare(j, e);
+	if (rc == 0)
+		rc = j->plan.counts[KEYS_PLAN_CREATE] > 0;
+	keys_plan_close(&j->plan);
+	keys_etcd_close(&j->etcd);
+	return rc;
+}
+
+/* `remaining` selected keys are in the newest backup. */
+static int restore_deleted(struct keys *j, size_t remaining, struct err *e)
+{
+	size_t count;
+	int rc = remaining > 0 ? has_unrecorded_deletions(j, e) : 0;
+
+	if (rc < 0 || keys_deleted_find(&j->history, rc, &j->deleted, e) < 0)
+		return -1;
+	rc = check_plain(j, &j->deleted, &count, e);
+	if (rc != 0)
+		return rc;
+	if (count + remaining == 0)
+		return fail_empty(j, "the backups have", e);
+	if (count == 0)
+		return err_set(e, ERR_MISSING, "the backups show no deletion "
+		               "of these keys, except for keys with a lease");
+	announce(j);
+	j->plan.before = &j->deleted;
+	j->plan.uses_marks = 1;
+	if (compare(j, e) < 0)
+		return -1;
+	return keys_apply_run(&j->plan, &j->etcd, j->history.cluster_id, e);
+}
+
+static int search(struct keys *j, struct err *e)
+{
+	size_t count;
+	int rc;
+
+	if (keys_history_open(&j->history, &j->args, e) < 0)
+		return -1;
+	rc = check_plain(j, &j->history.state->view, &count, e);
+	if (rc != 0)
+		return rc;
+	return j->command == KEYS_REVERT ? list_versions(j, e)
+	                                 : restore_deleted(j, count, e);
+}
+
+/* ---- the command ---- */
+
+static _Bool has_state(const struct keys *j)
+{
+	const struct query_args *q = &j->args.q;
+
+	if (settings_has_pitr(j->s) || q->given > 1)
+		return 1;
+	if (j->command == KEYS_UNDELETE)
+		return q->refs[0].kind != BACKUP_NEWEST;
+	return q->given > 0 && !q->refs[0].is_location;
+}
+
+static int run(struct keys *j, struct err *e)
+{
+	struct keys_args *a = &j->args;
+
+	if (keys_args_check(j->s, 1, e) < 0)
+		return -1;
+	if (j->s->yes && !j->s->apply)
+		return err_set(e, ERR_USAGE, "--yes requires --apply");
+	if (j->command == KEYS_UNDELETE && j->s->to_revision != 0)
+		return err_set(e, ERR_USAGE, "--to-revision does not apply to "
+		               "deleted keys; use 'lifeboat revert'");
+	if (query_args_locate(&a->q, e) < 0)
+		return a->is_certain || e->kind != ERR_MISSING ? -1 : NOT_KEYS;
+	if (a->may_be_kind && a->q.given > 0 &&
+	    is_of_kubernetes(a->q.refs[0].set))
+		return NOT_KEYS;
+	return has_state(j) ? restore_state(j, e) : search(j, e);
+}
+
+_Bool keys_handle(enum keys_command command, const struct settings *s, int argc,
+                  char **argv, int *out_code)
+{
+	const _Bool undeletes = command == KEYS_UNDELETE;
+	struct keys j = {
+		.command = command, .s = &j.args.q.s, .deleted = KEYSPACE_INIT,
+		.before = DATABASE_INIT, .after = DATABASE_INIT,
+		.plan = { .args = &j.args, .only_creates = undeletes },
+	};
+	struct err e = ERR_INIT;
+	int rc;
+
+	if (!keys_args_split(&j.args, s, undeletes ? 2 : 1, argc, argv)) {
+		if (keys_args_check(s, 0, &e) == 0)
+			return 0;
+		*out_code = restore_fail(&e);
+		return 1;
+	}
+	rc = run(&j, &e);
+	keys_plan_close(&j.plan);
+	keys_etcd_close(&j.etcd);
+	keyspace_close(&j.deleted);
+	keys_history_close(&j.history);
+	database_close(&j.before);
+	database_close(&j.after);
+	locator_close(&j.args.q.locator);
+	*out_code = rc < 0 ? restore_fail(&e) : 0;
+	return rc != NOT_KEYS;
+}

@@ -1,0 +1,213 @@
+/* keys_apply.c - the steps from a plan for plain keys to its result. */
+#include "restore/keys/keys_apply.h"
+
+#include <inttypes.h>
+
+#include "restore/apply/apply.h"
+#include "restore/keys/keys_print.h"
+#include "restore/keys/keys_save.h"
+#include "util/base/interrupt.h"
+
+struct application {
+	const struct settings *s;
+	const struct keys_etcd *etcd;
+	struct keys_plan *plan;
+	struct keys_write write;
+	FILE *out;                      /* for text */
+	char saved[KEYS_SAVE_NAME];
+	struct buf undo;
+};
+
+static _Bool writes(const struct settings *s)
+{
+	return s->apply && !s->dry_run;
+}
+
+/* ---- before the first write ---- */
+
+/* A plan without --apply is useful for another cluster too. */
+static int check_identity(const struct application *j, uint64_t cluster_id,
+                          struct err *e)
+{
+	struct err why = ERR_INIT;
+
+	if (j->s->other_cluster ||
+	    keys_etcd_check_identity(j->etcd, cluster_id,
+	                             j->plan->before->revision, &why) == 0)
+		return 0;
+	if (j->s->apply) {
+		*e = why;
+		return -1;
+	}
+	notice_send(print_notice, "warning: %s", why.text);
+	return 0;
+}
+
+static int check_etcd(struct application *j, uint64_t cluster_id, struct err *e)
+{
+	const struct keys_plan *p = j->plan;
+
+	if (check_identity(j, cluster_id, e) < 0)
+		return -1;
+	if (keys_plan_writes(p) == 0)
+		return 0;
+	if (j->s->apply &&
+	    keys_etcd_check_members(j->etcd, p->counts[KEYS_PLAN_CREATE] +
+	                            p->counts[KEYS_PLAN_UPDATE], p->put_bytes,
+	                            e) < 0)
+		return -1;
+	return keys_write_prepare(&j->write, e);
+}
+
+static int show_plan(const struct application *j, struct err *e)
+{
+	const size_t planned = j->write.planned;
+
+	if (j->etcd->client != NULL)
+		(void)fprintf(j->out, "etcd cluster %" PRIx64 " at revision %"
+		              PRIu64 "\n", j->etcd->cluster_id,
+		              j->etcd->revision);
+	if (keys_print_plan(j->plan, j->out, e) < 0)
+		return -1;
+	if (planned == 1)
+		(void)fprintf(j->out, "the change is one atomic transaction\n");
+	else if (planned > 1)
+		(void)fprintf(j->out, "the change is not atomic: it takes %zu "
+		              "transactions, and clients see each of them\n",
+		              planned);
+	else if (j->plan->count == 0 && j->plan->only_creates)
+		(void)fprintf(j->out, "nothing is missing\n");
+	else if (keys_plan_writes(j->plan) == 0)
+		(void)fprintf(j->out, "nothing to write\n");
+	if (j->plan->counts[KEYS_PLAN_DIFFERS] > 0)
+		(void)fprintf(j->out, "'lifeboat revert' also overwrites keys "
+		              "that exist\n");
+	return fflush(j->out) == 0 ? 0 : err_sys(e, "cannot print the plan");
+}
+
+static int check_conflicts(const struct application *j, struct err *e)
+{
+	const size_t count = j->plan->counts[KEYS_PLAN_CONFLICT];
+
+	if (count == 0 || j->s->skip_conflicts)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "%zu of the keys were changed again "
+	              "after the period; nothing was changed", count);
+	return err_hint(e, "add --skip-conflicts to revert only the others, or "
+	                "omit the end of the period to overwrite them");
+}
+
+/* ---- the result ---- */
+
+static int format_undo(struct application *j, struct err *e)
+{
+	const struct keys_write *w = &j->write;
+
+	keys_args_command(j->plan->args, "revert", &j->undo);
+	buf_printf(&j->undo, " --revision %" PRIu64 " --to-revision %" PRIu64
+	           "%s --apply", w->first - 1, w->last,
+	           w->created > 0 ? " --prune" : "");
+	return buf_check(&j->undo, e);
+}
+
+static void summarize(const struct application *j, size_t planned_keys,
+                      size_t planned_conflicts)
+{
+	const struct keys_write *w = &j->write;
+	size_t done = 0;
+
+	for (size_t i = 0; i < j->plan->count; i++)
+		done += j->plan->steps[i].is_done;
+	if (j->plan->counts[KEYS_PLAN_CONFLICT] > planned_conflicts)
+		keys_print_action(j->plan, KEYS_PLAN_CONFLICT, j->out);
+	(void)fprintf(j->out, "%s %zu of %zu keys\n",
+	              j->plan->only_creates ? "restored" : "reverted", done,
+	              planned_keys);
+	if (j->undo.len == 0)
+		return;
+	(void)fprintf(j->out, "to undo this, once the change log or a new "
+	              "snapshot has revision %" PRIu64 ":\n  %s\n", w->last,
+	              j->undo.data);
+	if (w->last - w->first >= w->committed)
+		(void)fprintf(j->out, "other clients wrote between these "
+		              "revisions, so review the plan of that command\n");
+}
+
+static int write_keys(struct application *j, struct err *e)
+{
+	const size_t keys = keys_plan_writes(j->plan);
+	const size_t conflicts = j->plan->counts[KEYS_PLAN_CONFLICT];
+	struct err why = ERR_INIT;
+	int rc;
+
+	if (keys_save_unrecorded(j->plan, j->saved, e) < 0)
+		return -1;
+	if (j->saved[0] != '\0')
+		(void)fprintf(j->out, "saved the live values that no backup "
+		              "has to %s\n", j->saved);
+	(void)fflush(j->out);           /* the exit checks the stream */
+	(void)interrupt_by_signal();
+	rc = keys_write_run(&j->write, e);
+	if (j->write.committed > 0 && format_undo(j, &why) < 0) {
+		notice_send(print_notice, "warning: cannot show the command "
+		            "that undoes this: %s", why.text);
+		buf_clear(&j->undo);
+	}
+	summarize(j, keys, conflicts);
+	if (rc == 0)
+		return 0;
+	return err_hint(e, "run the same command again for a plan of what is "
+	                "left");
+}
+
+static int run(struct application *j, uint64_t cluster_id, struct err *e)
+{
+	const struct settings *s = j->s;
+
+	if (j->etcd->client != NULL && check_etcd(j, cluster_id, e) < 0)
+		return -1;
+	if ((!s->json || (writes(s) && !s->yes)) && show_plan(j, e) < 0)
+		return -1;
+	keys_print_neighbours(j->plan);
+	if (check_conflicts(j, e) < 0)
+		return -1;
+	if (keys_plan_writes(j->plan) == 0)
+		return 0;
+	if (!s->apply)
+		print_notice(j->etcd->client != NULL
+		             ? "nothing was changed; add --apply to write the keys"
+		             : "nothing was changed; to write the keys, replace "
+		               "the second snapshot with --apply");
+	if (!writes(s))
+		return 0;
+	if (!s->yes && apply_confirm(e) < 0)
+		return -1;
+	return write_keys(j, e);
+}
+
+int keys_apply_run(struct keys_plan *p, const struct keys_etcd *etcd,
+                   uint64_t cluster_id, struct err *e)
+{
+	const struct settings *s = &p->args->q.s;
+	struct application j = {
+		.s = s, .etcd = etcd, .plan = p,
+		.write = { .plan = p, .client = etcd->client },
+		.out = s->json ? stderr : stdout,
+		.undo = BUF_INIT(BUF_MAX_TEXT),
+	};
+	struct err why = ERR_INIT;
+	int rc = run(&j, cluster_id, e);
+	const struct keys_print_result result = {
+		.live_revision = etcd->revision, .error = rc < 0 ? e : NULL,
+		.saved = j.saved[0] != '\0' ? j.saved : NULL,
+		.undo = j.undo.len > 0 ? j.undo.data : NULL,
+	};
+
+	if (s->json && keys_print_json(&j.write, &result, &why) < 0 && rc == 0) {
+		*e = why;
+		rc = -1;
+	}
+	buf_close(&j.undo);
+	(void)fflush(stdout);           /* before the caller prints `e` */
+	return rc;
+}

@@ -1,0 +1,196 @@
+/* keys_args.c - recognise the arguments that select plain etcd keys. */
+#include "restore/keys/keys_args.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "backup/archive/name.h"
+#include "db/objects/object.h"
+#include "db/secrets/k3s_bootstrap.h"
+#include "util/base/escape.h"
+#include "util/base/shell_quote.h"
+#include "util/base/str.h"
+
+#define OBJECT_OPTIONS "namespace all-namespaces selector list salvage " \
+	"from-revision for-version all-kinds show-omitted kubeconfig context"
+#define KEY_OPTIONS "exact prune endpoints cacert cert key user password-file"
+
+/* ---- the command line ---- */
+
+static _Bool parent_exists(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+	char parent[PATH_MAX];
+
+	if (slash == NULL || slash == path)
+		return 0;
+	str_copy_upto(parent, sizeof(parent), path, (size_t)(slash - path));
+	return access(parent, F_OK) == 0;
+}
+
+/* "DIR/NAME" is a snapshot even if no file has exactly that name. */
+static _Bool is_backup(const struct settings *s, const char *arg,
+                       _Bool is_first)
+{
+	const struct locator l = settings_locator(s);
+	const char *name = basename(arg);
+
+	return access(arg, F_OK) == 0 || locator_is_elsewhere(&l, arg) ||
+	       backup_ref_name(name) == NULL ||
+	       name_stem(name) < strlen(name) || str_has_suffix(name, ".db") ||
+	       (is_first && parent_exists(arg));
+}
+
+/* A bare word is a kind or a snapshot, and so is "secret/db".  If such a key
+ * exists as well, selector_learn() reports the ambiguity. */
+static _Bool is_custom_object(const char *arg)
+{
+	char word[256];
+
+	str_copy_upto(word, sizeof(word), arg, strcspn(arg, "/"));
+	return strchr(arg, '/') != NULL && strpbrk(word, ".,") == NULL &&
+	       strcmp(word, "all") != 0 && !resource_key_is_builtin(word);
+}
+
+_Bool keys_args_split(struct keys_args *a, const struct settings *s,
+                      int backups, int argc, char **argv)
+{
+	const char *arg, *prefix;
+	_Bool is_marked;
+
+	if (argc == 0 || argc > backups + 1 || s->backups.legacy)
+		return 0;
+	arg = argv[argc - 1];
+	prefix = selector_key_prefix(arg);
+	is_marked = str_has_prefix(arg, SELECTOR_KEY_MARK);
+	a->prefix = prefix != NULL ? prefix : arg;
+	a->is_certain = is_marked || cli_first_typed(s->cli, KEY_OPTIONS);
+	a->may_be_kind = prefix == NULL && !a->is_certain;
+	if (a->prefix[0] == '\0' ||
+	    (!is_marked && argc <= backups && is_backup(s, arg, argc == 1)))
+		return 0;
+	if (!a->is_certain &&
+	    (cli_first_typed(s->cli, OBJECT_OPTIONS) != NULL ||
+	     resource_key_has_default_prefix(arg, strlen(arg) + 1) ||
+	     (a->may_be_kind && !is_custom_object(arg))))
+		return 0;
+	query_args_split(&a->q, s, backups, argc - 1, argv);
+	a->q.count = a->q.given > 1 ? a->q.given : 1;
+	if (a->q.argc == 0)
+		return 1;
+	locator_close(&a->q.locator);
+	return 0;
+}
+
+int keys_args_check(const struct settings *s, _Bool selects_keys, struct err *e)
+{
+	const char *foreign = cli_first_typed(s->cli, OBJECT_OPTIONS);
+	const char *own = cli_first_typed(s->cli, KEY_OPTIONS);
+
+	if (own != NULL && foreign != NULL)
+		return err_set(e, ERR_USAGE, "--%s applies only to etcd keys, "
+		               "and --%s only to Kubernetes objects", own,
+		               foreign);
+	if (own != NULL && !selects_keys)
+		return err_set(e, ERR_USAGE, "--%s applies only to etcd keys; "
+		               "select them as '" SELECTOR_KEY_MARK "PREFIX'",
+		               own);
+	if (foreign != NULL && selects_keys)
+		return err_set(e, ERR_USAGE, "--%s applies only to Kubernetes "
+		               "objects, not to etcd keys", foreign);
+	return 0;
+}
+
+/* ---- keys ---- */
+
+_Bool keys_args_selects(const struct keys_args *a, const struct record *r)
+{
+	const size_t len = strlen(a->prefix);
+
+	return (a->q.s.exact ? r->key_len == len : r->key_len >= len) &&
+	       memcmp(r->key, a->prefix, len) == 0;
+}
+
+static enum keyspace_keep keep(const void *a, const struct record *r)
+{
+	return keys_args_selects(a, r) ? KEYSPACE_ROW : KEYSPACE_DROP;
+}
+
+struct keyspace_options keys_args_view(const struct keys_args *a,
+                                       uint64_t revision)
+{
+	return (struct keyspace_options){
+		.revision = revision, .prefix = a->prefix,
+		.filter = { keep, a },
+	};
+}
+
+/* The API server writes the first key, and k3s and RKE2 write the second. */
+static _Bool is_bookkeeping(const struct record *r)
+{
+	enum { TOKEN_HASH_DIGITS = 12 };
+	const size_t len = strlen(K3S_BOOTSTRAP_PREFIX);
+	char key[32];
+
+	str_copy_upto(key, sizeof(key), r->key, r->key_len);
+	return strcmp(key, "compact_rev_key") == 0 ||
+	       (r->key_len == len + TOKEN_HASH_DIGITS &&
+	        str_has_prefix(key, K3S_BOOTSTRAP_PREFIX) &&
+	        strspn(key + len, "0123456789abcdef") == TOKEN_HASH_DIGITS);
+}
+
+/* Any program may store JSON or CBOR, so the key must fit an object too. */
+_Bool keys_args_is_kubernetes(const struct record *r)
+{
+	struct resource_key n;
+	struct object o;
+
+	if (resource_key_has_default_prefix(r->key, r->key_len) ||
+	    is_bookkeeping(r))
+		return 1;
+	object_read(&o, r->value, r->value_len);
+	if (o.form == OBJECT_JSON || o.form == OBJECT_CBOR)
+		return resource_key_parse(&n, r->key, r->key_len) &&
+		       resource_key_has_known_layout(r->key, r->key_len);
+	return o.form != OBJECT_OTHER;
+}
+
+int keys_args_refuse(const struct record *r, struct err *e)
+{
+	char key[200], shown[ESCAPE_MAX];
+
+	str_copy_upto(key, sizeof(key), r->key, r->key_len);
+	(void)err_set(e, ERR_REFUSED, "the key %.200s belongs to Kubernetes, "
+	              "whose keys are never written directly",
+	              escape_name(key, shown));
+	return err_hint(e, "select a longer prefix, or select objects with -n "
+	                "or as KIND/NAME");
+}
+
+/* ---- suggested commands ---- */
+
+/* A bare name is in the location that the options select. */
+static void put_location(const struct query_args *q, struct buf *out)
+{
+	const struct backup_ref *ref = &q->refs[0];
+	const char *label;
+
+	if (q->given == 0 || ref->kind == BACKUP_FILE ||
+	    (!ref->is_location && strpbrk(q->backups[0], "/:") == NULL))
+		return;
+	label = ref->is_location ? q->backups[0] : ref->set->members[0].label;
+	buf_puts(out, " ");
+	shell_quote(out, label);
+}
+
+void keys_args_command(const struct keys_args *a, const char *verb,
+                       struct buf *out)
+{
+	buf_printf(out, "lifeboat %s", verb);
+	put_location(&a->q, out);
+	buf_puts(out, " " SELECTOR_KEY_MARK);
+	shell_quote(out, a->prefix);
+	cli_repeat_options(a->q.s.cli, "at revision timeline until to-revision "
+	                   "apply dry-run yes json prune skip-conflicts "
+	                   "show-secrets other-cluster", out);
+}

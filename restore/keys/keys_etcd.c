@@ -1,0 +1,226 @@
+/* keys_etcd.c - connect to the live etcd, read it, and check it. */
+#include "restore/keys/keys_etcd.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "db/etcd/etcd_quota.h"
+#include "restore/member/local_etcd.h"
+#include "util/base/units.h"
+#include "util/files/file.h"
+#include "util/formats/yaml.h"
+
+enum {
+	/* etcd builds each page in memory. */
+	PAGE_BYTES = 4 << 20, PAGE_KEYS_MAX = 1000, PAGE_KEYS_MIN = 4,
+	/* What etcd's quota check adds for each put. */
+	PUT_OVERHEAD_BYTES = 256,
+};
+
+/* ---- connecting ---- */
+
+enum { SETTINGS = 6 };
+
+/* Copy a scalar, or a list with commas between its items. */
+static void join(const struct yaml_node *n, struct buf *out)
+{
+	if (n->kind == YAML_SCALAR && !yaml_is_null(n))
+		buf_puts(out, n->text);
+	for (n = n->kind == YAML_LIST ? n->first : NULL; n != NULL; n = n->next)
+		if (n->kind == YAML_SCALAR)
+			buf_printf(out, "%s%s", out->len > 0 ? "," : "",
+			           n->text);
+}
+
+/* `f` then borrows from `texts`. */
+static int apply_config(const struct yaml_node *root, const struct cli *cli,
+                        struct etcd_flags *f, struct buf texts[SETTINGS],
+                        struct err *e)
+{
+	const struct {
+		const char *option, *key;
+		char **value;
+	} all[SETTINGS] = {
+		{ "endpoints", "endpoints", &f->endpoints },
+		{ "cacert", "cacert", &f->cacert },
+		{ "cert", "cert", &f->cert },
+		{ "key", "key", &f->key },
+		{ "user", "user", &f->user },
+		{ "password-file", "password_file", &f->password_file },
+	};
+
+	for (size_t i = 0; i < SETTINGS; i++) {
+		const struct yaml_node *n = yaml_get(root, all[i].key);
+
+		if (n == NULL || cli_typed(cli, all[i].option) != NULL)
+			continue;
+		texts[i] = (struct buf)BUF_INIT(BUF_MAX_TEXT);
+		join(n, &texts[i]);
+		if (buf_check(&texts[i], e) < 0)
+			return -1;
+		if (texts[i].len > 0)
+			*all[i].value = texts[i].data;
+	}
+	return 0;
+}
+
+/* With `host_root`, the daemon does not use the etcd of this host. */
+static int discover(const struct yaml *config, struct etcd_flags *f,
+                    struct distro_etcd *local, struct err *e)
+{
+	int found = 0;
+
+	if (config == NULL || yaml_get(yaml_root(config), "host_root") == NULL)
+		found = local_etcd_connect(f, local, 0, e);
+	if (found != 0)
+		return found < 0 ? -1 : 0;
+	(void)err_set(e, ERR_USAGE, "the address of etcd is unknown");
+	return err_hint(e, "give --endpoints, and for TLS also --cacert, "
+	                "--cert and --key");
+}
+
+int keys_etcd_open(struct keys_etcd *t, const struct settings *s, struct err *e)
+{
+	const struct locator l = settings_locator(s);
+	struct buf password = BUF_INIT(BUF_MAX_LINE), texts[SETTINGS] = { 0 };
+	struct etcd_client_options options;
+	struct etcd_flags f = s->etcd;
+	struct distro_etcd local;
+	struct yaml *config = NULL;
+
+	if (location_read_config(&l.options, &config, e) < 0 ||
+	    (config != NULL &&
+	     apply_config(yaml_root(config), s->cli, &f, texts, e) < 0) ||
+	    (f.endpoints == NULL && discover(config, &f, &local, e) < 0) ||
+	    etcd_flags_password(&f, &password, e) < 0)
+		goto out;
+	options = etcd_flags_options(&f, password.data);
+	t->client = etcd_client_new(&options, e);
+out:
+	for (size_t i = 0; i < SETTINGS; i++)
+		buf_close(&texts[i]);
+	file_wipe(&password);
+	yaml_free(config);
+	return t->client != NULL ? 0 : -1;
+}
+
+void keys_etcd_close(struct keys_etcd *t)
+{
+	etcd_client_free(t->client);
+	t->client = NULL;
+}
+
+/* ---- reading ---- */
+
+/* Append the first key that is greater than all keys with the prefix. */
+static void put_range_end(const char *prefix, struct buf *out)
+{
+	size_t len = strlen(prefix);
+	unsigned char last = 0;         /* alone, it means "no end" */
+
+	while (len > 0 && last == 0)
+		last = (unsigned char)((unsigned char)prefix[--len] + 1);
+	buf_append(out, prefix, len);
+	buf_append(out, &last, 1);
+}
+
+int keys_etcd_read(struct keys_etcd *t, const struct keys_etcd_request *r,
+                   struct err *e)
+{
+	const size_t page = PAGE_BYTES / (r->value_bytes + 1) + PAGE_KEYS_MIN;
+	struct buf end = BUF_INIT(BUF_MAX_TEXT);
+	struct etcd_kv_range_info info;
+	int rc;
+
+	if (!r->exact)
+		put_range_end(r->prefix, &end);
+	rc = buf_check(&end, e);
+	if (rc == 0)
+		rc = etcd_kv_range(t->client, &(struct etcd_kv_range){
+			.key = { r->prefix, strlen(r->prefix) },
+			.end = { end.data, end.len },
+			.page = page < PAGE_KEYS_MAX ? (unsigned)page
+			                             : PAGE_KEYS_MAX,
+		}, r->take, r->arg, &info, e);
+	buf_close(&end);
+	if (rc < 0)
+		return -1;
+	t->cluster_id = info.cluster_id;
+	t->revision = (uint64_t)info.revision;
+	return 0;
+}
+
+/* ---- checks ---- */
+
+int keys_etcd_check_identity(const struct keys_etcd *t, uint64_t cluster_id,
+                             uint64_t revision, struct err *e)
+{
+	if (cluster_id == 0)
+		(void)err_set(e, ERR_REFUSED, "the backup does not record its "
+		              "cluster ID, so it may be of another etcd");
+	else if (cluster_id != t->cluster_id)
+		(void)err_set(e, ERR_REFUSED, "the backup is of cluster %"
+		              PRIx64 ", but the endpoints lead to cluster %"
+		              PRIx64, cluster_id, t->cluster_id);
+	else if (revision > t->revision)
+		(void)err_set(e, ERR_REFUSED, "the backup has revision %" PRIu64
+		              ", but etcd has reached only %" PRIu64 ", so it "
+		              "is another cluster or was restored", revision,
+		              t->revision);
+	else
+		return 0;
+	return err_hint(e, "if this is the intended etcd, add --other-cluster");
+}
+
+/* The pages of the database are often only half full.  etcd reuses the free
+ * ones, but compares the whole file with the quota. */
+static int check_quota(const struct keys_etcd *t, size_t i,
+                       const struct etcd_maintenance_status *is, uint64_t cost,
+                       struct err *e)
+{
+	char text[ETCD_QUOTA_TEXT], size[UNITS_TEXT];
+	struct err why = ERR_INIT;
+	uint64_t quota = 0;
+
+	if (!is->no_space && etcd_quota_read(t->client, i, is, &quota, &why) < 0)
+		notice_send(print_notice, "warning: the free quota is unknown: "
+		            "%s", why.text);
+	if (is->no_space)
+		(void)err_set(e, ERR_REFUSED, "etcd has the NOSPACE alarm and "
+		              "rejects writes; nothing was changed");
+	else if (quota != 0 &&
+	         (etcd_maintenance_used_bytes(is) + 2 * cost >= quota ||
+	          is->db_size + (cost < PAGE_BYTES ? cost : PAGE_BYTES) >=
+	          quota))
+		(void)err_set(e, ERR_REFUSED, "writing %s could exceed the "
+		              "quota of %s, whose database has %s; nothing was "
+		              "changed", units_format_bytes(cost, size),
+		              etcd_client_url(t->client, i),
+		              etcd_quota_format(is->db_size, quota, text));
+	else
+		return 0;
+	return err_hint(e, "free space with 'lifeboat defrag', or raise etcd's "
+	                "--quota-backend-bytes");
+}
+
+int keys_etcd_check_members(const struct keys_etcd *t, size_t puts,
+                            uint64_t bytes, struct err *e)
+{
+	const uint64_t cost = bytes + (uint64_t)puts * PUT_OVERHEAD_BYTES;
+
+	for (size_t i = 0; i < etcd_client_count(t->client); i++) {
+		struct etcd_maintenance_status is;
+		struct err why = ERR_INIT;
+
+		if (etcd_maintenance_status(t->client, i, &is, &why) < 0)
+			notice_send(print_notice, "warning: the free quota is "
+			            "unknown: %s", why.text);
+		else if (is.cluster_id != t->cluster_id)
+			return err_set(e, ERR_REFUSED, "the endpoints belong "
+			               "to different clusters; nothing was "
+			               "changed");
+		else if (puts > 0 && check_quota(t, i, &is, cost, e) < 0)
+			return -1;
+	}
+	return 0;
+}

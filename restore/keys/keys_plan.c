@@ -1,0 +1,207 @@
+/* keys_plan.c - merge the backups with the live keys into a plan. */
+#include "restore/keys/keys_plan.h"
+
+#include <string.h>
+
+enum { STEPS_MAX = 1 << 26 };
+
+/* ---- records ---- */
+
+static struct record absent(const struct record *r)
+{
+	return (struct record){ .key = r->key, .key_len = r->key_len };
+}
+
+static _Bool exists(const struct record *r)
+{
+	return r->mod_revision != 0;
+}
+
+_Bool keys_plan_is_same(const struct record *a, const struct record *b)
+{
+	return exists(a) == exists(b) && a->value_len == b->value_len &&
+	       (a->value_len == 0 ||
+	        memcmp(a->value, b->value, a->value_len) == 0);
+}
+
+struct record keys_plan_find(const struct keyspace *v, const struct record *r)
+{
+	const size_t i = keyspace_find(v, r->key, r->key_len);
+	struct record found = absent(r);
+
+	if (i < v->count)
+		keyspace_get(v, i, &found);
+	return found;
+}
+
+struct record keys_plan_record(const struct etcd_kv_pair *pair)
+{
+	return (struct record){
+		.key = pair->key.data, .key_len = pair->key.len,
+		.value = pair->value.data, .value_len = pair->value.len,
+		.mod_revision = pair->mod_revision, .lease = pair->lease,
+	};
+}
+
+/* ---- one key ---- */
+
+/* Returns KEYS_PLAN_ACTIONS if there is nothing to do or to report. */
+static enum keys_plan_action decide(const struct keys_plan *p,
+                                    const struct record *b,
+                                    const struct record *live, _Bool is_marked)
+{
+	const struct record x = p->after != NULL ? keys_plan_find(p->after, b)
+	                                         : *live;
+
+	if (keys_plan_is_same(b, live) || keys_plan_is_same(b, &x))
+		return KEYS_PLAN_ACTIONS;
+	if (p->only_creates && exists(live))
+		return exists(b) && b->lease == 0 &&
+		       (is_marked || !p->uses_marks) ? KEYS_PLAN_DIFFERS
+		                                     : KEYS_PLAN_ACTIONS;
+	if (b->lease != 0 || live->lease != 0)
+		return KEYS_PLAN_LEASED;
+	if (!exists(b) && !p->args->q.s.prune)
+		return KEYS_PLAN_NEWER;
+	if (!keys_plan_is_same(live, &x))
+		return KEYS_PLAN_CONFLICT;
+	if (!exists(b))
+		return KEYS_PLAN_DELETE;
+	return exists(live) ? KEYS_PLAN_UPDATE : KEYS_PLAN_CREATE;
+}
+
+/* The live record is valid only during its page. */
+static int copy_live(struct keys_plan *p, struct keys_plan_step *s,
+                     struct err *e)
+{
+	struct record *r = &s->live;
+
+	if (!exists(r))
+		return 0;
+	if (spill_arena_copy(&p->copies, r->key, r->key_len, &r->key, e) < 0)
+		return -1;
+	s->wanted.key = r->key;
+	if (r->value_len == 0 || s->action == KEYS_PLAN_LEASED ||
+	    s->action == KEYS_PLAN_NEWER || s->action == KEYS_PLAN_DIFFERS) {
+		r->value = NULL;
+		return 0;
+	}
+	return spill_arena_copy(&p->copies, r->value, r->value_len, &r->value,
+	                        e);
+}
+
+static int add_key(struct keys_plan *p, struct record b, struct record live,
+                   _Bool is_marked, struct err *e)
+{
+	struct keys_plan_step s = { .wanted = b, .live = live };
+
+	if (!keys_args_selects(p->args, &b))
+		return 0;
+	if (keys_args_is_kubernetes(&b) || keys_args_is_kubernetes(&live))
+		return keys_args_refuse(&b, e);
+	p->selected++;
+	s.action = decide(p, &b, &live, is_marked);
+	if (s.action == KEYS_PLAN_ACTIONS)
+		return 0;
+	if (p->count == STEPS_MAX)
+		return err_set(e, ERR_LIMIT, "too many keys differ; select a "
+		               "longer prefix");
+	if (copy_live(p, &s, e) < 0 ||
+	    spill_array_grow(&p->bulk, (p->count + 1) * sizeof(s), e) < 0)
+		return -1;
+	p->steps[p->count++] = s;
+	p->counts[s.action]++;
+	if (s.action == KEYS_PLAN_CREATE || s.action == KEYS_PLAN_UPDATE)
+		p->put_bytes += b.key_len + b.value_len;
+	return 0;
+}
+
+/* ---- the merge ---- */
+
+/* Add the keys of B up to `live`, and then that key.  NULL adds the rest. */
+static int advance(struct keys_plan *p, const struct record *live,
+                   struct err *e)
+{
+	while (p->next < p->before->count) {
+		const _Bool is_marked = p->before->items[p->next].marked;
+		struct record b;
+		int order = -1;
+
+		keyspace_get(p->before, p->next, &b);
+		if (live != NULL)
+			order = page_key_cmp(b.key, b.key_len, live->key,
+			                     live->key_len);
+		if (order > 0)
+			break;
+		p->next++;
+		if (order == 0)
+			return add_key(p, b, *live, is_marked, e);
+		if (add_key(p, b, absent(&b), is_marked, e) < 0)
+			return -1;
+	}
+	return live != NULL ? add_key(p, absent(live), *live, 0, e) : 0;
+}
+
+static int begin(struct keys_plan *p, struct err *e)
+{
+	p->bulk = (struct spill_array)SPILL_ARRAY_INIT;
+	p->is_open = 1;
+	if (spill_array_open(&p->bulk, STEPS_MAX * sizeof(*p->steps), e) < 0)
+		return -1;
+	p->steps = p->bulk.at;
+	return 0;
+}
+
+static int take_pair(void *p, const struct etcd_kv_pair *pair, struct err *e)
+{
+	const struct record live = keys_plan_record(pair);
+
+	return advance(p, &live, e);
+}
+
+int keys_plan_live(struct keys_plan *p, struct keys_etcd *etcd, struct err *e)
+{
+	struct keys_etcd_request r = {
+		.prefix = p->args->prefix, .exact = p->args->q.s.exact,
+		.take = take_pair, .arg = p,
+	};
+
+	for (size_t i = 0; i < p->before->count; i++)
+		if (p->before->items[i].len > r.value_bytes)
+			r.value_bytes = p->before->items[i].len;
+	if (begin(p, e) < 0 || keys_etcd_read(etcd, &r, e) < 0)
+		return -1;
+	return advance(p, NULL, e);
+}
+
+int keys_plan_stored(struct keys_plan *p, const struct keyspace *now,
+                     struct err *e)
+{
+	if (begin(p, e) < 0)
+		return -1;
+	for (size_t i = 0; i < now->count; i++) {
+		struct record r;
+
+		keyspace_get(now, i, &r);
+		if (advance(p, &r, e) < 0)
+			return -1;
+	}
+	return advance(p, NULL, e);
+}
+
+size_t keys_plan_writes(const struct keys_plan *p)
+{
+	return p->counts[KEYS_PLAN_CREATE] + p->counts[KEYS_PLAN_UPDATE] +
+	       p->counts[KEYS_PLAN_DELETE];
+}
+
+void keys_plan_close(struct keys_plan *p)
+{
+	if (p->is_open)
+		spill_array_close(&p->bulk);
+	spill_arena_close(&p->copies);
+	*p = (struct keys_plan){
+		.args = p->args, .before = p->before, .after = p->after,
+		.only_creates = p->only_creates, .uses_marks = p->uses_marks,
+	};
+}

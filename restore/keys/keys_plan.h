@@ -1,0 +1,70 @@
+/* keys_plan.h - decide what happens to each selected key.
+ *
+ * Whole values are compared.  B is the state to return to, X the state at the
+ * end of the period that is undone, and L the live state.  A key keeps L if B
+ * equals X or L.  It gets B if L equals X, and is a conflict otherwise.  Large
+ * plans are spilled to disk. */
+#ifndef RESTORE_KEYS_PLAN_H
+#define RESTORE_KEYS_PLAN_H
+
+#include "db/mvcc/spill_arena.h"
+#include "restore/keys/keys_args.h"
+#include "restore/keys/keys_etcd.h"
+
+enum keys_plan_action {
+	KEYS_PLAN_CREATE, KEYS_PLAN_UPDATE, KEYS_PLAN_DELETE,
+	KEYS_PLAN_LEASED,               /* in B or L */
+	KEYS_PLAN_NEWER,                /* not in B, and --prune is not set */
+	KEYS_PLAN_DIFFERS,              /* undelete overwrites nothing */
+	KEYS_PLAN_CONFLICT,
+	KEYS_PLAN_ACTIONS
+};
+
+struct keys_plan_step {
+	/* A record of an absent key has only `key`, and mod_revision 0. */
+	struct record wanted, live;
+	enum keys_plan_action action;
+	_Bool is_done;
+};
+
+struct keys_plan {
+	/* Set these first.  The views are sorted, and borrowed. */
+	const struct keys_args *args;
+	const struct keyspace *before;  /* B */
+	const struct keyspace *after;   /* X, or NULL if that is L */
+	_Bool only_creates;
+	/* Report only the marked items of B as KEYS_PLAN_DIFFERS. */
+	_Bool uses_marks;
+
+	struct keys_plan_step *steps;   /* in key order */
+	size_t count, counts[KEYS_PLAN_ACTIONS];
+	size_t selected;                /* keys in B or L */
+	uint64_t put_bytes;             /* of the keys and values */
+	struct spill_array bulk;
+	struct spill_arena copies;      /* of the live records */
+	size_t next;                    /* in B */
+	_Bool is_open;
+};
+
+/* Compare with the live etcd, or with a backup that stands for it.  ERR_REFUSED
+ * if a selected key belongs to Kubernetes.  Call keys_plan_close() even on
+ * failure; the plan can then be made again. */
+int keys_plan_live(struct keys_plan *p, struct keys_etcd *etcd, struct err *e)
+	MUST_USE;
+int keys_plan_stored(struct keys_plan *p, const struct keyspace *now,
+                     struct err *e) MUST_USE;
+void keys_plan_close(struct keys_plan *p);
+
+static inline _Bool keys_plan_is_write(const struct keys_plan_step *s)
+{
+	return s->action <= KEYS_PLAN_DELETE;
+}
+
+size_t keys_plan_writes(const struct keys_plan *p);
+/* Are both keys absent, or do they have the same value? */
+_Bool keys_plan_is_same(const struct record *a, const struct record *b);
+/* Look up the key of `r` in the sorted view `v`. */
+struct record keys_plan_find(const struct keyspace *v, const struct record *r);
+struct record keys_plan_record(const struct etcd_kv_pair *pair);
+
+#endif

@@ -1,0 +1,209 @@
+/* keys_print.c - show a plan for plain keys as text or JSON. */
+#include "restore/keys/keys_print.h"
+
+#include <string.h>
+
+#include "restore/history/object_diff.h"
+#include "util/base/base64.h"
+#include "util/base/units.h"
+#include "util/files/file.h"
+
+enum { LIST_MAX = 50 };                 /* keys shown for each action */
+
+static const struct {
+	const char *word, *heading;
+} actions[KEYS_PLAN_ACTIONS] = {
+	[KEYS_PLAN_CREATE] = { "create", "keys to create" },
+	[KEYS_PLAN_UPDATE] = { "update", "keys to overwrite" },
+	[KEYS_PLAN_DELETE] = { "delete", "keys to delete" },
+	[KEYS_PLAN_LEASED] = { "leased", "skipped, because they have a lease" },
+	[KEYS_PLAN_NEWER] = {
+		"newer", "created since, and kept unless you add --prune",
+	},
+	[KEYS_PLAN_DIFFERS] = {
+		"differs", "left unchanged, because they exist with another "
+		"value",
+	},
+	[KEYS_PLAN_CONFLICT] = {
+		"conflict", "conflicts, because they were changed again later",
+	},
+};
+
+/* ---- text ---- */
+
+const char *keys_print_key(const struct record *r, char out[ESCAPE_MAX])
+{
+	char text[ESCAPE_MAX];
+	size_t len = 0;
+
+	for (size_t i = 0; i < r->key_len && len + 5 < sizeof(text); i++)
+		if (r->key[i] != '\0')
+			text[len++] = (char)r->key[i];
+		else
+			len += (size_t)snprintf(text + len, 5, "\\x00");
+	text[len] = '\0';
+	return escape_name(text, out);
+}
+
+static void print_step(const struct keys_plan_step *s, FILE *to)
+{
+	char key[ESCAPE_MAX], old[UNITS_TEXT], new[UNITS_TEXT];
+
+	(void)units_format_bytes(s->live.value_len, old);
+	(void)units_format_bytes(s->wanted.value_len, new);
+	(void)fprintf(to, "  %s", keys_print_key(&s->wanted, key));
+	if (s->action == KEYS_PLAN_UPDATE)
+		(void)fprintf(to, " (%s -> %s)", old, new);
+	else if (keys_plan_is_write(s))
+		(void)fprintf(to, " (%s)",
+		              s->action == KEYS_PLAN_CREATE ? new : old);
+	(void)fputc('\n', to);
+}
+
+/* No selected value is encrypted, so the diff needs no keys. */
+static int print_values(const struct keys_plan_step *s, struct err *e)
+{
+	struct object_diff diff = { .show_secrets = 1 };
+	const int rc = object_diff_show(
+		&diff, s->live.mod_revision != 0 ? &s->live : NULL,
+		s->wanted.mod_revision != 0 ? &s->wanted : NULL, NULL, e);
+
+	object_diff_close(&diff);
+	return rc;
+}
+
+static int print_list(const struct keys_plan *p, enum keys_plan_action action,
+                      _Bool with_values, FILE *to, struct err *e)
+{
+	size_t shown = 0;
+
+	if (p->counts[action] > 0)
+		(void)fprintf(to, "%s (%zu):\n", actions[action].heading,
+		              p->counts[action]);
+	for (size_t i = 0; i < p->count && shown < LIST_MAX; i++) {
+		if (p->steps[i].action != action)
+			continue;
+		print_step(&p->steps[i], to);
+		if (with_values && print_values(&p->steps[i], e) < 0)
+			return -1;
+		shown++;
+	}
+	if (shown < p->counts[action])
+		(void)fprintf(to, "  and %zu more; --json lists all keys\n",
+		              p->counts[action] - shown);
+	return 0;
+}
+
+void keys_print_action(const struct keys_plan *p, enum keys_plan_action action,
+                       FILE *to)
+{
+	struct err unused = ERR_INIT;   /* only values can fail */
+
+	(void)print_list(p, action, 0, to, &unused);
+}
+
+int keys_print_plan(const struct keys_plan *p, FILE *to, struct err *e)
+{
+	const _Bool shows = p->args->q.s.show_secrets && to == stdout;
+
+	for (enum keys_plan_action a = 0; a < KEYS_PLAN_ACTIONS; a++)
+		if (print_list(p, a, shows && (a <= KEYS_PLAN_DELETE ||
+		                               a == KEYS_PLAN_CONFLICT),
+		               to, e) < 0)
+			return -1;
+	return 0;
+}
+
+void keys_print_neighbours(const struct keys_plan *p)
+{
+	const char *prefix = p->args->prefix;
+	const size_t len = strlen(prefix);
+	char shown[2][ESCAPE_MAX];
+
+	for (size_t i = 0; prefix[len - 1] != '/' && i < p->count; i++) {
+		const struct record *r = &p->steps[i].wanted;
+
+		if (!keys_plan_is_write(&p->steps[i]) || r->key_len == len ||
+		    r->key[len] == '/')
+			continue;
+		(void)fprintf(stderr, "warning: the prefix %s also selects %s; "
+		              "end it with a slash, or add --exact for one "
+		              "key\n", escape_name(prefix, shown[0]),
+		              keys_print_key(r, shown[1]));
+		return;
+	}
+}
+
+/* ---- JSON ---- */
+
+void keys_print_base64(struct jsonout *o, const char *name, const void *data,
+                       size_t len)
+{
+	struct buf text = BUF_INIT(BUF_MAX_STATE);
+
+	base64_encode(&text, data, len, 0);
+	jsonout_str(o, name, text.len > 0 ? text.data : "");
+	o->b->failed |= text.failed;
+	file_wipe(&text);
+}
+
+void keys_print_json_key(struct jsonout *o, const struct record *r)
+{
+	jsonout_text(o, "key", r->key, r->key_len);
+	keys_print_base64(o, "keyBase64", r->key, r->key_len);
+}
+
+static void put_step(struct jsonout *o, const struct keys_plan_step *s)
+{
+	keys_print_json_key(o, &s->wanted);
+	jsonout_str(o, "action", actions[s->action].word);
+	jsonout_bool(o, "done", s->is_done);
+	jsonout_i64(o, "modRevision", s->wanted.mod_revision);
+	jsonout_i64(o, "liveModRevision", s->live.mod_revision);
+}
+
+static void put_result(struct jsonout *o, const struct keys_write *w,
+                       const struct keys_print_result *r)
+{
+	const size_t transactions = w->committed > w->planned ? w->committed
+	                                                      : w->planned;
+
+	jsonout_str(o, "result", err_word(r->error != NULL ? r->error->kind
+	                                                   : ERR_NONE));
+	jsonout_str(o, "error", r->error != NULL ? r->error->text : NULL);
+	jsonout_object(o, "actions");
+	for (size_t i = 0; i < KEYS_PLAN_ACTIONS; i++)
+		jsonout_u64(o, actions[i].word, w->plan->counts[i]);
+	jsonout_end(o);
+	jsonout_u64(o, "revision", w->plan->before->revision);
+	jsonout_u64(o, "liveRevision", r->live_revision);
+	jsonout_u64(o, "transactions", transactions);
+	jsonout_bool(o, "atomic", transactions <= 1);
+	jsonout_u64(o, "written", w->written);
+	jsonout_str(o, "savedFile", r->saved);
+	jsonout_str(o, "undo", r->undo);
+}
+
+int keys_print_json(const struct keys_write *w,
+                    const struct keys_print_result *r, struct err *e)
+{
+	struct buf line = BUF_INIT(BUF_MAX_STATE);
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i <= w->plan->count; i++) {
+		struct jsonout o = JSONOUT_INIT(&line, 0);
+
+		buf_clear(&line);
+		jsonout_object(&o, NULL);
+		if (i < w->plan->count)
+			put_step(&o, &w->plan->steps[i]);
+		else
+			put_result(&o, w, r);
+		jsonout_end(&o);
+		rc = buf_check(&line, e);
+		if (rc == 0)
+			(void)printf("%s\n", line.data);
+	}
+	buf_close(&line);
+	return rc;
+}

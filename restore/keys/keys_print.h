@@ -1,0 +1,36 @@
+/* keys_print.h - show a plan for plain keys, and its result. */
+#ifndef RESTORE_KEYS_PRINT_H
+#define RESTORE_KEYS_PRINT_H
+
+#include <stdio.h>
+
+#include "restore/keys/keys_write.h"
+#include "util/base/escape.h"
+
+/* List the steps and their totals.  Long lists are shortened.  Values are shown
+ * only with --show-secrets, and only on standard output. */
+int keys_print_plan(const struct keys_plan *p, FILE *to, struct err *e)
+	MUST_USE;
+/* List only the steps with that action. */
+void keys_print_action(const struct keys_plan *p, enum keys_plan_action action,
+                       FILE *to);
+/* Warn if a prefix such as "/app" also selects "/apple". */
+void keys_print_neighbours(const struct keys_plan *p);
+
+struct keys_print_result {
+	uint64_t live_revision;
+	const char *saved, *undo;       /* a file and a command, or NULL */
+	const struct err *error;        /* or NULL */
+};
+/* Print a line of JSON for each step, and one for the result. */
+int keys_print_json(const struct keys_write *w,
+                    const struct keys_print_result *r, struct err *e) MUST_USE;
+
+/* Escape the key of `r` for a terminal, and return `out`. */
+const char *keys_print_key(const struct record *r, char out[ESCAPE_MAX]);
+/* Write "key" and, because a key may be binary, "keyBase64". */
+void keys_print_json_key(struct jsonout *o, const struct record *r);
+void keys_print_base64(struct jsonout *o, const char *name, const void *data,
+                       size_t len);
+
+#endif
