@@ -22,6 +22,7 @@
 #define HOSTS "accept-new-hosts timeout-factor "
 #define CLUSTER "cluster json " HOSTS
 #define ETCD "endpoints cacert cert key user password-file "
+#define KEYS "exact endpoints/keys cacert cert key user password-file "
 /* Where backups are read from.  The daemon's settings have their own fields for
  * the first three, because snapshotd.yml sets them too. */
 #define STORED "config dir destination "
@@ -297,7 +298,8 @@ static const struct cli_cmd commands[] = {
 	  .example = "lifeboat ls deploy,svc -n shop",
 	  .text = "KIND is written as for kubectl: deploy, pods,svc, all, "
 	  "boats.example.org, or the short name of a custom resource. /KEY is "
-	  "a prefix of etcd keys. With --json, each line is one JSON object." },
+	  "a prefix of etcd keys, and so is key:KEY, which needs no leading "
+	  "slash. With --json, each line is one JSON object." },
 	{ .name = "get", .args = "[SNAPSHOT] KIND/NAME|/KEY", .min_args = 1,
 	  .max_args = 3,
 	  .handler = { &restore_schema, restore_cmd_get,
@@ -334,7 +336,7 @@ static const struct cli_cmd commands[] = {
 	{ .name = "undelete", .args = "[A [B]] [KIND[/NAME]...]",
 	  .max_args = -1,
 	  .handler = { &restore_schema, restore_cmd_undelete,
-		OBJECTS PITR "selector show-omitted accept-loss salvage "
+		OBJECTS PITR KEYS "selector show-omitted accept-loss salvage "
 		"list json from-revision/undelete to-revision/undelete "
 		"for-version all-kinds apply dry-run/apply yes kubeconfig "
 		"context other-cluster timeout-factor" },
@@ -356,7 +358,8 @@ static const struct cli_cmd commands[] = {
 	{ .name = "revert", .args = "[SNAPSHOT] [KIND[/NAME]...]",
 	  .max_args = -1, .similar = "undo rollback",
 	  .handler = { &restore_schema, restore_cmd_revert,
-		OBJECTS PITR "until/revert to-revision/revert selector "
+		OBJECTS PITR KEYS "prune "
+		"until/revert to-revision/revert selector "
 		"skip-conflicts apply/revert dry-run/apply yes show-secrets "
 		"json accept-loss kubeconfig context other-cluster "
 		"timeout-factor" },

@@ -1,6 +1,7 @@
 /* revert.c - `revert`: undo changes in a running cluster. */
 #include "restore/cmd/commands.h"
 
+#include "restore/keys/keys.h"
 #include "restore/objects/query_args.h"
 #include "restore/objects/query_each.h"
 
@@ -30,5 +31,9 @@ static int revert_one(const struct settings *s, int argc, char **argv)
 
 int restore_cmd_revert(void *config, int argc, char **argv)
 {
+	int code;
+
+	if (keys_handle(KEYS_REVERT, config, argc, argv, &code))
+		return code;
 	return query_each_run(config, argc, argv, revert_one);
 }

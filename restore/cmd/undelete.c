@@ -14,6 +14,7 @@
 #include "restore/apply/apply.h"
 #include "restore/cmd/data_dir_report.h"
 #include "restore/cmd/rescue_summary.h"
+#include "restore/keys/keys.h"
 #include "restore/objects/burst_list.h"
 #include "restore/objects/deleted_objects.h"
 #include "restore/objects/deleted_state.h"
@@ -566,5 +567,9 @@ static int undelete_one(const struct settings *s, int argc, char **argv)
 
 int restore_cmd_undelete(void *config, int argc, char **argv)
 {
+	int code;
+
+	if (keys_handle(KEYS_UNDELETE, config, argc, argv, &code))
+		return code;
 	return query_each_run(config, argc, argv, undelete_one);
 }
