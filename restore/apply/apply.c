@@ -35,7 +35,7 @@ int apply_connect(struct live_cluster *c, const struct settings *s,
 	                "manifest to 'kubectl create -f'");
 }
 
-static int confirm(struct err *e)
+int apply_confirm(struct err *e)
 {
 	char answer[16];
 
@@ -148,7 +148,7 @@ static int run_plan(struct apply_plan *p, struct live_cluster *c,
 		return err_sys(e, "cannot print the plan");
 	if (s->dry_run)
 		return 0;
-	if (!s->yes && confirm(e) < 0)
+	if (!s->yes && apply_confirm(e) < 0)
 		return -1;
 	(void)interrupt_by_signal();
 	apply_create_all(p, c);

@@ -12,6 +12,9 @@
  * zeroed; call live_cluster_close() even on failure. */
 int apply_connect(struct live_cluster *c, const struct settings *s,
                   struct err *e) MUST_USE;
+/* Ask whether to apply the plan that was printed.  Blocks, and fails with
+ * ERR_REFUSED unless the user agrees. */
+int apply_confirm(struct err *e) MUST_USE;
 /* Compare the open snapshot of `m` with the cluster, show the plan, ask for
  * confirmation, create the objects and print a summary. Blocks. Fails unless
  * every missing object was restored. `found` is zeroed unless the snapshot is

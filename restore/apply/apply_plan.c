@@ -6,10 +6,10 @@
 #include <string.h>
 
 #include "restore/apply/apply_order.h"
+#include "restore/apply/permissions.h"
 #include "restore/objects/recreate.h"
 #include "restore/objects/rollouts.h"
 #include "util/base/array.h"
-#include "util/formats/jsonout.h"
 
 /* ---- objects ---- */
 
@@ -207,87 +207,7 @@ static int add_pending_claims(struct apply_plan *p, struct live_cluster *c,
 
 /* ---- permissions ---- */
 
-struct permission {
-	const char *verb, *api_version, *resource, *space;
-};
-
-struct review {
-	struct live_cluster *cluster;
-	struct tally asked;
-	size_t denied;
-};
-
-static void format_review(const struct permission *p, struct buf *out)
-{
-	const char *slash = strchr(p->api_version, '/');
-	struct jsonout o = JSONOUT_INIT(out, 0);
-
-	jsonout_object(&o, NULL);
-	jsonout_str(&o, "apiVersion", "authorization.k8s.io/v1");
-	jsonout_str(&o, "kind", "SelfSubjectAccessReview");
-	jsonout_object(&o, "spec");
-	jsonout_object(&o, "resourceAttributes");
-	jsonout_str(&o, "verb", p->verb);
-	jsonout_text(&o, "group", p->api_version,
-	             slash != NULL ? (size_t)(slash - p->api_version) : 0);
-	jsonout_text(&o, "resource", p->resource, strcspn(p->resource, "."));
-	jsonout_str(&o, "namespace", p->space);
-	jsonout_end(&o);
-	jsonout_end(&o);
-	jsonout_end(&o);
-}
-
-/* Ask the API server, as `kubectl auth can-i` does. */
-static int ask(struct live_cluster *c, const struct permission *p,
-               _Bool *out_allowed, struct err *e)
-{
-	struct buf body = BUF_INIT(BUF_MAX_TEXT);
-	struct json *result = NULL;
-	struct kube_client_call call = {
-		.method = "POST", .out = &result,
-		.path = "/apis/authorization.k8s.io/v1/"
-		"selfsubjectaccessreviews",
-	};
-	int rc;
-
-	format_review(p, &body);
-	call.body = body.data;
-	rc = buf_check(&body, e);
-	if (rc == 0)
-		rc = kube_client_send(&c->client, &call, e);
-	if (rc == 0)
-		rc = json_get_bool(result, "status.allowed", out_allowed, e);
-	json_free(result);
-	buf_close(&body);
-	return rc == 0 ? 0 : err_wrap(e, "cannot check the RBAC permissions");
-}
-
-static void deny(struct review *r, const char *permission)
-{
-	char shown[ESCAPE_MAX];
-
-	r->denied++;
-	(void)fprintf(stderr, "missing permission: %s\n",
-	              escape_name(permission, shown));
-}
-
-static int require(struct review *r, const struct permission *p, struct err *e)
-{
-	_Bool allowed = 0;
-	char text[600];
-
-	(void)snprintf(text, sizeof(text), "%s %s%s%s", p->verb, p->resource,
-	               p->space[0] != '\0' ? " in namespace " : "", p->space);
-	if (tally_find(&r->asked, text) != NULL)
-		return 0;
-	if (ask(r->cluster, p, &allowed, e) < 0)
-		return -1;
-	if (!allowed)
-		deny(r, text);
-	return tally_add(&r->asked, text, 0, e);
-}
-
-static int review_step(struct review *r, const struct apply_step *s,
+static int review_step(struct permissions *r, const struct apply_step *s,
                        struct err *e)
 {
 	const struct permission create = {
@@ -296,33 +216,29 @@ static int review_step(struct review *r, const struct apply_step *s,
 	}, rebind = { "patch", "v1", "persistentvolumes", "" };
 
 	if (s->object != NULL && !s->only_rebinds &&
-	    require(r, &create, e) < 0)
+	    permissions_require(r, &create, e) < 0)
 		return -1;
-	return s->old_claim_uid[0] != '\0' ? require(r, &rebind, e) : 0;
+	if (s->old_claim_uid[0] == '\0')
+		return 0;
+	return permissions_require(r, &rebind, e);
 }
 
 static int check_permissions(const struct apply_plan *p, struct live_cluster *c,
                              struct err *e)
 {
 	const struct tally *unreadable = &c->m->unknown;
-	struct review r = { .cluster = c, .asked = TALLY_INIT };
+	struct permissions r = { .cluster = c, .asked = TALLY_INIT };
 	char text[300];
 	int rc = 0;
 
 	for (size_t i = 0; i < unreadable->count; i++) {
 		(void)snprintf(text, sizeof(text), "get %s",
 		               unreadable->list[i].name);
-		deny(&r, text);
+		permissions_deny(&r, text);
 	}
 	for (size_t i = 0; rc == 0 && i < p->count; i++)
 		rc = review_step(&r, &p->steps[i], e);
-	tally_clear(&r.asked);
-	if (rc < 0 || r.denied == 0)
-		return rc;
-	(void)err_set(e, ERR_REFUSED, "the user of the kubeconfig lacks the "
-	              "RBAC permissions above; nothing was changed");
-	return err_hint(e, "use an administrator's kubeconfig, or select only "
-	                "the kinds that this user can restore");
+	return permissions_finish(&r, rc, e);
 }
 
 /* ---- the plan ---- */

@@ -102,8 +102,8 @@ int live_cluster_patch(struct live_cluster *c, const char *path,
 	};
 	int rc = buf_check(body, e);
 
-	(void)snprintf(target, sizeof(target),
-	               "%s?fieldManager=" LIVE_CLUSTER_MANAGER, path);
+	(void)snprintf(target, sizeof(target), "%s?fieldManager=%s", path,
+	               c->manager);
 	if (rc == 0)
 		rc = kube_client_send(&c->client, &call, e);
 	*out_status = call.status;
@@ -284,6 +284,7 @@ int live_cluster_open(struct live_cluster *c, const char *kubeconfig,
 {
 	struct json *version = NULL;
 
+	c->manager = LIVE_CLUSTER_MANAGER;
 	if (kube_client_open(&c->client, kubeconfig, context, e) < 0)
 		return -1;
 	if (c->client.node_file != NULL)

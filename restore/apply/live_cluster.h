@@ -7,13 +7,14 @@
 #include "restore/objects/custom_resource.h"
 #include "util/base/strvec.h"
 
-/* The field manager of all writes; see ownership.h. */
+/* The default field manager of all writes; see ownership.h. */
 #define LIVE_CLUSTER_MANAGER "lifeboat-undelete"
 
 enum { LIVE_CLUSTER_PATH = 2048 };
 
 struct live_cluster {
 	struct kube_client client;
+	const char *manager;            /* the field manager of its patches */
 	unsigned minor;                 /* of its Kubernetes version */
 	struct deleted_objects *m;      /* borrowed */
 	struct tally states;            /* by path; `bytes` is the state */

@@ -12,6 +12,7 @@
 
 struct settings {
 	const struct cli *cli;
+	void *shared;                   /* by the runs of query_each_run() */
 	struct backup_flags backups;
 	char *data_dir, *wal_dir;
 	char *name, *initial_cluster, *initial_cluster_token;

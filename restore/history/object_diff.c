@@ -320,6 +320,21 @@ int object_diff_show(struct object_diff *d, const struct record *before,
 	return rc;
 }
 
+int object_diff_show_decoded(struct object_diff *d, struct json *before,
+                             struct json *after, struct jsonout *json,
+                             struct err *e)
+{
+	struct comparison c = {
+		.d = d, .json = json, .versions = { before, after },
+		.is_secret = json_is_text(before, "kind", "Secret"),
+		.text = BUF_INIT(BUF_MAX_STATE),
+	};
+	const int rc = show_fields(&c, e);
+
+	file_wipe(&c.text);
+	return rc;
+}
+
 void object_diff_close(struct object_diff *d)
 {
 	proto_schema_close(&d->types);

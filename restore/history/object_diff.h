@@ -23,6 +23,10 @@ struct object_diff {
 int object_diff_show(struct object_diff *d, const struct record *before,
                      const struct record *after, struct jsonout *json,
                      struct err *e) MUST_USE;
+/* The same for two decoded versions. */
+int object_diff_show_decoded(struct object_diff *d, struct json *before,
+                             struct json *after, struct jsonout *json,
+                             struct err *e) MUST_USE;
 /* Show a note in place of the fields. */
 void object_diff_note(struct jsonout *json, const char *text);
 /* If `r` is encrypted, decrypt it into `plain` and point `r` there. */

@@ -25,11 +25,15 @@ static void repeat_option(const struct cli_word *w, struct buf *out)
 	shell_quote(out, w->value);
 }
 
+void burst_command_options(const struct cli *cli, struct buf *out)
+{
+	for (int i = 0; i < cli->n_words; i++)
+		repeat_option(&cli->words[i], out);
+}
+
 void burst_command_format(const struct query_args *q, const struct burst *b,
                           const char *space, struct buf *out)
 {
-	const struct cli *cli = q->s.cli;
-
 	buf_puts(out, "lifeboat undelete");
 	if (q->given > 0) {             /* a directory or a destination */
 		buf_puts(out, " ");
@@ -41,7 +45,6 @@ void burst_command_format(const struct query_args *q, const struct burst *b,
 	}
 	buf_printf(out, " --from-revision %" PRIu64 " --to-revision %" PRIu64,
 	           b->first, b->last);
-	for (int i = 0; i < cli->n_words; i++)
-		repeat_option(&cli->words[i], out);
+	burst_command_options(q->s.cli, out);
 	buf_puts(out, " --apply");
 }

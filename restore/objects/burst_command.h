@@ -10,5 +10,7 @@
  * select the backups, the keys and the cluster, but never --yes. */
 void burst_command_format(const struct query_args *q, const struct burst *b,
                           const char *space, struct buf *out);
+/* Append only those options, each after a space. */
+void burst_command_options(const struct cli *cli, struct buf *out);
 
 #endif

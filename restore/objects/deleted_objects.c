@@ -47,6 +47,11 @@ static unsigned char rank_of(const char *resource)
 	       ? DELETED_OBJECTS_CUSTOM : i;
 }
 
+unsigned deleted_objects_rank(const char *resource)
+{
+	return rank_of(resource);
+}
+
 /* ---- selecting ---- */
 
 _Bool deleted_objects_is_generated(const struct resource_key *n)

@@ -48,6 +48,8 @@ struct deleted_objects {
 /* Compute the ranks once `d` and `now` are open. It may be called again if
  * `now` has changed. Call deleted_objects_close() even on failure. */
 int deleted_objects_choose(struct deleted_objects *m, struct err *e) MUST_USE;
+/* Return the position of a resource in the creation order. */
+unsigned deleted_objects_rank(const char *resource);
 /* Does the user's selection include `r`?  `n` receives its parsed key. */
 _Bool deleted_objects_is_selected(struct deleted_objects *m,
                                   const struct record *r,

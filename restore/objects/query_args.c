@@ -113,8 +113,9 @@ static void use_cluster(struct query_args *q, const char *file)
 	    state_encryption(&state) != NULL)
 		s->encryption_config = q->state;
 	state_clear(&state);
-	if (!s->apply || s->kubeconfig != NULL || s->context != NULL ||
-	    s->other_cluster || env_get("KUBECONFIG") != NULL ||
+	if ((!s->apply && !q->needs_cluster) || s->kubeconfig != NULL ||
+	    s->context != NULL || s->other_cluster ||
+	    env_get("KUBECONFIG") != NULL ||
 	    state_file_admin_path(file, q->kubeconfig, &ignored) < 0 ||
 	    access(q->kubeconfig, F_OK) < 0)
 		return;

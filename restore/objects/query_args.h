@@ -17,6 +17,7 @@ struct query_args {
 	int count, given;               /* how many are needed, and named */
 	int argc;                       /* the arguments of the selection */
 	char **argv;
+	_Bool needs_cluster;            /* even without --apply */
 	char state[STATE_FILE_PATH], kubeconfig[STATE_FILE_PATH];
 };
 

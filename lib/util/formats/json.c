@@ -615,6 +615,48 @@ int json_edit_set_text(struct json *object, const char *key, const char *text,
 	return 0;
 }
 
+int json_edit_new_object(struct json **out, struct err *e)
+{
+	*out = (struct json *)(void *)json_object();
+	return *out != NULL ? 0 : err_nomem(e);
+}
+
+int json_edit_new_list(struct json **out, struct err *e)
+{
+	*out = (struct json *)(void *)json_array();
+	return *out != NULL ? 0 : err_nomem(e);
+}
+
+int json_edit_set(struct json *object, const char *key,
+                  const struct json *value, struct err *e)
+{
+	if (value == NULL)
+		json_edit_remove(object, key);
+	else if (json_object_set_new(editable(object), key,
+	                             json_deep_copy(in(value))) < 0)
+		return err_nomem(e);
+	return 0;
+}
+
+int json_edit_insert(struct json *list, size_t i, const struct json *value,
+                     struct err *e)
+{
+	if (json_array_insert_new(editable(list), i,
+	                          json_deep_copy(in(value))) < 0)
+		return err_nomem(e);
+	return 0;
+}
+
+_Bool json_edit_is_object(const struct json *j)
+{
+	return json_is_object(in(j));
+}
+
+_Bool json_edit_is_list(const struct json *j)
+{
+	return json_is_array(in(j));
+}
+
 void json_edit_remove(struct json *object, const char *key)
 {
 	/* It only fails if there is nothing to remove. */

@@ -17,6 +17,17 @@ struct json *json_edit_item(struct json *j, size_t i);
 
 int json_edit_set_text(struct json *object, const char *key, const char *text,
                        struct err *e) MUST_USE;
+/* Create an empty object or list; free it with json_free(). */
+int json_edit_new_object(struct json **out, struct err *e) MUST_USE;
+int json_edit_new_list(struct json **out, struct err *e) MUST_USE;
+/* Set a member to a copy of `value`, or remove it if `value` is NULL. */
+int json_edit_set(struct json *object, const char *key,
+                  const struct json *value, struct err *e) MUST_USE;
+/* Insert a copy of `value` before item `i`, which may be the item count. */
+int json_edit_insert(struct json *list, size_t i, const struct json *value,
+                     struct err *e) MUST_USE;
+_Bool json_edit_is_object(const struct json *j);
+_Bool json_edit_is_list(const struct json *j);
 void json_edit_remove(struct json *object, const char *key);
 void json_edit_remove_item(struct json *list, size_t i);
 /* Remove the members, at any depth, for which `skip` returns true. `owner` is

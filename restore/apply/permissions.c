@@ -1,0 +1,89 @@
+/* permissions.c - check the user's RBAC permissions before any write. */
+#include "restore/apply/permissions.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "util/formats/jsonout.h"
+
+static void format_review(const struct permission *p, struct buf *out)
+{
+	const char *slash = strchr(p->api_version, '/');
+	struct jsonout o = JSONOUT_INIT(out, 0);
+
+	jsonout_object(&o, NULL);
+	jsonout_str(&o, "apiVersion", "authorization.k8s.io/v1");
+	jsonout_str(&o, "kind", "SelfSubjectAccessReview");
+	jsonout_object(&o, "spec");
+	jsonout_object(&o, "resourceAttributes");
+	jsonout_str(&o, "verb", p->verb);
+	jsonout_text(&o, "group", p->api_version,
+	             slash != NULL ? (size_t)(slash - p->api_version) : 0);
+	jsonout_text(&o, "resource", p->resource, strcspn(p->resource, "."));
+	jsonout_str(&o, "namespace", p->space);
+	jsonout_end(&o);
+	jsonout_end(&o);
+	jsonout_end(&o);
+}
+
+/* Ask the API server, as `kubectl auth can-i` does. */
+static int ask(struct live_cluster *c, const struct permission *p,
+               _Bool *out_allowed, struct err *e)
+{
+	struct buf body = BUF_INIT(BUF_MAX_TEXT);
+	struct json *result = NULL;
+	struct kube_client_call call = {
+		.method = "POST", .out = &result,
+		.path = "/apis/authorization.k8s.io/v1/"
+		"selfsubjectaccessreviews",
+	};
+	int rc;
+
+	format_review(p, &body);
+	call.body = body.data;
+	rc = buf_check(&body, e);
+	if (rc == 0)
+		rc = kube_client_send(&c->client, &call, e);
+	if (rc == 0)
+		rc = json_get_bool(result, "status.allowed", out_allowed, e);
+	json_free(result);
+	buf_close(&body);
+	return rc == 0 ? 0 : err_wrap(e, "cannot check the RBAC permissions");
+}
+
+void permissions_deny(struct permissions *r, const char *permission)
+{
+	char shown[ESCAPE_MAX];
+
+	r->denied++;
+	(void)fprintf(stderr, "missing permission: %s\n",
+	              escape_name(permission, shown));
+}
+
+int permissions_require(struct permissions *r, const struct permission *p,
+                        struct err *e)
+{
+	_Bool allowed = 0;
+	char text[600];
+
+	(void)snprintf(text, sizeof(text), "%s %s%s%s", p->verb, p->resource,
+	               p->space[0] != '\0' ? " in namespace " : "", p->space);
+	if (tally_find(&r->asked, text) != NULL)
+		return 0;
+	if (ask(r->cluster, p, &allowed, e) < 0)
+		return -1;
+	if (!allowed)
+		permissions_deny(r, text);
+	return tally_add(&r->asked, text, 0, e);
+}
+
+int permissions_finish(struct permissions *r, int rc, struct err *e)
+{
+	tally_clear(&r->asked);
+	if (rc < 0 || r->denied == 0)
+		return rc;
+	(void)err_set(e, ERR_REFUSED, "the user of the kubeconfig lacks the "
+	              "RBAC permissions above; nothing was changed");
+	return err_hint(e, "use an administrator's kubeconfig, or select only "
+	                "the kinds that this user can restore");
+}
