@@ -2,6 +2,8 @@
  * object. */
 #include "backup/query/field_manager.h"
 
+#include <string.h>
+
 #include "db/objects/json_peek.h"
 #include "util/base/clock.h"
 #include "util/base/crc32c.h"
@@ -123,6 +125,10 @@ void field_manager_read(struct field_manager_list *out, const struct object *o)
 		read_protobuf(out, o);
 	else if (o->form == OBJECT_JSON)
 		read_json(out, o);
+	for (size_t i = 0; i < out->count; i++)
+		out->marks[i].is_temporary =
+			strcmp(out->names[i], "lifeboat-revert") == 0 ||
+			strcmp(out->names[i], "lifeboat-undelete") == 0;
 }
 
 /* Return the name of the newest of the flagged entries, unless it ties. */
@@ -159,12 +165,24 @@ static _Bool has_written(const struct field_manager_mark *m,
 	return 1;
 }
 
+static _Bool has_temporary(const struct field_manager_mark *marks, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (marks[i].is_temporary)
+			return 1;
+	return 0;
+}
+
 const char *field_manager_changed(const struct field_manager_list *now,
                                   const struct field_manager_mark *before,
                                   size_t count)
 {
 	_Bool flagged[FIELD_MANAGER_ENTRIES] = { 0 };
 
+	/* Lifeboat has only returned its fields to their old managers. */
+	if (has_temporary(before, count) &&
+	    !has_temporary(now->marks, now->count))
+		return NULL;
 	for (size_t i = 0; i < now->count; i++)
 		flagged[i] = has_written(&now->marks[i], before, count);
 	return newest(now, flagged);

@@ -1,0 +1,22 @@
+/* live_list.h - list the objects of one kind in the live cluster. */
+#ifndef RESTORE_LIVE_LIST_H
+#define RESTORE_LIVE_LIST_H
+
+#include "restore/apply/live_cluster.h"
+
+struct live_list {
+	const char *api_version, *resource;
+	const char *space;              /* "": all namespaces */
+	const char *labels;             /* a selector, or NULL */
+	_Bool only_metadata;
+	/* `item` is valid only during the call. */
+	int (*visit)(void *arg, const struct json *item, struct err *e);
+	void *arg;
+	int status;                     /* set to that of the last request */
+};
+
+/* Request the list page by page, and visit each item.  Blocks. */
+int live_list_each(struct live_cluster *c, struct live_list *l,
+                   struct err *e) MUST_USE;
+
+#endif

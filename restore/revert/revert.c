@@ -1,0 +1,228 @@
+/* revert.c - undo changes to Kubernetes objects in a running cluster. */
+#include "restore/revert/revert.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "restore/apply/apply.h"
+#include "restore/revert/revert_advice.h"
+#include "restore/revert/revert_report.h"
+#include "restore/revert/revert_select.h"
+#include "restore/revert/revert_write.h"
+#include "restore/revert/stale_pods.h"
+#include "util/base/interrupt.h"
+
+/* ---- one selection ---- */
+
+/* This comes first, so that a wrong kubeconfig fails at once. */
+static int connect_once(struct revert_plan *p, const struct settings *s,
+                        struct err *e)
+{
+	if (p->s.cli != NULL)
+		return 0;
+	if (s->json && s->apply && !s->yes && !s->dry_run)
+		return err_set(e, ERR_USAGE, "--json with --apply requires "
+		               "--yes; to review the plan, omit --apply");
+	if (live_cluster_open(&p->cluster, s->kubeconfig, s->context, e) < 0) {
+		live_cluster_close(&p->cluster);
+		p->cluster = (struct live_cluster){ .m = NULL };
+		return -1;
+	}
+	p->cluster.manager = REVERT_PLAN_MANAGER;
+	p->s = *s;
+	/* The default from a cluster.yml lasts only as long as `s`. */
+	if (s->kubeconfig != NULL &&
+	    (p->s.kubeconfig = strdup(s->kubeconfig)) == NULL)
+		return err_nomem(e);
+	return 0;
+}
+
+static int add_steps(struct revert_plan *p, struct revert_source *src,
+                     struct err *e)
+{
+	const size_t first = p->count;
+	const size_t pending = revert_plan_count(p, REVERT_PENDING);
+
+	live_cluster_attach(&p->cluster, &src->m);
+	if ((!p->s.other_cluster &&
+	     live_cluster_check_identity(&p->cluster, e) < 0) ||
+	    revert_select_run(p, src, e) < 0 ||
+	    database_done(&src->m.d, e) < 0 ||
+	    (src->is_end_open && database_done(&src->end, e) < 0))
+		return -1;
+	if (!p->s.apply || p->s.dry_run || p->s.other_cluster ||
+	    revert_plan_count(p, REVERT_PENDING) == pending ||
+	    !revert_source_has_log(src))
+		return 0;
+	revert_source_find_live(src, p, first);
+	return revert_advice_undo(p, src, e);
+}
+
+int revert_add(struct revert_plan *p, struct query_args *q, struct err *e)
+{
+	struct revert_source src = REVERT_SOURCE_INIT;
+	int rc = connect_once(p, &q->s, e);
+
+	src.q = q;
+	if (rc == 0)
+		rc = revert_source_open(&src, e);
+	if (rc == 0)
+		rc = add_steps(p, &src, e);
+	p->cluster.m = NULL;
+	revert_source_close(&src);
+	return rc;
+}
+
+/* ---- the plan ---- */
+
+static size_t count_writes(const struct revert_plan *p)
+{
+	return revert_plan_count(p, REVERT_PENDING) +
+	       revert_plan_count(p, REVERT_UNFINISHED);
+}
+
+static size_t count_blockers(const struct revert_plan *p)
+{
+	return revert_plan_count(p, REVERT_CONFLICT) +
+	       revert_plan_count(p, REVERT_REJECTED);
+}
+
+/* A named object that cannot be reverted must not look like a success. */
+static int check_named(const struct revert_plan *p, struct err *e)
+{
+	char title[ESCAPE_MAX];
+
+	for (size_t i = 0; i < p->count; i++) {
+		const struct revert_step *s = &p->steps[i];
+
+		if (s->is_named &&
+		    (s->state == REVERT_SKIPPED || s->state == REVERT_DELETED))
+			return err_set(e, s->state == REVERT_DELETED
+			               ? ERR_MISSING : ERR_REFUSED,
+			               "%.150s cannot be reverted: %.250s; "
+			               "nothing was changed",
+			               revert_plan_title(s, title), s->why.text);
+	}
+	return 0;
+}
+
+static int check_blockers(const struct revert_plan *p, struct err *e)
+{
+	if (count_blockers(p) == 0 || p->s.skip_conflicts)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "%zu of the objects cannot be reverted, "
+	              "because of a conflict or a rejected dry run; nothing "
+	              "was changed", count_blockers(p));
+	return err_hint(e, "add --skip-conflicts to revert only the other "
+	                "objects, or correct these objects by hand");
+}
+
+/* The objects may change while the user reads the plan. */
+static int confirm(struct revert_plan *p, struct err *e)
+{
+	if (p->s.yes)
+		return 0;
+	if (apply_confirm(e) < 0 || revert_write_refresh(p, e) < 0)
+		return -1;
+	if (check_blockers(p, e) == 0)
+		return 0;
+	revert_report_blockers(p);
+	return -1;
+}
+
+/* Without a change log, the saved files are the only way back. */
+static int advise_replacing(struct revert_plan *p, struct err *e)
+{
+	for (size_t i = 0; p->undo.count == 0 && i < p->count; i++) {
+		const struct revert_step *s = &p->steps[i];
+
+		if (s->saved_as == NULL || s->state != REVERT_DONE)
+			continue;
+		if (revert_advice_run(p, "to undo this revert, and any later "
+		                      "change", "", (const char *[]){
+			"kubectl", "replace", "-f", s->saved_as, NULL }, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+static int summarize(const struct revert_plan *p, struct err *e)
+{
+	const size_t done = revert_plan_count(p, REVERT_DONE);
+	const size_t left = count_writes(p) +
+		revert_plan_count(p, REVERT_FAILED) +
+		(p->s.skip_conflicts ? 0 : count_blockers(p));
+	enum err_kind kind = ERR_REFUSED;
+
+	if (!p->s.json) {
+		revert_report_result(p);
+		(void)printf("reverted %zu of %zu changed objects\n", done,
+		             done + left + revert_plan_count(p, REVERT_SKIPPED) +
+		             (p->s.skip_conflicts ? count_blockers(p) : 0));
+	}
+	if (interrupt_check(e) < 0)
+		return err_hint(e, "run the same command again to continue");
+	if (left == 0)
+		return 0;
+	for (size_t i = 0; i < p->count; i++)
+		if (p->steps[i].why.kind == ERR_REMOTE)
+			kind = ERR_REMOTE;
+	(void)err_set(e, kind, "%zu of the objects were not reverted", left);
+	return err_hint(e, "resolve the causes, and run the same command "
+	                "again; it does only what is still left");
+}
+
+static void print_conclusion(const struct revert_plan *p)
+{
+	const size_t writes = count_writes(p);
+
+	if (writes > 0)
+		(void)printf("%zu object%s to revert; nothing was changed, %s\n",
+		             writes, writes == 1 ? "" : "s", p->s.apply
+		             ? "because of --dry-run" : "add --apply to do so");
+	else if (p->count > revert_plan_count(p, REVERT_UNCHANGED) ||
+	         p->advice.count > 0)
+		(void)printf("nothing to revert, apart from what is skipped "
+		             "above\n");
+	else
+		(void)printf("nothing to revert\n");
+}
+
+static int carry_out(struct revert_plan *p, _Bool *out_applied, struct err *e)
+{
+	if (check_named(p, e) < 0 || check_blockers(p, e) < 0)
+		return -1;
+	if (!p->s.apply || p->s.dry_run || count_writes(p) == 0) {
+		if (!p->s.json)
+			print_conclusion(p);
+		return 0;
+	}
+	if (confirm(p, e) < 0 || revert_write_save(p, e) < 0)
+		return -1;
+	if (!p->s.json)
+		revert_report_saved(p);
+	*out_applied = 1;
+	(void)interrupt_by_signal();
+	revert_write_all(p);
+	if (advise_replacing(p, e) < 0)
+		return -1;
+	return summarize(p, e);
+}
+
+int revert_run(struct revert_plan *p, struct err *e)
+{
+	_Bool applied = 0;
+	int rc;
+
+	revert_plan_sort(p);
+	if (revert_write_check(p, e) < 0)
+		return -1;
+	stale_pods_advise(p);
+	if (!p->s.json && revert_report_plan(p, e) < 0)
+		return -1;
+	rc = carry_out(p, &applied, e);
+	if (p->s.json && revert_report_json(p, applied, e) < 0)
+		return -1;
+	(void)fflush(stdout);
+	return rc;
+}

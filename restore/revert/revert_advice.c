@@ -1,0 +1,215 @@
+/* revert_advice.c - commands and warnings for what `revert` does not do. */
+#include "restore/revert/revert_advice.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "cluster/certs/cert.h"
+#include "restore/objects/burst_command.h"
+#include "util/base/base64.h"
+#include "util/base/clock.h"
+#include "util/base/shell_quote.h"
+#include "util/formats/json_lookup.h"
+
+/* ---- commands ---- */
+
+static void add_word(struct buf *line, const char *option, const char *word)
+{
+	if (word == NULL || word[0] == '\0')
+		return;
+	buf_printf(line, "%s ", option);
+	shell_quote(line, word);
+}
+
+/* Add the line to the list, unless it is there already, and free it. */
+static int add_line(struct strvec *list, struct buf *line, struct err *e)
+{
+	const int rc = buf_check(line, e);
+
+	if (rc == 0 && !strvec_has(list, line->data))
+		strvec_add(list, "%s", line->data);
+	buf_close(line);
+	return rc == 0 ? strvec_check(list, e) : -1;
+}
+
+int revert_advice_run(struct revert_plan *p, const char *reason,
+                      const char *space, const char *const *words,
+                      struct err *e)
+{
+	const _Bool is_helm = strcmp(words[0], "helm") == 0;
+	const char *file = p->s.kubeconfig != NULL
+	                   ? p->s.kubeconfig : p->cluster.client.node_file;
+	struct buf line = BUF_INIT(BUF_MAX_TEXT);
+
+	buf_printf(&line, "%s\n%s", reason, words[0]);
+	while (*++words != NULL)
+		add_word(&line, "", *words);
+	add_word(&line, " -n", space);
+	add_word(&line, " --kubeconfig", file);
+	add_word(&line, is_helm ? " --kube-context" : " --context",
+	         p->s.context);
+	return add_line(&p->advice, &line, e);
+}
+
+/* Without a snapshot, undelete finds the last version before the deletion. */
+int revert_advice_undelete(struct revert_plan *p,
+                           const struct revert_source *src,
+                           const struct revert_step *s, struct err *e)
+{
+	const struct query_args *q = src->q;
+	struct buf line = BUF_INIT(BUF_MAX_TEXT);
+	char object[1024];
+
+	(void)snprintf(object, sizeof(object), "%s/%s", s->resource, s->name);
+	buf_puts(&line, "restore the deleted objects\nlifeboat undelete");
+	if (q->given > 0)
+		add_word(&line, "", q->backups[0]);
+	add_word(&line, "", object);
+	add_word(&line, " -n", s->space);
+	if (q->given > 0 && !q->refs[0].is_location &&
+	    settings_has_pitr(&q->s)) {
+		buf_printf(&line, " --revision %" PRIu64,
+		           src->m.d.view.revision);
+		add_word(&line, " --timeline", q->s.timeline);
+	}
+	burst_command_options(q->s.cli, &line);
+	buf_puts(&line, " --apply");
+	return add_line(&p->advice, &line, e);
+}
+
+/* A snapshot with --revision stands for the change log that continues it. */
+int revert_advice_undo(struct revert_plan *p, const struct revert_source *src,
+                       struct err *e)
+{
+	const struct query_args *q = src->q;
+	struct buf line = BUF_INIT(BUF_MAX_TEXT);
+
+	buf_puts(&line, "lifeboat revert");
+	if (q->given > 0)
+		add_word(&line, "", q->backups[0]);
+	for (int i = 0; i < q->argc; i++)
+		add_word(&line, "", q->argv[i]);
+	add_word(&line, " -n", src->m.pick.space);
+	add_word(&line, " -l", q->s.labels);
+	burst_command_options(q->s.cli, &line);
+	return add_line(&p->undo, &line, e);
+}
+
+/* ---- one step ---- */
+
+static _Bool has_mark(const struct json *object, const char *name)
+{
+	return json_member(json_find(object, "metadata.labels"),
+	                   name) != NULL ||
+	       json_member(json_find(object, "metadata.annotations"),
+	                   name) != NULL ||
+	       json_lookup_item(json_find(object, "metadata.managedFields"),
+	                        "manager", name) != NULL;
+}
+
+const char *revert_advice_reconciler(const struct json *object)
+{
+	/* Field managers, labels and annotations. */
+	static const char *const marks[][2] = {
+		{ "argocd-controller", "Argo CD" },
+		{ "argocd-application-controller", "Argo CD" },
+		{ "argocd.argoproj.io/tracking-id", "Argo CD" },
+		{ "argocd.argoproj.io/instance", "Argo CD" },
+		{ "kustomize-controller", "Flux" },
+		{ "helm-controller", "Flux" },
+		{ "kustomize.toolkit.fluxcd.io/name", "Flux" },
+		{ "helm.toolkit.fluxcd.io/name", "Flux" },
+	};
+
+	for (size_t i = 0; i < sizeof(marks) / sizeof(marks[0]); i++)
+		if (has_mark(object, marks[i][0]))
+			return marks[i][1];
+	return NULL;
+}
+
+/* A value that is not a certificate cannot have expired. */
+static int note_expiry(struct revert_step *s, const char *key,
+                       const char *encoded, struct err *e)
+{
+	const size_t len = strcspn(encoded, "=");
+	struct err unused = ERR_INIT;
+	char *pem = calloc(1, len + 1), when[CLOCK_TEXT];
+	struct cert_info info;
+	size_t pem_len;
+
+	if (pem == NULL)
+		return err_nomem(e);
+	if (base64_decode(encoded, len, (unsigned char *)pem, len, &pem_len) &&
+	    cert_read(pem, pem_len, &info, &unused) == 0 &&
+	    info.until < clock_wall_ns() / CLOCK_NS) {
+		clock_format_utc(info.until * CLOCK_NS, when);
+		strvec_add(&s->notes, "the restored certificate in %s expired "
+		           "at %s", key, when);
+	}
+	free(pem);
+	return 0;
+}
+
+/* Check one restored field, which holds base64. */
+static int check_certificate(struct revert_step *s, const char *parent,
+                             const char *key, struct err *e)
+{
+	const char *old = json_text(json_member(json_find(s->merged, parent),
+	                                        key));
+
+	if (old == NULL ||
+	    json_is_text(json_member(json_find(s->live, parent), key), "", old))
+		return 0;
+	return note_expiry(s, key, old, e);
+}
+
+static int check_certificates(struct revert_step *s, struct err *e)
+{
+	const size_t hooks = json_count(json_find(s->merged, "webhooks"));
+	char parent[64];
+
+	for (size_t i = 0; i < hooks; i++) {
+		(void)snprintf(parent, sizeof(parent),
+		               "webhooks[%zu].clientConfig", i);
+		if (check_certificate(s, parent, "caBundle", e) < 0)
+			return -1;
+	}
+	if (check_certificate(s, "data", "tls.crt", e) < 0 ||
+	    check_certificate(s, "data", "ca.crt", e) < 0)
+		return -1;
+	return check_certificate(s, "spec", "caBundle", e);
+}
+
+static int advise_scaling(struct revert_plan *p, const struct revert_step *s,
+                          struct err *e)
+{
+	char replicas[40];
+
+	(void)snprintf(replicas, sizeof(replicas), "--replicas=%" PRId64,
+	               json_lookup_number(s->before, "spec.replicas", 1));
+	return revert_advice_run(p, "scale down only if the data of the "
+	                         "removed Pods may be deleted", s->space,
+	                         (const char *[]){
+		"kubectl", "scale", "statefulset", s->name, replicas, NULL,
+	}, e);
+}
+
+int revert_advice_step(struct revert_plan *p, struct revert_step *s,
+                       struct err *e)
+{
+	const char *reconciler = revert_advice_reconciler(s->live);
+
+	if (s->lowers_replicas && advise_scaling(p, s, e) < 0)
+		return -1;
+	if (s->state != REVERT_PENDING)
+		return 0;
+	if (reconciler != NULL)
+		strvec_add(&s->notes, "%s manages it, and will overwrite the "
+		           "revert; suspend its reconciliation first, and "
+		           "correct the source in Git", reconciler);
+	if (check_certificates(s, e) < 0)
+		return -1;
+	return strvec_check(&s->notes, e);
+}

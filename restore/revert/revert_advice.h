@@ -1,0 +1,27 @@
+/* revert_advice.h - the commands and warnings that `revert` prints for what it
+ * does not do itself.  Each command repeats the options that select the backups
+ * and the cluster, so that it can be run as it is. */
+#ifndef RESTORE_REVERT_ADVICE_H
+#define RESTORE_REVERT_ADVICE_H
+
+#include "restore/revert/revert_source.h"
+
+/* Advise a kubectl or helm command, given as a NULL-terminated list of words,
+ * in the namespace `space`, which may be "". */
+int revert_advice_run(struct revert_plan *p, const char *reason,
+                      const char *space, const char *const *words,
+                      struct err *e) MUST_USE;
+/* Advise the `undelete` command for a deleted object. */
+int revert_advice_undelete(struct revert_plan *p,
+                           const struct revert_source *src,
+                           const struct revert_step *s, struct err *e) MUST_USE;
+/* Add the notes and commands that follow from the merged step alone. */
+int revert_advice_step(struct revert_plan *p, struct revert_step *s,
+                       struct err *e) MUST_USE;
+/* Record how to undo the revert of this selection. */
+int revert_advice_undo(struct revert_plan *p, const struct revert_source *src,
+                       struct err *e) MUST_USE;
+/* Return the name of the GitOps tool that manages an object, or NULL. */
+const char *revert_advice_reconciler(const struct json *object);
+
+#endif

@@ -1,0 +1,251 @@
+/* revert_report.c - print the plan and the result of a revert. */
+#include "restore/revert/revert_report.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "restore/history/object_diff.h"
+#include "restore/revert/revert_merge.h"
+#include "util/files/file.h"
+
+/* The word in the plan, and that in JSON. */
+static const char *const words[][2] = {
+	[REVERT_UNCHANGED] = { "keep", "unchanged" },
+	[REVERT_PENDING] = { "revert", "pending" },
+	[REVERT_UNFINISHED] = { "finish", "unfinished" },
+	[REVERT_DONE] = { "reverted", "reverted" },
+	[REVERT_CONFLICT] = { "conflict", "conflict" },
+	[REVERT_REJECTED] = { "rejected", "rejected" },
+	[REVERT_FAILED] = { "failed", "failed" },
+	[REVERT_SKIPPED] = { "skip", "skipped" },
+	[REVERT_CREATED] = { "skip", "created" },
+	[REVERT_DELETED] = { "skip", "deleted" },
+};
+
+#define UNDO_FORMAT "%s --revision %" PRIu64 " --to-revision %" PRIu64 \
+	" --apply"
+
+static _Bool is_shown(const struct revert_step *s)
+{
+	return s->state != REVERT_UNCHANGED || s->notes.count > 0;
+}
+
+static int show_fields(const struct revert_plan *p, const struct revert_step *s,
+                       struct jsonout *json, struct err *e)
+{
+	struct object_diff diff = { .show_secrets = p->s.show_secrets };
+	struct json *live = NULL, *merged = NULL;
+	int rc = revert_merge_content(s->live, &live, e);
+
+	if (rc == 0)
+		rc = revert_merge_content(s->merged, &merged, e);
+	if (rc == 0)
+		rc = object_diff_show_decoded(&diff, live, merged, json, e);
+	json_free(live);
+	json_free(merged);
+	return rc;
+}
+
+/* ---- text ---- */
+
+static void print_title(const struct revert_step *s)
+{
+	char title[ESCAPE_MAX], shown[ESCAPE_MAX];
+
+	(void)printf("  %s %s%s%s\n", words[s->state][0],
+	             revert_plan_title(s, title),
+	             s->why.kind != ERR_NONE ? ": " : "",
+	             escape_name(s->why.text, shown));
+	for (size_t i = 0; i < s->conflicts.count; i++)
+		(void)printf("    ! %s\n",
+		             escape_name(s->conflicts.list[i], shown));
+}
+
+static void print_ignored(const struct tally *all)
+{
+	char shown[ESCAPE_MAX];
+
+	for (size_t i = 0; i < all->count; i++)
+		(void)printf("%s%" PRIu64 " %s%s",
+		             i == 0 ? "  left to their controllers: " : ", ",
+		             all->list[i].count,
+		             escape_name(all->list[i].name, shown),
+		             i + 1 == all->count ? "\n" : "");
+}
+
+/* The commands with the same reason are printed together. */
+static void print_advice(const struct strvec *all)
+{
+	char shown[ESCAPE_LINES_MAX];
+
+	for (size_t i = 0; i < all->count; i++) {
+		const size_t len = strcspn(all->list[i], "\n") + 1;
+		size_t first = 0;
+
+		while (strncmp(all->list[first], all->list[i], len) != 0)
+			first++;
+		if (first < i)
+			continue;
+		(void)printf("%.*s:\n", (int)len - 1, all->list[i]);
+		for (size_t k = i; k < all->count; k++)
+			if (strncmp(all->list[k], all->list[i], len) == 0)
+				(void)printf("  %s\n", escape_lines(
+					all->list[k] + len, shown));
+	}
+}
+
+int revert_report_plan(const struct revert_plan *p, struct err *e)
+{
+	const size_t writes = revert_plan_count(p, REVERT_PENDING) +
+	                      revert_plan_count(p, REVERT_UNFINISHED);
+	char shown[ESCAPE_MAX];
+
+	(void)printf("plan for %s (context %s):\n", p->cluster.client.server,
+	             escape_name(p->cluster.client.context, shown));
+	for (size_t i = 0; i < p->count; i++) {
+		const struct revert_step *s = &p->steps[i];
+
+		if (!is_shown(s))
+			continue;
+		print_title(s);
+		if (s->state == REVERT_PENDING &&
+		    show_fields(p, s, NULL, e) < 0)
+			return -1;
+		for (size_t k = 0; k < s->notes.count; k++)
+			(void)printf("    note: %s\n",
+			             escape_name(s->notes.list[k], shown));
+	}
+	print_ignored(&p->ignored);
+	/* With writes to come, the advice follows their result. */
+	if (!p->s.apply || p->s.dry_run || writes == 0)
+		print_advice(&p->advice);
+	return fflush(stdout) == 0 ? 0 : err_sys(e, "cannot print the plan");
+}
+
+void revert_report_blockers(const struct revert_plan *p)
+{
+	for (size_t i = 0; i < p->count; i++)
+		if (p->steps[i].state == REVERT_CONFLICT ||
+		    p->steps[i].state == REVERT_REJECTED)
+			print_title(&p->steps[i]);
+}
+
+void revert_report_saved(const struct revert_plan *p)
+{
+	char title[ESCAPE_MAX], file[ESCAPE_MAX];
+
+	for (size_t i = 0; i < p->count; i++)
+		if (p->steps[i].saved_as != NULL)
+			(void)printf("saved the live version of %s, which the "
+			             "backups may lack, in %s\n",
+			             revert_plan_title(&p->steps[i], title),
+			             escape_name(p->steps[i].saved_as, file));
+	(void)fflush(stdout);
+}
+
+void revert_report_result(const struct revert_plan *p)
+{
+	char shown[ESCAPE_LINES_MAX];
+	_Bool is_first = 1;
+
+	for (size_t i = 0; i < p->count; i++) {
+		const struct revert_step *s = &p->steps[i];
+
+		if (s->state == REVERT_UNCHANGED || s->state == REVERT_DONE ||
+		    s->state >= REVERT_SKIPPED)
+			continue;
+		(void)printf("%s", is_first ? "not reverted:\n" : "");
+		print_title(s);
+		is_first = 0;
+	}
+	print_advice(&p->advice);
+	for (size_t i = 0; p->first_write != 0 && i < p->undo.count; i++)
+		(void)printf("%s  " UNDO_FORMAT "\n", i > 0 ? ""
+		             : "to undo this revert, once the change log has "
+		               "recorded it:\n",
+		             escape_lines(p->undo.list[i], shown),
+		             p->first_write - 1, p->last_write);
+}
+
+/* ---- JSON ---- */
+
+static void put_texts(struct jsonout *o, const char *key,
+                      const struct strvec *all)
+{
+	jsonout_list(o, key);
+	for (size_t i = 0; i < all->count; i++)
+		jsonout_str(o, NULL, all->list[i]);
+	jsonout_end(o);
+}
+
+static int put_step(const struct revert_plan *p, const struct revert_step *s,
+                    struct jsonout *o, struct err *e)
+{
+	jsonout_object(o, NULL);
+	jsonout_str(o, "resource", s->resource);
+	jsonout_str(o, "namespace", s->space);
+	jsonout_str(o, "name", s->name);
+	jsonout_str(o, "state", words[s->state][1]);
+	if (s->why.kind != ERR_NONE)
+		jsonout_str(o, "reason", s->why.text);
+	if (s->saved_as != NULL)
+		jsonout_str(o, "savedAs", s->saved_as);
+	put_texts(o, "conflicts", &s->conflicts);
+	put_texts(o, "notes", &s->notes);
+	if ((s->state == REVERT_PENDING || s->state == REVERT_DONE) &&
+	    show_fields(p, s, o, e) < 0)
+		return -1;
+	jsonout_end(o);
+	return 0;
+}
+
+static void put_commands(const struct revert_plan *p, struct jsonout *o)
+{
+	jsonout_list(o, "advice");
+	for (size_t i = 0; i < p->advice.count; i++) {
+		const char *line = p->advice.list[i];
+		const size_t len = strcspn(line, "\n");
+
+		jsonout_object(o, NULL);
+		jsonout_text(o, "reason", line, len);
+		jsonout_str(o, "command", line + len + 1);
+		jsonout_end(o);
+	}
+	jsonout_end(o);
+	jsonout_list(o, "undo");
+	for (size_t i = 0; p->first_write != 0 && i < p->undo.count; i++)
+		jsonout_fmt(o, NULL, UNDO_FORMAT, p->undo.list[i],
+		            p->first_write - 1, p->last_write);
+	jsonout_end(o);
+}
+
+int revert_report_json(const struct revert_plan *p, _Bool applied,
+                       struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_STATE);
+	struct jsonout o = JSONOUT_INIT(&text, 1);
+	int rc = 0;
+
+	jsonout_object(&o, NULL);
+	jsonout_str(&o, "server", p->cluster.client.server);
+	jsonout_bool(&o, "applied", applied);
+	jsonout_list(&o, "objects");
+	for (size_t i = 0; rc == 0 && i < p->count; i++)
+		if (is_shown(&p->steps[i]))
+			rc = put_step(p, &p->steps[i], &o, e);
+	jsonout_end(&o);
+	jsonout_object(&o, "ignored");
+	for (size_t i = 0; i < p->ignored.count; i++)
+		jsonout_u64(&o, p->ignored.list[i].name,
+		            p->ignored.list[i].count);
+	jsonout_end(&o);
+	put_commands(p, &o);
+	jsonout_end(&o);
+	if (rc == 0)
+		rc = buf_check(&text, e);
+	if (rc == 0)
+		(void)printf("%s\n", text.data);
+	file_wipe(&text);
+	return rc;
+}

@@ -1,0 +1,350 @@
+/* revert_write.c - check and carry out the steps of a revert. */
+#include "restore/revert/revert_write.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "restore/apply/ownership.h"
+#include "restore/apply/permissions.h"
+#include "restore/revert/field_set.h"
+#include "restore/revert/revert_advice.h"
+#include "restore/revert/revert_merge.h"
+#include "util/base/clock.h"
+#include "util/base/interrupt.h"
+#include "util/base/wait.h"
+#include "util/files/atomic_file.h"
+#include "util/files/file.h"
+#include "util/formats/json_edit.h"
+
+/* A reconciler that watches the objects reacts within this time. */
+enum { RECONCILE_MS = 3000 };
+
+/* ---- the first write ---- */
+
+/* Replace `*live`, unless the object is gone or is another one by now. */
+static int read_again(struct revert_plan *p, const struct revert_step *s,
+                      struct json **live, struct err *e)
+{
+	struct json *now;
+
+	if (live_cluster_get(&p->cluster, s->path, &now, e) < 0)
+		return -1;
+	if (!json_is_text(now, "metadata.uid",
+	                  json_text_at(s->live, "metadata.uid")) ||
+	    json_find(now, "metadata.deletionTimestamp") != NULL) {
+		json_free(now);
+		return err_set(e, ERR_MISSING, "it was deleted or replaced in "
+		               "the meantime");
+	}
+	json_free(*live);
+	*live = now;
+	return 0;
+}
+
+/* `s->after` stays, so a change since the plan either survives or conflicts. */
+static int merge_again(struct revert_plan *p, struct revert_step *s,
+                       struct err *e)
+{
+	if (read_again(p, s, &s->live, e) < 0) {
+		if (e->kind != ERR_MISSING)
+			return -1;
+		revert_plan_leave(s, REVERT_CONFLICT, "%s", e->text);
+		return 0;
+	}
+	if (revert_merge_step(s, e) < 0)
+		return -1;
+	return revert_advice_step(p, s, e);
+}
+
+/* On success, the response replaces `s->merged`. */
+static int put(struct revert_plan *p, struct revert_step *s, _Bool dry_run,
+               int *out_status, struct err *e)
+{
+	struct buf body = BUF_INIT(BUF_MAX_RPC);
+	char path[LIVE_CLUSTER_PATH + 64];
+	struct json *stored = NULL;
+	struct kube_client_call call = {
+		.method = "PUT", .path = path, .out = &stored,
+	};
+	int rc;
+
+	(void)snprintf(path, sizeof(path), "%s?fieldManager=%s%s", s->path,
+	               p->cluster.manager, dry_run ? "&dryRun=All" : "");
+	json_print(s->merged, &body, 0);
+	call.body = body.data;
+	rc = buf_check(&body, e);
+	if (rc == 0)
+		rc = kube_client_send(&p->cluster.client, &call, e);
+	*out_status = call.status;
+	file_wipe(&body);
+	if (rc == 0) {
+		json_free(s->merged);
+		s->merged = stored;
+	}
+	return rc;
+}
+
+/* Returns 0 if the write succeeded, or if the step is no longer pending. */
+static int put_latest(struct revert_plan *p, struct revert_step *s,
+                      _Bool dry_run, int *out_status, struct err *e)
+{
+	struct wait w = wait_begin(WAIT_API_LEADER);
+
+	while (s->state == REVERT_PENDING &&
+	       put(p, s, dry_run, out_status, e) < 0)
+		if ((*out_status != 409 && *out_status != 404) ||
+		    !wait_more(&w) || merge_again(p, s, e) < 0)
+			return -1;
+	return 0;
+}
+
+/* ---- before any write ---- */
+
+static int check_permissions(struct revert_plan *p, struct err *e)
+{
+	struct permissions all = { .cluster = &p->cluster };
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < p->count; i++) {
+		const struct revert_step *s = &p->steps[i];
+		struct permission one = {
+			"update", json_text_at(s->live, "apiVersion"),
+			s->resource, s->space,
+		};
+
+		if (s->state == REVERT_PENDING)
+			rc = permissions_require(&all, &one, e);
+		one.verb = "patch";
+		if (rc == 0 && (s->state == REVERT_PENDING ||
+		                s->state == REVERT_UNFINISHED))
+			rc = permissions_require(&all, &one, e);
+	}
+	return permissions_finish(&all, rc, e);
+}
+
+/* The API server's defaults can cancel a difference from the stored object. */
+static int try_step(struct revert_plan *p, struct revert_step *s, struct err *e)
+{
+	char title[ESCAPE_MAX];
+	_Bool is_same = 0;
+	int status = 0;
+
+	if (put_latest(p, s, 1, &status, e) == 0) {
+		if (s->state == REVERT_PENDING &&
+		    revert_merge_is_same(s->merged, s->live, &is_same, e) < 0)
+			return -1;
+		if (is_same)
+			s->state = revert_plan_is_unfinished(s->live)
+			           ? REVERT_UNFINISHED : REVERT_UNCHANGED;
+	} else if (strstr(e->text, "does not support dry run") != NULL) {
+		strvec_add(&s->notes, "an admission webhook does not allow a "
+		           "dry run, so the write may still be rejected");
+	} else if (e->kind == ERR_REFUSED && status != 401) {
+		revert_plan_leave(s, REVERT_REJECTED, "%s", e->text);
+	} else {
+		return err_wrap(e, "the dry run for %.200s failed, so nothing "
+		                "was changed", revert_plan_title(s, title));
+	}
+	return strvec_check(&s->notes, e);
+}
+
+int revert_write_check(struct revert_plan *p, struct err *e)
+{
+	if (check_permissions(p, e) < 0)
+		return -1;
+	for (size_t i = 0; i < p->count; i++)
+		if (p->steps[i].state == REVERT_PENDING &&
+		    try_step(p, &p->steps[i], e) < 0)
+			return -1;
+	return 0;
+}
+
+int revert_write_refresh(struct revert_plan *p, struct err *e)
+{
+	for (size_t i = 0; i < p->count; i++)
+		if (p->steps[i].state == REVERT_PENDING &&
+		    merge_again(p, &p->steps[i], e) < 0)
+			return -1;
+	return 0;
+}
+
+/* Without a resourceVersion, `kubectl replace` accepts the file later. */
+static int save_step(struct revert_step *s, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_STATE);
+	char name[ATOMIC_FILE_NAME_MAX + 1];
+	struct json *copy = NULL;
+	int rc = json_edit_copy(s->live, &copy, e);
+
+	(void)snprintf(name, sizeof(name),
+	               "lifeboat-revert-%.40s-%.63s%s%.80s-r%" PRIu64 ".json",
+	               s->resource, s->space, s->space[0] != '\0' ? "-" : "",
+	               s->name, revert_plan_revision(s->live));
+	json_edit_remove(json_edit_find(copy, "metadata"), "resourceVersion");
+	if (rc == 0) {
+		json_print(copy, &text, 1);
+		buf_puts(&text, "\n");
+		rc = buf_check(&text, e);
+	}
+	/* An earlier run may have saved the same version under this name. */
+	if (rc == 0)
+		rc = atomic_file_save(name, &text, 0600, 1, e);
+	if (rc == 0 && (s->saved_as = strdup(name)) == NULL)
+		rc = err_nomem(e);
+	json_free(copy);
+	file_wipe(&text);
+	return rc;
+}
+
+int revert_write_save(struct revert_plan *p, struct err *e)
+{
+	for (size_t i = 0; i < p->count; i++) {
+		struct revert_step *s = &p->steps[i];
+
+		if (s->state != REVERT_PENDING || s->is_backed_up ||
+		    save_step(s, e) == 0)
+			continue;
+		(void)err_wrap(e, "cannot save a live version that no backup "
+		               "has, so nothing was changed");
+		return err_hint(e, "run the command in a writable directory");
+	}
+	return 0;
+}
+
+/* ---- the second write ---- */
+
+/* The creator of a replacement owns even the fields that did not differ. */
+static int compute_managers(const struct revert_plan *p,
+                            const struct revert_step *s,
+                            const struct json *live, struct json **out,
+                            struct err *e)
+{
+	const struct json *now = json_find(live, "metadata.managedFields");
+	const struct json *old = json_find(s->before, "metadata.managedFields");
+	_Bool is_unchanged_since = 0;
+
+	if (revert_merge_is_recreated(s) && json_count(old) > 0 &&
+	    revert_merge_is_same(s->after, s->live, &is_unchanged_since, e) < 0)
+		return -1;
+	if (is_unchanged_since)
+		return field_set_hand_back_all(now, old, out, e);
+	return field_set_hand_back(now, old, p->cluster.manager, out, e);
+}
+
+static int patch_managers(struct revert_plan *p, const struct revert_step *s,
+                          struct ownership_patch *patch, struct err *e)
+{
+	const struct json *now = json_find(patch->live,
+	                                   "metadata.managedFields");
+	struct json *managers = NULL;
+	int rc = compute_managers(p, s, patch->live, &managers, e);
+
+	patch->status = 0;
+	if (rc == 0 && now != NULL && !json_edit_is_equal(managers, now))
+		rc = ownership_set_managers(&p->cluster, patch, managers, NULL,
+		                            e);
+	json_free(managers);
+	return rc;
+}
+
+/* A controller often updates the status between the two writes. */
+static int finish(struct revert_plan *p, struct revert_step *s, struct err *e)
+{
+	struct ownership_patch patch = { .path = s->path, .live = s->merged };
+	struct wait w = wait_begin(WAIT_API_LEADER);
+	struct json *now = NULL;
+	int rc;
+
+	while ((rc = patch_managers(p, s, &patch, e)) < 0 &&
+	       patch.status == 409 && wait_more(&w) &&
+	       read_again(p, s, &now, e) == 0)
+		patch.live = now;
+	json_free(now);
+	if (rc == 0)
+		s->state = REVERT_DONE;
+	return rc;
+}
+
+/* ---- all steps ---- */
+
+static void record_write(struct revert_plan *p, struct revert_step *s)
+{
+	char title[ESCAPE_MAX];
+
+	s->state = REVERT_UNFINISHED;
+	p->last_write = revert_plan_revision(s->merged);
+	if (p->first_write == 0)
+		p->first_write = p->last_write;
+	if (p->s.json)
+		return;
+	(void)printf("reverted %s at revision %" PRIu64 "\n",
+	             revert_plan_title(s, title), p->last_write);
+	(void)fflush(stdout);
+}
+
+static void write_step(struct revert_plan *p, struct revert_step *s)
+{
+	struct err why = ERR_INIT;
+	int status = 0;
+
+	if (put_latest(p, s, 0, &status, &why) < 0) {
+		if (status == 0 || status >= 500)
+			(void)err_wrap(&why, "the write may have succeeded");
+		s->state = REVERT_FAILED;
+		s->why = why;
+		return;
+	}
+	/* Another client has made the same change in the meantime. */
+	if (s->state == REVERT_UNCHANGED)
+		s->state = REVERT_DONE;
+	if (s->state == REVERT_PENDING)
+		record_write(p, s);
+	if (s->state == REVERT_UNFINISHED && finish(p, s, &why) < 0) {
+		(void)err_wrap(&why, "its content is reverted, but not its "
+		               "field managers");
+		s->state = REVERT_FAILED;
+		s->why = why;
+	}
+}
+
+static void check_lasted(struct revert_plan *p, struct revert_step *s)
+{
+	const char *reconciler = revert_advice_reconciler(s->live);
+	struct err why = ERR_INIT;
+	struct json *now = NULL;
+	_Bool lasted = 0;
+
+	if (read_again(p, s, &now, &why) < 0 ||
+	    revert_merge_has_lasted(s, now, &lasted, &why) < 0) {
+		(void)err_wrap(&why, "it was reverted, but cannot be checked");
+		s->state = REVERT_FAILED;
+		s->why = why;
+	} else if (!lasted) {
+		revert_plan_leave(s, REVERT_FAILED, "it was reverted, but then "
+		                  "overwritten; suspend %s first",
+		                  reconciler != NULL
+		                  ? reconciler : "the client that manages it");
+	}
+	json_free(now);
+}
+
+void revert_write_all(struct revert_plan *p)
+{
+	_Bool has_reconciler = 0;
+
+	for (size_t i = 0; i < p->count && *interrupt_flag() == 0; i++) {
+		struct revert_step *s = &p->steps[i];
+
+		if (s->state != REVERT_PENDING && s->state != REVERT_UNFINISHED)
+			continue;
+		write_step(p, s);
+		has_reconciler |= revert_advice_reconciler(s->live) != NULL;
+	}
+	if (has_reconciler && *interrupt_flag() == 0)
+		clock_pause(RECONCILE_MS);
+	for (size_t i = 0; i < p->count && *interrupt_flag() == 0; i++)
+		if (p->steps[i].state == REVERT_DONE)
+			check_lasted(p, &p->steps[i]);
+}

@@ -1,0 +1,103 @@
+#!/usr/bin/env bats
+# After `revert`, the next deployment must behave as it does in a twin namespace
+# that had no accident.
+# shellcheck disable=SC2154,SC1091
+
+load revert.bash
+
+overwritten_secret() {
+	local good
+
+	deploy_with_twin shop
+	good=$(revision)
+	set_password shop wrong1
+	set_password shop wrong2
+	recorded
+
+	revert 0 secret/db -n shop
+	[ "$(grep -c ' update .*secrets/db' <<<"$output")" -eq 2 ]
+	revert 0 secret/db -n shop --revision "$good"
+	says 'revert secrets/db in namespace shop' 'data.password: (hidden)' \
+		'kubectl rollout restart deployments web -n shop'
+	lacks "$(printf right1 | base64)"
+	revert 0 secret/db -n shop --revision "$good" --apply --yes --dry-run
+	[ "$(password shop)" = wrong2 ]
+
+	revert 0 secret/db -n shop --revision "$good" --apply --yes
+	[ "$(password shop)" = right1 ]
+	lacks 'saved the live version'
+	recorded
+	follow 'lifeboat revert'
+	[ "$(password shop)" = wrong2 ]
+	revert 0 secret/db -n shop --revision "$good" --apply --yes --json
+	jq -e '.applied and (.undo | length == 1) and (.objects[0] | .state == "reverted"
+		and .fields == [{path: "data.password", change: "changed", hidden: true}])' \
+		< <(sed -n '/^{/,$p' <<<"$output")
+	revert 0 secret/db -n shop --revision "$good" --apply --yes
+	says 'nothing to revert'
+	next_deployment_equals_twin shop
+}
+
+# The accident changes the image, and adds and removes a variable.
+accident() { # NAMESPACE
+	k -n "$1" set image deployment/web c=web:bad
+	k -n "$1" set env deployment/web DEBUG- WRONG=1
+	set_value "$1" app bad version
+	k -n "$1" create configmap new
+}
+
+later_changes_survive() {
+	local start end space
+
+	deploy_with_twin client
+	deploy_with_twin server
+	start=$(date +%FT%T.%3N%:z)
+	sleep 0.1
+	accident client
+	accident server
+	sleep 0.3
+	end=$(date +%FT%T.%3N%:z)
+	sleep 0.1
+	for space in {client,server}{,-twin}; do
+		k -n "$space" scale deployment/web --replicas=2
+		set_value "$space" app later
+		# Without field managers, a list of containers is one field.
+		! has_managers || k -n "$space" set env deployment/web LATER=1
+	done
+	recorded
+	revert 0 -n client -n server --at "$start" --until "$end" --apply --yes
+	says 'reverted 4 of 4' 'skip configmaps/new in namespace client: it was created since' \
+		'the period ends at revision'
+	k -n client get configmap/new
+	next_deployment_equals_twin client
+	next_deployment_equals_twin server
+}
+
+a_conflict_stops_every_write() {
+	local good bad
+
+	deploy_with_twin hotfix
+	good=$(revision)
+	accident hotfix
+	bad=$(revision)
+	k -n hotfix set image deployment/web c=web:hotfix
+	recorded
+	revert 4 configmap/app deploy/web -n hotfix --revision "$good" --to-revision "$bad" --apply --yes
+	says '! spec.template.spec.containers[name=c].image' 'nothing was changed'
+	[ "$(field hotfix configmap/app .data.version)" = bad ]
+	revert 0 -l app=web -n hotfix --revision "$good" --to-revision "$bad" --apply --yes --skip-conflicts
+	[ "$(field hotfix configmap/app .data.version)" = 1 ]
+	[ "$(field hotfix deploy/web '..env[*].name')" = 'PORT WRONG' ]
+
+	# This is the first write of a run that is then killed.
+	k get --raw /apis/apps/v1/namespaces/hotfix/deployments/web |
+		jq --argjson old "$(k -n hotfix-twin get deploy/web -o json)" '.spec = $old.spec' >put.json
+	k replace --raw '/apis/apps/v1/namespaces/hotfix/deployments/web?fieldManager=lifeboat-revert' -f put.json >/dev/null
+	revert 0 -n hotfix --revision "$good" --apply --yes
+	says 'finish deployments/web'
+	next_deployment_equals_twin hotfix
+}
+
+@test "the next deployment notices no accident, and later changes survive" {
+	each_version overwritten_secret later_changes_survive a_conflict_stops_every_write
+}
