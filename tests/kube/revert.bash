@@ -59,7 +59,7 @@ each_version() { # [--controllers] FUNCTION...
 		cd "$BATS_TEST_TMPDIR/$version" || return 1
 		start "${options[@]}"
 		for check; do
-			echo "== $check on Kubernetes $version"
+			echo "== $check on Kubernetes $version, after $SECONDS s"
 			"$check"
 		done
 		stop_daemons
