@@ -248,7 +248,7 @@ put_bytes() { # KEY FORMAT
 	grep "namespace: other" printed
 	run ! grep -e token: -e uid printed
 	grep "controllers recreate them:.* 1 pods" stderr
-	undelete a.db --show-omitted
+	restore=${restore%-restore} undelete a.db --show-omitted
 	grep -x "omitted pods/made in namespace shop: its controller recreates it" stderr
 	grep "had finished: 1 jobs" stderr
 	# An object that is requested by name is always printed.

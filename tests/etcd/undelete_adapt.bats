@@ -158,8 +158,8 @@ has() { # TEXT
 }
 
 @test "a paused Deployment brings its ReplicaSet, and webhooks come last" {
-	local owner='"ownerReferences":[{"kind":"Deployment","name":"web","uid":"1",
-		"controller":true}]'
+	local owner='"ownerReferences":[{"apiVersion":"apps/v1","kind":"Deployment",
+		"name":"web","uid":"1","controller":true}]'
 
 	hook() { # NAME NAMESPACE
 		put "mutatingwebhookconfigurations/$1" admissionregistration.k8s.io/v1 \

@@ -48,6 +48,7 @@ delete_namespace() {
 expect() { # NAMES ARG...
 	run -0 --separate-stderr lifeboat undelete "${@:2}"
 	echo "$stderr"
+	stderr=$(grep -v '^note: a manifest cannot restore field managers' <<<"$stderr")
 	[ "$(sed -n 's/^  name: //p' <<<"$output" | xargs)" = "$1" ]
 }
 

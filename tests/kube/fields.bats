@@ -34,6 +34,7 @@ specs() { k get crd -o json | jq -S '[.items[].spec]'; }
 @test "every field of a CRD is restored, from a manifest and with --apply" {
 	local script=$BATS_TEST_DIRNAME/every_crd_field.py
 
+	long "api_convert_test.c converts these fields too"
 	kube_start a "$(kube_versions | tail -n 1)"
 	python3 "$script" print "$(base64 -w 0 a/pki/ca.crt)" | k create -f -
 	k get --raw /openapi/v2 >openapi.json

@@ -5,6 +5,7 @@
 
 setup_file() {
 	source "$BATS_TEST_DIRNAME/lib.sh"
+	long "tests/scripts/kubeconfig_in.bats runs plugins too"
 	kube_setup
 	export etcd_dir
 	kube_start a "$(kube_versions | tail -n 1)" -- \
