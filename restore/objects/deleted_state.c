@@ -355,14 +355,16 @@ int deleted_state_open(struct deleted_state *t, struct deleted_objects *m,
 
 	t->search.backups = &t->backups;
 	t->search.reader = m->reader;
-	if (backups_open_newest(&t->backups, &m->now.d, e) < 0 ||
+	a->scope = (struct burst_scope){
+		m->pick.space, dependents_definition(&m->pick),
+	};
+	if (burst_filter_install(&t->filter, &t->backups, m->reader, &a->scope,
+	                         &t->query->s, e) < 0 ||
+	    backups_open_newest(&t->backups, &m->now.d, e) < 0 ||
 	    secret_keys_load(keys, &m->now.d, NULL, e) < 0 ||
 	    secret_keys_learn(keys, &m->pick, &m->now.d.view, e) < 0)
 		return -1;
 	warn_unreadable(t->backups.set->points.snapshots);
-	a->scope = (struct burst_scope){
-		m->pick.space, dependents_definition(&m->pick),
-	};
 	a->log = (struct deletion_log){
 		.backups = &t->backups, .reader = m->reader,
 		.space = m->pick.space,
@@ -370,7 +372,8 @@ int deleted_state_open(struct deleted_state *t, struct deleted_objects *m,
 	m->compared = 1;
 	if (deletion_log_open(&a->log, m->now.d.view.revision, e) < 0 ||
 	    (t->query->s.from_revision != 0 ? open_range(t, m, e)
-	                                    : open_last(t, m, e)) < 0)
+	                                    : open_last(t, m, e)) < 0 ||
+	    burst_filter_check(&t->filter, &m->d.view, e) < 0)
 		return -1;
 	return secret_keys_learn(keys, &m->pick, &m->d.view, e);
 }
@@ -388,6 +391,7 @@ int deleted_state_report_others(struct deleted_state *t,
 void deleted_state_close(struct deleted_state *t)
 {
 	accident_close(&t->accident);
+	burst_filter_close(&t->filter);
 }
 
 /* ---- a state that the user chose ---- */

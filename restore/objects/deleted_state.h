@@ -4,6 +4,7 @@
 #define RESTORE_DELETED_STATE_H
 
 #include "restore/objects/accident.h"
+#include "restore/objects/burst_filter.h"
 #include "restore/objects/deletion_search.h"
 #include "restore/objects/query_args.h"
 
@@ -13,6 +14,7 @@ struct deleted_state {
 	struct deletion_search search;
 	struct selector subject;        /* of the search */
 	struct accident accident;
+	struct burst_filter filter;
 };
 
 /* Find the last deletion of the object that `m->pick` names, the last burst of
