@@ -454,6 +454,8 @@ static int open_inputs(struct undelete *j, struct err *e)
 		j->state.query = &j->q;
 		return deleted_state_open(&j->state, m, e);
 	}
+	m->d.lends = m->compared;
+	m->now.d.lender = &m->d;
 	/* Check the files one at a time to limit memory use. */
 	if (open_a(j, &o, e) < 0 ||
 	    secret_keys_learn(&j->out.keys, &m->pick, &m->d.view, e) < 0)

@@ -44,6 +44,8 @@ int backups_open(struct backups *b, const char *name, uint64_t revision,
 	database_close(d);
 	d->in.identity = b->identity;
 	d->in.target.revision = revision;
+	d->lends = d == b->newest;
+	d->lender = d->lends ? NULL : b->newest;
 	/* A restore makes etcd use revisions a second time. */
 	if (name == NULL && b->timeline != NULL &&
 	    b->set->points.timelines.count > 1)

@@ -10,6 +10,9 @@ struct backups {
 	struct backup_set *set;
 	const char *identity;           /* age identity file, or NULL */
 	struct keyspace_filter filter;
+	/* Optional: the database for backups_open_newest(), if it stays open
+	 * while the others are read.  They may then share its snapshot. */
+	struct database *newest;
 
 	const struct timelines_one *timeline;   /* the current one, or NULL */
 };

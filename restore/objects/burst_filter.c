@@ -16,14 +16,16 @@ static _Bool is_left_out(const struct burst_filter *f,
 	return n->space[0] != '\0' && tally_find(&f->spaces, n->space) == NULL;
 }
 
-/* The addresses of a restored Service can conflict with any other one. */
+/* The addresses of a restored Service can conflict with any other one, and a
+ * restored volume can belong to any claim. */
 static enum keyspace_keep keep(const void *arg, const struct record *r)
 {
 	const struct burst_filter *f = arg;
 	struct resource_key n;
 
 	if (resource_key_parse(&n, r->key, r->key_len) && is_left_out(f, &n) &&
-	    !is_instance(f, &n) && strcmp(n.resource, "services") != 0)
+	    !is_instance(f, &n) && strcmp(n.resource, "services") != 0 &&
+	    strcmp(n.resource, "persistentvolumeclaims") != 0)
 		return KEYSPACE_DROP;
 	return f->inner.keep(f->inner.arg, r);
 }

@@ -355,6 +355,7 @@ int deleted_state_open(struct deleted_state *t, struct deleted_objects *m,
 
 	t->search.backups = &t->backups;
 	t->search.reader = m->reader;
+	t->backups.newest = &m->now.d;
 	a->scope = (struct burst_scope){
 		m->pick.space, dependents_definition(&m->pick),
 	};

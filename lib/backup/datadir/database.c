@@ -110,15 +110,20 @@ static int load_subset(struct database *d, struct err *e)
 {
 	d->streamed = 1;
 	if (database_extract_select(&d->in, &d->subset, e) < 0 ||
-	    check(d, e) < 0)
+	    check(d, e) < 0 ||
+	    keyspace_subset_finish(&d->subset, &d->in.image, e) < 0)
 		return -1;
-	return keyspace_subset_finish(&d->subset, &d->in.image, e);
+	return database_loan_keep_rows(d, e);
 }
 
 int database_stream(struct database *d, const struct snapshot_file *file,
                     struct err *e)
 {
 	d->subset.summarizes = d->needs_summary;
+	if (database_loan_take(d, file, e) < 0)
+		return -1;
+	if (d->streamed)
+		return 0;
 	if (open_scratch(d, e) < 0 ||
 	    database_extract_open_file(&d->in, file, 1, d->scratch, e) < 0)
 		return -1;
@@ -135,6 +140,8 @@ static int load_filtered(struct database *d, const struct backup_ref *ref,
 		return -1;
 	if (d->subset.summarizes)
 		d->in.form = FILE_TYPE_DB;
+	if (!d->streamed && database_loan_take(d, &file, e) < 0)
+		return -1;
 	if (!d->streamed) {
 		d->in.is_stored = 1;
 		if (open_scratch(d, e) < 0 ||
@@ -146,6 +153,7 @@ static int load_filtered(struct database *d, const struct backup_ref *ref,
 		if (load_subset(d, e) < 0)
 			return -1;
 	}
+	database_loan_keep_index(d);
 	database_extract_release(&d->in);
 	return 0;
 }
@@ -237,6 +245,7 @@ void database_drop_copy(struct database *d)
 void database_close(struct database *d)
 {
 	database_drop_copy(d);
+	database_loan_close(&d->loan);
 	keyspace_subset_close(&d->subset);
 	database_extract_close(&d->in);
 	if (d->scratch >= 0)

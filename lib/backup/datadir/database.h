@@ -8,6 +8,7 @@
 #define DATADIR_DATABASE_H
 
 #include "backup/datadir/database_extract.h"
+#include "backup/datadir/database_loan.h"
 #include "db/mvcc/keyspace.h"
 #include "util/files/tempfile.h"
 
@@ -19,6 +20,10 @@ struct database {
 	/* Set this before opening if `in.image.sum` and `in.form` must describe
 	 * the database after a replay. The filter must not drop any key. */
 	_Bool needs_summary;
+	/* Optional, and set before opening; see database_loan.h. */
+	_Bool lends;
+	struct database *lender;
+	struct database_loan loan;
 	_Bool streamed;                 /* `subset` is used instead of `tree` */
 	struct keyspace_subset subset;
 	struct tree tree;
