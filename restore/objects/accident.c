@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "restore/objects/controller_owned.h"
 #include "restore/objects/teardown.h"
 
 /* ---- finding the burst ---- */
@@ -127,21 +126,22 @@ static int is_orphan(const struct accident *a, struct deleted_objects *m,
                      const struct record *r, const struct resource_key *n,
                      _Bool *out, struct err *e)
 {
-	struct document one = DOCUMENT_INIT;
 	struct err unused = ERR_INIT;   /* it is reported when it is restored */
-	const struct json *owner = NULL;
-	size_t at = 0;
-	int rc = 0;
+	struct object_meta meta;
+	struct object o;
+	size_t at;
 
-	if (teardown_is_routine(n) && burst_has_key(&a->burst, &a->log, r) &&
-	    object_export_read(m->reader, r, &one, &unused) == 0)
-		owner = controller_owned_owner(one.json);
-	if (owner != NULL)
-		rc = deleted_objects_find_uid(m, json_text_at(owner, "uid"),
-		                              &at, e);
+	*out = 0;
+	if (!teardown_is_routine(n) || !burst_has_key(&a->burst, &a->log, r) ||
+	    object_export_decrypt(m->reader, r, &o, &unused) < 0)
+		return 0;
+	object_meta(&o, &meta);
+	if (meta.controller[0] == '\0')
+		return 0;
+	if (deleted_objects_find_uid(m, meta.controller, &at, e) < 0)
+		return -1;
 	*out = at == m->d.view.count;
-	object_export_free(&one);
-	return rc;
+	return 0;
 }
 
 int accident_select(struct accident *a, struct deleted_objects *m,

@@ -72,7 +72,21 @@ static void read_encrypted(struct object *o, const char *text, size_t len)
 
 /* ---- metadata ---- */
 
-/* ObjectMeta fields: 5 is uid, 8 creationTimestamp and 9 deletionTimestamp. */
+/* OwnerReference fields: 4 is uid, and 6 controller. */
+static void read_owner(struct object_meta *out,
+                       const struct protobuf_field *owner)
+{
+	const struct protobuf_field uid = protobuf_find(owner->data, owner->len,
+	                                                4);
+
+	if (uid.type == PROTOBUF_BYTES && uid.len > 0 &&
+	    protobuf_find(owner->data, owner->len, 6).varint != 0)
+		str_copy_upto(out->controller, sizeof(out->controller),
+		              uid.data, uid.len);
+}
+
+/* ObjectMeta fields: 5 is uid, 8 creationTimestamp, 9 deletionTimestamp and 13
+ * ownerReferences. */
 static void read_meta(struct object_meta *out,
                       const struct protobuf_field *meta)
 {
@@ -85,6 +99,8 @@ static void read_meta(struct object_meta *out,
 		if (f.type == PROTOBUF_BYTES && f.number == 5)
 			str_copy_upto(out->uid, sizeof(out->uid), f.data,
 			              f.len);
+		if (f.type == PROTOBUF_BYTES && f.number == 13)
+			read_owner(out, &f);
 		out->ending |= f.type == PROTOBUF_BYTES && f.number == 9 &&
 		               f.len > 0;
 		while (f.type == PROTOBUF_BYTES && f.number == 8 &&
@@ -105,6 +121,19 @@ static void read_created(struct object_meta *out, struct json_peek value)
 		out->created = ns / CLOCK_NS;
 }
 
+static void read_json_owners(struct object_meta *out, struct json_peek list)
+{
+	struct json_peek_walk w = { .value = list };
+	struct json_peek flag, uid;
+
+	while (json_peek_next_item(&w))
+		if (json_peek_member(w.value, "controller", &flag) &&
+		    flag.at < flag.end && *flag.at == 't' &&
+		    json_peek_member(w.value, "uid", &uid))
+			json_peek_text(uid, out->controller,
+			               sizeof(out->controller));
+}
+
 static void read_json_meta(struct object_meta *out, struct json_peek all)
 {
 	struct json_peek_walk w = { .name = NULL };
@@ -119,6 +148,8 @@ static void read_json_meta(struct object_meta *out, struct json_peek all)
 			json_peek_text(w.value, out->uid, sizeof(out->uid));
 		else if (json_peek_is(&w, "creationTimestamp"))
 			read_created(out, w.value);
+		else if (json_peek_is(&w, "ownerReferences"))
+			read_json_owners(out, w.value);
 }
 
 void object_meta(const struct object *o, struct object_meta *out)

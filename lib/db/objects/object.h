@@ -33,6 +33,7 @@ enum { OBJECT_UID = 64 };
 struct object_meta {
 	int64_t created;                /* Unix time; 0 if unknown */
 	char uid[OBJECT_UID];
+	char controller[OBJECT_UID];    /* the UID of its controlling owner */
 	_Bool ending;                   /* it is being deleted */
 };
 /* Read the metadata of an object. Fields that are unknown are left empty. */
