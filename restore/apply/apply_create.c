@@ -50,6 +50,11 @@ static int post(struct attempt *a, _Bool dry_run, struct err *e)
 		.warnings = dry_run ? NULL : &a->notes,
 		.out = dry_run ? NULL : &a->created,
 	};
+	/* The API server stores the `data` of a revision as it is sent, and the
+	 * controller compares it with its own JSON encoding.  The conversion
+	 * from YAML produces that encoding. */
+	if (strcmp(a->step->resource, "controllerrevisions") == 0)
+		a->call.header = "Content-Type: application/yaml";
 	json_print(object, &body, 0);
 	rc = send_call(a, &body, e);
 	a->call.path = a->call.body = NULL;

@@ -140,7 +140,8 @@ static _Bool lacks_owner(struct apply_plan *p, struct apply_step *s)
 		    json_lookup_item(owners, "uid", owner->old_uid) == NULL)
 			continue;
 		(void)err_set(&s->why, ERR_REFUSED, "its owner %.400s is "
-		              "missing", object_export_title(&owner->at, title));
+		              "missing",
+		              object_export_title(&owner->at, title));
 		return 1;
 	}
 	return 0;

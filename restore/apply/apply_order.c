@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "restore/objects/pod_spec.h"
+#include "restore/objects/volume_snapshots.h"
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"
 
@@ -114,6 +115,10 @@ _Bool apply_order_needs(const struct apply_step *step,
 	if (is(earlier, "namespaces"))
 		return strcmp(name_of(earlier), space_of(step)) == 0;
 	if (apply_order_is_definition(step, earlier))
+		return 1;
+	if (is(earlier, VOLUME_SNAPSHOTS_CONTENTS) &&
+	    json_is_text(step->object, "spec.source.volumeSnapshotContentName",
+	                 name_of(earlier)))
 		return 1;
 	if (strcmp(space_of(step), space_of(earlier)) != 0)
 		return 0;

@@ -173,8 +173,8 @@ static int fail_empty(struct undelete *j, struct err *e)
 	const char *space = j->m.pick.space;
 
 	if (j->m.labels != NULL)
-		return err_set(e, ERR_MISSING, "no selected object at revision %"
-		               PRIu64 " has the labels '%.200s'",
+		return err_set(e, ERR_MISSING, "no selected object at revision "
+		               "%" PRIu64 " has the labels '%.200s'",
 		               j->m.d.view.revision, j->m.labels);
 	if (space == NULL || j->m.pick.prefix != NULL ||
 	    !deleted_state_explain(&j->m, j->q.refs, e)) {

@@ -386,6 +386,7 @@ void deleted_objects_close(struct deleted_objects *m)
 	forget_choice(m);
 	free(m->uids);
 	free(m->excluded);
+	strvec_clear(&m->new_keys);
 	live_objects_close(&m->now);
 	database_close(&m->d);
 	*m = (struct deleted_objects)DELETED_OBJECTS_INIT;

@@ -7,6 +7,7 @@
 
 #include "backup/query/selector.h"
 #include "restore/objects/live_objects.h"
+#include "util/base/strvec.h"
 
 enum {
 	DELETED_OBJECTS_RANKS = 24,     /* ranks give the creation order */
@@ -39,6 +40,7 @@ struct deleted_objects {
 	size_t foreign;                 /* selected keys that are no objects */
 	struct tally unlisted;          /* namespaces that `now` skips */
 	struct object_export *reader;   /* borrowed */
+	struct strvec new_keys;         /* of objects that get another name */
 	uint64_t seed;
 	struct deleted_objects_uid *uids;       /* sorted; built on demand */
 };

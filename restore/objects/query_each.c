@@ -9,6 +9,7 @@
 #include "db/objects/resource_key.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
+#include "util/base/str.h"
 #include "util/base/strvec.h"
 
 enum { BACKUPS_MAX = 2 };
@@ -24,7 +25,7 @@ static void list_namespaces(const struct cli *cli, struct strvec *out)
 			char name[256];
 
 			len = strcspn(at, ",");
-			(void)snprintf(name, sizeof(name), "%.*s", (int)len, at);
+			str_copy_upto(name, sizeof(name), at, len);
 			if (len > 0 && !strvec_has(out, name))
 				strvec_add(out, "%s", name);
 		}

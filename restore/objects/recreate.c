@@ -12,6 +12,7 @@
 #include "restore/objects/replaced.h"
 #include "restore/objects/rollouts.h"
 #include "restore/objects/token_references.h"
+#include "restore/objects/volume_snapshots.h"
 #include "restore/objects/volumes.h"
 #include "util/base/str.h"
 #include "util/formats/json_edit.h"
@@ -154,7 +155,12 @@ static int adapt_built_in(struct recreate *j, const struct document *one,
 
 	if (is_service)
 		note_load_balancer(object, notes);
-	json_edit_prune(object, "", skipped);
+	/* The controller compares the `data` of a revision byte by byte. */
+	if (strcmp(one->names.resource, "controllerrevisions") == 0)
+		json_edit_prune(json_edit_member(object, "metadata"),
+		                "metadata", skipped);
+	else
+		json_edit_prune(object, "", skipped);
 	pod = pod_spec_find(object);
 	pod_spec_drop_ephemeral(pod, notes);
 	/* A plain create request accepts duplicates. */
@@ -271,10 +277,9 @@ static void list_unranked(const struct recreate *j)
 	}
 }
 
-static int take_object(void *arg, struct document *one, unsigned rank,
-                       struct err *e)
+static int take_unless_owned(struct recreate *j, struct document *one,
+                             unsigned rank, struct err *e)
 {
-	struct recreate *j = arg;
 	enum controller_owned remade;
 	char title[ESCAPE_MAX];
 
@@ -299,10 +304,29 @@ static int take_object(void *arg, struct document *one, unsigned rank,
 	                 one->names.resource, 0, e);
 }
 
+static int take_object(void *arg, struct document *one, unsigned rank,
+                       struct err *e)
+{
+	struct buf notes = BUF_INIT(BUF_MAX_TEXT);
+	enum volume_snapshots_action action;
+	struct recreate *j = arg;
+	const int rc = volume_snapshots_adapt(j->m, one, &action, &notes, e);
+
+	recreate_print_notes(&one->at, &notes);
+	j->omitted_volume |= notes.len > 0;
+	buf_close(&notes);
+	if (rc < 0 || action == VOLUME_SNAPSHOTS_OMIT)
+		return rc;
+	if (action == VOLUME_SNAPSHOTS_IMPORT)
+		return prepare(j, one, rank, e);
+	return take_unless_owned(j, one, rank, e);
+}
+
 void recreate_all(struct recreate *j)
 {
 	dependents_add(j->m);
 	rollouts_add(j->m);
+	volume_snapshots_add(j->m);
 	list_unranked(j);
 	j->replaced = replaced_report(j->m);
 	/* A sink prints nothing, and a signal must interrupt its requests. */

@@ -25,7 +25,7 @@ struct recreate {
 	struct tally remade, ended;     /* omitted objects, by resource */
 	struct tally ownerless, without_status;
 	size_t replaced;                /* see replaced.h */
-	_Bool omitted_volume;           /* `todo` has the reason */
+	_Bool omitted_volume;           /* `todo` or a note has the reason */
 };
 
 /* Print the objects that deleted_objects_choose() selected. An object that

@@ -125,7 +125,7 @@ static void check_object(struct deleted_objects *m, const struct record *r,
 
 /* This needs no decryption key. */
 static _Bool was_never_deleted(const struct deleted_objects *m,
-                          const struct record *r)
+                               const struct record *r)
 {
 	const struct keyspace *now = &m->now.d.view;
 	struct record current;
@@ -156,7 +156,8 @@ size_t replaced_report(struct deleted_objects *m)
 		is_claim = strcmp(n.resource, "persistentvolumeclaims") == 0;
 		if ((is_claim || strcmp(n.resource, "secrets") == 0 ||
 		     strcmp(n.resource, "configmaps") == 0) &&
-		    !deleted_objects_is_generated(&n) && !was_never_deleted(m, &r) &&
+		    !deleted_objects_is_generated(&n) &&
+		    !was_never_deleted(m, &r) &&
 		    live_objects_look(&m->now, &r, &n) == LIVE_OBJECTS_YES)
 			check_object(m, &r, is_claim, &count);
 	}

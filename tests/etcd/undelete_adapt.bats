@@ -202,3 +202,46 @@ has() { # TEXT
 	undelete a.db d.db -n shop
 	[ "$(names)" = "server own" ]
 }
+
+@test "a VolumeSnapshot imports its retained data instead of taking a new snapshot" {
+	local group=snapshot.storage.k8s.io selection
+
+	snapshot() { # NAME POLICY
+		put $group/volumesnapshots/shop/"$1" $group/v1 VolumeSnapshot \
+			'"spec":{"source":{"persistentVolumeClaimName":"data"}},"status":
+			{"readyToUse":true,"boundVolumeSnapshotContentName":"of-'"$1"'"}' "\"uid\":\"$1\""
+		content "$@"
+	}
+	content() { # NAME POLICY
+		put $group/volumesnapshotcontents/of-"$1" $group/v1 VolumeSnapshotContent \
+			'"spec":{"deletionPolicy":"'"$2"'","source":{"volumeHandle":"disk"},
+			"volumeSnapshotRef":{"namespace":"shop","name":"'"$1"'","uid":"'"$1"'"}},
+			"status":{"snapshotHandle":"snap-'"$1"'"}' "\"uid\":\"c-$1\""
+	}
+	sources() { sed -n 's/^    \(.*\(Handle\|Name\)\): /\1=/p' all.yml | xargs; }
+	snapshot kept Retain
+	snapshot lost Delete
+	snapshot saved Delete
+	save a.db
+	del $group/
+	content saved Retain
+	save b.db
+	for selection in '-n shop' ''; do
+		# shellcheck disable=SC2086  # a list of words
+		undelete a.db b.db $selection
+		[ "$(sources)" = "$(echo snapshotHandle=snap-{kept,saved} \
+			volumeSnapshotContentName=restored-c-{kept,saved}-1)" ]
+		[ "$(grep -c -e '^  name: restored-c-' -e 'deletionPolicy: Retain' all.yml)" = 4 ]
+		run -1 grep -e uid: -e status: all.yml
+		grep 'lost in namespace shop: its data, snap-lost, is not recovered' stderr
+	done
+
+	# An interrupted run has created one content, and another is already used.
+	put $group/volumesnapshotcontents/restored-c-kept-1 $group/v1 VolumeSnapshotContent '"spec":{}'
+	put $group/volumesnapshotcontents/restored-c-saved-1 $group/v1 VolumeSnapshotContent \
+		'"spec":{"volumeSnapshotRef":{"uid":"other"}}'
+	save c.db
+	undelete a.db c.db -n shop
+	[ "$(sources)" = "$(echo snapshotHandle=snap-saved \
+		volumeSnapshotContentName=restored-c-{kept-1,saved-2})" ]
+}

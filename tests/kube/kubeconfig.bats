@@ -5,7 +5,7 @@
 
 setup_file() {
 	source "$BATS_TEST_DIRNAME/lib.sh"
-	long "tests/scripts/kubeconfig_in.bats runs plugins too"
+	[ -n "${LIFEBOAT_LONG-}" ] || return 0
 	kube_setup
 	export etcd_dir
 	kube_start a "$(kube_versions | tail -n 1)" -- \
@@ -25,6 +25,7 @@ teardown_file() {
 setup() {
 	bats_require_minimum_version 1.5.0
 	source "$BATS_TEST_DIRNAME/lib.sh"
+	long "tests/scripts/kubeconfig_in.bats runs plugins too"
 	cd "$BATS_TEST_TMPDIR" || return 1
 	pki=$etcd_dir/a/pki server=$(etcd_url a-api)
 	apply=("$kube_root/${BUILD:-build}/lifeboat" undelete "$etcd_dir/a.db" configmaps

@@ -39,7 +39,8 @@ static void each_operator_selects_as_in_kubectl(void **state)
 static void invalid_selectors_are_refused(void **state)
 {
 	static const char *const all[] = {
-		"", ",", "app=web,", "=web", "app=a b", "app in web", "app in (a",
+		"", ",", "app=web,", "=web", "app=a b", "app in web",
+		"app in (a",
 		"!app=web", "app>1", "app:web", "app=web;x", "app inside (a)",
 	};
 
