@@ -7,6 +7,8 @@
 
 #include "db/objects/object.h"
 
+#define POD "{\"apiVersion\":\"v1\",\"kind\":\"Pod\","
+
 static void assert_controller(const char *value, size_t len, const char *uid)
 {
 	struct object_meta meta;
@@ -19,10 +21,10 @@ static void assert_controller(const char *value, size_t len, const char *uid)
 
 static void controller_is_found_in_json(void **state)
 {
-	static const char owned[] = "{\"metadata\":{\"ownerReferences\":["
+	static const char owned[] = POD "\"metadata\":{\"ownerReferences\":["
 		"{\"controller\":true,\"uid\":\"a\"},"
 		"{\"controller\":false,\"uid\":\"b\"},{\"uid\":\"c\"}]}}";
-	static const char bare[] = "{\"metadata\":{\"uid\":\"a\"}}";
+	static const char bare[] = POD "\"metadata\":{\"uid\":\"a\"}}";
 
 	(void)state;
 	assert_controller(owned, sizeof(owned) - 1, "a");
