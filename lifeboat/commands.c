@@ -23,6 +23,9 @@
 #define CLUSTER "cluster json " HOSTS
 #define ETCD "endpoints cacert cert key user password-file "
 #define KEYS "exact endpoints/keys cacert cert key user password-file "
+#define KEYS_TEXT "/KEY, or key:KEY, is a prefix of etcd keys that do not " \
+	"belong to Kubernetes. They are compared with the live etcd, and " \
+	"--apply writes them there. Keys with a lease are skipped."
 /* Where backups are read from.  The daemon's settings have their own fields for
  * the first three, because snapshotd.yml sets them too. */
 #define STORED "config dir destination "
@@ -333,7 +336,7 @@ static const struct cli_cmd commands[] = {
 	  "earlier time to --at, or an earlier revision to --revision, to "
 	  "recover the data from before a change. Leases and events are shown "
 	  "only if KIND selects them." },
-	{ .name = "undelete", .args = "[A [B]] [KIND[/NAME]...]",
+	{ .name = "undelete", .args = "[A [B]] [KIND[/NAME]...|/KEY]",
 	  .max_args = -1,
 	  .handler = { &restore_schema, restore_cmd_undelete,
 		OBJECTS PITR KEYS "selector show-omitted accept-loss salvage "
@@ -354,8 +357,8 @@ static const struct cli_cmd commands[] = {
 	  "selected objects of A, including those that still exist.\n\n"
 	  "Objects that controllers recreate, such as the Pods of a "
 	  "Deployment, are omitted. Any remaining manual steps are printed to "
-	  "standard error." },
-	{ .name = "revert", .args = "[SNAPSHOT] [KIND[/NAME]...]",
+	  "standard error.\n\n" KEYS_TEXT },
+	{ .name = "revert", .args = "[SNAPSHOT] [KIND[/NAME]...|/KEY]",
 	  .max_args = -1, .similar = "undo rollback",
 	  .handler = { &restore_schema, restore_cmd_revert,
 		OBJECTS PITR KEYS "prune "
@@ -376,7 +379,8 @@ static const struct cli_cmd commands[] = {
 	  "exit code is 4.\n\n"
 	  "Objects are never created or deleted. The plan lists the objects "
 	  "and fields that are unsafe to revert, and leaves them unchanged. "
-	  "After --apply, the command that undoes the revert is printed." },
+	  "After --apply, the command that undoes the revert is printed.\n\n"
+	  KEYS_TEXT },
 	{ .name = "restore cluster", .args = "[SNAPSHOT]", .max_args = 1,
 	  .operand = "snapshot", .implies = "explicit-target",
 	  .handler = { &restore_schema, restore_cmd_cluster,

@@ -28,17 +28,17 @@ struct keys {
 
 static int fail_empty(const struct keys *j, const char *where, struct err *e)
 {
+	const struct keys_args *a = &j->args;
 	char shown[ESCAPE_MAX];
 
+	if (a->q.given > 0 && (a->may_be_kind || a->may_be_backup))
+		return NOT_KEYS;
 	(void)err_set(e, ERR_MISSING, "%s no etcd key %s '%.200s'", where,
 	              j->s->exact ? "named" : "that starts with",
-	              escape_name(j->args.prefix, shown));
-	if (j->args.is_certain)
+	              escape_name(a->prefix, shown));
+	if (a->is_certain || a->q.given == a->backups)
 		return -1;
-	/* The other command looks for a snapshot with that path. */
-	if (j->args.q.given == 0)
-		notice_send(print_notice, "note: %s", e->text);
-	return NOT_KEYS;
+	return err_hint(e, "no snapshot has this path either");
 }
 
 /* After a snapshot, a prefix of `undelete` may select Kubernetes objects. */
@@ -165,9 +165,6 @@ static int restore_state(struct keys *j, struct err *e)
 
 static int list_versions(struct keys *j, struct err *e)
 {
-	if (j->s->apply || j->s->until != NULL || j->s->to_revision != 0)
-		return err_set(e, ERR_USAGE, "give the state to return to with "
-		               "--at, --revision or a snapshot");
 	if (keys_history_previous(&j->history, e) < 0)
 		return -1;
 	if (j->history.count == 0)
@@ -216,9 +213,14 @@ static int restore_deleted(struct keys *j, size_t remaining, struct err *e)
 
 static int search(struct keys *j, struct err *e)
 {
+	const struct settings *s = j->s;
 	size_t count;
 	int rc;
 
+	if (j->command == KEYS_REVERT &&
+	    (s->apply || s->until != NULL || s->to_revision != 0))
+		return err_set(e, ERR_USAGE, "'revert' needs --at TIME, "
+		               "--revision N or a snapshot to return to");
 	if (keys_history_open(&j->history, &j->args, e) < 0)
 		return -1;
 	rc = check_plain(j, &j->history.state->view, &count, e);

@@ -64,9 +64,10 @@ static int show_plan(const struct application *j, struct err *e)
 	const size_t planned = j->write.planned;
 
 	if (j->etcd->client != NULL)
-		(void)fprintf(j->out, "etcd cluster %" PRIx64 " at revision %"
-		              PRIu64 "\n", j->etcd->cluster_id,
-		              j->etcd->revision);
+		(void)fprintf(j->out, "etcd at %s, cluster %" PRIx64 ", "
+		              "revision %" PRIu64 "\n",
+		              etcd_client_url(j->etcd->client, 0),
+		              j->etcd->cluster_id, j->etcd->revision);
 	if (keys_print_plan(j->plan, j->out, e) < 0)
 		return -1;
 	if (planned == 1)

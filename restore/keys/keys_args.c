@@ -2,6 +2,7 @@
 #include "restore/keys/keys_args.h"
 
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "backup/archive/name.h"
@@ -28,14 +29,18 @@ static _Bool parent_exists(const char *path)
 	return access(parent, F_OK) == 0;
 }
 
-/* "DIR/NAME" is a snapshot even if no file has exactly that name. */
+/* "DIR/NAME" is a snapshot even if no file has exactly that name.  After
+ * another backup, a directory is a key if that backup has one. */
 static _Bool is_backup(const struct settings *s, const char *arg,
                        _Bool is_first)
 {
 	const struct locator l = settings_locator(s);
 	const char *name = basename(arg);
+	struct stat st;
 
-	return access(arg, F_OK) == 0 || locator_is_elsewhere(&l, arg) ||
+	if (stat(arg, &st) == 0)
+		return is_first || !S_ISDIR(st.st_mode);
+	return locator_is_elsewhere(&l, arg) ||
 	       backup_ref_name(name) == NULL ||
 	       name_stem(name) < strlen(name) || str_has_suffix(name, ".db") ||
 	       (is_first && parent_exists(arg));
@@ -66,6 +71,9 @@ _Bool keys_args_split(struct keys_args *a, const struct settings *s,
 	a->prefix = prefix != NULL ? prefix : arg;
 	a->is_certain = is_marked || cli_first_typed(s->cli, KEY_OPTIONS);
 	a->may_be_kind = prefix == NULL && !a->is_certain;
+	a->backups = backups;
+	a->may_be_backup = !a->is_certain && argc <= backups && !s->apply &&
+	                   (parent_exists(arg) || access(arg, F_OK) == 0);
 	if (a->prefix[0] == '\0' ||
 	    (!is_marked && argc <= backups && is_backup(s, arg, argc == 1)))
 		return 0;

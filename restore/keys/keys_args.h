@@ -12,6 +12,8 @@ struct keys_args {
 	 * and the data must decide. */
 	_Bool is_certain;
 	_Bool may_be_kind;              /* as in "boats/blue" */
+	_Bool may_be_backup;            /* the second one, as "DIR/NAME" */
+	int backups;                    /* how many the command accepts */
 };
 
 /* Return whether the last argument may select plain keys, after at most

@@ -18,14 +18,25 @@ static struct record record_of(const struct keys_history_row *row)
 	return r;
 }
 
-static const char *change_of(const struct record *r)
+static const char *change_of(const struct keys_history *h,
+                             const struct record *r)
 {
+	if (r->version != 0 && (uint64_t)r->mod_revision < h->after)
+		return "exists";
 	if (r->version == 0)
 		return "delete";
 	return r->version == 1 ? "create" : "update";
 }
 
-static int print_json(const struct keys_history_row *row, struct err *e)
+/* An older revision may be outside the recovery window. */
+static uint64_t revision_of(const struct keys_history *h,
+                            const struct keys_history_row *row)
+{
+	return row->revision > h->after ? row->revision : h->after;
+}
+
+static int print_json(const struct keys_history *h,
+                      const struct keys_history_row *row, struct err *e)
 {
 	const struct record r = record_of(row);
 	struct buf line = BUF_INIT(BUF_MAX_STATE);
@@ -34,8 +45,8 @@ static int print_json(const struct keys_history_row *row, struct err *e)
 
 	jsonout_object(&o, NULL);
 	keys_print_json_key(&o, &r);
-	jsonout_str(&o, "change", change_of(&r));
-	jsonout_u64(&o, "revision", row->revision);
+	jsonout_str(&o, "change", change_of(h, &r));
+	jsonout_u64(&o, "revision", revision_of(h, row));
 	if (row->time_ms != 0)
 		log_print_time(&o, "time", row->time_ms);
 	jsonout_u64(&o, "bytes", r.value_len);
@@ -68,7 +79,7 @@ static void print_key(const struct keys_history *h, size_t first, size_t end)
 		if (row->record != NULL)
 			(void)units_format_bytes(r.value_len, size);
 		(void)printf("  revision %-10" PRIu64 "  %s  %9s  %s%s\n",
-		             row->revision, change_of(&r), size, time,
+		             revision_of(h, row), change_of(h, &r), size, time,
 		             row->is_inferred ? " (or an earlier revision)" : "");
 	}
 }
@@ -109,7 +120,7 @@ static int print_all_json(const struct keys_history *h, struct err *e)
 		if (is_leased(h, i, end))
 			continue;
 		for (size_t k = i; k < end; k++)
-			if (print_json(&h->rows[k], e) < 0)
+			if (print_json(h, &h->rows[k], e) < 0)
 				return -1;
 	}
 	return 0;

@@ -164,7 +164,7 @@ confirm_after() { # COMMAND ARG...
 	before=$(contents /app)
 
 	expect 0 revert /app/changed
-	[[ $output == *"revision 2 "*create*"revision $((good + 1)) "*update* ]]
+	[[ $output == *"revision $good "*exists*"revision $((good + 1)) "*update* ]]
 	expect 0 revert /app --revision "$good"
 	[[ $stderr == *'/app also selects /apple'* ]]
 	[[ $output == *'unless you add --prune (1):'$'\n  /app/added'* ]]
@@ -233,6 +233,7 @@ hotfix /app/deleted good /app/empty /app/later hotfix /apple bad" ]
 	[ "$(revision)" = "$deleted" ]
 	expect 2 revert first /app/ -n shop --prune
 	expect 2 undelete -n shop --exact
+	expect 6 undelete first /typo/ --apply
 
 	etcd_start other "$version" "$etcd_dir/other" --unsafe-no-fsync
 	expect 4 undelete first /app/ -e "$(etcd_url other)" --apply --yes

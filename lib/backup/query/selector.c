@@ -135,12 +135,14 @@ static int check_ambiguity(struct selector *p, const struct keyspace *v,
 	struct resource_key n;
 	struct record r;
 
-	for (size_t i = 0; key != NULL && i < v->count; i++) {
+	for (size_t i = 0; key != NULL && !p->has_keys && i < v->count; i++) {
 		keyspace_get(v, i, &r);
-		if (selector_has_maybe_key(p, &r))
-			p->has_keys = 1;
-		else if (selector_has(p, &r, &n))
-			p->has_objects = 1;
+		p->has_keys = selector_has_maybe_key(p, &r);
+	}
+	for (size_t i = 0; p->has_keys && i < v->count; i++) {
+		keyspace_get(v, i, &r);
+		p->has_objects |= !selector_has_maybe_key(p, &r) &&
+		                  selector_has(p, &r, &n);
 	}
 	if (!p->has_keys || (p->accepts_keys && !p->has_objects))
 		return 0;
