@@ -22,10 +22,11 @@
 #define HOSTS "accept-new-hosts timeout-factor "
 #define CLUSTER "cluster json " HOSTS
 #define ETCD "endpoints cacert cert key user password-file "
-#define KEYS "exact endpoints/keys cacert cert key user password-file "
+#define KEYS "exact " ETCD
 #define KEYS_TEXT "/KEY, or key:KEY, is a prefix of etcd keys that do not " \
-	"belong to Kubernetes. They are compared with the live etcd, and " \
-	"--apply writes them there. Keys with a lease are skipped."
+	"belong to Kubernetes. They are compared with the etcd of " \
+	"--endpoints, snapshotd.yml or this host, and --apply writes them " \
+	"there. Keys with a lease are skipped."
 /* Where backups are read from.  The daemon's settings have their own fields for
  * the first three, because snapshotd.yml sets them too. */
 #define STORED "config dir destination "

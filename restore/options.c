@@ -147,10 +147,6 @@ static const struct cli_opt opts[] = {
 	  .help = "etcd host to use, as named in cluster.yml" },
 	ETCD_FLAGS(AT(etcd), NULL, "running members of an etcd cluster that "
 	           "has no cluster.yml", NO_FILE),
-	{ .name = "endpoints", .id = "endpoints/keys", .letter = 'e',
-	  .type = CLI_LIST, .offset = AT(etcd.endpoints), .arg = "URL,...",
-	  .help = "the etcd that has the selected keys; the default is that of "
-	  "snapshotd.yml, or else of this host" },
 	{ .name = "exact", .type = CLI_FLAG, .offset = AT(exact),
 	  .help = "select one etcd key, not all keys that start with it" },
 	{ .name = "prune", .type = CLI_FLAG, .offset = AT(prune),

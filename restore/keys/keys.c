@@ -81,8 +81,8 @@ static void announce(const struct keys *j)
 	char shown[ESCAPE_MAX];
 
 	if (j->args.may_be_kind)
-		notice_send(print_notice, "reading '%.200s' as an etcd key; for "
-		            "a Kubernetes object, add -n NAMESPACE",
+		notice_send(print_notice, "reading '%.200s' as an etcd key; "
+		            "for a Kubernetes object, add -n NAMESPACE",
 		            escape_name(j->args.prefix, shown));
 }
 

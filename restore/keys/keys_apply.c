@@ -131,7 +131,7 @@ static void summarize(const struct application *j, size_t planned_keys,
 	              j->undo.data);
 	if (w->last - w->first >= w->committed)
 		(void)fprintf(j->out, "other clients wrote between these "
-		              "revisions, so review the plan of that command\n");
+		              "revisions, so review that command's plan\n");
 }
 
 static int write_keys(struct application *j, struct err *e)
@@ -175,10 +175,9 @@ static int run(struct application *j, uint64_t cluster_id, struct err *e)
 	if (keys_plan_writes(j->plan) == 0)
 		return 0;
 	if (!s->apply)
-		print_notice(j->etcd->client != NULL
-		             ? "nothing was changed; add --apply to write the keys"
-		             : "nothing was changed; to write the keys, replace "
-		               "the second snapshot with --apply");
+		notice_send(print_notice, "nothing was changed; to write the "
+		            "keys, %s --apply", j->etcd->client != NULL
+		            ? "add" : "replace the second snapshot with");
 	if (!writes(s))
 		return 0;
 	if (!s->yes && apply_confirm(e) < 0)
@@ -204,7 +203,8 @@ int keys_apply_run(struct keys_plan *p, const struct keys_etcd *etcd,
 		.undo = j.undo.len > 0 ? j.undo.data : NULL,
 	};
 
-	if (s->json && keys_print_json(&j.write, &result, &why) < 0 && rc == 0) {
+	if (s->json && keys_print_json(&j.write, &result, &why) < 0 &&
+	    rc == 0) {
 		*e = why;
 		rc = -1;
 	}

@@ -56,7 +56,8 @@ static void find_burst(const struct keys_history *h, struct burst *b)
 		for (size_t i = 0; i < h->count; i++) {
 			const struct keys_history_row *row = &h->rows[i];
 
-			if (!is_deliberate(h, i) || row->revision >= next.first ||
+			if (!is_deliberate(h, i) ||
+			    row->revision >= next.first ||
 			    !is_connected(h, b, row))
 				continue;
 			next.first = row->revision;

@@ -182,7 +182,8 @@ static int check_quota(const struct keys_etcd *t, size_t i,
 	struct err why = ERR_INIT;
 	uint64_t quota = 0;
 
-	if (!is->no_space && etcd_quota_read(t->client, i, is, &quota, &why) < 0)
+	if (!is->no_space &&
+	    etcd_quota_read(t->client, i, is, &quota, &why) < 0)
 		notice_send(print_notice, "warning: the free quota is unknown: "
 		            "%s", why.text);
 	if (is->no_space)

@@ -32,7 +32,8 @@ static int add_row(struct keys_history *h,
 		return err_set(e, ERR_CORRUPT, "a backup has an invalid row");
 	if (!keys_args_selects(h->args, &r))
 		return 0;
-	if (spill_arena_copy(&h->copies, it->value, it->len, &row.record, e) < 0)
+	if (spill_arena_copy(&h->copies, it->value, it->len, &row.record,
+	                     e) < 0)
 		return -1;
 	row.key = row.record + (r.key - it->value);
 	row.key_len = (uint32_t)r.key_len;
@@ -130,8 +131,9 @@ static int add_log(struct keys_history *h, struct err *e)
 	if (rc > 0)
 		return 1;
 	h->count = 0;
-	return backups_earliest(&h->backups, h->last) != earliest ? add_log(h, e)
-	                                                          : 0;
+	if (backups_earliest(&h->backups, h->last) == earliest)
+		return 0;
+	return add_log(h, e);
 }
 
 /* ---- a period between two states ---- */
@@ -182,7 +184,8 @@ static int infer_deletions(struct keys_history *h, struct err *e)
 		struct keys_history_row row = h->rows[i];
 
 		if (row.record == NULL ||
-		    (i + 1 < count && compare_keys(&row, &h->rows[i + 1]) == 0) ||
+		    (i + 1 < count &&
+		     compare_keys(&row, &h->rows[i + 1]) == 0) ||
 		    keyspace_find(v, row.key, row.key_len) < v->count)
 			continue;
 		row.record = NULL;

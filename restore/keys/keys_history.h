@@ -12,7 +12,7 @@
 #include "restore/objects/backups.h"
 
 struct keys_history_row {
-	const unsigned char *record, *key;      /* `record` is NULL if deleted */
+	const unsigned char *record, *key;      /* no record: deleted */
 	uint32_t len, key_len;
 	uint64_t revision, sub;
 	int64_t time_ms;                /* 0: unknown */
@@ -27,10 +27,10 @@ struct keys_history {
 	uint64_t newest;                /* the newest recoverable revision */
 	uint64_t cluster_id;            /* of that state; 0: unknown */
 	struct database states[2];
-	struct database *state;         /* the one that the next period ends in */
+	struct database *state;         /* in which the next period ends */
 
 	/* The current period, whose first rows are the state at `after`. */
-	uint64_t after, last;           /* `after` is 0 before the oldest state */
+	uint64_t after, last;           /* `after` is 0 in the oldest one */
 	_Bool is_logged;
 	struct keys_history_row *rows;  /* by key, and then by revision */
 	size_t count;

@@ -75,8 +75,9 @@ static int write_all(const struct keys_plan *p, const struct keyspace *newest,
 		    is_recorded(newest, &s->live))
 			continue;
 		if (name[0] == '\0') {
-			(void)snprintf(name, KEYS_SAVE_NAME, "lifeboat-revert-%s-"
-			               "%ld.jsonl", time, (long)getpid());
+			(void)snprintf(name, KEYS_SAVE_NAME,
+			               "lifeboat-revert-%s-%ld.jsonl", time,
+			               (long)getpid());
 			if (atomic_file_open(f, ".", name, 0600, e) < 0)
 				return -1;
 		}

@@ -79,8 +79,8 @@ static void print_key(const struct keys_history *h, size_t first, size_t end)
 		if (row->record != NULL)
 			(void)units_format_bytes(r.value_len, size);
 		(void)printf("  revision %-10" PRIu64 "  %s  %9s  %s%s\n",
-		             revision_of(h, row), change_of(h, &r), size, time,
-		             row->is_inferred ? " (or an earlier revision)" : "");
+		             revision_of(h, row), change_of(h, &r), size,
+		             time, row->is_inferred ? " (or earlier)" : "");
 	}
 }
 

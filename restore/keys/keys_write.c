@@ -161,7 +161,8 @@ static int run_batches(struct keys_write *w, _Bool only_compares, struct err *e)
 
 		if (interrupt_check(e) < 0)
 			return -1;
-		if (etcd_kv_txn(w->client, b.writes, b.count, &revision, e) < 0) {
+		if (etcd_kv_txn(w->client, b.writes, b.count, &revision,
+		                e) < 0) {
 			if (!shrink(w, &b))
 				return explain(w, only_compares, e);
 			print_notice("warning: etcd rejected a transaction as "

@@ -236,10 +236,13 @@ hotfix /app/deleted good /app/empty /app/later hotfix /apple bad" ]
 	expect 6 undelete first /typo/ --apply
 
 	etcd_start other "$version" "$etcd_dir/other" --unsafe-no-fsync
+	export ETCDCTL_ENDPOINTS
+	ETCDCTL_ENDPOINTS=$(etcd_url live)
 	expect 4 undelete first /app/ -e "$(etcd_url other)" --apply --yes
 	[[ $stderr == *'the endpoints lead to cluster'* ]]
 	expect 0 undelete first /app/ -e "$(etcd_url other)" --apply --yes \
 		--other-cluster
+	unset ETCDCTL_ENDPOINTS
 	[ "$(etcd_ctl_at other get /app/a --print-value-only)" = value ]
 	[ "$(revision)" = "$deleted" ]
 }
@@ -349,7 +352,7 @@ hotfix /app/deleted good /app/empty /app/later hotfix /apple bad" ]
 			--quota-backend-bytes 12000000
 		put_many /small/ 50 value 10
 		for i in 1 2 3 4 5; do etcd_put_noise live /large/$i 200000; done
-		for i in {1..25}; do etcd_put_noise live /huge/$i 200000; done
+		for i in {1..25}; do etcd_put_noise live "/huge/$i" 200000; done
 		want=$(contents /small/; contents /large/)
 		lifeboat snapshot save first
 		del --prefix /
