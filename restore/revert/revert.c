@@ -130,16 +130,17 @@ static int confirm(struct revert_plan *p, struct err *e)
 	return -1;
 }
 
-/* Without a change log, the saved files are the only way back. */
+/* The change log may be absent, or may never record these versions. */
 static int advise_replacing(struct revert_plan *p, struct err *e)
 {
-	for (size_t i = 0; p->undo.count == 0 && i < p->count; i++) {
+	for (size_t i = 0; i < p->count; i++) {
 		const struct revert_step *s = &p->steps[i];
 
 		if (s->saved_as == NULL || s->state != REVERT_DONE)
 			continue;
-		if (revert_advice_run(p, "to undo this revert, and any later "
-		                      "change", "", (const char *[]){
+		if (revert_advice_run(p, "to return to a saved version, which "
+		                      "also discards later changes", "",
+		                      (const char *[]){
 			"kubectl", "replace", "-f", s->saved_as, NULL }, e) < 0)
 			return -1;
 	}

@@ -11,6 +11,7 @@
 #include "util/base/base64.h"
 #include "util/base/clock.h"
 #include "util/base/shell_quote.h"
+#include "util/base/str.h"
 #include "util/formats/json_lookup.h"
 
 /* ---- commands ---- */
@@ -79,7 +80,22 @@ int revert_advice_undelete(struct revert_plan *p,
 	return add_line(&p->advice, &line, e);
 }
 
-/* A snapshot with --revision stands for the change log that continues it. */
+/* The change log may not lead from a named snapshot to the present, so name its
+ * location instead.  A bare name was found through the options. */
+static void add_location(const struct query_args *q, struct buf *line)
+{
+	const char *text = q->backups[0];
+	char location[PATH_MAX];
+	size_t len = strlen(text);
+
+	while (q->refs[0].kind != BACKUP_NEWEST && len > 0 &&
+	       strchr("/:", text[len - 1]) == NULL)
+		len--;
+	str_copy_upto(location, sizeof(location), text, len);
+	add_word(line, "", len == 0 && q->refs[0].kind == BACKUP_FILE
+	         ? "./" : location);
+}
+
 int revert_advice_undo(struct revert_plan *p, const struct revert_source *src,
                        struct err *e)
 {
@@ -88,7 +104,7 @@ int revert_advice_undo(struct revert_plan *p, const struct revert_source *src,
 
 	buf_puts(&line, "lifeboat revert");
 	if (q->given > 0)
-		add_word(&line, "", q->backups[0]);
+		add_location(q, &line);
 	for (int i = 0; i < q->argc; i++)
 		add_word(&line, "", q->argv[i]);
 	add_word(&line, " -n", src->m.pick.space);

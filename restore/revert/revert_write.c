@@ -179,9 +179,11 @@ static int save_step(struct revert_step *s, struct err *e)
 	int rc = json_edit_copy(s->live, &copy, e);
 
 	(void)snprintf(name, sizeof(name),
-	               "lifeboat-revert-%.40s-%.63s%s%.80s-r%" PRIu64 ".json",
-	               s->resource, s->space, s->space[0] != '\0' ? "-" : "",
-	               s->name, revert_plan_revision(s->live));
+	               "lifeboat-revert-%.40s-%.63s%s%.80s-r%" PRIu64
+	               "-%.8s.json", s->resource, s->space,
+	               s->space[0] != '\0' ? "-" : "", s->name,
+	               revert_plan_revision(s->live),
+	               json_text_at(s->live, "metadata.uid"));
 	json_edit_remove(json_edit_find(copy, "metadata"), "resourceVersion");
 	if (rc == 0) {
 		json_print(copy, &text, 1);

@@ -336,13 +336,20 @@ static _Bool is_mergeable_map(const char *name, const struct three_way *c,
 	       strcmp(name, "labels") == 0 || strcmp(name, "annotations") == 0;
 }
 
+static _Bool is_empty(const struct json *j)
+{
+	return j != NULL && json_count(j) == 0;
+}
+
 /* The member `name` of `parent` was changed twice. */
 static int merge_inside_member(struct merge *m, const struct three_way *c,
                                struct json *parent, const char *name)
 {
 	struct json *live = json_edit_member(parent, name), *empty = NULL;
 	const _Bool is_map = is_mergeable_map(name, c, live);
-	const _Bool may_vanish = c->before == NULL || live == NULL;
+	/* An emptied structure, such as emptyDir, still has a meaning. */
+	const _Bool may_vanish = (!is_map || is_dictionary(name)) &&
+	                         !is_empty(c->before) && !is_empty(live);
 	int rc = 0;
 
 	if (strcmp(name, THREE_WAY_LAST_APPLIED) == 0 && !m->is_in_annotation)

@@ -89,10 +89,12 @@ a_conflict_stops_every_write() {
 	[ "$(field hotfix configmap/app .data.version)" = 1 ]
 	[ "$(field hotfix deploy/web '..env[*].name')" = 'PORT WRONG' ]
 
-	# This is the first write of a run that is then killed.
-	k get --raw /apis/apps/v1/namespaces/hotfix/deployments/web |
-		jq --argjson old "$(k -n hotfix-twin get deploy/web -o json)" '.spec = $old.spec' >put.json
-	k replace --raw '/apis/apps/v1/namespaces/hotfix/deployments/web?fieldManager=lifeboat-revert' -f put.json >/dev/null
+	# The second output follows the plan, and comes between the two writes.
+	recorded
+	touch killed.out
+	strace -qq -o /dev/null -P "$PWD/killed.out" -e inject=write:signal=KILL:when=2 \
+		lifeboat revert deploy/web -n hotfix --revision "$good" "${from[@]}" --apply --yes >killed.out || true
+	[ "$(field hotfix deploy/web ..image)" = web:1 ]
 	revert 0 -n hotfix --revision "$good" --apply --yes
 	says 'finish deployments/web'
 	next_deployment_equals_twin hotfix

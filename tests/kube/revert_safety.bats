@@ -12,20 +12,17 @@ merge() { k -n "$1" patch "$2" --type=merge -p "$3"; }
 pods() { field "$1" pods '.items[*].metadata.name'; }
 
 workloads() {
-	local good
+	local good policy=''
 
 	k create namespace work
 	until_prints 0 succeeds k -n work get serviceaccount default
+	kube_before "$version" 1.27 || policy='"persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete"},'
 	create work '{"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"}, "spec": {
-	 "replicas": 1, "serviceName": "db", "podManagementPolicy": "Parallel",
-	 "persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete"},
+	 "replicas": 1, "serviceName": "db", "podManagementPolicy": "Parallel", '"$policy"'
 	 "selector": {"matchLabels": {"app": "db"}}, "template": {"metadata": {"labels": {"app": "db"}},
 	 "spec": {"containers": [{"name": "c", "image": "db:1"}]}},
 	 "volumeClaimTemplates": [{"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"],
-	  "resources": {"requests": {"storage": "1Gi"}}}}]}}' 2>/dev/null ||
-		create work '{"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"}, "spec": {
-		 "serviceName": "db", "podManagementPolicy": "Parallel", "selector": {"matchLabels": {"app": "db"}},
-		 "template": {"metadata": {"labels": {"app": "db"}}, "spec": {"containers": [{"name": "c", "image": "db:1"}]}}}}'
+	  "resources": {"requests": {"storage": "1Gi"}}}}]}}'
 	until_prints db-0 pods work
 	k -n work create deployment web --image=web:1
 	k -n work autoscale deployment/web --min=1 --max=9
@@ -39,7 +36,8 @@ workloads() {
 	revert 0 -n work --revision "$good" --apply --yes
 	says 'kubectl scale statefulset db --replicas=1 -n work' 'kubectl delete pod db-2 -n work' \
 		'spec.replicas is not reverted: a HorizontalPodAutoscaler' 'left to their controllers:'
-	[ "$(field work statefulset/db "@.spec['replicas','template.spec.containers']" | cut -c1)" = 3 ]
+	[ "$(field work statefulset/db .spec.replicas)" = 3 ]
+	k -n work get pvc/data-db-1 pvc/data-db-2
 	[ "$(field work statefulset/db '.spec.template.spec.containers[0].image')" = db:1 ]
 	[ "$(field work deployment/web .spec.replicas)" = 4 ]
 	[ "$(field work deployment/web '.spec.template.spec.containers[0].image')" = web:1 ]
@@ -165,6 +163,39 @@ while_confirming() { # EXIT-CODE COMMAND ARG...
 	[ "$status" -eq "$1" ]
 }
 
+# Change the cluster while the command is stopped after printing its plan.
+before_first_write() { # EXIT-CODE COMMAND ARG...
+	local tracer status=0
+
+	: >plan
+	strace -qq -o trace -P "$PWD/plan" -e inject=write:signal=STOP:when=1 \
+		lifeboat revert "${@:3}" "${from[@]}" --apply --yes >plan 3>&- &
+	tracer=$!
+	until_prints 1 grep -c 'stopped by SIGSTOP' trace
+	eval "$2"
+	kill -CONT "$(pgrep -P $tracer)"
+	wait $tracer || status=$?
+	output=$(cat plan)
+	echo "$output"
+	rm trace
+	[ "$status" -eq "$1" ]
+}
+
+changes_during_the_write() {
+	local good
+
+	deploy_with_twin retry
+	good=$(revision)
+	set_value retry app bad version
+	recorded
+	before_first_write 4 'set_value retry app hotfix version' configmap/app -n retry --revision "$good"
+	says '! data.version'
+	[ "$(field retry configmap/app .data.version)" = hotfix ]
+	before_first_write 0 'set_value retry app later; set_value retry-twin app later' \
+		configmap/app -n retry --revision "$good"
+	next_deployment_equals_twin retry
+}
+
 changes_between_plan_and_write() {
 	local good
 
@@ -275,7 +306,7 @@ gap_and_only_copy() {
 	file=$(echo lifeboat-revert-secrets-gap-db-r*.json)
 	says "$file"
 	[ "$(stat -c %a "$file")" = 600 ]
-	k replace -f "$file"
+	follow 'kubectl replace'
 	[ "$(password gap)" = only-copy ]
 
 	run -0 lifeboat revert ./good.db secret/db -n gap --encryption-config keys.yml --apply --yes
@@ -288,6 +319,6 @@ gap_and_only_copy() {
 
 @test "bad input gets a clear message, and loses no value" {
 	long "revert.bats tests a conflict and a kill between the writes"
-	each_version changes_between_plan_and_write immutable_field reconciler_overwrites \
-		other_users_and_clusters gap_and_only_copy
+	each_version changes_between_plan_and_write changes_during_the_write immutable_field \
+		reconciler_overwrites other_users_and_clusters gap_and_only_copy
 }

@@ -35,6 +35,7 @@ JSON_SECTIONS = {
     "restore/history/*.c": "ls, diff and log",
     "restore/member/member_start_hint.c": "Progress events",
     "restore/member/*.c": "member list",
+    "restore/revert/*.c": "revert",
     "snapshotd/cmd/check.c": "daemon check",
     "snapshotd/cmd/delete.c": "snapshot delete",
     "lib/backup/catalog/catalog_node.c": "snapshot list",

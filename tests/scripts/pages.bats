@@ -33,6 +33,8 @@ docs/rescue.md|Rescue a member that was restored|tests/etcd/rescue.bats
 docs/restore-cluster.md|Restore the cluster|tests/lab/restore.bats
 docs/restore-ssh.md|Restore the cluster|tests/lab/unmanaged.bats
 docs/restore-ssh.md|If hosts are permanently lost|tests/lab/unmanaged.bats
+docs/revert.md|Revert an object|tests/kube/revert.bats
+docs/revert.md|Revert a period|tests/kube/revert.bats
 docs/runbook.md|etcd has quorum|tests/etcd/member_replace.bats
 docs/runbook.md|All control plane nodes are lost|tests/lab/reference.bats
 docs/runbook.md|Quorum is lost|tests/lab/restore.bats

@@ -85,6 +85,20 @@ static void the_entry_that_changed_names_the_writer(void **state)
 	}
 }
 
+static void handing_fields_back_after_a_revert_names_nobody(void **state)
+{
+	static const struct entry reverted[] = {
+		{ "a", 10, "f" }, { "b", 20, "ff" },
+		{ "lifeboat-revert", 30, "f" }, { .manager = NULL },
+	};
+	static struct field_manager_list before, now;
+
+	(void)state;
+	read_entries(&before, reverted);
+	read_entries(&now, earlier);
+	assert_null(field_manager_changed(&now, before.marks, before.count));
+}
+
 static void an_entry_from_before_the_log_names_nobody(void **state)
 {
 	static struct field_manager_list now;
@@ -121,6 +135,8 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(the_entry_that_changed_names_the_writer),
+		cmocka_unit_test(
+			handing_fields_back_after_a_revert_names_nobody),
 		cmocka_unit_test(an_entry_from_before_the_log_names_nobody),
 		cmocka_unit_test(damaged_or_overlong_lists_stay_in_bounds),
 	};
