@@ -101,7 +101,8 @@ static int check_named(const struct revert_plan *p, struct err *e)
 			               ? ERR_MISSING : ERR_REFUSED,
 			               "%.150s cannot be reverted: %.250s; "
 			               "nothing was changed",
-			               revert_plan_title(s, title), s->why.text);
+			               revert_plan_title(s, title),
+			               s->why.text);
 	}
 	return 0;
 }
@@ -150,16 +151,18 @@ static int advise_replacing(struct revert_plan *p, struct err *e)
 static int summarize(const struct revert_plan *p, struct err *e)
 {
 	const size_t done = revert_plan_count(p, REVERT_DONE);
-	const size_t left = count_writes(p) +
-		revert_plan_count(p, REVERT_FAILED) +
-		(p->s.skip_conflicts ? 0 : count_blockers(p));
+	const size_t failed = count_writes(p) +
+	                      revert_plan_count(p, REVERT_FAILED);
+	const size_t left = failed +
+	                    (p->s.skip_conflicts ? 0 : count_blockers(p));
+	const size_t changed = done + failed + count_blockers(p) +
+	                       revert_plan_count(p, REVERT_SKIPPED);
 	enum err_kind kind = ERR_REFUSED;
 
 	if (!p->s.json) {
 		revert_report_result(p);
 		(void)printf("reverted %zu of %zu changed objects\n", done,
-		             done + left + revert_plan_count(p, REVERT_SKIPPED) +
-		             (p->s.skip_conflicts ? count_blockers(p) : 0));
+		             changed);
 	}
 	if (interrupt_check(e) < 0)
 		return err_hint(e, "run the same command again to continue");
@@ -178,9 +181,10 @@ static void print_conclusion(const struct revert_plan *p)
 	const size_t writes = count_writes(p);
 
 	if (writes > 0)
-		(void)printf("%zu object%s to revert; nothing was changed, %s\n",
-		             writes, writes == 1 ? "" : "s", p->s.apply
-		             ? "because of --dry-run" : "add --apply to do so");
+		(void)printf("%zu object%s to revert; %s\n", writes,
+		             writes == 1 ? "" : "s", p->s.apply
+		             ? "nothing was changed, because of --dry-run"
+		             : "add --apply to carry out this plan");
 	else if (p->count > revert_plan_count(p, REVERT_UNCHANGED) ||
 	         p->advice.count > 0)
 		(void)printf("nothing to revert, apart from what is skipped "

@@ -288,9 +288,10 @@ void revert_source_find_live(struct revert_source *src, struct revert_plan *p,
 	if (src->q->s.other_cluster || !revert_source_has_log(src))
 		return;
 	for (size_t i = first; i < p->count; i++) {
-		const uint64_t revision = revert_plan_revision(p->steps[i].live);
+		const struct revert_step *s = &p->steps[i];
+		const uint64_t revision = revert_plan_revision(s->live);
 
-		if (p->steps[i].state != REVERT_PENDING ||
+		if (s->state != REVERT_PENDING ||
 		    backups_earliest(&src->backups, revision) >= revision)
 			continue;
 		if (revision < lowest)

@@ -15,7 +15,8 @@ stop_daemons() {
 	local pid
 
 	for pid in ${daemons-}; do
-		kill "$pid" && wait "$pid" || true
+		kill "$pid"
+		wait "$pid" || true
 	done
 	daemons=
 }

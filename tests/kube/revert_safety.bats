@@ -149,6 +149,7 @@ recreated_secret() {
 # ---- bad input
 
 # Change the cluster while the command waits for its confirmation.
+# shellcheck disable=SC2094  # the prompt is read while it is written
 while_confirming() { # EXIT-CODE COMMAND ARG...
 	local status=0
 

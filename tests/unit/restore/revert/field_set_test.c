@@ -30,8 +30,8 @@ static void only_the_reverted_fields_change_their_manager(void **state)
 
 	(void)state;
 	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
-		struct json *live = parse(cases[i][0]), *old = parse(cases[i][1]);
-		struct json *result = NULL;
+		struct json *live = parse(cases[i][0]);
+		struct json *old = parse(cases[i][1]), *result = NULL;
 		struct err e = ERR_INIT;
 
 		assert_int_equal(field_set_hand_back(live, old, "own", &result,

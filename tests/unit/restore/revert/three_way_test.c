@@ -35,7 +35,8 @@ static const char *revert(const char *before, const char *after,
 #define C "{'name':'c'}"
 #define D "{'name':'d'}"
 #define ENV(items) "{'env':[" items "]}"
-#define APPLIED(text) "{'annotations':{'" THREE_WAY_LAST_APPLIED "':'" text "'}}"
+#define APPLIED(text) \
+	"{'annotations':{'" THREE_WAY_LAST_APPLIED "':'" text "'}}"
 
 static void later_changes_are_kept(void **state)
 {
