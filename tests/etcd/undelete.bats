@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # lifeboat-restore undelete prints deleted objects and omits existing ones.
+# shellcheck disable=SC2030,SC2031  # each test runs in a subshell
 
 setup() {
 	bats_require_minimum_version 1.5.0

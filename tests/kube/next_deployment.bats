@@ -1,9 +1,10 @@
 #!/usr/bin/env bats
 # After `undelete --apply`, the next deployment and the controllers must behave
 # as they do in a twin namespace that had no accident.
-# shellcheck disable=SC2154,SC1091
+# shellcheck disable=SC2154,SC1091,SC2030,SC2031
 
 load undelete.bash
+load twins.bash
 
 lifeboat() { "$kube_root/${BUILD:-build}/lifeboat" "$@"; }
 
@@ -79,13 +80,17 @@ operator_state() {
 	k -n ops patch serviceaccount default -p '{"imagePullSecrets": [{"name": "registry"}]}'
 }
 
+revisions() { k -n held get controllerrevisions -o name; }
+
+# Kubernetes 1.17 discards the partition unless the strategy has a type.
 held_rollouts() {
 	k -n held create -f - <<-END
 	{"apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": {"name": "db"}, "spec": {
 	 "replicas": 3, "podManagementPolicy": "Parallel", "serviceName": "db",
-	 "updateStrategy": {"rollingUpdate": {"partition": 2}},
+	 "updateStrategy": {"type": "RollingUpdate", "rollingUpdate": {"partition": 2}},
 	 "selector": {"matchLabels": {"app": "db"}}, "template": {"metadata": {"labels":
-	  {"app": "db"}}, "spec": {"containers": [{"name": "c", "image": "db:14"}]}}}}
+	  {"app": "db"}}, "spec": {"containers": [{"name": "c", "image": "db:14",
+	   "args": ["start && wait </dev/null"]}]}}}}
 	END
 	k -n held create deployment web --image=web:1
 	until_prints 'db:14 db:14 db:14 web:1' images held
@@ -94,6 +99,7 @@ held_rollouts() {
 	until_prints "$held" images held
 	until_prints '3 1' field held statefulset/db "@['status.replicas','status.updatedReplicas']"
 	until_prints '2 1' field held deployment/web "@['status.replicas','status.updatedReplicas']"
+	revisions >revisions.txt
 }
 
 check_operator_state() {
@@ -109,8 +115,11 @@ check_operator_state() {
 
 check_held_rollouts() {
 	until_prints "$held" images held
+	# With a new revision, the controller would have restarted db-2.
+	revisions | diff revisions.txt -
 	k -n held delete pod db-0
 	until_prints db:14 field held pod/db-0 '.spec.containers[0].image'
+	[ "$(field held controllerrevisions '.items[*].metadata.ownerReferences[0].name')" = 'db db' ]
 	k -n held rollout undo deployment/web
 	[ "$(field held deployment/web '.spec.template.spec.containers[0].image')" = web:1 ]
 }
@@ -200,6 +209,7 @@ secrets() { # PASSWORD
 	secrets new
 	kube_save a "$PWD/after.db"
 	for command in 'undelete -n shop' 'lifeboat undelete ./before.db ./after.db -n shop'; do
+		# shellcheck disable=SC2086  # a list of words
 		run -0 $command
 		[[ $output == *"persistentvolumeclaims/orders in namespace shop was recreated"* ]]
 		[[ $output == *"persistentvolumes/with-data, which still exists"* ]]
@@ -209,4 +219,117 @@ secrets() { # PASSWORD
 	k -n shop delete pvc orders
 	undelete -n shop
 	until_prints "with-data Bound" claims
+}
+
+define_snapshots() { # KIND SCOPE
+	k create -f - <<-END
+	{"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
+	 "metadata": {"name": "${1,,}s.snapshot.storage.k8s.io",
+	  "annotations": {"api-approved.kubernetes.io": "unapproved, for a test"}},
+	 "spec": {"group": "snapshot.storage.k8s.io", "scope": "$2",
+	  "names": {"kind": "$1", "plural": "${1,,}s"},
+	  "versions": [{"name": "v1", "served": true, "storage": true, "schema":
+	   {"openAPIV3Schema": {"type": "object", "x-kubernetes-preserve-unknown-fields": true}}}]}}
+	END
+	until_prints 0 succeeds k get "${1,,}s"
+}
+
+@test "--apply imports a VolumeSnapshot, and leaves its old content unchanged" {
+	local content old
+
+	long "undelete_adapt.bats checks the manifest"
+	kube_start a "$(kube_versions | tail -n 1)"
+	define_snapshots VolumeSnapshot Namespaced
+	define_snapshots VolumeSnapshotContent Cluster
+	k create -f - <<-END
+	{"apiVersion": "snapshot.storage.k8s.io/v1", "kind": "VolumeSnapshot",
+	 "metadata": {"name": "nightly"}, "spec": {"source": {"persistentVolumeClaimName": "data"}},
+	 "status": {"readyToUse": true, "boundVolumeSnapshotContentName": "old"}}
+	END
+	k create -f - <<-END
+	{"apiVersion": "snapshot.storage.k8s.io/v1", "kind": "VolumeSnapshotContent",
+	 "metadata": {"name": "old"}, "status": {"snapshotHandle": "snap-1"},
+	 "spec": {"deletionPolicy": "Retain", "source": {"volumeHandle": "disk"},
+	  "volumeSnapshotRef": {"namespace": "default", "name": "nightly",
+	   "uid": "$(field default volumesnapshot/nightly .metadata.uid)"}}}
+	END
+	old=$(k get volumesnapshotcontent/old -o json)
+	kube_save a "$PWD/before.db"
+	# The second round finds the unbound content, as after an interruption.
+	for _ in 1 2; do
+		k delete volumesnapshot/nightly
+		undelete -n default
+		content=$(field default volumesnapshot/nightly .spec.source.volumeSnapshotContentName)
+		[ "$(k get volumesnapshotcontent/"$content" -o json | jq -c '.spec | .source, .volumeSnapshotRef')" = \
+			'{"snapshotHandle":"snap-1"}'$'\n''{"name":"nightly","namespace":"default"}' ]
+		[ "$(k get volumesnapshotcontents -o name | wc -l)" = 2 ]
+	done
+	[ "$(k get volumesnapshotcontent/old -o json)" = "$old" ]
+}
+
+destroy() { # APP
+	case $1 in
+	*-namespace) k delete namespace "$1" --wait=false ;;
+	*-crd) k delete -f "$1/crds" ;;
+	helm*-teardown) twins_run_helm "$1" uninstall app ;;
+	*-teardown)
+		k -n "$1" delete -f "$1/templates" -f "$1/crds"
+		k delete namespace "$1" --wait=false
+		;;
+	esac
+}
+
+recover() { # APP
+	local selection=(-n "$1")
+
+	[[ $1 != *-crd ]] || selection=("crd/stores.$1.example.org")
+	until_prints '' k -n "$1" get secret/main -o name --ignore-not-found
+	twins_recorded
+	lifeboat undelete "${selection[@]}" --apply --yes
+}
+
+check_recovered() { # APP PASSWORD
+	twins_deploy "$1" 2
+	twins_reconciled "$1" 2
+	twins_equal "$1"
+	[ "$(field "$1" secret/main .data.password)" = "$2" ]
+	run -1 k -n "$1" create -f - <<-END
+	{"apiVersion": "$1.example.org/v1", "kind": "Store", "metadata": {"name": "bad"}}
+	END
+	[[ $output == *"no bad names"* ]]
+	[[ $1 == helm* ]] || return 0
+	twins_run_helm "$1" rollback app 1
+	[ "$(field "$1" configmap/settings .data.debug)" = on ]
+}
+
+@test "after each accident and one command, the next version equals that of a twin" {
+	local version methods method app apps twins
+	local -A passwords
+
+	long
+	for version in $(kube_versions | sed -n '1p;$p' | uniq); do
+		echo "Kubernetes $version"
+		mkdir "$BATS_TEST_TMPDIR/$version"
+		cd "$BATS_TEST_TMPDIR/$version"
+		methods=$(twins_methods "$version") apps=() twins=()
+		for method in $methods; do
+			apps+=("$method"-{namespace,crd,teardown})
+			twins+=("$method-twin")
+		done
+		twins_start "$version" "${twins[@]}" "${apps[@]}"
+		for app in "${apps[@]}"; do
+			passwords[$app]=$(field "$app" secret/main .data.password)
+			destroy "$app"
+		done
+		for app in "${apps[@]}"; do recover "$app"; done
+		for app in "${twins[@]}"; do
+			twins_deploy "$app" 2
+			twins_reconciled "$app" 2
+		done
+		for app in "${apps[@]}"; do
+			echo "checking $app"
+			check_recovered "$app" "${passwords[$app]}"
+		done
+		twins_stop
+	done
 }
