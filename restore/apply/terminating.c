@@ -7,6 +7,7 @@
 
 #include "restore/objects/controller_owned.h"
 #include "restore/objects/dependents.h"
+#include "restore/objects/volume_snapshots.h"
 #include "restore/objects/volumes.h"
 #include "util/base/interrupt.h"
 #include "util/base/wait.h"
@@ -14,13 +15,20 @@
 
 /* Set *out if the object is restored. A volume that is at risk of being deleted
  * with its claim is added to `hints`. */
-static int is_restored(struct deleted_objects *m, const struct document *one,
+static int is_restored(struct deleted_objects *m, struct document *one,
                        struct undelete_hints *hints, _Bool *out, struct err *e)
 {
 	struct volumes_plan volume = { .omit = 0 };
+	struct buf notes = BUF_INIT(BUF_MAX_TEXT);      /* the plan has them */
+	enum volume_snapshots_action snapshot;
 	enum controller_owned owned;
 	_Bool new_disk;
+	const int rc = volume_snapshots_adapt(m, one, &snapshot, &notes, e);
 
+	buf_close(&notes);
+	*out = snapshot == VOLUME_SNAPSHOTS_IMPORT;
+	if (rc < 0 || snapshot != VOLUME_SNAPSHOTS_NONE)
+		return rc;
 	if (controller_owned_look(m, &one->at, &one->names, one->json, &owned,
 	                          e) < 0)
 		return -1;
