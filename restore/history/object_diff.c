@@ -14,6 +14,7 @@
 #include "util/base/str.h"
 #include "util/base/utf8.h"
 #include "util/files/file.h"
+#include "util/formats/json_edit.h"
 
 #define LAST_APPLIED "kubectl.kubernetes.io/last-applied-configuration"
 
@@ -111,6 +112,41 @@ static int decode(struct comparison *c, struct record r, struct json **out,
 		     : object_json_parse(&o, &p, out, e);
 	file_wipe(&plain);
 	return rc;
+}
+
+/* Return the wrapped value with its JSON object parsed, or NULL if it has none.
+ * On any failure, the value is simply shown as text. */
+static struct json *parse_wrapped(const struct json *wrapped)
+{
+	const char *value = json_text_at(wrapped, "value");
+	struct buf text = BUF_INIT(BUF_MAX_STATE);
+	struct err unused = ERR_INIT;
+	struct json *parsed = NULL;
+
+	if (json_count(wrapped) != 1 || value[0] != '{')
+		return NULL;
+	buf_printf(&text, "{\"value\":%s}", value);
+	if (text.failed || json_parse_buf(&parsed, &text, &unused) < 0)
+		parsed = NULL;
+	file_wipe(&text);
+	return parsed;
+}
+
+/* Compare two plain JSON values by their fields, unless only their formatting
+ * differs. */
+static void expand_plain_json(struct json *versions[2])
+{
+	struct json *parsed[2] = {
+		parse_wrapped(versions[0]), parse_wrapped(versions[1]),
+	};
+	const _Bool expands = parsed[0] != NULL && parsed[1] != NULL &&
+	                      !json_edit_is_equal(parsed[0], parsed[1]);
+
+	for (int i = 0; i < 2; i++) {
+		json_free(expands ? versions[i] : parsed[i]);
+		if (expands)
+			versions[i] = parsed[i];
+	}
 }
 
 /* ---- text ---- */
@@ -270,6 +306,8 @@ static int show_fields(struct comparison *c, struct err *e)
 {
 	if (c->json != NULL)
 		jsonout_list(c->json, "fields");
+	else
+		expand_plain_json(c->versions);
 	if (field_diff_run(c->versions[0], c->versions[1], show_field, c,
 	                   e) < 0)
 		return -1;

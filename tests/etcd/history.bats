@@ -159,6 +159,21 @@ logged_as() { # JQ ARG...
 	[[ ${lines[1]} == *"previous version is not available"* && $output == *'"31"'* ]]
 }
 
+@test "plain JSON values are compared by their fields" {
+	local i=0 value
+
+	cd "$BATS_TEST_TMPDIR"
+	etcd_start plain "$(etcd_versions | tail -n 1)" "$etcd_dir/plain" --unsafe-no-fsync
+	for value in '{"id":1,"uri":"/a"}' '{"id":1,"uri":"/b"}' '{"id":1, "uri":"/b"}'; do
+		etcd_ctl_at plain put /routes/1 "$value"
+		etcd_ctl_at plain snapshot save $((++i)).db
+	done
+	run lifeboat diff 1.db 2.db -p
+	[[ $output == *$'\n    - value.uri: "/a"\n    + value.uri: "/b"'* && $output != *id* ]]
+	run lifeboat diff 2.db 3.db -p
+	[[ $output == *'+ value: "{\"id\":1, '* ]]
+}
+
 @test "the values of Secrets are hidden unless they are requested" {
 	local command
 
