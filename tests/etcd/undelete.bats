@@ -281,6 +281,13 @@ put_bytes() { # KEY FORMAT
 	run -2 "$restore" undelete a.db -n a -l 'app in web'
 	undelete a.db --show-omitted
 	grep 'omitted .*web.*: it is not a Kubernetes object' stderr
+	# Without kube-system, the prefix is not recognised as that of a cluster.
+	etcd_ctl_at s put /other/deployments/a/api '{"apiVersion":"apps/v1","kind":"Deployment"}'
+	save b.db
+	"$restore" ls b.db -n a | grep deployments/api
+	run -0 "$restore" undelete b.db deploy/api -n a
+	echo "$output"
+	[[ $output == *"not Kubernetes objects: 1 keys"* && $output != *"nothing is missing"* ]]
 }
 
 @test "a finished database restore is named, and is restored only on request" {

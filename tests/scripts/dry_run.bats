@@ -63,7 +63,8 @@ interrupted() { # PHASE [ID]
 		done
 	done
 	# Those programs are frozen, so a new command appears only in lifeboat.
-	[ "$("$bin/lifeboat" --completion | grep -c " words=.*--dry-run")" -eq 10 ]
+	[ "$("$bin/lifeboat" --completion | grep -c " words=.*--dry-run")" -eq 11 ]
+	# tests/kube/next_deployment.bats tests that of undelete.
 	# These need systemd or etcd, and are tested in tests/etcd/service.bats,
 	# tests/etcd/defrag.bats and tests/unit/scenarios/defrag_test.c.
 	diff <(printf %s "$found" | grep -vE ' ((un)?install|defrag)$' | sort) \
