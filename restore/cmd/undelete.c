@@ -173,8 +173,8 @@ static int fail_empty(struct undelete *j, struct err *e)
 	const char *space = j->m.pick.space;
 
 	if (j->m.labels != NULL)
-		return err_set(e, ERR_MISSING, "no selected object at revision %"
-		               PRIu64 " has the labels '%.200s'",
+		return err_set(e, ERR_MISSING, "no selected object at revision "
+		               "%" PRIu64 " has the labels '%.200s'",
 		               j->m.d.view.revision, j->m.labels);
 	if (space == NULL || j->m.pick.prefix != NULL ||
 	    !deleted_state_explain(&j->m, j->q.refs, e)) {
@@ -454,6 +454,8 @@ static int open_inputs(struct undelete *j, struct err *e)
 		j->state.query = &j->q;
 		return deleted_state_open(&j->state, m, e);
 	}
+	m->d.lends = m->compared;
+	m->now.d.lender = &m->d;
 	/* Check the files one at a time to limit memory use. */
 	if (open_a(j, &o, e) < 0 ||
 	    secret_keys_learn(&j->out.keys, &m->pick, &m->d.view, e) < 0)

@@ -1,5 +1,6 @@
 #!/usr/bin/env bats
 # lifeboat-restore undelete prints deleted objects and omits existing ones.
+# shellcheck disable=SC2030,SC2031  # each test runs in a subshell
 
 setup() {
 	bats_require_minimum_version 1.5.0
@@ -248,7 +249,7 @@ put_bytes() { # KEY FORMAT
 	grep "namespace: other" printed
 	run ! grep -e token: -e uid printed
 	grep "controllers recreate them:.* 1 pods" stderr
-	undelete a.db --show-omitted
+	restore=${restore%-restore} undelete a.db --show-omitted
 	grep -x "omitted pods/made in namespace shop: its controller recreates it" stderr
 	grep "had finished: 1 jobs" stderr
 	# An object that is requested by name is always printed.
@@ -280,6 +281,13 @@ put_bytes() { # KEY FORMAT
 	run -2 "$restore" undelete a.db -n a -l 'app in web'
 	undelete a.db --show-omitted
 	grep 'omitted .*web.*: it is not a Kubernetes object' stderr
+	# Without kube-system, the prefix is not recognised as that of a cluster.
+	etcd_ctl_at s put /other/deployments/a/api '{"apiVersion":"apps/v1","kind":"Deployment"}'
+	save b.db
+	"$restore" ls b.db -n a | grep deployments/api
+	run -0 "$restore" undelete b.db deploy/api -n a
+	echo "$output"
+	[[ $output == *"not Kubernetes objects: 1 keys"* && $output != *"nothing is missing"* ]]
 }
 
 @test "a finished database restore is named, and is restored only on request" {
