@@ -33,6 +33,7 @@ JSON_SECTIONS = {
     "restore/cmd/info.c": "snapshot info",
     "restore/doctor/*.c": "doctor",
     "restore/history/*.c": "ls, diff and log",
+    "restore/objects/burst_list.c": "undelete --list",
     "restore/member/member_start_hint.c": "Progress events",
     "restore/member/*.c": "member list",
     "snapshotd/cmd/check.c": "daemon check",
