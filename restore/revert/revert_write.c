@@ -244,7 +244,8 @@ static int patch_managers(struct revert_plan *p, const struct revert_step *s,
 	int rc = compute_managers(p, s, patch->live, &managers, e);
 
 	patch->status = 0;
-	if (rc == 0 && now != NULL && !json_edit_is_equal(managers, now))
+	if (rc == 0 && json_count(managers) + json_count(now) > 0 &&
+	    !json_edit_is_equal(managers, now))
 		rc = ownership_set_managers(&p->cluster, patch, managers, NULL,
 		                            e);
 	json_free(managers);
