@@ -63,6 +63,10 @@ static void normalize(struct json *object)
 {
 	const char *version = json_text_at(object, "apiVersion");
 
+	/* A role without rules is served with null. */
+	if (strcmp(version, "rbac.authorization.k8s.io/v1") == 0 &&
+	    json_find(object, "rules") == NULL)
+		json_edit_remove(object, "rules");
 	if (strchr(version, '.') == NULL)
 		json_edit_prune(json_edit_find(object, "spec"), "spec",
 		                is_representation);

@@ -285,7 +285,35 @@ other_users_and_clusters() {
 	sed "s|test-token|$(create_token | jq -r .status.token)|" "$KUBECONFIG" >reader.conf
 	revert 4 secret/db -n users --revision "$good" --kubeconfig reader.conf --apply --yes
 	says 'missing permission: update secrets in namespace users'
+
+	etcd_start other "$(etcd_installed | tail -n 1)" "$PWD"
+	etcd_ctl_at other put /registry/namespaces/kube-system \
+		'{"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "kube-system", "uid": "1"}}'
+	kube_save other "$PWD/other.db"
+	etcd_kill other
+	revert 4 ./other.db -n users --apply --yes
+	says 'the backup is of another cluster'
 	[ "$(password users)" = wrong ]
+}
+
+# With a named snapshot, the end of the period comes from a second database.
+named_snapshot() {
+	local good bad snapshots=('off site'/*.tar.zst.age)
+
+	deploy_with_twin named
+	good=$(revision)
+	set_value named app bad version
+	bad=$(revision)
+	set_value named app later
+	set_value named-twin app later
+	recorded
+	revert 0 "${snapshots[0]}" -n named --revision "$good" --to-revision "$bad" --apply --yes
+	diff <(deployed named-twin) <(deployed named)
+	recorded
+	follow 'lifeboat revert'
+	[ "$(field named configmap/app .data.version)" = bad ]
+	revert 0 -n named --revision "$good" --to-revision "$bad" --apply --yes
+	next_deployment_equals_twin named
 }
 
 # The daemons are down when the password changes, so no backup has it.
@@ -321,5 +349,5 @@ gap_and_only_copy() {
 @test "bad input gets a clear message, and loses no value" {
 	long "revert.bats tests a conflict and a kill between the writes"
 	each_version changes_between_plan_and_write changes_during_the_write immutable_field \
-		reconciler_overwrites other_users_and_clusters gap_and_only_copy
+		reconciler_overwrites other_users_and_clusters named_snapshot gap_and_only_copy
 }
