@@ -177,10 +177,10 @@ matches_fixture() { # FILE WHAT...
 - shop              deployments/web
 - shop              boats.example.org/b1
 1 added, 2 removed, 1 changed" ]
-	# The Deployment has a controller, which would recreate it.
+	# The Deployment's owner is not one of Kubernetes' own controllers.
 	output=$("$restore" undelete a.db b.db 2>stderr)
-	grep "controllers recreate them: 1 deployments" stderr
-	[ "$(grep -c '^kind: ' <<<"$output")" -eq 1 ]
+	grep "without their owner references: 1 deployments" stderr
+	[ "$(grep '^kind: ' <<<"$output" | xargs)" = "kind: Deployment kind: Boat" ]
 	[[ $output == *"kind: Boat"*"seats: 4"* ]]
 	[[ $output != *"resourceVersion:"* && $output != *"uid: x"* ]]
 	# The result is the same with kubectl's list of the cluster.
