@@ -108,9 +108,9 @@ quick_start() { # WORK BIN RKE_ZIP
 
 	host_script m1 "$(step 3 README.md 'Quick start' | grep -v '^kubectl ')
 		grep 'name: prices' shop.yml"
-	host_script m1 "$(step 1 docs/undelete.md 'Recover a deleted namespace')
+	host_script m1 "$(step 1 docs/undelete.md 'Export a manifest')
 		grep 'name: hours' shop.yml" 2>"$1/note"
-	grep -x "$(page docs/undelete.md 'Recover a deleted namespace' text |
+	grep -x "$(page docs/undelete.md 'Export a manifest' text |
 		tr -d '\0' | sed "s/2026[^;]*/.*/; s/231/$revision/")" "$1/note"
 	host_script m1 "$(step 1 docs/pitr.md '1. Find the point in time')"
 	script=$(step 1 docs/pitr.md '2. Check the data')

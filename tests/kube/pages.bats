@@ -45,8 +45,8 @@ run_script() { bash -euxo pipefail -c "$1"; }
 	kubectl delete namespace shop
 	timeout 30 sh -c 'until lifeboat log latest namespaces |
 		grep " delete .*namespaces/shop"; do sleep 0.2; done'
-	run_script "$(step 1 docs/undelete.md 'Recover a deleted namespace')"
-	run_script "$(step 2 docs/undelete.md 'Recover a deleted namespace')"
+	run_script "$(step 1 docs/undelete.md 'Export a manifest')"
+	run_script "$(step 2 docs/undelete.md 'Export a manifest')"
 	[ "$(kubectl get secret database -n shop -o 'jsonpath={.data.password}')" = YQ== ]
 
 	kubectl label secret database -n shop tier=db --field-manager=alice
@@ -59,6 +59,10 @@ run_script() { bash -euxo pipefail -c "$1"; }
 	timeout 30 sh -c 'until lifeboat log secret/database -n shop |
 		grep -c " delete " | grep -x 2; do sleep 0.2; done'
 	lifeboat undelete secret/database -n shop --apply --yes
+	kubectl delete secret database -n shop
+	timeout 30 sh -c 'until lifeboat log secret/database -n shop |
+		grep -c " delete " | grep -x 3; do sleep 0.2; done'
+	run_script "$(step 1 docs/undelete.md 'Recover a deleted namespace')" <<<y
 	kubectl get secret database -n shop
 	lifeboat undelete -n shop --at now --apply --yes
 
