@@ -22,6 +22,11 @@
 #define HOSTS "accept-new-hosts timeout-factor "
 #define CLUSTER "cluster json " HOSTS
 #define ETCD "endpoints cacert cert key user password-file "
+#define KEYS "exact " ETCD
+#define KEYS_TEXT "/KEY, or key:KEY, is a prefix of etcd keys that do not " \
+	"belong to Kubernetes. They are compared with the etcd of " \
+	"--endpoints, snapshotd.yml or this host, and --apply writes them " \
+	"there. Keys with a lease are skipped."
 /* Where backups are read from.  The daemon's settings have their own fields for
  * the first three, because snapshotd.yml sets them too. */
 #define STORED "config dir destination "
@@ -297,7 +302,8 @@ static const struct cli_cmd commands[] = {
 	  .example = "lifeboat ls deploy,svc -n shop",
 	  .text = "KIND is written as for kubectl: deploy, pods,svc, all, "
 	  "boats.example.org, or the short name of a custom resource. /KEY is "
-	  "a prefix of etcd keys. With --json, each line is one JSON object." },
+	  "a prefix of etcd keys, and so is key:KEY, which needs no leading "
+	  "slash. With --json, each line is one JSON object." },
 	{ .name = "get", .args = "[SNAPSHOT] KIND/NAME|/KEY", .min_args = 1,
 	  .max_args = 3,
 	  .handler = { &restore_schema, restore_cmd_get,
@@ -331,24 +337,51 @@ static const struct cli_cmd commands[] = {
 	  "earlier time to --at, or an earlier revision to --revision, to "
 	  "recover the data from before a change. Leases and events are shown "
 	  "only if KIND selects them." },
-	{ .name = "undelete", .args = "[A [B]] [KIND[/NAME]]", .max_args = 4,
+	{ .name = "undelete", .args = "[A [B]] [KIND[/NAME]...|/KEY]",
+	  .max_args = -1,
 	  .handler = { &restore_schema, restore_cmd_undelete,
-		OBJECTS PITR "accept-loss salvage for-version all-kinds apply "
-		"yes kubeconfig context other-cluster timeout-factor" },
+		OBJECTS PITR KEYS "selector show-omitted accept-loss salvage "
+		"list json from-revision/undelete to-revision/undelete "
+		"for-version all-kinds apply dry-run/apply yes kubeconfig "
+		"context other-cluster timeout-factor" },
 	  .help = "print a manifest that recreates deleted objects",
 	  .example = "lifeboat undelete -n shop >shop.yml\n"
 	  "kubectl apply --server-side -f shop.yml",
 	  .text = "Without a snapshot, Lifeboat finds the last deletion of the "
-	  "object or namespace, and takes the state just before it, or the one "
-	  "that --at or --revision selects. Objects that exist in the newest "
-	  "backup are left out.\n\n"
+	  "object, or the last burst of deletions in the namespace, and takes "
+	  "each object as it was just before its deletion. --at and --revision "
+	  "select one state instead. Objects that exist in the newest backup "
+	  "are left out.\n\n"
 	  "With snapshots, the manifest contains the objects that are in A but "
 	  "not in B. B is a later snapshot, or a file with the output of "
 	  "'kubectl get -A -o json' for all kinds. Without B, it contains all "
 	  "selected objects of A, including those that still exist.\n\n"
 	  "Objects that controllers recreate, such as the Pods of a "
 	  "Deployment, are omitted. Any remaining manual steps are printed to "
-	  "standard error." },
+	  "standard error.\n\n" KEYS_TEXT },
+	{ .name = "revert", .args = "[SNAPSHOT] [KIND[/NAME]...|/KEY]",
+	  .max_args = -1, .similar = "undo rollback",
+	  .handler = { &restore_schema, restore_cmd_revert,
+		OBJECTS PITR KEYS "prune "
+		"until/revert to-revision/revert selector "
+		"skip-conflicts apply/revert dry-run/apply yes show-secrets "
+		"json accept-loss kubeconfig context other-cluster "
+		"timeout-factor" },
+	  .help = "undo changes to objects in the live cluster",
+	  .example = "lifeboat revert secret/db -n shop\n"
+	  "lifeboat revert secret/db -n shop --at 14:30 --apply\n"
+	  "lifeboat revert -n shop --at 14:30 --until 14:35",
+	  .text = "The command undoes the changes that were made after the "
+	  "snapshot, --at or --revision. Without one of these, it lists the "
+	  "recorded versions of the selected objects. Without --apply, it only "
+	  "shows the plan.\n\n"
+	  "With --until or --to-revision, later changes are kept. A field that "
+	  "was changed again later is a conflict: nothing is written, and the "
+	  "exit code is 4.\n\n"
+	  "Objects are never created or deleted. The plan lists the objects "
+	  "and fields that are unsafe to revert, and leaves them unchanged. "
+	  "After --apply, the command that undoes the revert is printed.\n\n"
+	  KEYS_TEXT },
 	{ .name = "restore cluster", .args = "[SNAPSHOT]", .max_args = 1,
 	  .operand = "snapshot", .implies = "explicit-target",
 	  .handler = { &restore_schema, restore_cmd_cluster,

@@ -147,6 +147,11 @@ static const struct cli_opt opts[] = {
 	  .help = "etcd host to use, as named in cluster.yml" },
 	ETCD_FLAGS(AT(etcd), NULL, "running members of an etcd cluster that "
 	           "has no cluster.yml", NO_FILE),
+	{ .name = "exact", .type = CLI_FLAG, .offset = AT(exact),
+	  .help = "select one etcd key, not all keys that start with it" },
+	{ .name = "prune", .type = CLI_FLAG, .offset = AT(prune),
+	  .help = "also delete the selected etcd keys that were created "
+	  "since" },
 	{ .name = "start", .type = CLI_TEXT, .offset = AT(start),
 	  .arg = "COMMAND",
 	  .help = "start the new member with this shell command instead of "
@@ -248,20 +253,57 @@ static const struct cli_opt opts[] = {
 	  .help = "read A, a damaged database or data directory, as 'lifeboat "
 	  "rescue' does; if objects may be missing or outdated, the exit code "
 	  "is 3 and --apply is refused" },
+	{ .name = "selector", .letter = 'l', .type = CLI_TEXT,
+	  .offset = AT(labels), .arg = "LABELS",
+	  .help = "select only objects with these labels, such as app=web" },
+	{ .name = "show-omitted", .type = CLI_FLAG, .offset = AT(show_omitted),
+	  .help = "name each missing object that is not restored, and give the "
+	  "reason" },
+	{ .name = "list", .type = CLI_FLAG, .offset = AT(list),
+	  .excludes = "apply at revision timeline from-revision to-revision "
+	  "selector salvage dry-run",
+	  .help = "show the recent bursts of deletions, each with the command "
+	  "that undoes it" },
+	{ .name = "from-revision", .id = "from-revision/undelete",
+	  .type = CLI_COUNT, .offset = AT(from_revision), .arg = "N", .min = 1,
+	  .max = INT64_MAX, .excludes = "at revision timeline",
+	  .help = "undo the deletions from this revision on" },
+	{ .name = "to-revision", .id = "to-revision/undelete",
+	  .type = CLI_COUNT, .offset = AT(to_revision), .arg = "N", .min = 1,
+	  .max = INT64_MAX,
+	  .help = "with --from-revision, undo the deletions up to and "
+	  "including this revision" },
+	{ .name = "dry-run", .id = "dry-run/apply", .type = CLI_FLAG,
+	  .offset = AT(dry_run),
+	  .help = "with --apply, show the plan but change nothing" },
 	{ .name = "apply", .type = CLI_FLAG, .offset = AT(apply),
 	  .help = "create the objects that are missing from the live cluster "
 	  "instead of printing a manifest; shows the plan and asks for "
 	  "confirmation" },
+	{ .name = "apply", .id = "apply/revert", .type = CLI_FLAG,
+	  .offset = AT(apply),
+	  .help = "carry out the plan after asking for confirmation" },
+	{ .name = "until", .id = "until/revert", .type = CLI_TEXT,
+	  .offset = AT(until), .arg = "TIME", .excludes = "to-revision",
+	  .help = "undo only the changes up to this time, and keep later "
+	  "ones" },
+	{ .name = "to-revision", .id = "to-revision/revert", .type = CLI_COUNT,
+	  .offset = AT(to_revision), .arg = "N", .min = 1, .max = INT64_MAX,
+	  .help = "undo only the changes up to and including this revision" },
+	{ .name = "skip-conflicts", .type = CLI_FLAG,
+	  .offset = AT(skip_conflicts),
+	  .help = "leave out each object that has a conflict, and revert the "
+	  "others" },
 	{ .name = "yes", .type = CLI_FLAG, .offset = AT(yes),
 	  .help = "do not ask for confirmation" },
 	{ .name = "kubeconfig", .type = CLI_PATH, .offset = AT(kubeconfig),
 	  .arg = "FILE",
-	  .help = "kubeconfig for --apply; the default is $KUBECONFIG, the "
-	  "one next to the cluster.yml in use, or ~/.kube/config" },
+	  .help = "kubeconfig of the cluster; the default is $KUBECONFIG, "
+	  "the one next to the cluster.yml in use, ~/.kube/config, or for root "
+	  "/etc/kubernetes/admin.conf" },
 	{ .name = "context", .type = CLI_TEXT, .offset = AT(context),
 	  .arg = "NAME",
-	  .help = "kubeconfig context for --apply, instead of the current "
-	  "one" },
+	  .help = "kubeconfig context to use instead of the current one" },
 	{ .name = "identity", .letter = 'i', .type = CLI_PATH, .repeats = 1,
 	  .offset = AT(identity), .arg = "FILE",
 	  .help = "decrypt snapshots with the age identity (private key) in "

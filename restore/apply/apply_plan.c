@@ -5,9 +5,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "restore/apply/apply_order.h"
+#include "restore/apply/permissions.h"
 #include "restore/objects/recreate.h"
+#include "restore/objects/rollouts.h"
 #include "util/base/array.h"
-#include "util/formats/jsonout.h"
 
 /* ---- objects ---- */
 
@@ -17,7 +19,9 @@ static int add_step(void *arg, const struct document *one, unsigned rank,
 	struct apply_plan *p = arg;
 	struct apply_step *steps = array_grow(p->steps, p->count, &p->capacity,
 	                                      sizeof(*steps));
+	const char *held = rollouts_held_revision(one->json);
 	char *resource = strdup(one->names.resource);
+	struct apply_step *s;
 
 	if (steps != NULL)
 		p->steps = steps;
@@ -26,17 +30,56 @@ static int add_step(void *arg, const struct document *one, unsigned rank,
 		json_free(object);
 		return err_nomem(e);
 	}
-	steps[p->count++] = (struct apply_step){
+	s = &steps[p->count++];
+	*s = (struct apply_step){
 		.at = one->at, .resource = resource, .object = object,
+		.is_custom = rank == DELETED_OBJECTS_CUSTOM,
 		.last = rank == DELETED_OBJECTS_LAST,
+		.held_revision = held != NULL ? strdup(held) : NULL,
+		.state = object != NULL ? APPLY_PENDING : APPLY_UNFINISHED,
 	};
-	return 0;
+	(void)snprintf(s->old_uid, sizeof(s->old_uid), "%s",
+	               json_text_at(one->json, "metadata.uid"));
+	if (held != NULL && s->held_revision == NULL)
+		return err_nomem(e);
+	return ownership_read(&s->ownership, one->json, e);
 }
 
 static void clear_step(struct apply_step *s)
 {
 	free(s->resource);
+	free(s->held_revision);
 	json_free(s->object);
+	ownership_clear(&s->ownership);
+}
+
+/* Add the objects that an interrupted run has created, but not finished. */
+static int add_unfinished(struct apply_plan *p, struct live_cluster *c,
+                          struct err *e)
+{
+	const struct keyspace *view = &c->m->d.view;
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && c->unfinished.count > 0 &&
+	     i < view->count; i++) {
+		struct document old = DOCUMENT_INIT;
+		char path[LIVE_CLUSTER_PATH];
+		struct resource_key n;
+		struct record r;
+
+		keyspace_get(view, i, &r);
+		if (c->m->ranks[i] != DELETED_OBJECTS_NOT ||
+		    !resource_key_parse(&n, r.key, r.key_len))
+			continue;
+		live_cluster_path_of(c, &r, &n, path);
+		if (tally_find(&c->unfinished, path) == NULL)
+			continue;
+		rc = object_export_read(c->m->reader, &r, &old, e);
+		if (rc == 0)
+			rc = add_step(p, &old, 0, NULL, e);
+		object_export_free(&old);
+	}
+	return rc;
 }
 
 static int add_steps(struct apply_plan *p, struct live_cluster *c,
@@ -45,12 +88,14 @@ static int add_steps(struct apply_plan *p, struct live_cluster *c,
 	struct undelete_hints hints;
 	struct recreate objects = {
 		.m = c->m, .todo = &hints, .sink = add_step, .arg = p,
+		.lists_omitted = p->lists_omitted,
 	};
 	int rc;
 
 	undelete_hints_init(&hints);
 	recreate_all(&objects);
 	recreate_report(&objects);
+	p->replaced = objects.replaced;
 	object_export_warn(c->m->reader);
 	/* These steps are only needed with kubectl. */
 	buf_clear(&hints.lists[UNDELETE_HINTS_WAIT]);
@@ -150,7 +195,7 @@ static int add_pending_claims(struct apply_plan *p, struct live_cluster *c,
 		struct document old = DOCUMENT_INIT;
 
 		keyspace_get(&m->d.view, i, &old.at);
-		if (selector_has(&m->pick, &old.at, &old.names) &&
+		if (deleted_objects_is_selected(m, &old.at, &old.names) &&
 		    strcmp(old.names.resource, "persistentvolumeclaims") == 0 &&
 		    live_objects_look(&m->now, &old.at, &old.names) ==
 		            LIVE_OBJECTS_YES &&
@@ -162,87 +207,7 @@ static int add_pending_claims(struct apply_plan *p, struct live_cluster *c,
 
 /* ---- permissions ---- */
 
-struct permission {
-	const char *verb, *api_version, *resource, *space;
-};
-
-struct review {
-	struct live_cluster *cluster;
-	struct tally asked;
-	size_t denied;
-};
-
-static void format_review(const struct permission *p, struct buf *out)
-{
-	const char *slash = strchr(p->api_version, '/');
-	struct jsonout o = JSONOUT_INIT(out, 0);
-
-	jsonout_object(&o, NULL);
-	jsonout_str(&o, "apiVersion", "authorization.k8s.io/v1");
-	jsonout_str(&o, "kind", "SelfSubjectAccessReview");
-	jsonout_object(&o, "spec");
-	jsonout_object(&o, "resourceAttributes");
-	jsonout_str(&o, "verb", p->verb);
-	jsonout_text(&o, "group", p->api_version,
-	             slash != NULL ? (size_t)(slash - p->api_version) : 0);
-	jsonout_text(&o, "resource", p->resource, strcspn(p->resource, "."));
-	jsonout_str(&o, "namespace", p->space);
-	jsonout_end(&o);
-	jsonout_end(&o);
-	jsonout_end(&o);
-}
-
-/* Ask the API server, as `kubectl auth can-i` does. */
-static int ask(struct live_cluster *c, const struct permission *p,
-               _Bool *out_allowed, struct err *e)
-{
-	struct buf body = BUF_INIT(BUF_MAX_TEXT);
-	struct json *result = NULL;
-	struct kube_client_call call = {
-		.method = "POST", .out = &result,
-		.path = "/apis/authorization.k8s.io/v1/"
-		"selfsubjectaccessreviews",
-	};
-	int rc;
-
-	format_review(p, &body);
-	call.body = body.data;
-	rc = buf_check(&body, e);
-	if (rc == 0)
-		rc = kube_client_send(&c->client, &call, e);
-	if (rc == 0)
-		rc = json_get_bool(result, "status.allowed", out_allowed, e);
-	json_free(result);
-	buf_close(&body);
-	return rc == 0 ? 0 : err_wrap(e, "cannot check the RBAC permissions");
-}
-
-static void deny(struct review *r, const char *permission)
-{
-	char shown[ESCAPE_MAX];
-
-	r->denied++;
-	(void)fprintf(stderr, "missing permission: %s\n",
-	              escape_name(permission, shown));
-}
-
-static int require(struct review *r, const struct permission *p, struct err *e)
-{
-	_Bool allowed = 0;
-	char text[600];
-
-	(void)snprintf(text, sizeof(text), "%s %s%s%s", p->verb, p->resource,
-	               p->space[0] != '\0' ? " in namespace " : "", p->space);
-	if (tally_find(&r->asked, text) != NULL)
-		return 0;
-	if (ask(r->cluster, p, &allowed, e) < 0)
-		return -1;
-	if (!allowed)
-		deny(r, text);
-	return tally_add(&r->asked, text, 0, e);
-}
-
-static int review_step(struct review *r, const struct apply_step *s,
+static int review_step(struct permissions *r, const struct apply_step *s,
                        struct err *e)
 {
 	const struct permission create = {
@@ -250,33 +215,30 @@ static int review_step(struct review *r, const struct apply_step *s,
 		json_text_at(s->object, "metadata.namespace"),
 	}, rebind = { "patch", "v1", "persistentvolumes", "" };
 
-	if (!s->only_rebinds && require(r, &create, e) < 0)
+	if (s->object != NULL && !s->only_rebinds &&
+	    permissions_require(r, &create, e) < 0)
 		return -1;
-	return s->old_claim_uid[0] != '\0' ? require(r, &rebind, e) : 0;
+	if (s->old_claim_uid[0] == '\0')
+		return 0;
+	return permissions_require(r, &rebind, e);
 }
 
 static int check_permissions(const struct apply_plan *p, struct live_cluster *c,
                              struct err *e)
 {
 	const struct tally *unreadable = &c->m->unknown;
-	struct review r = { .cluster = c, .asked = TALLY_INIT };
+	struct permissions r = { .cluster = c, .asked = TALLY_INIT };
 	char text[300];
 	int rc = 0;
 
 	for (size_t i = 0; i < unreadable->count; i++) {
 		(void)snprintf(text, sizeof(text), "get %s",
 		               unreadable->list[i].name);
-		deny(&r, text);
+		permissions_deny(&r, text);
 	}
 	for (size_t i = 0; rc == 0 && i < p->count; i++)
 		rc = review_step(&r, &p->steps[i], e);
-	tally_clear(&r.asked);
-	if (rc < 0 || r.denied == 0)
-		return rc;
-	(void)err_set(e, ERR_REFUSED, "the user of the kubeconfig lacks the "
-	              "RBAC permissions above; nothing was changed");
-	return err_hint(e, "use an administrator's kubeconfig, or select only "
-	                "the kinds that this user can restore");
+	return permissions_finish(&r, rc, e);
 }
 
 /* ---- the plan ---- */
@@ -284,8 +246,10 @@ static int check_permissions(const struct apply_plan *p, struct live_cluster *c,
 int apply_plan_make(struct apply_plan *p, struct live_cluster *c, struct err *e)
 {
 	if (add_pending_claims(p, c, e) < 0 || add_steps(p, c, e) < 0 ||
-	    check_exported(c->m->reader, e) < 0)
+	    check_exported(c->m->reader, e) < 0 ||
+	    add_unfinished(p, c, e) < 0)
 		return -1;
+	apply_order_owners_last(p);
 	for (size_t i = 0; i < p->count; i++)
 		if (!p->steps[i].only_rebinds &&
 		    plan_rebind(&p->steps[i], c, e) < 0)
@@ -307,7 +271,8 @@ void apply_plan_print(const struct apply_plan *p, const struct live_cluster *c)
 			(void)printf("  rebind persistentvolumes/%s\n",
 			             escape_name(volume, shown));
 		if (!s->only_rebinds)
-			(void)printf("  create %s\n",
+			(void)printf("  %s %s\n",
+			             s->object != NULL ? "create" : "finish",
 			             object_export_title(&s->at, shown));
 	}
 }

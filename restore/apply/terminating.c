@@ -7,19 +7,28 @@
 
 #include "restore/objects/controller_owned.h"
 #include "restore/objects/dependents.h"
+#include "restore/objects/volume_snapshots.h"
 #include "restore/objects/volumes.h"
 #include "util/base/interrupt.h"
 #include "util/base/wait.h"
+#include "util/formats/json_lookup.h"
 
 /* Set *out if the object is restored. A volume that is at risk of being deleted
  * with its claim is added to `hints`. */
-static int is_restored(struct deleted_objects *m, const struct document *one,
+static int is_restored(struct deleted_objects *m, struct document *one,
                        struct undelete_hints *hints, _Bool *out, struct err *e)
 {
 	struct volumes_plan volume = { .omit = 0 };
+	struct buf notes = BUF_INIT(BUF_MAX_TEXT);      /* the plan has them */
+	enum volume_snapshots_action snapshot;
 	enum controller_owned owned;
 	_Bool new_disk;
+	const int rc = volume_snapshots_adapt(m, one, &snapshot, &notes, e);
 
+	buf_close(&notes);
+	*out = snapshot == VOLUME_SNAPSHOTS_IMPORT;
+	if (rc < 0 || snapshot != VOLUME_SNAPSHOTS_NONE)
+		return rc;
 	if (controller_owned_look(m, &one->at, &one->names, one->json, &owned,
 	                          e) < 0)
 		return -1;
@@ -88,10 +97,22 @@ static int find_blockers(struct live_cluster *c, struct tally *paths,
 	return rc;
 }
 
+/* A Namespace reports what blocks its deletion, such as an APIService that does
+ * not respond. */
+static void describe_delay(const struct json *object, char out[ESCAPE_MAX])
+{
+	const struct json *cause = json_lookup_item(
+		json_find(object, "status.conditions"), "status", "True");
+
+	(void)escape_name(json_is_text(object, "kind", "Namespace")
+	                  ? json_text_at(cause, "message") : "", out);
+}
+
 /* Set `title` to "Namespace shop" if the object is Terminating, or else to "".
  * One that has already been recreated is not. */
 static int poll_object(struct live_cluster *c, const char *path,
-                       char title[ESCAPE_MAX], struct err *e)
+                       char title[ESCAPE_MAX], char cause[ESCAPE_MAX],
+                       struct err *e)
 {
 	struct json *now;
 	char text[400];
@@ -103,6 +124,7 @@ static int poll_object(struct live_cluster *c, const char *path,
 	               json_text_at(now, "metadata.name"));
 	(void)escape_name(json_find(now, "metadata.deletionTimestamp") != NULL
 	                  ? text : "", title);
+	describe_delay(now, cause);
 	json_free(now);
 	return interrupt_check(e);
 }
@@ -110,16 +132,19 @@ static int poll_object(struct live_cluster *c, const char *path,
 static int wait_for(struct live_cluster *c, const char *path, struct wait *w,
                     struct err *e)
 {
-	char title[ESCAPE_MAX];
+	char title[ESCAPE_MAX], cause[ESCAPE_MAX], last[ESCAPE_MAX] = "";
 
 	for (_Bool first = 1; ; first = 0) {
-		if (poll_object(c, path, title, e) < 0)
+		if (poll_object(c, path, title, cause, e) < 0)
 			return -1;
 		if (title[0] == '\0')
 			return 0;
 		if (first)
 			(void)fprintf(stderr, "waiting for %s to finish "
 			              "terminating\n", title);
+		if (cause[0] != '\0' && strcmp(cause, last) != 0)
+			(void)fprintf(stderr, "  %s\n", cause);
+		(void)memcpy(last, cause, sizeof(last));
 		if (!wait_more(w))
 			break;
 	}

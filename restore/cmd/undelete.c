@@ -10,13 +10,18 @@
 #include <unistd.h>
 
 #include "backup/query/selector_filter.h"
+#include "db/objects/label_selector.h"
 #include "restore/apply/apply.h"
 #include "restore/cmd/data_dir_report.h"
 #include "restore/cmd/rescue_summary.h"
+#include "restore/keys/keys.h"
+#include "restore/objects/burst_list.h"
 #include "restore/objects/deleted_objects.h"
 #include "restore/objects/deleted_state.h"
+#include "restore/objects/dependents.h"
 #include "restore/objects/object_export.h"
 #include "restore/objects/query_args.h"
+#include "restore/objects/query_each.h"
 #include "restore/objects/recreate.h"
 #include "restore/objects/undelete_hints.h"
 #include "util/base/escape.h"
@@ -81,6 +86,7 @@ static void check_namespaces(struct undelete *j)
 		keyspace_get(&j->m.d.view, i, &r);
 		if (!resource_key_parse(&n, r.key, r.key_len) ||
 		    strcmp(n.resource, "namespaces") != 0 ||
+		    (j->m.excluded != NULL && j->m.excluded[i]) ||
 		    (space != NULL && strcmp(space, n.name) != 0))
 			continue;
 		/* Ignore an unreadable Namespace here. If it has to be
@@ -143,9 +149,14 @@ static int summarize(struct undelete *j, struct err *e)
 	if (j->out.count == 0 && j->out.failed == 0 && m->unknown.count == 0 &&
 	    m->unlisted.count == 0 && !m->now.undecrypted &&
 	    !j->manifest.omitted_volume && j->manifest.ended.count == 0 &&
-	    !j->uncertain)
+	    !j->uncertain && j->manifest.replaced == 0 && m->foreign == 0)
 		(void)fprintf(stderr, "nothing is missing\n");
 	recreate_report(&j->manifest);
+	if (j->out.count > 0)
+		(void)fprintf(stderr, "note: a manifest cannot restore field "
+		              "managers, so the next Helm 4 upgrade or "
+		              "server-side apply may report conflicts; --apply "
+		              "restores them\n");
 	check_namespaces(j);
 	warn_unknown(&j->m);
 	warn_overwrite(j);
@@ -162,6 +173,10 @@ static int fail_empty(struct undelete *j, struct err *e)
 	const char *path = j->q.refs[0].text;
 	const char *space = j->m.pick.space;
 
+	if (j->m.labels != NULL)
+		return err_set(e, ERR_MISSING, "no selected object at revision "
+		               "%" PRIu64 " has the labels '%.200s'",
+		               j->m.d.view.revision, j->m.labels);
 	if (space == NULL || j->m.pick.prefix != NULL ||
 	    !deleted_state_explain(&j->m, j->q.refs, e)) {
 		check_namespaces(j);
@@ -242,6 +257,8 @@ static int choose_states(struct undelete *j, struct err *e)
 	j->searches = !settings_has_pitr(j->s);
 	/* --apply compares with the live cluster instead. */
 	j->m.compared = !j->searches && !j->s->apply;
+	if (j->s->list || j->s->from_revision != 0)
+		return 0;
 	if (j->searches && (p->prefix != NULL ||
 	                    ((p->name == NULL || p->name[0] == '\0') &&
 	                     p->space == NULL)))
@@ -274,6 +291,25 @@ static int read_args(struct undelete *j, struct err *e)
 		return -1;
 	if (q->given == 1 && q->refs[0].is_location)
 		return choose_states(j, e);
+	return 0;
+}
+
+static int check_bursts(const struct undelete *j, struct err *e)
+{
+	const struct settings *s = j->s;
+
+	if (s->json && !s->list)
+		return err_set(e, ERR_USAGE, "--json requires --list");
+	if (s->to_revision != 0 &&
+	    (s->from_revision == 0 || s->from_revision > s->to_revision))
+		return err_set(e, ERR_USAGE, "--to-revision requires a "
+		               "--from-revision that is not higher");
+	if ((s->list || s->from_revision != 0) && !j->searches)
+		return err_set(e, ERR_USAGE, "--list and --from-revision read "
+		               "the change log; omit the snapshot");
+	if (s->list && j->q.argc > 0)
+		return err_set(e, ERR_USAGE, "--list cannot select objects; to "
+		               "select a namespace, use -n");
 	return 0;
 }
 
@@ -416,9 +452,11 @@ static int open_inputs(struct undelete *j, struct err *e)
 			.set = j->q.refs[0].set,
 			.identity = j->s->identity, .filter = o.filter,
 		};
-		j->state.live = j->s->apply;
+		j->state.query = &j->q;
 		return deleted_state_open(&j->state, m, e);
 	}
+	m->d.lends = m->compared;
+	m->now.d.lender = &m->d;
 	/* Check the files one at a time to limit memory use. */
 	if (open_a(j, &o, e) < 0 ||
 	    secret_keys_learn(&j->out.keys, &m->pick, &m->d.view, e) < 0)
@@ -465,31 +503,40 @@ static int run(struct undelete *j, struct err *e)
 	m->d.in.identity = m->now.d.in.identity = s->identity;
 	m->d.in.target = settings_pitr(s);
 	m->now.all_kinds = s->all_kinds;
-	if (read_args(j, e) < 0 ||
+	m->labels = s->labels;
+	j->manifest.lists_omitted = s->show_omitted;
+	if (s->labels != NULL && label_selector_check(s->labels, e) < 0)
+		return -1;
+	if (read_args(j, e) < 0 || check_bursts(j, e) < 0 ||
 	    object_export_open(&j->out, &(struct object_export_options){
-		    .secrets = 1, .omits_managed_fields = 1,
+		    .secrets = 1, .omits_managed_fields = !s->apply,
 		    .version = s->for_version, .token_file = s->token_file,
 		    .encryption_config = s->encryption_config,
-	    }, e) < 0 ||
-	    apply_connect(&j->cluster, s, e) < 0 || open_inputs(j, e) < 0 ||
+	    }, e) < 0)
+		return -1;
+	if (s->list)
+		return burst_list_print(&j->q, &j->out, e);
+	if (apply_connect(&j->cluster, s, e) < 0 || open_inputs(j, e) < 0 ||
 	    load_keys(j, e) < 0)
 		return -1;
 	if (j->out.minor == 0)
 		j->out.minor = m->now.minor;
 	object_export_for(&j->out, m->compared && !m->now.is_list
 	                  ? &m->now.d.view : &m->d.view);
-	if (deleted_objects_choose(m, e) < 0)
+	if (((m->compared || s->apply) && dependents_widen(m, e) < 0) ||
+	    deleted_objects_choose(m, e) < 0)
 		return -1;
 	/* Print no manifest for an empty selection: it may be piped into
 	 * kubectl. */
 	if (m->picked == 0)
 		return fail_empty(j, e);
-	if ((s->apply ? apply_objects(j, e) : print_objects(j, e)) < 0)
+	if ((s->apply ? apply_objects(j, e) : print_objects(j, e)) < 0 ||
+	    deleted_state_report_others(&j->state, m, e) < 0)
 		return -1;
 	return j->uncertain ? fail_uncertain(e) : 0;
 }
 
-int restore_cmd_undelete(void *config, int argc, char **argv)
+static int undelete_one(const struct settings *s, int argc, char **argv)
 {
 	struct undelete j = {
 		.s = &j.q.s,
@@ -501,12 +548,13 @@ int restore_cmd_undelete(void *config, int argc, char **argv)
 	int rc;
 
 	undelete_hints_init(&j.todo);
-	query_args_split(&j.q, config, 1, argc, argv);
+	query_args_split(&j.q, s, 1, argc, argv);
 	rc = run(&j, &e);
 	live_cluster_close(&j.cluster);
 	recreate_clear(&j.manifest);
 	undelete_hints_close(&j.todo);
 	deleted_objects_close(&j.m);
+	deleted_state_close(&j.state);
 	object_export_close(&j.out);
 	if (rc < 0)
 		hint_namespace(&j.q, &e);
@@ -517,4 +565,13 @@ int restore_cmd_undelete(void *config, int argc, char **argv)
 		              "objects of a damaged database or data "
 		              "directory\n");
 	return rc;
+}
+
+int restore_cmd_undelete(void *config, int argc, char **argv)
+{
+	int code;
+
+	if (keys_handle(KEYS_UNDELETE, config, argc, argv, &code))
+		return code;
+	return query_each_run(config, argc, argv, undelete_one);
 }

@@ -12,6 +12,7 @@
 
 struct settings {
 	const struct cli *cli;
+	void *shared;                   /* by the runs of query_each_run() */
 	struct backup_flags backups;
 	char *data_dir, *wal_dir;
 	char *name, *initial_cluster, *initial_cluster_token;
@@ -43,13 +44,15 @@ struct settings {
 	char *files_node;               /* whose node files to extract */
 	char *for_version;              /* Kubernetes version; NULL selects the
 	                                 * cluster's own */
-	_Bool all_kinds, salvage;
+	_Bool all_kinds, salvage, show_omitted, list;
+	char *labels;                   /* a label selector */
+	_Bool exact, prune;             /* for plain etcd keys */
 	char *identity;
 	struct s3_flags store;
 	struct etcd_flags etcd;
 	uint64_t timeout_factor;        /* --timeout-factor */
 	char *start;                    /* shell command */
-	_Bool apply, yes;
+	_Bool apply, yes, skip_conflicts;
 	char *kubeconfig, *context;
 };
 

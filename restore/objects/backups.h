@@ -10,6 +10,9 @@ struct backups {
 	struct backup_set *set;
 	const char *identity;           /* age identity file, or NULL */
 	struct keyspace_filter filter;
+	/* Optional: the database for backups_open_newest(), if it stays open
+	 * while the others are read.  They may then share its snapshot. */
+	struct database *newest;
 
 	const struct timelines_one *timeline;   /* the current one, or NULL */
 };
@@ -26,5 +29,18 @@ int backups_open(struct backups *b, const char *name, uint64_t revision,
 /* Is `en` a usable snapshot of the current timeline? */
 _Bool backups_is_current(const struct backups *b,
                          const struct catalog_entry *en);
+
+/* Find an intact change log of the current timeline with the changes of
+ * `revision`.  Returns 1, or 0 if there is none.  Damage is reported on
+ * standard error, and invalidates all pointers to chains. */
+int backups_find_file(struct backups *b, uint64_t revision,
+                      struct changelog_reader_input *out, struct err *e)
+	MUST_USE;
+/* Return the recoverable chain that ends last before `revision`, or NULL. */
+const struct changelog_index_chain *
+backups_previous_chain(const struct backups *b, uint64_t revision);
+/* Return the oldest revision that can be recovered through the chains that
+ * contain `revision`, or UINT64_MAX. */
+uint64_t backups_earliest(const struct backups *b, uint64_t revision);
 
 #endif
