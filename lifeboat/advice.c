@@ -43,6 +43,12 @@ static const struct {
 	  "use --port" },
 	{ "--output", "fetch export extract",
 	  "give the output path as the second argument" },
+	{ "--output", "list info status",
+	  "the only other format is --json" },
+	{ "--write-out", NULL, "use --json" },
+	{ "-w", NULL, "use --json" },
+	{ "--keep-last", NULL, "use --keep" },
+	{ "--keep-within", NULL, "use --retention" },
 	{ "--namespace", "snapshot",
 	  "-n selects a namespace; a snapshot's name is an argument" },
 };

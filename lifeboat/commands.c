@@ -15,8 +15,10 @@
 #include "restore/options.h"
 #include "snapshotd/cmd/commands.h"
 #include "snapshotd/options.h"
+#include "util/base/shell_quote.h"
 #include "util/base/version.h"
 #include "util/cli/cli_completion.h"
+#include "util/formats/yaml.h"
 
 /* Groups of options, from the options.c files.  Each ends with a space. */
 #define HOSTS "accept-new-hosts timeout-factor "
@@ -75,6 +77,29 @@ static int print_version(void *config, int argc, char **argv)
 	return 0;
 }
 
+/* The names are for a shell's word list, which would expand other text. */
+static int print_destinations(void)
+{
+	const struct location_options o = { .config = NULL };
+	const struct yaml_node *list;
+	struct err e = ERR_INIT;
+	struct yaml *file;
+
+	if (location_read_config(&o, &file, &e) < 0)
+		return cli_fail(&e);
+	list = file != NULL ? yaml_get(yaml_root(file), "destinations") : NULL;
+	for (const struct yaml_node *n = list != NULL ? list->first : NULL;
+	     n != NULL; n = n->next) {
+		const struct yaml_node *name = yaml_get(n, "name");
+
+		if (name != NULL && name->kind == YAML_SCALAR &&
+		    shell_quote_is_plain(name->text))
+			(void)puts(name->text);
+	}
+	yaml_free(file);
+	return 0;
+}
+
 static int print_completion(void *config, int argc, char **argv)
 {
 	const char *shell = argv[0];
@@ -88,6 +113,8 @@ static int print_completion(void *config, int argc, char **argv)
 		return print(cli_completion_zsh);
 	if (strcmp(shell, "fish") == 0)
 		return print(cli_completion_fish);
+	if (strcmp(shell, "destinations") == 0)
+		return print_destinations();
 	(void)err_set(&e, ERR_USAGE, "unknown shell '%.64s'; use bash, zsh or "
 	              "fish", shell);
 	return cli_fail_usage(&e);
@@ -164,6 +191,7 @@ static const struct cli_cmd commands[] = {
 	  "kept, and is marked as diverged unless a quorum confirms it." },
 	{ .name = "snapshot list", .alias = "snapshot ls",
 	  .args = "[DIR|DESTINATION]", .max_args = 1, .check = usage_list,
+	  .reads_backups = 1,
 	  .handler = { &snapshotd_schema, snapshotd_cmd_list,
 		STORED VERSIONS SSH "delete-named json quiet" },
 	  .on_cluster = { &provision_schema, provision_cmd_list,
@@ -176,6 +204,7 @@ static const struct cli_cmd commands[] = {
 	  "in the cluster's S3 bucket, and which of them have the same data." },
 	{ .name = "snapshot info", .args = "[SNAPSHOT]", .max_args = 1,
 	  .similar = "status",
+	  .reads_backups = 1,
 	  .handler = { &restore_schema, restore_cmd_info,
 		SOURCE PITR "for-version json" },
 	  .help = "show the size and contents of a snapshot",
@@ -185,8 +214,9 @@ static const struct cli_cmd commands[] = {
 	  "namespace. The whole file is verified." },
 	{ .name = "snapshot extract", .args = "SNAPSHOT DIR", .min_args = 2,
 	  .max_args = 2, .similar = "unpack",
+	  .reads_backups = 1,
 	  .handler = { &restore_schema, restore_cmd_extract,
-		SOURCE "files-of" },
+		SOURCE "files-of json" },
 	  .help = "extract the files in a snapshot",
 	  .example = "lifeboat snapshot extract latest parts",
 	  .text = "The files are the database and, if the archive has them, "
@@ -195,6 +225,7 @@ static const struct cli_cmd commands[] = {
 	  "overwritten." },
 	{ .name = "snapshot export", .args = "SNAPSHOT FILE", .min_args = 2,
 	  .max_args = 2,
+	  .reads_backups = 1,
 	  .handler = { &restore_schema, restore_cmd_export,
 		SOURCE PITR REWRITES "token-file" },
 	  .help = "write a point in time as a plain etcd snapshot",
@@ -211,7 +242,8 @@ static const struct cli_cmd commands[] = {
 	{ .name = "snapshot fetch", .args = "SNAPSHOT [FILE|DIR]",
 	  .min_args = 1, .max_args = 2,
 	  .handler = { &provision_schema, provision_cmd_fetch,
-		LOCATION "cluster/source " SSH "timeout-factor " S3_FLAGS_IDS },
+		LOCATION "cluster/source " SSH "timeout-factor json "
+		S3_FLAGS_IDS },
 	  .help = "download a snapshot",
 	  .example = "lifeboat snapshot fetch latest\n"
 	  "lifeboat snapshot fetch s3://backups/prod/latest /var/tmp",
@@ -220,6 +252,7 @@ static const struct cli_cmd commands[] = {
 	  "snapshot is verified and then saved as FILE, in DIR, or in the "
 	  "current directory. An existing file is never overwritten." },
 	{ .name = "snapshot verify", .args = "[SNAPSHOT...]", .max_args = -1,
+	  .reads_backups = 1,
 	  .handler = { &snapshotd_schema, snapshotd_cmd_verify,
 		STORED VERSIONS "cluster/source " SSH "identity json quiet" },
 	  .help = "check snapshots for corruption",
@@ -232,7 +265,7 @@ static const struct cli_cmd commands[] = {
 	{ .name = "snapshot compare", .args = "[SNAPSHOT]", .max_args = 1,
 	  .similar = "prove",
 	  .handler = { &snapshotd_schema, snapshotd_cmd_compare,
-		"wait-compare config dir " CONNECTS },
+		"wait-compare json config dir " CONNECTS },
 	  .help = "compare unproven snapshots with the etcd members",
 	  .example = "lifeboat snapshot compare --wait-compare 15m",
 	  .text = "The command waits for etcd's next compactions, during which "
@@ -285,35 +318,42 @@ static const struct cli_cmd commands[] = {
 	  "kept." },
 	{ .name = "snapshot pin", .args = "SNAPSHOT...", .min_args = 1,
 	  .max_args = -1,
-	  .handler = { &snapshotd_schema, snapshotd_cmd_pin, STORED },
+	  .handler = { &snapshotd_schema, snapshotd_cmd_pin, STORED "json" },
 	  .help = "protect snapshots from deletion",
 	  .example = "lifeboat snapshot pin before-upgrade",
 	  .text = "The retention rules never delete a pinned snapshot." },
 	{ .name = "snapshot unpin", .args = "SNAPSHOT...", .min_args = 1,
 	  .max_args = -1,
-	  .handler = { &snapshotd_schema, snapshotd_cmd_unpin, STORED },
+	  .reads_backups = 1,
+	  .handler = { &snapshotd_schema, snapshotd_cmd_unpin, STORED "json" },
 	  .help = "remove the protection from pinned snapshots",
 	  .example = "lifeboat snapshot unpin before-upgrade",
 	  .text = "The retention rules apply to them again." },
-	{ .name = "ls", .args = "[SNAPSHOT] [KIND[/NAME]|/KEY]", .max_args = 3,
+	{ .name = "ls", .args = "[SNAPSHOT] [KIND[/NAME]...|/KEY]",
+	  .max_args = -1,
+	  .reads_backups = 1,
 	  .handler = { &restore_schema, restore_cmd_ls,
-		OBJECTS PITR "accept-loss json" },
+		OBJECTS PITR "selector output/ls no-headers accept-loss "
+		"json" },
 	  .help = "list the objects in a snapshot",
 	  .example = "lifeboat ls deploy,svc -n shop",
 	  .text = "KIND is written as for kubectl: deploy, pods,svc, all, "
 	  "boats.example.org, or the short name of a custom resource. /KEY is "
 	  "a prefix of etcd keys, and so is key:KEY, which needs no leading "
 	  "slash. With --json, each line is one JSON object." },
-	{ .name = "get", .args = "[SNAPSHOT] KIND/NAME|/KEY", .min_args = 1,
-	  .max_args = 3,
+	{ .name = "get", .args = "[SNAPSHOT] KIND/NAME...|/KEY", .min_args = 1,
+	  .max_args = -1,
+	  .reads_backups = 1,
 	  .handler = { &restore_schema, restore_cmd_get,
-		OBJECTS PITR "accept-loss output show-secrets for-version" },
+		OBJECTS PITR "selector output no-headers accept-loss "
+		"show-secrets for-version json" },
 	  .help = "print objects from a snapshot",
 	  .example = "lifeboat get configmap/settings -n shop --at 14:30",
 	  .text = "Objects are printed as YAML without uid and managedFields, "
 	  "so that 'kubectl apply' accepts them even if the object has been "
 	  "recreated. '-o json' prints all fields." },
 	{ .name = "diff", .args = "[A [B]] [KIND[/NAME]|/KEY]", .max_args = 4,
+	  .reads_backups = 1,
 	  .handler = { &restore_schema, restore_cmd_diff,
 		OBJECTS PITR "until to-revision accept-loss patch name-only "
 		"show-secrets json" },
@@ -325,6 +365,7 @@ static const struct cli_cmd commands[] = {
 	  "and --to-revision select one for B." },
 	{ .name = "log", .args = "[SNAPSHOT|DIR] [KIND[/NAME]|/KEY]",
 	  .max_args = 3,
+	  .reads_backups = 1,
 	  .handler = { &restore_schema, restore_cmd_log,
 		OBJECTS "since until from-revision to-revision timeline last "
 		"deletions expand patch follow top show-secrets json" },
@@ -339,6 +380,7 @@ static const struct cli_cmd commands[] = {
 	  "only if KIND selects them." },
 	{ .name = "undelete", .args = "[A [B]] [KIND[/NAME]...|/KEY]",
 	  .max_args = -1,
+	  .reads_backups = 1,
 	  .handler = { &restore_schema, restore_cmd_undelete,
 		OBJECTS PITR KEYS "selector show-omitted accept-loss salvage "
 		"list json from-revision/undelete to-revision/undelete "
@@ -361,6 +403,7 @@ static const struct cli_cmd commands[] = {
 	  "standard error.\n\n" KEYS_TEXT },
 	{ .name = "revert", .args = "[SNAPSHOT] [KIND[/NAME]...|/KEY]",
 	  .max_args = -1, .similar = "undo rollback",
+	  .reads_backups = 1,
 	  .handler = { &restore_schema, restore_cmd_revert,
 		OBJECTS PITR KEYS "prune "
 		"until/revert to-revision/revert selector "
@@ -446,7 +489,7 @@ static const struct cli_cmd commands[] = {
 	  "cluster." },
 	{ .name = "restore cleanup",
 	  .handler = { &restore_schema, restore_cmd_cleanup,
-		"cluster ssh lost timeout-factor" },
+		"cluster ssh lost timeout-factor json" },
 	  .help = "delete the old data that restores have kept",
 	  .example = "lifeboat restore cleanup",
 	  .text = "A cluster restore keeps the data that it replaced on every "
@@ -799,16 +842,31 @@ static const struct cli_section sections[] = {
 	{ .title = NULL },
 };
 
+static const struct cli_group groups[] = {
+	{ "source options", STORED LOCATION "cluster/source " SSH, 1 },
+	{ "key options", "identity encryption-config token-file", 1 },
+	{ "etcd connection options", CONNECTS, 0 },
+	{ "Kubernetes connection options", "kubeconfig context", 0 },
+	{ "options for the bucket of a cluster.yml", S3_FLAGS_IDS, 0 },
+	{ .title = NULL },
+};
+
 const struct cli_program commands_program = {
 	.name = "lifeboat",
 	.purpose = "backup and disaster recovery for etcd and Kubernetes",
 	.example = "lifeboat snapshot save first\n"
-	"lifeboat undelete first -n shop >shop.yml",
+	"lifeboat undelete -n shop --apply",
 	.text = "Lifeboat backs up etcd, and restores deleted Kubernetes "
 	"objects, a failed etcd member or an entire cluster. It can also "
 	"create and manage a cluster from a cluster.yml. It does not back up "
 	"the contents of persistent volumes.",
 	.man_section = 8, .sections = sections, .names = LOCATION_DIR,
+	.groups = groups, .list_destinations = "completion destinations",
+	.kinds = "all clusterrolebindings clusterroles configmaps crds "
+	"cronjobs daemonsets deployments ingresses jobs namespaces "
+	"networkpolicies nodes persistentvolumeclaims persistentvolumes pods "
+	"replicasets rolebindings roles secrets serviceaccounts services "
+	"statefulsets storageclasses",
 	.config_file = LOCATION_CONFIG, .cmds = commands,
 	.check = usage_config, .advise = advice_give,
 };

@@ -5,7 +5,10 @@
 #include "restore/conf/settings.h"
 #include "util/cli/cli_timeouts.h"
 
-static const char *const outputs[] = { "yaml", "json", "raw", NULL };
+/* In the order of enum settings_output.  `ls` has the last three. */
+static const char *const outputs[] = {
+	"yaml", "raw", "json", "name", "wide", NULL,
+};
 
 #define AT(field) offsetof(struct settings, field)
 #define NO_FILE(key) NULL               /* there is no configuration file */
@@ -218,7 +221,14 @@ static const struct cli_opt opts[] = {
 	{ .name = "output", .letter = 'o', .type = CLI_CHOICE,
 	  .offset = AT(output), .dflt = "yaml", .arg = "FORMAT",
 	  .choices = outputs,
-	  .help = "output format; raw is the value as stored in etcd" },
+	  .help = "output format; raw is the value as stored in etcd, and wide "
+	  "the table of 'lifeboat ls'" },
+	{ .name = "output", .id = "output/ls", .letter = 'o',
+	  .type = CLI_CHOICE, .offset = AT(ls_output), .dflt = "wide",
+	  .arg = "FORMAT", .choices = outputs + SETTINGS_JSON,
+	  .help = "output format" },
+	{ .name = "no-headers", .type = CLI_FLAG, .offset = AT(no_headers),
+	  .help = "omit the first line of the table" },
 	{ .name = "show-secrets", .type = CLI_FLAG, .offset = AT(show_secrets),
 	  .help = "print the values of Secrets instead of hiding them" },
 	{ .name = "files-of", .similar = "node", .type = CLI_TEXT,

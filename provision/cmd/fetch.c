@@ -11,6 +11,7 @@
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/units.h"
+#include "util/cli/cli_json.h"
 #include "util/files/atomic_file.h"
 #include "util/files/tempfile.h"
 
@@ -43,11 +44,31 @@ static void output_path(const char *output, const char *name,
 		(void)snprintf(out, PATH_MAX, "%s", output);
 }
 
+static int report(const struct snapshot_file *from, const char *path,
+                  uint64_t bytes, _Bool json, struct err *e)
+{
+	char size[UNITS_TEXT], shown[ESCAPE_MAX];
+	struct jsonout o;
+	struct buf line;
+
+	if (!json) {
+		(void)printf("%s: %s from %s\n", path,
+		             units_format_bytes(bytes, size),
+		             escape_name(from->label, shown));
+		return 0;
+	}
+	o = cli_json_begin(&line);
+	jsonout_str(&o, "file", path);
+	jsonout_u64(&o, "bytes", bytes);
+	jsonout_str(&o, "source", from->label);
+	return cli_json_print(&o, e);
+}
+
 /* Returns 1 if the snapshot is at fault, and -1 if the output is. */
 static int save(const struct snapshot_file *from, const char *output,
-                struct err *e)
+                _Bool json, struct err *e)
 {
-	char path[PATH_MAX], size[UNITS_TEXT], shown[ESCAPE_MAX];
+	char path[PATH_MAX];
 	struct atomic_file to = ATOMIC_FILE_INIT;
 	int fd, rc = -1;
 
@@ -63,17 +84,14 @@ static int save(const struct snapshot_file *from, const char *output,
 	}
 	if (atomic_file_publish_as(&to, to.name, e) < 0)
 		goto out;
-	(void)printf("%s: %s from %s\n", path,
-	             units_format_bytes(to.size, size),
-	             escape_name(from->label, shown));
-	rc = 0;
+	rc = report(from, path, to.size, json, e);
 out:
 	atomic_file_close(&to);
 	(void)close(fd);
 	return rc;
 }
 
-static int fetch(const struct backup_ref *ref, const char *output,
+static int fetch(const struct backup_ref *ref, const char *output, _Bool json,
                  struct err *e)
 {
 	struct snapshot_file from;
@@ -82,7 +100,7 @@ static int fetch(const struct backup_ref *ref, const char *output,
 	if (backup_ref_file(ref, &from, e) < 0)
 		return -1;
 	do
-		rc = save(&from, output, e);
+		rc = save(&from, output, json, e);
 	while (rc > 0 && backup_ref_next_copy(ref, &from, e));
 	return rc == 0 ? 0 : -1;
 }
@@ -124,7 +142,7 @@ int provision_cmd_fetch(void *config, int argc, char **argv)
 	if (rc == 0)
 		rc = locator_find(&l, argv[0], &ref, &e);
 	if (rc == 0)
-		rc = fetch(&ref, argc > 1 ? argv[1] : s->output, &e);
+		rc = fetch(&ref, argc > 1 ? argv[1] : s->output, s->json, &e);
 	locator_close(&l);
 	return rc == 0 ? 0 : provision_fail(&e);
 }

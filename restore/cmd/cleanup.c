@@ -46,7 +46,11 @@ static int clean_all(struct recovery *r, struct err *e)
 		char *next = j.output[i].data, *line;
 
 		while ((line = strsep(&next, "\n")) != NULL)
-			if (line[0] != '\0')
+			if (line[0] != '\0' && r->session.events.json)
+				reporter_change(&r->session.events,
+				                f->c->nodes[i].address, line,
+				                "removed");
+			else if (line[0] != '\0')
 				(void)printf("%-15s  %s removed\n",
 				             f->c->nodes[i].address, line);
 		buf_close(&j.output[i]);
@@ -66,6 +70,7 @@ int restore_cmd_cleanup(void *config, int argc, char **argv)
 
 	(void)argc;
 	(void)argv;
+	r.session.events.json = s->json;
 	if (rc == 0 && s->ssh != NULL)
 		rc = unmanaged_open(&r.unmanaged, &r.session, s->ssh, s->lost,
 		                    &o, &e);

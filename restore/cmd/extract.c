@@ -18,6 +18,7 @@
 #include "util/base/progress.h"
 #include "util/base/strvec.h"
 #include "util/base/units.h"
+#include "util/cli/cli_json.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
 
@@ -50,13 +51,36 @@ static int choose_name(const struct tar_entry *p, struct strvec *seen,
 	return strvec_check(seen, e);
 }
 
+static int report_file(const struct tar_entry *p, const char *dir,
+                       const char *name, _Bool json, struct err *e)
+{
+	char size[UNITS_TEXT], shown[ESCAPE_MAX];
+	struct jsonout o;
+	struct buf line;
+
+	if (json) {
+		o = cli_json_begin(&line);
+		jsonout_fmt(&o, "file", "%s/%s", dir, name);
+		jsonout_u64(&o, "bytes", p->size);
+		jsonout_str(&o, "source", p->name);
+		return cli_json_print(&o, e);
+	}
+	(void)printf("%s/%s  %s", dir, escape_name(name, shown),
+	             units_format_bytes(p->size, size));
+	if (p->role == TAR_ENTRY_OTHER)
+		(void)printf("  from %s", escape_name(p->name, shown));
+	(void)putchar('\n');
+	return 0;
+}
+
 /* The files get mode 0600: they hold keys and Secrets. */
 static int unpack_one(struct archive_in *a, const struct tar_entry *p,
-                      const char *dir, struct strvec *seen, struct err *e)
+                      const char *dir, struct strvec *seen, _Bool json,
+                      struct err *e)
 {
 	struct atomic_file s = ATOMIC_FILE_INIT;
 	struct progress bar;
-	char size[UNITS_TEXT], shown[ESCAPE_MAX], name[PATH_MAX];
+	char name[PATH_MAX];
 	const void *data;
 	size_t len = 1;
 	int rc;
@@ -84,12 +108,7 @@ static int unpack_one(struct archive_in *a, const struct tar_entry *p,
 		               name);
 	if (rc < 0)
 		return e->kind == ERR_STOPPED ? -1 : err_wrap(e, "'%s'", dir);
-	units_format_bytes(p->size, size);
-	(void)printf("%s/%s  %s", dir, escape_name(name, shown), size);
-	if (p->role == TAR_ENTRY_OTHER)
-		(void)printf("  from %s", escape_name(p->name, shown));
-	(void)putchar('\n');
-	return 0;
+	return report_file(p, dir, name, json, e);
 }
 
 static int read_owner(int fd, const struct buf *tar, struct catalog_node *out,
@@ -232,7 +251,7 @@ static int unpack(const struct settings *s, const struct backup_ref *ref,
 		if (rc == 0)
 			rc = archive_in_next(a, &p, e);
 		if (rc == 0 && p != NULL)
-			rc = unpack_one(a, p, dir, &seen, e);
+			rc = unpack_one(a, p, dir, &seen, s->json, e);
 		if (rc == 0 && p != NULL && p->role == TAR_ENTRY_NODE_FILES)
 			report_node(fd, dir);
 	} while (rc == 0 && p != NULL);

@@ -9,6 +9,7 @@
 #include "backup/query/selector_filter.h"
 #include "restore/objects/object_export.h"
 #include "restore/objects/query_args.h"
+#include "restore/objects/query_each.h"
 #include "util/files/file.h"
 
 struct query {
@@ -21,30 +22,35 @@ struct query {
 
 /* ---- selecting ---- */
 
-/* Without a namespace, use the only object with that name or, like kubectl, the
- * one in 'default'. */
+/* Without a namespace or -A, use the only object with that name or, like
+ * kubectl, the one in 'default'. */
 static int choose_namespace(struct query *j, struct err *e)
 {
 	struct resource_key first = { .name = "" }, n;
+	_Bool has_default = 0;
 	struct record r;
-	size_t found = 0;
+	size_t others = 0;
 
 	for (size_t i = 0; i < j->d.view.count; i++) {
 		keyspace_get(&j->d.view, i, &r);
 		if (!selector_has(&j->pick, &r, &n))
 			continue;
-		if (strcmp(n.space, "default") == 0) {
-			j->pick.space = "default";
-			return 0;
-		}
-		if (found++ == 0)
+		if (strcmp(n.space, "default") == 0)
+			has_default = 1;
+		else if (others++ == 0)
 			first = n;
 	}
-	if (found < 2)
+	if (has_default)
+		j->pick.space = "default";
+	if (has_default && others > 0)
+		notice_send(print_notice, "warning: using the namespace "
+		            "'default'; -A also prints the object in '%s'",
+		            first.space);
+	if (has_default || others < 2)
 		return 0;
 	return err_set(e, ERR_USAGE, "%zu namespaces have a %s '%s', including "
-	               "'%s': select one with --namespace", found,
-	               j->pick.word, j->pick.name, first.space);
+	               "'%s': select one with --namespace, or all with -A",
+	               others, j->pick.word, j->pick.name, first.space);
 }
 
 /* ---- printing ---- */
@@ -119,11 +125,14 @@ static int print_all(struct query *j, struct err *e)
 	struct record r;
 
 	if (j->pick.name != NULL && j->pick.space == NULL &&
-	    !j->pick.has_keys && choose_namespace(j, e) < 0)
+	    !j->s->all_namespaces && !j->pick.has_keys &&
+	    choose_namespace(j, e) < 0)
 		return -1;
 	for (size_t i = 0; i < j->d.view.count; i++) {
 		keyspace_get(&j->d.view, i, &r);
-		if (selector_has(&j->pick, &r, &n) && print_one(j, &r, e) < 0)
+		if (selector_has(&j->pick, &r, &n) &&
+		    object_export_has_labels(&j->out, &r, j->s->labels) &&
+		    print_one(j, &r, e) < 0)
 			return -1;
 	}
 	return 0;
@@ -142,7 +151,7 @@ static int check_object(const struct query_args *q, struct err *e)
 	               "/KEY");
 }
 
-int restore_cmd_get(void *config, int argc, char **argv)
+static int get(const struct settings *given, int argc, char **argv)
 {
 	struct query_args q;
 	const struct settings *s = &q.s;
@@ -153,7 +162,7 @@ int restore_cmd_get(void *config, int argc, char **argv)
 	struct err e = ERR_INIT;
 	int rc;
 
-	query_args_split(&q, config, 1, argc, argv);
+	query_args_split(&q, given, 1, argc, argv);
 	rc = query_args_select(&q, &j.pick, &e);
 	j.pick.accepts_keys = 1;
 	if (rc == 0)
@@ -189,12 +198,24 @@ int restore_cmd_get(void *config, int argc, char **argv)
 		rc = print_all(&j, &e);
 	if (rc == 0)
 		rc = database_done(&j.d, &e);
-	if (rc == 0 && j.printed == 0)
-		rc = selector_none(&j.pick, &j.d.view, q.refs[0].text, &e);
 	if (rc == 0)
 		rc = object_export_check(&j.out, &e);
+	if (rc == 0 && j.printed == 0)
+		rc = query_args_none(&q, &j.pick, &j.d.view, &e);
 	object_export_warn(&j.out);
 	database_close(&j.d);
 	object_export_close(&j.out);
 	return query_args_finish(&q, rc, &e);
+}
+
+int restore_cmd_get(void *config, int argc, char **argv)
+{
+	struct settings s = *(const struct settings *)config;
+
+	if (s.json)
+		s.output = SETTINGS_JSON;
+	if (s.output != SETTINGS_NAME && s.output != SETTINGS_WIDE)
+		return query_each_run(&s, argc, argv, get);
+	s.ls_output = s.output - SETTINGS_JSON;
+	return restore_cmd_ls(&s, argc, argv);
 }

@@ -11,7 +11,9 @@
 #include "db/mvcc/keyspace_sort.h"
 #include "db/objects/object.h"
 #include "restore/history/object_diff.h"
+#include "restore/objects/object_export.h"
 #include "restore/objects/query_args.h"
+#include "restore/objects/query_each.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/base/units.h"
@@ -21,7 +23,8 @@
 struct listing {
 	struct selector pick;
 	struct database d;
-	struct secret_keys keys;
+	const struct settings *s;
+	struct object_export reader;    /* for the keys and the labels */
 	struct buf plain;               /* the last decrypted value */
 	struct ls_table table;
 	int space, name;                /* column widths */
@@ -29,6 +32,11 @@ struct listing {
 	struct buf line;                /* JSON output */
 	size_t found;
 };
+
+static enum settings_output format_of(const struct settings *s)
+{
+	return (enum settings_output)(SETTINGS_JSON + s->ls_output);
+}
 
 /* Decode the value of `r`, and return whether it is encrypted at rest. */
 static _Bool read_object(struct listing *j, struct record r, struct object *out)
@@ -39,7 +47,7 @@ static _Bool read_object(struct listing *j, struct record r, struct object *out)
 	object_read(out, r.value, r.value_len);
 	if (out->form != OBJECT_ENCRYPTED)
 		return 0;
-	if (object_diff_decrypt(&j->keys, &r, &j->plain, &unused) == 0)
+	if (object_diff_decrypt(&j->reader.keys, &r, &j->plain, &unused) == 0)
 		object_read(out, r.value, r.value_len);
 	return 1;
 }
@@ -85,6 +93,10 @@ static void print_row(const struct listing *j, size_t i)
 		resource_key_clear(&n);
 	selector_title(&r, &n, title, sizeof(title));
 	(void)escape_name(title, shown);
+	if (format_of(j->s) == SETTINGS_NAME) {
+		(void)puts(shown);
+		return;
+	}
 	(void)escape_name(n.space, space);
 	if (note->created > 0 && note->created <= j->now)
 		units_format_ms((j->now - note->created) * 1000, age);
@@ -101,8 +113,10 @@ static void print_table(struct listing *j)
 	if (j->table.count == 0)
 		return;
 	ls_table_sort(&j->table);
-	(void)printf("%-*s  %-*s  %9s  %10s  %12s\n", j->space, "NAMESPACE",
-	             j->name, "NAME", "AGE", "SIZE", "REVISION");
+	if (!j->s->no_headers && format_of(j->s) == SETTINGS_WIDE)
+		(void)printf("%-*s  %-*s  %9s  %10s  %12s\n", j->space,
+		             "NAMESPACE", j->name, "NAME", "AGE", "SIZE",
+		             "REVISION");
 	for (size_t i = 0; i < j->table.count; i++)
 		print_row(j, i);
 }
@@ -151,7 +165,8 @@ static int each(struct listing *j,
 		struct resource_key n;
 
 		keyspace_get(&j->d.view, i, &r);
-		if (!selector_has(&j->pick, &r, &n))
+		if (!selector_has(&j->pick, &r, &n) ||
+		    !object_export_has_labels(&j->reader, &r, j->s->labels))
 			continue;
 		j->found++;
 		if (take(j, &r, &n, e) < 0)
@@ -160,32 +175,48 @@ static int each(struct listing *j,
 	return 0;
 }
 
-static int fail_empty(struct listing *j, const char *path, struct err *e)
+static int fail_empty(struct listing *j, const struct query_args *q,
+                      struct err *e)
 {
 	keyspace_sort(j->d.view.items, j->d.view.count);
-	(void)!selector_none(&j->pick, &j->d.view, path, e);
-	if (j->pick.space == NULL || j->pick.word[0] != '\0')
+	(void)!query_args_none(q, &j->pick, &j->d.view, e);
+	if (j->pick.space == NULL || j->pick.word[0] != '\0' ||
+	    q->s.labels != NULL)
 		return -1;
 	return err_hint(e, "if the namespace was deleted, 'lifeboat undelete "
-	                "-n %.63s' recovers it; add the location and key "
-	                "options that you gave here", j->pick.space);
+	                "-n %.63s' recovers it", j->pick.space);
 }
 
-int restore_cmd_ls(void *config, int argc, char **argv)
+/* Only labels need the schema of the objects. */
+static int open_reader(struct listing *j, struct err *e)
+{
+	const struct object_export_options o = {
+		.encryption_config = j->s->encryption_config,
+		.token_file = j->s->token_file,
+	};
+
+	if (j->s->labels != NULL)
+		return object_export_open(&j->reader, &o, e);
+	return secret_keys_open(&j->reader.keys, o.encryption_config,
+	                        o.token_file, e);
+}
+
+static int list(const struct settings *given, int argc, char **argv)
 {
 	struct query_args q;
 	const struct settings *s = &q.s;
 	struct listing j = {
 		.d = DATABASE_INIT, .line = BUF_INIT(BUF_MAX_TEXT),
 		.now = clock_wall_ns() / CLOCK_NS, .table = LS_TABLE_INIT,
-		.plain = BUF_INIT(BUF_MAX_RPC),
+		.plain = BUF_INIT(BUF_MAX_RPC), .s = s,
+		.reader = OBJECT_EXPORT_INIT,
 		.space = (int)strlen("NAMESPACE"), .name = (int)strlen("NAME"),
 	};
 	struct keyspace_options o = { .prefix = NULL };
 	struct err e = ERR_INIT;
 	int rc;
 
-	query_args_split(&q, config, 1, argc, argv);
+	query_args_split(&q, given, 1, argc, argv);
 	rc = query_args_select(&q, &j.pick, &e);
 	j.pick.accepts_keys = 1;
 	if (rc == 0)
@@ -197,16 +228,15 @@ int restore_cmd_ls(void *config, int argc, char **argv)
 	j.d.in.identity = s->identity;
 	j.d.in.target = settings_pitr(s);
 	if (rc == 0)
-		rc = secret_keys_open(&j.keys, s->encryption_config,
-		                      s->token_file, &e);
+		rc = open_reader(&j, &e);
 	if (rc == 0)
 		rc = database_open(&j.d, q.refs, &o, print_notice, &e);
 	if (rc == 0)
-		rc = secret_keys_load(&j.keys, &j.d, NULL, &e);
+		rc = secret_keys_load(&j.reader.keys, &j.d, NULL, &e);
 	if (rc == 0 && !s->json)
 		rc = ls_table_open(&j.table, database_size(&j.d), &e);
 	if (rc == 0)
-		rc = secret_keys_learn(&j.keys, &j.pick, &j.d.view, &e);
+		rc = secret_keys_learn(&j.reader.keys, &j.pick, &j.d.view, &e);
 	selector_warn_encrypted(&j.pick, print_notice);
 	if (rc == 0)
 		rc = each(&j, s->json ? print_json : note, &e);
@@ -214,12 +244,22 @@ int restore_cmd_ls(void *config, int argc, char **argv)
 		print_table(&j);
 	if (rc == 0)
 		rc = database_done(&j.d, &e);
+	if (rc == 0)
+		rc = object_export_check(&j.reader, &e);
 	if (rc == 0 && j.found == 0)
-		rc = fail_empty(&j, q.refs[0].text, &e);
+		rc = fail_empty(&j, &q, &e);
 	buf_close(&j.line);
 	file_wipe(&j.plain);
-	secret_keys_clear(&j.keys);
+	object_export_close(&j.reader);
 	ls_table_close(&j.table);
 	database_close(&j.d);
 	return query_args_finish(&q, rc, &e);
+}
+
+int restore_cmd_ls(void *config, int argc, char **argv)
+{
+	struct settings s = *(const struct settings *)config;
+
+	s.json |= format_of(&s) == SETTINGS_JSON;
+	return query_each_run(&s, argc, argv, list);
 }

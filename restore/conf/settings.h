@@ -40,6 +40,8 @@ struct settings {
 	_Bool patch, name_only, deletions, expand, follow, top;
 	char *timeline;
 	int output;                     /* enum settings_output */
+	int ls_output;                  /* the same, minus SETTINGS_JSON */
+	_Bool no_headers;
 	_Bool show_secrets;
 	char *files_node;               /* whose node files to extract */
 	char *for_version;              /* Kubernetes version; NULL selects the
@@ -90,7 +92,9 @@ int settings_check_ssh(const struct settings *s, struct err *e) MUST_USE;
 /* Fail with ERR_MISSING if --cluster names a file that does not exist. */
 int settings_check_cluster(const struct settings *s, struct err *e) MUST_USE;
 
-enum settings_output { SETTINGS_YAML, SETTINGS_JSON, SETTINGS_RAW };
+enum settings_output {
+	SETTINGS_YAML, SETTINGS_RAW, SETTINGS_JSON, SETTINGS_NAME, SETTINGS_WIDE,
+};
 
 /* Print `e` to standard error and return its exit code. */
 int restore_fail(const struct err *e);

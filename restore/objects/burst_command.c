@@ -2,7 +2,6 @@
 #include "restore/objects/burst_command.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #include "util/base/shell_quote.h"
 #include "util/base/str.h"
@@ -16,13 +15,8 @@ static void repeat_option(const struct cli_word *w, struct buf *out)
 		"other-cluster", "timeout-factor", NULL,
 	};
 
-	if (!str_is_one_of(w->opt->name, repeated))
-		return;
-	buf_printf(out, " --%s", w->opt->name);
-	if (w->opt->type == CLI_FLAG && strcmp(w->value, "true") == 0)
-		return;
-	buf_puts(out, w->opt->type == CLI_FLAG ? "=" : " ");
-	shell_quote(out, w->value);
+	if (str_is_one_of(w->opt->name, repeated))
+		cli_repeat_word(w, out);
 }
 
 void burst_command_options(const struct cli *cli, struct buf *out)

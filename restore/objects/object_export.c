@@ -7,6 +7,7 @@
 #include "backup/query/kube_minor.h"
 #include "backup/query/selector.h"
 #include "db/objects/api_convert.h"
+#include "db/objects/label_selector.h"
 #include "restore/conf/print_notice.h"
 #include "util/base/notice.h"
 #include "util/base/str.h"
@@ -182,13 +183,35 @@ void object_export_format(const struct object_export *d,
 	yamlout_json(&out->yaml, object, NULL);
 }
 
+_Bool object_export_has_labels(struct object_export *d, const struct record *r,
+                               const char *labels)
+{
+	struct document one = DOCUMENT_INIT;
+	struct err why = ERR_INIT;
+	_Bool matches = 0;
+
+	if (labels == NULL || selector_is_plain_key(r))
+		return labels == NULL;
+	if (object_export_read(d, r, &one, &why) < 0)
+		object_export_fail(d, r, &why);
+	else
+		matches = label_selector_matches(
+			labels, json_find(one.json, "metadata.labels"));
+	object_export_free(&one);
+	return matches;
+}
+
 int object_export_write(struct object_export *d,
                         struct object_export_text *text, struct err *e)
 {
+	/* Several exports of one command share standard output. */
+	static _Bool has_document;
 	const int rc = buf_check(&text->yaml, e);
 
 	if (rc == 0) {
-		(void)fputs(d->count++ > 0 ? "---\n" : "", stdout);
+		(void)fputs(has_document ? "---\n" : "", stdout);
+		has_document = 1;
+		d->count++;
 		(void)fputs(text->yaml.data, stdout);
 		d->old += text->old;
 	}

@@ -69,6 +69,10 @@ int object_export_decrypt(struct object_export *d, const struct record *r,
 int object_export_read(struct object_export *d, const struct record *r,
                        struct document *out, struct err *e) MUST_USE;
 void object_export_free(struct document *one);
+/* Return whether the object matches the label selector, which may be NULL.  An
+ * unreadable object counts as a failure; see object_export_fail(). */
+_Bool object_export_has_labels(struct object_export *d, const struct record *r,
+                               const char *labels);
 
 /* Print the object in an API version that the target serves. `skip` is passed
  * to json_edit_prune(). Unknown fields are reported on standard error. */

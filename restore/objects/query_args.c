@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "db/objects/label_selector.h"
 #include "util/base/env.h"
 #include "util/base/str.h"
 
@@ -19,8 +20,7 @@ static _Bool is_directory(const char *path)
 	return stat(path, &st) == 0 && S_ISDIR(st.st_mode);
 }
 
-/* Is it certainly written like a kind: "pods", "a,b" or "boats.example.org"? */
-static _Bool is_kind(const char *word)
+_Bool query_args_is_kind(const char *word)
 {
 	const char *dot = strchr(word, '.');
 
@@ -42,6 +42,7 @@ static _Bool is_selector(struct locator *l, const char *arg, _Bool guess)
 	struct err ignored = ERR_INIT;  /* reported when a name is looked up */
 	const char *slash = strchr(arg, '/');
 	char word[256];
+	_Bool is_kind;
 
 	if (access(arg, F_OK) == 0 && !is_directory(arg))
 		return 0;
@@ -54,20 +55,21 @@ static _Bool is_selector(struct locator *l, const char *arg, _Bool guess)
 	    backup_ref_name(word) == NULL ||
 	    (slash != NULL && strchr(slash + 1, '/') != NULL))
 		return 0;
-	if (!is_kind(word) &&
+	is_kind = query_args_is_kind(word);
+	if (!is_kind &&
 	    (!guess || strchr(word, '.') != NULL || is_directory(word)))
 		return 0;
 	if (slash != NULL)
 		return !is_directory(word) ||
 		       backup_ref_name(slash + 1) != NULL;
-	if (locator_has_snapshot(l, arg, !is_kind(word))) {
-		if (is_kind(word))
+	if (locator_has_snapshot(l, arg, !is_kind)) {
+		if (is_kind)
 			notice_send(print_notice, "warning: using the snapshot "
 			            "'%s'; for the resource type, give "
 			            "'latest' before it", word);
 		return 0;
 	}
-	if (is_kind(word))
+	if (is_kind)
 		return 1;
 	if (location_is_destination(&l->options, word, &ignored) == 1)
 		return 0;
@@ -99,7 +101,9 @@ int query_args_select(const struct query_args *q, struct selector *out,
 {
 	const struct settings *s = &q->s;
 
-	if (selector_parse(out, q->argc, q->argv, settings_namespace(s), e) < 0)
+	if (selector_parse(out, q->argc, q->argv, settings_namespace(s),
+	                   e) < 0 ||
+	    (s->labels != NULL && label_selector_check(s->labels, e) < 0))
 		return -1;
 	if (q->argc == 1 && out->prefix == NULL && s->space == NULL &&
 	    !s->all_namespaces && !s->backups.legacy)
@@ -150,6 +154,15 @@ int query_args_locate(struct query_args *q, struct err *e)
 }
 
 /* ---- errors ---- */
+
+int query_args_none(const struct query_args *q, const struct selector *pick,
+                    const struct keyspace *v, struct err *e)
+{
+	if (q->s.labels == NULL)
+		return selector_none(pick, v, q->refs[0].text, e);
+	return err_set(e, ERR_MISSING, "none of the selected objects in '%s' "
+	               "has the labels '%.200s'", q->refs[0].text, q->s.labels);
+}
 
 /* A path is read as a file name, unless it is below /registry. */
 const char *query_args_possible_key(const struct query_args *q)

@@ -30,6 +30,11 @@ int query_args_select(const struct query_args *q, struct selector *out,
                       struct err *e) MUST_USE;
 /* Open the locations of the backups, and set `q->refs`. */
 int query_args_locate(struct query_args *q, struct err *e) MUST_USE;
+/* Fail because nothing in `v` is selected. */
+int query_args_none(const struct query_args *q, const struct selector *pick,
+                    const struct keyspace *v, struct err *e) MUST_USE;
+/* Is `word` certainly written like a kind: "pods", "a,b" or "a.example.org"? */
+_Bool query_args_is_kind(const char *word);
 /* Return the backup argument that the user may have meant as an etcd key, or
  * NULL. */
 const char *query_args_possible_key(const struct query_args *q);

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "db/objects/resource_key.h"
+#include "restore/objects/query_args.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/str.h"
@@ -78,8 +79,8 @@ static int run_objects(const struct settings *s, int argc, char **argv,
 	return code;
 }
 
-int query_each_run(const struct settings *s, int argc, char **argv,
-                   query_each_fn run)
+static int run_each(const struct settings *s, int argc, char **argv,
+                    query_each_fn run)
 {
 	struct strvec spaces = STRVEC_INIT;
 	struct settings own = *s;
@@ -107,5 +108,36 @@ int query_each_run(const struct settings *s, int argc, char **argv,
 		code = code != 0 ? code : result;
 	}
 	strvec_clear(&spaces);
+	return code;
+}
+
+/* Return the position of KIND in "KIND NAME NAME...", or -1. */
+static int find_kind(int argc, char **argv)
+{
+	for (int i = 0; i <= BACKUPS_MAX && i + 2 < argc; i++)
+		if (query_args_is_kind(argv[i]) && access(argv[i], F_OK) < 0 &&
+		    strchr(argv[i], '/') == NULL &&
+		    !query_args_is_kind(argv[i + 1]))
+			return i;
+	return -1;
+}
+
+int query_each_run(const struct settings *s, int argc, char **argv,
+                   query_each_fn run)
+{
+	const int kind = s->backups.legacy ? -1 : find_kind(argc, argv);
+	struct strvec own = STRVEC_INIT;
+	struct err e = ERR_INIT;
+	int code;
+
+	if (kind < 0)
+		return run_each(s, argc, argv, run);
+	for (int i = 0; i < argc; i++)
+		if (i != kind)
+			strvec_add(&own, "%s%s%s", i > kind ? argv[kind] : "",
+			           i > kind ? "/" : "", argv[i]);
+	code = strvec_check(&own, &e) < 0 ? cli_fail(&e)
+	       : run_each(s, (int)own.count, own.list, run);
+	strvec_clear(&own);
 	return code;
 }

@@ -1,5 +1,6 @@
 /* query_each.h - run a command once for each namespace and object that the
- * command line names, as in "-n a -n b" or "deploy/web secret/db". */
+ * command line names, as in "-n a -n b", "deploy/web secret/db" or "cm a b".
+ */
 #ifndef RESTORE_QUERY_EACH_H
 #define RESTORE_QUERY_EACH_H
 

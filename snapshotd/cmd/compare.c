@@ -8,6 +8,7 @@
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/work/selection.h"
 #include "util/cli/cli.h"
+#include "util/cli/cli_json.h"
 
 enum { DEFAULT_WAIT_MS = 20 * 60000 };
 
@@ -17,7 +18,23 @@ void compare_print(const char *name, const struct sidecar_finding *f)
 	(void)fflush(stdout);
 }
 
-static int check_result(const struct consistency_wait_result *r, struct err *e)
+/* The result is also in the verification record. */
+static void print_json(const char *name, const struct sidecar_finding *f)
+{
+	struct err e = ERR_INIT;
+	struct buf line;
+	struct jsonout o = cli_json_begin(&line);
+
+	jsonout_str(&o, "file", name);
+	jsonout_str(&o, "verdict", verdict_word(f->verdict));
+	jsonout_str(&o, "note", f->text);
+	if (cli_json_print(&o, &e) < 0)
+		cli_notice(e.text);
+	(void)fflush(stdout);
+}
+
+static int check_result(const struct consistency_wait_result *r, _Bool json,
+                        struct err *e)
 {
 	if (r->different > 0)
 		return err_set(e, ERR_CORRUPT, "members hold different data");
@@ -27,7 +44,8 @@ static int check_result(const struct consistency_wait_result *r, struct err *e)
 		return err_set(e, ERR_REMOTE, "snapshots still pending: "
 		               "%u (%s)", r->waiting, r->why[0] != '\0' ? r->why
 		               : "etcd has not been compacted yet");
-	(void)printf("no snapshot has a pending consistency check\n");
+	if (!json)
+		(void)printf("no snapshot has a pending consistency check\n");
 	return 0;
 }
 
@@ -40,9 +58,10 @@ static int compare(const struct settings *s, const char *name, struct err *e)
 	if (s->dest != NULL)
 		return err_set(e, ERR_USAGE, "'snapshot compare' needs a "
 		               "snapshot in a local snapshot directory");
-	consistency_wait_pending(s, name, wait_ms, compare_print, &r);
+	consistency_wait_pending(s, name, wait_ms,
+	                         s->json ? print_json : compare_print, &r);
 	*e = r.err;
-	return r.ok ? check_result(&r, e) : -1;
+	return r.ok ? check_result(&r, s->json, e) : -1;
 }
 
 int snapshotd_cmd_compare(void *config, int argc, char **argv)

@@ -140,6 +140,14 @@ static void measure(struct table *t, const struct catalog *list)
 	}
 }
 
+static int taken_width(void)
+{
+	char now[CLOCK_TEXT];
+
+	clock_format_local(clock_wall_ns(), now);
+	return (int)strlen(now);
+}
+
 static void print_row(const struct table *t, const struct catalog_entry *en,
                       const char *why)
 {
@@ -153,9 +161,9 @@ static void print_row(const struct table *t, const struct catalog_entry *en,
 	clock_format_local(en->taken * CLOCK_NS, taken);
 	if (!en->ours && catalog_has_verdict(en) && en->note[0] == '\0')
 		note = catalog_word(en->kind);
-	(void)printf("%s%*s  %s%-*s%s  %16s  %9s", name,
+	(void)printf("%s%*s  %s%-*s%s  %*s  %9s", name,
 	             t->name - (int)escape_width(name), "", colour_begin(c),
-	             t->state, state_of(en), colour_end(c), taken,
+	             t->state, state_of(en), colour_end(c), taken_width(), taken,
 	             units_format_bytes(en->size, size));
 	if (t->node > 0)
 		(void)printf("  %-*s", t->node, en->files.name[0] == '\0' ? "-"
@@ -286,8 +294,8 @@ static void print_table(const struct settings *s,
 	}
 	t.cut = t.name + t.state + 16 + 9 + 3 * 2 > COLUMNS;
 	measure(&t, list);
-	(void)printf("%-*s  %-*s  %16s  %9s%s\n", t.name, "NAME", t.state,
-	             "STATE", "TAKEN", "SIZE",
+	(void)printf("%-*s  %-*s  %*s  %9s%s\n", t.name, "NAME", t.state,
+	             "STATE", taken_width(), "TAKEN", "SIZE",
 	             t.node > 0 ? "  NODE FILES" : "");
 	print_rows(s, scope, m, &t);
 	print_summary(&t, list);

@@ -12,6 +12,7 @@
 #include "snapshotd/work/selection.h"
 #include "util/base/escape.h"
 #include "util/cli/cli.h"
+#include "util/cli/cli_json.h"
 
 /* A failure is only a warning, because the local snapshot is safe either way.
  * The daemon pins a missing copy when it uploads it. */
@@ -54,6 +55,24 @@ static _Bool may_unpin_copies(const char *dir, const char *name)
 	return 0;
 }
 
+static int report(const struct settings *s, const char *name, _Bool pinned,
+                  struct err *e)
+{
+	char shown[ESCAPE_MAX];
+	struct jsonout o;
+	struct buf line;
+
+	if (!s->json) {
+		(void)printf("%s %s\n", pinned ? "pinned" : "unpinned",
+		             escape_name(name, shown));
+		return 0;
+	}
+	o = cli_json_begin(&line);
+	jsonout_str(&o, "file", name);
+	jsonout_bool(&o, "pinned", pinned);
+	return cli_json_print(&o, e);
+}
+
 static int set_pin(const struct selection *sel, _Bool pinned, struct err *e)
 {
 	const struct settings *s = &sel->s;
@@ -61,7 +80,6 @@ static int set_pin(const struct selection *sel, _Bool pinned, struct err *e)
 	const struct catalog_entry *en;
 	struct lock lock = LOCK_INIT;
 	struct snapshot_file file;
-	char shown[ESCAPE_MAX];
 	int rc = -1;
 
 	if (s->dest == NULL &&
@@ -82,10 +100,10 @@ static int set_pin(const struct selection *sel, _Bool pinned, struct err *e)
 		            : store_unpin(en->store, en->name, e);
 	if (rc == 0 && s->dest != NULL)
 		rc = pin_copy_detach(en->store, en->name, e);
+	if (rc == 0)
+		rc = report(s, en->name, pinned, e);
 	if (rc < 0)
 		goto out;
-	(void)printf("%s %s\n", pinned ? "pinned" : "unpinned",
-	             escape_name(en->name, shown));
 	/* An unreachable destination must not block the daemon. */
 	lock_drop(&lock);
 	if (s->dest != NULL || s->dests.count == 0 ||

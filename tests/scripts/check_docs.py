@@ -2,6 +2,8 @@
 
 Usage, from the repository root: check_docs.py messages|json|events
 Prints each mismatch, and exits with 1 if there is one.
+
+`check_docs.py commands` prints the commands that the source quotes in messages.
 """
 import fnmatch
 import pathlib
@@ -45,6 +47,10 @@ JSON_SECTIONS = {
     "snapshotd/cmd/prune.c": "snapshot prune",
     "snapshotd/cmd/status*.c": "status",
     "snapshotd/monitor/status_json.c": "status",
+    "*/cmd/compare.c": "snapshot extract, fetch, pin, unpin and compare",
+    "*/cmd/extract.c": "snapshot extract, fetch, pin, unpin and compare",
+    "*/cmd/fetch.c": "snapshot extract, fetch, pin, unpin and compare",
+    "*/cmd/pin.c": "snapshot extract, fetch, pin, unpin and compare",
     "*/cmd/drill.c": "snapshot drill",
     "*/cmd/verify.c": "snapshot verify",
 }
@@ -76,6 +82,7 @@ JSON_INTERNAL = (
     "lib/cluster/rollout/apply_set.c",
     "lib/cluster/rollout/cluster_info.c",
     "lib/db/objects/*",
+    "lib/util/cli/cli_json.c",
     "lib/util/formats/json_strvec.c",
     "lib/util/formats/jsonout.c",
     "provision/cmd/adopt_*.c",
@@ -205,7 +212,18 @@ def check_events():
         yield f"log-events.md: the event '{event}' is not in the source"
 
 
+def quoted_commands():
+    """Yield the commands that messages quote, with a number for each conversion."""
+    for _, text in sources():
+        for literal in re.findall(STRING, text):
+            for command in re.findall(r"'(lifeboat [^']+)'", literal):
+                yield re.sub(r'%[-.*0-9]*[a-z]+', "1", command)
+
+
 def main():
+    if sys.argv[1] == "commands":
+        print(*sorted(set(quoted_commands())), sep="\n")
+        return 0
     checks = {"messages": check_messages, "json": check_json, "events": check_events}
     problems = list(checks[sys.argv[1]]())
     for problem in problems:

@@ -57,8 +57,11 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	lifeboat completion fish | sed "$names" >c.fish
 	[ "$(bash_offers get --output = j)" = json ]
 	[ "$(bash_offers snapshot ls --js)" = --json ]
-	[ "$(bash_offers ls '')" = "$(compgen -f | xargs) latest one.tar.zst" ]
+	[ "$(bash_offers snapshot info '')" = "$(compgen -f | xargs) latest one.tar.zst" ]
 	[ "$(fish_offers 'ls on')" = one.tar.zst ]
+	echo 'destinations: [{name: nas, url: /a}, {url: /b}]' >offsite.yml
+	export LIFEBOAT_CONFIG=$PWD/offsite.yml PATH=$bin:$PATH
+	[ "$(bash_offers snapshot info na)" = nas:latest ]
 	while IFS='|' read -r command last want; do
 		read -ra words <<<"$command"
 		[ "$(bash_offers "${words[@]}" "$last")" = "$want" ]
@@ -71,6 +74,8 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	rescue --output|c.f|c.fish
 	daemon check|--pri|--print-config
 	ls|--pri|
+	get|depl|deployments
+	log --destination||nas
 	END
 	lifeboat completion zsh >c.zsh
 	# shellcheck disable=SC2016  # for zsh

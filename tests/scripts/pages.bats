@@ -144,6 +144,25 @@ is_accepted() { # ARGUMENT...
 	[ $failed -eq 0 ]
 }
 
+@test "the program accepts every command that a message quotes" {
+	local all line words result failed=0
+
+	all=$(python3 tests/scripts/check_docs.py commands | grep -vE '^lifeboat (1|COMMAND)')
+	[ "$(wc -l <<<"$all")" -gt 50 ]
+	cd "$BATS_TEST_TMPDIR"
+	echo "dir: $PWD" >snapshotd.yml
+	export LIFEBOAT_CONFIG=$PWD/snapshotd.yml
+	while read -r line; do
+		# A message may name an option without its value.
+		read -ra words <<<"$(sed -E 's/ --(ssh|ca-cert)$/& 1/' <<<"$line")"
+		is_accepted "${words[@]:1}" || {
+			echo "$line: $result"
+			failed=1
+		}
+	done <<<"$all"
+	[ $failed -eq 0 ]
+}
+
 @test "every configuration example is valid" {
 	local example key clusters=0 daemons=0 dir=$BATS_TEST_TMPDIR
 

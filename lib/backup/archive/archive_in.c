@@ -12,6 +12,7 @@
 #include "backup/archive/raw_db_in.h"
 #include "backup/archive/read_ahead.h"
 #include "util/base/digest_thread.h"
+#include "util/base/interrupt.h"
 #include "util/files/file.h"
 #include "util/pack/tarball.h"
 
@@ -103,8 +104,10 @@ static int count_bytes(int fd, uint64_t *out, struct err *e)
 		return -1;
 	rc = tarball_in_next(t, &p, &found, e);
 	while (rc == 0 && (rc = tarball_in_read(t, &data, &len, e)) == 0 &&
-	       len > 0)
+	       len > 0) {
 		sum += len;
+		rc = interrupt_check(e);
+	}
 	tarball_in_free(t);
 	if (rc == 0)
 		*out = sum;

@@ -12,8 +12,8 @@
 	  "14:32, \"2026-12-24 14:32:10\", RFC 3339, or an age such as 10m; " \
 	  "'latest' applies the whole log; with two snapshots, it applies " \
 	  "to the first" }, \
-	{ .name = "revision", .type = CLI_COUNT, .offset = (number), \
-	  .dflt = "0", .arg = "N", .max = INT64_MAX, \
+	{ .name = "revision", .similar = "rev", .type = CLI_COUNT, \
+	  .offset = (number), .dflt = "0", .arg = "N", .max = INT64_MAX, \
 	  .help = "recover the data as of this etcd revision; 0 is the " \
 	  "newest" }, \
 	{ .name = "timeline", .type = CLI_TEXT, .offset = (id), .arg = "ID", \

@@ -14,6 +14,7 @@
 #include "db/distro/distro.h"
 #include "util/base/array.h"
 #include "util/base/str.h"
+#include "util/cli/cli_hint.h"
 
 enum location_kind { DIRECTORY, DESTINATION };
 
@@ -360,8 +361,8 @@ static int find_bare(struct locator *l, const char *name,
 	return find_default(l, name, out, e);
 }
 
-int locator_find(struct locator *l, const char *arg, struct backup_ref *out,
-                 struct err *e)
+static int find(struct locator *l, const char *arg, struct backup_ref *out,
+                struct err *e)
 {
 	int found;
 
@@ -385,6 +386,18 @@ int locator_find(struct locator *l, const char *arg, struct backup_ref *out,
 		arg += strlen("file://");
 	return strchr(arg, '/') != NULL ? find_path(l, arg, out, e)
 	                                : find_bare(l, arg, out, e);
+}
+
+int locator_find(struct locator *l, const char *arg, struct backup_ref *out,
+                 struct err *e)
+{
+	if (find(l, arg, out, e) < 0)
+		return -1;
+	if (arg != NULL && out->kind != BACKUP_FILE && out->set != l->hosts &&
+	    (strpbrk(arg, ":/") != NULL || out->is_location))
+		cli_hint_set_location(out->set->is_directory
+		                      ? "dir" : "destination", out->set->label);
+	return 0;
 }
 
 int locator_find_file(struct locator *l, const char *arg,

@@ -3,8 +3,10 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "util/base/env.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 
 enum { PATH_SIZE = 4096 };
@@ -27,6 +29,24 @@ static char *trim(char *s)
 	return s + strspn(s, " \t");
 }
 
+/* Remove the quotes or the comment that the AWS tools would take literally. */
+static char *clean_value(char *value)
+{
+	char *end = value[0] == '"' || value[0] == '\''
+	            ? strchr(value + 1, value[0]) : NULL;
+
+	if (end != NULL && strchr("#;", end[1 + strspn(end + 1, " \t")])) {
+		*end = '\0';
+		return value + 1;
+	}
+	for (end = value; *(end += strcspn(end, " \t")) != '\0'; end++)
+		if (end[1] == '#' || end[1] == ';') {
+			*end = '\0';
+			break;
+		}
+	return trim(value);
+}
+
 static void parse_line(struct aws_keys *k, char *line, _Bool nested)
 {
 	struct s3_keys *out = &k->keys;
@@ -36,29 +56,33 @@ static void parse_line(struct aws_keys *k, char *line, _Bool nested)
 		return;
 	*value++ = '\0';
 	line = trim(line);
-	value = trim(value);
-	if (strcmp(line, "aws_access_key_id") == 0)
+	if (str_has_prefix(line, "export "))
+		line = trim(line + strlen("export"));
+	value = clean_value(trim(value));
+	if (strcasecmp(line, "aws_access_key_id") == 0)
 		out->access = value;
-	else if (strcmp(line, "aws_secret_access_key") == 0)
+	else if (strcasecmp(line, "aws_secret_access_key") == 0)
 		out->secret = value;
-	else if (strcmp(line, "aws_session_token") == 0 && value[0] != '\0')
+	else if (strcasecmp(line, "aws_session_token") == 0 &&
+	         value[0] != '\0')
 		out->token = value;
 	if (nested || value[0] == '\0')
 		return;
-	if (strcmp(line, "endpoint_url") == 0)
+	if (strcasecmp(line, "endpoint_url") == 0)
 		k->endpoint = value;
-	else if (strcmp(line, "region") == 0)
+	else if (strcasecmp(line, "region") == 0)
 		k->region = value;
-	else if (strcmp(line, "ca_bundle") == 0)
+	else if (strcasecmp(line, "ca_bundle") == 0)
 		k->ca_file = value;
 }
 
-/* Parse the section "[NAME]" or "[profile NAME]" of an INI file. Indented
- * settings belong to one AWS service. `text` may be NULL. */
+/* Parse the section "[NAME]" or "[profile NAME]" of an INI file. Settings
+ * before the first section belong to "default", and indented ones to one AWS
+ * service. `text` may be NULL. */
 static _Bool from_file(struct aws_keys *k, char *text, const char *profile)
 {
 	char section[2][200], *rest = text, *line;
-	_Bool in = 0;
+	_Bool in = strcmp(profile, "default") == 0;
 
 	(void)snprintf(section[0], sizeof(section[0]), "[%s]", profile);
 	(void)snprintf(section[1], sizeof(section[1]), "[profile %s]", profile);
@@ -67,8 +91,8 @@ static _Bool from_file(struct aws_keys *k, char *text, const char *profile)
 
 		line = trim(line);
 		if (line[0] == '[')
-			in = strcmp(line, section[0]) == 0 ||
-			     strcmp(line, section[1]) == 0;
+			in = str_has_prefix(line, section[0]) ||
+			     str_has_prefix(line, section[1]);
 		else if (in && line[0] != '#' && line[0] != ';')
 			parse_line(k, line, nested);
 	}

@@ -175,14 +175,16 @@ static const char *likely_parent(const struct cursor *s,
 
 static void report_unknown(const struct cursor *s, const struct yaml_node *n)
 {
-	const char *parent = likely_parent(s, n);
+	/* The search for a hint is slow, and later notes are only counted. */
+	const _Bool is_shown = s->notes->count < DIAG_MAX;
+	const char *parent = is_shown ? likely_parent(s, n) : NULL;
 	char near[64], key[ESCAPE_MAX], hint[160] = "";
 
 	(void)escape_name(n->key, key);
 	if (parent != NULL)
 		(void)snprintf(hint, sizeof(hint), "; it belongs under '%s'",
 		               parent);
-	else if (schema_nearest(s->map, n->key, near))
+	else if (is_shown && schema_nearest(s->map, n->key, near))
 		(void)snprintf(hint, sizeof(hint), "; did you mean '%s'?",
 		               near);
 	diag_add(s->notes, DIAG_WARNING, n->key_line, n->key_column, s->path,

@@ -155,19 +155,66 @@ void launch_add_variable(struct launch *l, const char *assignment)
 		strvec_set(&l->env, name, "%s", value);
 }
 
+/* Append the text up to the closing quote, and return what follows that. */
+static const char *read_quoted(const char *at, struct buf *out)
+{
+	const char quote = *at++;
+
+	for (; *at != '\0' && *at != quote; at++) {
+		const _Bool is_escape = quote == '"' && at[0] == '\\' &&
+			at[1] != '\0' && strchr("\"\\`$\n", at[1]) != NULL;
+
+		at += is_escape;
+		if (!is_escape || *at != '\n')
+			buf_append(out, at, 1);
+	}
+	return at + (*at != '\0');
+}
+
+/* Read a value as systemd does, and return the end of its last line.  Quotes
+ * count only before any unquoted text, and "#" begins no comment. */
+static const char *read_env_value(const char *at, struct buf *out)
+{
+	size_t kept;
+
+	while (*(at += strspn(at, " \t")) == '"' || *at == '\'')
+		at = read_quoted(at, out);
+	for (kept = out->len; *at != '\0' && strchr("\r\n", *at) == NULL;
+	     at++) {
+		const _Bool is_escape = at[0] == '\\' && at[1] != '\0';
+
+		at += is_escape;
+		if (is_escape && strchr("\r\n", *at) != NULL)
+			continue;
+		buf_append(out, at, 1);
+		if (is_escape || strchr(" \t", *at) == NULL)
+			kept = out->len;
+	}
+	if (out->data != NULL)
+		out->data[out->len = kept] = '\0';
+	return at;
+}
+
+/* "export" is for the init scripts that source the same files. */
 void launch_add_env_file(struct launch *l, const char *text)
 {
-	struct buf line = BUF_INIT(LAUNCH_TEXT_MAX);
+	struct buf value = BUF_INIT(LAUNCH_TEXT_MAX);
+	char name[NAME_MAX_LEN + 1];
 
-	while (next_line(&text, &line)) {
-		const char *exported = str_skip_prefix(text_of(&line),
-		                                       "export ");
-
-		l->too_long |= line.failed;
-		launch_add_variable(l, exported != NULL ? exported
-		                                        : text_of(&line));
+	if (str_has_prefix(text, "\xef\xbb\xbf"))
+		text += 3;
+	while (*(text += strspn(text, BLANKS)) != '\0') {
+		if (str_has_prefix(text, "export "))
+			text += strlen("export ");
+		buf_clear(&value);
+		if (read_name(text, name) != NULL) {
+			text = read_env_value(strchr(text, '=') + 1, &value);
+			l->too_long |= value.failed;
+			strvec_set(&l->env, name, "%s", text_of(&value));
+		}
+		text += strcspn(text, "\n");
 	}
-	buf_close(&line);
+	buf_close(&value);
 }
 
 /* ---- units ---- */

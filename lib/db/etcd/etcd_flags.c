@@ -1,6 +1,10 @@
 /* etcd_flags.c - the options for connecting to etcd. */
 #include "db/etcd/etcd_flags.h"
 
+#include <string.h>
+
+#include "util/base/env.h"
+#include "util/base/str.h"
 #include "util/files/file.h"
 
 const struct cli_env etcd_flags_env[] = {
@@ -11,14 +15,40 @@ const struct cli_env etcd_flags_env[] = {
 	{ NULL, NULL },
 };
 
+/* ETCDCTL_USER may contain the password, so it never enters the settings. */
+static const char *user_of(const struct etcd_flags *f)
+{
+	static _Thread_local char name[256];
+	const char *text = env_get("ETCDCTL_USER");
+
+	if (f->user != NULL || text == NULL)
+		return f->user;
+	str_copy_upto(name, sizeof(name), text, strcspn(text, ":"));
+	return name;
+}
+
+static const char *password_in_env(const struct etcd_flags *f)
+{
+	const char *user = f->user == NULL ? env_get("ETCDCTL_USER") : NULL;
+	const char *colon = user != NULL ? strchr(user, ':') : NULL;
+
+	return colon != NULL ? colon + 1 : env_get("ETCDCTL_PASSWORD");
+}
+
 int etcd_flags_password(const struct etcd_flags *f, struct buf *out,
                         struct err *e)
 {
-	if (f->password_file == NULL)
-		return 0;
-	if (f->user == NULL)
-		return err_set(e, ERR_USAGE, "--password-file needs --user");
-	return file_read_secret(f->password_file, out, e);
+	if (user_of(f) == NULL)
+		return f->password_file == NULL ? 0
+		       : err_set(e, ERR_USAGE, "--password-file needs --user");
+	if (f->password_file != NULL)
+		return file_read_secret(f->password_file, out, e);
+	if (password_in_env(f) == NULL)
+		return f->user != NULL ? 0
+		       : err_set(e, ERR_USAGE, "ETCDCTL_USER has no password; "
+		                 "give --password-file");
+	buf_puts(out, password_in_env(f));
+	return buf_check(out, e);
 }
 
 struct etcd_client_options etcd_flags_options(const struct etcd_flags *f,
@@ -27,6 +57,6 @@ struct etcd_client_options etcd_flags_options(const struct etcd_flags *f,
 	return (struct etcd_client_options){
 		.endpoints = f->endpoints, .ca_file = f->cacert,
 		.cert_file = f->cert, .key_file = f->key,
-		.user = f->user, .password = password,
+		.user = user_of(f), .password = password,
 	};
 }

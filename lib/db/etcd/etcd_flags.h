@@ -41,12 +41,12 @@ struct etcd_flags {
 /* The variables for struct cli_schema, and their man page section. */
 extern const struct cli_env etcd_flags_env[];
 #define ETCD_FLAGS_ENV_TEXT \
-	"ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT and ETCDCTL_KEY are " \
-	"used as in etcdctl, unless the command line or snapshotd.yml sets " \
-	"the corresponding option."
+	"ETCDCTL_ENDPOINTS, ETCDCTL_CACERT, ETCDCTL_CERT, ETCDCTL_KEY, " \
+	"ETCDCTL_USER and ETCDCTL_PASSWORD are used as in etcdctl, unless " \
+	"the command line or snapshotd.yml sets the corresponding option."
 
-/* Read the password file, if one is set, into `out`.  The caller must
- * file_wipe() it. */
+/* Read the password from its file or the environment, if there is a user.  The
+ * caller must file_wipe() `out`. */
 int etcd_flags_password(const struct etcd_flags *f, struct buf *out,
                         struct err *e) MUST_USE;
 /* Return the options for etcd_client_new().  They borrow from `f` and from

@@ -1,6 +1,8 @@
 /* clock.c - clock access, and formatting and parsing of timestamps. */
 #include "util/base/clock.h"
 
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 
@@ -55,12 +57,22 @@ static void format_local(int64_t wall_ns, _Bool seconds, char out[CLOCK_TEXT])
 {
 	time_t s = (time_t)(wall_ns / CLOCK_NS);
 	struct tm tm;
+	unsigned minutes;
 	size_t n = 0;
 
 	if (localtime_r(&s, &tm) != NULL)
 		n = strftime(out, CLOCK_TEXT, seconds ? "%Y-%m-%d %H:%M:%S"
 		             : "%Y-%m-%d %H:%M", &tm);
 	out[n] = '\0';
+	if (n == 0)
+		return;
+	minutes = (unsigned)(labs(tm.tm_gmtoff) / 60);
+	if (minutes == 0)
+		(void)snprintf(out + n, CLOCK_TEXT - n, "Z");
+	else
+		(void)snprintf(out + n, CLOCK_TEXT - n, "%c%02u:%02u",
+		               tm.tm_gmtoff < 0 ? '-' : '+', minutes / 60 % 100,
+		               minutes % 60);
 }
 
 void clock_format_local(int64_t wall_ns, char out[CLOCK_TEXT])

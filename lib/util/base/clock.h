@@ -21,9 +21,9 @@ void clock_pause(unsigned ms);
 void clock_format_utc(int64_t wall_ns, char out[CLOCK_TEXT]);
 /* "20261123T050607Z", which has no colons and sorts chronologically */
 void clock_format_compact(int64_t wall_ns, char out[CLOCK_TEXT]);
-/* "2026-11-23 06:06", in local time */
+/* "2026-11-23 06:06+01:00", in local time; "Z" stands for no offset */
 void clock_format_local(int64_t wall_ns, char out[CLOCK_TEXT]);
-/* "2026-11-23 06:06:07", in local time */
+/* The same with seconds */
 void clock_format_local_seconds(int64_t wall_ns, char out[CLOCK_TEXT]);
 /* Parse RFC 3339, with any offset and fraction, or the compact form. The range
  * is 1970 to April 2262, the limit of 64-bit nanoseconds. Fails with ERR_USAGE

@@ -4,7 +4,7 @@
 #include <ctype.h>
 #include <string.h>
 
-static _Bool is_plain(const char *text)
+_Bool shell_quote_is_plain(const char *text)
 {
 	for (const char *at = text; *at != '\0'; at++)
 		if (!isalnum((unsigned char)*at) &&
@@ -15,7 +15,7 @@ static _Bool is_plain(const char *text)
 
 void shell_quote(struct buf *out, const char *text)
 {
-	if (is_plain(text)) {
+	if (shell_quote_is_plain(text)) {
 		buf_puts(out, text);
 		return;
 	}

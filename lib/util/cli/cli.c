@@ -19,6 +19,7 @@
 #include "util/base/version.h"
 #include "util/cli/cli_completion.h"
 #include "util/cli/cli_help.h"
+#include "util/cli/cli_hint.h"
 #include "util/cli/cli_line.h"
 #include "util/cli/cli_man.h"
 #include "util/cli/cli_markdown.h"
@@ -41,7 +42,7 @@ static const struct cli_opt *find_id(const struct cli_opt *o, const char *id,
                                      size_t len)
 {
 	for (; o != NULL && o->name != NULL; o++) {
-		const char *own = o->id != NULL ? o->id : o->name;
+		const char *own = cli_option_id(o);
 
 		if (strncmp(own, id, len) == 0 && own[len] == '\0')
 			return o;
@@ -88,6 +89,16 @@ const struct cli_cmd *cli_find_command(const struct cli_program *p,
 	return NULL;
 }
 
+const struct cli_group *cli_find_group(const struct cli_program *p,
+                                       const struct cli_opt *o)
+{
+	for (const struct cli_group *g = p->groups;
+	     g != NULL && g->title != NULL; g++)
+		if (cli_has_word(g->options, cli_option_id(o)))
+			return g;
+	return NULL;
+}
+
 const char *cli_subcommand(const struct cli_cmd *cmd, const char *group)
 {
 	size_t len = strlen(group);
@@ -119,21 +130,22 @@ _Bool cli_is_given(const struct cli *cli, const char *name)
 	return i >= 0 && cli->origins[i].from != CLI_FROM_DEFAULT;
 }
 
+void cli_repeat_word(const struct cli_word *w, struct buf *out)
+{
+	buf_printf(out, " --%s", w->opt->name);
+	if (w->opt->type == CLI_FLAG && strcmp(w->value, "true") == 0)
+		return;
+	buf_puts(out, w->opt->type == CLI_FLAG ? "=" : " ");
+	shell_quote(out, w->value);
+}
+
 void cli_repeat_options(const struct cli *cli, const char *except,
                         struct buf *out)
 {
-	for (int i = 0; i < cli->n_words; i++) {
-		const struct cli_word *w = &cli->words[i];
-
-		if (w->opt->type == CLI_SECRET ||
-		    cli_has_word(except, w->opt->name))
-			continue;
-		buf_printf(out, " --%s", w->opt->name);
-		if (w->opt->type == CLI_FLAG && strcmp(w->value, "true") == 0)
-			continue;
-		buf_puts(out, w->opt->type == CLI_FLAG ? "=" : " ");
-		shell_quote(out, w->value);
-	}
+	for (int i = 0; i < cli->n_words; i++)
+		if (cli->words[i].opt->type != CLI_SECRET &&
+		    !cli_has_word(except, cli->words[i].opt->name))
+			cli_repeat_word(&cli->words[i], out);
 }
 
 const char *cli_typed(const struct cli *cli, const char *name)
@@ -212,7 +224,7 @@ static int read_line(struct cli *cli, void *config, struct err *e)
 
 	for (int i = 0; i < cli->n_words; i++) {
 		const struct cli_word *w = &cli->words[i];
-		const char *id = w->opt->id != NULL ? w->opt->id : w->opt->name;
+		const char *id = cli_option_id(w->opt);
 
 		if (find_id(cli->program->opts, id, strlen(id)) != NULL)
 			id = w->opt->same_as;
@@ -318,11 +330,15 @@ int cli_fail(const struct err *e)
 {
 	/* Overwrite the "^C" that the terminal has echoed. */
 	_Bool overwrite = e->kind == ERR_STOPPED && isatty(STDERR_FILENO);
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	char shown[ESCAPE_LINES_MAX];
 
 	(void)fflush(stdout);
 	(void)fprintf(stderr, "%s%s: %s\n", overwrite ? "\r" : "",
-	              program_name(), escape_lines(e->text, shown));
+	              program_name(),
+	              escape_lines(cli_hint_complete(running, e->text, &text),
+	                           shown));
+	buf_close(&text);
 	if (running != NULL && cli_timeouts_helps(running, e))
 		(void)fprintf(stderr, "hint: on slow machines, --" CLI_TIMEOUTS
 		              " N waits N times as long\n");

@@ -116,6 +116,7 @@ struct cli_cmd {
 	int min_args, max_args; /* max -1: no limit */
 	/* The argument sets this option, if the schema has it; or NULL. */
 	const char *operand;
+	_Bool reads_backups;    /* a hint that names it repeats their source */
 	const char *implies;    /* flag that is always set, or NULL */
 	struct cli_handler handler;
 	/* If set, this handler is used with --cluster.  It is also used if the
@@ -132,6 +133,13 @@ struct cli_section {
 	const char *title, *text;
 };
 
+/* Options that many commands share.  --help lists them after a command's own. */
+struct cli_group {
+	const char *title;
+	const char *options;            /* their IDs, separated by spaces */
+	_Bool is_repeated;              /* by hints; see cli_hint.h */
+};
+
 enum cli_unknown { CLI_UNKNOWN_COMMAND, CLI_UNKNOWN_OPTION, CLI_UNKNOWN_ARG };
 
 struct cli_program {
@@ -143,6 +151,10 @@ struct cli_program {
 	const struct cli_section *sections;     /* ends with a NULL title */
 	const char *names;              /* directory whose file names complete
 	                                 * as arguments; or NULL */
+	const struct cli_group *groups; /* ends with a NULL title; or NULL */
+	/* For completion, or NULL: the words for a KIND argument, and the
+	 * arguments with which the program prints its destinations. */
+	const char *kinds, *list_destinations;
 	const char *config_file;        /* the default, for the man page */
 	/* An earlier command line: it prints the former keys for
 	 * --print-config, and ignores `excludes`. */
@@ -211,6 +223,13 @@ void cli_clear(struct cli *cli);
 int cli_load(struct cli *cli, void *config, struct err *e) MUST_USE;
 void cli_unload(const struct cli *cli, void *config);
 
+static inline const char *cli_option_id(const struct cli_opt *o)
+{
+	return o->id != NULL ? o->id : o->name;
+}
+/* Return the group that has this option, or NULL. */
+const struct cli_group *cli_find_group(const struct cli_program *p,
+                                       const struct cli_opt *o);
 /* Iterate over the options of `h`, until NULL.  *at must start as 0. */
 const struct cli_opt *cli_next_option(const struct cli_program *p,
                                       const struct cli_handler *h, size_t *at);
@@ -234,6 +253,8 @@ void cli_refuse(struct cli *cli, const char *name, const struct err *e);
 _Bool cli_is_given(const struct cli *cli, const char *name);
 /* Return the option's last value on the command line, or NULL. */
 const char *cli_typed(const struct cli *cli, const char *name);
+/* Append the option for a shell, after a space. */
+void cli_repeat_word(const struct cli_word *w, struct buf *out);
 /* Append the options of the command line for a shell, each after a space.
  * Secrets and the space-separated options in `except` are left out. */
 void cli_repeat_options(const struct cli *cli, const char *except,

@@ -45,6 +45,24 @@ static _Bool takes_files(const struct cli_cmd *c)
 	return c->max_args != 0 && (!takes_words(c) || strchr(c->args, ' '));
 }
 
+static _Bool takes_kinds(const struct cli_program *p, const struct cli_cmd *c)
+{
+	return p->kinds != NULL && c->args != NULL && strstr(c->args, "KIND");
+}
+
+static _Bool takes_destination(const struct cli_program *p,
+                               const struct cli_opt *o)
+{
+	return p->list_destinations != NULL &&
+	       cli_has_word("destination to", o->name);
+}
+
+/* Append the shell command that prints the destinations. */
+static void append_lister(const struct cli_program *p, struct buf *b)
+{
+	buf_printf(b, "%s %s 2>/dev/null", p->name, p->list_destinations);
+}
+
 static void append_first_words(const struct cli_program *p, struct buf *b)
 {
 	char word[WORD_MAX];
@@ -79,8 +97,8 @@ static void function_name(const struct cli_program *p, struct buf *b)
 
 /* Complete the value of an option with its choices or with file names.  The
  * rule applies to the command `c`, or to all if it is NULL. */
-static void value_rule(const struct cli_cmd *c, const struct cli_opt *o,
-                       struct buf *b)
+static void value_rule(const struct cli_program *p, const struct cli_cmd *c,
+                       const struct cli_opt *o, struct buf *b)
 {
 	char command[2 * WORD_MAX] = "*";
 
@@ -90,7 +108,11 @@ static void value_rule(const struct cli_cmd *c, const struct cli_opt *o,
 	if (o->letter != 0)
 		buf_printf(b, " | %s:-%c", command, o->letter);
 	buf_puts(b, ")\n");
-	if (o->type == CLI_PATH) {
+	if (takes_destination(p, o)) {
+		buf_puts(b, "\t\tmapfile -t COMPREPLY < <(compgen -W \"$(");
+		append_lister(p, b);
+		buf_puts(b, ")\" -- \"$cur\")\n");
+	} else if (o->type == CLI_PATH) {
 		buf_puts(b, "\t\tmapfile -t COMPREPLY < "
 		         "<(compgen -f -- \"$cur\")\n");
 	} else if (o->type == CLI_CHOICE) {
@@ -101,7 +123,7 @@ static void value_rule(const struct cli_cmd *c, const struct cli_opt *o,
 	buf_puts(b, "\t\treturn ;;\n");
 }
 
-/* Commands that use an option's name for another type of value come first. */
+/* Commands that use an option's name for other values come first. */
 static void values(const struct cli_program *p, struct buf *b)
 {
 	struct cli_opt all[CLI_OPTIONS_MAX], opts[CLI_OPTIONS_MAX];
@@ -110,13 +132,18 @@ static void values(const struct cli_program *p, struct buf *b)
 	cli_help_options(p, NULL, all);
 	for (const struct cli_cmd *c = p->cmds; c->name != NULL; c++) {
 		cli_help_options(p, c, opts);
-		for (const struct cli_opt *o = opts; o->name != NULL; o++)
-			if (cli_help_first(all, o->name)->type != o->type)
-				value_rule(c, o, b);
+		for (const struct cli_opt *o = opts; o->name != NULL; o++) {
+			const struct cli_opt *usual = cli_help_first(all,
+			                                             o->name);
+
+			if (usual->type != o->type ||
+			    usual->choices != o->choices)
+				value_rule(p, c, o, b);
+		}
 	}
 	for (const struct cli_opt *o = all; o->name != NULL; o++)
 		if (o->type != CLI_FLAG && cli_help_first(all, o->name) == o)
-			value_rule(NULL, o, b);
+			value_rule(p, NULL, o, b);
 	buf_puts(b, "\tesac\n");
 }
 
@@ -136,6 +163,8 @@ static void bash_command(const struct cli_program *p, const struct cli_cmd *c,
 		append_words(p, c, b);
 		buf_puts(b, "'");
 	}
+	if (takes_kinds(p, c))
+		buf_printf(b, " args='%s'", p->kinds);
 	buf_printf(b, "%s ;;\n", takes_files(c) ? " files=1" : "");
 }
 
@@ -189,6 +218,11 @@ void cli_completion_bash(const struct cli_program *p, struct buf *b)
 	         "\"$cur\")\n\telse\n\t\tmapfile -t COMPREPLY < "
 	         "<(compgen -W \"$args\" -- \"$cur\"\n"
 	         "\t\t\t[[ $files ]] || exit\n\t\t\tcompgen -f -- \"$cur\"");
+	if (p->list_destinations != NULL) {
+		buf_puts(b, "\n\t\t\tcompgen -S :latest -W \"$(");
+		append_lister(p, b);
+		buf_puts(b, ")\" -- \"$cur\"");
+	}
 	if (p->names != NULL)
 		buf_printf(b, "\n\t\t\tcompgen -W latest -- \"$cur\"\n"
 		           "\t\t\tcd %s 2>/dev/null && compgen -f -- \"$cur\" "
@@ -215,7 +249,8 @@ static void quote(struct buf *b, const char *text, const char *special)
 }
 
 /* `name` is the option's long or short form, with its dashes. */
-static void zsh_form(const struct cli_opt *o, const char *name, struct buf *b)
+static void zsh_form(const struct cli_program *p, const struct cli_opt *o,
+                     const char *name, struct buf *b)
 {
 	buf_printf(b, " \\\n\t\t'%s%s%s[",
 	           o->type == CLI_LIST || o->repeats ? "*" : "", name,
@@ -226,6 +261,10 @@ static void zsh_form(const struct cli_opt *o, const char *name, struct buf *b)
 		buf_printf(b, ":%s:(", o->arg);
 		append_choices(o, b);
 		buf_puts(b, ")");
+	} else if (takes_destination(p, o)) {
+		buf_puts(b, ":destination:{compadd - $(");
+		append_lister(p, b);
+		buf_puts(b, ")}");
 	} else if (o->type != CLI_FLAG) {
 		buf_puts(b, ":");
 		quote(b, o->arg, ":\\");
@@ -234,14 +273,15 @@ static void zsh_form(const struct cli_opt *o, const char *name, struct buf *b)
 	buf_puts(b, "'");
 }
 
-static void zsh_option(const struct cli_opt *o, struct buf *b)
+static void zsh_option(const struct cli_program *p, const struct cli_opt *o,
+                       struct buf *b)
 {
 	char name[WORD_MAX];
 
 	(void)snprintf(name, sizeof(name), "--%s", o->name);
-	zsh_form(o, name, b);
+	zsh_form(p, o, name, b);
 	if (o->letter != 0)
-		zsh_form(o, (const char[]){ '-', o->letter, '\0' }, b);
+		zsh_form(p, o, (const char[]){ '-', o->letter, '\0' }, b);
 }
 
 static void zsh_describe(const char *word, const char *help, struct buf *b)
@@ -275,7 +315,7 @@ static void zsh_command(const struct cli_program *p, const struct cli_cmd *c,
 	           depth, depth);
 	cli_help_options(p, c, opts);
 	for (const struct cli_opt *o = opts; o->name != NULL; o++)
-		zsh_option(o, b);
+		zsh_option(p, o, b);
 	buf_puts(b, " \\\n\t\t'--help[print help]'");
 	if (takes_words(c)) {
 		buf_puts(b, " '1:argument:(");
@@ -284,7 +324,8 @@ static void zsh_command(const struct cli_program *p, const struct cli_cmd *c,
 	}
 	if (takes_files(c) && p->names != NULL)
 		buf_printf(b, " '*:snapshot:{compadd latest; _files; "
-		           "compadd - %s/^*.changes(N:t)}'", p->names);
+		           "compadd - %s/^*.changes(N:t) %s}'", p->names,
+		           takes_kinds(p, c) ? p->kinds : "");
 	else if (takes_files(c))
 		buf_puts(b, " '*:file:_files'");
 	buf_puts(b, " ;;\n");
@@ -331,7 +372,8 @@ static void fish_describe(const char *help, struct buf *b)
 	buf_puts(b, "'\n");
 }
 
-static void fish_option(const struct cli_opt *o, struct buf *b)
+static void fish_option(const struct cli_program *p, const struct cli_opt *o,
+                        struct buf *b)
 {
 	if (o->letter != 0)
 		buf_printf(b, " -s %c", o->letter);
@@ -344,6 +386,10 @@ static void fish_option(const struct cli_opt *o, struct buf *b)
 		buf_puts(b, " -a '");
 		append_choices(o, b);
 		buf_puts(b, "'");
+	} else if (takes_destination(p, o)) {
+		buf_puts(b, " -a '(");
+		append_lister(p, b);
+		buf_puts(b, ")'");
 	}
 	fish_describe(o->help, b);
 }
@@ -363,7 +409,8 @@ static void fish_arguments(const struct cli_program *p, const struct cli_cmd *c,
 	} else if (p->names != NULL) {
 		fish_rule(p, c->name, 0, b);
 		buf_printf(b, " -a 'latest (command ls %s 2>/dev/null | "
-		           "string match -v \"*.changes\")'\n", p->names);
+		           "string match -v \"*.changes\") %s'\n", p->names,
+		           takes_kinds(p, c) ? p->kinds : "");
 	}
 }
 
@@ -385,7 +432,7 @@ static void fish_command(const struct cli_program *p, const struct cli_cmd *c,
 	cli_help_options(p, c, opts);
 	for (const struct cli_opt *o = opts; o->name != NULL; o++) {
 		fish_rule(p, c->name, 0, b);
-		fish_option(o, b);
+		fish_option(p, o, b);
 	}
 	fish_arguments(p, c, b);
 }

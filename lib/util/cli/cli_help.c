@@ -228,6 +228,21 @@ void cli_help_about(const struct cli_cmd *c, struct buf *b)
 	           c->help + 1, c->text);
 }
 
+/* Print those of `opts` that are in the group, or for NULL in none. */
+static void print_group(const struct cli_program *p, const struct cli_opt *opts,
+                        const struct cli_group *g, struct buf *b)
+{
+	size_t count = 0;
+
+	for (const struct cli_opt *o = opts; o->name != NULL; o++) {
+		if (cli_find_group(p, o) != g)
+			continue;
+		if (count++ == 0 && g != NULL)
+			buf_printf(b, "\n%s:\n", g->title);
+		print_option(o, b);
+	}
+}
+
 void cli_help_command(const struct cli_program *p, const struct cli_cmd *c,
                       struct buf *b)
 {
@@ -242,7 +257,9 @@ void cli_help_command(const struct cli_program *p, const struct cli_cmd *c,
 	buf_close(&about);
 	buf_puts(b, "\noptions:\n");
 	cli_help_options(p, c, opts);
-	for (const struct cli_opt *o = opts; o->name != NULL; o++)
-		print_option(o, b);
+	print_group(p, opts, NULL, b);
 	buf_printf(b, "%-*sprint this help\n", INDENT, "  -h, --help");
+	for (const struct cli_group *g = p->groups;
+	     g != NULL && g->title != NULL; g++)
+		print_group(p, opts, g, b);
 }

@@ -33,25 +33,48 @@ static const struct cli_opt *find_in(const struct cli_program *p,
 	return o != NULL ? o : cli_find_option(p, &c->on_cluster, name);
 }
 
-/* Look up "--name[=value]" or "-x", and copy the long name to `name`.  The
- * command's own option wins, since commands may use a name differently. */
-static const struct cli_opt *find(const struct cli *cli, const char *word,
-                                  char name[NAME_MAX_LEN])
+static const struct cli_opt *find_named(const struct cli *cli, const char *name)
 {
 	const struct cli_program *p = cli->program;
 	const struct cli_opt *o = NULL;
 
-	name[0] = '\0';
-	if (word[1] == '-')
-		(void)snprintf(name, NAME_MAX_LEN, "%.*s",
-		               (int)strcspn(word + 2, "="), word + 2);
-	if (word[1] == '-' && name[0] != '-')
-		word = name;
 	if (cli->cmd != NULL)
-		o = find_in(p, cli->cmd, word);
+		o = find_in(p, cli->cmd, name);
 	for (const struct cli_cmd *c = p->cmds; !o && c->name != NULL; c++)
-		o = find_in(p, c, word);
+		o = find_in(p, c, name);
 	return o;
+}
+
+/* Look up "--name[=value]", "-x" or "-x[=]value", and copy the long name to
+ * `name`.  The command's own option wins, since commands may use a name
+ * differently. */
+static const struct cli_opt *find(const struct cli *cli, const char *word,
+                                  char name[NAME_MAX_LEN])
+{
+	const char *start = word + 1 + (word[1] == '-');
+	const struct cli_opt *o;
+
+	(void)snprintf(name, NAME_MAX_LEN, "%.*s", (int)strcspn(start, "="),
+	               start);
+	o = name[0] != '-' ? find_named(cli, name) : NULL;
+	if (word[1] == '-')
+		return o;
+	name[0] = '\0';
+	/* "-namespace" is a mistake, and not the namespace "amespace". */
+	if (o != NULL)
+		return NULL;
+	o = find_named(cli, (const char[]){ '-', word[1], '\0' });
+	return o != NULL && o->type == CLI_FLAG && word[2] != '\0' ? NULL : o;
+}
+
+/* Return the value within the word of a known option, or NULL. */
+static char *attached_value(char *word)
+{
+	char *equals = strchr(word, '=');
+
+	if (word[1] == '-')
+		return equals != NULL ? equals + 1 : NULL;
+	return word[2] != '\0' ? word + 2 + (word[2] == '=') : NULL;
 }
 
 static const char *guess_option(const struct cli *cli, const char *name)
@@ -147,11 +170,20 @@ static _Bool common_option(struct cli *cli, const char *word)
 	return 0;
 }
 
+/* "-o json" means --json to a command that has no --output of its own. */
+static const struct cli_opt *as_json(const struct cli *cli,
+                                     const struct cli_opt *o, const char *value)
+{
+	return is_foreign(cli, o) && strcmp(o->name, "output") == 0 &&
+	       strcmp(value, "json") == 0
+	       ? find_in(cli->program, cli->cmd, "json") : NULL;
+}
+
 /* Parse the option at argv[0]; return the number of words used, or -1. */
 static int parse_option(struct cli *cli, int argc, char **argv, struct err *e)
 {
-	char name[NAME_MAX_LEN], *equals = strchr(argv[0], '='), *value;
-	const struct cli_opt *o;
+	char name[NAME_MAX_LEN], *attached, *value;
+	const struct cli_opt *o, *json;
 	int rc;
 
 	if (common_option(cli, argv[0]))
@@ -159,18 +191,21 @@ static int parse_option(struct cli *cli, int argc, char **argv, struct err *e)
 	o = find(cli, argv[0], name);
 	if (o == NULL)
 		return unknown_option(cli, argv[0], name, e);
-	if (equals == NULL &&
+	attached = attached_value(argv[0]);
+	if (attached == NULL &&
 	    (o->type == CLI_FLAG || (argc < 2 && is_foreign(cli, o))))
 		return add_word(cli, o, name, "true", e) < 0 ? -1 : 1;
-	if (equals == NULL && argc < 2)
+	if (attached == NULL && argc < 2)
 		return err_set(e, ERR_USAGE, "--%s needs a value", o->name);
-	value = equals != NULL ? equals + 1 : argv[1];
-	rc = add_word(cli, o, name, value, e);
+	value = attached != NULL ? attached : argv[1];
+	json = as_json(cli, o, value);
+	rc = json != NULL ? add_word(cli, json, "", "true", e)
+	                  : add_word(cli, o, name, value, e);
 	if (o->type == CLI_SECRET)
 		(void)memset(value, '*', strlen(value));
 	if (rc < 0)
 		return -1;
-	return equals != NULL ? 1 : 2;
+	return attached != NULL ? 1 : 2;
 }
 
 /* ---- commands ---- */
@@ -232,7 +267,7 @@ static int parse_command(struct cli *cli, const char *word, struct err *e)
 
 /* Does the option at `word` take the next word as its value?  -1 if the option
  * is unknown. */
-static int takes_next(struct cli *cli, const char *word)
+static int takes_next(struct cli *cli, char *word)
 {
 	char name[NAME_MAX_LEN];
 	const struct cli_opt *o;
@@ -242,7 +277,7 @@ static int takes_next(struct cli *cli, const char *word)
 	o = find(cli, word, name);
 	if (o == NULL)
 		return -1;
-	return o->type != CLI_FLAG && strchr(word, '=') == NULL;
+	return o->type != CLI_FLAG && attached_value(word) == NULL;
 }
 
 /* Find the command before parsing any option, because the meaning of an option

@@ -5,6 +5,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <stdio.h>
 #include <cmocka.h>
 
 #include "db/distro/launch.h"
@@ -23,6 +24,29 @@ static void an_env_file_is_read_as_people_save_it(void **state)
 	assert_string_equal(launch_setting(&l, "key-file"), "/k");
 	assert_string_equal(launch_setting(&l, "cert-file"), "/new");
 	launch_clear(&l);
+}
+
+static void an_env_file_is_read_as_systemd_reads_it(void **state)
+{
+	static const char *const cases[][2] = {
+		{ "a # b  ", "a # b" }, { "\"a\" 'b'c", "abc" },
+		{ "a,\\\nb", "a,b" }, { "\"a\nb\"", "a\nb" },
+		{ "\"a\\\"\\$\\x\\\nb\"", "a\"$\\xb" }, { "'a\\'", "a\\" },
+		{ "a\\ b\\  ", "a b " }, { "a\"b\"", "a\"b\"" }, { "", "" },
+	};
+	char text[80];
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct launch l = LAUNCH_INIT;
+
+		(void)snprintf(text, sizeof(text), "ETCD_NAME = %s\n"
+		               "ETCD_DATA_DIR=/next", cases[i][0]);
+		launch_add_env_file(&l, text);
+		assert_string_equal(launch_setting(&l, "name"), cases[i][1]);
+		assert_string_equal(launch_setting(&l, "data-dir"), "/next");
+		launch_clear(&l);
+	}
 }
 
 static void a_drop_in_replaces_the_command_and_a_flag_wins(void **state)
@@ -110,6 +134,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(an_env_file_is_read_as_people_save_it),
+		cmocka_unit_test(an_env_file_is_read_as_systemd_reads_it),
 		cmocka_unit_test(
 			a_drop_in_replaces_the_command_and_a_flag_wins),
 		cmocka_unit_test(the_longest_mount_translates_a_path),
