@@ -34,6 +34,11 @@ static _Bool is_mixed_deployment(const struct json *j)
 	       has_old_pods(j, "status.replicas", "status.updatedReplicas");
 }
 
+_Bool rollouts_is_unfinished(const struct json *j)
+{
+	return is_mixed_deployment(j) || rollouts_held_revision(j) != NULL;
+}
+
 void rollouts_note(const struct json *j, _Bool sets_status, struct buf *notes)
 {
 	if (is_mixed_deployment(j))
@@ -126,8 +131,7 @@ int rollouts_needs(struct deleted_objects *m, const struct record *r,
 	/* An unreadable workload is reported when it is printed. */
 	if (object_export_read(m->reader, &found, &workload, &unused) == 0)
 		*out = json_lookup_flag(workload.json, "spec.paused") ||
-		       is_mixed_deployment(workload.json) ||
-		       rollouts_held_revision(workload.json) != NULL;
+		       rollouts_is_unfinished(workload.json);
 	object_export_free(&workload);
 	return 0;
 }

@@ -6,6 +6,7 @@
 #include "restore/objects/controller_owned.h"
 #include "restore/objects/deleted_objects.h"
 #include "restore/objects/one_time.h"
+#include "restore/objects/rollouts.h"
 #include "util/base/str.h"
 #include "util/formats/json_edit.h"
 
@@ -81,6 +82,10 @@ _Bool teardown_is_side_effect(struct document *before, struct document *now)
 	/* The older version of a finished Job would run again.  Fields that
 	 * could not be decoded may differ. */
 	if (one_time_has_run(&now->names, now->json) || now->lost.len > 0)
+		return 0;
+	/* Only the status shows that a rollout has begun since. */
+	if (rollouts_is_unfinished(now->json) &&
+	    !rollouts_is_unfinished(before->json))
 		return 0;
 	json_edit_prune(before->json, "", is_status);
 	json_edit_prune(now->json, "", is_status);

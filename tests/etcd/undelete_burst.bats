@@ -126,6 +126,22 @@ suggested() { sed -n 's/^  lifeboat undelete \(.*\) --apply$/\1/p' | tail -n 1; 
 	[[ $stderr == *"begins after revision 4;"*"end at revision $(revision);"* ]]
 }
 
+@test "a rollout that began just before the accident is kept" {
+	set_status() { # UPDATE-REVISION REPLICAS UPDATED
+		etcd_ctl_at live put /registry/statefulsets/shop/db '{"apiVersion":"apps/v1",
+			"kind":"StatefulSet","metadata":{"name":"db"},"status":{"currentRevision":"a",
+			"updateRevision":"'"$1"'","replicas":'"$2"',"updatedReplicas":'"$3}}"
+	}
+	record 5
+	set_status a 3 3
+	del configmaps/shop/a
+	set_status b 3 1
+	set_status b 0 0
+	del statefulsets/shop/db
+	expect "a db" -n shop
+	[[ $stderr == *"statefulsets/db in namespace shop: it was in a rollout"* ]]
+}
+
 @test "a CRD brings its objects, and a Helm release is not left uninstalling" {
 	local crd=apiextensions.k8s.io/customresourcedefinitions/boats.example.org
 	local release=secrets/shop/sh.helm.release.v1.app.v1
