@@ -157,6 +157,65 @@ static enum live_objects_state state_of(struct live_cluster *c,
 	return state;
 }
 
+/* ---- many lookups in one collection ---- */
+
+enum { LOOKUPS_BEFORE_LIST = 16, LIST_LIMIT = 500 };
+
+/* Returns false if the list is long or fails.  The objects are then read one by
+ * one, which also reports any error. */
+static _Bool list_names(struct live_cluster *c, const char *collection)
+{
+	char path[LIVE_CLUSTER_PATH + 300];
+	struct err unused = ERR_INIT;
+	struct json *list = NULL;
+	struct kube_client_call call = {
+		.path = path, .out = &list,
+		.header = "Accept: application/json;"
+		"as=PartialObjectMetadataList;g=meta.k8s.io;v=v1",
+	};
+	const struct json *items;
+	_Bool complete;
+
+	(void)snprintf(path, sizeof(path), "%s?limit=%d", collection,
+	               LIST_LIMIT);
+	complete = kube_client_send(&c->client, &call, &unused) == 0 &&
+	           json_is_text(list, "kind", "PartialObjectMetadataList") &&
+	           json_text_at(list, "metadata.continue")[0] == '\0';
+	items = json_member(list, "items");
+	for (size_t i = 0; complete && i < json_count(items); i++) {
+		(void)snprintf(path, sizeof(path), "%s/%.280s", collection,
+		               json_text_at(json_item(items, i),
+		                            "metadata.name"));
+		complete = tally_add(&c->listed, path, 0, &unused) == 0;
+	}
+	json_free(list);
+	return complete;
+}
+
+/* Does a list of its collection show that the object at `path` is missing? */
+static _Bool is_unlisted(struct live_cluster *c, const char *path,
+                         const char *name)
+{
+	char collection[LIVE_CLUSTER_PATH], item[LIVE_CLUSTER_PATH + 300];
+	const struct tally_one *seen;
+	struct err unused = ERR_INIT;   /* the list is only a shortcut */
+
+	if (tally_find(&c->states, path) != NULL || c->failure.kind != ERR_NONE)
+		return 0;
+	str_copy_upto(collection, sizeof(collection), path,
+	              (size_t)(strrchr(path, '/') - path));
+	seen = tally_find(&c->lookups, collection);
+	if (tally_add(&c->lookups, collection,
+	              seen != NULL && seen->count == LOOKUPS_BEFORE_LIST &&
+	              list_names(c, collection), &unused) < 0)
+		return 0;
+	(void)snprintf(item, sizeof(item), "%s/%.280s", collection, name);
+	return tally_find(&c->lookups, collection)->bytes > 0 &&
+	       tally_find(&c->listed, item) == NULL;
+}
+
+/* ---- the source of live_objects.h ---- */
+
 static enum live_objects_state look(void *arg, const struct record *r,
                                     const struct resource_key *n)
 {
@@ -176,7 +235,8 @@ static enum live_objects_state look(void *arg, const struct record *r,
 	if (space == LIVE_OBJECTS_TERMINATING)
 		return LIVE_OBJECTS_SPACE_TERMINATING;
 	live_cluster_path_of(c, r, n, path);
-	return state_of(c, path);
+	return is_unlisted(c, path, n->name) ? LIVE_OBJECTS_NO
+	                                     : state_of(c, path);
 }
 
 static int read_object(void *arg, const struct record *r, struct json **out,
@@ -211,6 +271,8 @@ void live_cluster_forget(struct live_cluster *c)
 {
 	tally_clear(&c->states);
 	tally_clear(&c->unfinished);
+	tally_clear(&c->lookups);
+	tally_clear(&c->listed);
 	strvec_clear(&c->versions);
 }
 

@@ -18,6 +18,9 @@ struct live_cluster {
 	struct deleted_objects *m;      /* borrowed */
 	struct tally states;            /* by path; `bytes` is the state */
 	struct tally unfinished;        /* paths that an earlier run created */
+	struct tally lookups;           /* by collection; `bytes` is 1 if all
+	                                 * its objects are in `listed` */
+	struct tally listed;            /* "COLLECTION/NAME" */
 	struct strvec versions;         /* "RESOURCE=APIVERSION" */
 	struct err failure;             /* of the first failed lookup */
 };

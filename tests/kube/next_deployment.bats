@@ -221,6 +221,26 @@ secrets() { # PASSWORD
 	until_prints "with-data Bound" claims
 }
 
+@test "among many objects, only the missing ones are created, with few lookups" {
+	local lookups
+
+	reads() {
+		k get --raw /metrics | awk '/^apiserver_request_total.*resource="configmaps".*verb="GET"/ {
+			sum += $2 } END { print sum + 0 }'
+	}
+	long
+	kube_start a "$(kube_versions | tail -n 1)"
+	jq -n '{apiVersion: "v1", kind: "List", items: [range(10; 70) | {apiVersion: "v1",
+		kind: "ConfigMap", metadata: {name: "c\(.)", labels: {tenth: "\(. % 10)"}}}]}' |
+		k create -f -
+	kube_save a "$PWD/before.db"
+	k delete --raw '/api/v1/namespaces/default/configmaps?labelSelector=tenth!=0' >/dev/null
+	lookups=$(reads)
+	run -0 undelete configmaps -n default
+	[[ $output == *"restored 54 of 54 missing objects" ]]
+	[ $(($(reads) - lookups)) -lt 30 ]
+}
+
 define_snapshots() { # KIND SCOPE
 	k create -f - <<-END
 	{"apiVersion": "apiextensions.k8s.io/v1", "kind": "CustomResourceDefinition",
