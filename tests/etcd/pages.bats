@@ -92,7 +92,7 @@ quick_start() { # WORK BIN RKE_ZIP
 	host_script m1 "$(step 1 docs/discovery.md 'Check what is found')" |
 		grep -F 'found etcd (kubeadm)'
 	# service.bats runs `daemon install`, which needs systemd.
-	host_script m1 "$(step 2 README.md 'Quick start' | grep -v 'daemon install')"
+	host_script m1 'lifeboat snapshot save first'
 	host_configure m1 ''
 
 	host_script m1 'systemctl enable --now lifeboat-snapshotd'
@@ -106,10 +106,8 @@ quick_start() { # WORK BIN RKE_ZIP
 	host_etcdctl m1 del /registry/namespaces/shop
 	host_wait m1 'lifeboat log latest namespaces | grep " delete .*namespaces/shop"'
 
-	host_script m1 "$(step 3 README.md 'Quick start' | grep -v '^kubectl ')
-		grep 'name: prices' shop.yml"
 	host_script m1 "$(step 1 docs/undelete.md 'Export a manifest')
-		grep 'name: hours' shop.yml" 2>"$1/note"
+		grep 'name: prices' shop.yml; grep 'name: hours' shop.yml" 2>"$1/note"
 	grep -x "$(page docs/undelete.md 'Export a manifest' text |
 		tr -d '\0' | sed "s/2026[^;]*/.*/; s/231/$revision/")" "$1/note"
 	host_script m1 "$(step 1 docs/pitr.md '1. Find the point in time')"

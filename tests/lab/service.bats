@@ -98,7 +98,7 @@ await() { # KIND/NAME
 	"$lab" ssh root@m1 'kubeadm init phase kubelet-finalize all && lifeboat daemon install'
 }
 
-@test "the quick starts work with the Debian package" {
+@test "the quick start works with the Debian package" {
 	make -C "$root" deb >&2
 	"$lab" run sh -c 'cat "$(command -v kubectl)"' |
 		"$lab" ssh root@m1 'cat >/usr/bin/kubectl; chmod +x /usr/bin/kubectl'
@@ -106,13 +106,6 @@ await() { # KIND/NAME
 	"$lab" ssh root@m1 'cat >lifeboat.deb; lifeboat daemon uninstall
 		rm /usr/local/bin/lifeboat*; dpkg -i --force-depends lifeboat.deb' \
 		<"$(find "$root/build" -maxdepth 1 -name 'lifeboat_*.deb' | sort -V | tail -n 1)"
-	admin_kubectl create namespace shop
-	admin_kubectl -n shop create configmap prices --from-literal=tea=3
-	step 2 README.md 'Quick start' | on_node
-	admin_kubectl delete namespace shop
-	step 3 README.md 'Quick start' | on_node
-	[ "$(admin_kubectl -n shop get configmap prices -o 'jsonpath={.data.tea}')" = 3 ]
-
 	for heading in '1. Check that etcd is found' '2. Start the daemon' \
 		'3. Check the backup' '4. Recover a test namespace'; do
 		page docs/quick-start.md "$heading" | tr -d '\0' | on_node

@@ -215,7 +215,7 @@ bare_tree() {
 	mkdir -p bin tree/scripts tree/tests/{kube,lab}
 	ln -s /usr/bin/* bin
 	rm -f bin/micromamba
-	cp "$root"/scripts/{check,why-failed,run-tests,retry,object-store,kube-versions} \
+	cp "$root"/scripts/{check,why-failed,run-tests,retry,object-store,{kube,helm}-versions} \
 		tree/scripts
 	program tree/scripts/etcd-versions <<<'echo 3.5.16 /nonexistent'
 	program tree/tests/lab/lab <<<'echo "no loop devices"; exit 1'

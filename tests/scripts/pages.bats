@@ -6,6 +6,8 @@
 covered_elsewhere='
 README.md|Run|scripts/demo
 README.md|Test|scripts/check
+README.md|Use|tests/lab/reference.bats
+README.md|Install|tests/scripts/bare.bats
 docs/adopt.md|Adopt an RKE cluster|tests/scripts/plan.bats
 docs/adopt.md|Adopt a kubeadm cluster|tests/lab/kubeadm.bats
 docs/certificates.md|Renew certificates|tests/lab/up.bats
@@ -87,7 +89,7 @@ all_blocks() { # LANGUAGE
 }
 
 @test "the README and the installation page give the same commands" {
-	[ "$(step 1 README.md 'Quick start')" = \
+	[ "$(step 1 README.md Install)" = \
 		"$(step 1 docs/install.md 'Install the package')" ]
 }
 
