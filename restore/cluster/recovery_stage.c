@@ -214,7 +214,7 @@ static int drop(struct fleet_host *h, void *arg, struct err *e)
 		              "in '%s/" DIR_SWAP_AREA "/%s" DIR_SWAP_KEPT
 		              "/old' until 'lifeboat restore cleanup'; to "
 		              "recover objects from it, run 'lifeboat rescue' "
-		              "as undo-restore.md in the manual describes",
+		              "as restore-cluster.md in the manual describes",
 		              own->etcd.is.data, r->id);
 	buf_close(&output);
 	return rc;

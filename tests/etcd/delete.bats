@@ -44,7 +44,7 @@ setup() {
 	before=$(sums "$folder")
 	refused 4 "no verified snapshot would remain" nas:{before-upgrade,held,last}
 
-	run -0 bash -euc "$(step 1 docs/retention.md 'Delete a snapshot')"
+	run -0 bash -euc "$(step 1 docs/backup.md 'Delete a snapshot')"
 	[[ $output == "would delete before-upgrade.tar.zst"*"deleted "*"do not change" ]]
 	[[ ! -e $folder/before-upgrade.tar.zst && -e nas/before-upgrade.tar.zst ]]
 	lifeboat snapshot delete nas:before-upgrade

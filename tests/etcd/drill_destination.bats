@@ -278,11 +278,11 @@ become_kubeadm_node() {
 	[ "${#lines[@]}" -eq 1 ]
 }
 
-@test "encryption.md rotates the key, and no point in time is lost" {
+@test "destinations.md rotates the key, and no point in time is lost" {
 	source "$BATS_TEST_DIRNAME/pages.sh"
 	follow() { # CODE-BLOCK
 		PATH=${lifeboat%/*}:${etcd%/*}:$PATH LIFEBOAT_CONFIG=$D/daemon.yml \
-			bash -ec "$(step "$1" docs/encryption.md 'Rotate the key')"
+			bash -ec "$(step "$1" docs/destinations.md 'Rotate the key')"
 	}
 	reload() { # COPIES KEY-FILE...
 		encrypt_to "${@:2}"

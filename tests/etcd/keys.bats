@@ -194,7 +194,7 @@ stop_daemon() { kill "$daemon"; snap_wait; }
 	save --config daemon.yml
 	rm -r host
 
-	page docs/undo-restore.md 'Recover writes after a rollback' | tr -d '\0' |
+	page docs/restore-cluster.md 'Recover writes after a rollback' | tr -d '\0' |
 		sed 's/-n shop/-n default --dir far -i age.key/' >steps
 	PATH=${lifeboat%/*}:$PATH run -0 bash -e steps
 	[[ $output == *"lifeboat undelete ./rolled-back.tar.zst -n "*"1 added"* ]]

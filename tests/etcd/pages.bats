@@ -66,18 +66,18 @@ restore_and_undo() { # WORK BIN
 	revision=$(host_put ConfigMap configmaps/shop/between)
 	host_script m1 'lifeboat snapshot save --new-cluster'
 
-	host_script m1 "$(step 1 docs/undo-restore.md 'Undo a completed restore')"
-	host_script m1 "$(step 2 docs/undo-restore.md 'Undo a completed restore')"
+	host_script m1 "$(step 1 docs/restore-cluster.md 'Undo a completed restore')"
+	host_script m1 "$(step 2 docs/restore-cluster.md 'Undo a completed restore')"
 	host_script m1 'lifeboat undelete latest --timeline 1 -n shop | grep "name: late"'
 	for host in m1 m2 m3; do on $host rm -r /var/lib/etcd.old /root/backup; done
 	hosts_stop_etcd
 	host_script m1 "$(step 1 docs/restore-etcd.md 'From a backup')"
-	hosts_restore_etcd "$(step 3 docs/undo-restore.md 'Undo a completed restore')"
+	hosts_restore_etcd "$(step 3 docs/restore-cluster.md 'Undo a completed restore')"
 	[ "$(host_put ConfigMap configmaps/shop/next)" -gt "$revision" ]
 	[[ $(host_etcdctl m3 get /registry/configmaps/shop/late) == *ConfigMap* ]]
 }
 
-@test "restore-etcd.md restores a point in time, and undo-restore.md undoes that" {
+@test "restore-etcd.md restores a point in time, and restore-cluster.md undoes that" {
 	run -0 hosts_run restore_and_undo "$etcd_dir" "$bin"
 	[[ $output == *"timeline 1-"*"timeline 2-"* ]]
 }
@@ -89,7 +89,7 @@ quick_start() { # WORK BIN RKE_ZIP
 	hosts_wait_healthy m1 m2 m3
 	host_put Namespace namespaces/shop
 	host_put ConfigMap configmaps/shop/prices
-	host_script m1 "$(step 1 docs/discovery.md 'Check what is found')" |
+	host_script m1 "$(step 1 docs/reference/daemon.md 'Check what is found')" |
 		grep -F 'found etcd (kubeadm)'
 	# service.bats runs `daemon install`, which needs systemd.
 	host_script m1 'lifeboat snapshot save first'
@@ -137,7 +137,7 @@ backup_tasks() { # WORK BIN
 	hosts_wait_healthy m1 m2 m3
 	host_put ConfigMap configmaps/shop/prices
 	host_put ConfigMap configmaps/shop/hours
-	host_script m1 "$(step 1 docs/defrag.md 'Compact and defragment etcd')"
+	host_script m1 "$(step 1 docs/doctor.md 'Compact and defragment etcd')"
 	host_script m1 "$(step 1 docs/runbook.md 'The database is full')"
 
 	config=$(step 1 docs/backup.md 'Set the connection yourself')
@@ -149,12 +149,12 @@ backup_tasks() { # WORK BIN
 	# Keep the example destinations on loopback, where nothing is listening.
 	check_config "$(step 1 docs/destinations.md 'Add a destination' |
 		sed 's/minio.example.org/127.0.0.1/; s/@nas/@127.0.0.1/')"
-	check_config "$(step 1 docs/retention.md 'Exempt snapshots')"
-	check_config "$(step 1 docs/change-log.md 'Set the recovery window')"
-	check_config "$(step 1 docs/drills.md 'Schedule drills on an etcd host')"
+	check_config "$(step 1 docs/backup.md 'Keep a snapshot')"
+	check_config "$(step 1 docs/backup.md 'Set the recovery window')"
+	check_config "$(step 1 docs/verification.md 'Schedule drills on an etcd host')"
 	check_config "$(step 2 docs/backup.md 'Set the schedule')"
 	check_config "$(step 1 docs/backup.md 'Set the schedule'
-		step 1 docs/retention.md 'Set the rules'
+		step 1 docs/backup.md 'Set the retention rules'
 		step 1 docs/monitoring.md 'Set up alerts')"
 
 	host_script m1 'lifeboat snapshot save monday
@@ -166,26 +166,26 @@ backup_tasks() { # WORK BIN
 		systemctl stop lifeboat-snapshotd"
 	host_script m1 "$(step 1 docs/backup.md 'Take a snapshot now')"
 	host_script m1 "$(step 2 docs/backup.md 'Take a snapshot now'); test -f \"\$file\""
-	host_script m1 "$(step 2 docs/retention.md 'Set the rules')"
+	host_script m1 "$(step 2 docs/backup.md 'Set the retention rules')"
 	host_script m1 "$(step 1 docs/verification.md 'Check stored snapshots')"
 	# These nodes have no real API server, so their files do not suffice.
-	host_script m1 "$(step 1 docs/drills.md 'Run a drill on an etcd host')" ||
+	host_script m1 "$(step 1 docs/verification.md 'Run a drill on an etcd host')" ||
 		[ $? -eq 4 ]
 
 	host_etcdctl m1 del /registry/configmaps/shop/prices
 	host_script m1 'lifeboat snapshot save friday'
-	host_script m1 "$(step 1 docs/inspect.md 'Browse the contents')"
+	host_script m1 "$(step 1 docs/history.md 'Browse the contents')"
 	script=$(step 1 docs/undelete.md 'Recover from a snapshot' | grep -v '^kubectl ')
 	host_script m1 "$script; grep 'name: prices' shop.yml
 		! grep 'name: hours' shop.yml"
 
-	host_script m1 "$(step 1 docs/encryption.md 'Enable encryption')"
+	host_script m1 "$(step 1 docs/destinations.md 'Enable encryption')"
 	key=$(on m1 age-keygen -y backup.key)
-	check_config "$(step 2 docs/encryption.md 'Enable encryption' |
+	check_config "$(step 2 docs/destinations.md 'Enable encryption' |
 		sed "s/age1\.\.\./$key/")"
-	host_script m1 "$(step 3 docs/encryption.md 'Enable encryption')
+	host_script m1 "$(step 3 docs/destinations.md 'Enable encryption')
 		cp /opt/rke/etcd-snapshots/encrypted.* ."
-	host_script m1 "$(step 1 docs/encryption.md 'Read an encrypted backup'); test -s db"
+	host_script m1 "$(step 1 docs/destinations.md 'Read an encrypted backup'); test -s db"
 }
 
 @test "the backup and inspection pages work on one etcd host" {

@@ -128,7 +128,7 @@ confirm_after() { # COMMAND ARG...
 	expect 4 undelete /apisix/ --apply
 	[ "$(revision)" = "$deleted" ]
 
-	eval "$(step 1 docs/restore-etcd.md 'Restore keys in a running etcd')" <<<y
+	eval "$(step 1 docs/revert.md 'Restore plain etcd keys')" <<<y
 	[ "$(contents /apisix/)" = "$want" ]
 	[ "$(revision)" = $((deleted + 1)) ]
 	recorded
@@ -196,7 +196,7 @@ hotfix /app/deleted good /app/empty /app/later hotfix /apple bad" ]
 	lifeboat snapshot save next
 	eval "$(grep '^  lifeboat revert' <<<"$output") --yes"
 	[ "$(value /apisix/routes/1)" = only-copy ]
-	eval "$(step 2 docs/restore-etcd.md 'Restore keys in a running etcd' |
+	eval "$(step 2 docs/revert.md 'Restore plain etcd keys' |
 		sed 's/--revision [0-9]*/--revision 2/')" <<<y
 	[ "$(value /apisix/routes/1)" = good ]
 }

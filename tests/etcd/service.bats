@@ -233,17 +233,17 @@ schedule_drills() {
 	age-keygen -o backup.key
 	lifeboat snapshot save --recipients "$(age-keygen -y backup.key)" --to /srv/offsite
 	rm -r /opt/rke
-	step 1 docs/drills.md 'Schedule drills of a destination' |
+	step 1 docs/verification.md 'Schedule drills of a destination' |
 		sed 's|s3://.*|/srv/offsite|; /credentials_file/d' >$config
-	steps=$(step 2 docs/drills.md 'Schedule drills of a destination')
+	steps=$(step 2 docs/verification.md 'Schedule drills of a destination')
 	bash -ec "$steps" || { journalctl -u lifeboat-drill@offsite; return 1; }
 	systemctl is-active lifeboat-drill@offsite.timer
 	grep '"ok": true' /srv/offsite/.lifeboat-drills.remark
-	bash -ec "$(step 1 docs/drills.md 'Drill a destination')"
-	bash -ec "$(step 2 docs/drills.md 'Drill a destination' | sed 's/ --at .*/ --at latest/')"
+	bash -ec "$(step 1 docs/verification.md 'Drill a destination')"
+	bash -ec "$(step 2 docs/verification.md 'Drill a destination' | sed 's/ --at .*/ --at latest/')"
 }
 
-@test "the timer of drills.md drills a destination" {
+@test "the timer of verification.md drills a destination" {
 	long "another systemd"
 	on_node schedule_drills
 }

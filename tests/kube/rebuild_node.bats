@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# rebuild-node.md, with the files that kubeadm generates and a real etcd and API
+# rebuild.md by hand, with the files that kubeadm generates and a real etcd and API
 # server.  A function stands in for the kubelet.
 # shellcheck disable=SC2154,SC1091,SC2317
 
@@ -89,7 +89,7 @@ rebuild() { # WORK PATH STEPS
 	[ -x "$kube/tools/kubeadm" ] || skip "kubeadm is not installed"
 	run -0 hosts_run rebuild "$BATS_TEST_TMPDIR" \
 		"$kube:$kube/tools:$(etcd_bin "$(etcd_installed | tail -n 1)")" \
-		"$(page docs/rebuild-node.md 'Rebuild the node' | tr -d '\0')"
+		"$(page docs/rebuild.md 'Rebuild one node by hand' | tr -d '\0')"
 	[[ $output == *"encryption   /opt/keys/secrets.yaml"* && $output != *warning:* ]]
 	[[ $output == *"Secrets     passed"*"node files  passed: the files of m1"* ]]
 	[[ $output == *hello*system:node:m1*system:serviceaccount:default:app* ]]

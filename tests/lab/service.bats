@@ -88,7 +88,7 @@ await() { # KIND/NAME
 	download m1
 	"$lab" ssh root@m1 'mv lifeboat /usr/local/bin; mkdir backup; tar -x -C backup' \
 		<backup.tar
-	steps=$(page docs/rebuild-node.md 'Rebuild the node' | tr -d '\0')
+	steps=$(page docs/rebuild.md 'Rebuild one node by hand' | tr -d '\0')
 	"$lab" ssh root@m1 sh -ex <<<"${steps/10.0.0.11/192.168.0.11}"
 	await configmap/after-the-snapshot
 	await serviceaccount/default

@@ -8,42 +8,42 @@ README.md|Run|scripts/demo
 README.md|Test|scripts/check
 README.md|Use|tests/lab/reference.bats
 README.md|Install|tests/scripts/bare.bats
-docs/adopt.md|Adopt an RKE cluster|tests/scripts/plan.bats
-docs/adopt.md|Adopt a kubeadm cluster|tests/lab/kubeadm.bats
-docs/certificates.md|Renew certificates|tests/lab/up.bats
-docs/certificates.md|Rotate the CA|tests/lab/up.bats
+docs/create-cluster.md|Adopt an RKE cluster|tests/scripts/plan.bats
+docs/create-cluster.md|Adopt a kubeadm cluster|tests/lab/kubeadm.bats
+docs/upgrade.md|Renew certificates|tests/lab/up.bats
+docs/upgrade.md|Rotate the CA|tests/lab/up.bats
 docs/cluster-backups.md|Save, list and fetch snapshots|tests/lab/restore.bats
 docs/contributing.md|What must pass|scripts/check
-docs/create-cluster.md|Try it on one machine|tests/lab/lab.bats
+docs/contributing.md|Try it on one machine|tests/lab/lab.bats
 docs/destinations.md|Recover deleted or overwritten backups|tests/etcd/object_stores.bats
 docs/destinations.md|Use the copies|tests/etcd/destinations.bats
-docs/drills.md|Run a drill in a managed cluster|tests/lab/restore.bats
+docs/cluster-backups.md|Run a drill|tests/lab/restore.bats
 docs/migrate.md|Migrate the cluster|tests/lab/migration.bats
 docs/migrate.md|Finish the migration|tests/lab/migration.bats
 docs/nodes.md|Apply a change|tests/lab/up.bats
 docs/rebuild.md|Rebuild a kubeadm control plane|tests/lab/reference.bats
 docs/rebuild.md|A new control plane endpoint|tests/lab/rebuild.bats
 docs/rebuild.md|Rebuild from a cluster.yml|tests/lab/restore.bats
-docs/remove-cluster.md|Remove the cluster|tests/lab/up.bats
+docs/create-cluster.md|Remove a cluster|tests/lab/up.bats
 docs/replace-member.md|With a cluster.yml|tests/lab/restore.bats
 docs/replace-member.md|With --ssh|tests/lab/unmanaged.bats
 docs/replace-member.md|On empty hosts|tests/lab/rebuild.bats
-docs/replace-member.md|Without a cluster.yml|tests/etcd/member_replace.bats
+docs/replace-member.md|On any other etcd|tests/etcd/member_replace.bats
 docs/rescue.md|Recover doubtful keys|tests/etcd/rescue.bats
 docs/rescue.md|Rescue a cluster|tests/etcd/rescue.bats
 docs/rescue.md|Rescue a member that was restored|tests/etcd/rescue.bats
-docs/restore-cluster.md|Restore the cluster|tests/lab/restore.bats
-docs/restore-ssh.md|Restore the cluster|tests/lab/unmanaged.bats
-docs/restore-ssh.md|If hosts are permanently lost|tests/lab/unmanaged.bats
+docs/restore-cluster.md|Restore a managed cluster|tests/lab/restore.bats
+docs/restore-cluster.md|Restore kubeadm or kubespray|tests/lab/unmanaged.bats
+docs/restore-cluster.md|If hosts are permanently lost|tests/lab/unmanaged.bats
 docs/revert.md|Revert an object|tests/kube/revert.bats
 docs/revert.md|Revert a period|tests/kube/revert.bats
 docs/runbook.md|etcd has quorum|tests/etcd/member_replace.bats
 docs/runbook.md|All control plane nodes are lost|tests/lab/reference.bats
 docs/runbook.md|Quorum is lost|tests/lab/restore.bats
 docs/security.md|Respond to a leaked key|tests/lab/up.bats
-docs/timelines.md|When etcd restarts empty|tests/etcd/timelines.bats
+docs/pitr.md|When etcd restarts empty|tests/etcd/timelines.bats
 docs/undelete.md|Recover from a damaged database|tests/etcd/undelete.bats
-docs/undo-restore.md|Roll back an interrupted restore|tests/lab/restore.bats
+docs/restore-cluster.md|Roll back an interrupted restore|tests/lab/restore.bats
 docs/upgrade.md|Upgrade the cluster|tests/lab/newest.bats'
 
 setup() {
@@ -53,6 +53,8 @@ setup() {
 	# shellcheck source=tests/etcd/pages.sh
 	source "$root/tests/etcd/pages.sh"
 	cd "$root" || return 1
+	pages=(README.md docs/*.md docs/reference/{checks,clusters,daemon,diagnosis}.md
+		docs/reference/{objects,restores,space,storage,timelines,upgrading}.md)
 }
 
 headings() { awk '/^ *```/ { code = !code } !code && sub(/^#+ /, "")' "$1"; }
@@ -61,7 +63,7 @@ headings() { awk '/^ *```/ { code = !code } !code && sub(/^#+ /, "")' "$1"; }
 all_blocks() { # LANGUAGE
 	local file heading
 
-	for file in README.md docs/*.md; do
+	for file in "${pages[@]}"; do
 		while read -r heading; do
 			page "$file" "$heading" "$1"
 		done < <(headings "$file")
@@ -71,7 +73,7 @@ all_blocks() { # LANGUAGE
 @test "every section with commands is covered by a test" {
 	local file heading test failed=0
 
-	for file in README.md docs/*.md; do
+	for file in "${pages[@]}"; do
 		while read -r heading; do
 			[ -n "$(page "$file" "$heading" sh | tr -d '\0')" ] || continue
 			test=$(grep -F "$file|$heading|" <<<"$covered_elsewhere") ||
@@ -101,7 +103,7 @@ commands() {
 	{
 		all_blocks sh | tr -d '\0' | sed -e ':a; /\\$/ { N; s/\\\n *//; ba }' |
 			grep -oE '(^|\$\()lifeboat .*'
-		cat README.md CHANGELOG.md docs/*.md | grep -oE '`[^`]+`' | tr -d '`' |
+		cat CHANGELOG.md "${pages[@]}" | grep -oE '`[^`]+`' | tr -d '`' |
 			grep -vxF 'cluster ID mismatch' | grep -v "^snapshot directory '" |
 			sed -nE "s/^($groups) /lifeboat &/; /^lifeboat /p"
 	} | sed -E 's/^\$\((.*)\)$/\1/; s/ +#.*//; s/ [|>&].*//; s/--revision N/--revision 1/' |
@@ -209,6 +211,13 @@ nodes: [{address: 10.0.0.11, user: rke, role: [controlplane, etcd, worker]}]'
 		}
 	done < <(grep -oE '\]\([^):]+\)' ./*.md docs/*.md docs/reference/*.md)
 	[ $failed -eq 0 ]
+}
+
+@test "the manual has at most 30 pages and 28,000 words outside the reference" {
+	local guides=(docs/*.md)
+
+	[ ${#guides[@]} -le 30 ]
+	[ "$(cat "${guides[@]}" | wc -w)" -le 28000 ]
 }
 
 @test "the index lists every page" {

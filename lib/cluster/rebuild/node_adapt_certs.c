@@ -27,7 +27,7 @@ static int check_ca(const struct node_adapt *a, const struct node_plan *p,
 		(void)err_set(e, ERR_REFUSED, KUBEADM_PKI "%s.key is missing, "
 		              "as with an external CA, so no certificates can "
 		              "be issued", name);
-		return err_hint(e, "see rebuild-node.md in the manual");
+		return err_hint(e, "see rebuild.md in the manual");
 	}
 	if (cert_read(ca.cert.data, ca.cert.len, &is, e) < 0)
 		return err_wrap(e, KUBEADM_PKI "%s.crt", name);

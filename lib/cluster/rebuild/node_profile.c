@@ -160,7 +160,7 @@ int node_profile_check_stacked(const struct node_tar *files, struct err *e)
 	              "external etcd or an etcd service",
 	              has_api ? "etcd" : "kube-apiserver");
 	return err_hint(e, "only nodes with kubeadm's stacked etcd can be set "
-	                "up automatically; see rebuild-node.md in the manual");
+	                "up automatically; see rebuild.md in the manual");
 }
 
 int node_profile_read(struct node_profile *out, const struct node_tar *files,

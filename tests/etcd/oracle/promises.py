@@ -1,4 +1,4 @@
-"""An independent model of what docs/retention.md promises for a destination.
+"""An independent model of what docs/reference/storage.md promises for a destination.
 
 It uses what really happened: the true time of each file, its timeline, and what
 the operator did.  It reads no manifest, and never asks Lifeboat for a listing.
