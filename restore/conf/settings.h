@@ -93,7 +93,8 @@ int settings_check_ssh(const struct settings *s, struct err *e) MUST_USE;
 int settings_check_cluster(const struct settings *s, struct err *e) MUST_USE;
 
 enum settings_output {
-	SETTINGS_YAML, SETTINGS_RAW, SETTINGS_JSON, SETTINGS_NAME, SETTINGS_WIDE,
+	SETTINGS_YAML, SETTINGS_RAW, SETTINGS_JSON, SETTINGS_NAME,
+	SETTINGS_WIDE,
 };
 
 /* Print `e` to standard error and return its exit code. */

@@ -163,8 +163,8 @@ static void print_row(const struct table *t, const struct catalog_entry *en,
 		note = catalog_word(en->kind);
 	(void)printf("%s%*s  %s%-*s%s  %*s  %9s", name,
 	             t->name - (int)escape_width(name), "", colour_begin(c),
-	             t->state, state_of(en), colour_end(c), taken_width(), taken,
-	             units_format_bytes(en->size, size));
+	             t->state, state_of(en), colour_end(c), taken_width(),
+	             taken, units_format_bytes(en->size, size));
 	if (t->node > 0)
 		(void)printf("  %-*s", t->node, en->files.name[0] == '\0' ? "-"
 		             : catalog_node_label(&en->files, text));

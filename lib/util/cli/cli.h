@@ -133,7 +133,7 @@ struct cli_section {
 	const char *title, *text;
 };
 
-/* Options that many commands share.  --help lists them after a command's own. */
+/* Options that many commands share.  --help lists a command's own first. */
 struct cli_group {
 	const char *title;
 	const char *options;            /* their IDs, separated by spaces */
