@@ -152,19 +152,37 @@ static int survey(struct rescue *r, struct err *e)
 	return r->from_start ? add_empty(r, newest, e) : 0;
 }
 
+/* Return whether a member's database has exactly the rows of the WAL. */
+static _Bool has_logged_member(const struct rescue *r)
+{
+	for (size_t i = 0; i < r->source_count; i++) {
+		const struct rescue_source *s = r->sources[i];
+
+		if (rescue_is_member(s) && s->derived && s->own_revision > 1 &&
+		    s->agreed > 0 && s->outvoted == 0)
+			return 1;
+	}
+	return 0;
+}
+
 /* Return whether a member has data that its WAL does not explain.  The cluster
  * may have been started from a copied database, or --force-new-cluster may have
- * discarded entries that the member had already applied. */
+ * discarded entries that the member had already applied.  Both add revisions;
+ * without those, a member that differs from another one is merely damaged. */
 static _Bool has_unlogged_rows(const struct rescue *r,
                                const struct rescue_source *empty)
 {
 	for (size_t i = 0; i < r->source_count; i++) {
 		const struct rescue_source *s = r->sources[i];
+		const _Bool is_ahead = s->state.revision >
+		                       empty->state.revision;
 
-		if (rescue_is_member(s) && s->has_own_log && s->outvoted > 0 &&
-		    (rescue_compare_rows(s, empty) != NULL ||
-		     (r->log->has_discarded &&
-		      s->state.revision > empty->state.revision)))
+		if (!rescue_is_member(s) || !s->has_own_log || s->outvoted == 0)
+			continue;
+		if (is_ahead && r->log->has_discarded)
+			return 1;
+		if (rescue_compare_rows(s, empty) != NULL &&
+		    (is_ahead || !has_logged_member(r)))
 			return 1;
 	}
 	return is_unrelated(empty);

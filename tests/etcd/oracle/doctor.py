@@ -179,7 +179,7 @@ KINDS = {
         wal, rng.choice(entries[5:-10])[1] - 2)), 'wal-checksum', 'exits'),
     'a zeroed WAL block': ('usual', in_wal(zero_block), 'wal-gap', 'stalls exits'),
     'a lost WAL tail': ('usual', in_wal(lose_tail), 'wal-behind', 'stalls'),
-    'a truncated WAL': ('usual', in_wal(cut_in_record), 'wal-behind', 'stalls exits'),
+    'a truncated WAL': ('usual', in_wal(cut_in_record), 'wal-gap', 'stalls exits'),
     'an empty segment': ('usual', in_wal(lambda wal, *_: wal.clear()), 'wal-behind', 'exits'),
     'no WAL': ('usual', lambda: shutil.rmtree(WAL), 'wal-behind', 'stalls'),
     'no files': ('usual', lambda: shutil.rmtree(WAL.parent), 'data-missing', 'wrong'),
