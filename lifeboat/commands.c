@@ -386,10 +386,12 @@ static const struct cli_cmd commands[] = {
 		"list json from-revision/undelete to-revision/undelete "
 		"for-version all-kinds apply dry-run/apply yes kubeconfig "
 		"context other-cluster timeout-factor" },
-	  .help = "print a manifest that recreates deleted objects",
-	  .example = "lifeboat undelete -n shop >shop.yml\n"
-	  "kubectl apply --server-side -f shop.yml",
-	  .text = "Without a snapshot, Lifeboat finds the last deletion of the "
+	  .help = "recreate deleted objects or etcd keys",
+	  .example = "lifeboat undelete --list\n"
+	  "lifeboat undelete -n shop --apply",
+	  .text = "With --apply, Lifeboat shows a plan, asks for confirmation "
+	  "and creates the objects. Otherwise, it prints a manifest.\n\n"
+	  "Without a snapshot, Lifeboat finds the last deletion of the "
 	  "object, or the last burst of deletions in the namespace, and takes "
 	  "each object as it was just before its deletion. --at and --revision "
 	  "select one state instead. Objects that exist in the newest backup "

@@ -148,8 +148,7 @@ static const struct cli_opt opts[] = {
 	{ .name = "host", .type = CLI_TEXT, .offset = AT(host),
 	  .arg = "ADDRESS|NAME",
 	  .help = "etcd host to use, as named in cluster.yml" },
-	ETCD_FLAGS(AT(etcd), NULL, "running members of an etcd cluster that "
-	           "has no cluster.yml", NO_FILE),
+	ETCD_FLAGS(AT(etcd), NULL, "client URLs of running etcd members", NO_FILE),
 	{ .name = "exact", .type = CLI_FLAG, .offset = AT(exact),
 	  .help = "select one etcd key, not all keys that start with it" },
 	{ .name = "prune", .type = CLI_FLAG, .offset = AT(prune),

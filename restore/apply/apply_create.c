@@ -21,6 +21,7 @@ struct attempt {
 	struct kube_client_call call;   /* the last request */
 	struct json *created;           /* the response to it */
 	struct buf notes;
+	FILE *out;
 };
 
 /* ---- requests ---- */
@@ -105,7 +106,7 @@ static int rebind(struct attempt *a, struct err *e)
 	if (release_volume(a, e) < 0)
 		return err_wrap(e, "cannot rebind its volume %.200s", volume);
 	a->step->old_claim_uid[0] = '\0';
-	(void)printf("rebound persistentvolumes/%s\n", volume);
+	(void)fprintf(a->out, "rebound persistentvolumes/%s\n", volume);
 	return 0;
 }
 
@@ -185,10 +186,11 @@ static _Bool is_temporary(const struct apply_plan *p, const struct attempt *a,
 
 /* Returns false if the API server did not respond. */
 static _Bool run_step(const struct apply_plan *p, struct live_cluster *c,
-                      struct apply_step *s)
+                      struct apply_finish *f, struct apply_step *s)
 {
 	struct attempt a = {
 		.cluster = c, .step = s, .notes = BUF_INIT(BUF_MAX_TEXT),
+		.out = p->out,
 	};
 	struct err why = ERR_INIT;
 	char title[ESCAPE_MAX];
@@ -200,7 +202,7 @@ static _Bool run_step(const struct apply_plan *p, struct live_cluster *c,
 	     adopt_account(&a, &why) == 0)) {
 		s->state = s->only_rebinds ? APPLY_CREATED : APPLY_UNFINISHED;
 		if (!s->only_rebinds)
-			(void)printf("created %s\n", title);
+			(void)fprintf(p->out, "created %s\n", title);
 	} else if (strcmp(a.call.reason, "AlreadyExists") == 0) {
 		s->state = APPLY_EXISTS;
 	} else if (!is_temporary(p, &a, &why)) {
@@ -209,11 +211,12 @@ static _Bool run_step(const struct apply_plan *p, struct live_cluster *c,
 		notice_send(print_notice, "retrying %s: %s", title, why.text);
 	}
 	s->why = s->state == APPLY_UNFINISHED ? (struct err)ERR_INIT : why;
-	(void)fflush(stdout);
+	(void)fflush(p->out);
 	recreate_print_notes(&s->at, &a.notes);
 	if (s->state == APPLY_UNFINISHED)
-		apply_finish_early(s, c, a.created);
-	json_free(a.created);
+		apply_finish_early(f, s, c, a.created);
+	else
+		json_free(a.created);
 	buf_close(&a.notes);
 	return a.call.status != 0 || s->state != APPLY_PENDING;
 }
@@ -259,16 +262,19 @@ static void run_pass(struct apply_plan *p, struct live_cluster *c, size_t from,
                      size_t to)
 {
 	size_t first_missing = 0;
+	struct apply_finish f;
 
+	apply_finish_open(&f, c);
 	for (size_t i = from; i < to && *interrupt_flag() == 0; i++) {
 		while (first_missing < i &&
 		       !is_missing(&p->steps[first_missing]))
 			first_missing++;
 		if (p->steps[i].state == APPLY_PENDING &&
 		    !is_blocked(p, first_missing, i) &&
-		    !run_step(p, c, &p->steps[i]))
-			return;
+		    !run_step(p, c, &f, &p->steps[i]))
+			break;
 	}
+	apply_finish_close(&f);
 }
 
 /* A step that is retried must not delay the later ones: they may include the

@@ -6,6 +6,7 @@
 
 #include "restore/objects/recreate.h"
 #include "util/base/interrupt.h"
+#include "util/base/parallel.h"
 #include "util/base/wait.h"
 #include "util/formats/json_lookup.h"
 #include "util/formats/jsonout.h"
@@ -117,11 +118,61 @@ static _Bool finish(struct apply_step *s, struct live_cluster *c,
 	return rc == 0 || why.kind == ERR_REMOTE || p.status == 409;
 }
 
-void apply_finish_early(struct apply_step *s, struct live_cluster *c,
-                        const struct json *created)
+/* ---- overlapping with the next step ---- */
+
+/* Without a second connection, the requests are only slower. */
+void apply_finish_open(struct apply_finish *f, const struct live_cluster *c)
 {
-	if (s->ownership.owners == NULL && s->held_revision == NULL)
+	struct err ignored = ERR_INIT;
+
+	*f = (struct apply_finish){ .second = { .manager = c->manager } };
+	if (kube_client_open_second(&f->second.client, &c->client,
+	                            &ignored) < 0)
+		kube_client_close(&f->second.client);
+}
+
+static void *finish_copy(void *arg)
+{
+	struct apply_finish *f = arg;
+
+	(void)finish(&f->copy, &f->second, f->created);
+	json_free(f->created);
+	return NULL;
+}
+
+void apply_finish_early(struct apply_finish *f, struct apply_step *s,
+                        struct live_cluster *c, struct json *created)
+{
+	const _Bool is_ready = s->ownership.owners == NULL &&
+	                       s->held_revision == NULL;
+
+	apply_finish_wait(f);
+	f->copy = *s;
+	f->created = created;
+	if (is_ready && f->second.client.session != NULL &&
+	    parallel_start(&f->thread, finish_copy, f) == 0) {
+		f->step = s;
+		return;
+	}
+	if (is_ready)
 		(void)finish(s, c, created);
+	json_free(created);
+}
+
+void apply_finish_wait(struct apply_finish *f)
+{
+	if (f->step == NULL)
+		return;
+	(void)pthread_join(f->thread, NULL);
+	f->step->state = f->copy.state;
+	f->step->why = f->copy.why;
+	f->step = NULL;
+}
+
+void apply_finish_close(struct apply_finish *f)
+{
+	apply_finish_wait(f);
+	kube_client_close(&f->second.client);
 }
 
 /* ---- all steps ---- */

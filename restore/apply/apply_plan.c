@@ -261,19 +261,19 @@ void apply_plan_print(const struct apply_plan *p, const struct live_cluster *c)
 {
 	char shown[ESCAPE_MAX];
 
-	(void)printf("plan for %s (context %s):\n", c->client.server,
-	             escape_name(c->client.context, shown));
+	(void)fprintf(p->out, "plan for %s (context %s):\n", c->client.server,
+	              escape_name(c->client.context, shown));
 	for (size_t i = 0; i < p->count; i++) {
 		const struct apply_step *s = &p->steps[i];
 		const char *volume = json_text_at(s->object, "spec.volumeName");
 
 		if (s->old_claim_uid[0] != '\0')
-			(void)printf("  rebind persistentvolumes/%s\n",
-			             escape_name(volume, shown));
+			(void)fprintf(p->out, "  rebind persistentvolumes/%s\n",
+			              escape_name(volume, shown));
 		if (!s->only_rebinds)
-			(void)printf("  %s %s\n",
-			             s->object != NULL ? "create" : "finish",
-			             object_export_title(&s->at, shown));
+			(void)fprintf(p->out, "  %s %s\n",
+			              s->object != NULL ? "create" : "finish",
+			              object_export_title(&s->at, shown));
 	}
 }
 

@@ -3,6 +3,8 @@
 #ifndef RESTORE_APPLY_PLAN_H
 #define RESTORE_APPLY_PLAN_H
 
+#include <stdio.h>
+
 #include "restore/apply/ownership.h"
 
 enum apply_state {
@@ -35,6 +37,7 @@ struct apply_plan {
 	struct apply_step *steps;
 	size_t count, capacity;
 	_Bool lists_omitted;            /* set by the caller; see recreate.h */
+	FILE *out;                      /* set by the caller; for the text */
 	size_t replaced;                /* see replaced.h */
 };
 
@@ -44,7 +47,6 @@ struct apply_plan {
  * failure. */
 int apply_plan_make(struct apply_plan *p, struct live_cluster *c,
                     struct err *e) MUST_USE;
-/* Print the steps to standard output. */
 void apply_plan_print(const struct apply_plan *p, const struct live_cluster *c);
 /* Format the API path of the volume of a claim. */
 void apply_plan_volume_path(const struct apply_step *claim,

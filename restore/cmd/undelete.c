@@ -1,4 +1,4 @@
-/* undelete.c - `undelete`: print a manifest that recreates deleted objects. */
+/* undelete.c - `undelete`: recreate deleted objects, or print their manifest. */
 #include "restore/cmd/commands.h"
 
 #include <errno.h>
@@ -298,8 +298,9 @@ static int check_bursts(const struct undelete *j, struct err *e)
 {
 	const struct settings *s = j->s;
 
-	if (s->json && !s->list)
-		return err_set(e, ERR_USAGE, "--json requires --list");
+	if (s->json && !s->list && !s->apply)
+		return err_set(e, ERR_USAGE, "--json requires --list or "
+		               "--apply");
 	if (s->to_revision != 0 &&
 	    (s->from_revision == 0 || s->from_revision > s->to_revision))
 		return err_set(e, ERR_USAGE, "--to-revision requires a "

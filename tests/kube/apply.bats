@@ -155,6 +155,9 @@ check_tokens() { # OLD-POD-TOKEN OLD-ACCOUNT-TOKEN
 		eventually is_logged
 		check_queries "$version"
 		check_salvage_is_refused
+		lifeboat undelete -n shop --apply --dry-run --json --encryption-config keys.yml |
+			jq -e '(.applied | not) and any(.objects[]; .name == "late" and
+				.action == "create" and .state == "pending")'
 		lifeboat undelete -n shop --apply --yes --encryption-config keys.yml \
 			--kubeconfig "$KUBECONFIG.cert" >out 2>&1 || { cat out; false; }
 		cat out
@@ -348,6 +351,9 @@ check_missing_key() {
 	run -4 "${apply[@]}" <<<y
 	[[ $output == *"restored 1 of 2"*"configmaps/bad in namespace shop: "*"no bad names"* ]]
 	k -n shop get configmap/good secret/password
+	run -4 --separate-stderr "${apply[@]}" --yes --json
+	jq -e '.applied and (.objects | length == 1) and (.objects[0] |
+		.name == "bad" and .state == "failed" and (.reason | test("no bad names")))' <<<"$output"
 	prints yes field configmap/kept .metadata.labels.changed
 
 	# A cluster is identified by the UID of kube-system.

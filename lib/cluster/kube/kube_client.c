@@ -18,6 +18,7 @@ enum { URL_MAX = 4096 };
 
 struct kube_client_session {
 	struct kubeconfig_in config;
+	_Bool borrows_config;
 	struct http *http;
 	struct buf authorization;       /* the header line; may be empty */
 	/* With tls-server-name, `url` has that name instead of `host`. */
@@ -92,6 +93,21 @@ static int use_token(struct kube_client_session *s, const struct buf *token,
 	return buf_check(&s->authorization, e);
 }
 
+static _Bool has_plugin(const struct kube_client_session *s)
+{
+	return s->config.plugin.argv.count > 0;
+}
+
+static int open_session(struct kube_client_session *s, struct err *e)
+{
+	const struct kubeconfig_in *k = &s->config;
+
+	choose_url(s);
+	if (use_certificate(s, path_of(&k->cert), path_of(&k->key), e) < 0)
+		return err_wrap(e, "invalid kubeconfig");
+	return use_token(s, &k->token, e);
+}
+
 int kube_client_open(struct kube_client *c, const char *kubeconfig,
                      const char *context, struct err *e)
 {
@@ -109,10 +125,25 @@ int kube_client_open(struct kube_client *c, const char *kubeconfig,
 	(void)snprintf(c->server, sizeof(c->server), "%s", k->server);
 	c->insecure = k->insecure;
 	c->node_file = k->node_file[0] != '\0' ? k->node_file : NULL;
-	choose_url(s);
-	if (use_certificate(s, path_of(&k->cert), path_of(&k->key), e) < 0)
-		return err_wrap(e, "invalid kubeconfig");
-	return use_token(s, &k->token, e);
+	return open_session(s, e);
+}
+
+int kube_client_open_second(struct kube_client *out,
+                            const struct kube_client *c, struct err *e)
+{
+	struct kube_client_session *s;
+
+	*out = *c;
+	out->session = NULL;
+	if (has_plugin(c->session))
+		return 0;
+	s = out->session = calloc(1, sizeof(*s));
+	if (s == NULL)
+		return err_nomem(e);
+	s->config = c->session->config;
+	s->borrows_config = 1;
+	s->authorization = (struct buf)BUF_INIT(BUF_MAX_TEXT);
+	return open_session(s, e);
 }
 
 void kube_client_close(struct kube_client *c)
@@ -123,18 +154,14 @@ void kube_client_close(struct kube_client *c)
 		return;
 	http_free(s->http);
 	file_wipe(&s->authorization);
-	kubeconfig_in_close(&s->config);
+	if (!s->borrows_config)
+		kubeconfig_in_close(&s->config);
 	free(s);
 	c->session = NULL;
 	c->node_file = NULL;
 }
 
 /* ---- exec credential plugins ---- */
-
-static _Bool has_plugin(const struct kube_client_session *s)
-{
-	return s->config.plugin.argv.count > 0;
-}
 
 static int run_plugin(struct kube_client_session *s, struct err *e)
 {

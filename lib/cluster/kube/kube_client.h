@@ -33,6 +33,12 @@ struct kube_client_call {
  * kube_client_close() even on failure. */
 int kube_client_open(struct kube_client *c, const char *kubeconfig,
                      const char *context, struct err *e) MUST_USE;
+/* Open another connection like `c`, which must outlive it, for use in another
+ * thread.  With an exec credential plugin, which may prompt, out->session stays
+ * NULL.  Call kube_client_close() even on failure. */
+int kube_client_open_second(struct kube_client *out,
+                            const struct kube_client *c, struct err *e)
+	MUST_USE;
 /* Send a request. A response other than 2xx fails with the server's message:
  * ERR_MISSING for 404, ERR_REMOTE for 429 and 5xx, and otherwise ERR_REFUSED.
  * A GET is retried for a while after 429 and 5xx. A caught signal (interrupt.h)
