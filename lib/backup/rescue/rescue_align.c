@@ -398,6 +398,18 @@ static int set_lease(const struct rescue *r, const struct rescue_mention *list,
 		(int64_t)field_of(&body, GRANT_TTL).varint, e);
 }
 
+/* Return whether the first of these requests after `index` is a grant. */
+static _Bool is_granted_next(const struct rescue *r,
+                             const struct rescue_mention *list, size_t count,
+                             uint64_t index)
+{
+	for (size_t i = 0; i < count; i++)
+		if (list[i].index > index)
+			return body_at(r, list[i].index).number ==
+			       REQUEST_LEASE_GRANT;
+	return 0;
+}
+
 int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
                         uint64_t index, struct mem_bucket *out, struct err *e)
 {
@@ -424,6 +436,9 @@ int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
 		     list[end].id == list[i].id; end++)
 			changed = changed || (list[end].index > low &&
 			                      list[end].index <= high);
+		/* etcd 3.4 stores a lease without advancing the index. */
+		changed |= index < base->index &&
+		           is_granted_next(r, list + i, end - i, high);
 		if (changed &&
 		    set_lease(r, list + i, end - i, index, out, e) < 0)
 			return -1;

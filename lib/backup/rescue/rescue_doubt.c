@@ -107,7 +107,8 @@ static _Bool precedes_restore(const struct rescue *r,
 			return 1;
 		replayed = replayed || s->derived;
 	}
-	return !replayed && r->log->may_be_restored &&
+	return !replayed && !base->continues_member &&
+	       r->log->may_be_restored &&
 	       r->log->last_index < base->own_index;
 }
 

@@ -166,6 +166,27 @@ static const struct rescue_source *find_later(const struct rescue *r,
 	return found;
 }
 
+/* A backup from after the end of the WAL can still have some of its rows. */
+static int find_much_later(const struct rescue *r, struct trial *t,
+                           struct err *e)
+{
+	for (size_t i = 0; i < r->source_count; i++) {
+		const struct rescue_source *x = r->sources[i];
+		_Bool has_row;
+
+		if (!x->has_state || x->own_index <= t->log->last_index ||
+		    x->state.revision <= t->snapshot->state.revision ||
+		    (t->member != NULL &&
+		     x->state.revision >= t->member->state.revision))
+			continue;
+		if (rescue_align_wrote_any(t->log, &x->rows, &has_row, e) < 0)
+			return -1;
+		if (has_row)
+			t->member = x;
+	}
+	return 0;
+}
+
 static _Bool is_only_state(const struct rescue *r,
                            const struct rescue_source *s)
 {
@@ -215,6 +236,10 @@ static int try_member(struct rescue *r, struct rescue_source *s,
 	    rescue_align_ends_in(s, log))
 		return 0;
 	t.member = find_later(r, s, member);
+	if (t.member == NULL &&
+	    (member->source == NULL || !member->source->has_state) &&
+	    find_much_later(r, &t, e) < 0)
+		return -1;
 	if (t.member == NULL && (!is_only_state(r, s) || !is_newest(r, log)))
 		return 0;
 	if (run_trial(&t, &bump, e) < 0)
@@ -223,6 +248,9 @@ static int try_member(struct rescue *r, struct rescue_source *s,
 		r->assumed_origin = s;
 	else if (t.matches == 0 || t.mismatches > 0)
 		return 0;
+	for (size_t i = 0; i < r->source_count; i++)
+		r->sources[i]->continues_member |= r->sources[i] == t.member &&
+		                                   t.member != member->source;
 	return adopt(r, s, member, bump, e);
 }
 

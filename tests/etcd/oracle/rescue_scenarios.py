@@ -178,7 +178,11 @@ def record_single(recorder):
     recorder.compact()
     h.last_week, = recorder.copy_members()
     client.put('/large/new', b'N' * 1600)
-    client.fill('/now/', 20)
+    client.fill('/now/', 19)
+    recorder.cluster.call('kv/put', {'key': encode('/leased'), 'lease': 7},
+                          accept='lease not found')
+    client.put('/now/last', 'value')
+    recorder.cluster.call('lease/grant', {'ID': 7, 'TTL': 90000})
     recorder.commit()
     h.member, = recorder.copy_members()
 
@@ -239,6 +243,15 @@ def newest_copy_of_a_member_wins(judge, h):
 def snapshot_links_two_copies_of_a_restored_member(judge, h):
     member = remove_database(rng, purged_up_to(h.restored[0], h.later_snapshot.revision - 1))
     require_data(judge, [h.just_restored, h.later_snapshot, member], h.restored[0])
+
+
+def later_snapshot_confirms_the_origin_of_a_member(judge, h):
+    member = remove_database(rng, h.just_restored)
+    require_data(judge, [h.snapshot, member, h.later_snapshot], h.later_snapshot)
+
+
+def lease_granted_after_the_last_write_did_not_exist_before(judge, h):
+    require_data(judge, [purged_up_to(h.member, h.late_revision)], h.member)
 
 
 def old_copy_does_not_hide_a_damaged_wal_end(judge, h):
@@ -385,6 +398,8 @@ SINGLE = [
     abandoned_change_log_is_another_history, abandoned_backups_are_another_history,
     abandoned_backups_are_recognised_after_a_bump, current_backups_are_the_same_history,
     snapshot_links_two_copies_of_a_restored_member,
+    later_snapshot_confirms_the_origin_of_a_member,
+    lease_granted_after_the_last_write_did_not_exist_before,
     newest_copy_of_a_member_wins, old_copy_does_not_hide_a_damaged_wal_end,
     deleted_key_in_a_stale_page_is_detected, old_value_in_a_stale_page_is_detected,
     key_missing_from_a_stale_page_is_detected, keys_missing_has_no_deleted_key,
