@@ -307,7 +307,8 @@ static int check_bursts(const struct undelete *j, struct err *e)
 		               "--from-revision that is not higher");
 	if ((s->list || s->from_revision != 0) && !j->searches)
 		return err_set(e, ERR_USAGE, "--list and --from-revision read "
-		               "the change log; omit the snapshot");
+		               "the deletions of Kubernetes objects from the "
+		               "change log; give no snapshot or etcd key");
 	if (s->list && j->q.argc > 0)
 		return err_set(e, ERR_USAGE, "--list cannot select objects; to "
 		               "select a namespace, use -n");

@@ -59,6 +59,16 @@ static int check_etcd(struct application *j, uint64_t cluster_id, struct err *e)
 	return keys_write_prepare(&j->write, e);
 }
 
+static _Bool has_new_lease(const struct keys_plan *p)
+{
+	for (size_t i = 0; i < p->count; i++)
+		if (p->steps[i].action == KEYS_PLAN_LEASED &&
+		    p->steps[i].wanted.mod_revision != 0 &&
+		    p->steps[i].wanted.lease == 0)
+			return 1;
+	return 0;
+}
+
 static int show_plan(const struct application *j, struct err *e)
 {
 	const size_t planned = j->write.planned;
@@ -83,6 +93,9 @@ static int show_plan(const struct application *j, struct err *e)
 	if (j->plan->counts[KEYS_PLAN_DIFFERS] > 0)
 		(void)fprintf(j->out, "'lifeboat revert' also overwrites keys "
 		              "that exist\n");
+	if (has_new_lease(j->plan))
+		(void)fprintf(j->out, "to restore a key that had no lease "
+		              "before, delete it and run the command again\n");
 	return fflush(j->out) == 0 ? 0 : err_sys(e, "cannot print the plan");
 }
 
@@ -100,14 +113,21 @@ static int check_conflicts(const struct application *j, struct err *e)
 
 /* ---- the result ---- */
 
+/* The command that undoes the revisions would undo their writes too. */
+static _Bool is_interleaved(const struct keys_write *w)
+{
+	return w->last - w->first >= w->committed;
+}
+
 static int format_undo(struct application *j, struct err *e)
 {
 	const struct keys_write *w = &j->write;
 
 	keys_args_command(j->plan->args, "revert", &j->undo);
 	buf_printf(&j->undo, " --revision %" PRIu64 " --to-revision %" PRIu64
-	           "%s --apply", w->first - 1, w->last,
-	           w->created > 0 ? " --prune" : "");
+	           "%s%s", w->first - 1, w->last,
+	           w->created > 0 ? " --prune" : "",
+	           is_interleaved(w) ? "" : " --apply");
 	return buf_check(&j->undo, e);
 }
 
@@ -129,9 +149,10 @@ static void summarize(const struct application *j, size_t planned_keys,
 	(void)fprintf(j->out, "to undo this, once the change log or a new "
 	              "snapshot has revision %" PRIu64 ":\n  %s\n", w->last,
 	              j->undo.data);
-	if (w->last - w->first >= w->committed)
-		(void)fprintf(j->out, "other clients wrote between these "
-		              "revisions, so review that command's plan\n");
+	if (is_interleaved(w))
+		(void)fprintf(j->out, "that also undoes what other clients "
+		              "wrote between these revisions; review the whole "
+		              "plan with --json before you add --apply\n");
 }
 
 static int write_keys(struct application *j, struct err *e)

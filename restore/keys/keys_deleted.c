@@ -4,6 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "restore/keys/keys_plan.h"
 #include "restore/objects/burst.h"
 
 struct search {
@@ -14,6 +15,9 @@ struct search {
 	size_t earlier;
 	uint64_t earlier_revision;      /* the last of them */
 	size_t inferred;                /* deletions in the burst */
+	/* Keys that were recreated with another value and deleted again. */
+	size_t repeated;
+	uint64_t repeated_revision;     /* the first of those deletions */
 };
 
 /* Is the row the deletion of a known value? */
@@ -68,6 +72,32 @@ static void find_burst(const struct keys_history *h, struct burst *b)
 	}
 }
 
+static _Bool have_same_value(const struct keys_history_row *a,
+                             const struct keys_history_row *b)
+{
+	struct record x, y;
+
+	return record_parse(&x, a->record, a->len) &&
+	       record_parse(&y, b->record, b->len) && keys_plan_is_same(&x, &y);
+}
+
+/* Note whether the key had another value before the deletion that precedes the
+ * version `chosen`.  Its rows start at `first`. */
+static void note_repetition(struct search *s, size_t first, size_t chosen)
+{
+	const struct keys_history_row *rows = s->h->rows;
+	size_t i = chosen;
+
+	while (i > first && !is_deliberate(s->h, i))
+		i--;
+	if (i == first || rows[chosen].has_lease ||
+	    rows[i].revision < s->burst.first ||
+	    have_same_value(&rows[i - 1], &rows[chosen]))
+		return;
+	if (s->repeated++ == 0 || rows[i].revision < s->repeated_revision)
+		s->repeated_revision = rows[i].revision;
+}
+
 /* Add the version to restore of the key whose rows are `first` to `end`. */
 static int add_key(struct search *s, size_t first, size_t end,
                    struct keyspace *out, struct err *e)
@@ -95,6 +125,8 @@ static int add_key(struct search *s, size_t first, size_t end,
 	}
 	if (chosen == NULL || chosen->record == NULL)
 		return 0;
+	if (in_burst && newest->record == NULL)
+		note_repetition(s, first, (size_t)(chosen - h->rows));
 	return keyspace_append(out, &(struct keyspace_item){
 		.record = chosen->record, .len = chosen->len,
 		.marked = in_burst,
@@ -119,12 +151,25 @@ static void report(const struct search *s)
 	if (s->is_ongoing)
 		notice_send(print_notice, "warning: keys were deleted after "
 		            "the newest backup, which ends at revision %" PRIu64
-		            "; any later changes to them are not recorded",
+		            "; any later changes to them are not recorded, so "
+		            "if the daemon runs, wait until it has stored them",
 		            s->h->newest);
+	if (s->repeated > 0)
+		notice_send(print_notice, "warning: keys that were recreated "
+		            "with another value and deleted again (%zu) get "
+		            "their last value; --revision %" PRIu64 " selects "
+		            "the state before their first deletion",
+		            s->repeated, s->repeated_revision - 1);
 	if (s->earlier > 0)
 		notice_send(print_notice, "note: earlier deletions are left "
 		            "out (%zu); --revision %" PRIu64 " includes the "
 		            "last one", s->earlier, s->earlier_revision - 1);
+	if (s->h->is_logged &&
+	    backups_previous_chain(&s->h->backups, s->h->after) != NULL)
+		notice_send(print_notice, "note: deletions up to revision %"
+		            PRIu64 ", where the change log resumes after a gap, "
+		            "are left out; --at or --revision selects an "
+		            "earlier state", s->h->after);
 }
 
 /* Does the burst continue up to the deletions that are not recorded? */

@@ -32,7 +32,9 @@ static const char *change_of(const struct keys_history *h,
 static uint64_t revision_of(const struct keys_history *h,
                             const struct keys_history_row *row)
 {
-	return row->revision > h->after ? row->revision : h->after;
+	if (row->revision <= h->after)
+		return h->after;
+	return row->revision > h->oldest ? row->revision : h->oldest;
 }
 
 static int print_json(const struct keys_history *h,

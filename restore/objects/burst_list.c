@@ -131,9 +131,13 @@ static int format_text(struct listing *l, struct err *e)
 		           "'lifeboat log --deletions' shows older deletions\n",
 		           l->count, until);
 	else
-		buf_printf(&l->out, "no %sdeletions are recorded between %s "
-		           "and %s, apart from routine ones\n",
+		buf_printf(&l->out, "no %sdeletions of Kubernetes objects are "
+		           "recorded between %s and %s, apart from routine "
+		           "ones\n",
 		           l->count > 0 ? "other " : "", from, until);
+	if (l->count == 0 && l->scope.space == NULL)
+		buf_puts(&l->out, "'lifeboat log --deletions' also shows plain "
+		         "etcd keys\n");
 	for (size_t i = l->log.n_gaps; i-- > 0; ) {
 		time_parse_format(l->log.gaps[i].from_ms, from);
 		time_parse_format(l->log.gaps[i].until_ms, until);

@@ -146,6 +146,26 @@ confirm_after() { # COMMAND ARG...
 	[ "$(lifeboat get next /apisix/routes/1 -o raw)" = newest ]
 }
 
+@test "a key that was deleted twice, or has gained a lease, gets advice that works" {
+	start
+	put /app/config real
+	put /app/route good
+	back_up
+	good=$(revision)
+	del /app/config
+	put /app/config ''
+	del /app/config
+	put /app/route bad --lease "$(lease)"
+	recorded
+	expect 0 undelete /app/
+	[[ $stderr == *"deleted again (1)"*"--revision $good selects"* ]]
+	expect 0 revert /app/ --revision "$good" --apply --yes
+	[[ $output == *'had no lease before, delete it'* ]]
+	del /app/route
+	expect 0 revert /app/ --revision "$good" --apply --yes
+	[ "$(ctl get --prefix /app/ --print-value-only | xargs)" = 'real good' ]
+}
+
 @test "revert keeps later changes, stops at a conflict, and can be undone" {
 	start
 	for key in changed deleted conflict later; do put /app/$key good; done
