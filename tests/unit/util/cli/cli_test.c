@@ -218,7 +218,7 @@ static void usage_errors_are_explained(void **state)
 		/* Only the command's own options are suggested. */
 		{ "list --cuont 3", "unknown option '--cuont'" },
 		{ "save x -z", "unknown option '-z'" },
-		{ "save x -n3", "unknown option '-n3'" },
+		{ "save x -nx", "--count: not a number: 'x'" },
 		{ "save x --help=no", "unknown option '--help'" },
 		{ "save x --count", "--count needs a value" },
 		{ "save x -n", "--count needs a value" },
