@@ -1,6 +1,8 @@
 #!/usr/bin/env bats
 # Check README.md and docs/ against the program: commands, configuration, links,
 # quoted messages, JSON fields and log events.
+# Each test runs in a subshell.
+# shellcheck disable=SC2030,SC2031
 
 # Sections whose commands no test extracts, and the test that covers the same task.
 covered_elsewhere='
