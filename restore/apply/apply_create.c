@@ -45,7 +45,7 @@ static int post(struct attempt *a, _Bool dry_run, struct err *e)
 	                  json_text_at(object, "metadata.namespace"), "",
 	                  collection);
 	(void)snprintf(path, sizeof(path), "%s?fieldManager=%s%s", collection,
-	               LIVE_CLUSTER_MANAGER, dry_run ? "&dryRun=All" : "");
+	               OWN_MANAGER_UNDELETE, dry_run ? "&dryRun=All" : "");
 	a->call = (struct kube_client_call){
 		.method = "POST", .path = path,
 		.warnings = dry_run ? NULL : &a->notes,

@@ -113,7 +113,7 @@ int live_cluster_patch(struct live_cluster *c, const char *path,
 _Bool live_cluster_is_unfinished(const struct json *object)
 {
 	return json_lookup_item(json_find(object, "metadata.managedFields"),
-	                        "manager", LIVE_CLUSTER_MANAGER) != NULL;
+	                        "manager", OWN_MANAGER_UNDELETE) != NULL;
 }
 
 static enum live_objects_state query(struct live_cluster *c, const char *path)
@@ -346,7 +346,7 @@ int live_cluster_open(struct live_cluster *c, const char *kubeconfig,
 {
 	struct json *version = NULL;
 
-	c->manager = LIVE_CLUSTER_MANAGER;
+	c->manager = OWN_MANAGER_UNDELETE;
 	if (kube_client_open(&c->client, kubeconfig, context, e) < 0)
 		return -1;
 	if (c->client.node_file != NULL)

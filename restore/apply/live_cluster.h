@@ -5,10 +5,8 @@
 
 #include "cluster/kube/kube_client.h"
 #include "restore/objects/custom_resource.h"
+#include "restore/objects/own_manager.h"
 #include "util/base/strvec.h"
-
-/* The default field manager of all writes; see ownership.h. */
-#define LIVE_CLUSTER_MANAGER "lifeboat-undelete"
 
 enum { LIVE_CLUSTER_PATH = 2048 };
 
@@ -48,7 +46,7 @@ int live_cluster_get(struct live_cluster *c, const char *path,
 int live_cluster_patch(struct live_cluster *c, const char *path,
                        const struct buf *body, struct json **out,
                        int *out_status, struct err *e) MUST_USE;
-/* Does the live object still have the field manager LIVE_CLUSTER_MANAGER? */
+/* Does the live object still have the field manager OWN_MANAGER_UNDELETE? */
 _Bool live_cluster_is_unfinished(const struct json *object);
 /* Format the API path of an object, or of its collection if `name` is "".
  * `resource` is as in struct resource_key. */

@@ -158,7 +158,7 @@ static _Bool has_manager(const struct json *list, const struct json *entry)
 
 static _Bool is_own(const struct json *entry)
 {
-	return json_is_text(entry, "manager", LIVE_CLUSTER_MANAGER);
+	return json_is_text(entry, "manager", OWN_MANAGER_UNDELETE);
 }
 
 /* An empty list would leave the managers unchanged, and [{}] removes them. */

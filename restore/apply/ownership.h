@@ -2,7 +2,7 @@
  *
  * The API server ignores managedFields in a create request, and the UIDs of the
  * owners are known only once they exist.  Both are therefore patched in later.
- * Until then, the object has the field manager LIVE_CLUSTER_MANAGER, by which
+ * Until then, the object has the field manager OWN_MANAGER_UNDELETE, by which
  * a later run recognises it. */
 #ifndef RESTORE_OWNERSHIP_H
 #define RESTORE_OWNERSHIP_H

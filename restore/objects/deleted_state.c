@@ -10,7 +10,9 @@
 #include "restore/objects/teardown.h"
 #include "util/base/escape.h"
 
-#define LATEST_HINT "give 'latest' as the first argument"
+#define LATEST_HINT "repeat the command when the change log has caught up, " \
+	"which takes seconds; without a running daemon, give 'latest' as the " \
+	"first argument"
 
 enum { TITLE = 200 };
 

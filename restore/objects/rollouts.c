@@ -39,6 +39,12 @@ _Bool rollouts_is_unfinished(const struct json *j)
 	return is_mixed_deployment(j) || rollouts_held_revision(j) != NULL;
 }
 
+_Bool rollouts_is_complete(const struct json *j)
+{
+	return !rollouts_is_unfinished(j) &&
+	       !has_old_pods(j, "spec.replicas", "status.updatedReplicas");
+}
+
 void rollouts_note(const struct json *j, _Bool sets_status, struct buf *notes)
 {
 	if (is_mixed_deployment(j))

@@ -13,6 +13,8 @@
 const char *rollouts_held_revision(const struct json *j);
 /* Does the status of a Deployment or StatefulSet show Pods of two versions? */
 _Bool rollouts_is_unfinished(const struct json *j);
+/* Does it show all the wanted Pods, and only in the new version? */
+_Bool rollouts_is_complete(const struct json *j);
 /* Is the record `r`, parsed as `j`, a ReplicaSet, ControllerRevision or Pod
  * that keeps a restored workload at its old version?  A paused Deployment
  * creates no ReplicaSets at all, so it needs its current one too. */

@@ -6,9 +6,11 @@
 #include "restore/objects/controller_owned.h"
 #include "restore/objects/deleted_objects.h"
 #include "restore/objects/one_time.h"
+#include "restore/objects/own_manager.h"
 #include "restore/objects/rollouts.h"
 #include "util/base/str.h"
 #include "util/formats/json_edit.h"
+#include "util/formats/json_lookup.h"
 
 static _Bool is_data(const struct resource_key *n)
 {
@@ -77,15 +79,26 @@ static _Bool is_status(const char *owner, const char *key)
 	        strcmp(key, "resourceVersion") == 0);
 }
 
+static _Bool is_half_restored(const struct json *object)
+{
+	const struct json *all = json_find(object, "metadata.managedFields");
+
+	return json_lookup_item(all, "manager", OWN_MANAGER_UNDELETE) != NULL ||
+	       json_lookup_item(all, "manager", OWN_MANAGER_REVERT) != NULL;
+}
+
 _Bool teardown_is_side_effect(struct document *before, struct document *now)
 {
 	/* The older version of a finished Job would run again.  Fields that
 	 * could not be decoded may differ. */
 	if (one_time_has_run(&now->names, now->json) || now->lost.len > 0)
 		return 0;
-	/* Only the status shows that a rollout has begun since. */
-	if (rollouts_is_unfinished(now->json) &&
-	    !rollouts_is_unfinished(before->json))
+	if (is_half_restored(before->json) && !is_half_restored(now->json))
+		return 0;
+	/* Only the status shows that a rollout has begun or ended since. */
+	if (rollouts_is_unfinished(before->json)
+	    ? rollouts_is_complete(now->json)
+	    : rollouts_is_unfinished(now->json))
 		return 0;
 	json_edit_prune(before->json, "", is_status);
 	json_edit_prune(now->json, "", is_status);

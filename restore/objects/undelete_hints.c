@@ -161,15 +161,15 @@ static void print_volume_warnings(const struct undelete_hints *t)
 	      &t->lists[UNDELETE_HINTS_DELETED_DISKS]);
 	if (t->lists[UNDELETE_HINTS_DELETED_DISKS].len > 0)
 		(void)fprintf(stderr, "hint: if a disk still exists, first "
-		              "restore its claim and volume with 'undelete A B "
+		              "restore its claim and volume with 'undelete "
 		              "pvc/NAME -n NAMESPACE'\n");
 	print("warning: these volumes now belong to other claims, so the "
 	      "restored claims will stay Pending:",
 	      &t->lists[UNDELETE_HINTS_TAKEN]);
 	print("warning: these volumes are Terminating, but stay usable until "
 	      "their claims are deleted. To replace one, set its policy to "
-	      "Retain, delete the claim, and restore both with 'undelete A B "
-	      "pvc/NAME -n NAMESPACE' and a new B:",
+	      "Retain, delete the claim, and restore both with 'undelete "
+	      "pvc/NAME -n NAMESPACE':",
 	      &t->lists[UNDELETE_HINTS_IN_USE]);
 }
 

@@ -28,7 +28,7 @@ static int connect_once(struct revert_plan *p, const struct settings *s,
 		p->cluster = (struct live_cluster){ .m = NULL };
 		return -1;
 	}
-	p->cluster.manager = REVERT_PLAN_MANAGER;
+	p->cluster.manager = OWN_MANAGER_REVERT;
 	p->s = *s;
 	/* The default from a cluster.yml lasts only as long as `s`. */
 	if (s->kubeconfig != NULL &&
@@ -55,7 +55,7 @@ static int add_steps(struct revert_plan *p, struct revert_source *src,
 	    !revert_source_has_log(src))
 		return 0;
 	revert_source_find_live(src, p, first);
-	return revert_advice_undo(p, src, e);
+	return revert_advice_prepare_undo(p, src, e);
 }
 
 int revert_add(struct revert_plan *p, struct query_args *q, struct err *e)
@@ -107,15 +107,21 @@ static int check_named(const struct revert_plan *p, struct err *e)
 	return 0;
 }
 
+/* --skip-conflicts does not apply if no named object would be left. */
 static int check_blockers(const struct revert_plan *p, struct err *e)
 {
-	if (count_blockers(p) == 0 || p->s.skip_conflicts)
+	const size_t count = count_blockers(p);
+
+	if (count == 0 ||
+	    (p->s.skip_conflicts && (count < p->count || !p->steps[0].is_named)))
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "%zu of the objects cannot be reverted, "
 	              "because of a conflict or a rejected dry run; nothing "
-	              "was changed", count_blockers(p));
-	return err_hint(e, "add --skip-conflicts to revert only the other "
-	                "objects, or correct these objects by hand");
+	              "was changed", count);
+	return err_hint(e, "%scorrect these objects by hand; an immutable "
+	                "field changes only if you recreate the object",
+	                count_writes(p) > 0 ? "add --skip-conflicts to revert "
+	                "only the other objects, or " : "");
 }
 
 /* The objects may change while the user reads the plan. */
@@ -209,7 +215,7 @@ static int carry_out(struct revert_plan *p, _Bool *out_applied, struct err *e)
 	*out_applied = 1;
 	(void)interrupt_by_signal();
 	revert_write_all(p);
-	if (advise_replacing(p, e) < 0)
+	if (advise_replacing(p, e) < 0 || revert_advice_undo(p, e) < 0)
 		return -1;
 	return summarize(p, e);
 }

@@ -96,21 +96,59 @@ static void add_location(const struct query_args *q, struct buf *line)
 	         ? "./" : location);
 }
 
-int revert_advice_undo(struct revert_plan *p, const struct revert_source *src,
-                       struct err *e)
+int revert_advice_prepare_undo(struct revert_plan *p,
+                               const struct revert_source *src, struct err *e)
 {
-	const struct query_args *q = src->q;
-	struct buf line = BUF_INIT(BUF_MAX_TEXT);
+	struct buf *line = &p->undo_start;
 
-	buf_puts(&line, "lifeboat revert");
-	if (q->given > 0)
-		add_location(q, &line);
-	for (int i = 0; i < q->argc; i++)
-		add_word(&line, "", q->argv[i]);
-	add_word(&line, " -n", src->m.pick.space);
-	add_word(&line, " -l", q->s.labels);
-	burst_command_options(q->s.cli, &line);
+	if (line->len > 0)
+		return 0;
+	*line = (struct buf)BUF_INIT(BUF_MAX_TEXT);
+	buf_puts(line, "lifeboat revert");
+	if (src->q->given > 0)
+		add_location(src->q, line);
+	return buf_check(line, e);
+}
+
+/* Add a command for the written objects from `first` on that share its
+ * namespace and fit on one line, and mark them in `is_listed`. */
+static int add_undo(struct revert_plan *p, size_t first, _Bool *is_listed,
+                    struct err *e)
+{
+	enum { LINE_MAX_BYTES = 400 };
+	const char *space = p->steps[first].space;
+	struct buf line = BUF_INIT(BUF_MAX_TEXT);
+	char object[1024];
+
+	buf_puts(&line, p->undo_start.data);
+	for (size_t i = first; i < p->count &&
+	     (i == first || line.len < LINE_MAX_BYTES); i++) {
+		const struct revert_step *s = &p->steps[i];
+
+		if (!s->is_written || strcmp(s->space, space) != 0)
+			continue;
+		(void)snprintf(object, sizeof(object), "%s/%s", s->resource,
+		               s->name);
+		add_word(&line, "", object);
+		is_listed[i] = 1;
+	}
+	add_word(&line, " -n", space);
+	burst_command_options(p->s.cli, &line);
 	return add_line(&p->undo, &line, e);
+}
+
+/* The selection itself would include what other clients wrote meanwhile. */
+int revert_advice_undo(struct revert_plan *p, struct err *e)
+{
+	_Bool *is_listed = calloc(p->count + 1, sizeof(*is_listed));
+	int rc = is_listed != NULL ? 0 : err_nomem(e);
+
+	for (size_t i = 0; rc == 0 && p->undo_start.len > 0 && i < p->count;
+	     i++)
+		if (p->steps[i].is_written && !is_listed[i])
+			rc = add_undo(p, i, is_listed, e);
+	free(is_listed);
+	return rc;
 }
 
 /* ---- one step ---- */

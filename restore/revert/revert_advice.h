@@ -18,9 +18,12 @@ int revert_advice_undelete(struct revert_plan *p,
 /* Add the notes and commands that follow from the merged step alone. */
 int revert_advice_step(struct revert_plan *p, struct revert_step *s,
                        struct err *e) MUST_USE;
-/* Record how to undo the revert of this selection. */
-int revert_advice_undo(struct revert_plan *p, const struct revert_source *src,
-                       struct err *e) MUST_USE;
+/* Record that the change log of this selection can undo the revert. */
+int revert_advice_prepare_undo(struct revert_plan *p,
+                               const struct revert_source *src, struct err *e)
+	MUST_USE;
+/* After the writes, add the commands that undo them, if that was recorded. */
+int revert_advice_undo(struct revert_plan *p, struct err *e) MUST_USE;
 /* Return the name of the GitOps tool that manages an object, or NULL. */
 const char *revert_advice_reconciler(const struct json *object);
 

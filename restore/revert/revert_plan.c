@@ -113,7 +113,7 @@ uint64_t revert_plan_revision(const struct json *object)
 _Bool revert_plan_is_unfinished(const struct json *object)
 {
 	return json_lookup_item(json_find(object, "metadata.managedFields"),
-	                        "manager", REVERT_PLAN_MANAGER) != NULL;
+	                        "manager", OWN_MANAGER_REVERT) != NULL;
 }
 
 const char *revert_plan_title(const struct revert_step *s, char out[ESCAPE_MAX])
@@ -135,4 +135,5 @@ void revert_plan_clear(struct revert_plan *p)
 	tally_clear(&p->ignored);
 	strvec_clear(&p->advice);
 	strvec_clear(&p->undo);
+	buf_close(&p->undo_start);
 }

@@ -8,10 +8,6 @@
 #include "restore/apply/live_cluster.h"
 #include "restore/conf/settings.h"
 
-/* The field manager of the first write.  An object that still has it lacks the
- * second write; see revert_write.h. */
-#define REVERT_PLAN_MANAGER "lifeboat-revert"
-
 enum revert_state {
 	REVERT_UNCHANGED,
 	REVERT_PENDING,
@@ -39,6 +35,7 @@ struct revert_step {
 	struct strvec conflicts;        /* paths */
 	struct strvec notes;
 	_Bool lowers_replicas;          /* a StatefulSet had fewer before */
+	_Bool is_written;               /* by this run */
 	_Bool is_backed_up;             /* `live` is in the change log */
 	char *saved_as;                 /* the file with `live`, or NULL */
 };
@@ -50,8 +47,9 @@ struct revert_plan {
 	size_t count, capacity;
 	struct tally ignored;           /* objects of controllers, by kind */
 	struct strvec advice;           /* "REASON\nCOMMAND" */
-	/* For each selection with changes, a command without its revisions. */
+	/* The commands that undo the writes, without their revisions. */
 	struct strvec undo;
+	struct buf undo_start;          /* up to the objects; empty: no log */
 	/* The revisions of the first and last change that was written, or 0. */
 	uint64_t first_write, last_write;
 };
@@ -76,7 +74,7 @@ void revert_plan_leave(struct revert_step *s, enum revert_state state,
 _Bool revert_plan_is(const struct revert_step *s, const char *resource);
 /* Return the resourceVersion of an object, or 0. */
 uint64_t revert_plan_revision(const struct json *object);
-/* Does the object still have the field manager REVERT_PLAN_MANAGER? */
+/* Does the object still have the field manager OWN_MANAGER_REVERT? */
 _Bool revert_plan_is_unfinished(const struct json *object);
 /* Format "deployments/web in namespace shop".  Returns `out`. */
 const char *revert_plan_title(const struct revert_step *s,

@@ -8,6 +8,7 @@
 #include "restore/history/object_diff.h"
 #include "restore/revert/revert_merge.h"
 #include "util/files/file.h"
+#include "util/formats/json_edit.h"
 
 /* The word in the plan, and that in JSON. */
 static const char *const words[][2] = {
@@ -31,15 +32,26 @@ static _Bool is_shown(const struct revert_step *s)
 	return s->state != REVERT_UNCHANGED || s->notes.count > 0;
 }
 
+/* An empty mapping would be shown as a field of its own. */
+static int content_of(const struct json *object, struct json **out,
+                      struct err *e)
+{
+	if (revert_merge_content(object, out, e) < 0)
+		return -1;
+	if (json_count(json_member(*out, "metadata")) == 0)
+		json_edit_remove(*out, "metadata");
+	return 0;
+}
+
 static int show_fields(const struct revert_plan *p, const struct revert_step *s,
                        struct jsonout *json, struct err *e)
 {
 	struct object_diff diff = { .show_secrets = p->s.show_secrets };
 	struct json *live = NULL, *merged = NULL;
-	int rc = revert_merge_content(s->live, &live, e);
+	int rc = content_of(s->live, &live, e);
 
 	if (rc == 0)
-		rc = revert_merge_content(s->merged, &merged, e);
+		rc = content_of(s->merged, &merged, e);
 	if (rc == 0)
 		rc = object_diff_show_decoded(&diff, live, merged, json, e);
 	json_free(live);

@@ -277,6 +277,7 @@ static void record_write(struct revert_plan *p, struct revert_step *s)
 	char title[ESCAPE_MAX];
 
 	s->state = REVERT_UNFINISHED;
+	s->is_written = 1;
 	p->last_write = revert_plan_revision(s->merged);
 	if (p->first_write == 0)
 		p->first_write = p->last_write;

@@ -2,7 +2,7 @@
  *
  * An object takes two writes.  The first replaces it with the merged version,
  * on condition that its UID and resourceVersion are unchanged.  That makes
- * REVERT_PLAN_MANAGER the manager of the reverted fields.  The second returns
+ * OWN_MANAGER_REVERT the manager of the reverted fields.  The second returns
  * them to their old managers, so that the next deployment finds no conflict.
  * No state is kept between runs: the manager marks an unfinished object.
  *

@@ -253,8 +253,8 @@ is_logged() { lifeboat log "${@:2}" 2>/dev/null | grep -q " $1  "; } # REVISION 
 	[[ $output == *--encryption-config* ]]
 	run -2 lifeboat undelete
 	run -2 lifeboat undelete cm
-	run -2 lifeboat undelete cm a b -n shop
-	[[ $output == *"unexpected argument 'b'"* ]]
+	run -6 lifeboat undelete cm a b -n shop
+	[[ $output == *"configmaps/a in"*"configmaps/b in"* ]]
 }
 
 @test "ls, get, diff and log default to latest, but a snapshot's name comes first" {

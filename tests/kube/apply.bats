@@ -127,6 +127,19 @@ check_tokens() { # OLD-POD-TOKEN OLD-ACCOUNT-TOKEN
 	run -1 grep -F -e "$1" -e "$2" restored.json
 }
 
+is_logged_twice() { [ "$(lifeboat log secret/late -n shop --expand | grep -c ' delete ')" -eq 2 ]; }
+
+# The object that the first recovery created is deleted again.
+check_second_accident() {
+	local managers
+
+	managers=$(field secret/late '.metadata.managedFields[*].manager')
+	k -n shop delete secret/late
+	eventually is_logged_twice
+	lifeboat undelete -n shop --apply --yes --encryption-config keys.yml
+	prints "$managers" field secret/late '.metadata.managedFields[*].manager'
+}
+
 @test "a deleted application comes back working" {
 	local version versions tokens
 
@@ -179,6 +192,7 @@ check_tokens() { # OLD-POD-TOKEN OLD-ACCOUNT-TOKEN
 		run -0 lifeboat undelete -n shop --apply --encryption-config keys.yml \
 			</dev/null
 		[[ $output == *"nothing to restore"* ]]
+		check_second_accident
 		stop "$daemon"
 		daemon=''
 		kube_stop a

@@ -231,8 +231,10 @@ immutable_field() {
 	recorded
 	revert 4 -n fixed --revision "$good" --apply --yes
 	says 'rejected secrets/typed' immutable
+	revert 4 secret/typed -n fixed --revision "$good" --apply --yes --skip-conflicts
 	[ "$(password fixed)" = wrong ]
 	revert 0 -n fixed --revision "$good" --apply --yes --skip-conflicts
+	says 'lifeboat revert secrets/db -n fixed '
 	next_deployment_equals_twin fixed
 }
 

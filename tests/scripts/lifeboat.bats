@@ -164,8 +164,8 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 6 "if '/myapp' is an etcd key, give a snapshot" lifeboat ls /myapp -d s
 	expect 6 "if '/myapp' is an etcd key" lifeboat log /myapp -d s
 	expect 6 "etcd key, give two snapshots" lifeboat diff one /myapp -d s
-	expect 2 "'lifeboat get latest /myapp/a'" lifeboat get /myapp/a -d s
-	expect 6 "'lifeboat undelete -n shop'" lifeboat undelete shop -d s
+	expect 2 "'lifeboat get latest /myapp/a --dir s'" lifeboat get /myapp/a -d s
+	expect 6 "'lifeboat undelete -n shop --dir s'" lifeboat undelete shop -d s
 	expect 6 "" lifeboat ls /gone/one.db
 	[[ $output != *"etcd key"* ]]
 	expect 6 "" lifeboat ls latest /myapp -d s

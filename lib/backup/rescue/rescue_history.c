@@ -106,6 +106,9 @@ static _Bool may_share(const struct rescue *r, const struct rescue_input *in,
 	if (in->log != NULL)
 		return rescue_relation(r, in, first)->overlaps &&
 		       !raft_log_is_newer(in->log, first->log);
+	/* Only a WAL can show that a snapshot is the origin of a restore. */
+	if (rescue_is_origin(in) && first->log == NULL)
+		return 0;
 	return in->source != NULL && first->source != NULL &&
 	       revision_of(in) <= revision_of(first) &&
 	       (continues_timeline(in, first) ||

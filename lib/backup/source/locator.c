@@ -137,6 +137,9 @@ static int open_default(struct locator *l, struct backup_set **out,
 		return err_wrap(e, "the snapshot directory is unknown");
 	if (open_set(l, DIRECTORY, dir, out, e) == 0)
 		return 0;
+	if (e->kind == ERR_MISSING)
+		(void)err_hint(e, "to read backups elsewhere, give their "
+		               "--destination, or the etcd hosts with --ssh");
 	return hint_k3s(e);
 }
 
