@@ -1,4 +1,4 @@
-/* undelete.c - `undelete`: recreate deleted objects, or print their manifest. */
+/* undelete.c - `undelete`: recreate deleted objects, or print them. */
 #include "restore/cmd/commands.h"
 
 #include <errno.h>

@@ -167,9 +167,9 @@ static void report(const struct search *s)
 	if (s->h->is_logged &&
 	    backups_previous_chain(&s->h->backups, s->h->after) != NULL)
 		notice_send(print_notice, "note: deletions up to revision %"
-		            PRIu64 ", where the change log resumes after a gap, "
-		            "are left out; --at or --revision selects an "
-		            "earlier state", s->h->after);
+		            PRIu64 ", where the change log resumes after a "
+		            "gap, are left out; --at or --revision selects "
+		            "an earlier state", s->h->after);
 }
 
 /* Does the burst continue up to the deletions that are not recorded? */

@@ -229,7 +229,8 @@ int keys_history_previous(struct keys_history *h, struct err *e)
 	if (!h->is_logged && infer_deletions(h, e) < 0)
 		return -1;
 	h->oldest = h->after;
-	if (!h->is_logged && h->state->view.compact_revision > (int64_t)h->after)
+	if (!h->is_logged &&
+	    h->state->view.compact_revision > (int64_t)h->after)
 		h->oldest = (uint64_t)h->state->view.compact_revision;
 	database_close(h->state);
 	h->state = earlier;

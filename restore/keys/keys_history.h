@@ -32,7 +32,7 @@ struct keys_history {
 	/* The current period, whose first rows are the state at `after`. */
 	uint64_t after, last;           /* `after` is 0 in the oldest one */
 	_Bool is_logged;
-	uint64_t oldest;                /* recoverable revision of its changes */
+	uint64_t oldest;                /* its first recoverable change */
 	struct keys_history_row *rows;  /* by key, and then by revision */
 	size_t count;
 	struct spill_array bulk;

@@ -112,8 +112,8 @@ static int check_blockers(const struct revert_plan *p, struct err *e)
 {
 	const size_t count = count_blockers(p);
 
-	if (count == 0 ||
-	    (p->s.skip_conflicts && (count < p->count || !p->steps[0].is_named)))
+	if (count == 0 || (p->s.skip_conflicts &&
+	                   (count < p->count || !p->steps[0].is_named)))
 		return 0;
 	(void)err_set(e, ERR_REFUSED, "%zu of the objects cannot be reverted, "
 	              "because of a conflict or a rejected dry run; nothing "
