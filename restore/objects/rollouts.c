@@ -42,6 +42,7 @@ _Bool rollouts_is_unfinished(const struct json *j)
 _Bool rollouts_is_complete(const struct json *j)
 {
 	return !rollouts_is_unfinished(j) &&
+	       json_lookup_number(j, "status.updatedReplicas", 0) > 0 &&
 	       !has_old_pods(j, "spec.replicas", "status.updatedReplicas");
 }
 

@@ -140,6 +140,13 @@ suggested() { sed -n 's/^  lifeboat undelete \(.*\) --apply$/\1/p' | tail -n 1; 
 	del statefulsets/shop/db
 	expect "a db" -n shop
 	[[ $stderr == *"statefulsets/db in namespace shop: it was in a rollout"* ]]
+
+	# This one is complete before its deletion.
+	set_status b 3 1
+	set_status b 3 3
+	del statefulsets/shop/db
+	expect "a db" -n shop
+	[[ $stderr != *"in a rollout"* ]]
 }
 
 @test "a CRD brings its objects, and a Helm release is not left uninstalling" {
