@@ -310,7 +310,7 @@ int rescue_history_check(struct rescue *r, struct err *e)
 
 int rescue_history_recheck(struct rescue *r, struct err *e)
 {
-	const struct rescue_source *last = r->source_count > 0
+	struct rescue_source *last = r->source_count > 0
 		? r->sources[r->source_count - 1] : NULL;
 
 	/* The rows that were replayed from the start stand for the database. */

@@ -23,7 +23,7 @@ struct trial {
 	/* The bumps that the requests suggest, beginning with 0. */
 	uint64_t bumps[BUMPS_MAX];
 	size_t bump_count;
-	const struct rescue_source *member;     /* to compare with, or NULL */
+	struct rescue_source *member;   /* to compare with, or NULL */
 	/* The results of the last replay. */
 	uint64_t writes;
 	size_t matches, mismatches;
@@ -144,34 +144,36 @@ static _Bool may_continue(const struct rescue_source *member,
 	       rescue_compare_rows(s, member) == NULL;
 }
 
-/* Choose the rows to compare with: the member's own, or else those of the first
- * backup that has a row from its WAL. */
-static const struct rescue_source *find_later(const struct rescue *r,
-                                              const struct rescue_source *s,
-                                              const struct rescue_input *member)
+/* Find the first backup that ends with a row from the member's WAL. */
+static struct rescue_source *find_within(const struct rescue *r,
+                                         const struct trial *t)
 {
-	const struct rescue_source *found = NULL;
+	struct rescue_source *found = NULL;
 
-	if (may_continue(member->source, s, member->log))
-		return member->source;
 	for (size_t i = 0; i < r->source_count; i++) {
-		const struct rescue_source *x = r->sources[i];
+		struct rescue_source *x = r->sources[i];
 
-		if (may_continue(x, s, member->log) &&
+		if (may_continue(x, t->snapshot, t->log) &&
 		    (found == NULL ||
 		     x->state.revision < found->state.revision) &&
-		    rescue_align_ends_in(x, member->log))
+		    rescue_align_ends_in(x, t->log))
 			found = x;
 	}
 	return found;
 }
 
-/* A backup from after the end of the WAL can still have some of its rows. */
-static int find_much_later(const struct rescue *r, struct trial *t,
-                           struct err *e)
+/* Choose the rows to compare with: the member's own, or else those of the first
+ * backup that has a row from its WAL.  A member without a state may need a
+ * backup from after the end of that WAL. */
+static int find_later(const struct rescue *r, struct trial *t,
+                      struct rescue_source *own, struct err *e)
 {
+	t->member = may_continue(own, t->snapshot, t->log) ? own
+	                                                   : find_within(r, t);
+	if (t->member != NULL || (own != NULL && own->has_state))
+		return 0;
 	for (size_t i = 0; i < r->source_count; i++) {
-		const struct rescue_source *x = r->sources[i];
+		struct rescue_source *x = r->sources[i];
 		_Bool has_row;
 
 		if (!x->has_state || x->own_index <= t->log->last_index ||
@@ -235,10 +237,7 @@ static int try_member(struct rescue *r, struct rescue_source *s,
 	if (log == NULL || log->restored_index == 0 ||
 	    rescue_align_ends_in(s, log))
 		return 0;
-	t.member = find_later(r, s, member);
-	if (t.member == NULL &&
-	    (member->source == NULL || !member->source->has_state) &&
-	    find_much_later(r, &t, e) < 0)
+	if (find_later(r, &t, member->source, e) < 0)
 		return -1;
 	if (t.member == NULL && (!is_only_state(r, s) || !is_newest(r, log)))
 		return 0;
@@ -248,9 +247,8 @@ static int try_member(struct rescue *r, struct rescue_source *s,
 		r->assumed_origin = s;
 	else if (t.matches == 0 || t.mismatches > 0)
 		return 0;
-	for (size_t i = 0; i < r->source_count; i++)
-		r->sources[i]->continues_member |= r->sources[i] == t.member &&
-		                                   t.member != member->source;
+	else if (t.member != member->source)
+		t.member->continues_member = 1;
 	return adopt(r, s, member, bump, e);
 }
 

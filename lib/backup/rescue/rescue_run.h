@@ -126,7 +126,7 @@ struct rescue_input {
 	uint32_t resumed;
 	uint64_t chain;
 	/* These are set once all inputs are read, and may be NULL. */
-	const struct rescue_source *source;
+	struct rescue_source *source;
 	const struct raft_log *log;
 };
 
