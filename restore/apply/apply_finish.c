@@ -140,13 +140,24 @@ static void *finish_copy(void *arg)
 	return NULL;
 }
 
+/* Wait for the thread, and record the result of its step. */
+static void wait_for_step(struct apply_finish *f)
+{
+	if (f->step == NULL)
+		return;
+	(void)pthread_join(f->thread, NULL);
+	f->step->state = f->copy.state;
+	f->step->why = f->copy.why;
+	f->step = NULL;
+}
+
 void apply_finish_early(struct apply_finish *f, struct apply_step *s,
                         struct live_cluster *c, struct json *created)
 {
 	const _Bool is_ready = s->ownership.owners == NULL &&
 	                       s->held_revision == NULL;
 
-	apply_finish_wait(f);
+	wait_for_step(f);
 	f->copy = *s;
 	f->created = created;
 	if (is_ready && f->second.client.session != NULL &&
@@ -159,19 +170,9 @@ void apply_finish_early(struct apply_finish *f, struct apply_step *s,
 	json_free(created);
 }
 
-void apply_finish_wait(struct apply_finish *f)
-{
-	if (f->step == NULL)
-		return;
-	(void)pthread_join(f->thread, NULL);
-	f->step->state = f->copy.state;
-	f->step->why = f->copy.why;
-	f->step = NULL;
-}
-
 void apply_finish_close(struct apply_finish *f)
 {
-	apply_finish_wait(f);
+	wait_for_step(f);
 	kube_client_close(&f->second.client);
 }
 

@@ -23,8 +23,7 @@ void apply_finish_open(struct apply_finish *f, const struct live_cluster *c);
  * apply_finish_range(). */
 void apply_finish_early(struct apply_finish *f, struct apply_step *s,
                         struct live_cluster *c, struct json *created);
-/* Wait for that step, and record its result. */
-void apply_finish_wait(struct apply_finish *f);
+/* Wait for the last step, and record its result. */
 void apply_finish_close(struct apply_finish *f);
 /* Finish the created steps in [from, to), and record each result in its step.
  * Blocks, and retries temporary errors. */

@@ -117,10 +117,9 @@ static void put_step(struct jsonout *o, const struct apply_step *s,
 int apply_report_json(const struct apply_plan *p, const struct live_cluster *c,
                       _Bool applied, struct err *e)
 {
-	struct buf line = BUF_INIT(BUF_MAX_STATE);
-	struct jsonout o = JSONOUT_INIT(&line, 0);
+	struct buf line;
+	struct jsonout o = cli_json_begin(&line);
 
-	jsonout_object(&o, NULL);
 	jsonout_str(&o, "server", c->client.server);
 	jsonout_bool(&o, "applied", applied);
 	jsonout_u64(&o, "recreated", p->replaced);

@@ -6,7 +6,6 @@
 
 #include "backup/query/kube_minor.h"
 #include "util/base/str.h"
-#include "util/formats/json_lookup.h"
 #include "util/net/url.h"
 
 /* ---- paths ---- */
@@ -110,12 +109,6 @@ int live_cluster_patch(struct live_cluster *c, const char *path,
 	return rc;
 }
 
-_Bool live_cluster_is_unfinished(const struct json *object)
-{
-	return json_lookup_item(json_find(object, "metadata.managedFields"),
-	                        "manager", OWN_MANAGER_UNDELETE) != NULL;
-}
-
 static enum live_objects_state query(struct live_cluster *c, const char *path)
 {
 	enum live_objects_state state = LIVE_OBJECTS_UNKNOWN;
@@ -130,7 +123,7 @@ static enum live_objects_state query(struct live_cluster *c, const char *path)
 	if (kube_client_send(&c->client, &call, &why) == 0) {
 		state = json_find(meta, "metadata.deletionTimestamp") != NULL
 		        ? LIVE_OBJECTS_TERMINATING : LIVE_OBJECTS_YES;
-		if (live_cluster_is_unfinished(meta))
+		if (own_manager_remains(meta, OWN_MANAGER_UNDELETE))
 			(void)!tally_add(&c->unfinished, path, 0, &c->failure);
 	} else if (call.status == 404) {
 		state = LIVE_OBJECTS_NO;

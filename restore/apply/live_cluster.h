@@ -46,8 +46,6 @@ int live_cluster_get(struct live_cluster *c, const char *path,
 int live_cluster_patch(struct live_cluster *c, const char *path,
                        const struct buf *body, struct json **out,
                        int *out_status, struct err *e) MUST_USE;
-/* Does the live object still have the field manager OWN_MANAGER_UNDELETE? */
-_Bool live_cluster_is_unfinished(const struct json *object);
 /* Format the API path of an object, or of its collection if `name` is "".
  * `resource` is as in struct resource_key. */
 void live_cluster_path(const char *api_version, const char *resource,

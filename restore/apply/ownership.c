@@ -247,7 +247,8 @@ int ownership_restore(const struct ownership *o, struct live_cluster *c,
 	if (patched != NULL)
 		live = patched;
 	rc = 0;
-	if (managers == NULL && !live_cluster_is_unfinished(live))
+	if (managers == NULL &&
+	    !own_manager_remains(live, OWN_MANAGER_UNDELETE))
 		goto out;
 	buf_clear(&body);
 	out = (struct jsonout)JSONOUT_INIT(&body, 0);

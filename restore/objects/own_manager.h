@@ -3,7 +3,12 @@
 #ifndef RESTORE_OWN_MANAGER_H
 #define RESTORE_OWN_MANAGER_H
 
+#include "util/formats/json.h"
+
 #define OWN_MANAGER_UNDELETE "lifeboat-undelete"
 #define OWN_MANAGER_REVERT "lifeboat-revert"
+
+/* Does the object still have this manager, because the second write is due? */
+_Bool own_manager_remains(const struct json *object, const char *manager);
 
 #endif

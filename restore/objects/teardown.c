@@ -10,7 +10,6 @@
 #include "restore/objects/rollouts.h"
 #include "util/base/str.h"
 #include "util/formats/json_edit.h"
-#include "util/formats/json_lookup.h"
 
 static _Bool is_data(const struct resource_key *n)
 {
@@ -81,10 +80,8 @@ static _Bool is_status(const char *owner, const char *key)
 
 static _Bool is_half_restored(const struct json *object)
 {
-	const struct json *all = json_find(object, "metadata.managedFields");
-
-	return json_lookup_item(all, "manager", OWN_MANAGER_UNDELETE) != NULL ||
-	       json_lookup_item(all, "manager", OWN_MANAGER_REVERT) != NULL;
+	return own_manager_remains(object, OWN_MANAGER_UNDELETE) ||
+	       own_manager_remains(object, OWN_MANAGER_REVERT);
 }
 
 _Bool teardown_is_side_effect(struct document *before, struct document *now)

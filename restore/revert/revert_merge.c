@@ -156,7 +156,7 @@ static void set_state(struct revert_step *s, _Bool is_same)
 		                  : "these fields were changed again later");
 	else if (!is_same)
 		s->state = REVERT_PENDING;
-	else if (revert_plan_is_unfinished(s->live))
+	else if (own_manager_remains(s->live, OWN_MANAGER_REVERT))
 		s->state = REVERT_UNFINISHED;
 	else
 		s->state = REVERT_UNCHANGED;

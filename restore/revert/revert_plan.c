@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "util/base/array.h"
-#include "util/formats/json_lookup.h"
 
 struct revert_step *revert_plan_add(struct revert_plan *p,
                                     const struct resource_key *n,
@@ -108,12 +107,6 @@ uint64_t revert_plan_revision(const struct json *object)
 {
 	return strtoull(json_text_at(object, "metadata.resourceVersion"), NULL,
 	                10);
-}
-
-_Bool revert_plan_is_unfinished(const struct json *object)
-{
-	return json_lookup_item(json_find(object, "metadata.managedFields"),
-	                        "manager", OWN_MANAGER_REVERT) != NULL;
 }
 
 const char *revert_plan_title(const struct revert_step *s, char out[ESCAPE_MAX])

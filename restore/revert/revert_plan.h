@@ -74,8 +74,6 @@ void revert_plan_leave(struct revert_step *s, enum revert_state state,
 _Bool revert_plan_is(const struct revert_step *s, const char *resource);
 /* Return the resourceVersion of an object, or 0. */
 uint64_t revert_plan_revision(const struct json *object);
-/* Does the object still have the field manager OWN_MANAGER_REVERT? */
-_Bool revert_plan_is_unfinished(const struct json *object);
 /* Format "deployments/web in namespace shop".  Returns `out`. */
 const char *revert_plan_title(const struct revert_step *s,
                               char out[ESCAPE_MAX]);

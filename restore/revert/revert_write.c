@@ -136,7 +136,8 @@ static int try_step(struct revert_plan *p, struct revert_step *s, struct err *e)
 		    revert_merge_is_same(s->merged, s->live, &is_same, e) < 0)
 			return -1;
 		if (is_same)
-			s->state = revert_plan_is_unfinished(s->live)
+			s->state = own_manager_remains(s->live,
+			                               OWN_MANAGER_REVERT)
 			           ? REVERT_UNFINISHED : REVERT_UNCHANGED;
 	} else if (strstr(e->text, "does not support dry run") != NULL) {
 		strvec_add(&s->notes, "an admission webhook does not allow a "

@@ -1,4 +1,4 @@
-/* cli_json.c - prints a small result for --json. */
+/* cli_json.c - prints a result for --json. */
 #include "util/cli/cli_json.h"
 
 #include "util/cli/cli.h"
@@ -7,7 +7,7 @@ struct jsonout cli_json_begin(struct buf *line)
 {
 	struct jsonout o = JSONOUT_INIT(line, 0);
 
-	*line = (struct buf)BUF_INIT(BUF_MAX_TEXT);
+	*line = (struct buf)BUF_INIT(BUF_MAX_STATE);
 	jsonout_object(&o, NULL);
 	return o;
 }

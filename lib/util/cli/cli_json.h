@@ -1,4 +1,4 @@
-/* cli_json.h - prints a small result for --json. */
+/* cli_json.h - prints a result for --json. */
 #ifndef CLI_CLI_JSON_H
 #define CLI_CLI_JSON_H
 
