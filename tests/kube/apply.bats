@@ -127,17 +127,19 @@ check_tokens() { # OLD-POD-TOKEN OLD-ACCOUNT-TOKEN
 	run -1 grep -F -e "$1" -e "$2" restored.json
 }
 
-is_logged_twice() { [ "$(lifeboat log secret/late -n shop --expand | grep -c ' delete ')" -eq 2 ]; }
+deletions() { lifeboat log secret/late -n shop --expand | grep -c ' delete '; }
 
-# The object that the first recovery created is deleted again.
+# An object that a recovery has created is deleted again, the last time at once.
 check_second_accident() {
-	local managers
+	local managers count
 
 	managers=$(field secret/late '.metadata.managedFields[*].manager')
-	k -n shop delete secret/late
-	eventually is_logged_twice
-	lifeboat undelete -n shop --apply --yes --encryption-config keys.yml
-	prints "$managers" field secret/late '.metadata.managedFields[*].manager'
+	for count in 2 3; do
+		k -n shop delete secret/late
+		eventually prints $count deletions
+		lifeboat undelete -n shop --apply --yes --encryption-config keys.yml
+		prints "$managers" field secret/late '.metadata.managedFields[*].manager'
+	done
 }
 
 @test "a deleted application comes back working" {

@@ -310,7 +310,6 @@ recover() { # APP
 
 check_recovered() { # APP PASSWORD
 	twins_deploy "$1" 2
-	twins_reconciled "$1" 2
 	twins_equal "$1"
 	[ "$(field "$1" secret/main .data.password)" = "$2" ]
 	run -1 k -n "$1" create -f - <<-END

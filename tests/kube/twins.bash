@@ -11,7 +11,7 @@
 #   twins_deploy APP N           deploy version N; versions after 1 drop settings
 #   twins_reconciled APP N       wait until the operator has seen version N
 #   twins_recorded               wait until the change log is up to date
-#   twins_equal APP              compare it with METHOD-twin
+#   twins_equal APP              wait for the operator, and compare with METHOD-twin
 #   twins_stop                   stop everything; kube_teardown does so too
 #
 # After twins_start, `lifeboat` needs no options to find the backups or the cluster.
@@ -180,8 +180,13 @@ twins_state() { # APP
 		twins_run_helm "$1" history app -o json | jq -c '.[] | [.revision, .status, .chart]'
 }
 
-# The operator must have caught up with both copies.
 twins_equal() { # APP
+	local app
+
+	for app in "${1%%-*}-twin" "$1"; do
+		twins_reconciled "$app" "$(k -n "$app" get "stores.$app.example.org/main" \
+			-o 'jsonpath={.spec.size}')"
+	done
 	twins_state "${1%%-*}-twin" >twin.state
 	twins_state "$1" >app.state
 	[ "$(grep -c '^  "kind"' app.state)" = 12 ]
