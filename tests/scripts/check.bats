@@ -215,8 +215,8 @@ bare_tree() {
 	mkdir -p bin tree/scripts tree/tests/{kube,lab}
 	ln -s /usr/bin/* bin
 	rm -f bin/micromamba
-	cp "$root"/scripts/{check,why-failed,run-tests,retry,object-store,{kube,helm}-versions} \
-		tree/scripts
+	cp "$root"/scripts/{check,inputs,why-failed,run-tests,retry,object-store} \
+		"$root"/scripts/{kube,helm}-versions tree/scripts
 	program tree/scripts/etcd-versions <<<'echo 3.5.16 /nonexistent'
 	program tree/tests/lab/lab <<<'echo "no loop devices"; exit 1'
 	for file in kube/a kube/b lab/up lab/c; do
@@ -302,6 +302,26 @@ row() { awk -v n="$1" '$1 == n && NF > 4 { NF--; print }' <<<"$output"; }
 	[ "$(runs)" = a ]
 	check 1 tree/scripts/check scripts
 	[ "$(runs)" = a ]
+}
+
+@test "a result depends on the product and on the files that the test reads" {
+	local names=(unit tests/etcd/{a,b}.bats tests/lab/c.bats tests/scripts/d.bats)
+
+	inputs() { find -- */ -type f | sort | xargs sha256sum | "$root/scripts/inputs" "${names[@]}"; }
+	affects() { # FILE: print the names whose checksum it changes
+		inputs >before
+		echo changed >>"$1"
+		inputs | grep -vxFf before | sed 's|.*[ /]||' | xargs
+	}
+	mkdir -p lib docs tests/{etcd,lab,scripts,unit}
+	touch "${names[@]:1}"
+	echo 'step 1 docs/backup.md' >tests/etcd/b.bats
+	[ "$(affects lib/a.c)" = 'unit a.bats b.bats c.bats d.bats' ]
+	[ "$(affects tests/etcd/lib.sh)" = 'unit a.bats b.bats c.bats d.bats' ]
+	[ "$(affects docs/backup.md)" = 'b.bats d.bats' ]
+	[ "$(affects tests/etcd/a.bats)" = 'a.bats d.bats' ]
+	[ "$(affects tests/lab/cluster.bash)" = 'c.bats d.bats' ]
+	[ "$(affects tests/unit/a_test.c)" = 'unit d.bats' ]
 }
 
 @test "a failed download is retried, and then named in the summary" {
