@@ -210,7 +210,9 @@ static _Bool run_step(const struct apply_plan *p, struct live_cluster *c,
 	} else if (s->why.kind != why.kind && why.kind != ERR_STOPPED) {
 		notice_send(print_notice, "retrying %s: %s", title, why.text);
 	}
-	s->why = s->state == APPLY_UNFINISHED ? (struct err)ERR_INIT : why;
+	s->why = why;
+	if (s->state == APPLY_UNFINISHED)
+		s->why = (struct err)ERR_INIT;
 	(void)fflush(p->out);
 	recreate_print_notes(&s->at, &a.notes);
 	if (s->state == APPLY_UNFINISHED)

@@ -372,11 +372,11 @@ static int read_member_lists(struct diagnosis *d, struct err *e)
 	const size_t count = d->member_count;
 
 	for (size_t n = 0; n < count; n++) {
-		struct diagnosis_member *m = NULL;
+		struct diagnosis_member *m = d->members;
 
-		for (size_t i = 0; i < count; i++)
-			if (!done[i] &&
-			    (m == NULL || d->members[i].index > m->index))
+		for (size_t i = 1; i < count; i++)
+			if (done[m - d->members] ||
+			    (!done[i] && d->members[i].index > m->index))
 				m = &d->members[i];
 		done[m - d->members] = 1;
 		/* After a read error, mapping the file would kill the

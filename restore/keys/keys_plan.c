@@ -134,7 +134,7 @@ static int advance(struct keys_plan *p, const struct record *live,
 		if (order > 0)
 			break;
 		p->next++;
-		if (order == 0)
+		if (live != NULL && order == 0)
 			return add_key(p, b, *live, is_marked, e);
 		if (add_key(p, b, absent(&b), is_marked, e) < 0)
 			return -1;

@@ -244,7 +244,7 @@ static int require_for_service(const struct node_tar *t, struct strvec *out,
 		const char *end = strstr(l.env.list[i], "_FILE=/");
 
 		if (end != NULL && str_has_prefix(l.env.list[i], "ETCD_"))
-			require(t, strchr(end, '/'), out);
+			require(t, end + strlen("_FILE="), out);
 	}
 	rc = l.env.failed ? err_nomem(e) : 0;
 	launch_clear(&l);

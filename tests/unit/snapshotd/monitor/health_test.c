@@ -40,7 +40,7 @@ static void expect(const char *why)
 	struct health h;
 
 	health_evaluate(&m, &h);
-	if (h.ok != (why == NULL) || (!h.ok && strstr(h.why, why) == NULL))
+	if (why == NULL ? !h.ok : h.ok || strstr(h.why, why) == NULL)
 		fail_msg("%s", h.why);
 }
 

@@ -746,9 +746,11 @@ static void chart_draws_each_item_at_its_time(void **state)
 
 	(void)state;
 	m.history = (struct inventory_history){
-		.spans = { { { now_ms - 40 * hour_ms, now_ms - 20 * hour_ms },
-		             { now_ms - 13 * hour_ms, now_ms - 6 * hour_ms } },
-		           2 },
+		.spans.list = {
+			{ now_ms - 40 * hour_ms, now_ms - 20 * hour_ms },
+			{ now_ms - 13 * hour_ms, now_ms - 6 * hour_ms },
+		},
+		.spans.count = 2,
 		.snapshots = { { NOW - 13 * H, VERDICT_DAMAGED },
 		               { NOW - 900 * H, VERDICT_VERIFIED } },
 		.snapshot_count = 2,
