@@ -1,6 +1,7 @@
 /* advice_restore.c - the steps that get the data out of a cluster, and restore
  * it. */
 #include <stdio.h>
+#include <string.h>
 
 #include "cluster/unmanaged/url_list.h"
 #include "db/etcd/etcd_endpoints.h"
@@ -213,37 +214,51 @@ static _Bool prefers_survivor(const struct diagnosis *d)
 	       (newest > 0 && newest == r->revision && rescue_has_loss(r));
 }
 
-/* Append the members' addresses, or a placeholder unless all are known. */
-static void put_ssh_hosts(struct buf *command, const struct diagnosis *d)
+/* A host that is up refuses the connection at once. */
+static _Bool is_host_down(const struct diagnosis_member *m)
 {
-	struct buf hosts = BUF_INIT(BUF_MAX_TEXT);
-	_Bool known = d->voters > 0;
+	return m->asked && !m->responds && m->dir == NULL &&
+	       (strstr(m->why, "no connection within") != NULL ||
+	        strstr(m->why, "No route to host") != NULL);
+}
 
-	for (size_t i = 0; known && i < d->member_count; i++) {
+/* Sort the members' addresses.  Return false unless all are known. */
+static _Bool list_hosts(const struct diagnosis *d, struct buf *up,
+                        struct buf *down)
+{
+	for (size_t i = 0; i < d->member_count; i++) {
+		struct buf *list = is_host_down(&d->members[i]) ? down : up;
 		const char *url = d->members[i].peer_url;
 		struct url_list_item peer;
 
-		known = url_list_next(&url, &peer) &&
-		        !etcd_endpoints_is_loopback(peer.url);
-		buf_printf(&hosts, "%s%s", i > 0 ? "," : "", peer.host);
+		if (!url_list_next(&url, &peer) ||
+		    etcd_endpoints_is_loopback(peer.url))
+			return 0;
+		buf_printf(list, "%s%s", list->len > 0 ? "," : "", peer.host);
 	}
-	advice_step_option(command, "ssh",
-	                   known ? hosts.data : "HOST1,HOST2,HOST3");
-	command->failed |= hosts.failed;
-	buf_close(&hosts);
+	return d->voters > 0 && up->len > 0;
 }
 
 static void advise_ssh_restore(struct diagnosis *d, const char *condition)
 {
+	struct buf up = BUF_INIT(BUF_MAX_TEXT), down = BUF_INIT(BUF_MAX_TEXT);
+	const _Bool known = list_hosts(d, &up, &down);
 	struct buf *command = advice_step_add(
 		d, "restore-cluster", "%srestore the cluster from a machine "
 		"with SSH access; name all etcd and control plane nodes in "
-		"--ssh, but permanently lost ones in --lost; this dry run "
+		"--ssh, and only permanently lost ones in --lost; add "
+		"--identity FILE if the backups are encrypted; this dry run "
 		"shows what will be recovered", condition);
 
 	buf_puts(command, "lifeboat restore cluster");
-	put_ssh_hosts(command, d);
+	advice_step_option(command, "ssh",
+	                   known ? up.data : "HOST1,HOST2,HOST3");
+	if (known && down.len > 0)
+		advice_step_option(command, "lost", down.data);
 	buf_puts(command, " --dry-run");
+	command->failed |= up.failed || down.failed;
+	buf_close(&up);
+	buf_close(&down);
 }
 
 static void advise_managed_restore(struct diagnosis *d, const char *condition,

@@ -149,7 +149,8 @@ _Bool diagnosis_is_serving(const struct diagnosis_member *m)
 }
 
 /* A leader steps down when it loses quorum, so one member that follows it is
- * evidence enough, even if the others are not reachable from here. */
+ * evidence enough, even if the others are not reachable from here.  See also
+ * diagnosis_probe_leader(). */
 _Bool diagnosis_has_quorum(const struct diagnosis *d)
 {
 	for (size_t i = 0; i < d->member_count; i++)

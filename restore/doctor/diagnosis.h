@@ -372,6 +372,11 @@ int diagnosis_owner(struct diagnosis *d, struct diagnosis_member *m,
                     const struct distro_etcd *found, struct err *e) MUST_USE;
 
 /* The probes only read. */
+/* A member names its leader for an election timeout after quorum is lost.
+ * Clear the leader in `is` in that case, which blocks for that time.  `c` may
+ * be NULL. */
+void diagnosis_probe_leader(struct etcd_client *c,
+                            struct etcd_maintenance_status *is);
 
 /* Set `*out` to the Raft index of the database that `c` serves if it is ahead
  * of the member's own.  `is` is the member's status. */

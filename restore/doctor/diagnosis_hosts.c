@@ -53,6 +53,23 @@ static void probe_index(const struct hosts *all, const struct fleet_host *h)
 	etcd_client_free(c);
 }
 
+/* A fleet_step. */
+static int confirm_leader(struct fleet_host *h, void *arg, struct err *e)
+{
+	struct hosts *all = arg;
+	struct divergence_one *own = &all->etcd[h->number];
+	struct err ignored = ERR_INIT;
+	struct etcd_client *c;
+
+	(void)e;
+	if (!own->answers)
+		return 0;
+	c = member_client(h, &all->session.id, &ignored);
+	diagnosis_probe_leader(c, &own->is);
+	etcd_client_free(c);
+	return 0;
+}
+
 /* `doctor` prints its result even if its exit code reports a problem. */
 static int check_files(struct hosts *all, struct fleet_host *h,
                        struct json **out, struct err *e)
@@ -267,6 +284,7 @@ static _Bool check_certs(struct diagnosis *d, const struct state *s, _Bool cas)
 static int examine(struct diagnosis *d, struct hosts *all, struct err *e)
 {
 	struct fleet *f = &all->session.fleet;
+	size_t responding = 0;
 
 	all->etcd = calloc(f->count + 1, sizeof(*all->etcd));
 	all->reports = calloc(f->count + 1, sizeof(*all->reports));
@@ -280,6 +298,10 @@ static int examine(struct diagnosis *d, struct hosts *all, struct err *e)
 	if (!check_certs(d, &all->session.state, 1))
 		(void)check_certs(d, &all->session.state, 0);
 	divergence_read(&all->session, all->etcd, &all->members);
+	for (size_t i = 0; i < f->count; i++)
+		responding += all->etcd[i].answers;
+	if (responding <= config_count(&all->session.c, CONFIG_ETCD) / 2)
+		(void)fleet_each(f, CONFIG_ETCD, confirm_leader, all);
 	for (size_t i = 0; i < f->count; i++)
 		all->has_leader |= all->etcd[i].answers &&
 		                   all->etcd[i].is.leader_id != 0;

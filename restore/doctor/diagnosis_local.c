@@ -147,6 +147,16 @@ static void probe_member(struct diagnosis *d, struct diagnosis_member *m,
 	etcd_client_free(c);
 }
 
+static void confirm_leader(struct diagnosis_member *m,
+                           const struct etcd_discovery *reach)
+{
+	struct err ignored = ERR_INIT;
+	struct etcd_client *c = etcd_discovery_connect(reach, m->url, &ignored);
+
+	diagnosis_probe_leader(c, &m->is);
+	etcd_client_free(c);
+}
+
 /* Probe one member, preferably the leader, and those that are ahead of it. */
 static void probe(struct diagnosis *d, const struct etcd_discovery *reach)
 {
@@ -186,6 +196,8 @@ static int use_survey(void *arg, const struct member_list *l, struct err *e)
 			               is->peer_urls[0]);
 		m->unstarted = is->name[0] == '\0';
 		note_response(m, &l->seen[i], l);
+		if (!l->has_quorum && l->seen[i].answers)
+			confirm_leader(m, l->reach);
 		if (is->learner)
 			query_learner(m, is, l->reach);
 	}

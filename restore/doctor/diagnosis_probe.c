@@ -49,6 +49,24 @@ void diagnosis_probe_failed(struct diagnosis *d,
 	              "whether it accepts writes: %s", why->text);
 }
 
+/* The read lasts until a quorum confirms the leader, or until the member has
+ * given it up.  Only the status afterwards counts, because etcd can also refuse
+ * the read for lack of permission. */
+void diagnosis_probe_leader(struct etcd_client *c,
+                            struct etcd_maintenance_status *is)
+{
+	struct etcd_maintenance_status now;
+	struct err ignored = ERR_INIT;
+	int64_t revision;
+
+	if (c == NULL || is->no_leader || is->learner ||
+	    etcd_kv_revision(c, 0, &revision, &ignored) == 0 ||
+	    etcd_maintenance_status(c, 0, &now, &ignored) < 0)
+		return;
+	is->leader_id = now.leader_id;
+	is->no_leader = now.no_leader;
+}
+
 static int on_pair(void *revision, const struct etcd_kv_pair *pair,
                    struct err *e)
 {

@@ -129,6 +129,15 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	[[ $output == *"hint: 'lifeboat doctor DATA-DIR' shows what"* ]]
 }
 
+@test "a survivor that still names its leader is not taken for a quorum" {
+	start_three -- --election-timeout 2500 --heartbeat-interval 250
+	etcd_kill m2
+	etcd_kill m3
+	doctor 1 "m2:member-down m3:member-down quorum-lost" "check-members save-snapshot" \
+		--endpoints "$(etcd_url m1)"
+	[ "$(jq .quorum <<<"$output")" = false ]
+}
+
 @test "a full database is cured by the printed command" {
 	long
 	etcd_start one "$version" "$etcd_dir/one" --unsafe-no-fsync -- \
