@@ -113,7 +113,8 @@ static void print_findings(const struct drill_result *r)
 		             time, units_format_ms(data_age_ms(r), span));
 	(void)printf("  duration    %s\n", units_format_ms(r->took_ms, span));
 	if (f->has_receipt)
-		(void)puts("  receipt     left in the destination");
+		(void)puts("  receipt     left in the destination; 'lifeboat "
+		           "status' shows it within ten minutes");
 }
 
 static void print(const struct drill_result *r)

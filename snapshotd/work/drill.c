@@ -147,6 +147,21 @@ static int fetch(struct drill_run *w, const struct pitr *target,
 	return rc;
 }
 
+/* Links are not resolved, because the name may matter to the program. */
+static int locate_etcd(struct drill_run *w, struct err *e)
+{
+	const char *path = w->s->drill_etcd;
+	const _Bool is_relative = path[0] != '/' && strchr(path, '/') != NULL;
+	char cwd[PATH_MAX] = "";
+
+	if (is_relative && getcwd(cwd, sizeof(cwd)) == NULL)
+		return err_sys(e, "cannot find the working directory");
+	if (snprintf(w->etcd, sizeof(w->etcd), "%s%s%s", cwd,
+	             is_relative ? "/" : "", path) >= (int)sizeof(w->etcd))
+		return err_set(e, ERR_USAGE, "the path of etcd is too long");
+	return 0;
+}
+
 /* etcd's sockets need a short path, so it runs in the work directory. */
 static int run_inside(struct drill_run *w, const struct atomic_dir *work,
                       const char *file, struct err *e)
@@ -188,6 +203,8 @@ static int try_one(struct drill_run *w, const struct pitr *target,
 		rc = fetch(w, target, path, e);
 	(void)snprintf(file, sizeof(file), "%.3800s/%s",
 	               copies ? "." : w->directory, w->base.name);
+	if (rc == 0)
+		rc = locate_etcd(w, e);
 	if (rc == 0)
 		rc = run_inside(w, &work, file, e);
 	if (rc == 0 && w->is_manual)

@@ -204,7 +204,9 @@ static int explain_missing(const char *etcd, struct err *e)
 {
 	if (etcd[0] != '/' || access(etcd, X_OK) < 0)
 		return err_hint(e, "set the path of etcd with --etcd, or with "
-		                "drill.etcd in the configuration");
+		                "drill.etcd in the configuration; "
+		                "verification.md in the manual shows how to "
+		                "copy it from a node");
 	(void)err_set(e, ERR_MISSING, "cannot start '%s': its dynamic loader "
 	              "or interpreter is missing", etcd);
 	return err_hint(e, "use a statically linked etcd, such as upstream's");
@@ -213,7 +215,7 @@ static int explain_missing(const char *etcd, struct err *e)
 static int start(struct drill_run *w, const char *data_flag, struct err *e)
 {
 	const char *const argv[] = {
-		w->s->drill_etcd, "--name=drill", data_flag,
+		w->etcd, "--name=drill", data_flag,
 		"--listen-client-urls=unix://client:1",
 		"--advertise-client-urls=http://127.0.0.1:2379",
 		"--listen-peer-urls=unix://peer:1",
@@ -225,7 +227,7 @@ static int start(struct drill_run *w, const char *data_flag, struct err *e)
 	clear_environment();
 	if (proc_start(&w->proc, argv, e) < 0)
 		return e->kind != ERR_MISSING ? -1
-		       : explain_missing(w->s->drill_etcd, e);
+		                              : explain_missing(w->etcd, e);
 	return wait_for_etcd(w, e);
 }
 
@@ -235,6 +237,7 @@ static void check_binary(struct drill_run *w, struct err *e)
 	struct drill_run empty = { .s = w->s, .proc = PROC_INIT };
 	struct err why = ERR_INIT;
 
+	memcpy(empty.etcd, w->etcd, sizeof(empty.etcd));
 	if (start(&empty, "--data-dir=empty", &why) < 0) {
 		w->bad_data = 0;
 		*e = why;

@@ -27,6 +27,7 @@ struct drill_run {
 	 * connection or the command line. */
 	_Bool blames_backup;
 
+	char etcd[PATH_MAX];            /* valid in any directory */
 	struct proc proc;
 	struct etcd_digest expected, actual;
 	_Bool bad_data;                 /* etcd exited because of its data */

@@ -57,6 +57,9 @@ nothing_left() {
 	install <(echo '#!/none/loader') "$BATS_TEST_TMPDIR/etcd-without-loader"
 	run -6 "$snapshotd" drill --dir "$folder" --etcd "$BATS_TEST_TMPDIR/etcd-without-loader"
 	[[ $output == *"dynamic loader or interpreter is missing"* ]]
+	ln -s "$etcd" "$BATS_TEST_TMPDIR/own-etcd"
+	env -C "$BATS_TEST_TMPDIR" "$snapshotd" drill --etcd ./own-etcd \
+		--dir "$(realpath --relative-to "$BATS_TEST_TMPDIR" "$folder")"
 	run -1 "$snapshotd" drill --dir "$folder" --etcd /bin/false
 	cp "$folder/good.tar.zst" "$folder/bad.tar.zst"
 	printf x | dd of="$folder/bad.tar.zst" bs=1 seek=3000 conv=notrunc status=none

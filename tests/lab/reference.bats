@@ -28,8 +28,11 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 }
 
 @test "a drill of the bucket decrypts the Secrets, and accepts the node files" {
-	bin=$("$root/scripts/etcd-versions" | sed -n 's/^3\.5\.16 //p')
-	expect 0 snapshot drill "${bucket[@]}" "${identity[@]}" --etcd "$bin/etcd"
+	# shellcheck source=tests/etcd/pages.sh
+	copy=$(. "$root/tests/etcd/pages.sh" &&
+		step 1 docs/verification.md 'Copy etcd from a node')
+	"$lab" run sh -c "${copy/cp1/m1}"
+	expect 0 snapshot drill "${bucket[@]}" "${identity[@]}" --etcd ./etcd
 	[[ $output == *"Secrets     passed"*"node files  passed"*"receipt     left"* ]]
 }
 
