@@ -102,10 +102,10 @@ static void report_quorum(const struct recovery_rescue *x,
 		reporter_change(events, NULL, "intact WALs:", text);
 	else
 		reporter_warn(events, "intact WALs", "%s, which %s a quorum: "
-		              "the last acknowledged writes may be missing",
-		              count, result->voters > 0 ||
-		              result->intact_logs == 0 ? "is not"
-		                                       : "may not be");
+		              "the other members may have acknowledged writes "
+		              "after revision %" PRIu64, count,
+		              result->voters > 0 || result->intact_logs == 0
+		              ? "is not" : "may not be", result->revision);
 	if (result->uncommitted == 0)
 		return;
 	(void)snprintf(text, sizeof(text), "%" PRIu64 " replayed, although not "

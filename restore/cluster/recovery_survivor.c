@@ -265,7 +265,7 @@ static void report_changes(const struct recovery *r, const struct fleet_host *h,
 		              r->revision + 1, now);
 	else if (l->count > 0)
 		reporter_warn(&r->session.events, h->node->address,
-		              "objects created or changed after the snapshot "
+		              "the restore discards changes to these objects "
 		              "(%zu in total): %.270s%s",
 		              l->count, l->names, l->cut ? ", ..." : "");
 }

@@ -131,6 +131,10 @@ static int report_command(const struct recovery *r, const struct settings *s,
 		reporter_step(events, "to return to the last backup before "
 		              "this restore, and discard all later writes");
 		reporter_change(events, NULL, "undo:", command.data);
+		if (s->lost != NULL)
+			reporter_warn(events, "undo", "once the lost members "
+			              "are replaced, omit --lost, and add "
+			              "their hosts to --ssh");
 		if (!has_keys && str_has_suffix(base->name, ".age"))
 			reporter_warn(events, "undo", "that backup is "
 			              "encrypted, so add --identity FILE");

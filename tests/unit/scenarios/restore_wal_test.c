@@ -196,7 +196,7 @@ static void a_minority_of_wals_promises_nothing(void **state)
 		remove_file(i, MEMBER SEGMENT);
 	}
 	expect_ready("", BASE_REVISION + 3);
-	expect_output("1 of 3, which is not a quorum: the last acknowledged");
+	expect_output("1 of 3, which is not a quorum: the other members may");
 	assert_non_null(checks_output_has(NOTHING_LOST));
 }
 
