@@ -136,6 +136,7 @@ static int remove_pods(int argc, char **argv, struct err *e)
 	return is_kubelet(argv[0]) ? kubelet_##verb(e) \
 	       : static_pod_##verb(argv[0], e); \
 }
+EITHER(keep)
 EITHER(place)
 EITHER(start)
 EITHER(remove)
@@ -172,7 +173,7 @@ int cmd_kubeadm_run(int argc, char **argv, struct err *e)
 		{ "place", 1, place_one }, { "stop", 2, stop_one },
 		{ "start", 1, start_one }, { "remove", 1, remove_one },
 		{ "undo", 1, undo_one }, { "why", 1, why_one },
-		{ "pause", 0, pause_one },
+		{ "pause", 0, pause_one }, { "keep", 1, keep_one },
 		{ "lacks", 1, missing_images }, { "empty", 1, remove_pods },
 	};
 	char from[] = "/stage", root[] = "/host", *files[] = { from, root };

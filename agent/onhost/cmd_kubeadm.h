@@ -18,6 +18,8 @@
  *	look, programs          print facts about the host as JSON
  *	stage NAME...           have kubeadm generate the components' files
  *	phase WORD...           run `kubeadm init phase` for the cluster
+ *	keep NAME               copy its files now, so that `undo` is safe
+ *	                        even if `place` or `remove` never runs
  *	place NAME              activate staged files; NAME must be stopped
  *	stop NAME SECONDS       stop it, and keep it stopped after a reboot
  *	pause                   stop the kubelet until the next reboot

@@ -13,6 +13,7 @@
 
 #include "util/base/proc.h"
 #include "util/base/str.h"
+#include "util/files/atomic_file.h"
 #include "util/files/dir_walk.h"
 #include "util/files/file.h"
 #include "util/files/fs_compat.h"
@@ -150,6 +151,20 @@ static int sync_dir_of(const char *path, struct err *e)
 		return err_sys(e, "cannot open '%s'", directory);
 	rc = fs_compat_sync_dir(fd, path, e);
 	(void)close(fd);
+	return rc;
+}
+
+int host_ns_copy(const char *from, const char *to, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	int rc;
+
+	if (!host_ns_has(from))
+		return host_ns_move(to, NULL, e);
+	rc = file_read(from, &text, e);
+	if (rc == 0)
+		rc = atomic_file_save(to, &text, 0600, 1, e);
+	buf_close(&text);
 	return rc;
 }
 

@@ -30,6 +30,9 @@ int host_ns_make_dir(const char *path, struct err *e) MUST_USE;
 /* Durably rename a file, or remove it if `to` is NULL. A missing file is not an
  * error. */
 int host_ns_move(const char *from, const char *to, struct err *e) MUST_USE;
+/* Durably replace `to` with a copy of a text file, which may be on another file
+ * system.  If `from` does not exist, remove `to`. */
+int host_ns_copy(const char *from, const char *to, struct err *e) MUST_USE;
 /* Remove a file or a directory tree, if it exists. Links are not followed. */
 int host_ns_remove_tree(const char *path, struct err *e) MUST_USE;
 

@@ -262,28 +262,12 @@ int kubelet_stop(struct err *e)
 
 /* ---- configuration files ---- */
 
-/* Copy rather than rename, because the paths may be on different file systems.
- * If `from` does not exist, remove `to`. */
-static int copy(const char *from, const char *to, struct err *e)
-{
-	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	int rc;
-
-	if (!host_ns_has(from))
-		return host_ns_move(to, NULL, e);
-	rc = file_read(from, &text, e);
-	if (rc == 0)
-		rc = atomic_file_save(to, &text, 0600, 1, e);
-	buf_close(&text);
-	return rc;
-}
-
-static int keep_old(struct err *e)
+int kubelet_keep(struct err *e)
 {
 	int rc = host_ns_make_dir(CMD_KUBEADM_OLD, e);
 
 	for (int i = 0; rc == 0 && i < FILES; i++)
-		rc = copy(files[i].live, files[i].old, e);
+		rc = host_ns_copy(files[i].live, files[i].old, e);
 	return rc;
 }
 
@@ -295,11 +279,11 @@ static int reload_and_start(struct err *e)
 /* The replaced files are copied first, for kubelet_undo(). */
 int kubelet_place(struct err *e)
 {
-	if (kubelet_stop(e) < 0 || keep_old(e) < 0 ||
+	if (kubelet_stop(e) < 0 || kubelet_keep(e) < 0 ||
 	    host_ns_make_dir(UNIT_DIR, e) < 0)
 		return -1;
 	for (int i = 0; i < FILES; i++)
-		if (copy(files[i].new, files[i].live, e) < 0)
+		if (host_ns_copy(files[i].new, files[i].live, e) < 0)
 			return -1;
 	return reload_and_start(e);
 }
@@ -325,7 +309,7 @@ static int remove_files(struct err *e)
 /* The removed files are copied first, for kubelet_undo(). */
 int kubelet_remove(struct err *e)
 {
-	return keep_old(e) < 0 ? -1 : remove_files(e);
+	return kubelet_keep(e) < 0 ? -1 : remove_files(e);
 }
 
 /* This discards only the generated files of the failed change. */
@@ -334,7 +318,7 @@ int kubelet_undo(struct err *e)
 	if (!host_ns_has(files[FILES - 1].old))
 		return remove_files(e);
 	for (int i = 0; i < FILES; i++)
-		if (copy(files[i].old, files[i].live, e) < 0)
+		if (host_ns_copy(files[i].old, files[i].live, e) < 0)
 			return -1;
 	return reload_and_start(e);
 }

@@ -24,6 +24,7 @@ int kubelet_place(struct err *e) MUST_USE;
 int kubelet_stop(struct err *e) MUST_USE;
 int kubelet_pause(struct err *e) MUST_USE;
 int kubelet_start(struct err *e) MUST_USE;
+int kubelet_keep(struct err *e) MUST_USE;
 int kubelet_remove(struct err *e) MUST_USE;
 int kubelet_undo(struct err *e) MUST_USE;
 int kubelet_why(struct err *e) MUST_USE;

@@ -286,15 +286,25 @@ int static_pod_start(const char *name, struct err *e)
 	return activate(host_ns_has(p.live) ? p.live : p.stopped, &p, e);
 }
 
-/* Delete any earlier backup first, so that `undo` cannot restore it. The
- * current manifest becomes the new backup. */
+int static_pod_keep(const char *name, struct err *e)
+{
+	const struct paths p = paths_of(name);
+
+	if (host_ns_make_dir(CMD_KUBEADM_OLD, e) < 0)
+		return -1;
+	return host_ns_copy(host_ns_has(p.live) ? p.live : p.stopped, p.old, e);
+}
+
+/* The current manifest becomes the backup.  Without one, `undo` must not
+ * restore an earlier backup. */
 int static_pod_remove(const char *name, struct err *e)
 {
 	const struct paths p = paths_of(name);
 
-	return host_ns_make_dir(CMD_KUBEADM_OLD, e) < 0 ||
-	       host_ns_move(p.old, NULL, e) < 0 ? -1
-	       : host_ns_move(p.stopped, p.old, e);
+	if (host_ns_make_dir(CMD_KUBEADM_OLD, e) < 0)
+		return -1;
+	return host_ns_has(p.stopped) ? host_ns_move(p.stopped, p.old, e)
+	                              : host_ns_move(p.old, NULL, e);
 }
 
 int static_pod_place(const char *name, struct err *e)

@@ -14,6 +14,7 @@ int static_pod_describe(const char *name, struct jsonout *o,
 int static_pod_place(const char *name, struct err *e) MUST_USE;
 int static_pod_stop(const char *name, unsigned grace_s, struct err *e) MUST_USE;
 int static_pod_start(const char *name, struct err *e) MUST_USE;
+int static_pod_keep(const char *name, struct err *e) MUST_USE;
 int static_pod_remove(const char *name, struct err *e) MUST_USE;
 int static_pod_undo(const char *name, struct err *e) MUST_USE;
 int static_pod_why(const char *name, struct err *e) MUST_USE;

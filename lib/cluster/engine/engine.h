@@ -48,6 +48,10 @@ struct engine {
 	/* Apply the change and wait until the component is healthy.  If it is
 	 * not, put the old one back, and fail. */
 	MUST_USE int (*apply)(const struct engine_change *c, struct err *e);
+	/* Optional: record the component's state for undo(), which must work
+	 * even if the request to replace or remove it never arrives. */
+	MUST_USE int (*keep)(struct fleet_host *h, const char *name,
+	                     struct err *e);
 	/* Bring back the component that was last replaced or removed. */
 	MUST_USE int (*undo)(struct fleet_host *h, const char *name,
 	                     struct err *e);

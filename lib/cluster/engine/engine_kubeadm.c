@@ -103,6 +103,11 @@ static int stage(const struct engine_change *c, struct err *e)
 	return kubeadm_host_stage(c->cluster, c->h, c->want, e);
 }
 
+static int keep(struct fleet_host *h, const char *name, struct err *e)
+{
+	return kubeadm_host_call(h, "keep", name, NULL, NULL, e);
+}
+
 static int undo(struct fleet_host *h, const char *name, struct err *e)
 {
 	return kubeadm_host_call(h, "undo", name, NULL, NULL, e);
@@ -117,6 +122,8 @@ static int apply(const struct engine_change *c, struct err *e)
 	struct err why = ERR_INIT;
 	int rc = 0;
 
+	if (c->verdict == DRIFT_DIFFERENT && keep(c->h, name, e) < 0)
+		return -1;
 	if (c->verdict != DRIFT_DIFFERENT ||
 	    runtime_switch_stop_old(c, e) == 0) {
 		if ((c->verdict == DRIFT_SAME ||
@@ -139,7 +146,7 @@ const struct engine engine_kubeadm = {
 	.takeover = "handing over",
 	.poll_ms = 4000,                /* each check is an agent call */
 	.find = find, .has = has, .stage = stage,
-	.apply = apply, .undo = undo, .read = read_component,
+	.apply = apply, .keep = keep, .undo = undo, .read = read_component,
 	.crash_log = crash_log, .start = start, .stop = stop,
 	.pause = pause_component, .remove = remove_component,
 };

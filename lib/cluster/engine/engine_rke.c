@@ -126,6 +126,8 @@ static int take_back(struct engine_change c, struct err *e)
 	int rc;
 
 	c.verdict = DRIFT_DIFFERENT;
+	if (c.from->keep != NULL && c.from->keep(c.h, name, e) < 0)
+		return -1;
 	if (runtime_switch_stop_old(&c, e) < 0 ||
 	    remove_container(c.h, name, e) < 0) {
 		rc = c.from->start(c.h, name, &why);

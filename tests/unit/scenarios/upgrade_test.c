@@ -112,6 +112,17 @@ static void an_etcd_upgrade_survives_faults(void **state)
 	});
 }
 
+/* The host still has the manifest from before the first of two upgrades. */
+static void a_failed_request_does_not_bring_back_an_older_etcd(void **state)
+{
+	(void)state;
+	upgrade(34, ETCD("3.5.32"));
+	configure(35, "");
+	scenario_options.fail_at = "\"place\",\"etcd\"";
+	scenario_expect(UP, 1, "the old one was restarted");
+	expect_etcd(532);
+}
+
 /* Its API servers are stopped while the only member is replaced. */
 static void a_single_member_is_upgraded(void **state)
 {
@@ -292,6 +303,7 @@ int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		SCENARIO(etcd_follows_kubeadm_through_the_required_patches),
+		SCENARIO(a_failed_request_does_not_bring_back_an_older_etcd),
 		SCENARIO(a_single_member_is_upgraded),
 		SCENARIO(an_existing_cluster_keeps_its_etcd),
 		SCENARIO(removing_a_named_image_selects_the_default),

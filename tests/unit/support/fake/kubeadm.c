@@ -166,6 +166,10 @@ static int change(struct program *p, const char *verb, const char *name)
 		world_stop(p->host, &k->live);
 		return 0;
 	}
+	if (is(verb, "keep")) {
+		k->previous = k->live.config;
+		return 0;
+	}
 	if (is(verb, "place") && k->staged == NULL) {
 		buf_puts(&p->output, "kubeadm did not generate the manifest");
 		return err_exit_code(ERR_MISSING);
