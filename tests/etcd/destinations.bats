@@ -363,12 +363,14 @@ copied() { [ "$(find "$1" -name '*.tar.zst' | wc -l)" -ge "$2" ]; }
 	snap_run daemon --config "$D/snapshotd.yml" --creation 1s --jitter 0s \
 		--retries 0 --listen off
 	until_true logged 'copy-failed.*place=store.*cannot connect'
-	until_true logged 'copied.*removed=1'
+	until_true logged 'copied.*removed=[1-9]'
 	snap_store "${store##*:}"
 	until_true copied "$D/store/bucket/prod" 4
 	kill -TERM "$daemon"
 	snap_wait
 	[ "$status" -eq 0 ]
-	[ "$(find "$D/nas" -name '*.tar.zst' | wc -l)" -le 3 ]
+	# Snapshots of the same second are equally new, so the count keeps all of them.
+	"$snapshotd" list --dir "$D/nas" --json | jq -e '[.[] |
+		select(.file | endswith(".tar.zst")).taken[:19]] | unique | length | IN(2, 3)'
 	no_parts "$D/nas"
 }
