@@ -120,8 +120,8 @@ static int await_nodes(const struct rebuild *b, const struct strvec *names,
 {
 	const char *endpoint = json_text_at(rebuild_record(b), "endpoint");
 
-	reporter_change(&b->r->session.events, NULL, "leases",
-	                "waiting until each node has renewed its own");
+	reporter_change(&b->r->session.events, NULL, "node leases:",
+	                "waiting for their renewal");
 	if (node_objects_await_leases(&b->r->session, names, b->r->revision,
 	                              e) == 0)
 		return 0;

@@ -174,10 +174,10 @@ int recovery_survivor_fetch(struct recovery *r, const struct fleet_host *h,
 /* ---- changes since the snapshot ---- */
 
 struct changes {
-	size_t count, listed;
+	size_t count, listed;           /* `names` has the listed ones */
+	size_t system_count;            /* in kube-system */
 	_Bool has_user_objects;         /* outside kube-system */
 	char names[270];
-	_Bool cut;                      /* `names` is incomplete */
 	_Bool too_large;                /* the database was not queried */
 };
 
@@ -215,16 +215,16 @@ static int on_pair(void *arg, const struct etcd_kv_pair *pair, struct err *e)
 	is_system = strstr(name, "/kube-system/") != NULL;
 	if (!is_system && !l->has_user_objects) {
 		l->has_user_objects = 1;
-		l->cut = l->count > 0;
 		l->listed = at = 0;
 	}
 	l->count++;
-	if ((is_system && l->has_user_objects) || l->listed++ >= LISTED_MAX ||
+	l->system_count += is_system;
+	if ((is_system && l->has_user_objects) || l->listed >= LISTED_MAX ||
 	    at + strlen(name) + 3 > sizeof(l->names))
-		l->cut = 1;
-	else
-		(void)snprintf(l->names + at, sizeof(l->names) - at, "%s%s",
-		               at > 0 ? ", " : "", name);
+		return 0;
+	(void)snprintf(l->names + at, sizeof(l->names) - at, "%s%s",
+	               at > 0 ? ", " : "", name);
+	l->listed++;
 	return 0;
 }
 
@@ -252,6 +252,13 @@ static int list_changes(struct etcd_client *c, uint64_t revision,
 static void report_changes(const struct recovery *r, const struct fleet_host *h,
                            uint64_t now, const struct changes *l)
 {
+	const size_t rest = l->count - l->listed;
+	char more[64] = "";
+
+	if (rest > 0)
+		(void)snprintf(more, sizeof(more), ", and %zu more%s", rest,
+		               l->has_user_objects && rest == l->system_count
+		               ? " in kube-system" : "");
 	if (now < r->revision)
 		reporter_warn(&r->session.events, h->node->address,
 		              "etcd is at revision %" PRIu64 ", which is older "
@@ -267,7 +274,7 @@ static void report_changes(const struct recovery *r, const struct fleet_host *h,
 		reporter_warn(&r->session.events, h->node->address,
 		              "the restore discards changes to these objects "
 		              "(%zu in total): %.270s%s",
-		              l->count, l->names, l->cut ? ", ..." : "");
+		              l->count, l->names, more);
 }
 
 void recovery_survivor_changes(const struct recovery *r)

@@ -1,4 +1,4 @@
-/* install_summary.c - prints the files to keep, and the rebuild command. */
+/* install_summary.c - prints the files to keep, and the commands that use them. */
 #include "snapshotd/work/install_summary.h"
 
 #include <stdlib.h>
@@ -12,7 +12,11 @@
 /* Each function below adds to the list, and to the command. */
 struct summary {
 	struct buf list, command;
+	/* The lengths of the command's variables, and of all but --ssh. */
+	size_t variables_len, source_len;
 };
+
+#define REBUILD " lifeboat restore rebuild"
 
 static void add_word(struct summary *m, const char *prefix, const char *value)
 {
@@ -107,21 +111,39 @@ static void add_command(struct summary *m, const struct install_input *in,
 	const _Bool uses_config = in->is_configured && hosts != NULL;
 
 	add_access(m, &in->request, url, uses_config);
-	add_word(m, "lifeboat restore rebuild ", url);
+	m->variables_len = m->command.len;
+	buf_puts(&m->command, REBUILD);
+	add_word(m, "", url);
 	if (uses_config)
 		add_file(m, "--config ", "the configuration", s->config_read);
 	add_keys(m, &in->request, s);
+	m->source_len = m->command.len;
 	add_word(m, "--ssh ", hosts != NULL ? hosts : "HOSTS");
 	if (hosts == NULL)
 		buf_puts(&m->list, "  - HOSTS, the control plane nodes, "
 		         "separated by commas\n");
 }
 
+/* A drill reads the same source as a rebuild. */
+static void add_drill(struct summary *m)
+{
+	const size_t source = m->variables_len + strlen(REBUILD);
+
+	buf_printf(&m->list, "\nTo test the backups, put the cluster's etcd in "
+	           "PATH, and run:\n %.*s lifeboat snapshot drill "
+	           "--destination%.*s\n", (int)m->variables_len,
+	           m->command.data, (int)(m->source_len - source),
+	           m->command.data + source);
+}
+
 int install_summary_print(const struct install_input *in,
                           const struct settings *s, struct err *e)
 {
 	const char *url = strvec_get(&in->request.destination, "url");
-	struct summary m = { BUF_INIT(BUF_MAX_TEXT), BUF_INIT(BUF_MAX_TEXT) };
+	struct summary m = {
+		.list = BUF_INIT(BUF_MAX_TEXT),
+		.command = BUF_INIT(BUF_MAX_TEXT),
+	};
 
 	if (url == NULL && in->request.recipients.len == 0)
 		return 0;
@@ -137,6 +159,8 @@ int install_summary_print(const struct install_input *in,
 	else if (url != NULL && !m.command.failed)
 		buf_printf(&m.list, "\nIf all control plane nodes of a kubeadm "
 		           "cluster are lost, run:\n %s\n", m.command.data);
+	if (url != NULL && !m.command.failed)
+		add_drill(&m);
 	m.list.failed |= m.command.failed;
 	buf_close(&m.command);
 	return cli_print(&m.list, e);

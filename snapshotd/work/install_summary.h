@@ -4,7 +4,8 @@
 
 #include "snapshotd/work/install_input.h"
 
-/* Print what to keep off the cluster, and the command that rebuilds it. */
+/* Print what to keep off the cluster, and the commands for a rebuild and a
+ * drill. */
 int install_summary_print(const struct install_input *in,
                           const struct settings *s, struct err *e) MUST_USE;
 

@@ -90,7 +90,7 @@ state() { for host in m1 m2; do files $host; pid $host; done; }
 		step 1 docs/backup.md 'Set up the whole cluster')
 	run -0 eval "${command/cp1,cp2,cp3/m1,m2}"
 	echo "$output" >&2
-	rebuild=${lines[-1]}
+	rebuild=$(grep 'lifeboat restore rebuild' <<<"$output")
 	[[ $rebuild == *" restore rebuild $bucket_url --identity $PWD/backup.key --ssh m1,m2" ]]
 	run -0 lifeboat snapshot list --destination "$bucket_url" --quiet
 	[[ $output == *-m1-*.age* && $output == *-m2-*.age* ]]

@@ -32,7 +32,12 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 	copy=$(. "$root/tests/etcd/pages.sh" &&
 		step 1 docs/verification.md 'Copy etcd from a node')
 	"$lab" run sh -c "${copy/cp1/m1}"
-	expect 0 snapshot drill "${bucket[@]}" "${identity[@]}" --etcd ./etcd
+	mv snapshotd.yml hidden.yml
+	run "$lab" run env PATH="$root/build:$PWD:$PATH" \
+		sh -c "$(grep 'lifeboat snapshot drill' install.log)"
+	mv hidden.yml snapshotd.yml
+	echo "$output"
+	[ "$status" -eq 0 ]
 	[[ $output == *"Secrets     passed"*"node files  passed"*"receipt     left"* ]]
 }
 

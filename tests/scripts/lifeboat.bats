@@ -118,6 +118,7 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 2 "is reserved" lifeboat snapshot save latest --print-config
 	expect 2 "is reserved" lifeboat snapshot save --name latest --cluster cluster.yml
 	expect 2 "--region needs --cluster" lifeboat snapshot list --region x
+	expect 2 AWS_ENDPOINT_URL lifeboat snapshot drill --s3-endpoint x
 	[ ! -s "$MOCK_DIR/log" ]
 }
 

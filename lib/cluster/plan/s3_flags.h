@@ -14,9 +14,14 @@ struct s3_flags {
 	_Bool on;
 };
 
+#define S3_FLAGS_OTHERWISE "without a cluster.yml, give an s3:// URL, and set " \
+	"AWS_ENDPOINT_URL, AWS_CA_BUNDLE, AWS_REGION and " \
+	"AWS_SHARED_CREDENTIALS_FILE as needed"
+
 /* Rows for a schema; `at` is the offset of the struct. */
 #define S3_FLAGS_ROW(flag, kind, at, field, value, text) \
 	{ .name = flag, .type = kind, .arg = value, .help = text, \
+	  .otherwise = S3_FLAGS_OTHERWISE, \
 	  .offset = (at) + offsetof(struct s3_flags, field) }
 #define S3_FLAGS(at) \
 	S3_FLAGS_ROW("s3", CLI_FLAG, at, on, NULL, "fail unless an S3 bucket " \

@@ -40,6 +40,8 @@ struct cli_opt {
 	/* Wrong names that users may try, separated by spaces. The error for
 	 * such a name suggests this option. */
 	const char *similar;
+	/* For an option that needs --cluster: what to use without that. */
+	const char *otherwise;
 	const char *dflt;       /* default, as typed; NULL: zero */
 	const char *arg;        /* placeholder for the value: "FILE" */
 	const char *help;       /* a phrase, lower case, no full stop */

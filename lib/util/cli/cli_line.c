@@ -388,8 +388,11 @@ static int bind_word(const struct cli *cli, struct cli_word *w, struct err *e)
 
 	if (is_foreign(cli, w->opt))
 		return foreign_option(cli, w->name, e);
-	if (o == NULL && cli->handler == &cli->cmd->handler)
-		return err_set(e, ERR_USAGE, "--%s needs --cluster", w->name);
+	if (o == NULL && cli->handler == &cli->cmd->handler) {
+		(void)err_set(e, ERR_USAGE, "--%s needs --cluster", w->name);
+		return w->opt->otherwise == NULL ? -1
+		       : err_hint(e, "%s", w->opt->otherwise);
+	}
 	if (o != NULL) {
 		w->opt = o;
 		other = p->is_legacy ? NULL : cli_first_typed(cli, o->excludes);
