@@ -1,4 +1,4 @@
-/* install_summary.c - prints the files to keep, and the commands that use them. */
+/* install_summary.c - prints the files to keep, and the commands to use. */
 #include "snapshotd/work/install_summary.h"
 
 #include <stdlib.h>

@@ -14,8 +14,8 @@ struct s3_flags {
 	_Bool on;
 };
 
-#define S3_FLAGS_OTHERWISE "without a cluster.yml, give an s3:// URL, and set " \
-	"AWS_ENDPOINT_URL, AWS_CA_BUNDLE, AWS_REGION and " \
+#define S3_FLAGS_OTHERWISE "without a cluster.yml, give an s3:// URL, and " \
+	"set AWS_ENDPOINT_URL, AWS_CA_BUNDLE, AWS_REGION and " \
 	"AWS_SHARED_CREDENTIALS_FILE as needed"
 
 /* Rows for a schema; `at` is the offset of the struct. */
