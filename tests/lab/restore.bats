@@ -3,53 +3,16 @@
 # engine.  Without --long, the cluster is created, loses two hosts and is restored.
 # shellcheck disable=SC2154
 
-# One API server is enough here, and starts faster than three. Kubelets clear
-# DiskPressure after five seconds instead of five minutes.
-small_recipe() {
-	recipe 3 1 | sed '/: m[23]}/s/controlplane, //
-		s/^services:/&\n  kubelet: {extra_args: {eviction-pressure-transition-period: 5s}}/'
-}
+load restore
 
 setup_file() {
 	bats_require_minimum_version 1.5.0
-	load cluster
-	"$lab" up --for $$ --masters 3 --workers 1 >&2
-	cd "$BATS_FILE_TMPDIR" || return 1
-	small_recipe >cluster.yml
-	add_bucket
-	provision up >&2
-	kubectl create configmap before
-	if [ -n "${LIFEBOAT_LONG-}" ]; then
-		# Take a snapshot that does not contain the worker.
-		kubectl delete node w1
-		provision snapshot save --name older
-		provision up >&2
-	fi
-	provision snapshot save --name one
-	kubectl create configmap after
+	create_cluster
 }
 teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
 
-setup() {
-	load cluster
-	cd "$BATS_FILE_TMPDIR" || return 1
-}
-
 member() { restore member "$@"; }
 drill() { restore drill "$@"; }
-
-# Check which ConfigMaps exist: "before" was created before the snapshot, and
-# "after" after it.
-has_configmaps() { # before | both
-	local names
-
-	names=$(kubectl get configmap before after --ignore-not-found -o name)
-	echo "the API has: ${names//$'\n'/, }"
-	case $1 in
-	before) [ "$names" = configmap/before ] ;;
-	both) [ "$names" = $'configmap/before\nconfigmap/after' ] ;;
-	esac
-}
 
 # A member that has just started does not respond for a few seconds.
 await_status() { # CODE TEXT [FILE]
@@ -238,55 +201,6 @@ traces() {
 	done
 }
 
-# Start a restore, and kill it after a delay or as soon as it prints a text.
-kill_at() { # SECONDS | TEXT, OPTION...
-	rm -f killed
-	"$lab" run "$root/build/lifeboat-restore" cluster "${@:2}" >killed 2>&1 &
-	case $1 in
-	[0-9]*) sleep "$1" ;;
-	*) timeout 60 sh -c "until grep -qs '$1' killed; do sleep 0.05; done" ;;
-	esac
-	kill -KILL $! || true
-	wait $! || true
-	tail -n 1 killed
-}
-
-@test "a killed restore can be rolled back or resumed" {
-	long "tests/unit/scenarios covers the logic"
-	seen=$(kubectl get configmap after -o 'jsonpath={.metadata.resourceVersion}')
-	kill_at 'etcd starting' --snapshot older
-	kill_at 'kube-apiserver starting' --abort
-	run -0 restore cluster --abort --dry-run
-	[[ $output == *"nothing was changed"* ]]
-	run -0 restore cluster --abort
-	has_configmaps both
-	kill_points=('kube-apiserver starting')
-	[ -z "${LIFEBOAT_LONG-}" ] || mapfile -t kill_points < <(seq 3 30)
-	for at in "${kill_points[@]}"; do
-		kill_at "$at" --snapshot older
-		run --separate-stderr restore cluster --snapshot older
-		echo "$stderr" >&2
-		[ "$status" -eq 0 ]
-		has_configmaps before
-	done
-	kubectl create configmap after
-	now=$(kubectl get configmap after -o 'jsonpath={.metadata.resourceVersion}')
-	[ "$now" -gt "$seen" ]
-	run -0 provision up
-	[[ $output == *"nothing was changed"* ]]
-	# After a manual restore, the hosts have only the old cluster's
-	# snapshots.
-	for host in m1 m2 m3; do
-		"$lab" ssh root@$host 'rm /opt/rke/etcd-snapshots/2*.tar.zst'
-	done
-	run -0 provision snapshot save --name by-hand
-	kept=$("$lab" ssh root@m1 'ls /var/lib/etcd/lifeboat-restore | wc -l')
-	[ "$kept" -ge 1 ]
-	run -0 "$lab" run "$root/build/lifeboat-restore" cleanup
-	[ "$(grep -c removed <<<"$output")" -eq $((3 * kept)) ]
-	"$lab" ssh root@m1 'test ! -e /var/lib/etcd/lifeboat-restore'
-}
-
 # Raise the alarm that etcd raises when its corruption check finds a member that
 # differs. etcd rejects the request during a leader election.
 raise_alarm() { # MEMBER-ID
@@ -301,6 +215,9 @@ raise_alarm() { # MEMBER-ID
 
 @test "a damaged member is replaced while the others keep running" {
 	long "tests/unit/scenarios covers the logic"
+	# After a restore, a member's WAL is not enough to rebuild its database.
+	run -0 restore cluster --snapshot one
+	kubectl create configmap after
 	# Damage the leader, so that the others must elect a new one.
 	for host in m1 m2 m3; do
 		run -0 "$lab" ssh "root@$host" docker exec etcd etcdctl endpoint status
@@ -324,15 +241,6 @@ raise_alarm() { # MEMBER-ID
 	[[ $output == *"nothing was changed"* ]]
 	run -0 provision snapshot save --name replaced
 	[ "$(grep -c 'replaced *verified' <<<"$output")" -eq 3 ]
-}
-
-@test "a command that a random fault interrupts is completed by the next run" {
-	long "thirty injected faults"
-	load chaos
-	chaos_seed "${LIFEBOAT_SEED-1949}"
-	for ((round = 1; round <= 30; round++)); do
-		chaos_round "$round"
-	done
 }
 
 @test "the cluster is restored to just before a namespace was deleted" {

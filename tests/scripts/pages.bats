@@ -45,7 +45,7 @@ docs/runbook.md|Quorum is lost|tests/lab/restore.bats
 docs/security.md|Respond to a leaked key|tests/lab/up.bats
 docs/pitr.md|When etcd restarts empty|tests/etcd/timelines.bats
 docs/undelete.md|Recover from a damaged database|tests/etcd/undelete.bats
-docs/restore-cluster.md|Roll back an interrupted restore|tests/lab/restore.bats
+docs/restore-cluster.md|Roll back an interrupted restore|tests/lab/restore_kills.bats
 docs/upgrade.md|Upgrade the cluster|tests/lab/newest.bats'
 
 setup() {
