@@ -39,6 +39,12 @@ int host_ns_move(const char *from, const char *to, struct err *e)
 	return err_set(e, ERR_REFUSED, "unexpected move of %s", from);
 }
 
+int host_ns_copy(const char *from, const char *to, struct err *e)
+{
+	(void)to;
+	return err_set(e, ERR_REFUSED, "unexpected copy of %s", from);
+}
+
 int __wrap_file_read(const char *path, struct buf *out, struct err *e);
 int __wrap_file_read(const char *path, struct buf *out, struct err *e)
 {
