@@ -559,7 +559,7 @@ static const struct cli_cmd commands[] = {
 		"region credentials-file machine-role recipients generate-key "
 		"identity/install config dir " ETCD "node-files reserve "
 		"interval listen dry-run accept-new-hosts/source "
-		"timeout-factor request" },
+		"timeout-factor json request" },
 	  .help = "install and start the daemon as a systemd service",
 	  .example = "lifeboat daemon install\n"
 	  "lifeboat daemon install --ssh cp1,cp2 --destination s3://b/prod "
@@ -579,7 +579,7 @@ static const struct cli_cmd commands[] = {
 	  "is saved as snapshotd.yml.previous." },
 	{ .name = "daemon uninstall",
 	  .handler = { &snapshotd_schema, snapshotd_cmd_uninstall,
-		"dry-run" },
+		"dry-run json" },
 	  .help = "stop the backup daemon and remove its service",
 	  .example = "lifeboat daemon uninstall",
 	  .text = "The command stops and disables the service, and removes the "
@@ -663,7 +663,7 @@ static const struct cli_cmd commands[] = {
 	  "problem, 3 if data differs, and 1 otherwise." },
 	{ .name = "cluster adopt",
 	  .handler = { &provision_schema, provision_cmd_adopt,
-		"cluster kubeconfig ssh-user " HOSTS },
+		"cluster kubeconfig ssh-user json " HOSTS },
 	  .help = "create a cluster.yml for a kubeadm cluster",
 	  .example = "lifeboat cluster adopt --kubeconfig admin.conf",
 	  .text = "The nodes and the configuration are read from the API "

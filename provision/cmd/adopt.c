@@ -121,9 +121,11 @@ static int import_keys(const struct settings *s, const char *file,
 	struct fleet_host *etcd_host = NULL;
 	char path[STATE_FILE_PATH] = "";
 	_Bool changed = 0;
-	int rc = session_read(&session, file, e) < 0 ? -1
-	         : session_connect(&session, &o, e);
+	int rc = session_read(&session, file, e);
 
+	session.events.json = s->json;
+	if (rc == 0)
+		rc = session_connect(&session, &o, e);
 	if (rc == 0 && fleet_failure(&session.fleet, ~0U, e) < 0)
 		rc = err_wrap(e, "each host needs sshd, and Docker or sudo");
 	for (size_t i = 0; rc == 0 && etcd_host == NULL &&
@@ -185,6 +187,10 @@ int provision_cmd_adopt(void *config, int argc, char **argv)
 	lock_drop(&lock);
 	if (rc < 0)
 		return provision_fail(&e);
+	if (s->json) {
+		reporter_end(&(struct reporter){ .json = 1 }, NULL, "done");
+		return 0;
+	}
 	(void)printf("wrote '%s' and its state file; review it, then run:\n  "
 	             "lifeboat cluster up --cluster %s\nThis starts the "
 	             "snapshots and restarts the components one at a time.\n",

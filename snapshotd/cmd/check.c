@@ -139,9 +139,10 @@ static int check_ping_url(const struct settings *s, struct err *e)
 
 static int check_json(const struct settings *s, struct err *e)
 {
-	return !s->json || s->check ? 0
-	       : err_set(e, ERR_USAGE, "the daemon has no result to print as "
-	                 "JSON\nhint: for JSON logs, use --log-format json");
+	if (!s->json || s->check || s->cli->handler->run != snapshotd_cmd_run)
+		return 0;
+	return err_set(e, ERR_USAGE, "the daemon has no result to print as "
+	               "JSON\nhint: for JSON logs, use --log-format json");
 }
 
 /* ---- checks of files and directories ---- */

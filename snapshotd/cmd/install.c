@@ -47,6 +47,21 @@ static int run_request(struct settings *s, struct install_input *in,
 	return rc < 0 ? err_exit_code(e->kind) : 0;
 }
 
+static int print_state(struct settings *s, char **argv)
+{
+	(void)printf("\n");
+	if (strcmp(s->listen, "off") != 0)
+		return snapshotd_cmd_status(s, 0, argv);
+	return snapshotd_cmd_list(s, 0, argv);
+}
+
+static void report_end(const struct settings *s)
+{
+	const struct reporter events = { .json = s->json };
+
+	reporter_end(&events, s->dry_run ? "dry run" : NULL, "done");
+}
+
 static int run_locally(struct settings *s, struct install_input *in,
                        char **argv, struct err *e)
 {
@@ -57,9 +72,7 @@ static int run_locally(struct settings *s, struct install_input *in,
 		return cli_fail(e);
 	if (rc == 0 && s->dry_run)
 		return 0;
-	(void)printf("\n");
-	code = strcmp(s->listen, "off") == 0 ? snapshotd_cmd_list(s, 0, argv)
-	                                     : snapshotd_cmd_status(s, 0, argv);
+	code = s->json ? 0 : print_state(s, argv);
 	if (rc == 0 && install_summary_print(in, s, e) < 0)
 		return cli_fail(e);
 	if (s->install.key_file != NULL)
@@ -103,6 +116,8 @@ int snapshotd_cmd_install(void *config, int argc, char **argv)
 	else
 		code = run_locally(s, &in, argv, &e);
 	install_input_clear(&in);
+	if (code == 0)
+		report_end(s);
 	return code;
 }
 
@@ -112,5 +127,8 @@ int snapshotd_cmd_uninstall(void *config, int argc, char **argv)
 
 	(void)argc;
 	(void)argv;
-	return install_host_remove(config, &e) < 0 ? cli_fail(&e) : 0;
+	if (install_host_remove(config, &e) < 0)
+		return cli_fail(&e);
+	report_end(config);
+	return 0;
 }

@@ -9,6 +9,7 @@
 
 #include "backup/store/aws_keys.h"
 #include "snapshotd/conf/destinations.h"
+#include "snapshotd/work/install_report.h"
 #include "util/base/embed.h"
 #include "util/base/str.h"
 #include "util/cli/cli_value.h"
@@ -361,6 +362,7 @@ int install_config_plan(struct install_config *c, struct err *e)
 	    set_key(c, root_of(c), "node_files", "on", e) < 0)
 		return -1;
 	if (install_plan_has_contents(SETTINGS_FILE, &c->file.text))
-		(void)printf("keeping the configuration " SETTINGS_FILE "\n");
+		install_report(c->s->json,
+		               "keeping the configuration " SETTINGS_FILE);
 	return replace_file(c->plan, SETTINGS_FILE, 0644, &c->file.text, e);
 }

@@ -10,6 +10,7 @@
 
 #include "cluster/plan/desired.h"
 #include "snapshotd/conf/discovery.h"
+#include "snapshotd/work/install_report.h"
 #include "snapshotd/work/install_service.h"
 #include "snapshotd/work/repository.h"
 #include "util/base/clock.h"
@@ -65,10 +66,10 @@ static int check_other_daemon(const struct install_host *in, struct err *e)
 			return err_set(e, ERR_REFUSED, "'lifeboat cluster up' "
 			               "manages the daemon of this node; "
 			               "configure it in cluster.yml");
-		(void)printf("nothing to install: the container "
-		             "etcd-rolling-snapshots of 'lifeboat cluster up' "
-		             "already backs up this node to %s; configure it "
-		             "in cluster.yml\n", in->s->dir);
+		install_report(in->s->json, "nothing to install: the container "
+		               "etcd-rolling-snapshots of 'lifeboat cluster "
+		               "up' already backs up this node to %s; "
+		               "configure it in cluster.yml", in->s->dir);
 		return 1;
 	}
 	(void)err_set(e, ERR_BUSY, "another Lifeboat daemon already uses "
@@ -89,7 +90,7 @@ static int check_etcd(struct settings *s, struct err *e)
 		(void)printf("found etcd (%s) at %s\n",
 		             s->discovery.etcd.distribution, s->etcd.endpoints);
 	else
-		discovery_print(s, stdout);
+		discovery_print(s, s->json ? stderr : stdout);
 	if (discovery_probe(s, &status, e) < 0) {
 		if (s->discovery.pending)
 			(void)err_set(e, ERR_MISSING, "no etcd found on this "
@@ -102,11 +103,12 @@ static int check_etcd(struct settings *s, struct err *e)
 		(void)printf(DAEMON_REQUEST_CLUSTER "%" PRIx64 "\n",
 		             status.cluster_id);
 	if (!s->discovery.found)
-		(void)printf("using the etcd at %s\n", s->etcd.endpoints);
+		install_report(s->json, "using the etcd at %s",
+		               s->etcd.endpoints);
 	else if (strcmp(s->discovery.etcd.distribution, "RKE") == 0)
-		(void)printf("RKE's own snapshots continue if they are "
-		             "enabled; Lifeboat lists those in %s, but never "
-		             "deletes them\n", s->dir);
+		install_report(s->json, "RKE's own snapshots continue if they "
+		               "are enabled; Lifeboat lists those in %s, but "
+		               "never deletes them", s->dir);
 	return 0;
 }
 
@@ -151,6 +153,7 @@ int install_host_prepare(struct install_host *in, struct err *e)
 		rc = check_other_daemon(in, e);
 	if (rc != 0)
 		return rc;
+	in->plan.json = in->s->json;
 	in->verify.s = in->s;
 	/* An unreachable destination must not keep a plain installation from
 	 * starting local backups. */
@@ -205,8 +208,8 @@ static int start(struct install_host *in, struct err *e)
 	    systemctl_run(in->restarts ? "restart" : "reload", e) < 0 ||
 	    systemctl_state(&now, e) < 0)
 		return -1;
-	(void)printf("%s " SYSTEMCTL_SERVICE "\n",
-	             in->restarts ? "started" : "reloaded");
+	install_report(in->s->json, "%s " SYSTEMCTL_SERVICE,
+	               in->restarts ? "started" : "reloaded");
 	/* A daemon that starts without any snapshot takes one by itself. */
 	if (!needs_snapshot(in) ||
 	    (in->restarts && in->verify.known.count == 0))
@@ -221,7 +224,7 @@ static int wait_for_backup(struct install_host *in, struct err *e)
 	if (!needs_snapshot(in))
 		return 0;
 	if (!in->s->install.is_request)
-		(void)printf("waiting for the first snapshot\n");
+		install_report(in->s->json, "waiting for the first snapshot");
 	return install_verify_wait(&in->verify, e);
 }
 
@@ -286,8 +289,9 @@ int install_host_apply(struct install_host *in, struct err *e)
 	if (in->s->dry_run) {
 		if (install_plan_apply(&in->plan, 1, e) < 0)
 			return -1;
-		(void)printf("would enable and %s " SYSTEMCTL_SERVICE "\n",
-		             in->restarts ? "start" : "reload");
+		install_report(in->s->json,
+		               "would enable and %s " SYSTEMCTL_SERVICE,
+		               in->restarts ? "start" : "reload");
 		return 0;
 	}
 	if (install_plan_apply(&in->plan, 0, e) < 0 ||
@@ -319,28 +323,28 @@ static int uninstall(const struct settings *s, struct install_plan *plan,
 		return -1;
 	runs = state.enabled || state.pid != 0;
 	if (!runs && plan->count == 0) {
-		(void)printf("the service is not installed\n");
+		install_report(s->json, "the service is not installed");
 		return 0;
 	}
 	if (runs && !s->dry_run && (systemctl_run("stop", e) < 0 ||
 	                            systemctl_run("disable", e) < 0))
 		return -1;
 	if (runs)
-		(void)printf("%s " SYSTEMCTL_SERVICE "\n", s->dry_run
-		             ? "would stop and disable"
-		             : "stopped and disabled");
+		install_report(s->json, "%s " SYSTEMCTL_SERVICE, s->dry_run
+		               ? "would stop and disable"
+		               : "stopped and disabled");
 	if (install_plan_apply(plan, s->dry_run, e) < 0 ||
 	    (!s->dry_run && (systemctl_reload_units(e) < 0 ||
 	                     install_service_prune(e) < 0)))
 		return -1;
-	(void)printf("the snapshots in %s and " SETTINGS_FILE " are kept\n",
-	             s->dir);
+	install_report(s->json, "the snapshots in %s and " SETTINGS_FILE
+	               " are kept", s->dir);
 	return 0;
 }
 
 int install_host_remove(const struct settings *s, struct err *e)
 {
-	struct install_plan plan = { .count = 0 };
+	struct install_plan plan = { .json = s->json };
 	const int rc = uninstall(s, &plan, e);
 
 	install_plan_clear(&plan);

@@ -2,11 +2,11 @@
 #include "snapshotd/work/install_input.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "backup/store/store_url.h"
+#include "snapshotd/work/install_report.h"
 #include "util/age/age_key.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
@@ -139,8 +139,8 @@ int install_input_save_key(struct install_input *in, const struct settings *s,
 		return 0;
 	if (!s->dry_run && atomic_file_save(path, &in->key, 0600, 0, e) < 0)
 		return err_wrap(e, "cannot create the age key");
-	(void)printf("%s the age key %s\n",
-	             s->dry_run ? "would create" : "created", path);
+	install_report(s->json, "%s the age key %s",
+	               s->dry_run ? "would create" : "created", path);
 	file_wipe(&in->key);
 	return 0;
 }

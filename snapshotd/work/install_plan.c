@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "snapshotd/work/install_report.h"
 #include "util/files/atomic_file.h"
 #include "util/files/file.h"
 #include "util/files/fs_compat.h"
@@ -198,8 +199,9 @@ int install_plan_apply(struct install_plan *p, _Bool dry_run, struct err *e)
 			return -1;
 		p->applied += !dry_run;
 		if (!step->quiet)
-			(void)printf(dry_run ? "would %s %s\n" : "%sd %s\n",
-			             verb, step->path);
+			install_report(p->json,
+			               dry_run ? "would %s %s" : "%sd %s",
+			               verb, step->path);
 	}
 	return 0;
 }

@@ -29,6 +29,7 @@ struct install_step {
 struct install_plan {
 	struct install_step steps[INSTALL_PLAN_STEPS];
 	size_t count, applied;
+	_Bool json;                     /* how the steps are reported */
 };
 
 /* These examine the host as it is.  All paths are absolute. */

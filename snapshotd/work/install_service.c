@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "snapshotd/work/install_report.h"
 #include "snapshotd/work/install_runtime.h"
 #include "snapshotd/work/systemctl.h"
 #include "util/base/embed.h"
@@ -70,7 +71,8 @@ static _Bool is_permanent(const char *executable)
 	                    "/opt/bin/lifeboat", executable);
 }
 
-static int choose_copy(char out[PATH_MAX], struct err *e)
+static int choose_copy(const struct install_plan *p, char out[PATH_MAX],
+                       struct err *e)
 {
 	struct err first = ERR_INIT;
 
@@ -81,7 +83,8 @@ static int choose_copy(char out[PATH_MAX], struct err *e)
 	if (install_plan_check_writable(out, e) < 0)
 		return err_wrap(e, "cannot install the executable: %s; and",
 		                first.text);
-	(void)printf("%s; using %s instead\n", first.text, copy_dirs[1]);
+	install_report(p->json, "%s; using %s instead", first.text,
+	               copy_dirs[1]);
 	return 0;
 }
 
@@ -150,7 +153,8 @@ static int plan_executable(struct install_plan *p, const struct program *self,
 
 	(void)memcpy(path, self->path, PATH_MAX);
 	if (!is_permanent(path) &&
-	    (choose_copy(path, e) < 0 || add_copy(p, self, path, copy, e) < 0))
+	    (choose_copy(p, path, e) < 0 ||
+	     add_copy(p, self, path, copy, e) < 0))
 		return -1;
 	if (p->count > count || install_runtime_is_script(path))
 		(void)snprintf(copy, PATH_MAX, "%s", path);
@@ -174,12 +178,11 @@ static void print_unit(const char *executable, const char *copy,
 	           program + strlen("@BINDIR@/lifeboat"));
 }
 
-static void report_package(const struct program *self, const char *unit)
+static void check_package(const struct program *self, const char *unit)
 {
 	const char *path = strstr(unit, "/local/") != NULL
 	                   ? "/usr/local/bin/lifeboat" : "/usr/bin/lifeboat";
 
-	(void)printf("using the package's executable and its unit %s\n", unit);
 	if (!install_plan_has_contents(path, &self->contents))
 		warnx("warning: '%s' is another build of Lifeboat; to upgrade "
 		      "the daemon, upgrade that package", path);
@@ -196,12 +199,14 @@ static int plan_service(struct install_plan *p, const struct program *self,
 	if (own < 0)
 		return -1;
 	if (own == 0 && install_plan_exists(UNIT)) {
-		(void)printf("keeping your unit " UNIT " and the "
-		             "executable that it names\n");
+		install_report(p->json, "keeping your unit " UNIT " and the "
+		               "executable that it names");
 		return 0;
 	}
 	if (packaged != NULL) {
-		report_package(self, packaged);
+		install_report(p->json, "using the package's executable and "
+		               "its unit %s", packaged);
+		check_package(self, packaged);
 		return install_service_plan_removal(p, e);
 	}
 	if (plan_executable(p, self, executable, copy, e) < 0)

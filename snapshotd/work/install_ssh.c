@@ -53,6 +53,7 @@ int install_ssh_prepare(struct session *session, const struct settings *s,
 	};
 	int rc;
 
+	session->events.json = s->json;
 	if (unmanaged_connect(session, s->install.ssh, &options, e) < 0 ||
 	    fleet_failure(&session->fleet, ~0U, e) < 0)
 		return -1;

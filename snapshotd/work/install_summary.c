@@ -8,10 +8,12 @@
 #include "util/age/age_identity.h"
 #include "util/base/env.h"
 #include "util/base/shell_quote.h"
+#include "util/cli/cli_json.h"
 
 /* Each function below adds to the list, and to the command. */
 struct summary {
-	struct buf list, command;
+	struct strvec list;
+	struct buf command, drill;      /* a space precedes each word */
 	/* The lengths of the command's variables, and of all but --ssh. */
 	size_t variables_len, source_len;
 };
@@ -36,7 +38,7 @@ static void add_file(struct summary *m, const char *prefix, const char *what,
 		return;
 	if (realpath(path, real) != NULL)
 		path = real;
-	buf_printf(&m->list, "  - %s: %s\n", what, path);
+	strvec_add(&m->list, "%s: %s", what, path);
 	if (prefix != NULL)
 		add_word(m, prefix, path);
 }
@@ -52,12 +54,12 @@ static void add_credentials(struct summary *m, const struct daemon_request *r,
 		         file);
 	} else if (r->credentials.len == 0 ||
 	           env_get("AWS_SECRET_ACCESS_KEY") != NULL) {
-		buf_puts(&m->list, "  - S3 credentials, to be set in "
-		         "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY\n");
+		strvec_add(&m->list, "S3 credentials, to be set in "
+		           "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
 	} else {
 		file = env_get("AWS_SHARED_CREDENTIALS_FILE");
 		if (file == NULL)
-			buf_puts(&m->list, "  - the S3 credentials: ~/.aws\n");
+			strvec_add(&m->list, "the S3 credentials: ~/.aws");
 		add_file(m, variable, "the S3 credentials", file);
 		add_word(m, "AWS_CONFIG_FILE=", env_get("AWS_CONFIG_FILE"));
 		add_word(m, "AWS_PROFILE=", env_get("AWS_PROFILE"));
@@ -72,7 +74,7 @@ static void add_access(struct summary *m, const struct daemon_request *r,
 	const struct strvec *keys = &r->destination;
 
 	if (!store_url_is_bucket(url)) {
-		buf_printf(&m->list, "  - access to %s\n", url);
+		strvec_add(&m->list, "access to %s", url);
 		return;
 	}
 	/* The operator's file may leave these three to the environment. */
@@ -98,7 +100,7 @@ static void add_keys(struct summary *m, const struct daemon_request *r,
 	    (r->recipients.len == 0 &&
 	     settings_node_files(s) == SETTINGS_NODE_FILES_PLAINTEXT))
 		return;
-	buf_printf(&m->list, "  - KEY_FILE, the age key for %s\n",
+	strvec_add(&m->list, "KEY_FILE, the age key for %s",
 	           r->recipients.len > 0 ? r->recipients.data
 	                                 : "the configured recipients");
 	add_word(m, "--identity ", "KEY_FILE");
@@ -120,8 +122,8 @@ static void add_command(struct summary *m, const struct install_input *in,
 	m->source_len = m->command.len;
 	add_word(m, "--ssh ", hosts != NULL ? hosts : "HOSTS");
 	if (hosts == NULL)
-		buf_puts(&m->list, "  - HOSTS, the control plane nodes, "
-		         "separated by commas\n");
+		strvec_add(&m->list, "HOSTS, the control plane nodes, "
+		           "separated by commas");
 }
 
 /* A drill reads the same source as a rebuild. */
@@ -129,11 +131,67 @@ static void add_drill(struct summary *m)
 {
 	const size_t source = m->variables_len + strlen(REBUILD);
 
-	buf_printf(&m->list, "\nTo test the backups, put the cluster's etcd in "
-	           "PATH, and run:\n %.*s lifeboat snapshot drill "
-	           "--destination%.*s\n", (int)m->variables_len,
-	           m->command.data, (int)(m->source_len - source),
-	           m->command.data + source);
+	buf_printf(&m->drill, "%.*s lifeboat snapshot drill --destination%.*s",
+	           (int)m->variables_len, m->command.data,
+	           (int)(m->source_len - source), m->command.data + source);
+}
+
+static int collect(struct summary *m, const struct install_input *in,
+                   const struct settings *s, const char *url, struct err *e)
+{
+	const _Bool has_node_files =
+		settings_node_files(s) != SETTINGS_NODE_FILES_OFF;
+
+	if (url != NULL)
+		add_command(m, in, s, url);
+	else
+		add_keys(m, &in->request, s);
+	if (buf_check(&m->command, e) < 0)
+		return -1;
+	if (url != NULL)
+		add_drill(m);
+	if (!has_node_files)
+		strvec_add(&m->list, "your own copy of /etc/kubernetes, "
+		           "because node files are not saved");
+	if (url == NULL || !has_node_files)
+		buf_clear(&m->command);
+	if (buf_check(&m->drill, e) < 0)
+		return -1;
+	return strvec_check(&m->list, e);
+}
+
+static int print_text(const struct summary *m, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+
+	buf_puts(&text, "\nKeep these off the cluster; a recovery needs "
+	         "them:\n");
+	for (size_t i = 0; i < m->list.count; i++)
+		buf_printf(&text, "  - %s\n", m->list.list[i]);
+	if (m->command.len > 0)
+		buf_printf(&text, "\nIf all control plane nodes of a kubeadm "
+		           "cluster are lost, run:\n %s\n", m->command.data);
+	if (m->drill.len > 0)
+		buf_printf(&text, "\nTo test the backups, put the cluster's "
+		           "etcd in PATH, and run:\n %s\n", m->drill.data);
+	return cli_print(&text, e);
+}
+
+static int print_json(const struct summary *m, struct err *e)
+{
+	struct buf line;
+	struct jsonout o = cli_json_begin(&line);
+
+	jsonout_str(&o, "event", "recovery");
+	jsonout_list(&o, "keep");
+	for (size_t i = 0; i < m->list.count; i++)
+		jsonout_str(&o, NULL, m->list.list[i]);
+	jsonout_end(&o);
+	if (m->command.len > 0)
+		jsonout_str(&o, "rebuild", m->command.data + 1);
+	if (m->drill.len > 0)
+		jsonout_str(&o, "drill", m->drill.data + 1);
+	return cli_json_print(&o, e);
 }
 
 int install_summary_print(const struct install_input *in,
@@ -141,27 +199,19 @@ int install_summary_print(const struct install_input *in,
 {
 	const char *url = strvec_get(&in->request.destination, "url");
 	struct summary m = {
-		.list = BUF_INIT(BUF_MAX_TEXT),
+		.list = STRVEC_INIT,
 		.command = BUF_INIT(BUF_MAX_TEXT),
+		.drill = BUF_INIT(BUF_MAX_TEXT),
 	};
+	int rc;
 
 	if (url == NULL && in->request.recipients.len == 0)
 		return 0;
-	buf_puts(&m.list, "\nKeep these off the cluster; a recovery needs "
-	         "them:\n");
-	if (url != NULL)
-		add_command(&m, in, s, url);
-	else
-		add_keys(&m, &in->request, s);
-	if (settings_node_files(s) == SETTINGS_NODE_FILES_OFF)
-		buf_puts(&m.list, "  - your own copy of /etc/kubernetes, "
-		         "because node files are not saved\n");
-	else if (url != NULL && !m.command.failed)
-		buf_printf(&m.list, "\nIf all control plane nodes of a kubeadm "
-		           "cluster are lost, run:\n %s\n", m.command.data);
-	if (url != NULL && !m.command.failed)
-		add_drill(&m);
-	m.list.failed |= m.command.failed;
+	rc = collect(&m, in, s, url, e);
+	if (rc == 0)
+		rc = s->json ? print_json(&m, e) : print_text(&m, e);
+	strvec_clear(&m.list);
 	buf_close(&m.command);
-	return cli_print(&m.list, e);
+	buf_close(&m.drill);
+	return rc;
 }

@@ -9,6 +9,7 @@
 #include "backup/archive/encrypted.h"
 #include "backup/store/store_url.h"
 #include "snapshotd/conf/destinations.h"
+#include "snapshotd/work/install_report.h"
 #include "snapshotd/work/repository.h"
 #include "snapshotd/work/systemctl.h"
 #include "util/base/clock.h"
@@ -262,7 +263,8 @@ static int wait_for_copy(struct install_verify *v, const struct destination *p,
 	if (rc < 0)
 		return err_wrap(e, "no new snapshot is in '%s'",
 		                destination_name(p));
-	(void)printf("copied %s to %s\n", v->name, destination_name(p));
+	install_report(v->s->json, "copied %s to %s", v->name,
+	               destination_name(p));
 	return 0;
 }
 

@@ -99,6 +99,27 @@ life() {
 	on_node life
 }
 
+json() {
+	local all=(./lifeboat daemon install --destination /srv/far --generate-key key)
+
+	# Each line must be one object.
+	events() { "${@:2}" --json | jq -R fromjson | tee events | jq -es "$1"; }
+	mkdir /srv/far
+	events "any(.how == \"would create $unit\") and last.what == \"dry run\"" \
+		"${all[@]}" --dry-run
+	events 'all(.event) and last == {event: "end", how: "done"}' "${all[@]}"
+	jq -r '.keep[]?' events | grep -x "the age key: $PWD/key"
+	jq -r .rebuild events | grep '^lifeboat restore rebuild /srv/far'
+	jq -r .drill events |
+		grep -x "lifeboat snapshot drill --destination /srv/far --identity $PWD/key"
+	events "any(.how == \"removed $unit\") and last.event == \"end\"" \
+		./lifeboat daemon uninstall
+}
+
+@test "with --json, an installation and a removal print only objects" {
+	on_node json
+}
+
 settings() {
 	local before all=(./lifeboat daemon install --destination /srv/far)
 

@@ -108,7 +108,8 @@ state() { for host in m1 m2; do files $host; pid $host; done; }
 
 @test "the same command restarts nothing" {
 	before=$(state; cat backup.key)
-	expect 0 "${everything[@]}"
+	lifeboat "${everything[@]}" --json >events
+	jq -es 'any(.host == "m2") and any(.rebuild) and last.event == "end"' events
 	on m1 lifeboat daemon install --destination "$bucket_url"
 	[ "$(state; cat backup.key)" = "$before" ]
 }

@@ -229,7 +229,8 @@ fill_etcd() {
 	admin_kubectl() { "$lab" run kubectl --kubeconfig admin.conf "$@"; }
 	admin_kubectl wait --for condition=Ready --timeout 120s node --all
 	admin_kubectl -n kube-system wait --for condition=Ready --timeout 120s pod --all
-	expect 0 cluster adopt --kubeconfig admin.conf --ssh-user rke
+	lifeboat cluster adopt --kubeconfig admin.conf --ssh-user rke --json >events
+	jq -es 'last.event == "end"' events
 	expect 0 cluster up
 	expect 0 snapshot save adopted --cluster cluster.yml
 	admin_kubectl create configmap lost

@@ -42,6 +42,14 @@ hide_cluster() {
 	[ "${COMPREPLY[*]}" = --abort ]
 }
 
+@test "every command that reports a result has --json" {
+	lifeboat --completion | grep -ve --json |
+		sed -n "s/^\t'\(..*\)') words=.*/\1/p" | sort >without
+	# These generate a file or a text, and the daemon has --log-format.
+	printf '%s\n' 'cluster '{init,kubeconfig,lb} completion 'daemon run' help version |
+		diff - without
+}
+
 # Print what bash offers for the last word.
 bash_offers() { # WORD...
 	COMP_WORDS=(lifeboat "$@") COMP_CWORD=$#
