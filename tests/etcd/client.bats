@@ -218,7 +218,7 @@ present() { # NAME
 		wait "$probe"
 		cat "$DIR/out"
 		[ "$(grep -c '^hash=' "$DIR/out")" -eq 2 ]
-		rm "$DIR/go"
+		rm "$DIR/go" "$DIR/out"
 	done
 }
 
@@ -229,6 +229,7 @@ present() { # NAME
 		OPTIONS=()
 		probe fill 3000 30000
 		[ "$status" -eq 0 ]
+		rm -f "$DIR/snap"
 		"$PROBE" --endpoints "$URL" snapshot "$DIR/snap" 500 \
 			>"$DIR/out" 2>&1 3>&- &
 		local probe=$!

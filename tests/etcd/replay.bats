@@ -21,6 +21,7 @@ teardown() { etcd_teardown; }
 serve() { # VERSION
 	etcd_start live "$1" "$etcd_dir/live" --unsafe-no-fsync
 	URL=$(etcd_url live)
+	rm -f "$etcd_dir/name"
 	"$follow" "$URL" "$folder" 0 99999999 >"$etcd_dir/name" 2>&1 3>&- &
 	until_true test -s "$etcd_dir/name"
 }

@@ -184,6 +184,7 @@ snap_store() { # [PORT]
 		skip "there is no object store; see scripts/object-store"
 	mkdir -p "$BATS_TEST_TMPDIR/store/bucket"
 	export AWS_ACCESS_KEY_ID=known AWS_SECRET_ACCESS_KEY=secret
+	: >"$store_log"
 	RCLONE_CONFIG=$BATS_TEST_TMPDIR/rclone.conf "$bin/rclone" serve s3 \
 		--addr "127.0.0.1:${1:-0}" --auth-key known,secret \
 		"$BATS_TEST_TMPDIR/store" >"$store_log" 2>&1 </dev/null 3>&- &

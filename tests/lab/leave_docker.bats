@@ -91,6 +91,7 @@ nodes_are_ready() { # VERSION COUNT
 @test "a killed run leaves the worker its proxy, and 'up' finishes its hosts" {
 	killed_at 'etcd-rolling-snapshots moving' cleanup
 	for seconds in 0 1 2; do
+		: >killed
 		"$lab" run "$root/build/lifeboat-provision" cleanup >killed 2>&1 3>&- &
 		while kill -0 $! && ! grep -q 'nginx-proxy moving' killed; do sleep 0.02; done
 		sleep $seconds
