@@ -7,7 +7,7 @@
 #include "util/base/str.h"
 #include "util/formats/json_edit.h"
 
-/* ---- union and intersection; JSON_DEPTH_MAX bounds the recursion ---- */
+/* ---- operations on sets; JSON_DEPTH_MAX bounds the recursion ---- */
 
 static _Bool is_member(const struct json *node)
 {
@@ -47,8 +47,8 @@ static int unite(struct json *set, const struct json *other, struct err *e)
 	return 0;
 }
 
-/* Remove the children of `set` that `other` lacks. */
-static void intersect(struct json *set, const struct json *other)
+/* Keep the fields of `set` that `other` has, or those that it lacks. */
+static void filter(struct json *set, const struct json *other, _Bool common)
 {
 	const struct json *unused;
 	void *it = NULL;
@@ -58,16 +58,26 @@ static void intersect(struct json *set, const struct json *other)
 		const char *next = json_each(set, &it, &unused);
 		const struct json *theirs = json_member(other, key);
 		struct json *own = json_edit_member(set, key);
-		const _Bool stays_member = theirs != NULL && is_member(own) &&
-		                           is_member(theirs);
+		const _Bool in_other = theirs != NULL && is_member(theirs);
+		const _Bool stays_member = is_member(own) && in_other == common;
 
-		intersect(own, theirs);
-		if (json_count(own) == 1)
+		filter(own, theirs, common);
+		if (json_count(own) == 1 || !stays_member)
 			json_edit_remove(own, ".");
 		if (json_count(own) == 0 && !stays_member)
 			json_edit_remove(set, key);
 		key = next;
 	}
+}
+
+static void intersect(struct json *set, const struct json *other)
+{
+	filter(set, other, 1);
+}
+
+static void subtract(struct json *set, const struct json *other)
+{
+	filter(set, other, 0);
 }
 
 int field_set_add_object(struct json *set, const struct json *object,
@@ -223,5 +233,125 @@ int field_set_hand_back_all(const struct json *live, const struct json *old,
 	for (size_t i = 0; rc == 0 && i < json_count(live); i++)
 		if (json_is_text(json_item(live, i), "subresource", "status"))
 			rc = add_entry(*out, json_item(live, i), e);
+	return rc;
+}
+
+/* ---- fields that changed their manager without a write of ours ---- */
+
+/* Return the fields that the manager of `entry` has in `object`, or NULL. */
+static const struct json *fields_in(const struct json *object,
+                                    const struct json *entry)
+{
+	const struct json *all = json_find(object, "metadata.managedFields");
+
+	for (size_t i = 0; i < json_count(all); i++)
+		if (is_same_entry(json_item(all, i), entry))
+			return json_find(json_item(all, i), "fieldsV1");
+	return NULL;
+}
+
+/* Add the fields that the manager of `entry` has kept since `before`. */
+static int add_kept(struct json *set, const struct json *entry,
+                    const struct json *before, struct err *e)
+{
+	const struct json *old = fields_in(before, entry);
+	struct json *kept = NULL;
+	int rc;
+
+	if (old == NULL)
+		return 0;
+	rc = json_edit_copy(old, &kept, e);
+	intersect(kept, json_find(entry, "fieldsV1"));
+	if (rc == 0)
+		rc = unite(set, kept, e);
+	json_free(kept);
+	return rc;
+}
+
+static _Bool has_old_data(const struct field_set_versions *v, const char *field)
+{
+	const char *key = str_skip_prefix(field, "f:");
+	const struct json *old, *now;
+
+	if (key == NULL)
+		return 0;
+	old = json_member(json_find(v->before, "data"), key);
+	now = json_member(json_find(v->live, "data"), key);
+	return old == now || json_edit_is_equal(old, now);
+}
+
+/* A Secret's stringData is stored as data, but its managers are recorded under
+ * stringData.  Add those fields to `set` if they have their old values. */
+static int add_string_data(struct json *set, const struct field_set_versions *v,
+                           struct err *e)
+{
+	struct json *all = NULL, *keys = NULL;
+	const struct json *node;
+	const char *field;
+	void *it = NULL;
+	int rc = 0;
+
+	if (!json_is_text(v->live, "apiVersion", "v1") ||
+	    !json_is_text(v->live, "kind", "Secret"))
+		return 0;
+	if (json_edit_new_object(&all, e) < 0 ||
+	    json_edit_new_object(&keys, e) < 0 ||
+	    field_set_add_object(all, v->before, e) < 0 ||
+	    field_set_add_object(all, v->after, e) < 0)
+		rc = -1;
+	while (rc == 0 && (field = json_each(json_member(all, "f:stringData"),
+	                                     &it, &node)) != NULL)
+		if (has_old_data(v, field))
+			rc = json_edit_set(keys, field, node, e);
+	if (rc == 0 && json_count(keys) > 0)
+		rc = json_edit_set(set, "f:stringData", keys, e);
+	json_free(all);
+	json_free(keys);
+	return rc;
+}
+
+/* Remove the fields of `within` that the manager gained during the change. */
+static int remove_gained(struct json *entry, const struct json *within,
+                         const struct field_set_versions *v, struct err *e)
+{
+	struct json *gained = NULL;
+
+	if (json_is_text(entry, "subresource", "status"))
+		return 0;
+	if (json_edit_copy(within, &gained, e) < 0)
+		return -1;
+	intersect(gained, fields_in(v->after, entry));
+	subtract(gained, fields_in(v->before, entry));
+	subtract(json_edit_find(entry, "fieldsV1"), gained);
+	json_free(gained);
+	return 0;
+}
+
+int field_set_undo_claims(struct json *list, const struct field_set_versions *v,
+                          struct err *e)
+{
+	const struct json *old = json_find(v->before, "metadata.managedFields");
+	struct json *strings = NULL, *unchanged = NULL;
+	int rc = 0;
+
+	if (json_edit_new_object(&strings, e) < 0 ||
+	    add_string_data(strings, v, e) < 0 ||
+	    json_edit_copy(strings, &unchanged, e) < 0)
+		rc = -1;
+	for (size_t i = 0; rc == 0 && i < json_count(list); i++)
+		rc = add_kept(unchanged, json_item(list, i), v->before, e);
+	for (size_t i = json_count(list); rc == 0 && i-- > 0;) {
+		struct json *entry = json_edit_item(list, i);
+		const struct json *fields = json_find(entry, "fieldsV1");
+
+		rc = remove_gained(entry, unchanged, v, e);
+		subtract(strings, fields);
+		if (fields != NULL && json_count(fields) == 0)
+			json_edit_remove_item(list, i);
+	}
+	for (size_t i = 0; rc == 0 && i < json_count(old); i++)
+		rc = add_share(list, json_item(old, i), strings, e);
+	json_free(strings);
+	json_free(unchanged);
 	return rc;
 }

@@ -34,4 +34,15 @@ int field_set_hand_back(const struct json *live, const struct json *old,
 int field_set_hand_back_all(const struct json *live, const struct json *old,
                             struct json **out, struct err *e) MUST_USE;
 
+/* An object before and after a change, and after the revert of that change. */
+struct field_set_versions {
+	const struct json *before, *after, *live;       /* after may be NULL */
+};
+
+/* A server-side apply also claims fields that a revert does not write: those
+ * whose value stayed the same, and a Secret's stringData.  Undo the claims of
+ * the change in the managedFields `list`, and keep later ones. */
+int field_set_undo_claims(struct json *list, const struct field_set_versions *v,
+                          struct err *e) MUST_USE;
+
 #endif

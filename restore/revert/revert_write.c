@@ -226,6 +226,7 @@ static int compute_managers(const struct revert_plan *p,
 {
 	const struct json *now = json_find(live, "metadata.managedFields");
 	const struct json *old = json_find(s->before, "metadata.managedFields");
+	const struct field_set_versions all = { s->before, s->after, live };
 	_Bool is_unchanged_since = 0;
 
 	if (revert_merge_is_recreated(s) && json_count(old) > 0 &&
@@ -233,7 +234,9 @@ static int compute_managers(const struct revert_plan *p,
 		return -1;
 	if (is_unchanged_since)
 		return field_set_hand_back_all(now, old, out, e);
-	return field_set_hand_back(now, old, p->cluster.manager, out, e);
+	if (field_set_hand_back(now, old, p->cluster.manager, out, e) < 0)
+		return -1;
+	return field_set_undo_claims(*out, &all, e);
 }
 
 static int patch_managers(struct revert_plan *p, const struct revert_step *s,

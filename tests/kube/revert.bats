@@ -38,6 +38,36 @@ overwritten_secret() {
 	next_deployment_equals_twin shop
 }
 
+# Each value is also valid base64.  The Secret is named after its map.
+apply_secret() { # data|stringData MANAGER KEYS [OPTION]
+	k -n default apply --server-side --field-manager "$2" "${@:4}" -f - <<-END
+	apiVersion: v1
+	kind: Secret
+	metadata: {name: ${1,,}}
+	$1: {$3}
+	END
+}
+
+a_forced_apply_keeps_no_field() {
+	local map good bad
+
+	for map in data stringData; do
+		apply_secret $map pipeline 'user: same, password: good, token: same'
+		good=$(revision)
+		apply_secret $map oops 'user: same, password: oops, extra: oops' --force-conflicts
+		bad=$(revision)
+		apply_secret $map later 'token: same' --force-conflicts
+		recorded
+		revert 0 "secret/${map,,}" -n default --revision "$good" --to-revision "$bad" \
+			--apply --yes
+		run -1 apply_secret $map other 'password: next'
+		says 'conflict with "pipeline"'
+		run -1 apply_secret $map pipeline 'token: next'
+		says 'conflict with "later"'
+		apply_secret $map pipeline 'user: next, password: next, extra: next'
+	done
+}
+
 # The accident changes the image, and adds and removes a variable.
 accident() { # NAMESPACE
 	k -n "$1" set image deployment/web c=web:bad
@@ -101,5 +131,6 @@ a_conflict_stops_every_write() {
 }
 
 @test "the next deployment notices no accident, and later changes survive" {
-	each_version overwritten_secret later_changes_survive a_conflict_stops_every_write
+	each_version overwritten_secret a_forced_apply_keeps_no_field \
+		later_changes_survive a_conflict_stops_every_write
 }
