@@ -8,6 +8,7 @@
 #include "cluster/unmanaged/unmanaged.h"
 #include "cluster/unmanaged/unmanaged_daemon.h"
 #include "snapshotd/cmd/status_table.h"
+#include "snapshotd/monitor/offsite.h"
 #include "snapshotd/monitor/status.h"
 #include "util/base/escape.h"
 #include "util/base/units.h"
@@ -178,6 +179,28 @@ static void warn_about_recipients(struct report *r)
 	}
 }
 
+/* Has another daemon since found the backups that a warning of `d` misses? */
+static _Bool is_outdated(const struct report *r, const struct json *d,
+                         const char *warning)
+{
+	const char *name = strstr(warning, OFFSITE_NODE_WARNING);
+
+	for (size_t n = 0; name != NULL && n < r->count; n++) {
+		const struct json *other = json_lookup_item(
+			json_find(r->rows[n].status, "destinations"), "name",
+			json_text_at(d, "name"));
+		const struct json *node = json_lookup_item(
+			json_find(other, "nodes"), "node",
+			name + strlen(OFFSITE_NODE_WARNING));
+
+		if (json_lookup_flag(node, "active") &&
+		    json_lookup_number(other, "checked", 0) >=
+		    json_lookup_number(d, "checked", 0))
+			return 1;
+	}
+	return 0;
+}
+
 /* The daemons that share a destination repeat each other's warnings. */
 static void warn_about_destination(struct report *r, const struct json *d)
 {
@@ -185,10 +208,11 @@ static void warn_about_destination(struct report *r, const struct json *d)
 	char text[ESCAPE_MAX];
 
 	for (size_t i = 0; i < json_count(all); i++) {
+		const char *own = json_text_at(json_item(all, i), "");
+
 		(void)snprintf(text, sizeof(text), "%s: %s",
-		               json_text_at(d, "name"),
-		               json_text_at(json_item(all, i), ""));
-		if (!strvec_has(&r->warnings, text))
+		               json_text_at(d, "name"), own);
+		if (!strvec_has(&r->warnings, text) && !is_outdated(r, d, own))
 			strvec_add(&r->warnings, "%s", text);
 	}
 }

@@ -162,7 +162,8 @@ static void warn_about_nodes(const struct inventory *v, struct strvec *out)
 	for (const struct inventory_node *n = v->nodes;
 	     n < v->nodes + v->node_count; n++)
 		if (!n->is_active)
-			strvec_add(out, "it has no %sbackups from %s",
+			strvec_add(out,
+			           "it has no %s" OFFSITE_NODE_WARNING "%s",
 			           n->snapshot_at != 0 || n->until_ms != 0
 			           ? "recent " : "", n->name);
 	if (inventory_nodes_disagree(v, pair))

@@ -20,5 +20,7 @@ const char *offsite_describe(const struct metrics_destination *d, int64_t now,
 /* Add what needs attention in a destination, whether or not it is healthy. */
 void offsite_warnings(const struct metrics_destination *d, int64_t now,
                       struct strvec *out);
+/* The warning about an inactive node ends with this text and its name. */
+#define OFFSITE_NODE_WARNING "backups from "
 
 #endif

@@ -25,8 +25,8 @@ reports() { # ADDRESS JQ-FILTER
 start_daemon() { # NODE DESTINATION-NAME [OPTION...]
 	folder=$D/$1
 	mkdir -p "$folder"
-	jq -n --arg name "$2" --arg url "$D/nas" \
-		'{destinations: [{$name, $url}], reconcile: {every: "1s"}}' >"$1.yml"
+	jq -n --arg name "$2" --arg url "$D/nas" --arg every "${check_every-1s}" \
+		'{destinations: [{$name, $url}], reconcile: {$every}}' >"$1.yml"
 	snap_run "daemon-$1" --config "$1.yml" --node "$1" --jitter 0s \
 		--listen 127.0.0.1:0 "${@:3}"
 	until_true logged 'verdict=verified'
@@ -236,6 +236,23 @@ has_row() { grep -E "^$1\$" <<<"$output"; }
 		([.hosts[] | [.host, .member, .state]] | sort) == [
 		[null, "m2", "unknown"], [null, "m3", "unknown"],
 		["127.0.0.1", "m1", "ok"], ["127.0.0.2", null, "unknown"]]' <<<"$output"
+}
+
+@test "--ssh does not miss backups that a later check has found" {
+	etcd_cluster_start "$(etcd_versions | tail -n 1)" "$etcd_dir/three" 3 \
+		--unsafe-no-fsync
+	etcd_ctl_at m1 put a revision
+	for n in 1 2; do
+		snap_to "m$n"
+		check_every=10m start_daemon "m$n" nas
+		start_host "$n" "$at"
+	done
+	until_true reports "$at" '.destinations[0].nodes | map(select(.active)) | length == 2'
+	PATH=$D/bin:$PATH
+	run -1 --separate-stderr "$lifeboat" status --ssh 127.0.0.1,127.0.0.2 --json
+	jq -e 'def missed: [.warnings[] | scan("no backups from (.*)")[0]] | sort;
+		(.hosts[0].status.destinations[0] | missed) == ["m2", "m3"] and
+		missed == ["m3"]' <<<"$output"
 }
 
 @test "--ssh succeeds only while every daemon is healthy" {
