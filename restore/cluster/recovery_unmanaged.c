@@ -284,6 +284,24 @@ static _Bool is_member(const struct etcd_cluster *all,
 	return 0;
 }
 
+static void advise_replacement(const struct recovery *r,
+                               const struct etcd_cluster *all)
+{
+	const char *at = r->unmanaged.check.omitted.data;
+	struct url_list_item m;
+	size_t lost = 0;
+
+	while (url_list_next(&at, &m))
+		lost += !is_member(all, &m);
+	if (lost > 0 && !recovery_rebuilds_unmanaged(r))
+		reporter_warn(&r->session.events, "etcd", "it now has %zu of "
+		              "its %zu members; to replace kubeadm nodes, "
+		              "prepare empty hosts, and run 'lifeboat member "
+		              "replace LOST_NODES --ssh HOSTS' with the "
+		              "surviving and the empty hosts", all->count,
+		              all->count + lost);
+}
+
 /* A resumed restore keeps the members that it began with. */
 static int warn_of_lost_members(const struct recovery *r, struct err *e)
 {
@@ -313,6 +331,7 @@ static int warn_of_lost_members(const struct recovery *r, struct err *e)
 			              "'kubeadm reset' there before it "
 			              "reconnects, or it can serve the old "
 			              "data");
+	advise_replacement(r, &all);
 	etcd_cluster_clear(&all);
 	etcd_client_free(c);
 	return 0;

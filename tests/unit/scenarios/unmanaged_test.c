@@ -293,6 +293,7 @@ static void lost_members_must_be_named_and_down(void **state)
 	checks_power_off(&world.hosts[2]);
 	scenario_expect_no_change(RESTORE, 1, "from --ssh to --lost");
 	scenario_expect(ONE LOST, 0, "run 'kubeadm reset' there");
+	assert_null(checks_output_has("1 of its 3 members; to replace"));
 	assert_int_equal(world_count_members(world_live_etcd()), 1);
 }
 
