@@ -96,6 +96,7 @@ defrag() { "$lifeboat" defrag --dir "$folder" "${to[@]}" "$@"; }
 @test "a full learner is named, and the advice makes etcd accept writes" {
 	version=$(etcd_versions | tail -n 1)
 	start "$version" 1
+	until_true has_cluster_version m1
 	mapfile -t ports < <(etcd_ports 2)
 	cluster=$(etcd_ctl_at m1 member add m2 --learner \
 		--peer-urls "http://127.0.0.1:${ports[1]}" |

@@ -87,14 +87,19 @@ sums() { # DIRECTORY
 
 # Wait until COMMAND succeeds, for up to half a minute.
 until_true() { # COMMAND...
-	local i
+	local i end=$((SECONDS + 240))
 
-	for ((i = 0; i < 600; i++)); do
+	for ((i = 0; i < 600 && SECONDS < end; i++)); do
 		if "$@"; then return 0; fi
 		sleep 0.05
 	done
 	echo "never true: $*" >&2
 	return 1
+}
+
+# A member cannot join before the leader has decided the cluster's version.
+has_cluster_version() { # NAME
+	curl -fs "$(etcd_url "$1")/version" | grep -q '"etcdcluster":"[0-9]'
 }
 
 # Start m4 as a learner of m1's cluster, with its files in DIRECTORY/m4.
