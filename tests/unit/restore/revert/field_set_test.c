@@ -1,6 +1,7 @@
 /* field_set_test.c - returning reverted fields to their old managers. */
 #include "parse.h"
 #include "restore/revert/field_set.h"
+#include "util/formats/json_edit.h"
 
 #define ENTRY(manager, set) \
 	"{'manager':'" manager "','operation':'Apply','fieldsV1':{" set "}}"
@@ -43,10 +44,51 @@ static void only_the_reverted_fields_change_their_manager(void **state)
 	}
 }
 
+#define SECRET(data, entries) \
+	"{'apiVersion':'v1','kind':'Secret','data':{" data "}," \
+	"'metadata':{'managedFields':[" entries "]}}"
+#define X "'f:x':{}"
+#define Y "'f:y':{}"
+#define STRINGS(set) "'f:stringData':{" set "}"
+
+static void only_the_claims_of_the_change_are_undone(void **state)
+{
+	/* The object before the change and now, and the resulting entries. */
+	static const char *const cases[][3] = {
+		/* A field that was not reverted keeps its only manager. */
+		{ SECRET("", ENTRY("a", X "," Y)),
+		  SECRET("", ENTRY("a", X) "," ENTRY("b", X "," Y)),
+		  "[" ENTRY("a", X) "," ENTRY("b", Y) "]" },
+		{ SECRET("", ENTRY("a", X) "," ENTRY("b", X)),
+		  SECRET("", ENTRY("a", X) "," ENTRY("b", X) "," ENTRY("c", X)),
+		  "[" ENTRY("a", X) "," ENTRY("b", X) "]" },
+		{ SECRET("'x':'1','y':'1'", ENTRY("a", STRINGS(X "," Y))),
+		  SECRET("'x':'1','y':'2'", ENTRY("b", STRINGS(X "," Y))),
+		  "[" ENTRY("b", STRINGS(Y)) "," ENTRY("a", STRINGS(X)) "]" },
+	};
+
+	(void)state;
+	for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+		struct json *old = parse(cases[i][0]);
+		struct json *now = parse(cases[i][1]), *list = NULL;
+		const struct field_set_versions v = { old, now, now };
+		struct err e = ERR_INIT;
+
+		assert_int_equal(json_edit_copy(json_find(
+			now, "metadata.managedFields"), &list, &e), 0);
+		assert_int_equal(field_set_undo_claims(list, &v, &e), 0);
+		assert_json(list, cases[i][2]);
+		json_free(old);
+		json_free(now);
+		json_free(list);
+	}
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(only_the_reverted_fields_change_their_manager),
+		cmocka_unit_test(only_the_claims_of_the_change_are_undone),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
