@@ -49,8 +49,8 @@ static int explain_no_etcd(struct err *e)
 		(void)err_hint(e, "the host may still have etcd's data; run "
 		               "'lifeboat doctor /var/lib/etcd' there as root");
 	} else {
-		(void)err_hint(e, "run 'lifeboat doctor' as root on an etcd "
-		               "host, which is usually a control plane node");
+		(void)err_hint(e, "run it as root on an etcd or control plane "
+		               "node");
 		(void)err_hint(e, "if all control plane nodes of a kubeadm "
 		               "cluster are lost, run '" DIAGNOSIS_REBUILD
 		               "'; see rebuild.md in the manual");

@@ -16,6 +16,17 @@ static const struct {
 #undef X
 };
 
+/* A command or a number that was cut must not look complete.  `added` is the
+ * result of formatting text at the offset `at`. */
+static void mark_cut(struct err *e, size_t at, int added)
+{
+	static const char mark[] = "...(truncated)";
+
+	if (added > 0 && at + (size_t)added >= sizeof(e->text))
+		(void)memcpy(e->text + sizeof(e->text) - sizeof(mark), mark,
+		             sizeof(mark));
+}
+
 int err_set(struct err *e, enum err_kind kind, const char *fmt, ...)
 {
 	va_list ap;
@@ -23,16 +34,17 @@ int err_set(struct err *e, enum err_kind kind, const char *fmt, ...)
 	e->kind = kind;
 	e->sys = 0;
 	va_start(ap, fmt);
-	(void)vsnprintf(e->text, sizeof(e->text), fmt, ap);
+	mark_cut(e, 0, vsnprintf(e->text, sizeof(e->text), fmt, ap));
 	va_end(ap);
 	return -1;
 }
 
-static void append_cause(struct err *e, const char *cause)
+static void append(struct err *e, const char *separator, const char *text)
 {
 	size_t n = strlen(e->text);
 
-	(void)snprintf(e->text + n, sizeof(e->text) - n, ": %s", cause);
+	mark_cut(e, n, snprintf(e->text + n, sizeof(e->text) - n, "%s%s",
+	                        separator, text));
 }
 
 int err_sys(struct err *e, const char *fmt, ...)
@@ -43,9 +55,9 @@ int err_sys(struct err *e, const char *fmt, ...)
 	e->kind = ERR_SYS;
 	e->sys = saved;
 	va_start(ap, fmt);
-	(void)vsnprintf(e->text, sizeof(e->text), fmt, ap);
+	mark_cut(e, 0, vsnprintf(e->text, sizeof(e->text), fmt, ap));
 	va_end(ap);
-	append_cause(e, strerror(saved));
+	append(e, ": ", strerror(saved));
 	return saved != EMFILE ? -1
 	       : err_hint(e, "'ulimit -n' shows the open file limit; root can "
 	                  "raise it with 'ulimit -n 65536'");
@@ -58,24 +70,21 @@ int err_wrap(struct err *e, const char *fmt, ...)
 
 	(void)memcpy(old, e->text, sizeof(old));
 	va_start(ap, fmt);
-	(void)vsnprintf(e->text, sizeof(e->text), fmt, ap);
+	mark_cut(e, 0, vsnprintf(e->text, sizeof(e->text), fmt, ap));
 	va_end(ap);
-	append_cause(e, old);
+	append(e, ": ", old);
 	return -1;
 }
 
 int err_hint(struct err *e, const char *fmt, ...)
 {
-	size_t n = strlen(e->text);
+	char hint[sizeof(e->text)];
 	va_list ap;
 
-	if (n + 8 >= sizeof(e->text))
-		return -1;
-	(void)memcpy(e->text + n, "\nhint: ", 8);
-	n += 7;
 	va_start(ap, fmt);
-	(void)vsnprintf(e->text + n, sizeof(e->text) - n, fmt, ap);
+	(void)vsnprintf(hint, sizeof(hint), fmt, ap);
 	va_end(ap);
+	append(e, "\nhint: ", hint);
 	return -1;
 }
 
