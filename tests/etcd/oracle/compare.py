@@ -62,7 +62,8 @@ class Comparison:
         timeline = self.timelines[-1]
         result = self.ls()
         # The changes after a compacted gap need the snapshot that the daemon then takes.
-        awaits_snapshot = timeline.may_be_lost and 'has a gap' in result.stderr
+        may_have_gap = timeline.may_be_lost or timeline.stored in timeline.erased
+        awaits_snapshot = may_have_gap and 'has a gap' in result.stderr
         self.expect(result, [timeline.states[r] for r in
                              range(timeline.stored, timeline.head + 1)], not awaits_snapshot)
         return result.keys == summary(timeline.state)
@@ -106,7 +107,10 @@ class Comparison:
         result = self.ls('--at', format_time(at), *named)
         # A change log that stops after a write covers no time beyond that write.
         covered = (at <= timeline.timings[after.revision].sent
-                   or timeline.must_have(after.revision + 1))
+                   or timeline.must_have(after.revision + 1)
+                   and after.revision not in timeline.erased)
+        # The daemon cannot resume its log at a revision that etcd has erased.
+        covered = covered and before.revision not in timeline.erased
         self.expect(result, states, covered and timeline.may_be_lost.isdisjoint(between))
         self.counts['times'] += 1
         # Without a warning, only the most recent writes may be missing.
