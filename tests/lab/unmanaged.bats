@@ -192,7 +192,10 @@ refused() { # HOST MESSAGE FAULT REPAIR [HOSTS]
 	serve "$old" m1 m2
 	unchanged
 
-	kill_after 'etcd stopping' 2 restore cluster first --ssh "$ssh_hosts"
+	# Until the reboot, stopping takes so long that the restore gets no further.
+	printf '%s\n' '[Service]' 'ExecStopPost=/bin/sleep 60' |
+		on m3 install -D -m 644 /dev/stdin /run/systemd/system/etcd.service.d/slow.conf
+	kill_after 'm3  *etcd stopping' 10 restore cluster first --ssh "$ssh_hosts"
 	"$lab" kill m3
 	"$lab" start m3 3>&-
 	await on m3 'systemctl status etcd | grep -qi condition'
