@@ -40,6 +40,7 @@ JSON_SECTIONS = {
     "restore/member/member_start_hint.c": "Progress events",
     "restore/member/*.c": "member list",
     "restore/revert/*.c": "revert",
+    "snapshotd/work/install_summary.c": "Progress events",
     "snapshotd/cmd/check.c": "daemon check",
     "snapshotd/cmd/delete.c": "snapshot delete",
     "lib/backup/catalog/catalog_node.c": "snapshot list",
