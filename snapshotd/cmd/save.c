@@ -48,6 +48,7 @@ static int finish_copy(struct copy_task *t, int rc, struct err *e)
 	struct upload_result r = { .err = ERR_INIT };
 	char dest[ESCAPE_MAX];
 
+	child_await(&t->child, &settings_stop);
 	if (child_finish(&t->child, &r, sizeof(r), &r.err) == 0 && r.ok) {
 		if (!t->s->quiet)
 			warnx("copied to '%s'",

@@ -269,21 +269,24 @@ in_bucket() { "$restore" ls s3://bucket/latest 2>&1 | grep -q "$1"; } # KEY
 
 ended() { ! proc_start "$1" >/dev/null; }
 
-@test "a signal stops a stalled copy" {
+has_two_children() { [ "$(pgrep -c -P "$1")" -eq 2 ]; }
+
+@test "a signal stops every stalled copy" {
 	snap_store
 	etcd_pause store
-	"$snapshotd" save --dir "$folder" "${to[@]}" --to s3://bucket \
+	"$snapshotd" save --dir "$folder" "${to[@]}" --to s3://bucket/a,s3://bucket/b \
 		>"$D/output" 2>&1 3>&- &
 	saver=$!
 	snap_register daemon $saver
 	until_true compgen -G "$folder/*.tar.zst"
+	until_true has_two_children $saver
 	kill -TERM $saver
 	until_true ended $saver
 	status=0
 	wait $saver || status=$?
 	cat "$D/output"
 	[ "$status" -eq 1 ]
-	grep "copy .*: stopped" "$D/output"
+	[ "$(grep -c "copy .*: stopped" "$D/output")" -eq 2 ]
 }
 
 @test "object store errors name their cause" {

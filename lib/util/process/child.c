@@ -12,6 +12,8 @@
 
 #include "util/base/priority.h"
 
+enum { POLL_MS = 200 };
+
 /* The parent may block signals to read them from a signalfd. The child must
  * receive them, and gets SIGTERM when its parent dies. */
 static void receive_signals(pid_t parent)
@@ -73,6 +75,17 @@ static int report_death(int status, struct err *e)
 struct pollfd child_poll(const struct child *c)
 {
 	return (struct pollfd){ .fd = c->pipe, .events = POLLIN };
+}
+
+/* The flag is polled, because a signal may arrive before the wait begins. */
+void child_await(const struct child *c, const volatile sig_atomic_t *stop)
+{
+	struct pollfd result = child_poll(c);
+
+	while (*stop == 0)
+		if (poll(&result, 1, POLL_MS) > 0)
+			return;
+	(void)kill(c->pid, SIGTERM);
 }
 
 int child_finish(struct child *c, void *out, size_t size, struct err *e)

@@ -6,6 +6,7 @@
 #define PROCESS_CHILD_H
 
 #include <poll.h>
+#include <signal.h>
 #include <stddef.h>
 #include <sys/types.h>
 
@@ -38,6 +39,9 @@ int child_start(struct child *c, const struct child_work *w,
 /* Return the poll() entry that signals the child's exit.  poll() ignores the
  * entry of a child that is not running. */
 struct pollfd child_poll(const struct child *c);
+/* Wait until the running child has a result, or send it SIGTERM as soon as
+ * `*stop` is set.  Then call child_finish(). */
+void child_await(const struct child *c, const volatile sig_atomic_t *stop);
 /* Wait for the child, and read its result of `size` bytes. On failure, `e` says
  * how the child died. */
 int child_finish(struct child *c, void *out, size_t size,
