@@ -208,7 +208,8 @@ is_logged() { lifeboat log "${@:2}" 2>/dev/null | grep -q " $1  "; } # REVISION 
 	PATH=$PWD/bin:$PATH
 	for url in "$folder" s3://bucket/a "ssh://localhost/${folder##*/}"; do
 		expect "shop a b c" -n shop --destination "$url" -i key
-		[[ $stderr == "namespace 'shop' was deleted at "*"at revision 5" ]]
+		[[ ${stderr_lines[0]} == "using $url/"*.age* ]]
+		[[ ${stderr_lines[1]} == "namespace 'shop' was deleted at "*"at revision 5" ]]
 		run -4 lifeboat undelete -n shop --destination "$url"
 		[[ $output == *--identity* ]]
 	done
