@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cluster/hosts/agent.h"
+#include "snapshotd/cmd/status_daemon.h"
 #include "snapshotd/work/install_host.h"
 #include "snapshotd/work/install_ssh.h"
 #include "snapshotd/work/install_summary.h"
@@ -42,15 +42,37 @@ static int run_request(struct settings *s, struct install_input *in,
 	if (errors < 0)
 		return cli_fail(e);
 	if (rc < 0)
-		(void)dprintf(errors, "%.*s", AGENT_ERROR_MAX, e->text);
+		(void)dprintf(errors, "%s", e->text);
 	(void)close(errors);
 	return rc < 0 ? err_exit_code(e->kind) : 0;
 }
 
-static int print_state(struct settings *s, char **argv)
+static int check_health(const struct settings *s, struct err *e)
 {
+	struct buf report = BUF_INIT(BUF_MAX_TEXT);
+	_Bool healthy = 0;
+	const int rc = status_daemon_fetch(s, &report, &healthy, e);
+
+	buf_close(&report);
+	if (rc < 0)
+		(void)err_wrap(e, "the daemon is installed, but unreachable");
+	else if (!healthy)
+		(void)err_set(e, ERR_REMOTE,
+		              "the daemon is installed, but unhealthy");
+	else
+		return 0;
+	return err_hint(e, "see 'lifeboat status'");
+}
+
+/* Return the exit code, which does not depend on the output format. */
+static int report_state(struct settings *s, char **argv, struct err *e)
+{
+	const _Bool listens = strcmp(s->listen, "off") != 0;
+
+	if (s->json)
+		return listens && check_health(s, e) < 0 ? cli_fail(e) : 0;
 	(void)printf("\n");
-	if (strcmp(s->listen, "off") != 0)
+	if (listens)
 		return snapshotd_cmd_status(s, 0, argv);
 	return snapshotd_cmd_list(s, 0, argv);
 }
@@ -72,7 +94,7 @@ static int run_locally(struct settings *s, struct install_input *in,
 		return cli_fail(e);
 	if (rc == 0 && s->dry_run)
 		return 0;
-	code = s->json ? 0 : print_state(s, argv);
+	code = report_state(s, argv, e);
 	if (rc == 0 && install_summary_print(in, s, e) < 0)
 		return cli_fail(e);
 	if (s->install.key_file != NULL)

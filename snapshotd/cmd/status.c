@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "snapshotd/cmd/status_daemon.h"
 #include "snapshotd/cmd/status_destination.h"
 #include "snapshotd/cmd/status_ssh.h"
 #include "snapshotd/monitor/metrics_update.h"
@@ -15,39 +16,15 @@
 #include "snapshotd/work/repository.h"
 #include "util/base/str.h"
 #include "util/cli/cli.h"
-#include "util/net/http.h"
 
-/* Fetch the status from the daemon and print it. */
 static int print_from_daemon(const struct settings *s, _Bool *healthy,
                              struct err *e)
 {
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
-	const struct http_options o = { .name = NULL };
-	const char *host = s->listen[0] == ':' ? "127.0.0.1" : "";
-	char url[HTTPD_ADDRESS_MAX + 40];
-	struct http_call c = {
-		.url = url, .version = HTTP_1,
-		.on_data = buf_collect, .arg = &text,
-		.connect_ms = 2000, .total_ms = 10000,
-	};
-	struct http *h;
-	int rc = -1;
+	const int rc = status_daemon_fetch(s, &text, healthy, e);
 
-	if (strcmp(s->listen, "off") == 0)
-		return err_set(e, ERR_REMOTE, "'listen' is off in the "
-		               "configuration");
-	(void)snprintf(url, sizeof(url), "http://%s%s%s", host, s->listen,
-	               s->json ? "/healthz.json" : "/status");
-	h = http_new(&o, e);
-	if (h != NULL && http_run(h, &c, &settings_stop, e) == 0) {
-		rc = c.status == 200 || c.status == 503 ? 0
-		     : err_set(e, ERR_REMOTE, "%s returned HTTP status %d",
-		               url, c.status);
-		*healthy = c.status == 200;
-	}
 	if (rc == 0)
 		(void)printf("%s", text.data == NULL ? "" : text.data);
-	http_free(h);
 	buf_close(&text);
 	return rc;
 }

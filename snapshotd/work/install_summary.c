@@ -10,22 +10,24 @@
 #include "util/base/shell_quote.h"
 #include "util/cli/cli_json.h"
 
-/* Each function below adds to the list, and to the command. */
+/* Each function below adds to the list, and to the words that locate the
+ * backups.  A space precedes each word in the buffers. */
 struct summary {
 	struct strvec list;
-	struct buf command, drill;      /* a space precedes each word */
-	/* The lengths of the command's variables, and of all but --ssh. */
-	size_t variables_len, source_len;
+	struct buf variables, arguments;
+	struct buf rebuild, drill;
 };
 
-#define REBUILD " lifeboat restore rebuild"
-
+/* A `prefix` such as "NAME=" sets a variable. */
 static void add_word(struct summary *m, const char *prefix, const char *value)
 {
+	struct buf *words = strchr(prefix, '=') != NULL ? &m->variables
+	                                                : &m->arguments;
+
 	if (value == NULL)
 		return;
-	buf_printf(&m->command, " %s", prefix);
-	shell_quote(&m->command, value);
+	buf_printf(words, " %s", prefix);
+	shell_quote(words, value);
 }
 
 /* The command must work in any directory. */
@@ -88,7 +90,7 @@ static void add_access(struct summary *m, const struct daemon_request *r,
 static void add_keys(struct summary *m, const struct daemon_request *r,
                      const struct settings *s)
 {
-	const size_t before = m->command.len;
+	const size_t before = m->arguments.len;
 	const char *identity = s->identity;
 	char path[PATH_MAX];
 
@@ -96,7 +98,7 @@ static void add_keys(struct summary *m, const struct daemon_request *r,
 	while (age_identity_next(&identity, path))
 		if (!age_identity_is_stream(path))
 			add_file(m, "--identity ", "the age key", path);
-	if (m->command.len > before ||
+	if (m->arguments.len > before ||
 	    (r->recipients.len == 0 &&
 	     settings_node_files(s) == SETTINGS_NODE_FILES_PLAINTEXT))
 		return;
@@ -106,56 +108,47 @@ static void add_keys(struct summary *m, const struct daemon_request *r,
 	add_word(m, "--identity ", "KEY_FILE");
 }
 
-static void add_command(struct summary *m, const struct install_input *in,
-                        const struct settings *s, const char *url)
+static void compose(const struct summary *m, const char *command,
+                    struct buf *out)
+{
+	buf_append(out, m->variables.data, m->variables.len);
+	buf_printf(out, " lifeboat %s", command);
+	buf_append(out, m->arguments.data, m->arguments.len);
+}
+
+static void add_commands(struct summary *m, const struct install_input *in,
+                         const struct settings *s, const char *url)
 {
 	const char *hosts = s->install.ssh;
 	const _Bool uses_config = in->is_configured && hosts != NULL;
 
 	add_access(m, &in->request, url, uses_config);
-	m->variables_len = m->command.len;
-	buf_puts(&m->command, REBUILD);
 	add_word(m, "", url);
 	if (uses_config)
 		add_file(m, "--config ", "the configuration", s->config_read);
 	add_keys(m, &in->request, s);
-	m->source_len = m->command.len;
+	compose(m, "snapshot drill --destination", &m->drill);
 	add_word(m, "--ssh ", hosts != NULL ? hosts : "HOSTS");
+	if (settings_node_files(s) != SETTINGS_NODE_FILES_OFF)
+		compose(m, "restore rebuild", &m->rebuild);
 	if (hosts == NULL)
 		strvec_add(&m->list, "HOSTS, the control plane nodes, "
 		           "separated by commas");
 }
 
-/* A drill reads the same source as a rebuild. */
-static void add_drill(struct summary *m)
-{
-	const size_t source = m->variables_len + strlen(REBUILD);
-
-	buf_printf(&m->drill, "%.*s lifeboat snapshot drill --destination%.*s",
-	           (int)m->variables_len, m->command.data,
-	           (int)(m->source_len - source), m->command.data + source);
-}
-
 static int collect(struct summary *m, const struct install_input *in,
                    const struct settings *s, const char *url, struct err *e)
 {
-	const _Bool has_node_files =
-		settings_node_files(s) != SETTINGS_NODE_FILES_OFF;
-
 	if (url != NULL)
-		add_command(m, in, s, url);
+		add_commands(m, in, s, url);
 	else
 		add_keys(m, &in->request, s);
-	if (buf_check(&m->command, e) < 0)
-		return -1;
-	if (url != NULL)
-		add_drill(m);
-	if (!has_node_files)
+	if (settings_node_files(s) == SETTINGS_NODE_FILES_OFF)
 		strvec_add(&m->list, "your own copy of /etc/kubernetes, "
 		           "because node files are not saved");
-	if (url == NULL || !has_node_files)
-		buf_clear(&m->command);
-	if (buf_check(&m->drill, e) < 0)
+	if (buf_check(&m->variables, e) < 0 ||
+	    buf_check(&m->arguments, e) < 0 ||
+	    buf_check(&m->rebuild, e) < 0 || buf_check(&m->drill, e) < 0)
 		return -1;
 	return strvec_check(&m->list, e);
 }
@@ -168,9 +161,9 @@ static int print_text(const struct summary *m, struct err *e)
 	         "them:\n");
 	for (size_t i = 0; i < m->list.count; i++)
 		buf_printf(&text, "  - %s\n", m->list.list[i]);
-	if (m->command.len > 0)
+	if (m->rebuild.len > 0)
 		buf_printf(&text, "\nIf all control plane nodes of a kubeadm "
-		           "cluster are lost, run:\n %s\n", m->command.data);
+		           "cluster are lost, run:\n %s\n", m->rebuild.data);
 	if (m->drill.len > 0)
 		buf_printf(&text, "\nTo test the backups, put the cluster's "
 		           "etcd in PATH, and run:\n %s\n", m->drill.data);
@@ -187,8 +180,8 @@ static int print_json(const struct summary *m, struct err *e)
 	for (size_t i = 0; i < m->list.count; i++)
 		jsonout_str(&o, NULL, m->list.list[i]);
 	jsonout_end(&o);
-	if (m->command.len > 0)
-		jsonout_str(&o, "rebuild", m->command.data + 1);
+	if (m->rebuild.len > 0)
+		jsonout_str(&o, "rebuild", m->rebuild.data + 1);
 	if (m->drill.len > 0)
 		jsonout_str(&o, "drill", m->drill.data + 1);
 	return cli_json_print(&o, e);
@@ -200,7 +193,9 @@ int install_summary_print(const struct install_input *in,
 	const char *url = strvec_get(&in->request.destination, "url");
 	struct summary m = {
 		.list = STRVEC_INIT,
-		.command = BUF_INIT(BUF_MAX_TEXT),
+		.variables = BUF_INIT(BUF_MAX_TEXT),
+		.arguments = BUF_INIT(BUF_MAX_TEXT),
+		.rebuild = BUF_INIT(BUF_MAX_TEXT),
 		.drill = BUF_INIT(BUF_MAX_TEXT),
 	};
 	int rc;
@@ -211,7 +206,9 @@ int install_summary_print(const struct install_input *in,
 	if (rc == 0)
 		rc = s->json ? print_json(&m, e) : print_text(&m, e);
 	strvec_clear(&m.list);
-	buf_close(&m.command);
+	buf_close(&m.variables);
+	buf_close(&m.arguments);
+	buf_close(&m.rebuild);
 	buf_close(&m.drill);
 	return rc;
 }

@@ -112,6 +112,12 @@ json() {
 	jq -r .rebuild events | grep '^lifeboat restore rebuild /srv/far'
 	jq -r .drill events |
 		grep -x "lifeboat snapshot drill --destination /srv/far --identity $PWD/key"
+
+	# An empty CA key makes the daemon unhealthy.
+	: >/etc/kubernetes/pki/etcd/ca.key
+	hosts_retry bash -c '! ./lifeboat status'
+	expect 1 'health*ca.key' ./lifeboat daemon install
+	expect 1 'installed, but unhealthy' ./lifeboat daemon install --json
 	events "any(.how == \"removed $unit\") and last.event == \"end\"" \
 		./lifeboat daemon uninstall
 }
