@@ -62,7 +62,7 @@ class Comparison:
         timeline = self.timelines[-1]
         result = self.ls()
         # The changes after a compacted gap need the snapshot that the daemon then takes.
-        may_have_gap = timeline.may_be_lost or timeline.stored in timeline.erased
+        may_have_gap = timeline.may_be_lost or timeline.stored in timeline.unresumable
         awaits_snapshot = may_have_gap and 'has a gap' in result.stderr
         self.expect(result, [timeline.states[r] for r in
                              range(timeline.stored, timeline.head + 1)], not awaits_snapshot)
@@ -108,9 +108,9 @@ class Comparison:
         # A change log that stops after a write covers no time beyond that write.
         covered = (at <= timeline.timings[after.revision].sent
                    or timeline.must_have(after.revision + 1)
-                   and after.revision not in timeline.erased)
+                   and after.revision not in timeline.unresumable)
         # The daemon cannot resume its log at a revision that etcd has erased.
-        covered = covered and before.revision not in timeline.erased
+        covered = covered and before.revision not in timeline.unresumable
         self.expect(result, states, covered and timeline.may_be_lost.isdisjoint(between))
         self.counts['times'] += 1
         # Without a warning, only the most recent writes may be missing.

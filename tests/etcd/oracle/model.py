@@ -27,6 +27,7 @@ class Timeline:
         self.checkpoints = []
         self.may_be_lost = set()        # compacted before they were stored
         self.erased = set()     # a compaction at them has removed their deletions
+        self.unresumable = set()        # erased, and the last stored before a fault
         self.unobserved = {}    # revision -> when the killed daemon was restarted
         self.revoked = set()    # IDs of leases
 

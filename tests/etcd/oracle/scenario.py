@@ -133,6 +133,7 @@ class Scenario:
             self.workload.write_large()
         if self.rng.random() < 0.5:
             self.compact_stored()
+        self.timeline.unresumable |= self.timeline.erased & {self.timeline.stored}
         self.workload.write()
 
     def choose_member(self):
