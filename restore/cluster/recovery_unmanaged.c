@@ -285,14 +285,8 @@ static _Bool is_member(const struct etcd_cluster *all,
 }
 
 static void advise_replacement(const struct recovery *r,
-                               const struct etcd_cluster *all)
+                               const struct etcd_cluster *all, size_t lost)
 {
-	const char *at = r->unmanaged.check.omitted.data;
-	struct url_list_item m;
-	size_t lost = 0;
-
-	while (url_list_next(&at, &m))
-		lost += !is_member(all, &m);
 	if (lost > 0 && !recovery_rebuilds_unmanaged(r))
 		reporter_warn(&r->session.events, "etcd", "it now has %zu of "
 		              "its %zu members; to replace kubeadm nodes, "
@@ -310,14 +304,18 @@ static int warn_of_lost_members(const struct recovery *r, struct err *e)
 	struct etcd_cluster all = ETCD_CLUSTER_INIT;
 	struct etcd_client *c;
 	struct url_list_item m;
+	size_t removed = 0;
 
 	if (omitted->len == 0)
 		return 0;
 	c = quorum_list(&r->session, NULL, &all, e);
 	if (c == NULL)
 		return -1;
-	while (url_list_next(&at, &m))
-		if (is_member(&all, &m))
+	while (url_list_next(&at, &m)) {
+		const _Bool stays = is_member(&all, &m);
+
+		removed += !stays;
+		if (stays)
 			reporter_warn(&r->session.events, m.name, "this member "
 			              "was lost during the restore, and still "
 			              "counts towards quorum: if its host "
@@ -331,7 +329,8 @@ static int warn_of_lost_members(const struct recovery *r, struct err *e)
 			              "'kubeadm reset' there before it "
 			              "reconnects, or it can serve the old "
 			              "data");
-	advise_replacement(r, &all);
+	}
+	advise_replacement(r, &all, removed);
 	etcd_cluster_clear(&all);
 	etcd_client_free(c);
 	return 0;

@@ -174,16 +174,25 @@ static _Bool is_same_entry(const struct json *a, const struct json *b)
 	        json_is_text(a, "apiVersion", json_text_at(b, "apiVersion")));
 }
 
+/* Return the index of the same manager's entry, or the length of the list. */
+static size_t find_entry(const struct json *list, const struct json *entry)
+{
+	size_t i = 0;
+
+	while (i < json_count(list) &&
+	       !is_same_entry(json_item(list, i), entry))
+		i++;
+	return i;
+}
+
 static int add_entry(struct json *list, const struct json *entry, struct err *e)
 {
-	for (size_t i = 0; i < json_count(list); i++) {
-		struct json *same = json_edit_item(list, i);
+	const size_t i = find_entry(list, entry);
 
-		if (is_same_entry(same, entry))
-			return unite(json_edit_find(same, "fieldsV1"),
-			             json_find(entry, "fieldsV1"), e);
-	}
-	return json_edit_insert(list, json_count(list), entry, e);
+	if (i == json_count(list))
+		return json_edit_insert(list, i, entry, e);
+	return unite(json_edit_find(json_edit_item(list, i), "fieldsV1"),
+	             json_find(entry, "fieldsV1"), e);
 }
 
 /* Add the part of the old entry `entry` that is within `reverted`. */
@@ -244,10 +253,7 @@ static const struct json *fields_in(const struct json *object,
 {
 	const struct json *all = json_find(object, "metadata.managedFields");
 
-	for (size_t i = 0; i < json_count(all); i++)
-		if (is_same_entry(json_item(all, i), entry))
-			return json_find(json_item(all, i), "fieldsV1");
-	return NULL;
+	return json_find(json_item(all, find_entry(all, entry)), "fieldsV1");
 }
 
 /* Add the fields that the manager of `entry` has kept since `before`. */

@@ -93,9 +93,8 @@ int child_finish(struct child *c, void *out, size_t size, struct err *e)
 	int status = 0;
 	ssize_t n;
 
-	/* Forward an interrupt to the child, which then reports its result. */
 	while ((n = read(c->pipe, out, size)) < 0 && errno == EINTR)
-		(void)kill(c->pid, SIGTERM);
+		continue;
 	while (waitpid(c->pid, &status, 0) < 0 && errno == EINTR)
 		continue;
 	(void)close(c->pipe);
