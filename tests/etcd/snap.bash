@@ -85,7 +85,7 @@ sums() { # DIRECTORY
 		-exec sha256sum {} + | sort -k 2)
 }
 
-# Wait until COMMAND succeeds, for up to half a minute.
+# Wait until COMMAND succeeds, for half a minute, or up to four if COMMAND is slow.
 until_true() { # COMMAND...
 	local i end=$((SECONDS + 240))
 
