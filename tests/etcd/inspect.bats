@@ -247,29 +247,23 @@ matches_fixture() { # FILE WHAT...
 }
 
 @test "every command detects any corrupt byte" {
-	local at size wrong rounds=10000 command rc
-
 	long "save.bats and restore.bats also corrupt snapshots"
 	etcd_start s "$version" "$etcd_dir/s" --unsafe-no-fsync
 	fill
 	save a.db
 	cd "$etcd_dir"
-	size=$(stat -c %s a.db)
-	RANDOM=17
-	for ((i = 0; i < rounds; i++)); do
-		cp a.db c.db
-		at=$(((RANDOM << 15 | RANDOM) % size))
-		wrong=$((($(od -An -tu1 -j "$at" -N 1 a.db) + 1 + RANDOM % 255) % 256))
-		printf %b "\\x$(printf %02x "$wrong")" |
-			dd of=c.db bs=1 seek="$at" conv=notrunc status=none
-		for command in status verify ls undelete; do
-			rc=0
-			timeout 20 "$restore" "$command" c.db >out 2>&1 || rc=$?
-			[ "$rc" -eq 3 ] || {
-				echo "$command, $wrong at byte $at: exit $rc"
-				cat out
-				return 1
-			}
-		done
-	done
+	python3 - "$restore" <<-'END'
+	import random, subprocess, sys
+	from pathlib import Path
+	rng = random.Random(17)
+	for _ in range(10000):
+	    data = bytearray(Path('a.db').read_bytes())
+	    at = rng.randrange(len(data))
+	    data[at] ^= rng.randrange(1, 256)
+	    Path('c.db').write_bytes(data)
+	    for command in 'status', 'verify', 'ls', 'undelete':
+	        result = subprocess.run([sys.argv[1], command, 'c.db'],
+	                                capture_output=True, timeout=20)
+	        assert result.returncode == 3, (at, data[at], result)
+	END
 }
