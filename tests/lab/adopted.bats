@@ -153,7 +153,7 @@ reads_secret() { # ADDRESS
 	# A state without the keys is refused before anything starts.
 	(umask 077 && jq 'del(.customFiles)' old/cluster.state >cluster.lifeboat)
 	run -4 restore rebuild --snapshot ../last.tar.zst
-	[[ $output == *"uses a Secrets encryption key that is missing"* ]]
+	[[ $output == *"$keys does not exist, and the cluster state has no copy"* ]]
 	rm cluster.lifeboat
 
 	run -0 restore rebuild --snapshot ../last.tar.zst
