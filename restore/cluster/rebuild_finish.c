@@ -127,7 +127,7 @@ static int await_nodes(const struct rebuild *b, const struct strvec *names,
 		return 0;
 	if (e->kind != ERR_REMOTE)
 		return -1;
-	return err_hint(e, "%s %.70s, or their Pods will be evicted; name dead "
+	return err_hint(e, "%s %s, or their Pods will be evicted; name dead "
 	                "nodes with --lost",
 	                json_is_text(rebuild_record(b), "oldEndpoint", endpoint)
 	                ? "they must be able to reach"

@@ -32,7 +32,7 @@ static int check_lost(const struct addition *a,
 		(void)err_set(e, ERR_REFUSED, "no host of --ssh runs the etcd "
 		              "member '%.64s' (%.80s)", label, peer.url);
 		return err_hint(e, "add its host to --ssh; if it is "
-		                "permanently lost, add %.64s to --lost", label);
+		                "permanently lost, add %s to --lost", label);
 	}
 	if (is_new_host(a, peer.host))
 		return 0;

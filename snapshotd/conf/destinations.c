@@ -201,7 +201,7 @@ static int check_mount(const struct settings *s, const char *path,
 		if (access(record, F_OK) < 0)
 			return 0;
 		(void)err_set(e, ERR_REMOTE, "'%.150s' is not mounted", path);
-		return err_hint(e, "mount it, or delete '%.200s' to copy to "
+		return err_hint(e, "mount it, or delete '%s' to copy to "
 		                "this host's disk", record);
 	}
 	buf_printf(&text, "%s\n", path);

@@ -62,7 +62,7 @@ static int report_output(const struct proc *p, const char *what, struct err *e)
 	(void)err_set(e, kind_of_exit(code), "%s: %.400s", what,
 	              last != NULL ? last : "no output");
 	if (hint != NULL)
-		(void)err_hint(e, "%.200s", hint);
+		(void)err_hint(e, "%s", hint);
 	buf_close(&output);
 	return -1;
 }

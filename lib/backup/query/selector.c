@@ -148,7 +148,7 @@ static int check_ambiguity(struct selector *p, const struct keyspace *v,
 		return 0;
 	(void)err_set(e, ERR_USAGE, "'%.100s' can mean both Kubernetes objects "
 	              "and etcd keys", key);
-	return err_hint(e, "write '" SELECTOR_KEY_MARK "%.100s' for the keys, "
+	return err_hint(e, "write '" SELECTOR_KEY_MARK "%s' for the keys, "
 	                "or add -n NAMESPACE or -A for the objects", key);
 }
 

@@ -98,6 +98,7 @@ static enum err_kind kind_of(int status)
 int agent_failed(const struct fleet_host *h, int status, const char *errors,
                  struct err *e)
 {
+	enum { TAIL = 400 };
 	size_t len = strlen(errors);
 
 	while (len > 0 && errors[len - 1] == '\n')
@@ -105,9 +106,12 @@ int agent_failed(const struct fleet_host *h, int status, const char *errors,
 	if (len == 0)
 		return err_set(e, kind_of(status), "%s: the helper failed",
 		               h->node->address);
+	/* This is more than one message, and the last gives the reason. */
+	if (len >= sizeof(e->text))
+		return err_set(e, kind_of(status), "%s: ...%.*s",
+		               h->node->address, TAIL, errors + len - TAIL);
 	return err_set(e, kind_of(status), "%s: %.*s", h->node->address,
-	               len < AGENT_ERROR_MAX ? (int)len : AGENT_ERROR_MAX,
-	               errors);
+	               (int)len, errors);
 }
 
 void agent_describe_run(char out[TRANSPORT_HOLDER])

@@ -54,7 +54,8 @@ int agent_bad_response(const struct fleet_host *h, struct err *e);
 
 /* ---- for the transports ---- */
 
-enum { AGENT_ERROR_MAX = 400 };
+/* A transport keeps at least this much of the end of standard error. */
+enum { AGENT_ERROR_MAX = sizeof(struct err) };
 
 enum wait_limit agent_time_limit(const struct agent *o);
 /* Fill `e` for a program that exited with `status` and printed `errors`, and

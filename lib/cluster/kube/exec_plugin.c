@@ -222,7 +222,7 @@ static int explain(const struct exec_plugin *p, struct err *e)
 	              "exec credential plugin '%.200s' %.200s",
 	              escape_name(p->argv.list[0], shown), cause.text);
 	if (missing && p->install_hint[0] != '\0')
-		return err_hint(e, "%.400s",
+		return err_hint(e, "%s",
 		                escape_lines(p->install_hint, shown));
 	return err_hint(e, "%s, or pass another --kubeconfig",
 	                missing ? "install it"

@@ -228,7 +228,7 @@ static int omit(struct unmanaged_check *u, const struct url_list_item *m,
 		              "'%.64s' (%.80s), but no host of --ssh runs it",
 		              source, label, m->url);
 		return err_hint(e, "add its host to --ssh; if it is "
-		                "permanently lost or was removed, add %.64s to "
+		                "permanently lost or was removed, add %s to "
 		                "--lost", label);
 	}
 	if (!url_list_has(u->omitted.len > 0 ? u->omitted.data : "", m->host,

@@ -159,10 +159,10 @@ static int set_choice(const struct cli_opt *o, int *to, const char *text,
 	guess = suggest_word(text, o->choices, n);
 	(void)err_set(e, ERR_USAGE, "'%.64s' is not one of", text);
 	for (size_t i = 0; i < n; i++) {
-		size_t len = strlen(e->text);
+		const struct err start = *e;
 
-		(void)snprintf(e->text + len, sizeof(e->text) - len, "%s %s",
-		               i > 0 ? "," : "", o->choices[i]);
+		(void)err_set(e, ERR_USAGE, "%s%s %s", start.text,
+		              i > 0 ? "," : "", o->choices[i]);
 	}
 	return guess == NULL ? -1 : err_hint(e, "did you mean '%s'?", guess);
 }

@@ -32,13 +32,11 @@ struct build {
 int yaml_build_vfail(const struct yaml *c, size_t line, size_t column,
                      struct err *e, const char *fmt, va_list ap)
 {
-	size_t n;
+	char reason[sizeof(e->text)];
 
-	(void)err_set(e, ERR_USAGE, "'%.200s':%zu:%zu: ", c->name, line,
-	              column);
-	n = strlen(e->text);
-	(void)vsnprintf(e->text + n, sizeof(e->text) - n, fmt, ap);
-	return -1;
+	(void)vsnprintf(reason, sizeof(reason), fmt, ap);
+	return err_set(e, ERR_USAGE, "'%.200s':%zu:%zu: %s", c->name, line,
+	               column, reason);
 }
 
 __attribute__((format(printf, 4, 5)))
