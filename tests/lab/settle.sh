@@ -17,6 +17,7 @@ host_settle() { # DIR NAME SYSTEMD
 	[ ! -e "$keys/host-$2" ] ||
 		install -m 600 "$keys/host-$2" "$1/etc/ssh/ssh_host_ed25519_key"
 	install -m 755 "$here/runc" "$1/usr/local/sbin/runc"
+	cp "$here/go.env" "$1/etc"
 	mkdir -p "$1/etc/containerd"
 	sed "s/@SYSTEMD@/$3/" "$here/containerd.toml" \
 		>"$1/etc/containerd/config.toml"
