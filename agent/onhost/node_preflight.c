@@ -241,7 +241,8 @@ static void warn_of_network(const struct node_profile *p)
 	    host_ns_has_text("/proc/sys/net/ipv4/ip_forward",
 	                     &(struct buf){ .data = off, .len = strlen(off) }))
 		(void)printf("net.ipv4.ip_forward is 0, but most pod networks "
-		             "need it to be 1\n");
+		             "need it to be 1; set it in /etc/sysctl.d, and "
+		             "run 'sysctl --system'\n");
 }
 
 /* Keep the first failure in `e`, and print the others. */

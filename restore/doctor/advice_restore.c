@@ -246,9 +246,9 @@ static void advise_ssh_restore(struct diagnosis *d, const char *condition)
 	struct buf *command = advice_step_add(
 		d, "restore-cluster", "%srestore the cluster from a machine "
 		"with SSH access; name all etcd and control plane nodes in "
-		"--ssh, and only permanently lost ones in --lost; add "
-		"--identity FILE if the backups are encrypted; this dry run "
-		"shows what will be recovered", condition);
+		"--ssh, but reinstalled and permanently lost ones in --lost "
+		"instead; add --identity FILE if the backups are encrypted; "
+		"this dry run shows what will be recovered", condition);
 
 	buf_puts(command, "lifeboat restore cluster");
 	advice_step_option(command, "ssh",

@@ -18,8 +18,11 @@ teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
 	ssh_hosts=m1
 	configuration >before
 	create first
-	"$lab" kill m2
 	"$lab" kill m3
+	"$lab" wipe m2
+	run on m1 lifeboat doctor
+	[[ $output == *reinstalled*--lost* ]]
+	expect 4 restore cluster --ssh m1,m2 --lost m3
 	expect 4 restore cluster --ssh m1
 	expect 0 restore cluster --ssh m1 --lost m2,m3
 	serve first m1
