@@ -290,7 +290,10 @@ row() { awk -v n="$1" '$1 == n && NF > 4 { NF--; print }' <<<"$output"; }
 	check 0 tree/scripts/check --resume scripts
 	[ "$(row scripts)" = "scripts ok 2 0 0" ]
 	rm repaired
-	check 0 tree/scripts/check --resume scripts
+	# Another checkout of the same files, or one after `make clean`.
+	rm -r tree/build
+	cp -a tree other
+	check 0 other/scripts/check --resume scripts
 	[ "$(row scripts)" = "scripts ok 2 0 0" ]
 	[[ $output == *"scripts: note: passed in an earlier run"* ]]
 	[ ! -e runs ]
