@@ -149,7 +149,8 @@ include tests/tests.mk
 layers: all $(LIB)
 	$(Q)BUILD=$(BUILD) scripts/layers
 
-# Compiler flags for tools such as clang-tidy.
+# Compiler flags for tools such as clang-tidy.  Nothing else may be printed.
+print-flags: say =
 print-flags: $(PB_C)
 	@printf '%s\n' '$(CPPFLAGS) -std=c17 $(PKG_CFLAGS)'
 

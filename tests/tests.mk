@@ -13,8 +13,8 @@ $(BUILD)/tests/unit/%_test: $(BUILD)/tests/unit/%_test.o $(PROG_LIB) $(LIB)
 # The product never writes keys, so the tests have their own client for that.
 KV_WRITE_PB := $(BUILD)/gen/tests/etcd/kv_write.pb-c.c
 KV_WRITE    := $(BUILD)/tests/etcd/kv_write.o $(KV_WRITE_PB:.c=.o)
-# This rule prints nothing, because callers capture the output of print-flags.
 $(KV_WRITE_PB): tests/etcd/kv_write.proto $(PB_C)
+	$(call say,PROTO,$<)
 	$(Q)protoc-c --proto_path=. --proto_path=lib --c_out=$(BUILD)/gen $<
 $(KV_WRITE) print-flags: $(KV_WRITE_PB)
 

@@ -22,6 +22,12 @@ setup() {
 		docs/install.md | paste -s -d ' ')" ]
 }
 
+@test "print-flags prints only the flags, also in a tree that was never built" {
+	run -0 make -s BUILD="$BATS_TEST_TMPDIR/build" print-flags
+	[ ${#lines[@]} -eq 1 ]
+	[[ $output == -D_GNU_SOURCE* ]]
+}
+
 @test "lifeboat runs an agent when it is called by that name" {
 	local name expected
 
