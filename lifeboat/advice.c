@@ -39,6 +39,8 @@ static const struct {
 	  "give the host as an argument: 'lifeboat member replace HOST'" },
 	{ "--check", "daemon",
 	  "run 'lifeboat daemon check'" },
+	{ "--ssh", "doctor",
+	  "log in to an etcd host, and run 'lifeboat doctor' there as root" },
 	{ "--listen", "cluster",
 	  "use --port" },
 	{ "--output", "fetch export extract",

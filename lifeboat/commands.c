@@ -555,8 +555,9 @@ static const struct cli_cmd commands[] = {
 	  "separated by commas." },
 	{ .name = "daemon install",
 	  .handler = { &snapshotd_schema, snapshotd_cmd_install,
-		"ssh/install destination/install s3-endpoint s3-endpoint-ca "
-		"region credentials-file machine-role recipients generate-key "
+		"ssh/install destination/install s3-endpoint/install "
+		"s3-endpoint-ca/install region/install credentials-file "
+		"machine-role recipients generate-key "
 		"identity/install config dir " ETCD "node-files reserve "
 		"interval listen dry-run accept-new-hosts/source "
 		"timeout-factor json request" },

@@ -57,6 +57,13 @@ in_image() { tar -xOf "$MOCK_DIR/images/$1.tar" "$2"; } # HOST FILE
 	refused "is not a complete executable for $foreign"
 }
 
+@test "an executable that was copied without its agent names the remedy" {
+	install_programs
+	rm "$bin/lifeboat-onhost"
+	run -6 "$bin/lifeboat" status --ssh "$h1"
+	[[ $output == *"'lifeboat-onhost' is not installed"*"hint: "*"make install"* ]]
+}
+
 @test "a worker without an executable stops a rollout before it starts" {
 	install_programs
 	sed -i "/$h2/s/controlplane, etcd/worker/" cluster.yml

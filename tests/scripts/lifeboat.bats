@@ -42,6 +42,12 @@ hide_cluster() {
 	[ "${COMPREPLY[*]}" = --abort ]
 }
 
+@test "help lists the S3 options of daemon install as its own" {
+	run -0 lifeboat help daemon install
+	[[ $output == *--s3-endpoint=*--region=*"source options:"* ]]
+	[[ $output != *"bucket of a cluster.yml"* ]]
+}
+
 @test "every command that reports a result has --json" {
 	lifeboat --completion | grep -ve --json |
 		sed -n "s/^\t'\(..*\)') words=.*/\1/p" | sort >without
@@ -127,6 +133,7 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 2 "is reserved" lifeboat snapshot save --name latest --cluster cluster.yml
 	expect 2 "--region needs --cluster" lifeboat snapshot list --region x
 	expect 2 AWS_ENDPOINT_URL lifeboat snapshot drill --s3-endpoint x
+	expect 2 "log in to an etcd host" lifeboat doctor --ssh "$h1"
 	[ ! -s "$MOCK_DIR/log" ]
 }
 
