@@ -13,8 +13,7 @@
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"
 
-/* This leaves room in an error for two hints. */
-enum { CAUSE_BYTES = 280 };
+enum { TWO_HINTS_BYTES = 200 };
 
 static const struct json *record_of(const struct rebuild *b, size_t host)
 {
@@ -233,7 +232,7 @@ static int install_daemons(struct rebuild *b, struct err *e)
 		return 0;
 	if (e->kind == ERR_STOPPED)
 		return -1;
-	e->text[CAUSE_BYTES] = '\0';
+	err_make_room(e, TWO_HINTS_BYTES);
 	return err_hint(e, "'lifeboat daemon install --ssh' changes the "
 	                "daemons' destination or credentials");
 }
@@ -265,7 +264,7 @@ int rebuild_finish(struct rebuild *b, struct err *e)
 	if (run(b, e) == 0)
 		return 0;
 	if (strstr(e->text, "calling webhook") != NULL) {
-		e->text[CAUSE_BYTES] = '\0';
+		err_make_room(e, TWO_HINTS_BYTES);
 		(void)err_hint(e, "set that webhook's failurePolicy to Ignore "
 		               "until the rebuild has finished");
 	}

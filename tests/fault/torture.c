@@ -29,7 +29,7 @@ struct trial {
 	struct torture_case tc;         /* passed to the scenario's check */
 	_Bool quiet;
 	char dir[64];
-	char why[1024];
+	char why[2 * ERR_TEXT];
 };
 
 static unsigned open_fds(void)

@@ -17,7 +17,7 @@ struct changelog_verify {
 	_Bool compared;                 /* false: only checksums were
 	                                 * verified */
 	uint64_t revisions;
-	char note[480];
+	char note[ERR_TEXT];
 };
 
 /* Verify each node's change log from `base` to the next snapshot. `rows` are

@@ -16,15 +16,25 @@ static const struct {
 #undef X
 };
 
-/* A command or a number that was cut must not look complete.  `added` is the
- * result of formatting text at the offset `at`. */
-static void mark_cut(struct err *e, size_t at, int added)
+/* A command or a number that was cut must not look complete. */
+static void cut_to(struct err *e, size_t size)
 {
 	static const char mark[] = "...(truncated)";
 
+	(void)memcpy(e->text + size - sizeof(mark), mark, sizeof(mark));
+}
+
+/* `added` is the result of formatting text at the offset `at`. */
+static void mark_cut(struct err *e, size_t at, int added)
+{
 	if (added > 0 && at + (size_t)added >= sizeof(e->text))
-		(void)memcpy(e->text + sizeof(e->text) - sizeof(mark), mark,
-		             sizeof(mark));
+		cut_to(e, sizeof(e->text));
+}
+
+void err_make_room(struct err *e, size_t bytes)
+{
+	if (strlen(e->text) + bytes >= sizeof(e->text))
+		cut_to(e, sizeof(e->text) - bytes);
 }
 
 int err_set(struct err *e, enum err_kind kind, const char *fmt, ...)

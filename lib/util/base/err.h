@@ -8,6 +8,8 @@
 #ifndef BASE_ERR_H
 #define BASE_ERR_H
 
+#include <stddef.h>
+
 /* Columns: kind, name in --json output and logs, exit code, whether the error
  * may be transient, and text for EXIT STATUS ("" if another kind with the same
  * code covers it). */
@@ -31,10 +33,13 @@ enum err_kind {
 #undef X
 };
 
+/* This leaves room for a hint about each of five nodes. */
+enum { ERR_TEXT = 1024 };
+
 struct err {
 	enum err_kind kind;
 	int sys;                /* errno of a system error, otherwise 0 */
-	char text[480];
+	char text[ERR_TEXT];
 };
 #define ERR_INIT { .kind = ERR_NONE }
 
@@ -59,6 +64,9 @@ int err_wrap(struct err *e, const char *fmt, ...);
 /* Append a "hint: ..." line to the message. */
 __attribute__((format(printf, 2, 3)))
 int err_hint(struct err *e, const char *fmt, ...);
+/* Shorten the message if necessary, so that `bytes` more fit behind it.
+ * `bytes` may be up to half of its size. */
+void err_make_room(struct err *e, size_t bytes);
 /* Put the text on one line, with a semicolon before each hint. */
 void err_join_hints(struct err *e);
 /* Report that memory ran out. */

@@ -43,7 +43,7 @@ static enum err_kind dbfile_kind;
 /* Check the whole file and return the first finding, or "". */
 static inline const char *dbfile_check(int fd, struct db_check_summary *sum)
 {
-	static char text[512];
+	static char text[ERR_TEXT];
 	static unsigned char block[65536];
 	struct db_check im = DB_CHECK_INIT;
 	struct err e = ERR_INIT;

@@ -204,7 +204,7 @@ static void rewrite_keeps_the_hash(void **state)
 static const char *edit(int fd, uint64_t main, const struct leaf_filter *filter,
                         struct db_check_summary *sum)
 {
-	static char why[512];
+	static char why[ERR_TEXT];
 	unsigned char key[KEY];
 	struct bucket_edit p = { .append_to = "key", .key = key,
 	                         .value = (const unsigned char *)"",

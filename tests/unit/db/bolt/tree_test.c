@@ -84,7 +84,7 @@ static void walks_and_finds(void **state)
 /* Walk everything and return the first error, or "". */
 static const char *walk_all(int fd)
 {
-	static char text[512];
+	static char text[ERR_TEXT];
 	struct tree t = TREE_INIT;
 	struct tree_bucket top, b;
 	struct tree_cursor c, in;

@@ -135,7 +135,7 @@ static void reads_what_etcd_wrote(void **state)
 /* Read these bytes as a WAL to the end, and return the error or "". */
 static const char *read_wal(const void *data, size_t len, uint32_t crc)
 {
-	static char text[512];
+	static char text[ERR_TEXT];
 	struct wal_in w = WAL_IN_INIT;
 	struct wal_record r;
 	struct err e = ERR_INIT;
