@@ -474,7 +474,7 @@ int log_walk_open(struct log_walk *w, const struct log_walk_visitor *v,
 		return -1;
 	if (r.name != NULL &&
 	    timeline_select(&w->points.timelines, &r, &w->only, e) < 0)
-		return -1;
+		return backup_set_miss(w->set, e);
 	if (report_damage(w, e) < 0)
 		return -1;
 	for (size_t i = 0; i < w->points.timelines.count; i++) {

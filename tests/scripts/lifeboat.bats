@@ -205,6 +205,22 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 2 "cannot be combined" lifeboat log -d . --cluster cluster.yml
 }
 
+@test "a backup that the hosts lack may be in a destination" {
+	local hint='--destination URL reads the off-site copies'
+
+	rm "$MOCK_DIR"/snapshots/*
+	cp "$root"/tests/data/released/6c1e28a/restored/* "$MOCK_DIR/snapshots"
+	for request in 'ls gone' {ls,log}' latest --timeline 9' 'ls --at 2020-01-01T00:00:00Z'; do
+		# shellcheck disable=SC2086  # several words
+		expect 6 "$hint" lifeboat $request --cluster cluster.yml
+		# shellcheck disable=SC2086
+		expect 6 "" lifeboat $request --dir "$MOCK_DIR/snapshots"
+		[[ $output != *"$hint"* ]]
+		# shellcheck disable=SC2086
+		MOCK_UNREACHABLE=$h1 expect 1 "may have it" lifeboat $request --cluster cluster.yml
+	done
+}
+
 @test "log --follow asks a host again after a failed listing" {
 	[ -n "${LIFEBOAT_LONG-}" ] || skip "only with --long"
 	cp "$root"/tests/data/released/6c1e28a/changes/* "$MOCK_DIR/snapshots"

@@ -59,7 +59,7 @@ static int load(struct pitr_run *j, struct err *e)
 static int find_path(struct pitr_run *j, struct err *e)
 {
 	if (recovery_path_find(&j->set->points, &j->request, &j->path, e) < 0)
-		return -1;
+		return backup_set_miss(j->set, e);
 	return j->path.found ? 0 : pitr_report_unreachable(j, e);
 }
 

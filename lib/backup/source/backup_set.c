@@ -278,7 +278,13 @@ int backup_set_find(struct backup_set *s, const char *name,
 
 int backup_set_miss(const struct backup_set *s, struct err *e)
 {
-	if (e->kind != ERR_MISSING || s->unknown == 0)
+	if (e->kind != ERR_MISSING)
+		return -1;
+	/* A bucket would come last. */
+	if (s->count > 0 && s->members[s->count - 1].address != NULL)
+		(void)err_hint(e, "only the hosts were searched; --destination "
+		               "URL reads the off-site copies instead");
+	if (s->unknown == 0)
 		return -1;
 	e->kind = ERR_REMOTE;
 	return err_hint(e, "%zu of the %zu locations could not be listed, and "

@@ -101,7 +101,8 @@ void backup_set_forget(struct backup_set *s);
  * it.  A usable snapshot that a host has under `name` needs no bucket. */
 int backup_set_find(struct backup_set *s, const char *name,
                     const struct catalog_entry **out, struct err *e) MUST_USE;
-/* Turn ERR_MISSING into ERR_REMOTE if a store is unknown.  Returns -1. */
+/* Add to an ERR_MISSING what was not searched, and turn it into ERR_REMOTE if a
+ * store is unknown.  Returns -1. */
 int backup_set_miss(const struct backup_set *s, struct err *e);
 /* Describe the file `name` in one of the set's stores. */
 void backup_set_file(const struct backup_set *s, struct store *store,
