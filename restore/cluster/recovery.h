@@ -11,7 +11,8 @@
  *	recovery_restart.c   restart the control plane and the nodes
  *	recovery_snapshot.c  take the first snapshots of the restored cluster
  *	recovery_undo.c      report the command that undoes the restore
- *	recovery_unmanaged.c the steps that differ with --ssh */
+ *	recovery_unmanaged.c the steps that differ with --ssh
+ *	recovery_nodes.c     match the Node objects to the hosts of --ssh */
 #ifndef RESTORE_RECOVERY_H
 #define RESTORE_RECOVERY_H
 
@@ -285,6 +286,11 @@ int recovery_unmanaged_release(struct recovery *r, struct err *e) MUST_USE;
 int recovery_unmanaged_roll_back(struct recovery *r, struct err *e) MUST_USE;
 /* Wait for the controllers, and report the hosts that need manual steps. */
 int recovery_unmanaged_finish(struct recovery *r, struct err *e) MUST_USE;
+/* Label the control plane nodes that the restored data lacks, and name the
+ * nodes whose kubelets need a restart.  If other members have replaced those in
+ * --lost, delete their Nodes. */
+int recovery_nodes_update(const struct recovery *r, _Bool lost_are_replaced,
+                          struct err *e) MUST_USE;
 /* Take a snapshot on each host that has the backup daemon. */
 void recovery_unmanaged_snapshots(struct recovery *r);
 

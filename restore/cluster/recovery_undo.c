@@ -133,8 +133,9 @@ static int report_command(const struct recovery *r, const struct settings *s,
 		reporter_change(events, NULL, "undo:", command.data);
 		if (s->lost != NULL)
 			reporter_warn(events, "undo", "once the lost members "
-			              "are replaced, omit --lost, and add "
-			              "their hosts to --ssh");
+			              "are replaced, add the new hosts to "
+			              "--ssh, and keep in --lost only the old "
+			              "addresses that no host uses");
 		if (!has_keys && str_has_suffix(base->name, ".age"))
 			reporter_warn(events, "undo", "that backup is "
 			              "encrypted, so add --identity FILE");

@@ -1,9 +1,5 @@
 /* recovery_unmanaged.c - the steps that differ in a cluster without a
  * cluster.yml, where no `cluster up` can start what a restore has stopped. */
-#include <stdio.h>
-#include <string.h>
-#include <strings.h>
-
 #include "backup/archive/manifest.h"
 #include "backup/datadir/database.h"
 #include "cluster/engine/component.h"
@@ -237,42 +233,6 @@ static int await_controllers(struct fleet_host *h, void *arg, struct err *e)
 	return await_component(h, "kube-scheduler", e);
 }
 
-static _Bool is_listed(const struct recovery *r, const struct nodes_one *node)
-{
-	const struct buf *omitted = &r->unmanaged.check.omitted;
-
-	for (size_t i = 0; i < r->session.c.count; i++) {
-		const struct config_node *n = &r->session.c.nodes[i];
-
-		if (strcasecmp(node->name, n->name) == 0 ||
-		    strcmp(node->address, n->internal) == 0)
-			return 1;
-	}
-	return omitted->len > 0 &&
-	       url_list_has(omitted->data, node->address, NULL);
-}
-
-static int warn_of_other_nodes(const struct recovery *r, struct err *e)
-{
-	struct buf names = BUF_INIT(BUF_MAX_LINE);
-	struct nodes all = NODES_INIT;
-	size_t count = 0;
-	int rc = nodes_read(&all, &r->session, e);
-
-	for (size_t i = 0; rc == 0 && i < all.count; i++)
-		if (!is_listed(r, &all.list[i]) && count++ < 5)
-			buf_printf(&names, "%s%.50s", count > 1 ? ", " : "",
-			           all.list[i].name);
-	if (names.len > 0)
-		reporter_warn(&r->session.events, "nodes", "run 'systemctl "
-		              "restart kubelet' on the nodes that --ssh did "
-		              "not name: %s%s", names.data,
-		              count > 5 ? ", ..." : "");
-	buf_close(&names);
-	nodes_clear(&all);
-	return rc;
-}
-
 static _Bool is_member(const struct etcd_cluster *all,
                        const struct url_list_item *m)
 {
@@ -284,27 +244,28 @@ static _Bool is_member(const struct etcd_cluster *all,
 	return 0;
 }
 
-static void advise_replacement(const struct recovery *r,
-                               const struct etcd_cluster *all, size_t lost)
+static void advise_replacement(const struct recovery *r, size_t count)
 {
-	if (lost > 0 && !recovery_rebuilds_unmanaged(r))
+	if (!recovery_rebuilds_unmanaged(r))
 		reporter_warn(&r->session.events, "etcd", "it now has %zu of "
 		              "its %zu members; to replace kubeadm nodes, "
 		              "prepare empty hosts, and run 'lifeboat member "
 		              "replace LOST_NODES --ssh HOSTS' with the "
-		              "surviving and the empty hosts", all->count,
-		              all->count + lost);
+		              "surviving and the empty hosts", count,
+		              r->unmanaged.check.most_members);
 }
 
-/* A resumed restore keeps the members that it began with. */
-static int warn_of_lost_members(const struct recovery *r, struct err *e)
+/* A resumed restore keeps the members that it began with.  An old snapshot may
+ * list members that others have since replaced. */
+static int warn_of_lost_members(const struct recovery *r,
+                                _Bool *out_are_replaced, struct err *e)
 {
 	const struct buf *omitted = &r->unmanaged.check.omitted;
 	const char *at = omitted->data;
 	struct etcd_cluster all = ETCD_CLUSTER_INIT;
 	struct etcd_client *c;
 	struct url_list_item m;
-	size_t removed = 0;
+	size_t kept = 0, removed = 0;
 
 	if (omitted->len == 0)
 		return 0;
@@ -314,6 +275,7 @@ static int warn_of_lost_members(const struct recovery *r, struct err *e)
 	while (url_list_next(&at, &m)) {
 		const _Bool stays = is_member(&all, &m);
 
+		kept += stays;
 		removed += !stays;
 		if (stays)
 			reporter_warn(&r->session.events, m.name, "this member "
@@ -330,7 +292,10 @@ static int warn_of_lost_members(const struct recovery *r, struct err *e)
 			              "reconnects, or it can serve the old "
 			              "data");
 	}
-	advise_replacement(r, &all, removed);
+	if (all.count >= r->unmanaged.check.most_members)
+		*out_are_replaced = kept == 0;
+	else if (removed > 0)
+		advise_replacement(r, all.count);
 	etcd_cluster_clear(&all);
 	etcd_client_free(c);
 	return 0;
@@ -339,11 +304,13 @@ static int warn_of_lost_members(const struct recovery *r, struct err *e)
 int recovery_unmanaged_finish(struct recovery *r, struct err *e)
 {
 	struct fleet *f = &r->session.fleet;
+	_Bool are_replaced = 0;
 
-	if (warn_of_lost_members(r, e) < 0)
+	if (warn_of_lost_members(r, &are_replaced, e) < 0)
 		return -1;
 	(void)fleet_each(f, CONFIG_CONTROL, await_controllers, NULL);
-	if (!recovery_rebuilds_unmanaged(r) && warn_of_other_nodes(r, e) < 0)
+	if (!recovery_rebuilds_unmanaged(r) &&
+	    recovery_nodes_update(r, are_replaced, e) < 0)
 		return -1;
 	return fleet_failure(f, ~0U, e);
 }

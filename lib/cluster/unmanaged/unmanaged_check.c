@@ -81,9 +81,12 @@ static int check_member(const struct unmanaged_check *u, size_t i,
 		               "client certificates, which --ssh requires",
 		               address_of(u, i));
 	if (str_list_has(u->lost, ",", name) ||
-	    str_list_has(u->lost, ",", own.host))
-		return err_set(e, ERR_USAGE, "%s runs the member '%s', which "
-		               "--lost names", address_of(u, i), name);
+	    str_list_has(u->lost, ",", own.host)) {
+		(void)err_set(e, ERR_USAGE, "%s runs the member '%s', which "
+		              "--lost names", address_of(u, i), name);
+		return err_hint(e, "remove it from --lost; for a former member "
+		                "of that name, give its old address");
+	}
 	for (size_t k = 0; k < i; k++)
 		if (is_at(u, k, &own))
 			return err_set(e, ERR_USAGE, "%s and %s run the same "
@@ -217,11 +220,28 @@ static _Bool is_lost(const struct unmanaged_check *u,
 	return 0;
 }
 
+/* A member with several URLs is listed once for each of them. */
+static void count_members(struct unmanaged_check *u, const char *list)
+{
+	struct url_list_item m, previous = { .name = "" };
+	size_t count = 0;
+
+	while (url_list_next(&list, &m)) {
+		if (m.name[0] == '\0' || strcmp(m.name, previous.name) != 0)
+			count++;
+		previous = m;
+	}
+	if (count > u->most_members)
+		u->most_members = count;
+}
+
 /* `source` completes the sentence "... lists the etcd member". */
 static int omit(struct unmanaged_check *u, const struct url_list_item *m,
                 const char *source, struct err *e)
 {
-	const char *label = m->name[0] != '\0' ? m->name : m->host;
+	/* --lost cannot take a name that a replacement has too. */
+	const char *label = m->name[0] == '\0' || is_listed_name(u, m->name)
+	                    ? m->host : m->name;
 
 	if (!is_lost(u, m)) {
 		(void)err_set(e, ERR_REFUSED, "%.120s lists the etcd member "
@@ -250,6 +270,7 @@ static int check_members(struct unmanaged_check *u, size_t i, struct err *e)
 
 	(void)snprintf(source, sizeof(source), "the %s on %s",
 	               by_data ? "data" : "configuration", address_of(u, i));
+	count_members(u, at);
 	while (url_list_next(&at, &m))
 		if (!is_at_any(u, &m) && !is_listed_name(u, m.name) &&
 		    omit(u, &m, source, e) < 0)
@@ -448,6 +469,7 @@ int unmanaged_check_snapshot(struct unmanaged_check *u, const char *name,
 		return err_hint(e, "pass --other-cluster to restore it anyway");
 	}
 	(void)snprintf(source, sizeof(source), "the snapshot '%.100s'", name);
+	count_members(u, members);
 	for (const char *at = members; url_list_next(&at, &m);)
 		if (!is_listed(u, &m, same_id) && omit(u, &m, source, e) < 0)
 			return -1;

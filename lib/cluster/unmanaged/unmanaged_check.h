@@ -35,6 +35,7 @@ struct unmanaged_check {
 	const char *lost;               /* the value of --lost, or "" */
 	/* The checks add the members that `lost` has excused to this list. */
 	struct buf omitted;
+	size_t most_members;            /* in any member list that they saw */
 };
 
 /* Check that the hosts belong to one cluster, and that no member is missing. */

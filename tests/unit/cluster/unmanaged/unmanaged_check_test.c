@@ -182,6 +182,22 @@ static void a_wiped_member_hides_no_host(void **state)
 	      "snapshot 'x' lists the etcd member 'm2'");
 }
 
+static void a_replaced_member_is_named_by_its_address(void **state)
+{
+	static const char old[] = M(1) "," M(2) ",m3=https://10.0.0.9:2380";
+
+	(void)state;
+	assert_int_equal(CHECK("", STACKED(1), STACKED(2), STACKED(3)), 0);
+	fails(unmanaged_check_snapshot(&u, "x", 7, old, &e), ERR_REFUSED,
+	      "add 10.0.0.9 to --lost");
+	fails(CHECK("m3", STACKED(1), STACKED(2), STACKED(3)), ERR_USAGE,
+	      "give its old address");
+	assert_int_equal(CHECK("10.0.0.9", STACKED(1), STACKED(2), STACKED(3)),
+	                 0);
+	assert_int_equal(unmanaged_check_snapshot(&u, "x", 7, old, &e), 0);
+	assert_int_equal(u.most_members, 3);
+}
+
 static void data_supersedes_the_initial_cluster(void **state)
 {
 	(void)state;
@@ -274,6 +290,7 @@ int main(void)
 		TEST(a_wiped_member_hides_no_host),
 		TEST(data_supersedes_the_initial_cluster),
 		TEST(refuses_two_clusters_even_with_one_ca),
+		TEST(a_replaced_member_is_named_by_its_address),
 		TEST(equal_names_do_not_identify_a_snapshot),
 		TEST(an_external_etcd_needs_both_kinds_of_hosts),
 		TEST(a_missing_member_is_reported_before_the_api_servers),

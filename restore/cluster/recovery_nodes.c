@@ -1,0 +1,132 @@
+/* recovery_nodes.c - match the restored Node objects to the hosts of --ssh.
+ *
+ * The restored data may predate the replacement of a control plane node.  It
+ * then has the Node of the former host.  The kubelet of the new host registers
+ * again, but without the labels and taints that kubeadm gave it. */
+#include <string.h>
+#include <strings.h>
+
+#include "cluster/rebuild/node_objects.h"
+#include "cluster/unmanaged/url_list.h"
+#include "restore/cluster/recovery.h"
+#include "util/base/str.h"
+#include "util/formats/json_lookup.h"
+
+static _Bool is_control_plane(const struct nodes *all, size_t i)
+{
+	return node_objects_is_control_plane(
+		json_item(json_find(all->json, "items"), i));
+}
+
+static _Bool is_on(const struct nodes_one *node, const struct config_node *host)
+{
+	return strcasecmp(node->name, host->name) == 0 ||
+	       strcmp(node->address, host->internal) == 0;
+}
+
+static _Bool is_on_any(const struct recovery *r, const struct nodes_one *node)
+{
+	for (size_t i = 0; i < r->session.c.count; i++)
+		if (is_on(node, &r->session.c.nodes[i]))
+			return 1;
+	return 0;
+}
+
+static _Bool is_lost(const struct recovery *r, const struct nodes_one *node)
+{
+	const struct buf *omitted = &r->unmanaged.check.omitted;
+
+	return omitted->len > 0 && !is_on_any(r, node) &&
+	       url_list_has(omitted->data, node->address, NULL);
+}
+
+/* Return the name of the host's Node if that is not a control plane node yet,
+ * or else NULL.  kubeadm names a stacked etcd member after its Node.  Otherwise
+ * the name may be unknown, and the API server's address identifies the Node. */
+static const char *find_unmarked(const struct recovery *r,
+                                 const struct nodes *all, size_t host)
+{
+	const struct json *survey = r->unmanaged.check.surveys[host];
+	const char *hostname = r->session.c.nodes[host].name;
+	const _Bool is_stacked =
+		str_has_suffix(json_text_at(survey, "etcd.source"), ".yaml");
+	const char *name = is_stacked ? json_text_at(survey, "etcd.name")
+	                              : hostname;
+
+	for (size_t i = 0; i < all->count; i++) {
+		const struct nodes_one *node = &all->list[i];
+
+		if (is_control_plane(all, i) &&
+		    (strcmp(node->name, name) == 0 ||
+		     strcasecmp(node->name, hostname) == 0 ||
+		     (!is_stacked &&
+		      json_is_text(survey, "api.address", node->address))))
+			return NULL;
+	}
+	return name;
+}
+
+/* The cluster works without the label, so a failure is only a warning. */
+static int mark_new_nodes(const struct recovery *r, const struct nodes *all,
+                          struct err *e)
+{
+	const struct session *s = &r->session;
+	size_t model = 0;
+
+	while (model < all->count && !is_control_plane(all, model))
+		model++;
+	for (size_t i = 0; model < all->count && i < s->c.count; i++) {
+		const char *name = find_unmarked(r, all, i);
+
+		if ((s->c.nodes[i].roles & CONFIG_CONTROL) == 0 ||
+		    name == NULL ||
+		    node_objects_mark(s, name, all->list[model].name, e) == 0)
+			continue;
+		if (e->kind == ERR_STOPPED)
+			return -1;
+		err_join_hints(e);
+		reporter_warn(&s->events, s->c.nodes[i].address, "run 'kubeadm "
+		              "init phase mark-control-plane' on this host, or "
+		              "its Node accepts all Pods: %s", e->text);
+	}
+	return 0;
+}
+
+static void warn_of_other_nodes(const struct recovery *r,
+                                const struct nodes *all)
+{
+	struct buf names = BUF_INIT(BUF_MAX_LINE);
+	size_t count = 0;
+
+	for (size_t i = 0; i < all->count; i++) {
+		const struct nodes_one *node = &all->list[i];
+
+		if (!is_on_any(r, node) && !is_lost(r, node) && count++ < 5)
+			buf_printf(&names, "%s%.50s", count > 1 ? ", " : "",
+			           node->name);
+	}
+	if (names.len > 0)
+		reporter_warn(&r->session.events, "nodes", "run 'systemctl "
+		              "restart kubelet' on the nodes that --ssh did "
+		              "not name: %s%s", names.data,
+		              count > 5 ? ", ..." : "");
+	buf_close(&names);
+}
+
+int recovery_nodes_update(const struct recovery *r, _Bool lost_are_replaced,
+                          struct err *e)
+{
+	struct nodes all = NODES_INIT;
+	int rc = nodes_read(&all, &r->session, e);
+
+	if (rc == 0)
+		rc = mark_new_nodes(r, &all, e);
+	for (size_t i = 0; rc == 0 && lost_are_replaced && i < all.count; i++)
+		if (is_control_plane(&all, i) && is_lost(r, &all.list[i]))
+			rc = node_objects_remove(&r->session, all.list[i].name,
+			                         e);
+	if (rc == 0)
+		warn_of_other_nodes(r, &all);
+	nodes_clear(&all);
+	return rc;
+}
