@@ -152,10 +152,12 @@ static int update_nodes(const struct rebuild *b, struct err *e)
 	items = json_find(all, "items");
 	for (size_t i = 0; rc == 0 && i < json_count(items); i++)
 		rc = sort_node(b, json_item(items, i), &expected, e);
-	if (expected.count > s->c.count && recovery_has_target(b->r))
+	if (expected.count > s->c.count && recovery_has_target(b->r)) {
 		reporter_warn(&s->events, "nodes", "run 'systemctl restart "
 		              "kubelet' on the workers that --workers did not "
 		              "name, because they have seen a later state");
+		recovery_nodes_warn_of_pods(b->r);
+	}
 	if (rc == 0)
 		rc = await_nodes(b, &expected, e);
 	json_free(all);

@@ -123,6 +123,8 @@ struct recovery {
 	char id[160];                   /* TIME-rREVISION-HASH of the current
 	                                 * restore, or "" */
 	_Bool committed;                /* by an earlier run, on any host */
+	_Bool lost_are_replaced;        /* the cluster is complete without the
+	                                 * members in --lost */
 	struct nodes before;            /* node status in the restored data */
 	struct rollout rollout;         /* creates the objects that the snapshot
 	                                 * lacks */
@@ -289,8 +291,11 @@ int recovery_unmanaged_finish(struct recovery *r, struct err *e) MUST_USE;
 /* Label the control plane nodes that the restored data lacks, and name the
  * nodes whose kubelets need a restart.  If other members have replaced those in
  * --lost, delete their Nodes. */
-int recovery_nodes_update(const struct recovery *r, _Bool lost_are_replaced,
-                          struct err *e) MUST_USE;
+int recovery_nodes_update(const struct recovery *r, struct err *e) MUST_USE;
+/* Before a restore of an earlier state, warn if --ssh names no worker. */
+void recovery_nodes_advise_workers(const struct recovery *r);
+/* After it, continue the advice to restart the kubelets that kept running. */
+void recovery_nodes_warn_of_pods(const struct recovery *r);
 /* Take a snapshot on each host that has the backup daemon. */
 void recovery_unmanaged_snapshots(struct recovery *r);
 

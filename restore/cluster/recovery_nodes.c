@@ -12,6 +12,10 @@
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"
 
+/* A kubelet that keeps running reloads its Pods and its cached Secrets
+ * independently, so it can start a restored Pod with a later Secret. */
+#define DISCARDED_VALUES "discarded values of Secrets and ConfigMaps"
+
 static _Bool is_control_plane(const struct nodes *all, size_t i)
 {
 	return node_objects_is_control_plane(
@@ -110,19 +114,42 @@ static void warn_of_other_nodes(const struct recovery *r,
 		              "restart kubelet' on the nodes that --ssh did "
 		              "not name: %s%s", names.data,
 		              count > 5 ? ", ..." : "");
+	if (names.len > 0)
+		recovery_nodes_warn_of_pods(r);
 	buf_close(&names);
 }
 
-int recovery_nodes_update(const struct recovery *r, _Bool lost_are_replaced,
-                          struct err *e)
+void recovery_nodes_advise_workers(const struct recovery *r)
+{
+	for (size_t i = 0; i < r->session.c.count; i++)
+		if (r->session.c.nodes[i].roles == CONFIG_WORKER)
+			return;
+	if (recovery_has_target(r))
+		reporter_warn(&r->session.events, "nodes", "if the cluster has "
+		              "workers, add them to --ssh or stop their "
+		              "kubelets first, or they can start Pods with "
+		              DISCARDED_VALUES);
+}
+
+void recovery_nodes_warn_of_pods(const struct recovery *r)
+{
+	if (recovery_has_target(r))
+		reporter_warn(&r->session.events, "nodes", "then recreate the "
+		              "Pods that have started there during the "
+		              "restore, because they may have read "
+		              DISCARDED_VALUES);
+}
+
+int recovery_nodes_update(const struct recovery *r, struct err *e)
 {
 	struct nodes all = NODES_INIT;
 	int rc = nodes_read(&all, &r->session, e);
 
 	if (rc == 0)
 		rc = mark_new_nodes(r, &all, e);
-	for (size_t i = 0; rc == 0 && lost_are_replaced && i < all.count; i++)
-		if (is_control_plane(&all, i) && is_lost(r, &all.list[i]))
+	for (size_t i = 0; rc == 0 && i < all.count; i++)
+		if (r->lost_are_replaced && is_control_plane(&all, i) &&
+		    is_lost(r, &all.list[i]))
 			rc = node_objects_remove(&r->session, all.list[i].name,
 			                         e);
 	if (rc == 0)

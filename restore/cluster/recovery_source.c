@@ -332,6 +332,8 @@ static int check_hosts(struct recovery *r, struct err *e)
 		return -1;
 	if (!unmanaged && !r->own_data && check_cluster(r, name, e) < 0)
 		return -1;
+	if (unmanaged)
+		recovery_nodes_advise_workers(r);
 	return recovery_keys_check(r, r->file, &v->sum, e);
 }
 

@@ -131,7 +131,7 @@ static int report_command(const struct recovery *r, const struct settings *s,
 		reporter_step(events, "to return to the last backup before "
 		              "this restore, and discard all later writes");
 		reporter_change(events, NULL, "undo:", command.data);
-		if (s->lost != NULL)
+		if (s->lost != NULL && !r->lost_are_replaced)
 			reporter_warn(events, "undo", "once the lost members "
 			              "are replaced, add the new hosts to "
 			              "--ssh, and keep in --lost only the old "

@@ -257,8 +257,7 @@ static void advise_replacement(const struct recovery *r, size_t count)
 
 /* A resumed restore keeps the members that it began with.  An old snapshot may
  * list members that others have since replaced. */
-static int warn_of_lost_members(const struct recovery *r,
-                                _Bool *out_are_replaced, struct err *e)
+static int warn_of_lost_members(struct recovery *r, struct err *e)
 {
 	const struct buf *omitted = &r->unmanaged.check.omitted;
 	const char *at = omitted->data;
@@ -293,7 +292,7 @@ static int warn_of_lost_members(const struct recovery *r,
 			              "data");
 	}
 	if (all.count >= r->unmanaged.check.most_members)
-		*out_are_replaced = kept == 0;
+		r->lost_are_replaced = kept == 0;
 	else if (removed > 0)
 		advise_replacement(r, all.count);
 	etcd_cluster_clear(&all);
@@ -304,13 +303,11 @@ static int warn_of_lost_members(const struct recovery *r,
 int recovery_unmanaged_finish(struct recovery *r, struct err *e)
 {
 	struct fleet *f = &r->session.fleet;
-	_Bool are_replaced = 0;
 
-	if (warn_of_lost_members(r, &are_replaced, e) < 0)
+	if (warn_of_lost_members(r, e) < 0)
 		return -1;
 	(void)fleet_each(f, CONFIG_CONTROL, await_controllers, NULL);
-	if (!recovery_rebuilds_unmanaged(r) &&
-	    recovery_nodes_update(r, are_replaced, e) < 0)
+	if (!recovery_rebuilds_unmanaged(r) && recovery_nodes_update(r, e) < 0)
 		return -1;
 	return fleet_failure(f, ~0U, e);
 }

@@ -47,7 +47,7 @@ teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
 	expect 4 "${restore[@]}"
 	[[ $output == *"to --lost"* ]]
 	expect 0 "${restore[@]}" --lost 192.168.0.12,192.168.0.13
-	[[ $output != *"member replace"* ]]
+	[[ $output != *"member replace"* && $output != *"are replaced"* ]]
 	serve first m1 w1 w2
 	[ "$(nodes)" = 'node/m1 node/w1 node/w2' ]
 	[ "$(nodes -l node-role.kubernetes.io/control-plane)" = "$(nodes)" ]

@@ -297,6 +297,17 @@ static void lost_members_must_be_named_and_down(void **state)
 	assert_int_equal(world_count_members(world_live_etcd()), 1);
 }
 
+static void an_earlier_state_needs_the_workers(void **state)
+{
+#define CONTROL SAMPLE " --ssh 192.0.2.1,192.0.2.2,192.0.2.3"
+	(void)state;
+	scenario_expect(CONTROL " --dry-run", 0, "add them to --ssh");
+	scenario_expect(CONTROL, 0, "then recreate the Pods");
+	world = before;
+	scenario_expect(RESTORE, 0, "is restored");
+	assert_non_null(checks_output_has("discarded values"));
+}
+
 static void a_host_lost_during_the_restore_stays_a_member(void **state)
 {
 	struct host third;
@@ -444,6 +455,7 @@ int main(void)
 		TEST(a_rollback_does_not_wait_for_an_impossible_quorum),
 		TEST(abort_starts_components_whose_restore_is_gone),
 		TEST(lost_members_must_be_named_and_down),
+		TEST(an_earlier_state_needs_the_workers),
 		TEST(a_host_lost_during_the_restore_stays_a_member),
 		TEST(every_api_server_needs_the_key_for_secrets),
 		TEST(refuses_the_snapshot_of_another_cluster),
