@@ -9,7 +9,10 @@ setup() {
 }
 
 # Clear the environment, so that an inner bats does not see this one's state.
-isolated() { env -i PATH="$PWD/bin:${PATH//*bats-core:/}" HERE="$PWD" "$@"; }
+isolated() {
+	env -i PATH="$PWD/bin:${PATH//*bats-core:/}" HERE="$PWD" \
+		LIFEBOAT_CACHE="$PWD/cache" "$@"
+}
 
 program() { printf '#!/bin/bash\n%s\n' "$2" >"$1" && chmod +x "$1"; }
 
