@@ -158,13 +158,14 @@ lab_reference() { # OPTION_OF_UP...
 lab_down() { clear_all; }
 
 lab_ssh() { # [USER@]HOST [COMMAND...]
-	local user=
+	local user='' seconds=5
 
 	[ $# -gt 0 ] || die 2 "ssh requires a host"
 	[[ $1 != *@* ]] || user=${1%@*}@
 	name_host "${1#*@}"
 	shift
-	deployment_run ssh -o ConnectTimeout=5 "$user$(address "$host")" "$@"
+	! is_machine "$host" || seconds=60
+	deployment_run ssh -o ConnectTimeout=$seconds "$user$(address "$host")" "$@"
 }
 
 lab_status() {

@@ -65,6 +65,9 @@ machine_start() { # NAME
 	in_switch ip link set "v$1" gso_max_segs 1 master lb0 up
 	(
 		group_join "$1"
+		# Each system call of the guest switches between two processes, which
+		# is several times faster if they share a CPU.
+		taskset -cp "$(ps -o psr= -p $$ | xargs)" $BASHPID >/dev/null
 		# shellcheck disable=SC2016  # expanded on the host
 		HOME=$dir TMPDIR=$dir/memory exec setsid nsenter \
 			--net="/proc/$(cat "$live/switch")/ns/net" unshare --mount \
