@@ -6,6 +6,7 @@
  *	recovery_latest.c    choose between the backups and the members
  *	recovery_rescue.c    rebuild the newest data from the members' files
  *	recovery_survivor.c  query the members that still respond
+ *	recovery_changes.c   warn of the changes that the restore discards
  *	recovery_stage.c     build the new data next to the old one
  *	recovery_switch.c    stop etcd, swap the data, start and verify; or undo
  *	recovery_restart.c   restart the control plane and the nodes
@@ -225,9 +226,12 @@ int recovery_survivor_fetch(struct recovery *r, const struct fleet_host *h,
  * second function fails if one has since advanced beyond r->revision. */
 void recovery_survivor_note(struct recovery *r);
 int recovery_survivor_check_idle(struct recovery *r, struct err *e) MUST_USE;
+
+/* ---- recovery_changes.c ---- */
+
 /* If a member responds, report the changes since the snapshot, which the
  * restore discards. */
-void recovery_survivor_changes(const struct recovery *r);
+void recovery_changes_report(const struct recovery *r);
 
 /* ---- recovery_keys.c ---- */
 

@@ -1,19 +1,14 @@
 /* recovery_survivor.c - query the etcd members that are still running. */
 #include <inttypes.h>
-#include <stdio.h>
-#include <string.h>
 
 #include "cluster/engine/component.h"
 #include "cluster/members/member.h"
 #include "cluster/rollout/component_health.h"
-#include "db/etcd/etcd_kv.h"
 #include "db/etcd/etcd_maintenance.h"
 #include "restore/cluster/recovery.h"
 #include "util/base/progress.h"
 #include "util/base/wait.h"
 #include "util/files/tempfile.h"
-
-enum { LISTED_MAX = 8, QUERIED_MAX_BYTES = 64 << 20 };
 
 /* ---- finding the newest member ---- */
 
@@ -169,146 +164,4 @@ int recovery_survivor_fetch(struct recovery *r, const struct fleet_host *h,
 		rc = tempfile_write(&t.to, t.size, got.digest,
 		                    sizeof(got.digest), e);
 	return tempfile_keep(&t.to, rc, &r->file, e);
-}
-
-/* ---- changes since the snapshot ---- */
-
-struct changes {
-	size_t count, listed;           /* `names` has the listed ones */
-	size_t system_count;            /* in kube-system */
-	_Bool has_user_objects;         /* outside kube-system */
-	char names[270];
-	_Bool too_large;                /* the database was not queried */
-};
-
-/* Kubernetes recreates these objects. */
-static _Bool is_transient(const char *name)
-{
-	static const char *const kinds[] = {
-		"events/", "leases/", "masterleases/", "endpointslices/",
-		"minions/", "services/endpoints/", "ranges/",
-	};
-
-	for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++)
-		if (strncmp(name, kinds[i], strlen(kinds[i])) == 0)
-			return 1;
-	return 0;
-}
-
-static int on_pair(void *arg, const struct etcd_kv_pair *pair, struct err *e)
-{
-	static const char registry[] = "/registry/";
-	struct changes *l = arg;
-	size_t at = strlen(l->names);
-	char name[200];
-	_Bool is_system;
-
-	(void)e;
-	(void)snprintf(name, sizeof(name), "%.*s", (int)pair->key.len,
-	               (const char *)pair->key.data);
-	if (strncmp(name, registry, strlen(registry)) == 0)
-		(void)memmove(name, name + strlen(registry),
-		              strlen(name + strlen(registry)) + 1);
-	if (is_transient(name))
-		return 0;
-	/* The control plane's own changes must not hide those of users. */
-	is_system = strstr(name, "/kube-system/") != NULL;
-	if (!is_system && !l->has_user_objects) {
-		l->has_user_objects = 1;
-		l->listed = at = 0;
-	}
-	l->count++;
-	l->system_count += is_system;
-	if ((is_system && l->has_user_objects) || l->listed >= LISTED_MAX ||
-	    at + strlen(name) + 3 > sizeof(l->names))
-		return 0;
-	(void)snprintf(l->names + at, sizeof(l->names) - at, "%s%s",
-	               at > 0 ? ", " : "", name);
-	l->listed++;
-	return 0;
-}
-
-/* A serializable read works without quorum.  To filter by revision, etcd loads
- * all values into memory at once, so only a small database is queried. */
-static int list_changes(struct etcd_client *c, uint64_t revision,
-                        uint64_t *out_now, struct changes *l, struct err *e)
-{
-	const struct etcd_kv_range changed = {
-		.key = { "", 1 }, .end = { "", 1 }, .keys_only = 1,
-		.serializable = 1, .changed_since = (int64_t)revision + 1,
-	};
-	struct etcd_maintenance_status is;
-
-	if (etcd_maintenance_status(c, 0, &is, e) < 0)
-		return -1;
-	*out_now = (uint64_t)is.revision;
-	if (*out_now <= revision)
-		return 0;
-	l->too_large = etcd_maintenance_used_bytes(&is) > QUERIED_MAX_BYTES;
-	return l->too_large ? 0
-	       : etcd_kv_range(c, &changed, on_pair, l, NULL, e);
-}
-
-static void report_changes(const struct recovery *r, const struct fleet_host *h,
-                           uint64_t now, const struct changes *l)
-{
-	const size_t rest = l->count - l->listed;
-	char more[64] = "";
-
-	if (rest > 0)
-		(void)snprintf(more, sizeof(more), ", and %zu more%s", rest,
-		               l->has_user_objects && rest == l->system_count
-		               ? " in kube-system" : "");
-	if (now < r->revision)
-		reporter_warn(&r->session.events, h->node->address,
-		              "etcd is at revision %" PRIu64 ", which is older "
-		              "than the snapshot's revision %" PRIu64,
-		              now, r->revision);
-	else if (l->too_large)
-		reporter_warn(&r->session.events, h->node->address,
-		              "the restore discards revisions %" PRIu64 " to %"
-		              PRIu64 "; to list the changed objects, save a "
-		              "snapshot and run 'lifeboat diff'",
-		              r->revision + 1, now);
-	else if (l->count > 0)
-		reporter_warn(&r->session.events, h->node->address,
-		              "the restore discards changes to these objects "
-		              "(%zu in total): %.270s%s",
-		              l->count, l->names, more);
-}
-
-void recovery_survivor_changes(const struct recovery *r)
-{
-	struct err why = ERR_INIT;
-
-	for (size_t i = 0; i < r->session.fleet.count; i++) {
-		const struct fleet_host *h = &r->session.fleet.hosts[i];
-		struct changes l = { .count = 0 };
-		struct err e = ERR_INIT;
-		struct etcd_client *c;
-		uint64_t now = 0;
-		int rc;
-
-		if (!h->up || (h->node->roles & CONFIG_ETCD) == 0)
-			continue;
-		c = member_client(h, &r->session.id, &e);
-		rc = c == NULL ? -1
-		     : list_changes(c, r->revision, &now, &l, &e);
-		etcd_client_free(c);
-		if (rc == 0) {
-			report_changes(r, h, now, &l);
-			return;
-		}
-		if (r->of[i].etcd.has_container)
-			why = e;
-		/* The query reads the whole database.  If one member has
-		 * received it, do not put that load on the others too. */
-		if (now > 0)
-			break;
-	}
-	if (why.kind != ERR_NONE && why.kind != ERR_STOPPED)
-		reporter_warn(&r->session.events, "etcd",
-		              "cannot list the objects "
-		              "that changed after the snapshot: %.300s",
-		              why.text);
 }

@@ -113,7 +113,7 @@ static int prepare(struct recovery *r, const char *snapshot, struct err *e)
 		return -1;
 	recovery_source_keep_upload(r);
 	if (!r->compared_files && !recovery_rebuilds_unmanaged(r))
-		recovery_survivor_changes(r);
+		recovery_changes_report(r);
 	if (r->session.dry_run)
 		(void)snprintf(r->id + strlen(r->id),
 		               sizeof(r->id) - strlen(r->id), DRY_RUN_SUFFIX);

@@ -111,7 +111,9 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 	create d-undone
 	seen=$(revision_of configmap/d-undone)
 
-	eval "$undo"
+	run -0 eval "$undo"
+	grep "discards changes .*/d-undone" <<<"$output" | grep -v /wiki
+	grep "recreates these deleted .*namespaces/wiki" <<<"$output" | grep -v /shop
 	runs wiki
 	deploy forum
 	runs forum

@@ -2,6 +2,7 @@
 #include "backup/datadir/database.h"
 
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -220,6 +221,36 @@ int database_open(struct database *d, const struct backup_ref *ref,
 		return explain_failure(d, &why, e);
 	database_extract_hide_bar();
 	return 0;
+}
+
+/* The verification has already reported the database's warnings and losses. */
+static void drop_notice(const char *line)
+{
+	(void)line;
+}
+
+int database_open_verified(struct database *d, int fd,
+                           const struct keyspace_options *o, struct err *e)
+{
+	enum file_type form;
+	char path[32];
+	int rc;
+
+	if (file_type_recognise(fd, &form, e) < 0)
+		return -1;
+	/* A raw database is read in place, and need not be checked again. */
+	if (form == FILE_TYPE_DB || form == FILE_TYPE_DB_BARE) {
+		if (tree_open(&d->tree, fd, e) < 0)
+			return -1;
+		return database_view(d, &d->view, o, e);
+	}
+	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+	d->in.reports_losses = 1;
+	rc = database_open(d, &BACKUP_REF_FILE(path, "the snapshot"), o,
+	                   drop_notice, e);
+	if (rc == 0)
+		rc = database_check(d, e);
+	return rc;
 }
 
 int database_check(struct database *d, struct err *e)

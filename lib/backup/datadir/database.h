@@ -43,6 +43,10 @@ struct database {
 int database_open(struct database *d, const struct backup_ref *ref,
                   const struct keyspace_options *o, notice_fn notice,
                   struct err *e) MUST_USE;
+/* The same for an open, unencrypted snapshot that has been verified. */
+int database_open_verified(struct database *d, int fd,
+                           const struct keyspace_options *o,
+                           struct err *e) MUST_USE;
 /* Like database_open(), but only `d->tree` is set up. */
 int database_load(struct database *d, const struct backup_ref *ref,
                   notice_fn notice, struct err *e) MUST_USE;

@@ -25,36 +25,13 @@ static enum keyspace_keep keep_encrypted(const void *arg,
 	return record_is_encrypted(r) ? KEYSPACE_ROW : KEYSPACE_KEY;
 }
 
-/* The verification has already reported the database's warnings and losses. */
-static void drop_notice(const char *line)
-{
-	(void)line;
-}
-
 int key_check_open(struct database *d, int fd, struct err *e)
 {
 	const struct keyspace_options o = {
 		.unsorted = 1, .filter.keep = keep_encrypted,
 	};
-	enum file_type form;
-	char path[32];
-	int rc;
 
-	if (file_type_recognise(fd, &form, e) < 0)
-		return -1;
-	/* A raw database is read in place, and need not be checked again. */
-	if (form == FILE_TYPE_DB || form == FILE_TYPE_DB_BARE) {
-		if (tree_open(&d->tree, fd, e) < 0)
-			return -1;
-		return database_view(d, &d->view, &o, e);
-	}
-	(void)snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
-	d->in.reports_losses = 1;
-	rc = database_open(d, &BACKUP_REF_FILE(path, "the snapshot"), &o,
-	                   drop_notice, e);
-	if (rc == 0)
-		rc = database_check(d, e);
-	return rc;
+	return database_open_verified(d, fd, &o, e);
 }
 
 /* Count an unreadable value, and return true if it is the oldest. */

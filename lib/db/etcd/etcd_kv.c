@@ -128,7 +128,6 @@ int etcd_kv_range(struct etcd_client *c, const struct etcd_kv_range *range,
 	w.m.key = binary(range->key);
 	w.m.range_end = binary(range->end);
 	w.m.revision = range->revision;
-	w.m.min_mod_revision = range->changed_since;
 	w.m.keys_only = range->keys_only;
 	w.m.serializable = range->serializable;
 	w.m.limit = range->page != 0 ? range->page : PAGE;

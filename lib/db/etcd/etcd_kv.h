@@ -24,7 +24,6 @@ struct etcd_kv_range {
 	/* An empty `end` selects one key. If both are a NUL byte, all keys. */
 	struct etcd_kv_bytes key, end;
 	int64_t revision;               /* 0: the newest */
-	int64_t changed_since;          /* minimum mod_revision */
 	_Bool keys_only;
 	_Bool serializable;             /* local read, without quorum */
 	unsigned page;                  /* pairs per response; 0: 1000 */
@@ -32,7 +31,7 @@ struct etcd_kv_range {
 
 struct etcd_kv_range_info {
 	int64_t revision;               /* the revision that was read */
-	uint64_t count;                 /* ignores `changed_since` */
+	uint64_t count;
 	uint64_t cluster_id;
 };
 

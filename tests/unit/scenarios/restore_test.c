@@ -2,6 +2,7 @@
  * fails or is killed. */
 #include <stdlib.h>
 
+#include "db/etcd/etcd_kv.h"
 #include "tests/unit/support/fake/checks.h"
 
 #define RESTORE "restore cluster ./sample.db"
@@ -359,6 +360,25 @@ static void lists_changes_without_overloading_etcd(void **state)
 	scenario_expect(RESTORE " --dry-run", 0, "discards revisions 9 to ");
 }
 
+/* The snapshot has a, foo, leased, t1 and t2, at revisions 6, 3, 7, 8 and 8. */
+static void lists_every_difference_from_the_live_data(void **state)
+{
+	static const struct etcd_kv_pair live[] = {
+		{ .key = { "foo", 3 }, .mod_revision = 2 },
+		{ .key = { "leased", 6 }, .mod_revision = 7 },
+		{ .key = { "new", 3 }, .mod_revision = 9 },
+		{ .key = { "t1", 2 }, .mod_revision = 10 },
+		{ .key = { "", 0 } },
+	};
+
+	(void)state;
+	scenario_options.live_keys = live;
+	scenario_expect(RESTORE " --dry-run", 0, "discards changes to these "
+	                "objects (3 in total): foo, new, t1\n");
+	assert_non_null(strstr(scenario_output(), "recreates these deleted "
+	                       "objects (2 in total): a, t2\n"));
+}
+
 static void resumes_only_with_the_same_snapshot(void **state)
 {
 	(void)state;
@@ -671,6 +691,7 @@ int main(void)
 		TEST(reports_a_failed_first_snapshot),
 		TEST(leaves_large_snapshots_to_running_daemons),
 		TEST(lists_changes_without_overloading_etcd),
+		TEST(lists_every_difference_from_the_live_data),
 		TEST(resumes_only_with_the_same_snapshot),
 		TEST(reports_what_an_earlier_run_may_have_stopped),
 		TEST(a_second_run_does_not_hide_stopped_services),

@@ -533,6 +533,11 @@ FAKE(int, etcd_kv_range, struct etcd_client *c,
 		out->count = c->host->data.keys;
 	if (end(c, e) < 0)
 		return -1;
+	for (const struct etcd_kv_pair *p = scenario_options.live_keys;
+	     range->key.len == 1 && on_pair != NULL && p != NULL &&
+	     p->key.len > 0; p++)
+		if (on_pair(arg, p, e) < 0)
+			return -1;
 	if (range->key.len != strlen(leases) ||
 	    memcmp(range->key.data, leases, range->key.len) != 0)
 		return 0;

@@ -44,6 +44,8 @@ extern struct scenario_options {
 	enum fault fault;               /* at `fail_at`, if no plain error */
 	/* Lets a test change the world between two calls of a command. */
 	void (*before_call)(struct host *h, const char *what);
+	/* The keys that etcd lists, in order, up to an empty one. */
+	const struct etcd_kv_pair *live_keys;
 } scenario_options;
 
 /* ---- cmocka fixtures ---- */
