@@ -230,7 +230,7 @@ int recovery_survivor_check_idle(struct recovery *r, struct err *e) MUST_USE;
 /* ---- recovery_changes.c ---- */
 
 /* If a member responds, report the changes since the snapshot, which the
- * restore discards. */
+ * restore discards.  r->file must be open. */
 void recovery_changes_report(const struct recovery *r);
 
 /* ---- recovery_keys.c ---- */

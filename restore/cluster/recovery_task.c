@@ -111,9 +111,9 @@ static int prepare(struct recovery *r, const char *snapshot, struct err *e)
 		reporter_step(&r->session.events, "snapshot");
 	if (recovery_source(r, snapshot, e) < 0)
 		return -1;
-	recovery_source_keep_upload(r);
 	if (!r->compared_files && !recovery_rebuilds_unmanaged(r))
 		recovery_changes_report(r);
+	recovery_source_keep_upload(r);
 	if (r->session.dry_run)
 		(void)snprintf(r->id + strlen(r->id),
 		               sizeof(r->id) - strlen(r->id), DRY_RUN_SUFFIX);

@@ -164,6 +164,7 @@ static void restores_a_name_a_revision_or_a_time(void **state)
 	give_samples(2, "changes", "true");
 	expect_revision(SNAPSHOT, 1);
 	expect_revision("--revision 20", 20);
+	assert_non_null(strstr(scenario_output(), "recreates these deleted"));
 	expect_revision(SNAPSHOT " --revision 21", 21);
 	expect_revision("--at 2026-12-26T15:53:04Z", 27);
 	expect_revision("--at latest", 32);
