@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "db/etcd/etcd_kv.h"
 #include "tests/unit/support/fake/checks.h"
 #include "util/pack/tarball.h"
 
@@ -74,7 +75,17 @@ static void save_snapshot(const char *state)
 
 static void refuses_a_snapshot_of_another_cluster(void **state)
 {
+	static const struct etcd_kv_pair unchanged[] = {
+		{ .key = { "a", 1 }, .mod_revision = 6 },
+		{ .key = { "foo", 3 }, .mod_revision = 3 },
+		{ .key = { "leased", 6 }, .mod_revision = 7 },
+		{ .key = { "t1", 2 }, .mod_revision = 8 },
+		{ .key = { "t2", 2 }, .mod_revision = 8 },
+		{ .key = { "", 0 } },
+	};
+
 	(void)state;
+	scenario_options.live_keys = unchanged;
 	save_snapshot(world.state_file);
 	scenario_expect_no_change("restore cluster saved.zip --dry-run", 0,
 	                          "ready to restore");
