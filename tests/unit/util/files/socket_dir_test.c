@@ -48,7 +48,7 @@ static void close_removes_the_contents(void **state)
 
 static void next_run_removes_leftovers(void **state)
 {
-	struct socket_dir t;
+	struct socket_dir t = { .path = "" };
 	struct err e = ERR_INIT;
 	char path[sizeof(t.path)] = "";
 	int ends[2];
