@@ -146,10 +146,13 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 	on m1 lifeboat snapshot save old-key
 	add_secrets_key key2 m1 m2 m3
 
+	# The daemon would back up the broken file, and that snapshot fails to verify.
+	on m2 systemctl stop lifeboat-snapshotd
 	on m2 "sed -i '/name: key1/d' $secrets_keys"
 	expect 4 "${restore_cluster[@]}" old-key
 	[[ $output == *key1*--accept-missing-keys* ]]
 	on m1 cat "$secrets_keys" | on m2 "cat >$secrets_keys"
+	on m2 systemctl start lifeboat-snapshotd
 	expect 0 "${restore_cluster[@]}" old-key --dry-run
 	runs shop
 }
