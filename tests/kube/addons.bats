@@ -129,8 +129,10 @@ apply_addons() { # OBJECT...
 deletes_only_removed_objects() {
 	local scaler='kind: HorizontalPodAutoscaler, metadata: {name: web}, spec:
   {maxReplicas: 2, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: web}}'
-	local map='apiVersion: v1, kind: ConfigMap, metadata:'
+	local map='apiVersion: v1, kind: ConfigMap, metadata:' v2
 
+	# Kubernetes before 1.23 has only beta versions of v2.
+	v2=$(kube_ctl a api-versions | grep ^autoscaling/v2 | sed -n 1p)
 	echo 'addons_include: [own.yml]' >>cluster.yml
 	apply_addons "{apiVersion: autoscaling/v1, $scaler}" \
 		'{apiVersion: v1, kind: Namespace, metadata: {name: shop}}' \
@@ -139,7 +141,7 @@ deletes_only_removed_objects() {
 	apply_addons "{apiVersion: autoscaling/v99, $scaler}"
 	[ "$status" -ne 0 ]
 	kube_ctl a get hpa/web configmap/{same,moved}
-	apply_addons "{apiVersion: autoscaling/v2, $scaler}" \
+	apply_addons "{apiVersion: $v2, $scaler}" \
 		"{$map {name: same, namespace: default}}" \
 		"{$map {name: moved, namespace: shop}}"
 	[[ $status -eq 0 && $stderr == *"shop is no longer an addon, but is kept"* ]]
