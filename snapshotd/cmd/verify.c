@@ -15,20 +15,27 @@
 #include "backup/verify/verify_print.h"
 #include "backup/verify/verify_record.h"
 #include "snapshotd/work/selection.h"
+#include "util/base/escape.h"
 #include "util/base/progress.h"
 #include "util/base/str.h"
 #include "util/cli/cli.h"
 #include "util/files/tempfile.h"
+
+enum { NAMED_MAX = 10 };
 
 struct batch {
 	const struct settings *s;
 	struct selection sel;
 	struct jsonout *out;
 	enum err_kind worst;
+	size_t errors;                  /* a snapshot may have several */
+	size_t checked, failed;         /* snapshots */
+	struct buf failed_names;
 };
 
 static void note_error(struct batch *b, enum err_kind kind)
 {
+	b->errors += kind != ERR_NONE;
 	/* Corruption takes precedence over a failure to read. */
 	if (b->worst == ERR_NONE || kind == ERR_CORRUPT)
 		b->worst = kind;
@@ -120,6 +127,28 @@ static void fail(struct batch *b, const char *name, struct err *e)
 	note_error(b, e->kind);
 }
 
+static void note_checked(struct batch *b, const char *name, _Bool has_failed)
+{
+	char shown[ESCAPE_LINES_MAX];
+
+	b->checked++;
+	if (has_failed && b->failed++ < NAMED_MAX)
+		buf_printf(&b->failed_names, "\n  %s",
+		           escape_name(name, shown));
+}
+
+/* The report of a failed snapshot may have scrolled off the screen. */
+static void print_failed(const struct batch *b)
+{
+	if (b->checked < 2 || b->failed_names.len == 0 || b->s->json ||
+	    settings_stop != 0)
+		return;
+	(void)fflush(stdout);
+	warnx("%zu of %zu snapshots failed verification%s:%s", b->failed,
+	      b->checked, b->failed > NAMED_MAX ? ", including" : "",
+	      b->failed_names.data);
+}
+
 static void check_one(struct batch *b, const char *name, const struct target *t)
 {
 	const struct catalog_entry *ours =
@@ -132,6 +161,7 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 	};
 	struct buf text = BUF_INIT(BUF_MAX_TEXT);
 	struct err e = ERR_INIT;
+	const size_t errors = b->errors;
 	int fd = -1, rc = -1;
 
 	if (snapshot_file_open(&t->file, NULL, &fd, &e) == 0 &&
@@ -160,6 +190,7 @@ static void check_one(struct batch *b, const char *name, const struct target *t)
 	}
 	if (rc == 0)
 		note_error(b, verify_print_kind(&r));
+	note_checked(b, name, b->errors > errors);
 	verify_clear(&r);
 	row_index_close(&rows);
 	if (fd >= 0)
@@ -227,7 +258,9 @@ int snapshotd_cmd_verify(void *config, int argc, char **argv)
 {
 	struct buf text = BUF_INIT((size_t)64 << 20);
 	struct jsonout o = JSONOUT_INIT(&text, 1);
-	struct batch b = { .s = config, .out = &o };
+	struct batch b = {
+		.s = config, .out = &o, .failed_names = BUF_INIT(BUF_MAX_TEXT),
+	};
 	struct age_keys keys = AGE_KEYS_INIT;
 	struct err e = ERR_INIT;
 	int rc = 0;
@@ -251,6 +284,8 @@ int snapshotd_cmd_verify(void *config, int argc, char **argv)
 		fail(&b, NULL, &e);
 	else if (b.s->json && text.data != NULL)
 		(void)printf("%s\n", text.data);
+	print_failed(&b);
+	buf_close(&b.failed_names);
 	buf_close(&text);
 	selection_close(&b.sel);
 	return err_exit_code(b.worst);
