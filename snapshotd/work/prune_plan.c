@@ -133,6 +133,37 @@ _Bool prune_plan_wants_copy(const struct prune_plan *plan,
 	return 0;
 }
 
+/* The nodes' clocks and rounds differ slightly.  Another node may therefore
+ * have pruned the oldest copy that this node's count or age still keeps. */
+_Bool prune_plan_was_pruned(const struct prune_plan *plan,
+                            const struct catalog *stored,
+                            const struct catalog_entry *en)
+{
+	const struct retention_entry *r = plan->entries;
+	const struct retention_entry *end = r + plan->count;
+	_Bool has_own = 0, has_other = 0;
+
+	while (r < end &&
+	       !(r->is_recent && retention_is_same_node(r->node, en->node)))
+		r++;
+	if (r == end || en->pinned || strcmp(r->name, en->name) != 0)
+		return 0;
+	for (size_t i = 0; i < stored->count; i++) {
+		const struct catalog_entry *copy = &stored->entries[i];
+
+		if (!copy->ours || !catalog_is_usable(copy) ||
+		    copy->taken < en->taken)
+			continue;
+		if (retention_is_same_node(copy->node, en->node))
+			has_own = 1;
+		else
+			has_other = 1;
+	}
+	/* If this node has missed the oldest round that is kept, its copy from
+	 * the round before seems to belong to that one. */
+	return has_other && (has_own || r->ends_count);
+}
+
 int prune_plan_apply(const struct prune_plan *plan, struct store *store,
                      uint64_t *removed, struct err *e)
 {

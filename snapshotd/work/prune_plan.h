@@ -41,6 +41,11 @@ int prune_plan_make(struct prune_plan *out, const struct prune_plan_input *in,
 _Bool prune_plan_wants_copy(const struct prune_plan *plan,
                             const struct catalog *stored,
                             const struct catalog_entry *en);
+/* Return true if such a snapshot, which was once in the destination, may have
+ * been pruned by another node. It then does not count as lost. */
+_Bool prune_plan_was_pruned(const struct prune_plan *plan,
+                            const struct catalog *stored,
+                            const struct catalog_entry *en);
 /* Delete the snapshots that the plan does not keep, oldest first, and add their
  * number to `*removed`. Continues after an error that concerns only one file,
  * and returns the first. */

@@ -242,39 +242,14 @@ void upload_note_repair(const struct upload *w, const char *name,
 	        LOG_TEXT("file", name), LOG_TEXT("reason", reason));
 }
 
-/* The nodes' clocks and rounds differ slightly.  Another node may therefore
- * have pruned the oldest copy that this node's count or age still keeps. */
-static _Bool was_pruned(const struct upload *w, const struct catalog_entry *en)
-{
-	const struct retention_entry *r = w->plan.entries;
-	const struct retention_entry *end = r + w->plan.count;
-	_Bool has_own = 0, has_other = 0;
-
-	while (r < end &&
-	       !(r->is_recent && retention_is_same_node(r->node, en->node)))
-		r++;
-	if (r == end || en->pinned || strcmp(r->name, en->name) != 0)
-		return 0;
-	for (size_t i = 0; i < w->remote.count; i++) {
-		const struct catalog_entry *copy = &w->remote.entries[i];
-
-		if (!copy->ours || !catalog_is_usable(copy) ||
-		    copy->taken < en->taken)
-			continue;
-		if (retention_is_same_node(copy->node, en->node))
-			has_own = 1;
-		else
-			has_other = 1;
-	}
-	return has_own && has_other;
-}
-
 static int copy_or_repair(struct upload *w, const struct catalog_entry *en,
                           struct err *e)
 {
+	const uint64_t copied = w->out->copied;
+
 	if (upload_find(&w->earlier, en->name) == NULL)
 		return upload_copy(w, en, e);
-	if (was_pruned(w, en))
+	if (prune_plan_was_pruned(&w->plan, &w->remote, en))
 		return 0;
 	if (!w->may_repair) {
 		w->out->postponed++;
@@ -282,6 +257,9 @@ static int copy_or_repair(struct upload *w, const struct catalog_entry *en,
 	}
 	if (upload_copy(w, en, e) < 0)
 		return -1;
+	/* The original may have been pruned since the listing. */
+	if (w->out->copied == copied)
+		return 0;
 	w->out->tried_repair = 1;
 	upload_note_repair(w, en->name, "it was missing");
 	return 0;

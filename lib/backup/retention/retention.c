@@ -277,12 +277,16 @@ static void keep_in_doubt(struct retention_entry *r, const char *reason)
 	r->is_doubtful = 1;
 }
 
+/* Return the number of rounds that are kept regardless of their age. */
+static uint64_t kept_rounds(const struct series *l)
+{
+	return l->rules->count > l->at_least ? l->rules->count : l->at_least;
+}
+
 /* Mark a snapshot for deletion, with a reason such as "older than 72h and
  * beyond the 6 newest". */
 static void mark_expired(const struct series *l, struct retention_entry *r)
 {
-	uint64_t newest = l->rules->count > l->at_least ? l->rules->count
-	                                                : l->at_least;
 	char t[24], old[48] = "";
 
 	if (l->age_s > 0)
@@ -290,7 +294,7 @@ static void mark_expired(const struct series *l, struct retention_entry *r)
 		               span(l->age_s, t));
 	r->keep = 0;
 	(void)snprintf(r->reason, sizeof(r->reason), "%sbeyond the %" PRIu64
-	               " newest%s", old, newest,
+	               " newest%s", old, kept_rounds(l),
 	               l->by_period ? ", not kept by a periodic rule" : "");
 }
 
@@ -325,10 +329,11 @@ static void plan_unverified(const struct series *l, struct retention_entry *r)
 
 static void plan_entry(const struct series *l, struct retention_entry *r)
 {
-	const char *rule;
+	const struct counted *c = &l->v[newer_than(l, taken(r))];
 
-	r->is_recent = counts(r, l->now) &&
-	               l->v[newer_than(l, taken(r))].is_recent;
+	r->is_recent = counts(r, l->now) && c->is_recent;
+	r->ends_count = r->is_recent && c->round > 0 &&
+	                c->round + 1 == kept_rounds(l);
 	r->is_doubtful = 0;
 	r->report = !r->foreign && (is_suspect(r) || is_future(r, l->now));
 	if (r->foreign) {
@@ -344,12 +349,10 @@ static void plan_entry(const struct series *l, struct retention_entry *r)
 		decide(r, 1, "no retention rule is set");
 	} else if (r->verdict != VERDICT_VERIFIED) {
 		plan_unverified(l, r);
+	} else if (c->rule[0] != '\0') {
+		decide(r, 1, c->rule);
 	} else {
-		rule = l->v[newer_than(l, taken(r))].rule;
-		if (rule[0] != '\0')
-			decide(r, 1, rule);
-		else
-			mark_expired(l, r);
+		mark_expired(l, r);
 	}
 }
 

@@ -89,6 +89,7 @@ struct retention_entry {
 	/* Set by retention_plan(). */
 	_Bool keep;
 	_Bool is_recent;        /* the count or the age keeps it */
+	_Bool ends_count;       /* in the last of several rounds that count */
 	_Bool is_doubtful;      /* kept only because a clock may be wrong */
 	_Bool report;           /* warn the operator about it */
 	char reason[120];       /* "daily 2026-11-20", "newest 3 verified" */

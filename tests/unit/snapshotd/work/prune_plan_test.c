@@ -308,8 +308,9 @@ static void last_node_prunes_alone_but_not_after_a_jump(void **state)
 	assert_int_equal(bucket.count, 7);
 }
 
-/* Count the snapshots that node 1 would upload, if it still had them all. */
-static size_t count_uploads(void)
+/* Count the snapshots that node 1 would upload, if it still had them all.
+ * After a restart, it no longer `remembers` that it has uploaded them. */
+static size_t count_uploads(_Bool remembers)
 {
 	static struct catalog_entry merged[FILES_MAX];
 	const struct settings s = { .interval_hours = 12 };
@@ -332,7 +333,9 @@ static size_t count_uploads(void)
 	assert_int_equal(prune_plan_make(&plan, &in, &e), 0);
 	for (size_t i = 0; i < original_count; i++)
 		n += catalog_find(&bucket, originals[i].name) == NULL &&
-		     prune_plan_wants_copy(&plan, &bucket, &originals[i]);
+		     prune_plan_wants_copy(&plan, &bucket, &originals[i]) &&
+		     !(remembers &&
+		       prune_plan_was_pruned(&plan, &bucket, &originals[i]));
 	prune_plan_clear(&plan);
 	return n;
 }
@@ -350,7 +353,7 @@ static void pruned_copies_are_not_uploaded_again(void **state)
 		for (int round = 0; round < 20; round++) {
 			c.skew_s[1] = round >= 3 && round < 6 ? skews[i] : 0;
 			run_rounds(&c, 1);
-			assert_int_equal(count_uploads(), 0);
+			assert_int_equal(count_uploads(0), 0);
 		}
 	}
 }
@@ -367,12 +370,35 @@ static void misdated_copies_are_replaced_until_they_expire(void **state)
 	c.skew_s[1] = 0;
 	run_rounds(&c, 1);
 	memmove(files, files + 1, --bucket.count * sizeof(files[0]));
-	assert_int_equal(count_uploads(), 1);
+	assert_int_equal(count_uploads(0), 1);
 	/* An empty destination also gets those dated in the future. */
 	c.skew_s[1] = -400 * DAY;
 	run_rounds(&c, 1);
 	bucket.count = 0;
-	assert_int_equal(count_uploads(), original_count);
+	assert_int_equal(count_uploads(0), original_count);
+}
+
+static void a_node_that_misses_rounds_reports_no_loss(void **state)
+{
+	for (unsigned i = 0, seed = 1; i < 60; i++) {
+		struct cluster c = { .series = 10, .revision = 90000 };
+
+		(void)setup(state);
+		rules = (struct retention_rules){ .count = 2 + i % 3 };
+		run_rounds(&c, 1);
+		for (int step = 0; step < 40; step++) {
+			const unsigned node = (unsigned)rand_r(&seed) % NODES;
+
+			now += 41;
+			take(&c, node);
+			assert_int_equal(count_uploads(1), 0);
+			if (node != 1)
+				continue;
+			bucket.count--;         /* a real loss */
+			assert_int_equal(count_uploads(1), 1);
+			bucket.count++;
+		}
+	}
 }
 
 int main(void)
@@ -390,6 +416,7 @@ int main(void)
 		TEST(last_node_prunes_alone_but_not_after_a_jump),
 		TEST(pruned_copies_are_not_uploaded_again),
 		TEST(misdated_copies_are_replaced_until_they_expire),
+		TEST(a_node_that_misses_rounds_reports_no_loss),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
