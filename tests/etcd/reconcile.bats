@@ -118,16 +118,26 @@ start_peer() { # SCENARIO
 @test "a change log whose damage a drill has found is repaired" {
 	snap_store
 	start_with "name: nas, url: $D/nas" 'name: s3, url: s3://bucket/a'
-	revision=$(etcd_ctl_at one put /noise "$(openssl rand -hex 4000)" -w json | jq .header.revision)
-	until_true status_is "all(.destinations[]; .revision >= $revision)"
+	put_noise() {
+		revision=$(etcd_ctl_at one put /noise "$(openssl rand -hex 4000)" -w json |
+			jq .header.revision)
+		until_true status_is "all(.destinations[]; .revision >= $revision)"
+	}
+	# In a directory, the daemon rewrites the end of a growing file without a drill.
+	put_noise
+	finished=$(only nas '*.changes')
+	next_log
+	put_noise
 	recovers_a_new_write
-	flip_at 2000 "$(only nas '*.changes')"
+	flip_at 2000 "$finished"
 	flip_at 2000 "$(find store/bucket/a/.pieces -type f -size +3k)"
 	drill() { "$lifeboat" snapshot drill --destination "$1" -i key --etcd "$etcd"; }
 	for name in nas s3; do
 		run -3 drill $name
 		until_true logged "copy-repaired destination=$name file=.*changes .*damaged"
-		status_is '.reason | test("last drill .* failed")'
+		status_is '.healthy | not'
+		# A listing during the repair finds a gap, which is reported first.
+		until_true status_is '.reason | test("last drill .* failed")'
 		until_true has $name:latest "$(etcd_ctl_at one get /probe --print-value-only)"
 		drill $name
 	done
