@@ -169,8 +169,9 @@ setup() {
 	cp cluster.yml good.yml
 	sed -i 's/kube-api: {/&extra_args: {api-audiences: other}, /' \
 		cluster.yml
-	run -1 without_downtime up
+	run without_downtime up
 	mv good.yml cluster.yml
+	[[ $status -eq 1 && $output != *"has not recovered"* ]]
 	[[ $output == *"the new kube-apiserver failed, so the old one was restarted: 192.168.0.11: the API server rejects existing service account tokens"* ]]
 	[[ $(in_docker m1) == *kube-apiserver* ]]
 	run -4 provision cert rotate

@@ -182,6 +182,27 @@ static int stage(const struct session *session, const struct engine *to,
 	return rc;
 }
 
+/* An API server accepts connections long before it answers them.  One that was
+ * restarted after a failed change must not rejoin the load balancer earlier. */
+static void wait_for_old_api(const struct session *session,
+                             const struct engine_change *c)
+{
+	const char *name = c->want->name;
+	struct err e = ERR_INIT;
+	_Bool runs = 0;
+
+	/* If it does not run, the error of the change already says why. */
+	if (c->verdict != DRIFT_DIFFERENT ||
+	    strcmp(name, "kube-apiserver") != 0 ||
+	    component_runs(c->h, name, &runs, &e) < 0 || !runs)
+		return;
+	if (component_health_wait(c->h, &session->id, c->want, &e) < 0 &&
+	    e.kind != ERR_STOPPED)
+		reporter_warn(&session->events, c->h->node->address,
+		              "%s has not recovered from the failed change: "
+		              "%.300s", name, e.text);
+}
+
 int deploy_one(struct fleet_host *h, struct deploy *p,
                const struct desired_container *want, const char *digest,
                struct err *e)
@@ -222,7 +243,10 @@ int deploy_one(struct fleet_host *h, struct deploy *p,
 		report(p, h, want->name, to->takeover);
 	else if (c.verdict != DRIFT_SAME)
 		report(p, h, want->name, doing[c.verdict]);
-	return to->apply(&c, e);
+	if (to->apply(&c, e) == 0)
+		return 0;
+	wait_for_old_api(p->session, &c);
+	return -1;
 }
 
 /* ---- removing components ---- */

@@ -154,6 +154,15 @@ static void deploys_a_member_that_is_down_once(void **state)
 
 /* ---- components that fail ---- */
 
+static void stall_starting_api(struct host *h, const char *what)
+{
+	struct process *api = world_running(h, "kube-apiserver");
+
+	(void)what;
+	if (api != NULL && api->healthy_at_ms > world_now_ms)
+		api->healthy_at_ms = INT64_MAX;
+}
+
 static void expect_reverts(const char *engine)
 {
 	scenario_options.invariant = replaces_one_at_a_time;
@@ -167,7 +176,13 @@ static void expect_reverts(const char *engine)
 		/* The other hosts are left alone. */
 		output = strstr(scenario_output(), " replacing\n");
 		assert_null(strstr(output + 1, " replacing\n"));
+		assert_null(strstr(output, "has not recovered"));
 	}
+	/* The command waits until the old API server answers again. */
+	scenario_configure(ROLES, world_text("%s\nservices:\n"
+	                                     CRASH("kube-api"), engine));
+	scenario_options.before_call = stall_starting_api;
+	scenario_expect(UP, 1, "kube-apiserver has not recovered");
 }
 
 static void reverts_a_container_that_fails(void **state)
