@@ -12,6 +12,9 @@ expect() { # CODE ARG...
 	[ "$status" -eq "$1" ]
 }
 
+# Check the last output.  The speed of this machine's disk is not under test.
+has_no_warning() { [[ ${output//warning: fsync on /} != *warning* ]]; }
+
 # The limit allows for a component that the kubelet restarts with a back-off.
 await() { # COMMAND...
 	local deadline=$((SECONDS + 300))

@@ -27,7 +27,8 @@ has_recovered() {
 	[[ $(on m1 ctr version) == *Server:*"Version:  2."* ]]
 	on m3 ctr -n k8s.io images rm docker.io/lifeboat-lab/pause:3.2
 	expect 0 cluster up
-	[[ $output == *"pause:3.2 sending"* && $output != *warning* ]]
+	[[ $output == *"pause:3.2 sending"* ]]
+	has_no_warning
 	start_shop
 	expect 0 snapshot save first --cluster cluster.yml
 }
