@@ -198,6 +198,16 @@ setup() {
 	diff pods.before <(pods)
 }
 
+@test "a failed static pod of the API server is rolled back without downtime" {
+	sed -i.good 's/kube-api: {/&extra_args: {no-such-flag: x}, /' cluster.yml
+	run without_downtime up
+	mv cluster.yml.good cluster.yml
+	[[ $status -eq 1 && $output != *"has not recovered"* ]]
+	[[ $output == *"the new kube-apiserver failed, so the old one was restarted"* ]]
+	run -0 provision status
+	run -0 provision up
+}
+
 @test "cleanup removes RKE's containers, keys and RBAC, and prevents a rollback" {
 	run -0 provision cleanup --dry-run
 	[[ $output == *"192.168.0.14     kubelet would be removed"* ]]

@@ -124,12 +124,14 @@ int component_remove_containers(struct fleet_host *h, _Bool pods, struct err *e)
 	return rc;
 }
 
-int component_report_revert(const char *name, int rc, const struct err *why,
-                            struct err *e)
+int component_finish_revert(const struct engine_change *c, int rc,
+                            const struct err *why, struct err *e)
 {
-	if (rc == 0)
-		return err_wrap(e, "the new %s failed, so the old one was "
-		                "restarted", name);
-	return err_wrap(e, "the new %s failed, and the old one could not be "
-	                "restarted (%.100s)", name, why->text);
+	if (rc < 0)
+		return err_wrap(e, "the new %s failed, and the old one could "
+		                "not be restarted (%.100s)", c->want->name,
+		                why->text);
+	c->wait_reverted(c);
+	return err_wrap(e, "the new %s failed, so the old one was restarted",
+	                c->want->name);
 }

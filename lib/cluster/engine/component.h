@@ -43,8 +43,9 @@ int component_remove(struct fleet_host *h, const char *name,
  * containers that RKE or Lifeboat created. */
 int component_remove_containers(struct fleet_host *h, _Bool pods,
                                 struct err *e) MUST_USE;
-/* Add the outcome of a revert (`rc` and `why`) to `e`, and return -1. */
-int component_report_revert(const char *name, int rc, const struct err *why,
-                            struct err *e);
+/* Wait for the old component if the revert has succeeded. Add the outcome (`rc`
+ * and `why`) to `e`, and return -1. */
+int component_finish_revert(const struct engine_change *c, int rc,
+                            const struct err *why, struct err *e);
 
 #endif

@@ -30,6 +30,8 @@ struct engine_change {
 	const struct engine *from;      /* the engine that runs it now */
 	unsigned grace_s;               /* for stopping it */
 	int (*wait_healthy)(const struct engine_change *c, struct err *e);
+	/* Called when the old component has been started again. */
+	void (*wait_reverted)(const struct engine_change *c);
 	const void *arg;
 };
 

@@ -139,7 +139,7 @@ static int apply(const struct engine_change *c, struct err *e)
 	}
 	if (rc == 0)
 		rc = component_start(c->h, name, &why);
-	return component_report_revert(name, rc, &why, e);
+	return component_finish_revert(c, rc, &why, e);
 }
 
 const struct engine engine_kubeadm = {

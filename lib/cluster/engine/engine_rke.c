@@ -131,7 +131,7 @@ static int take_back(struct engine_change c, struct err *e)
 	if (runtime_switch_stop_old(&c, e) < 0 ||
 	    remove_container(c.h, name, e) < 0) {
 		rc = c.from->start(c.h, name, &why);
-		return component_report_revert(name, rc, &why, e);
+		return component_finish_revert(&c, rc, &why, e);
 	}
 	if (c.from->remove(c.h, name, e) == 0 && bring_up(&c, e) == 0)
 		return 0;
@@ -139,7 +139,7 @@ static int take_back(struct engine_change c, struct err *e)
 	runtime_switch_undo(&c);
 	if (rc == 0)
 		rc = c.from->undo(c.h, name, &why);
-	return component_report_revert(name, rc, &why, e);
+	return component_finish_revert(&c, rc, &why, e);
 }
 
 /* The containers hold no data, and the old one is kept until its replacement is
@@ -173,7 +173,7 @@ static int apply(const struct engine_change *c, struct err *e)
 	rc = undo(h, name, &why);
 	if (rc == 0 && c->want->runs)
 		rc = component_start(h, name, &why);
-	return component_report_revert(name, rc, &why, e);
+	return component_finish_revert(c, rc, &why, e);
 }
 
 const struct engine engine_rke = {

@@ -184,23 +184,17 @@ static int stage(const struct session *session, const struct engine *to,
 
 /* An API server accepts connections long before it answers them.  One that was
  * restarted after a failed change must not rejoin the load balancer earlier. */
-static void wait_for_old_api(const struct session *session,
-                             const struct engine_change *c)
+static void wait_reverted(const struct engine_change *c)
 {
-	const char *name = c->want->name;
+	const struct deploy *p = c->arg;
 	struct err e = ERR_INIT;
-	_Bool runs = 0;
 
-	/* If it does not run, the error of the change already says why. */
-	if (c->verdict != DRIFT_DIFFERENT ||
-	    strcmp(name, "kube-apiserver") != 0 ||
-	    component_runs(c->h, name, &runs, &e) < 0 || !runs)
-		return;
-	if (component_health_wait(c->h, &session->id, c->want, &e) < 0 &&
+	if (strcmp(c->want->name, "kube-apiserver") == 0 &&
+	    component_health_wait(c->h, &p->session->id, c->want, &e) < 0 &&
 	    e.kind != ERR_STOPPED)
-		reporter_warn(&session->events, c->h->node->address,
-		              "%s has not recovered from the failed change: "
-		              "%.300s", name, e.text);
+		reporter_warn(&p->session->events, c->h->node->address,
+		              "kube-apiserver has not recovered from the "
+		              "failed change: %.300s", e.text);
 }
 
 int deploy_one(struct fleet_host *h, struct deploy *p,
@@ -214,7 +208,8 @@ int deploy_one(struct fleet_host *h, struct deploy *p,
 	const struct engine *to = engine_of(desired_engine(want));
 	struct engine_change c = {
 		.cluster = session_for_engine(p->session), .h = h, .want = want,
-		.digest = digest, .wait_healthy = wait_healthy, .arg = p,
+		.digest = digest, .wait_healthy = wait_healthy,
+		.wait_reverted = wait_reverted, .arg = p,
 	};
 	_Bool moves = 0;
 	int may = 0;
@@ -243,10 +238,7 @@ int deploy_one(struct fleet_host *h, struct deploy *p,
 		report(p, h, want->name, to->takeover);
 	else if (c.verdict != DRIFT_SAME)
 		report(p, h, want->name, doing[c.verdict]);
-	if (to->apply(&c, e) == 0)
-		return 0;
-	wait_for_old_api(p->session, &c);
-	return -1;
+	return to->apply(&c, e);
 }
 
 /* ---- removing components ---- */

@@ -76,5 +76,5 @@ int service_move_apply(const struct engine_change *c, struct err *e)
 	rc = docker->services->start(docker, name, &why);
 	if (rc == 0)
 		rc = c->h->services->remove(c->h, name, &why);
-	return component_report_revert(name, rc, &why, e);
+	return component_finish_revert(c, rc, &why, e);
 }
