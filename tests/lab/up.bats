@@ -74,11 +74,12 @@ settings() { grep . /proc/sys/kernel/{panic*,keys/root*} /proc/sys/vm/{over,pani
 }
 
 @test "a second up changes nothing" {
-	before=$(changes)
+	began=$(date +%s.%N)
 	run --separate-stderr provision up
 	[ "$status" -eq 0 ]
 	[ "$output" = "the cluster is up to date; nothing was changed" ]
-	[ "$(changes)" -eq "$before" ]
+	run -0 changes_since "$began"
+	[ -z "$output" ]
 }
 
 @test "a host that fails during up is reported, and a later run sets it up" {

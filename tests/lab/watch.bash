@@ -4,16 +4,17 @@
 # Print the name of an object, or nothing if it does not exist.
 has() { kubectl get "$@" --ignore-not-found -o name; }
 
-# Count the Docker events that changed something on the hosts. Health checks,
+# Print the Docker events that changed something on the hosts. Health checks,
 # file reads and the lock container do not count.
-changes() {
-	local host
+changes_since() { # UNIX-TIME
+	local host events
 
 	for host in m1 m2 m3 w1; do
-		"$lab" ssh root@$host 'docker events --since 2h --until 0s' |
-			grep -vE ' (exec_|health_status|archive-path|volume )|lifeboat.holder=|name=none,' ||
-			true
-	done | wc -l
+		events=$("$lab" ssh root@$host "docker events --since $1 --until 0s") || return 1
+		[ "$(wc -l <<<"$events")" -lt 256 ] || echo "Docker on $host has dropped events"
+		grep -vE ' (exec_|health_status|archive-path|volume )|lifeboat.holder=|name=none,|^$' \
+			<<<"$events" || true
+	done
 }
 
 # Print the memory limit of a cgroup in MiB.
