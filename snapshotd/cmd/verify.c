@@ -275,8 +275,10 @@ int snapshotd_cmd_verify(void *config, int argc, char **argv)
 	b.sel.locator.stored_only = 0;
 	jsonout_list(&o, NULL);
 	for (int i = 0; rc == 0 && i < argc && settings_stop == 0; i++)
-		if (check_argument(&b, argv[i], &e) < 0)
+		if (check_argument(&b, argv[i], &e) < 0) {
 			fail(&b, argv[i], &e);
+			note_checked(&b, argv[i], 1);
+		}
 	if (rc == 0 && argc == 0)
 		rc = check_argument(&b, NULL, &e);
 	jsonout_end(&o);

@@ -123,8 +123,8 @@ same_as_etcd() { # VERSION
 			"$folder/seen.tar.zst" cut.tar.zst
 		[[ $output == "cut.tar.zst: "*"damaged: "* ]]
 	done
-	run -3 "$snapshotd" verify cut.tar.zst "$folder/seen.tar.zst"
-	[[ $output == *$'1 of 2 snapshots failed verification:\n  cut.tar.zst' ]]
+	run -3 "$snapshotd" verify cut.tar.zst ./none "$folder/seen.tar.zst"
+	[[ $output == *$'2 of 3 snapshots failed verification:\n  cut.tar.zst\n  ./none' ]]
 	TERM=xterm script -qec "$restore verify cut.tar.zst" seen >/dev/null ||
 		true
 	grep -q $'\e\\[31mdamaged\e\\[0m' seen
