@@ -33,6 +33,7 @@ struct shipper {
 	struct changelog_copy *files;   /* sorted by name */
 	size_t count, capacity;
 	unsigned compares;              /* the last request that was served */
+	unsigned read_backs;            /* taken from the state, until served */
 	/* Of the last upload: its start, capture_state.file, and whether it had
 	 * no new revision. */
 	int64_t sent_ms;
@@ -176,6 +177,7 @@ static int ship_all(struct shipper *s, struct err *e)
 		has_growing |= grows;
 	}
 	s->target.reads_back = 0;
+	s->read_backs = 0;
 	s->was_idle = revision == state->revision;
 	s->sent_file = growing;
 	state->good_ms = clock_monotonic_ms();
@@ -238,8 +240,6 @@ static int compare(struct shipper *s, struct err *e)
 	t->may_repair = throttle_wait_ms(&task->state->repairs,
 	                                 task->settings->reconcile_ms,
 	                                 clock_monotonic_ms()) == 0;
-	t->reads_back = atomic_exchange(&task->state->reads_back, 0);
-	t->may_repair |= t->reads_back;
 	t->has_repaired = s->was_idle = 0;
 	t->last_remote = NULL;
 	task->state->unrepaired = 0;
@@ -250,7 +250,13 @@ static int compare(struct shipper *s, struct err *e)
 	t->to = NULL;
 	if (destinations_open(&t->to, task->settings, task->dest, NULL, e) < 0)
 		return -1;
-	return store_list(t->to, &t->remote, e);
+	if (store_list(t->to, &t->remote, e) < 0)
+		return -1;
+	if (s->read_backs == 0)
+		s->read_backs = atomic_exchange(&task->state->read_backs, 0);
+	t->reads_back = s->read_backs > 0;
+	t->may_repair |= t->reads_back;
+	return 0;
 }
 
 static int run_round(struct shipper *s, _Bool is_last, struct err *e)
@@ -302,6 +308,8 @@ void changelog_upload_run(const struct changelog_upload_task *task,
 		if (rc == 0)
 			wait_for_more(&s, begun);
 	}
+	if (s.read_backs > 1)
+		task->state->read_backs = s.read_backs - 1;
 	store_list_clear(&s.target.remote);
 	store_close(s.target.to);
 	if (s.dir >= 0)

@@ -30,8 +30,9 @@ struct changelog_upload_state {
 	 * written before `needed_from`, a Unix time. */
 	_Atomic unsigned compares;
 	_Atomic int64_t needed_from;
-	/* The next comparison downloads the copies, and clears this. */
-	_Atomic _Bool reads_back;
+	/* The next comparison downloads the copies.  This is the number of
+	 * attempts that remain, because a failure delays the uploads. */
+	_Atomic unsigned read_backs;
 	/* This node's position among the `nodes` that share the destination. */
 	_Atomic unsigned turn, nodes;
 };

@@ -9,6 +9,7 @@
 
 /* The nodes that share a destination spread their snapshots over this time. */
 enum { TURNS_S = 900 };
+enum { READ_BACK_ATTEMPTS = 3 };
 
 static _Bool has_log(const struct daemon *d, size_t i)
 {
@@ -85,7 +86,8 @@ static void follow_up_drill(struct daemon *d, size_t i)
 		return;
 	u->failed_drill_at = last->at;
 	u->read_back_ms = 0;
-	d->shared->ship[i].reads_back = d->settings->read_back_ms != 0;
+	if (d->settings->read_back_ms != 0)
+		d->shared->ship[i].read_backs = READ_BACK_ATTEMPTS;
 }
 
 void destination_state_end(struct daemon *d, size_t i,

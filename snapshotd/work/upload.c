@@ -91,7 +91,10 @@ static int check_allowed(const struct upload *w, const struct catalog_entry *en,
 	               "snapshot", en->name);
 }
 
-int upload_copy(struct upload *w, const struct catalog_entry *en, struct err *e)
+/* Copy a local snapshot, and return 1.  Return 0 if it was deleted after the
+ * listing, or if another node has uploaded an equivalent one. */
+static int copy_one(struct upload *w, const struct catalog_entry *en,
+                    struct err *e)
 {
 	int fd, rc;
 
@@ -110,7 +113,7 @@ int upload_copy(struct upload *w, const struct catalog_entry *en, struct err *e)
 	note_verified(w, en);
 	if (en->pinned && pin_copy_add(w->to, en->name, e) < 0)
 		return err_wrap(e, "pin '%s'", en->name);
-	return copy_record(w, en, e);
+	return copy_record(w, en, e) < 0 ? -1 : 1;
 }
 
 int upload_open(struct upload *w, struct err *e)
@@ -149,8 +152,8 @@ void upload_one(const struct settings *s, const struct destination *p,
 		en = catalog_find(&w.local, name);
 	if (rc == 0 && en == NULL)
 		rc = err_set(&e, ERR_MISSING, "snapshot '%s' not found", name);
-	if (rc == 0)
-		rc = upload_copy(&w, en, &e);
+	if (rc == 0 && copy_one(&w, en, &e) < 0)
+		rc = -1;
 	upload_finish(&w, rc, &e);
 }
 
@@ -233,36 +236,33 @@ static void note_contents(struct upload *w)
 			note_verified(w, &scope->list->entries[i]);
 }
 
-void upload_note_repair(const struct upload *w, const char *name,
-                        const char *reason)
+int upload_again(struct upload *w, const struct catalog_entry *en,
+                 const char *reason, struct err *e)
 {
+	const int rc = copy_one(w, en, e);
+
+	if (rc <= 0)
+		return rc;
+	w->out->tried_repair = 1;
 	w->out->repaired++;
 	log_say(LOG_WARN_LINE, "copy-repaired",
 	        LOG_TEXT("destination", destination_name(w->dest)),
-	        LOG_TEXT("file", name), LOG_TEXT("reason", reason));
+	        LOG_TEXT("file", en->name), LOG_TEXT("reason", reason));
+	return 0;
 }
 
 static int copy_or_repair(struct upload *w, const struct catalog_entry *en,
                           struct err *e)
 {
-	const uint64_t copied = w->out->copied;
-
 	if (upload_find(&w->earlier, en->name) == NULL)
-		return upload_copy(w, en, e);
+		return copy_one(w, en, e) < 0 ? -1 : 0;
 	if (prune_plan_was_pruned(&w->plan, &w->remote, en))
 		return 0;
 	if (!w->may_repair) {
 		w->out->postponed++;
 		return 0;
 	}
-	if (upload_copy(w, en, e) < 0)
-		return -1;
-	/* The original may have been pruned since the listing. */
-	if (w->out->copied == copied)
-		return 0;
-	w->out->tried_repair = 1;
-	upload_note_repair(w, en->name, "it was missing");
-	return 0;
+	return upload_again(w, en, "it was missing", e);
 }
 
 /* Copy the newest snapshot first, because a restore needs it most. Continue

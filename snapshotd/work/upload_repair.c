@@ -110,10 +110,10 @@ static int repair(struct upload *w, const struct catalog_entry *own,
 		return 0;
 	w->out->tried_repair = 1;
 	/* The copy is damaged, and its original has just been verified. */
-	if (store_remove(w->to, own->name, e) < 0 || upload_copy(w, own, e) < 0)
+	if (store_remove(w->to, own->name, e) < 0 ||
+	    upload_again(w, own, reason, e) < 0)
 		return -1;
 	w->out->damaged--;
-	upload_note_repair(w, own->name, reason);
 	return 0;
 }
 

@@ -26,13 +26,10 @@ void upload_finish(struct upload *w, int rc, const struct err *e);
 /* Find a file by its exact name, or return NULL. */
 const struct catalog_entry *upload_find(const struct catalog *list,
                                         const char *name);
-/* Copy a local snapshot.  It is not an error if that was deleted after the
- * listing. */
-int upload_copy(struct upload *w, const struct catalog_entry *en,
-                struct err *e) MUST_USE;
-/* Count and log a copy that was uploaded again. */
-void upload_note_repair(const struct upload *w, const char *name,
-                        const char *reason);
+/* Upload a snapshot whose copy is gone, and count and log the repair.  Does
+ * nothing if the original was deleted after the listing. */
+int upload_again(struct upload *w, const struct catalog_entry *en,
+                 const char *reason, struct err *e) MUST_USE;
 /* Once `remote` is listed, copy the missing snapshots that the destination's
  * retention policy would keep, newest first, and the local pins.  With
  * `prunes`, then delete the expired copies of this node's timeline. */

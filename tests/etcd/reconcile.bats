@@ -66,6 +66,17 @@ next_log() {
 	recovers_a_new_write
 }
 
+# Write a value that takes more than 3 KiB in the change log.
+put_noise() {
+	local revision
+
+	revision=$(etcd_ctl_at one put /noise "$(openssl rand -hex 4000)" -w json |
+		jq .header.revision)
+	until_true status_is "all(.destinations[]; .revision >= $revision)"
+}
+
+drill() { "$lifeboat" snapshot drill --destination "$1" -i key --etcd "$etcd"; }
+
 start_peer() { # SCENARIO
 	python3 "$BATS_TEST_DIRNAME/peer/store.py" "$1" "$store" \
 		>port 2>peer.log </dev/null 3>&- &
@@ -118,11 +129,6 @@ start_peer() { # SCENARIO
 @test "a change log whose damage a drill has found is repaired" {
 	snap_store
 	start_with "name: nas, url: $D/nas" 'name: s3, url: s3://bucket/a'
-	put_noise() {
-		revision=$(etcd_ctl_at one put /noise "$(openssl rand -hex 4000)" -w json |
-			jq .header.revision)
-		until_true status_is "all(.destinations[]; .revision >= $revision)"
-	}
 	# In a directory, the daemon rewrites the end of a growing file without a drill.
 	put_noise
 	finished=$(only nas '*.changes')
@@ -131,7 +137,6 @@ start_peer() { # SCENARIO
 	recovers_a_new_write
 	flip_at 2000 "$finished"
 	flip_at 2000 "$(find store/bucket/a/.pieces -type f -size +3k)"
-	drill() { "$lifeboat" snapshot drill --destination "$1" -i key --etcd "$etcd"; }
 	for name in nas s3; do
 		run -3 drill $name
 		until_true logged "copy-repaired destination=$name file=.*changes .*damaged"
@@ -142,6 +147,57 @@ start_peer() { # SCENARIO
 		drill $name
 	done
 	recovers_a_new_write
+}
+
+# Only the daemon uses the proxy, which denies it a damaged segment of the log.
+fail_read_back() {
+	local segment
+
+	snap_store
+	touch denied
+	DENIED_FILE=$D/denied start_peer denying
+	start_with 'name: s3, url: s3://bucket/a'
+	AWS_ENDPOINT_URL=$store
+	put_noise
+	recovers_a_new_write
+	segment=$(find store/bucket/a/.pieces -type f -size +3k)
+	flip_at 2000 "$segment"
+	echo "GET .*/${segment##*/}" >denied
+	run -3 drill s3
+	until_true logged 'ship-failed .*[dD]enied'
+}
+
+@test "reading back a change log is repeated after a failure" {
+	fail_read_back
+	: >denied
+	until_true logged 'copy-repaired .*changes .*damaged'
+	until_true has s3:latest "$(etcd_ctl_at one get /probe --print-value-only)"
+	drill s3
+	recovers_a_new_write
+}
+
+@test "a change log that cannot be read back does not stop the uploads" {
+	long "it waits for several retries"
+	fail_read_back
+	put_noise
+	[ "$(count copy-repaired)" -eq 0 ]
+	status_is '.healthy | not'
+}
+
+@test "no repair is reported if the original is deleted meanwhile" {
+	snap_store
+	echo 'DELETE .*\.age|POST .*delete' >denied
+	DENIED_FILE=$D/denied start_peer pausing
+	start_with 'name: s3, url: s3://bucket/a'
+	snapshot=$(only "$folder" '*.age')
+	truncate -s -100 "store/bucket/a/${snapshot##*/}"
+	until_true grep -q 'played for pause' peer.log
+	logged copy-damaged
+	rm "$snapshot"
+	: >denied
+	until_true counts 'copied .*snapshots=1' 2
+	recovers_a_new_write
+	[ "$(count 'copy-repaired .*age')" -eq 0 ]
 }
 
 @test "a destination is unhealthy while a gap keeps it from restoring its newest state" {

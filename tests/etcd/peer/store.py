@@ -25,6 +25,7 @@ runs until it is killed.
            status that is not retried
   denying  prints each request, and denies access if it matches the pattern in
            the file DENIED_FILE
+  pausing  like denying, but holds a request for as long as it matches
   portal   responds to every request with 200 and a web page, as a proxy may
   nowhere  responds to every request with 404 and no body
   expired  reports that the session token has expired
@@ -146,16 +147,21 @@ class Peer(http.server.BaseHTTPRequestHandler):
         else:
             self.answer(404, b"")
 
+    def is_denied(self):
+        with open(os.environ["DENIED_FILE"]) as pattern:
+            return re.match(pattern.read().strip() or "$",
+                            f"{self.command} {self.path}")
+
     def handle_any(self):
         body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
         joins = self.command == "POST" and "uploadId=" in self.path
-        if SCENARIO in ("log", "denying"):
+        if SCENARIO in ("log", "denying", "pausing"):
             sys.stderr.write(f"{self.command} {self.path}\n")
-        if SCENARIO == "denying":
-            with open(os.environ["DENIED_FILE"]) as pattern:
-                if re.match(pattern.read().strip() or "$",
-                            f"{self.command} {self.path}"):
-                    return self.refuse(403, "AccessDenied")
+        if SCENARIO == "denying" and self.is_denied():
+            return self.refuse(403, "AccessDenied")
+        while SCENARIO == "pausing" and self.is_denied():
+            first("pause")
+            time.sleep(0.05)
         if SCENARIO == "machine":
             return self.tell_keys()
         if SCENARIO == "busy" and first((self.command, self.path)):
