@@ -68,6 +68,7 @@ setup() {
 	run -1 provision up
 	mv good.yml cluster.yml
 	[[ $output == *"the new kube-scheduler failed, so the old one was restarted"*"unknown flag: --no-such-flag"* ]]
+	[[ $output != *"has not recovered"* ]]
 	run -0 provision up
 	run -0 provision status
 }

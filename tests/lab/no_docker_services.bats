@@ -160,7 +160,8 @@ start_registry() {
 	run -1 provision up
 	[[ $output == *"the new nginx-proxy failed, so the old one was restarted"*"not found"* ]]
 	on w1 grep lifeboat-lab/rke-tools:v1 $manifest
-	eventually on w1 nc -z 127.0.0.1 6443
+	[[ $output != *"has not recovered"* ]]
+	on w1 nc -z 127.0.0.1 6443
 
 	sed -i 's/tools:bad/tools:v1/' cluster.yml
 	run -0 provision up

@@ -447,7 +447,7 @@ accepts_token() { # TOKEN
 	run --separate-stderr provision up bad.yml
 	[ "$status" -eq 1 ]
 	[[ $stderr == *"the new kube-scheduler failed, so the old one was restarted"* ]]
-	[[ $stderr == *"unknown flag: --no-such-flag"* ]]
+	[[ $stderr == *"unknown flag: --no-such-flag"* && $stderr != *"has not recovered"* ]]
 	# The restored container matches the original cluster.yml.
 	run --separate-stderr provision up
 	[ "$status" -eq 0 ]

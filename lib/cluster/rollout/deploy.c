@@ -118,9 +118,7 @@ static _Bool is_pod_service(const struct fleet_host *h,
 	       h->services->is_pod(want);
 }
 
-/* Also check a component that is already up to date, because the run that
- * replaced it may have been killed before the migration check. */
-static int wait_healthy(const struct engine_change *c, struct err *e)
+static int wait_serving(const struct engine_change *c, struct err *e)
 {
 	const struct deploy *p = c->arg;
 	struct desired_container want = *c->want;
@@ -130,10 +128,33 @@ static int wait_healthy(const struct engine_change *c, struct err *e)
 	if (is_pod_service(c->h, &want))
 		(void)snprintf(want.health, sizeof(want.health),
 		               "https://localhost:6443/version");
-	if (component_health_wait(c->h, &p->session->id, &want, e) < 0)
+	return component_health_wait(c->h, &p->session->id, &want, e);
+}
+
+/* Also check a component that is already up to date, because the run that
+ * replaced it may have been killed before the migration check. */
+static int wait_healthy(const struct engine_change *c, struct err *e)
+{
+	const struct deploy *p = c->arg;
+
+	if (wait_serving(c, e) < 0)
 		return -1;
 	return c->verdict == DRIFT_MISSING || !deploy_migrates(p) ? 0
 	       : p->check.run(c->h, c->want->name, p->check.arg, e);
+}
+
+/* An API server, for example, must not rejoin the load balancer before it
+ * serves.  The previous minor version also answers at the new health URL. */
+static void wait_reverted(const struct engine_change *c)
+{
+	const struct reporter *events = c->cluster.events;
+	const char *host = c->h->node->address, *name = c->want->name;
+	struct err e = ERR_INIT;
+
+	reporter_change(events, host, name, "reverting");
+	if (wait_serving(c, &e) < 0 && e.kind != ERR_STOPPED)
+		reporter_warn(events, host, "%s has not recovered from the "
+		              "failed change: %.300s", name, e.text);
 }
 
 /* A static pod needs kubeadm's kubelet, so a new host gets that first. */
@@ -180,21 +201,6 @@ static int stage(const struct session *session, const struct engine *to,
 		rc = to->stage(&c, e);
 	added_flags_clear(&merged);
 	return rc;
-}
-
-/* An API server accepts connections long before it answers them.  One that was
- * restarted after a failed change must not rejoin the load balancer earlier. */
-static void wait_reverted(const struct engine_change *c)
-{
-	const struct deploy *p = c->arg;
-	struct err e = ERR_INIT;
-
-	if (strcmp(c->want->name, "kube-apiserver") == 0 &&
-	    component_health_wait(c->h, &p->session->id, c->want, &e) < 0 &&
-	    e.kind != ERR_STOPPED)
-		reporter_warn(&p->session->events, c->h->node->address,
-		              "kube-apiserver has not recovered from the "
-		              "failed change: %.300s", e.text);
 }
 
 int deploy_one(struct fleet_host *h, struct deploy *p,

@@ -15,6 +15,10 @@
 static const char *const services[] = {
 	"etcd", "kube-api", "kube-controller", "scheduler", "kubelet", NULL,
 };
+static const char *const components[] = {
+	"etcd", "kube-apiserver", "kube-controller-manager", "kube-scheduler",
+	"kubelet",
+};
 
 /* ---- checks ---- */
 
@@ -154,13 +158,29 @@ static void deploys_a_member_that_is_down_once(void **state)
 
 /* ---- components that fail ---- */
 
-static void stall_starting_api(struct host *h, const char *what)
+static const char *stalled;             /* this component never gets healthy */
+
+static void stall_starting(struct host *h, const char *what)
 {
-	struct process *api = world_running(h, "kube-apiserver");
+	struct process *p = world_running(h, stalled);
 
 	(void)what;
-	if (api != NULL && api->healthy_at_ms > world_now_ms)
-		api->healthy_at_ms = INT64_MAX;
+	if (p != NULL && p->healthy_at_ms > world_now_ms)
+		p->healthy_at_ms = INT64_MAX;
+}
+
+/* The command waits until the old component answers again. */
+static void expect_warning(const char *component)
+{
+	struct process *p;
+
+	stalled = component;
+	scenario_options.before_call = stall_starting;
+	scenario_expect(UP, 1, world_text("%s has not recovered", component));
+	scenario_options.before_call = NULL;
+	for (int i = 0; i < HOSTS; i++)
+		if ((p = world_running(&world.hosts[i], component)) != NULL)
+			p->healthy_at_ms = 0;
 }
 
 static void expect_reverts(const char *engine)
@@ -177,12 +197,9 @@ static void expect_reverts(const char *engine)
 		output = strstr(scenario_output(), " replacing\n");
 		assert_null(strstr(output + 1, " replacing\n"));
 		assert_null(strstr(output, "has not recovered"));
+		assert_non_null(strstr(output, " reverting\n"));
+		expect_warning(components[s - services]);
 	}
-	/* The command waits until the old API server answers again. */
-	scenario_configure(ROLES, world_text("%s\nservices:\n"
-	                                     CRASH("kube-api"), engine));
-	scenario_options.before_call = stall_starting_api;
-	scenario_expect(UP, 1, "kube-apiserver has not recovered");
 }
 
 static void reverts_a_container_that_fails(void **state)
