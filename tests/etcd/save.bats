@@ -125,6 +125,9 @@ same_as_etcd() { # VERSION
 	done
 	run -3 "$snapshotd" verify cut.tar.zst ./none "$folder/seen.tar.zst"
 	[[ $output == *$'2 of 3 snapshots failed verification:\n  cut.tar.zst\n  ./none' ]]
+	run ! "$snapshotd" verify ./none{1..11}
+	[[ $output == *$'11 of 11 snapshots failed verification, including:\n  ./none1\n'* ]]
+	[[ $output == *$'\n  ./none10' ]]
 	TERM=xterm script -qec "$restore verify cut.tar.zst" seen >/dev/null ||
 		true
 	grep -q $'\e\\[31mdamaged\e\\[0m' seen

@@ -117,8 +117,7 @@ nodes_are_ready() { # VERSION COUNT
 	on w1 docker rm -f nginx-proxy
 	finish 0
 	[[ $output == *"Docker can be uninstalled from all nodes"* ]]
-	[[ $output != *moving* ]]
-	has_no_warning
+	[[ $output != *moving* && $output != *warning* ]]
 	[ "$(services m2)" = "etcd-rolling-snapshots lifeboat-etcd lifeboat-network" ]
 	works
 	diff pods.before <(pods)
