@@ -52,8 +52,17 @@ machine_answers() { # NAME
 	! host_on "$1" || (lab_ssh "root@$1" "$ready") &>/dev/null </dev/null
 }
 
+# The guest needs several times as much CPU time as another host for the same work.
+machine_raise_weight() { # NAME
+	local group
+
+	for group in $(group_list "$1"); do
+		[ ! -e "$group/cpu.shares" ] || echo 8192 >"$group/cpu.shares"
+	done
+}
+
 machine_start() { # NAME
-	local dir=$disks/$1 until=$((SECONDS + 300))
+	local dir=$disks/$1 limit=300 until
 
 	once kernel "$(digest kernel)" kernel
 	kernel=$built
@@ -65,6 +74,7 @@ machine_start() { # NAME
 	in_switch ip link set "v$1" gso_max_segs 1 master lb0 up
 	(
 		group_join "$1"
+		machine_raise_weight "$1"
 		# Each system call of the guest switches between two processes, which
 		# is several times faster if they share a CPU.
 		taskset -cp "$(ps -o psr= -p $$ | xargs)" $BASHPID >/dev/null
@@ -79,8 +89,10 @@ machine_start() { # NAME
 	) >"$logs/$1" 2>&1 </dev/null 9>&- &
 	disown
 	echo $! >"$live/$1"
+	until=$((SECONDS + limit))
 	until machine_answers "$1"; do
-		[ $SECONDS -lt $until ] || host_fails "$1"
+		[ $SECONDS -lt $until ] ||
+			die 1 "$1 did not boot within $limit seconds (see $logs/$1)"
 		sleep 1
 	done
 	host_on "$1" || host_fails "$1"
