@@ -37,7 +37,7 @@ _Bool rescue_writes_delete(const struct rescue_writes *ranges,
 
 		if (w->entry->index > after &&
 		    page_key_cmp(key.data, key.len, from.data, from.len) >= 0 &&
-		    ((to.len == 1 && to.data[0] == 0) ||
+		    (range_is_unbounded(to) ||
 		     page_key_cmp(key.data, key.len, to.data, to.len) < 0))
 			return 1;
 	}

@@ -17,8 +17,7 @@ static _Bool deletes_keys(const struct protobuf_field *request,
 	if (end.len == 0)
 		return keyspace_find(keys, key.data, key.len) < keys->count;
 	first = keyspace_from(keys, key.data, key.len);
-	/* A single NUL byte means that the range has no upper bound. */
-	if (end.len == 1 && end.data[0] == 0)
+	if (range_is_unbounded(end))
 		return first < keys->count;
 	return first < keyspace_from(keys, end.data, end.len);
 }

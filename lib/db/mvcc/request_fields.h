@@ -64,4 +64,10 @@ static inline _Bool changes_auth(uint32_t number)
 	}
 }
 
+/* A single NUL byte as its end means that a range has no upper bound. */
+static inline _Bool range_is_unbounded(struct protobuf_field end)
+{
+	return end.len == 1 && end.data[0] == 0;
+}
+
 #endif

@@ -4,6 +4,7 @@
  * a flat list of steps.  The steps are checked together, and then executed. */
 #include "db/mvcc/state_machine_txn.h"
 
+#include "db/bolt/page.h"
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
 #include "util/base/array.h"
@@ -244,6 +245,12 @@ static _Bool has_lease(struct txn *t, uint64_t id)
 	return lease != NULL;
 }
 
+static _Bool needs_key(const struct protobuf_field *put)
+{
+	return field_of(put, PUT_KEEP_VALUE).varint != 0 ||
+	       field_of(put, PUT_KEEP_LEASE).varint != 0;
+}
+
 static _Bool is_valid_put(struct txn *t, const struct protobuf_field *put)
 {
 	const struct protobuf_field key = field_of(put, PUT_KEY);
@@ -252,8 +259,7 @@ static _Bool is_valid_put(struct txn *t, const struct protobuf_field *put)
 
 	if (key.len == 0 || (lease != 0 && !has_lease(t, lease)))
 		return 0;
-	if (field_of(put, PUT_KEEP_VALUE).varint == 0 &&
-	    field_of(put, PUT_KEEP_LEASE).varint == 0)
+	if (!needs_key(put))
 		return 1;
 	row = row_store_find(t->m->store, key.data, key.len);
 	note_read(t, &key, 0);
@@ -261,6 +267,32 @@ static _Bool is_valid_put(struct txn *t, const struct protobuf_field *put)
 	if (is_unsure(t, row))
 		t->guessed = t->m->ambiguous = 1;
 	return row != NULL && !row->tombstone;
+}
+
+static _Bool precedes(struct protobuf_field a, struct protobuf_field b)
+{
+	return page_key_cmp(a.data, a.len, b.data, b.len) < 0;
+}
+
+/* etcd refuses a transaction that deletes and puts one key, but overlooks an
+ * unbounded range.  It panics if the put then needs the deleted key. */
+static _Bool needs_deleted_key(const struct state_machine *m)
+{
+	struct protobuf_field from = { .len = 0 };      /* no key is empty */
+
+	for (size_t i = 0; i < m->step_count; i++) {
+		const struct protobuf_field *step = &m->steps[i];
+
+		if (step->number == OP_PUT && needs_key(step) && from.len > 0 &&
+		    !precedes(field_of(step, PUT_KEY), from))
+			return 1;
+		if (step->number != OP_DELETE ||
+		    !range_is_unbounded(field_of(step, DELETE_END)))
+			continue;
+		if (from.len == 0 || precedes(field_of(step, DELETE_KEY), from))
+			from = field_of(step, DELETE_KEY);
+	}
+	return 0;
 }
 
 /* Return whether etcd executes the steps. */
@@ -285,6 +317,9 @@ static _Bool check_steps(struct txn *t)
 	if (writes && bad_range)
 		t->undecided = "a transaction that writes, and reads at an "
 		               "invalid revision";
+	else if (needs_deleted_key(m))
+		t->undecided = "a transaction that crashes etcd: it keeps the "
+		               "value or lease of a key that it has deleted";
 	return t->undecided == NULL;
 }
 

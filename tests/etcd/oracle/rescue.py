@@ -5,6 +5,7 @@
 MODE is replay, damage, conflicts, sources, learners or wal-dir.
 """
 import collections
+import contextlib
 import hashlib
 import itertools
 import json
@@ -578,6 +579,42 @@ def test_discarded_entry():
         cluster.destroy()
 
 
+def test_fatal_request():
+    """A transaction that crashed etcd is in the WAL, but has never been applied."""
+    def delete_from(key):
+        return {'request_delete_range': {'key': encode(key), 'range_end': encode('\0')}}
+    for flag in 'ignore_value', 'ignore_lease':
+        cluster = start(1)
+        member, keep = cluster.members[0], {'request_put': {'key': encode('b'), flag: True}}
+        def fill():
+            for key in 'abc':
+                cluster.call('kv/put', {'key': encode(key), 'value': encode(key)})
+        try:
+            # etcd rejects the first of these, and applies the others.
+            for ops in ([delete_from('a'), keep], [keep, delete_from('a')],
+                        [delete_from('c'), keep]):
+                cluster.call('kv/txn', {'success': ops}, accept='key not found')
+                fill()
+            truth = cluster.read_all()
+            with contextlib.suppress(Unavailable):
+                member.call('kv/txn', {'success': [
+                    delete_from('c'), {'request_txn': {'success': [delete_from('b')]}},
+                    delete_from('d'), keep]})
+            wait_for('the crash', lambda: 'panic: ' in member.log.read_text())
+            member.kill()
+            member.log.unlink()
+            report = rescue(member.data_dir / 'member/wal')
+            require_doubt(flag, report, 'crashes etcd')
+            cluster.destroy()
+            must_run(LIFEBOAT, 'restore', 'data-dir', WORK / 'out.db', *member.identity)
+            cluster.start()
+            if cluster.read_all() != truth:
+                raise Failure(f'{flag}: not the state before the crash: {report}')
+            fill()
+        finally:
+            cluster.destroy()
+
+
 def test_rejected_before_compaction():
     """A replay that starts too early lets a rejected request take a lost revision."""
     cluster = start(1)
@@ -760,6 +797,7 @@ def test_conflicts():
     test_last_byte()
     test_repaired_wal()
     test_discarded_entry()
+    test_fatal_request()
     test_rejected_before_compaction()
     test_guesses()
     test_other_histories(snapshot)

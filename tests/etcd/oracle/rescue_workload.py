@@ -1,4 +1,5 @@
 """The requests that the rescue tests send to etcd."""
+import base64
 import json
 import pathlib
 
@@ -39,6 +40,25 @@ def random_op(rng, key, depth):
     return {'request_txn': random_txn(rng, [key], depth + 1)}
 
 
+def without_crash(ops):
+    """etcd panics if a put keeps a part of a key that an unbounded range has deleted."""
+    deleted_from = b'\xff'
+    def visit(op):
+        nonlocal deleted_from
+        (kind, request), = op.items()
+        if kind == 'request_txn':
+            for inner in request['success'] + request['failure']:
+                visit(inner)
+        elif request.get('range_end') == encode('\0'):
+            deleted_from = min(deleted_from, base64.b64decode(request['key']))
+        elif base64.b64decode(request['key']) >= deleted_from:
+            request.pop('ignore_value', None)
+            request.pop('ignore_lease', None)
+    for op in ops:
+        visit(op)
+    return ops
+
+
 def random_txn(rng, keys, depth):
     def compare():
         target, operand = rng.choice([
@@ -50,8 +70,9 @@ def random_txn(rng, keys, depth):
                 'range_end': encode(rng.choice(['', '', '', '/k/2'])),
                 'result': rng.choice(['EQUAL', 'GREATER', 'LESS', 'NOT_EQUAL'])}
     return {'compare': [compare() for _ in range(rng.randint(0, 2))],
-            'success': [random_op(rng, key, depth) for key in keys],
-            'failure': [random_op(rng, key, depth) for key in keys[:rng.randint(0, 2)]]}
+            'success': without_crash([random_op(rng, key, depth) for key in keys]),
+            'failure': without_crash([random_op(rng, key, depth)
+                                      for key in keys[:rng.randint(0, 2)]])}
 
 
 def write_randomly(rng, member, count, alarm=None):
