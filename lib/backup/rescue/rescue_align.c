@@ -95,12 +95,8 @@ int rescue_align_index(struct rescue *r, struct err *e)
 		const struct protobuf_field body =
 			request_body(entry->request, entry->len);
 		struct indexer x = { r, entry->index };
-		uint64_t lease = 0;
+		const uint64_t lease = request_lease(&body);
 
-		if (body.number == REQUEST_LEASE_GRANT)
-			lease = field_of(&body, GRANT_ID).varint;
-		if (body.number == REQUEST_LEASE_REVOKE)
-			lease = field_of(&body, REVOKE_ID).varint;
 		if (request_each_write(&body, add_put, &x, e) < 0 ||
 		    (lease != 0 &&
 		     add_mention(&r->leases, lease, entry->index, e) < 0))

@@ -463,6 +463,7 @@ int rescue_replay(struct rescue *r, const struct rescue_source *base,
 
 	if (row_store_open(&d->store, e) < 0 ||
 	    rescue_copy_state(&d->state, &base->state, e) < 0 ||
+	    rescue_rewind(r, &base->state, d, e) < 0 ||
 	    refill_all(&x, e) < 0 || align_base(&x, e) < 0 ||
 	    replay_tail(&x, e) < 0 || bridge(&x, e) < 0 ||
 	    rewind_to(&x, d->state.revision, e) < 0)

@@ -41,6 +41,12 @@ struct rescue_state {
 	unsigned damaged;               /* bit set of enum rescue_bucket */
 };
 
+/* Return false for a database of etcd 3.4. */
+static inline _Bool rescue_stores_term(const struct rescue_state *s)
+{
+	return mem_bucket_find(&s->buckets[RESCUE_META], "term", 4) != NULL;
+}
+
 enum rescue_source_kind {
 	RESCUE_DATABASE,                /* a member's own, without a checksum */
 	RESCUE_SNAPSHOT,
@@ -419,6 +425,10 @@ int rescue_align_ttls(const struct rescue *r, struct rescue_data *d,
  * r->anchors. */
 int rescue_values(struct rescue *r, const struct rescue_source *base,
                   struct err *e) MUST_USE;
+/* Correct the leases and alarms of d->state, which is a copy of `base`, if they
+ * are ahead of its index.  d->store must be empty. */
+int rescue_rewind(struct rescue *r, const struct rescue_state *base,
+                  struct rescue_data *d, struct err *e) MUST_USE;
 /* Build d->store and d->state from the known rows, `base` and the WAL, and
  * reduce d->lost. */
 int rescue_replay(struct rescue *r, const struct rescue_source *base,

@@ -113,10 +113,9 @@ static int update_meta(const struct writer *w, struct mem_bucket *meta,
 
 	bytes_put_be64(index, s->index);
 	bytes_put_be64(term, s->term);
-	/* etcd 3.4 does not store the term. */
 	if (rescue_copy_bucket(meta, &s->buckets[RESCUE_META], e) < 0 ||
 	    put_value(meta, BUCKETS_INDEX, index, sizeof(index), e) < 0 ||
-	    (mem_bucket_find(meta, "term", 4) != NULL &&
+	    (rescue_stores_term(s) &&
 	     put_value(meta, "term", term, sizeof(term), e) < 0))
 		return -1;
 	if (compacted.main == 0)

@@ -256,6 +256,15 @@ _Bool request_guard(const struct protobuf_field *body,
 	return 1;
 }
 
+uint64_t request_lease(const struct protobuf_field *body)
+{
+	if (body->number == REQUEST_LEASE_GRANT)
+		return field_of(body, GRANT_ID).varint;
+	if (body->number == REQUEST_LEASE_REVOKE)
+		return field_of(body, REVOKE_ID).varint;
+	return 0;
+}
+
 void request_put_record(const struct protobuf_field *put, struct record *r)
 {
 	const struct protobuf_field value = field_of(put, PUT_VALUE);

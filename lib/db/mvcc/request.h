@@ -39,5 +39,7 @@ typedef int (*request_write_fn)(void *arg, const struct protobuf_field *op,
 int request_each_write(const struct protobuf_field *body,
                        request_write_fn visit, void *arg,
                        struct err *e) MUST_USE;
+/* Return the lease that the request grants or revokes, or 0. */
+uint64_t request_lease(const struct protobuf_field *body);
 
 #endif

@@ -615,6 +615,41 @@ def test_fatal_request():
             cluster.destroy()
 
 
+def test_state_beyond_index():
+    """etcd 3.4 stores a lease, and clears an alarm, without advancing its index."""
+    def put(**options):
+        return 'kv/put', {'key': encode('k'), 'value': encode(rng.randbytes(9)), **options}
+    grant, revoke = ('lease/grant', {'ID': 5, 'TTL': 90000}), ('lease/revoke', {'ID': 5})
+    arm, disarm = [('maintenance/alarm', {'action': action, 'memberID': 7, 'alarm': 'NOSPACE'})
+                   for action in ('ACTIVATE', 'DEACTIVATE')]
+    delete = 'kv/deleterange', {'key': encode('k')}
+    # The requests before and after the snapshot.
+    histories = {
+        'a later grant': ([grant, revoke, put(), put(lease=5), grant], []),
+        'a rejected grant': ([grant, revoke, arm, grant, disarm, put(), put(lease=5), grant], []),
+        'a repeated grant': ([grant, put()], [put(lease=5), grant]),
+        'a cleared alarm': ([arm, delete, put(), disarm], []),
+        'a later alarm': ([grant, revoke, put(), grant, arm], [disarm, put(lease=5)]),
+    }
+    for name, (before, after) in histories.items():
+        cluster = start(1)
+        member = cluster.members[0]
+        try:
+            for _ in range(30):
+                cluster.call(*put())
+            for request in before:
+                member.call(*request, accept='etcdserver:')
+            snapshot = save(member, WORK / 'ahead.db')
+            for request in *after, put():
+                member.call(*request, accept='lease already exists')
+            truth = live_hash(cluster)
+            member.kill()
+            cut_wal(member.data_dir / 'member/wal', 0.7)
+            require_hash(name, rescue(snapshot, member.data_dir / 'member/wal'), truth)
+        finally:
+            cluster.destroy()
+
+
 def test_rejected_before_compaction():
     """A replay that starts too early lets a rejected request take a lost revision."""
     cluster = start(1)
@@ -798,6 +833,7 @@ def test_conflicts():
     test_repaired_wal()
     test_discarded_entry()
     test_fatal_request()
+    test_state_beyond_index()
     test_rejected_before_compaction()
     test_guesses()
     test_other_histories(snapshot)
