@@ -49,6 +49,16 @@ scenarios() { # MEMBERS
 	trials conflicts 1 1
 }
 
+@test "a request that crashed etcd, was rejected, or kept a value gives the right data" {
+	etcd_installed >/dev/null
+	# Start with the oldest: only etcd 3.4 stores a lease ahead of its index.
+	for version in $(etcd_installed); do
+		echo "etcd $version"
+		oracle "$version" rescue_requests.py
+		[ -n "${LIFEBOAT_LONG-}" ] || break
+	done
+}
+
 @test "neither an added source nor another order makes a verdict false" {
 	long "the random trials check the same properties"
 	trials sources 1 6

@@ -60,7 +60,7 @@ static int add_put(void *arg, const struct protobuf_field *put, unsigned depth,
 	if (put->number != OP_PUT)
 		return 0;
 	/* A put that keeps the value repeats an earlier row.  It is indexed by
-	 * its key alone, which disqualifies that key. */
+	 * its key alone, which disqualifies that key as an anchor. */
 	if (field_of(put, PUT_KEEP_VALUE).varint != 0)
 		return add_mention(
 			&x->r->puts,
@@ -109,18 +109,25 @@ int rescue_align_index(struct rescue *r, struct err *e)
 
 /* ---- anchors ---- */
 
-static _Bool has_lower_id(const void *mention, const void *id)
+static _Bool precedes(const void *a, const void *b)
 {
-	return ((const struct rescue_mention *)mention)->id <
-	       *(const uint64_t *)id;
+	return by_id(a, b) < 0;
+}
+
+static size_t position_of(const struct rescue_mentions *m, uint64_t id,
+                          uint64_t index)
+{
+	const struct rescue_mention first = { id, index };
+
+	return search_lower_bound(m->list, m->count, sizeof(first), &first,
+	                          precedes);
 }
 
 /* Return the number of entries that mention `id`, up to 2, and the first. */
 static unsigned find_mention(const struct rescue_mentions *m, uint64_t id,
                              uint64_t *out_index)
 {
-	size_t low = search_lower_bound(m->list, m->count, sizeof(*m->list),
-	                                &id, has_lower_id);
+	size_t low = position_of(m, id, 0);
 
 	if (low == m->count || m->list[low].id != id)
 		return 0;
@@ -131,22 +138,29 @@ static unsigned find_mention(const struct rescue_mentions *m, uint64_t id,
 	return 1;
 }
 
+_Bool rescue_align_keeps(const struct rescue *r, const struct record *p,
+                         uint64_t first, uint64_t last)
+{
+	const uint64_t id = fingerprint_of(r->seed, p->key, p->key_len);
+	const size_t at = position_of(&r->puts, id, first);
+
+	return at < r->puts.count && r->puts.list[at].id == id &&
+	       r->puts.list[at].index <= last;
+}
+
 enum rescue_writers rescue_align_writers(const struct rescue *r,
                                          const struct row_store_row *row,
                                          uint64_t *out_index)
 {
 	const struct record p = row_store_record(row);
-	unsigned count;
+	const unsigned count = find_mention(&r->puts, put_id(
+		r->seed, p.key, p.key_len, p.value, p.value_len), out_index);
 
-	if (find_mention(&r->puts, fingerprint_of(r->seed, p.key, p.key_len),
-	                 out_index) > 0)
-		return RESCUE_ANY_WRITER;
-	count = find_mention(&r->puts, put_id(r->seed, p.key, p.key_len,
-	                                      p.value, p.value_len), out_index);
 	if (count == 0)
 		return RESCUE_NO_WRITER;
-	return count == 1 && p.value_len > 0 ? RESCUE_ONE_WRITER
-	                                     : RESCUE_ANY_WRITER;
+	return count > 1 || p.value_len == 0 ||
+	       rescue_align_keeps(r, &p, 0, UINT64_MAX) ? RESCUE_ANY_WRITER
+	                                                : RESCUE_ONE_WRITER;
 }
 
 /* Find the only entry that can have written `row`. */
@@ -352,13 +366,9 @@ _Bool rescue_align_lease_changes(const struct rescue *r, uint64_t lease,
                                  uint64_t index)
 {
 	const struct rescue_mentions *m = &r->leases;
+	const size_t at = position_of(m, lease, index + 1);
 
-	for (size_t i = search_lower_bound(m->list, m->count, sizeof(*m->list),
-	                                   &lease, has_lower_id);
-	     i < m->count && m->list[i].id == lease; i++)
-		if (m->list[i].index > index)
-			return 1;
-	return 0;
+	return at < m->count && m->list[at].id == lease;
 }
 
 static struct protobuf_field body_at(const struct rescue *r, uint64_t index)

@@ -44,17 +44,15 @@ int rescue_rewind(struct rescue *r, const struct rescue_state *base,
 		.alarms = &buckets[RESCUE_ALARM],
 		.auth = &buckets[RESCUE_AUTH], .users = &buckets[RESCUE_USERS],
 	};
-	size_t at = end;
 	int rc = 0;
 
 	/* A stored alarm rejects those puts anyway. */
 	if (rescue_stores_term(base) || m.alarms->n > 0 ||
 	    raft_log_find(r->log, base->index + 1) == NULL)
 		return 0;
-	while (at > 0 && entries[at - 1].index + 1 == entries[at].index)
-		at--;
-	for (; rc == 0 && at < end; at++)
-		rc = apply(&m, &base->buckets[RESCUE_LEASE], &entries[at], e);
+	for (size_t i = raft_log_run_start(r->log, end + 1);
+	     rc == 0 && i < end; i++)
+		rc = apply(&m, &base->buckets[RESCUE_LEASE], &entries[i], e);
 	state_machine_close(&m);
 	return rc;
 }

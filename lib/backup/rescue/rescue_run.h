@@ -369,8 +369,12 @@ int rescue_merge(struct rescue_source *const *sources, size_t count,
                  struct rescue_data *d, struct err *e) MUST_USE;
 /* Fill r->puts and r->leases. */
 int rescue_align_index(struct rescue *r, struct err *e) MUST_USE;
+/* Return whether one of these entries puts the key but keeps its value. */
+_Bool rescue_align_keeps(const struct rescue *r, const struct record *p,
+                         uint64_t first, uint64_t last);
 /* Count the entries that can have written `row`, which is not a tombstone.
- * *out_index is set for RESCUE_ONE_WRITER. */
+ * *out_index is set for RESCUE_ONE_WRITER.  RESCUE_NO_WRITER means that no
+ * entry has the value, although one may have kept it. */
 enum rescue_writers { RESCUE_NO_WRITER, RESCUE_ONE_WRITER, RESCUE_ANY_WRITER };
 enum rescue_writers rescue_align_writers(const struct rescue *r,
                                          const struct row_store_row *row,

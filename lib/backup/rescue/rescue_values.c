@@ -11,6 +11,7 @@
 #include "db/mvcc/request_fields.h"
 #include "util/base/array.h"
 #include "util/base/interrupt.h"
+#include "util/base/search.h"
 
 /* Each repair reads the entries between two anchors. */
 enum { REPAIRS_MAX = 1000 };
@@ -211,6 +212,30 @@ static _Bool is_reliable(const struct rescue_anchors *all, size_t n)
 	       all->list[all->count - 1].index < all->list[n].index;
 }
 
+static _Bool is_after(const void *anchor, const void *revision)
+{
+	return ((const struct rescue_anchor *)anchor)->revision >
+	       *(const uint64_t *)revision;
+}
+
+/* Return an anchor that precedes the request with the value of `row`, or NULL
+ * if that may be older than the WAL.  The row was written between anchor `n`
+ * and the entry `last`.  A value that was kept can be as old as its key. */
+static const struct rescue_anchor *anchor_before(
+	const struct rescue *r, const struct row_store_row *row, size_t n,
+	uint64_t last)
+{
+	const struct rescue_anchors *all = &r->anchors;
+	const struct record p = row_store_record(row);
+	const uint64_t created = (uint64_t)p.create_revision;
+
+	if (n < all->count &&
+	    rescue_align_keeps(r, &p, all->list[n].index, last))
+		n = search_lower_bound(all->list, all->count,
+		                       sizeof(*all->list), &created, is_after);
+	return n < all->count && is_reliable(all, n) ? &all->list[n] : NULL;
+}
+
 static _Bool has_zeros(const struct row_store_row *row)
 {
 	static const unsigned char zeros[ZEROS_MIN];
@@ -222,20 +247,22 @@ static int correct_rows(const struct checker *c, struct rescue_anchor next,
                         struct err *e)
 {
 	struct rescue *r = c->r;
-	unsigned attempts = 0;
+	size_t attempts = 0, damaged = 0;
 	size_t n = 0;
 
 	for (size_t i = 0; i < c->unmatched_count; i++) {
 		struct row_store_row *row =
 			&r->data.known.rows[c->unmatched[i]];
+		const struct rescue_anchor *from;
 		_Bool repaired = 0;
 
 		while (n < r->anchors.count &&
 		       r->anchors.list[n].revision > row->main)
 			next = r->anchors.list[n++];
-		/* A row before the reliable anchors may be older than the WAL,
-		 * so only a lost sector counts as damage there. */
-		if (n == r->anchors.count || !is_reliable(&r->anchors, n)) {
+		from = anchor_before(r, row, n, next.index);
+		/* In a value that may be older than the WAL, only a lost sector
+		 * counts as damage. */
+		if (from == NULL) {
 			if (has_zeros(row) && ++attempts <= REPAIRS_MAX &&
 			    repair(c, row, r->log->entries[c->first].index,
 			           next.index, ZEROS_MIN / 2, &repaired, e) < 0)
@@ -244,9 +271,9 @@ static int correct_rows(const struct checker *c, struct rescue_anchor next,
 			continue;
 		}
 		r->report.wrong_values++;
-		if ((i < REPAIRS_MAX &&
-		     repair(c, row, r->anchors.list[n].index, next.index, 0,
-		            &repaired, e) < 0) ||
+		if ((++damaged <= REPAIRS_MAX &&
+		     repair(c, row, from->index, next.index, 0, &repaired,
+		            e) < 0) ||
 		    (!repaired && reject(c, c->unmatched[i], e) < 0))
 			return -1;
 	}

@@ -5,7 +5,6 @@
 MODE is replay, damage, conflicts, sources, learners or wal-dir.
 """
 import collections
-import contextlib
 import hashlib
 import itertools
 import json
@@ -21,7 +20,7 @@ import tempfile
 
 from bolt_file import (BRANCH, LEAF, PAGE, compaction_of, is_page, readable_rows, root_page,
                        row_paths, walk_rows, with_large_pages, zero)
-from rescue_runner import EXACT, Runner, require_doubt, require_hash
+from rescue_runner import EXACT, Runner, edited, require_doubt, require_hash
 from rescue_workload import KEYS, live_hash, save, write_like_kubernetes, write_randomly
 from servers import (Cluster, Daemon, Failure, Member, Unavailable, encode, fetch,
                      must_run, run_tool, wait_for)
@@ -406,13 +405,6 @@ def test_damage():
 
 # ---- sources that contradict each other
 
-def edited(path, old, new):
-    data = path.read_bytes()
-    if old not in data:
-        raise Failure(f'{path} does not contain {old}')
-    return data.replace(old, new)
-
-
 def with_digest(db):
     (WORK / 'edited.db').write_bytes(db + hashlib.sha256(db).digest())
     return WORK / 'edited.db'
@@ -577,77 +569,6 @@ def test_discarded_entry():
         require_hash('a discarded entry', rescue(member.data_dir), truth)
     finally:
         cluster.destroy()
-
-
-def test_fatal_request():
-    """A transaction that crashed etcd is in the WAL, but has never been applied."""
-    def delete_from(key):
-        return {'request_delete_range': {'key': encode(key), 'range_end': encode('\0')}}
-    for flag in 'ignore_value', 'ignore_lease':
-        cluster = start(1)
-        member, keep = cluster.members[0], {'request_put': {'key': encode('b'), flag: True}}
-        def fill():
-            for key in 'abc':
-                cluster.call('kv/put', {'key': encode(key), 'value': encode(key)})
-        try:
-            # etcd rejects the first of these, and applies the others.
-            for ops in ([delete_from('a'), keep], [keep, delete_from('a')],
-                        [delete_from('c'), keep]):
-                cluster.call('kv/txn', {'success': ops}, accept='key not found')
-                fill()
-            truth = cluster.read_all()
-            with contextlib.suppress(Unavailable):
-                member.call('kv/txn', {'success': [
-                    delete_from('c'), {'request_txn': {'success': [delete_from('b')]}},
-                    delete_from('d'), keep]})
-            wait_for('the crash', lambda: 'panic: ' in member.log.read_text())
-            member.kill()
-            member.log.unlink()
-            report = rescue(member.data_dir / 'member/wal')
-            require_doubt(flag, report, 'crashes etcd')
-            cluster.destroy()
-            must_run(LIFEBOAT, 'restore', 'data-dir', WORK / 'out.db', *member.identity)
-            cluster.start()
-            if cluster.read_all() != truth:
-                raise Failure(f'{flag}: not the state before the crash: {report}')
-            fill()
-        finally:
-            cluster.destroy()
-
-
-def test_state_beyond_index():
-    """etcd 3.4 stores a lease, and clears an alarm, without advancing its index."""
-    def put(**options):
-        return 'kv/put', {'key': encode('k'), 'value': encode(rng.randbytes(9)), **options}
-    grant, revoke = ('lease/grant', {'ID': 5, 'TTL': 90000}), ('lease/revoke', {'ID': 5})
-    arm, disarm = [('maintenance/alarm', {'action': action, 'memberID': 7, 'alarm': 'NOSPACE'})
-                   for action in ('ACTIVATE', 'DEACTIVATE')]
-    delete = 'kv/deleterange', {'key': encode('k')}
-    # The requests before and after the snapshot.
-    histories = {
-        'a later grant': ([grant, revoke, put(), put(lease=5), grant], []),
-        'a rejected grant': ([grant, revoke, arm, grant, disarm, put(), put(lease=5), grant], []),
-        'a repeated grant': ([grant, put()], [put(lease=5), grant]),
-        'a cleared alarm': ([arm, delete, put(), disarm], []),
-        'a later alarm': ([grant, revoke, put(), grant, arm], [disarm, put(lease=5)]),
-    }
-    for name, (before, after) in histories.items():
-        cluster = start(1)
-        member = cluster.members[0]
-        try:
-            for _ in range(30):
-                cluster.call(*put())
-            for request in before:
-                member.call(*request, accept='etcdserver:')
-            snapshot = save(member, WORK / 'ahead.db')
-            for request in *after, put():
-                member.call(*request, accept='lease already exists')
-            truth = live_hash(cluster)
-            member.kill()
-            cut_wal(member.data_dir / 'member/wal', 0.7)
-            require_hash(name, rescue(snapshot, member.data_dir / 'member/wal'), truth)
-        finally:
-            cluster.destroy()
 
 
 def test_rejected_before_compaction():
@@ -832,8 +753,6 @@ def test_conflicts():
     test_last_byte()
     test_repaired_wal()
     test_discarded_entry()
-    test_fatal_request()
-    test_state_beyond_index()
     test_rejected_before_compaction()
     test_guesses()
     test_other_histories(snapshot)

@@ -19,6 +19,13 @@ def require_doubt(what, report, reason):
         raise Failure(f'{what}: expected the loss "{reason}": {report}')
 
 
+def edited(path, old, new):
+    data = path.read_bytes()
+    if old not in data:
+        raise Failure(f'{path} does not contain {old}')
+    return data.replace(old, new)
+
+
 class Runner:
     """Writes the results to the directory `work`."""
 
