@@ -404,16 +404,14 @@ static int set_lease(const struct rescue *r, const struct rescue_mention *list,
 		(int64_t)field_of(&body, GRANT_TTL).varint, e);
 }
 
-/* Return whether the first of these requests after `index` is a grant. */
-static _Bool is_granted_next(const struct rescue *r,
-                             const struct rescue_mention *list, size_t count,
-                             uint64_t index)
+_Bool rescue_align_is_granted_next(const struct rescue *r, uint64_t lease,
+                                   uint64_t index)
 {
-	for (size_t i = 0; i < count; i++)
-		if (list[i].index > index)
-			return body_at(r, list[i].index).number ==
-			       REQUEST_LEASE_GRANT;
-	return 0;
+	const size_t at = position_of(&r->leases, lease, index + 1);
+
+	return rescue_align_lease_changes(r, lease, index) &&
+	       body_at(r, r->leases.list[at].index).number ==
+	       REQUEST_LEASE_GRANT;
 }
 
 int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
@@ -444,7 +442,7 @@ int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
 			                      list[end].index <= high);
 		/* etcd 3.4 stores a lease without advancing the index. */
 		changed |= index < base->index &&
-		           is_granted_next(r, list + i, end - i, high);
+		           rescue_align_is_granted_next(r, list[i].id, high);
 		if (changed &&
 		    set_lease(r, list + i, end - i, index, out, e) < 0)
 			return -1;

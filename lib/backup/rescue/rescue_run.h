@@ -417,6 +417,9 @@ _Bool rescue_align_is_anchor(const struct rescue *r,
  * replay that starts too early can apply it and still reproduce later rows. */
 _Bool rescue_align_compaction(const struct rescue *r,
                               const struct rescue_data *d, uint64_t *out_index);
+/* Return whether the first request for `lease` after `index` is a grant. */
+_Bool rescue_align_is_granted_next(const struct rescue *r, uint64_t lease,
+                                   uint64_t index);
 /* Fill `out` with the leases after the entry `index`, as described for
  * `leases_unsure` in state_machine.h. */
 int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,

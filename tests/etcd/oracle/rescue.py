@@ -24,8 +24,8 @@ from rescue_runner import EXACT, Runner, edited, require_doubt, require_hash
 from rescue_workload import KEYS, live_hash, save, write_like_kubernetes, write_randomly
 from servers import (Cluster, Daemon, Failure, Member, Unavailable, encode, fetch,
                      must_run, run_tool, wait_for)
-from wal_file import (ENTRY_RECORD, TYPE, append_request, cut_wal, pack, read_records,
-                      write_records)
+from wal_file import (ENTRY_RECORD, TYPE, append_request, cut_wal, drop_last_commit, pack,
+                      read_records, write_records)
 
 MODE, TRIALS, SEED, LIFEBOAT, ETCD_BIN, WORK, *PORTS = sys.argv[1:]
 WORK, rng = pathlib.Path(WORK), random.Random(int(SEED))
@@ -556,11 +556,7 @@ def test_discarded_entry():
     try:
         put(0)
         member.kill()
-        path, = member.data_dir.glob('member/wal/*.wal')
-        records = read_records(path)
-        while records[-1][TYPE] != ENTRY_RECORD:            # they record its commit
-            records.pop()
-        write_records(path, records)
+        drop_last_commit(member.data_dir / 'member/wal')
         member.command.append('--force-new-cluster')
         member.start()
         put(5)

@@ -10,7 +10,7 @@ import sys
 from rescue_runner import Runner, edited, require_doubt, require_hash
 from rescue_workload import live_hash, save
 from servers import Cluster, Failure, Unavailable, encode, must_run, wait_for
-from wal_file import cut_wal
+from wal_file import cut_wal, drop_last_commit
 
 LIFEBOAT, ETCD_BIN, WORK = map(pathlib.Path, sys.argv[1:4])
 rescue, rng = Runner(LIFEBOAT, WORK).rescue, random.Random(1)
@@ -58,6 +58,16 @@ def test_fatal_request():
             cluster.destroy()
 
 
+def discard_last_entry(cluster):
+    """Make --force-new-cluster discard an entry that the database has applied."""
+    member = cluster.members[0]
+    save(member, WORK / 'unused.db')
+    member.kill()
+    drop_last_commit(member.data_dir / 'member/wal')
+    member.start('--force-new-cluster')
+    cluster.catch_up(member)
+
+
 def test_state_beyond_index():
     """etcd 3.4 stores a lease, and clears an alarm, without advancing its index."""
     def put(**options):
@@ -73,6 +83,8 @@ def test_state_beyond_index():
         'a repeated grant': ([grant, put()], [put(lease=5), grant]),
         'a cleared alarm': ([arm, delete, put(), disarm], []),
         'a later alarm': ([grant, revoke, put(), grant, arm], [disarm, put(lease=5)]),
+        'a discarded disarm': ([arm, delete, disarm, 'discard', *(put() for _ in range(8))], []),
+        'a discarded grant': ([grant, revoke, put(), grant, 'discard', put()], [put(lease=5)]),
     }
     for name, (before, after) in histories.items():
         cluster = start()
@@ -81,7 +93,10 @@ def test_state_beyond_index():
             for _ in range(30):
                 cluster.call(*put())
             for request in before:
-                member.call(*request, accept='etcdserver:')
+                if request == 'discard':
+                    discard_last_entry(cluster)
+                else:
+                    member.call(*request, accept='etcdserver:')
             snapshot = save(member, WORK / 'ahead.db')
             for request in *after, put():
                 member.call(*request, accept='lease already exists')

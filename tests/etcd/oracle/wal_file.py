@@ -68,6 +68,15 @@ def cut_wal(directory, keep):
         leftover.unlink()
 
 
+def drop_last_commit(directory):
+    """Remove the records after the last entry, which say that it is committed."""
+    path, = directory.glob('*.wal')
+    records = read_records(path)
+    while records[-1][TYPE] != ENTRY_RECORD:
+        records.pop()
+    write_records(path, records)
+
+
 def append_request(path, request):
     records = read_records(path)
     last = unpack(next(r for r in reversed(records) if r[TYPE] == ENTRY_RECORD)[DATA])
