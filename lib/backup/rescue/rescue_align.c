@@ -404,14 +404,14 @@ static int set_lease(const struct rescue *r, const struct rescue_mention *list,
 		(int64_t)field_of(&body, GRANT_TTL).varint, e);
 }
 
-_Bool rescue_align_is_granted_next(const struct rescue *r, uint64_t lease,
-                                   uint64_t index)
+uint64_t rescue_align_next_grant(const struct rescue *r, uint64_t lease,
+                                 uint64_t index)
 {
 	const size_t at = position_of(&r->leases, lease, index + 1);
 
 	return rescue_align_lease_changes(r, lease, index) &&
 	       body_at(r, r->leases.list[at].index).number ==
-	       REQUEST_LEASE_GRANT;
+	       REQUEST_LEASE_GRANT ? r->leases.list[at].index : 0;
 }
 
 int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
@@ -442,7 +442,7 @@ int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
 			                      list[end].index <= high);
 		/* etcd 3.4 stores a lease without advancing the index. */
 		changed |= index < base->index &&
-		           rescue_align_is_granted_next(r, list[i].id, high);
+		           rescue_align_next_grant(r, list[i].id, high) != 0;
 		if (changed &&
 		    set_lease(r, list + i, end - i, index, out, e) < 0)
 			return -1;

@@ -30,6 +30,7 @@ struct replay {
 	const struct rescue_source *base;
 	struct rescue_data *d;
 	size_t fed;                     /* known rows that start the store */
+	_Bool base_unsure;              /* see rescue_rewind() */
 };
 
 struct pass {
@@ -424,6 +425,10 @@ static int replay_tail(struct replay *x, struct err *e)
 	if (!d->aligned && x->base->end_unsure)
 		doubt(d, d->state.revision + 1, "no WAL confirms the last "
 		      "revision of the newest database");
+	if (x->base_unsure)
+		doubt(d, d->state.revision + 1, "a replayed request depends on "
+		      "a lease or alarm that a discarded WAL entry may have "
+		      "changed");
 	rc = run_pass(x, &p, UINT64_MAX, UINT64_MAX, e);
 	if (rc == 0 && p.matches)
 		rc = finish_with(x, &p, e);
@@ -463,7 +468,7 @@ int rescue_replay(struct rescue *r, const struct rescue_source *base,
 
 	if (row_store_open(&d->store, e) < 0 ||
 	    rescue_copy_state(&d->state, &base->state, e) < 0 ||
-	    rescue_rewind(r, &base->state, d, e) < 0 ||
+	    rescue_rewind(r, &base->state, d, &x.base_unsure, e) < 0 ||
 	    refill_all(&x, e) < 0 || align_base(&x, e) < 0 ||
 	    replay_tail(&x, e) < 0 || bridge(&x, e) < 0 ||
 	    rewind_to(&x, d->state.revision, e) < 0)

@@ -5,41 +5,68 @@
  * later entry clears.  A replay would then accept the puts that etcd rejected
  * in between.  The earlier entries show the state at the index.
  *
- * Only a difference that a later entry explains is corrected: the WAL can also
- * lack an applied request, because --force-new-cluster discarded it. */
+ * The WAL can also lack an applied request, because --force-new-cluster
+ * discarded it.  That looks the same, so nothing is corrected then. */
 #include "backup/rescue/rescue_run.h"
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
 #include "util/base/bytes.h"
+#include "util/base/interrupt.h"
+
+struct rewind {
+	const struct rescue *r;
+	const struct rescue_state *base;
+	struct state_machine m;
+	uint64_t alarm_until;           /* the entry that clears it, or 0 */
+	uint64_t index;                 /* of the entry that is examined */
+	_Bool rejects;                  /* the correction rejects a request */
+};
+
+static const struct mem_bucket_item *find_lease(const struct mem_bucket *b,
+                                                uint64_t id)
+{
+	unsigned char key[8];
+
+	bytes_put_be64(key, id);
+	return mem_bucket_find(b, key, sizeof(key));
+}
+
+/* Return a stored lease whose next request is a grant after the entry `index`.
+ */
+static const struct mem_bucket_item *find_early_lease(const struct rewind *x,
+                                                      uint64_t id,
+                                                      uint64_t index)
+{
+	if (id == 0 ||
+	    rescue_align_next_grant(x->r, id, x->base->index) <= index)
+		return NULL;
+	return find_lease(&x->base->buckets[RESCUE_LEASE], id);
+}
+
+/* ---- the entries up to the index ---- */
 
 /* Apply an entry if it concerns an alarm, or a lease that may be ahead. */
-static int apply(const struct rescue *r, const struct rescue_state *base,
-                 struct state_machine *m, const struct raft_log_entry *entry,
+static int apply(struct rewind *x, const struct raft_log_entry *entry,
                  struct err *e)
 {
 	const struct protobuf_field body =
 		request_body(entry->request, entry->len);
-	const uint64_t id = request_lease(&body);
-	const struct mem_bucket_item *lease = NULL;
+	const struct mem_bucket_item *lease =
+		find_early_lease(x, request_lease(&body), entry->index);
 	const char *undecided;
-	unsigned char key[8];
 
-	bytes_put_be64(key, id);
-	if (rescue_align_is_granted_next(r, id, base->index))
-		lease = mem_bucket_find(&base->buckets[RESCUE_LEASE], key,
-		                        sizeof(key));
 	if (lease == NULL && body.number != REQUEST_ALARM)
 		return 0;
-	if (state_machine_apply(m, entry->request, entry->len, &undecided,
+	if (state_machine_apply(&x->m, entry->request, entry->len, &undecided,
 	                        e) < 0)
 		return -1;
 	if (lease == NULL || undecided == NULL)
 		return 0;
-	return mem_bucket_put(m->leases, key, sizeof(key), lease->value,
-	                      lease->value_len, e);
+	return mem_bucket_put(x->m.leases, lease->key, lease->key_len,
+	                      lease->value, lease->value_len, e);
 }
 
-static _Bool clears_alarm(const struct raft_log *log, size_t from)
+static uint64_t find_disarm(const struct raft_log *log, size_t from)
 {
 	for (size_t i = from; i < log->count; i++) {
 		const struct protobuf_field body = request_body(
@@ -47,33 +74,95 @@ static _Bool clears_alarm(const struct raft_log *log, size_t from)
 
 		if (body.number == REQUEST_ALARM &&
 		    field_of(&body, ALARM_ACTION).varint == ALARM_DEACTIVATE)
-			return 1;
+			return log->entries[i].index;
 	}
 	return 0;
 }
 
+/* Only a difference that a later entry explains is corrected. */
+static int correct(struct rewind *x, size_t end, struct err *e)
+{
+	const struct raft_log *log = x->r->log;
+
+	for (size_t i = raft_log_run_start(log, end + 1); i < end; i++)
+		if (interrupt_check(e) < 0 || apply(x, &log->entries[i], e) < 0)
+			return -1;
+	if (x->m.alarms->n > 0)
+		x->alarm_until = find_disarm(log, end);
+	if (x->alarm_until == 0)
+		mem_bucket_close(x->m.alarms);
+	return 0;
+}
+
+/* ---- the later entries ---- */
+
+static int check_lease(void *arg, const struct protobuf_field *op,
+                       unsigned depth, struct err *e)
+{
+	struct rewind *x = arg;
+	const uint64_t id =
+		op->number == OP_PUT ? field_of(op, PUT_LEASE).varint : 0;
+
+	(void)depth;
+	(void)e;
+	x->rejects |= find_early_lease(x, id, x->index) != NULL &&
+	              find_lease(x->m.leases, id) == NULL;
+	return 0;
+}
+
+/* Set x->rejects, and return to the stored state. */
+static int withdraw(struct rewind *x, size_t from, struct err *e)
+{
+	const struct raft_log *log = x->r->log;
+
+	for (size_t i = from; !x->rejects && i < log->count; i++) {
+		const struct raft_log_entry *entry = &log->entries[i];
+		const struct protobuf_field body =
+			request_body(entry->request, entry->len);
+
+		x->index = entry->index;
+		x->rejects = x->index < x->alarm_until &&
+		             (request_lease(&body) != 0 ||
+		              rescue_align_writes(entry, NULL));
+		if (interrupt_check(e) < 0 ||
+		    request_each_write(&body, check_lease, x, e) < 0)
+			return -1;
+	}
+	mem_bucket_close(x->m.alarms);
+	return rescue_copy_bucket(x->m.leases, &x->base->buckets[RESCUE_LEASE],
+	                          e);
+}
+
+static _Bool has_discarded(const struct rescue *r)
+{
+	for (size_t i = 0; i < r->log_count; i++)
+		if (r->logs[i].log.has_discarded)
+			return 1;
+	return 0;
+}
+
 int rescue_rewind(struct rescue *r, const struct rescue_state *base,
-                  struct rescue_data *d, struct err *e)
+                  struct rescue_data *d, _Bool *out_unsure, struct err *e)
 {
 	const size_t end = raft_log_position(r->log, base->index + 1);
 	struct mem_bucket *buckets = d->state.buckets;
-	struct state_machine m = {
+	struct rewind x = { .r = r, .base = base, .m = {
 		.store = &d->store, .values = &r->values,
 		.leases = &buckets[RESCUE_LEASE],
 		.alarms = &buckets[RESCUE_ALARM],
 		.auth = &buckets[RESCUE_AUTH], .users = &buckets[RESCUE_USERS],
-	};
-	int rc = 0;
+	} };
+	int rc;
 
+	*out_unsure = 0;
 	/* A stored alarm rejects those puts anyway. */
-	if (rescue_stores_term(base) || m.alarms->n > 0 ||
+	if (rescue_stores_term(base) || x.m.alarms->n > 0 ||
 	    raft_log_find(r->log, base->index + 1) == NULL)
 		return 0;
-	for (size_t i = raft_log_run_start(r->log, end + 1);
-	     rc == 0 && i < end; i++)
-		rc = apply(r, base, &m, &r->log->entries[i], e);
-	if (m.alarms->n > 0 && !clears_alarm(r->log, end))
-		mem_bucket_close(m.alarms);
-	state_machine_close(&m);
+	rc = correct(&x, end, e);
+	if (rc == 0 && has_discarded(r))
+		rc = withdraw(&x, end, e);
+	state_machine_close(&x.m);
+	*out_unsure = x.rejects;
 	return rc;
 }

@@ -417,9 +417,10 @@ _Bool rescue_align_is_anchor(const struct rescue *r,
  * replay that starts too early can apply it and still reproduce later rows. */
 _Bool rescue_align_compaction(const struct rescue *r,
                               const struct rescue_data *d, uint64_t *out_index);
-/* Return whether the first request for `lease` after `index` is a grant. */
-_Bool rescue_align_is_granted_next(const struct rescue *r, uint64_t lease,
-                                   uint64_t index);
+/* Return the index of the first request for `lease` after `index` if that is a
+ * grant, or else 0. */
+uint64_t rescue_align_next_grant(const struct rescue *r, uint64_t lease,
+                                 uint64_t index);
 /* Fill `out` with the leases after the entry `index`, as described for
  * `leases_unsure` in state_machine.h. */
 int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
@@ -433,9 +434,11 @@ int rescue_align_ttls(const struct rescue *r, struct rescue_data *d,
 int rescue_values(struct rescue *r, const struct rescue_source *base,
                   struct err *e) MUST_USE;
 /* Correct the leases and alarms of d->state, which is a copy of `base`, if they
- * are ahead of its index.  d->store must be empty. */
+ * are ahead of its index.  If that is unknown and a later write depends on it,
+ * set *out_unsure instead.  d->store must be empty. */
 int rescue_rewind(struct rescue *r, const struct rescue_state *base,
-                  struct rescue_data *d, struct err *e) MUST_USE;
+                  struct rescue_data *d, _Bool *out_unsure, struct err *e)
+	MUST_USE;
 /* Build d->store and d->state from the known rows, `base` and the WAL, and
  * reduce d->lost. */
 int rescue_replay(struct rescue *r, const struct rescue_source *base,

@@ -7,7 +7,7 @@ import pathlib
 import random
 import sys
 
-from rescue_runner import Runner, edited, require_doubt, require_hash
+from rescue_runner import EXACT, Runner, edited, require_doubt, require_hash
 from rescue_workload import live_hash, save
 from servers import Cluster, Failure, Unavailable, encode, must_run, wait_for
 from wal_file import cut_wal, drop_last_commit
@@ -85,8 +85,15 @@ def test_state_beyond_index():
         'a later alarm': ([grant, revoke, put(), grant, arm], [disarm, put(lease=5)]),
         'a discarded disarm': ([arm, delete, disarm, 'discard', *(put() for _ in range(8))], []),
         'a discarded grant': ([grant, revoke, put(), grant, 'discard', put()], [put(lease=5)]),
+        'an unused grant': ([grant, revoke, put(), grant, 'discard', put()],
+                            [put(), grant, put(lease=5)]),
     }
-    for name, (before, after) in histories.items():
+    # These databases look as if they had applied the last request early.
+    ambiguous = {
+        'a second disarm': (histories['a discarded disarm'][0], [put(), arm, disarm]),
+        'a second grant': (histories['a discarded grant'][0], [put(lease=5), grant]),
+    }
+    for name, (before, after) in (histories | ambiguous).items():
         cluster = start()
         member = cluster.members[0]
         try:
@@ -103,7 +110,13 @@ def test_state_beyond_index():
             truth = live_hash(cluster)
             member.kill()
             cut_wal(member.data_dir / 'member/wal', 0.7)
-            require_hash(name, rescue(snapshot, member.data_dir / 'member/wal'), truth)
+            report = rescue(snapshot, member.data_dir / 'member/wal')
+            if name in ambiguous and report['verdict'] not in EXACT:
+                require_doubt(name, report, 'a discarded WAL entry')
+                if report['revision'] != truth[0]:
+                    raise Failure(f'{name}: an acknowledged put is missing: {report}')
+            else:
+                require_hash(name, report, truth)
         finally:
             cluster.destroy()
 
