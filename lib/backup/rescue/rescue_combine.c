@@ -78,6 +78,39 @@ static int check_related(struct rescue *r, struct err *e)
 	return 0;
 }
 
+/* A database that ends before its compaction is taken to be at that revision.
+ * Its last changes were deletions, or else a stale page hides the later rows.
+ */
+static _Bool has_inferred_end(const struct rescue_source *s)
+{
+	return rescue_is_member(s) && s->own_revision < s->compacted;
+}
+
+/* Return whether the WAL has led a source to a later revision at that index. */
+static _Bool is_overtaken(const struct rescue *r, const struct rescue_state *s)
+{
+	for (size_t i = 0; i < r->source_count; i++) {
+		const struct rescue_source *w = r->sources[i];
+
+		if (w->derived && !has_inferred_end(w) &&
+		    (w->has_own_log || w->kind == RESCUE_EMPTY) &&
+		    w->state.index == s->index &&
+		    w->state.revision > s->revision)
+			return 1;
+	}
+	return 0;
+}
+
+/* Its tree may lack any row, and have rows that the compaction deleted. */
+static void mark_stale(struct rescue *r, struct rescue_source *s)
+{
+	buf_printf(&r->report.warnings, "%s has a stale page, which hides its "
+	           "newest rows\n", s->name);
+	buf_printf(&r->report.outvoted, "%s\n", s->name);
+	s->has_end = 0;
+	s->finished = s->covered.count = 0;
+}
+
 /* Apply the WAL to one source alone, and keep the result if it is exact. */
 static int derive(struct rescue *r, struct rescue_source *s, struct err *e)
 {
@@ -88,7 +121,10 @@ static int derive(struct rescue *r, struct rescue_source *s, struct err *e)
 
 	if (rc == 0)
 		rc = rescue_replay(r, s, &d, e);
-	if (rc == 0 && d.lost.count == 0 && d.doubt == NULL) {
+	if (rc == 0 && s->has_end && has_inferred_end(s) &&
+	    is_overtaken(r, &d.state)) {
+		mark_stale(r, s);
+	} else if (rc == 0 && d.lost.count == 0 && d.doubt == NULL) {
 		s->rows = d.known;
 		s->state = d.state;
 		d.known = old_rows;
@@ -188,18 +224,24 @@ static _Bool has_unlogged_rows(const struct rescue *r,
 	return is_unrelated(empty);
 }
 
-/* Bring the sources to the same index, so that they can outvote each other. */
-static int derive_all(struct rescue *r, struct err *e)
+static int derive_some(struct rescue *r, _Bool inferred_end, struct err *e)
 {
-	rescue_close_data(&r->data);
 	for (size_t i = 0; r->source_count > 1 && i < r->source_count; i++) {
 		struct rescue_source *s = r->sources[i];
 
 		if (s->has_state && s->state.damaged == 0 &&
-		    derive(r, s, e) < 0)
+		    has_inferred_end(s) == inferred_end && derive(r, s, e) < 0)
 			return -1;
 	}
-	if (rescue_history_recheck(r, e) < 0)
+	return 0;
+}
+
+/* Bring the sources to the same index, so that they can outvote each other. */
+static int derive_all(struct rescue *r, struct err *e)
+{
+	rescue_close_data(&r->data);
+	if (derive_some(r, 0, e) < 0 || derive_some(r, 1, e) < 0 ||
+	    rescue_history_recheck(r, e) < 0)
 		return -1;
 	rescue_doubt_compactions(r);
 	if (rescue_combine_rows(r, e) < 0)

@@ -173,7 +173,8 @@ static _Bool forgot_removal(const struct rescue_source *earlier,
 	if (later->state.revision <= earlier->state.revision)
 		return 0;
 	for (size_t i = 0; i < removed->n; i++)
-		if (mem_bucket_find(members, removed->items[i].key,
+		if (rescue_is_removed(&earlier->state, &removed->items[i]) &&
+		    mem_bucket_find(members, removed->items[i].key,
 		                    removed->items[i].key_len) != NULL)
 			return 1;
 	return 0;

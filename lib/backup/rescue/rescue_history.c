@@ -253,6 +253,12 @@ void rescue_history_describe(const struct rescue_history *h, struct buf *out)
 
 /* ---- one history ---- */
 
+static _Bool has_removed(const struct rescue_source *s, uint64_t member)
+{
+	return s != NULL && rescue_is_removed(&s->state, rescue_find_member(
+		&s->state.buckets[RESCUE_REMOVED], member));
+}
+
 /* Say why a data directory is behind, if another one shows the reason. */
 static void describe_outdated(struct rescue *r, const struct rescue_input *in)
 {
@@ -260,14 +266,12 @@ static void describe_outdated(struct rescue *r, const struct rescue_input *in)
 
 	for (size_t i = 0; i < r->input_count; i++) {
 		const struct rescue_input *other = &r->inputs[i];
-		const struct rescue_source *s = other->source;
 
 		if (other->log == newest && raft_log_is_newer(newest, in->log))
 			rescue_describe(r, in->name, "older copy of the member "
 			                "in %s", other->name);
-		else if (newest == in->log && s != NULL &&
-		         rescue_find_member(&s->state.buckets[RESCUE_REMOVED],
-		                            in->log->member_id) != NULL)
+		else if (newest == in->log &&
+		         has_removed(other->source, in->log->member_id))
 			rescue_describe(r, in->name, "former member; %s has "
 			                "removed it, or was started with "
 			                "--force-new-cluster", other->name);

@@ -287,6 +287,15 @@ void rescue_close_data(struct rescue_data *d);
 /* Return the entry of a member in a bucket of members, or NULL. */
 const struct mem_bucket_item *rescue_find_member(const struct mem_bucket *b,
                                                  uint64_t id);
+/* Return whether an entry among the removed members of `s` is still valid.
+ * etcd 3.4 keeps it when a restore adds a member with the same ID. */
+static inline _Bool rescue_is_removed(const struct rescue_state *s,
+                                      const struct mem_bucket_item *removed)
+{
+	return removed != NULL &&
+	       mem_bucket_find(&s->buckets[RESCUE_MEMBERS], removed->key,
+	                       removed->key_len) == NULL;
+}
 /* Encode `record` as a row without a revision.  A version of 0 gives a
  * tombstone. */
 int rescue_make_row(struct spill_arena *values, const struct record *record,

@@ -282,6 +282,17 @@ def key_missing_from_a_stale_page_is_detected(judge, h):
     require_repair_or_loss(judge, with_stale_rows(member, without=b'/app/a050'))
 
 
+def stale_root_of_the_rows_does_not_spoil_other_sources(judge, h):
+    def with_stale_root(member):
+        db = bytearray(member.data)
+        write_leaf(db, tree_pages(db, BRANCH)[0], [find_row(db, b'/app/a050')])
+        return with_database(member, db, STALE_PAGE)
+    member, restored = purged_up_to(h.member, h.late_revision), h.restored[0]
+    require_data(judge, [with_stale_root(member).but(name='stale'), member], member)
+    require_data(judge, [with_stale_root(h.member)], h.member)
+    require_data(judge, [with_stale_root(restored), h.just_restored, h.snapshot], restored)
+
+
 def keys_missing_has_no_deleted_key(judge, h):
     member = with_stale_rows(purged_up_to(h.member, h.early_revision), back=b'was deleted')
     member = with_zeroed(member, [leaf_with(member, b'/first/001')], f'{STALE_PAGE}, and leaf')
@@ -404,7 +415,7 @@ SINGLE = [
     deleted_key_in_a_stale_page_is_detected, old_value_in_a_stale_page_is_detected,
     key_missing_from_a_stale_page_is_detected, keys_missing_has_no_deleted_key,
     zeroed_sector_in_a_value_is_detected, zeroed_sector_in_the_first_row_of_the_wal_is_detected,
-    intact_member_has_a_known_end,
+    stale_root_of_the_rows_does_not_spoil_other_sources, intact_member_has_a_known_end,
     database_without_its_wal_has_an_unknown_end, snapshot_has_an_unknown_end,
     wal_cut_inside_a_record_has_an_unknown_end, leaves_of_a_lost_branch_page_come_back,
     values_of_a_lost_leaf_come_back_from_the_wal, nothing_is_doubtful_without_a_loss,
@@ -442,8 +453,15 @@ def record_three(recorder):
     client.fill('/forced/', 30)
     recorder.compact()
     client.fill('/alone/', 10)
-    recorder.commit()
+    after_removal = recorder.snapshot()
     h.forced, = recorder.stop()
+
+    recorder.restore(after_removal)
+    client.fill('/again/', 10)
+    h.readded_snapshot = recorder.snapshot()
+    client.fill('/again/', 10)
+    recorder.commit()
+    h.readded = recorder.stop()
 
     h.restored = []
     for options in {}, {'bump': 100000}, {'token': 'new'}:
@@ -499,12 +517,19 @@ def peers_that_continued_are_another_history(judge, h):
                                                  'leaf page')])
 
 
+def members_that_a_restore_added_again_are_not_removed(judge, h):
+    require_data(judge, [h.readded_snapshot, *h.readded], h.readded[0], 'known')
+    result = judge.check(h.readded)
+    require('former member' not in str(result.report['sources']), 'no former member', result)
+
+
 THREE = [
     member_that_missed_a_restore_is_another_history,
     member_that_missed_a_restore_with_a_bump_is_another_history,
     member_that_missed_a_restore_with_a_new_token_is_another_history,
     deposed_leader_alone_has_an_unknown_end, quorum_overtakes_a_deposed_leader,
     forced_member_continues_its_stale_peers, peers_that_continued_are_another_history,
+    members_that_a_restore_added_again_are_not_removed,
 ]
 
 
