@@ -218,7 +218,7 @@ int changelog_copy_update(struct changelog_copy_target *t,
 	if (!f->known) {
 		int rc = read_progress(t, f, fd, size, e);
 
-		if (rc == 0 && t->reads_back)
+		if (rc == 0 && t->read_backs > 0)
 			rc = read_back(t, f, fd, size, e);
 		if (rc == 0 && (f->is_short || f->is_damaged))
 			rc = prepare_repair(t, f, fd, &st, grows, e);

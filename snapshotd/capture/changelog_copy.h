@@ -25,7 +25,7 @@ struct changelog_copy_target {
 	const char *last_remote;        /* this node's last upload, or NULL */
 	unsigned char *bytes;           /* STORE_BYTES_MAX */
 	_Bool may_repair, has_repaired; /* since the last listing */
-	_Bool reads_back;               /* compare the content too */
+	unsigned read_backs;            /* attempts to compare the content */
 };
 
 /* Upload what the copy lacks of the local file `fd`.  A copy that is not

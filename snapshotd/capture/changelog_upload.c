@@ -33,7 +33,6 @@ struct shipper {
 	struct changelog_copy *files;   /* sorted by name */
 	size_t count, capacity;
 	unsigned compares;              /* the last request that was served */
-	unsigned read_backs;            /* taken from the state, until served */
 	/* Of the last upload: its start, capture_state.file, and whether it had
 	 * no new revision. */
 	int64_t sent_ms;
@@ -176,8 +175,7 @@ static int ship_all(struct shipper *s, struct err *e)
 		is_complete &= !grows || !f->is_damaged;
 		has_growing |= grows;
 	}
-	s->target.reads_back = 0;
-	s->read_backs = 0;
+	s->target.read_backs = 0;
 	s->was_idle = revision == state->revision;
 	s->sent_file = growing;
 	state->good_ms = clock_monotonic_ms();
@@ -252,10 +250,9 @@ static int compare(struct shipper *s, struct err *e)
 		return -1;
 	if (store_list(t->to, &t->remote, e) < 0)
 		return -1;
-	if (s->read_backs == 0)
-		s->read_backs = atomic_exchange(&task->state->read_backs, 0);
-	t->reads_back = s->read_backs > 0;
-	t->may_repair |= t->reads_back;
+	if (t->read_backs == 0)
+		t->read_backs = atomic_exchange(&task->state->read_backs, 0);
+	t->may_repair |= t->read_backs > 0;
 	return 0;
 }
 
@@ -308,8 +305,8 @@ void changelog_upload_run(const struct changelog_upload_task *task,
 		if (rc == 0)
 			wait_for_more(&s, begun);
 	}
-	if (s.read_backs > 1)
-		task->state->read_backs = s.read_backs - 1;
+	if (s.target.read_backs > 1)
+		task->state->read_backs = s.target.read_backs - 1;
 	store_list_clear(&s.target.remote);
 	store_close(s.target.to);
 	if (s.dir >= 0)
