@@ -13,8 +13,10 @@ from pathlib import Path
 
 from compare import CLOCK_S, Comparison
 from model import Checkpoint, Timeline
-from servers import Cluster, Daemon, Failure, must_run, wait_for
+from servers import Cluster, Daemon, Failure, fetch, must_run, wait_for
 from workload import Workload
+
+BACKLOG_REQUESTS = 1300
 
 
 class Scenario:
@@ -64,6 +66,19 @@ class Scenario:
         time.sleep(2 * CLOCK_S)
         timeline.checkpoints.append(Checkpoint(timeline.head, time.time()))
         time.sleep(2 * CLOCK_S)
+
+    def wait_for_lease_queries(self):
+        """After a backlog, the daemon stores the changes first, and the TTLs later."""
+        def counters():
+            return [line for member in self.cluster.members
+                    for line in fetch(member.port, '/metrics')[1].splitlines()
+                    if 'LeaseTimeToLive' in line]
+
+        def is_quiet():
+            before = counters()
+            time.sleep(2)
+            return before and counters() == before
+        wait_for('the last query for a TTL', is_quiet)
 
     def identify_timeline(self):
         """Wait for the first snapshot of a new timeline, and note its ID."""
@@ -126,8 +141,8 @@ class Scenario:
         self.workload.write()
         backlog = self.rng.random() if self.options.long else 1
         if backlog < 0.1:
-            self.note('write a backlog of 1300 requests')
-            self.workload.write(1300)
+            self.note(f'write a backlog of {BACKLOG_REQUESTS} requests')
+            self.workload.write(BACKLOG_REQUESTS)
         elif backlog < 0.2:
             self.note('write a backlog of 6 MB')
             self.workload.write_large()
@@ -182,8 +197,11 @@ class Scenario:
 
     def inject(self, fault):
         self.maintain()
+        before = self.timeline.head
         fault()
         self.checkpoint()
+        if self.timeline.head - before > BACKLOG_REQUESTS // 2:
+            self.wait_for_lease_queries()
 
     # ---- restores
 
