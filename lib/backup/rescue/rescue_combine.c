@@ -86,16 +86,40 @@ static _Bool has_inferred_end(const struct rescue_source *s)
 	return rescue_is_member(s) && s->own_revision < s->compacted;
 }
 
-/* Return whether the WAL has led a source to a later revision at that index. */
-static _Bool is_overtaken(const struct rescue *r, const struct rescue_state *s)
+/* Return whether `w` has a row after the end of `s`, from an entry that `s` has
+ * applied.  Rows that were replayed onto a member do not count: if it has lost
+ * a key, it accepts requests that etcd rejected. */
+static _Bool has_hidden_row(const struct rescue *r,
+                            const struct rescue_source *w,
+                            const struct rescue_source *s)
+{
+	const struct revision from = revision_set_at(s->state.revision + 1);
+
+	for (size_t i = row_store_position(&w->rows, from); i < w->rows.count;
+	     i++) {
+		const struct row_store_row *row = &w->rows.rows[i];
+		uint64_t index = 0;
+
+		if (rescue_is_member(w) && row->main > w->own_revision)
+			break;
+		if (!row->tombstone &&
+		    rescue_align_writers(r, row, &index) == RESCUE_ONE_WRITER)
+			return index <= s->own_index;
+	}
+	return 0;
+}
+
+/* Return whether `s`, which the WAL leads to `end`, lacks revisions. */
+static _Bool is_overtaken(const struct rescue *r, const struct rescue_source *s,
+                          const struct rescue_state *end)
 {
 	for (size_t i = 0; i < r->source_count; i++) {
 		const struct rescue_source *w = r->sources[i];
 
-		if (w->derived && !has_inferred_end(w) &&
-		    (w->has_own_log || w->kind == RESCUE_EMPTY) &&
-		    w->state.index == s->index &&
-		    w->state.revision > s->revision)
+		if (w->derived && (w->has_own_log || w->kind == RESCUE_EMPTY) &&
+		    w->state.index == end->index &&
+		    w->state.revision > end->revision &&
+		    has_hidden_row(r, w, s))
 			return 1;
 	}
 	return 0;
@@ -122,7 +146,7 @@ static int derive(struct rescue *r, struct rescue_source *s, struct err *e)
 	if (rc == 0)
 		rc = rescue_replay(r, s, &d, e);
 	if (rc == 0 && s->has_end && has_inferred_end(s) &&
-	    is_overtaken(r, &d.state)) {
+	    is_overtaken(r, s, &d.state)) {
 		mark_stale(r, s);
 	} else if (rc == 0 && d.lost.count == 0 && d.doubt == NULL) {
 		s->rows = d.known;

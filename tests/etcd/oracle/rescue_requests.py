@@ -3,10 +3,13 @@
     rescue_requests.py LIFEBOAT ETCD_BIN DIR PORT...
 """
 import contextlib
+import os
 import pathlib
 import random
+import shutil
 import sys
 
+from bolt_file import LEAF, leaf_rows, read_state, tree_pages, write_leaf
 from rescue_runner import EXACT, Runner, edited, require_doubt, require_hash
 from rescue_workload import live_hash, save
 from servers import Cluster, Failure, Unavailable, encode, must_run, wait_for
@@ -121,6 +124,37 @@ def test_state_beyond_index():
             cluster.destroy()
 
 
+def test_compacted_deletions():
+    """An intact database can end before its compaction.  A damaged one must not replace it."""
+    cluster = start()
+    member, copy = cluster.members[0], WORK / 'copy'
+    def create(key):
+        return cluster.call('kv/txn', {
+            'compare': [{'key': encode(key), 'target': 'MOD', 'mod_revision': 0}],
+            'success': [{'request_put': {'key': encode(key), 'value': encode(rng.randbytes(99))}}]})
+    def compact(reply):
+        cluster.call('kv/compaction', {'revision': reply['header']['revision'], 'physical': True})
+        save(member, WORK / 'unused.db')
+        return bytearray((member.data_dir / 'member/snap/db').read_bytes())
+    try:
+        db = compact([create(f'/k/{n:02}') for n in range(60)][-5])
+        create('/k/01')
+        compact(cluster.call('kv/deleterange', {'key': encode('/k/59')}))
+        truth = cluster.read_all()
+        member.kill()
+        cut_wal(member.data_dir / 'member/wal', 0.5)
+        shutil.copytree(member.data_dir, copy, copy_function=os.link, ignore=lambda *_: ['db'])
+        first = tree_pages(db, LEAF)[0]
+        write_leaf(db, first, [row for row in leaf_rows(db, first) if b'/k/01' not in row[1]])
+        (copy / 'member/snap/db').write_bytes(db)
+        report = rescue(member.data_dir, copy)
+        if report['verdict'] in EXACT and \
+           (report['revision'], read_state((WORK / 'out.db').read_bytes())) != truth:
+            raise Failure(f'a rejected put was applied: {report}')
+    finally:
+        cluster.destroy()
+
+
 def test_kept_values():
     """A put that keeps a value neither hides damage to its key, nor looks like damage."""
     cluster = start()
@@ -154,6 +188,7 @@ def test_kept_values():
 try:
     test_fatal_request()
     test_state_beyond_index()
+    test_compacted_deletions()
     test_kept_values()
 except Failure as failure:
     sys.exit(str(failure))
