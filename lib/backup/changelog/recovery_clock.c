@@ -200,6 +200,22 @@ static uint64_t deviation(const struct vote *v, const struct voter *one)
 	return sum;
 }
 
+/* Return whether most nodes had recorded a later revision by that time. */
+static _Bool is_behind(const struct vote *v, const struct voter *one)
+{
+	size_t all = 0, ahead = 0;
+
+	for (size_t i = 0; i < v->count; i++) {
+		if (v->voters[i].lead <= 0)
+			continue;
+		all++;
+		ahead += v->voters[i].clock.around[0] > one->clock.around[0];
+	}
+	return 2 * ahead > all;
+}
+
+/* If no node was watching, the one that stopped last knows the most.  A fast
+ * clock must not make another one look like it. */
 static _Bool is_better(const struct vote *v, const struct voter *a,
                        const struct voter *b)
 {
@@ -207,7 +223,8 @@ static _Bool is_better(const struct vote *v, const struct voter *a,
 	const struct changelog_reader_late *y = &b->clock.late;
 
 	if (x->last != 0 && y->last != 0)
-		return x->earliest_ms > y->earliest_ms;
+		return is_behind(v, a) != is_behind(v, b)
+		       ? is_behind(v, b) : x->earliest_ms > y->earliest_ms;
 	if (x->last != 0 || y->last != 0)
 		return x->last == 0;
 	return deviation(v, a) < deviation(v, b);

@@ -121,6 +121,28 @@ static void record(const char *node, int fast_s, const enum fault *faults)
 #define RECORD(node, fast_s, ...) \
 	record(node, fast_s, (enum fault[FILES]){ __VA_ARGS__ })
 
+/* The daemon stops after revision `seen`, and catches up at second 100. */
+static void record_outage(const char *node, int fast_s, uint64_t seen)
+{
+	const struct changelog_writer_options o = {
+		.dir = open(tempdir, O_RDONLY | O_CLOEXEC), .node = node,
+		.cluster_id = cluster_id, .chain = 1,
+	};
+	const int64_t start_ms = (START_S + fast_s) * INT64_C(1000);
+	int64_t now_ms = start_ms + 1000;
+	struct changelog_writer *w;
+
+	assert_int_equal(changelog_writer_new(&w, &o, 1, now_ms, &e), 0);
+	for (uint64_t revision = 2; revision <= seen; revision++)
+		add_revision(w, revision, "same", now_ms += 1000);
+	for (uint64_t revision = seen + 1; revision <= LAST; revision++) {
+		assert_int_equal(changelog_writer_late(w, now_ms, &e), 0);
+		add_revision(w, revision, "same", start_ms + 100000);
+	}
+	changelog_writer_free(w);
+	(void)close(o.dir);
+}
+
 /* Return the revision that was recovered, or 0. */
 static uint64_t recover(struct pitr target)
 {
@@ -294,6 +316,28 @@ static void a_clock_may_be_set_back_between_files(void **state)
 	assert_int_equal(recover_at(25), 25);
 }
 
+static void an_outage_of_all_daemons_gives_the_last_timely_change(void **state)
+{
+	record_outage("a", 0, 12);
+	record_outage("b", 5, 10);
+	record_outage("c", 0, 12);
+	assert_int_equal(recover_at(20), 12);
+	expect_message("revisions 13 to 31 were recorded late");
+
+	assert_int_equal(reset(state), 0);
+	record_outage("a", 0, 10);
+	record_outage("b", 0, 12);
+	record_outage("c", 0, 10);
+	assert_int_equal(recover_at(20), 12);
+
+	/* A slow clock alone adds no change from after the requested time. */
+	assert_int_equal(reset(state), 0);
+	record_outage("a", 0, 10);
+	record_outage("b", -20, 25);
+	record_outage("c", 0, 10);
+	assert_int_equal(recover_at(20), 10);
+}
+
 #define TEST(name) cmocka_unit_test_setup(name, reset)
 
 int main(void)
@@ -307,6 +351,7 @@ int main(void)
 		TEST(a_wrong_clock_does_not_win_by_surviving),
 		TEST(a_node_that_had_stopped_breaks_no_tie),
 		TEST(a_clock_may_be_set_back_between_files),
+		TEST(an_outage_of_all_daemons_gives_the_last_timely_change),
 	};
 
 	return cmocka_run_group_tests(tests, setup, tempdir_remove);
