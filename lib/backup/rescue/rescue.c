@@ -370,6 +370,7 @@ void rescue_free(struct rescue *r)
 	free(r->logs);
 	free(r->puts.list);
 	free(r->leases.list);
+	free(r->alarms.list);
 	mem_bucket_close(&r->members);
 	raft_roles_close(&r->roles);
 	spill_arena_close(&r->values);

@@ -18,7 +18,6 @@ enum {
 	/* An anchor is preferably this many revisions before the target, so
 	 * that the replay can be checked against them. */
 	ANCHOR_DISTANCE = 4,
-	GUESSED_TTL_S = 3600,
 };
 
 /* ---- the index ---- */
@@ -101,9 +100,15 @@ int rescue_align_index(struct rescue *r, struct err *e)
 		    (lease != 0 &&
 		     add_mention(&r->leases, lease, entry->index, e) < 0))
 			return -1;
+		if (body.number == REQUEST_ALARM &&
+		    add_mention(&r->alarms,
+		                field_of(&body, ALARM_ACTION).varint,
+		                entry->index, e) < 0)
+			return -1;
 	}
 	sort_mentions(&r->puts);
 	sort_mentions(&r->leases);
+	sort_mentions(&r->alarms);
 	return 0;
 }
 
@@ -357,18 +362,31 @@ int rescue_align_wrote_any(const struct raft_log *log,
 		*out = find_entry(&index, &rows->rows[i], &unused);
 	free(index.puts.list);
 	free(index.leases.list);
+	free(index.alarms.list);
 	return rc;
 }
 
 /* ---- leases ---- */
 
+/* Return the first entry after `index` that mentions `id`, or UINT64_MAX. */
+static uint64_t next_mention(const struct rescue_mentions *m, uint64_t id,
+                             uint64_t index)
+{
+	const size_t at = position_of(m, id, index + 1);
+
+	return at < m->count && m->list[at].id == id ? m->list[at].index
+	                                             : UINT64_MAX;
+}
+
 _Bool rescue_align_lease_changes(const struct rescue *r, uint64_t lease,
                                  uint64_t index)
 {
-	const struct rescue_mentions *m = &r->leases;
-	const size_t at = position_of(m, lease, index + 1);
+	return next_mention(&r->leases, lease, index) != UINT64_MAX;
+}
 
-	return at < m->count && m->list[at].id == lease;
+uint64_t rescue_align_next_disarm(const struct rescue *r, uint64_t index)
+{
+	return next_mention(&r->alarms, ALARM_DEACTIVATE, index);
 }
 
 static struct protobuf_field body_at(const struct rescue *r, uint64_t index)
@@ -378,8 +396,20 @@ static struct protobuf_field body_at(const struct rescue *r, uint64_t index)
 	return request_body(entry->request, entry->len);
 }
 
+/* Return whether the entry `at` grants a lease during an alarm that has ended
+ * by the entry `index`. */
+static _Bool seems_rejected(const struct rescue *r, uint64_t at, uint64_t index)
+{
+	const uint64_t disarm = rescue_align_next_disarm(r, at);
+
+	return body_at(r, at).number == REQUEST_LEASE_GRANT &&
+	       disarm <= index &&
+	       disarm < next_mention(&r->alarms, ALARM_ACTIVATE, at);
+}
+
 /* Set the lease of the `count` requests in `list` to its state after `index`.
- * A lease that is revoked later presumably exists. */
+ * A lease that is revoked later presumably exists.  An alarm may have rejected
+ * any grant before its end. */
 static int set_lease(const struct rescue *r, const struct rescue_mention *list,
                      size_t count, uint64_t index, struct mem_bucket *out,
                      struct err *e)
@@ -390,13 +420,17 @@ static int set_lease(const struct rescue *r, const struct rescue_mention *list,
 
 	while (n + 1 < count && list[n + 1].index <= index)
 		n++;
+	while (n > 0 && seems_rejected(r, list[n].index, index))
+		n--;
 	body = body_at(r, list[n].index);
 	bytes_put_be64(key, list[n].id);
-	if ((body.number == REQUEST_LEASE_GRANT) == (list[n].index > index)) {
+	if ((body.number == REQUEST_LEASE_GRANT) == (list[n].index > index) ||
+	    seems_rejected(r, list[n].index, index)) {
 		mem_bucket_delete(out, key, sizeof(key));
 		return 0;
 	}
 	if (list[n].index > index ||
+	    rescue_align_next_disarm(r, list[n].index) <= index ||
 	    !raft_log_is_whole(r->log, list[n].index, index))
 		return mem_bucket_put(out, key, sizeof(key), "", 0, e);
 	return state_machine_put_lease(
@@ -407,11 +441,10 @@ static int set_lease(const struct rescue *r, const struct rescue_mention *list,
 uint64_t rescue_align_next_grant(const struct rescue *r, uint64_t lease,
                                  uint64_t index)
 {
-	const size_t at = position_of(&r->leases, lease, index + 1);
+	const uint64_t next = next_mention(&r->leases, lease, index);
 
-	return rescue_align_lease_changes(r, lease, index) &&
-	       body_at(r, r->leases.list[at].index).number ==
-	       REQUEST_LEASE_GRANT ? r->leases.list[at].index : 0;
+	return next != UINT64_MAX &&
+	       body_at(r, next).number == REQUEST_LEASE_GRANT ? next : 0;
 }
 
 int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
@@ -445,50 +478,6 @@ int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
 		           rescue_align_next_grant(r, list[i].id, high) != 0;
 		if (changed &&
 		    set_lease(r, list + i, end - i, index, out, e) < 0)
-			return -1;
-	}
-	return 0;
-}
-
-static int find_ttl(const struct rescue *r, struct rescue_data *d,
-                    const unsigned char key[8], struct err *e)
-{
-	struct mem_bucket *leases = &d->state.buckets[RESCUE_LEASE];
-	const struct mem_bucket_item *it = mem_bucket_find(leases, key, 8);
-
-	if (it != NULL && it->value_len > 0)
-		return 0;
-	for (size_t i = 0; i < r->source_count; i++) {
-		it = mem_bucket_find(
-			&r->sources[i]->state.buckets[RESCUE_LEASE], key, 8);
-		if (it != NULL)
-			return mem_bucket_put(leases, key, 8, it->value,
-			                      it->value_len, e);
-	}
-	d->guessed_leases++;
-	return state_machine_put_lease(leases, (int64_t)bytes_be64(key),
-	                               GUESSED_TTL_S, e);
-}
-
-int rescue_align_ttls(const struct rescue *r, struct rescue_data *d,
-                      struct err *e)
-{
-	const struct mem_bucket *leases = &d->state.buckets[RESCUE_LEASE];
-	unsigned char key[8];
-
-	for (size_t i = 0; i < leases->n; i++) {
-		(void)memcpy(key, leases->items[i].key, sizeof(key));
-		if (find_ttl(r, d, key, e) < 0)
-			return -1;
-	}
-	for (size_t i = 0; i < d->store.list.count; i++) {
-		int64_t lease;
-
-		if (!row_store_is_live(&d->store, i))
-			continue;
-		lease = row_store_record(&d->store.list.rows[i]).lease;
-		bytes_put_be64(key, (uint64_t)lease);
-		if (lease != 0 && find_ttl(r, d, key, e) < 0)
 			return -1;
 	}
 	return 0;

@@ -256,7 +256,7 @@ int rescue_report(struct rescue *r, const struct rescue_source *base,
 	report_buckets(r);
 	if (inspect_rows(r, e) < 0 ||
 	    (out->lost.count > 0 && rescue_affected(r, e) < 0) ||
-	    rescue_align_ttls(r, &r->data, e) < 0)
+	    rescue_ttls(r, &r->data, e) < 0)
 		return -1;
 	rescue_end_judge(r);
 	count_keys(r);

@@ -66,30 +66,18 @@ static int apply(struct rewind *x, const struct raft_log_entry *entry,
 	                      lease->value, lease->value_len, e);
 }
 
-static uint64_t find_disarm(const struct raft_log *log, size_t from)
-{
-	for (size_t i = from; i < log->count; i++) {
-		const struct protobuf_field body = request_body(
-			log->entries[i].request, log->entries[i].len);
-
-		if (body.number == REQUEST_ALARM &&
-		    field_of(&body, ALARM_ACTION).varint == ALARM_DEACTIVATE)
-			return log->entries[i].index;
-	}
-	return 0;
-}
-
 /* Only a difference that a later entry explains is corrected. */
 static int correct(struct rewind *x, size_t end, struct err *e)
 {
 	const struct raft_log *log = x->r->log;
+	const uint64_t disarm = rescue_align_next_disarm(x->r, x->base->index);
 
 	for (size_t i = raft_log_run_start(log, end + 1); i < end; i++)
 		if (interrupt_check(e) < 0 || apply(x, &log->entries[i], e) < 0)
 			return -1;
-	if (x->m.alarms->n > 0)
-		x->alarm_until = find_disarm(log, end);
-	if (x->alarm_until == 0)
+	if (x->m.alarms->n > 0 && disarm != UINT64_MAX)
+		x->alarm_until = disarm;
+	else
 		mem_bucket_close(x->m.alarms);
 	return 0;
 }

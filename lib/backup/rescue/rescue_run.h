@@ -173,10 +173,10 @@ struct rescue_writes {
 	size_t count, capacity;
 };
 
-/* A put or a lease request in the WAL. */
+/* A put, or a request for a lease or an alarm, in the WAL. */
 struct rescue_mention {
-	uint64_t id;                    /* fingerprint of the key and value, or
-	                                 * the lease */
+	uint64_t id;                    /* fingerprint of the key and value, the
+	                                 * lease, or the alarm's action */
 	uint64_t index;
 };
 
@@ -228,7 +228,7 @@ struct rescue {
 	uint64_t log_committed;         /* likewise, among the log's entries */
 	_Bool from_start;               /* a log begins with an empty cluster */
 	uint64_t seed;
-	struct rescue_mentions puts, leases;
+	struct rescue_mentions puts, leases, alarms;
 	size_t deletions;               /* in the log */
 	struct rescue_anchors anchors;  /* set by rescue_values() */
 	/* A snapshot that nothing confirms as the origin of the members. */
@@ -376,7 +376,7 @@ int rescue_combine_rows(struct rescue *r, struct err *e) MUST_USE;
  * after the last row. */
 int rescue_merge(struct rescue_source *const *sources, size_t count,
                  struct rescue_data *d, struct err *e) MUST_USE;
-/* Fill r->puts and r->leases. */
+/* Fill r->puts, r->leases and r->alarms. */
 int rescue_align_index(struct rescue *r, struct err *e) MUST_USE;
 /* Return whether one of these entries puts the key but keeps its value. */
 _Bool rescue_align_keeps(const struct rescue *r, const struct record *p,
@@ -430,14 +430,16 @@ _Bool rescue_align_compaction(const struct rescue *r,
  * grant, or else 0. */
 uint64_t rescue_align_next_grant(const struct rescue *r, uint64_t lease,
                                  uint64_t index);
+/* Return the first entry after `index` that clears an alarm, or UINT64_MAX. */
+uint64_t rescue_align_next_disarm(const struct rescue *r, uint64_t index);
 /* Fill `out` with the leases after the entry `index`, as described for
  * `leases_unsure` in state_machine.h. */
 int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
                         uint64_t index, struct mem_bucket *out, struct err *e)
 	MUST_USE;
 /* Give every lease of a key in d->store an entry with a TTL in d->state. */
-int rescue_align_ttls(const struct rescue *r, struct rescue_data *d,
-                      struct err *e) MUST_USE;
+int rescue_ttls(const struct rescue *r, struct rescue_data *d, struct err *e)
+	MUST_USE;
 /* Repair or reject the known rows whose values the WAL lacks, and set
  * r->anchors. */
 int rescue_values(struct rescue *r, const struct rescue_source *base,

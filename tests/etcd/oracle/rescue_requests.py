@@ -83,6 +83,8 @@ def test_state_beyond_index():
     histories = {
         'a later grant': ([grant, revoke, put(), put(lease=5), grant], []),
         'a rejected grant': ([grant, revoke, arm, grant, disarm, put(), put(lease=5), grant], []),
+        'an earlier rejected grant': ([arm, grant, disarm, *(put() for _ in range(6)),
+                                       put(lease=5), grant, put()], []),
         'a repeated grant': ([grant, put()], [put(lease=5), grant]),
         'a cleared alarm': ([arm, delete, put(), disarm], []),
         'a later alarm': ([grant, revoke, put(), grant, arm], [disarm, put(lease=5)]),
