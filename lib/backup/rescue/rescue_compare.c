@@ -260,7 +260,9 @@ static _Bool outruns_quorum(const struct rescue *r,
 		     rescue_find_member(members, log->member_id) == NULL))
 			continue;
 		given++;
-		behind += log->last_index < committed_in(later);
+		/* A WAL that ends before its own database has been cut off. */
+		behind += log->last_index < committed_in(later) &&
+		          committed_in(&r->inputs[i]) < committed_in(later);
 	}
 	return 2 * behind > (is_listed ? members->n : given);
 }

@@ -439,6 +439,7 @@ def record_three(recorder):
     earlier = {copy.member: copy for copy in recorder.copy_members()}
     leader = recorder.cluster.leader
     stopped = {copy.member: copy for copy in recorder.stop()}
+    h.stopped, h.first_revision = list(stopped.values()), snapshot.revision
     h.missed = stopped['m3']
     h.leader = stopped.pop(leader.name)
 
@@ -493,6 +494,14 @@ def member_that_missed_a_restore_with_a_new_token_is_another_history(judge, h):
     require_missed_restore(judge, h, h.restored[2])
 
 
+def cut_wals_do_not_look_like_a_restore(judge, h):
+    first, second, _ = h.stopped
+    first = remove_database(rng, purged_up_to(first, h.first_revision))
+    second = second.purged(second.purge_points[-1])
+    result = judge.check([cut_wal_at(member, 6, 10) for member in (first, second)])
+    require(result.code == 3 and result.state, 'one history with a loss', result)
+
+
 def deposed_leader_alone_has_an_unknown_end(judge, h):
     require_end(judge, [h.leader], 'unknown')
 
@@ -529,7 +538,7 @@ THREE = [
     member_that_missed_a_restore_with_a_new_token_is_another_history,
     deposed_leader_alone_has_an_unknown_end, quorum_overtakes_a_deposed_leader,
     forced_member_continues_its_stale_peers, peers_that_continued_are_another_history,
-    members_that_a_restore_added_again_are_not_removed,
+    members_that_a_restore_added_again_are_not_removed, cut_wals_do_not_look_like_a_restore,
 ]
 
 
