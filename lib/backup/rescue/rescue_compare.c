@@ -262,7 +262,7 @@ static _Bool outruns_quorum(const struct rescue *r,
 		given++;
 		/* A WAL that ends before its own database has been cut off. */
 		behind += log->last_index < committed_in(later) &&
-		          committed_in(&r->inputs[i]) < committed_in(later);
+		          committed_in(&r->inputs[i]) <= log->last_index;
 	}
 	return 2 * behind > (is_listed ? members->n : given);
 }

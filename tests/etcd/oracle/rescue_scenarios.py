@@ -435,6 +435,7 @@ def record_three(recorder):
     for _ in range(4):
         client.fill('/old/', 40)
     recorder.compact()
+    h.lagging = recorder.copy_members()
     client.fill('/late/', 5)
     earlier = {copy.member: copy for copy in recorder.copy_members()}
     leader = recorder.cluster.leader
@@ -495,11 +496,17 @@ def member_that_missed_a_restore_with_a_new_token_is_another_history(judge, h):
 
 
 def cut_wals_do_not_look_like_a_restore(judge, h):
-    first, second, _ = h.stopped
+    first, second, third = h.stopped
     first = remove_database(rng, purged_up_to(first, h.first_revision))
     second = second.purged(second.purge_points[-1])
     result = judge.check([cut_wal_at(member, 6, 10) for member in (first, second)])
     require(result.code == 3 and result.state, 'one history with a loss', result)
+    # An intact WAL is ahead of the only database.
+    second, = (copy for copy in h.lagging if copy.member == second.member)
+    second = purged_up_to(second, h.first_revision + 80)
+    third = remove_database(rng, third.purged(third.purge_points[-1]))
+    result = judge.check([cut_wal_at(first, 6, 10), cut_wal_at(second, 6, 10), third])
+    require(result.code != 4 and result.state, 'one history', result)
 
 
 def deposed_leader_alone_has_an_unknown_end(judge, h):
