@@ -368,9 +368,7 @@ void rescue_free(struct rescue *r)
 	free(r->anchors.list);
 	free(r->sources);
 	free(r->logs);
-	free(r->puts.list);
-	free(r->leases.list);
-	free(r->alarms.list);
+	rescue_align_close(r);
 	mem_bucket_close(&r->members);
 	raft_roles_close(&r->roles);
 	spill_arena_close(&r->values);

@@ -112,6 +112,13 @@ int rescue_align_index(struct rescue *r, struct err *e)
 	return 0;
 }
 
+void rescue_align_close(struct rescue *r)
+{
+	free(r->puts.list);
+	free(r->leases.list);
+	free(r->alarms.list);
+}
+
 /* ---- anchors ---- */
 
 static _Bool precedes(const void *a, const void *b)
@@ -168,9 +175,8 @@ enum rescue_writers rescue_align_writers(const struct rescue *r,
 	                                                : RESCUE_ONE_WRITER;
 }
 
-/* Find the only entry that can have written `row`. */
-static _Bool find_entry(const struct rescue *r, const struct row_store_row *row,
-                        uint64_t *out_index)
+_Bool rescue_align_entry(const struct rescue *r,
+                         const struct row_store_row *row, uint64_t *out_index)
 {
 	return !row->tombstone &&
 	       rescue_align_writers(r, row, out_index) == RESCUE_ONE_WRITER;
@@ -190,7 +196,7 @@ static _Bool find_anchor(const struct rescue *r, const struct rescue_data *d,
 		/* The state before a compaction is incomplete. */
 		if (row->main < d->compacted)
 			break;
-		if (!find_entry(r, row, &index) || index > last)
+		if (!rescue_align_entry(r, row, &index) || index > last)
 			continue;
 		*out_revision = row->main;
 		*out_index = index;
@@ -226,7 +232,7 @@ _Bool rescue_align_is_anchor(const struct rescue *r,
 	for (size_t at = row_store_position(&d->known,
 	                                    revision_set_at(revision));
 	     at < d->known.count && d->known.rows[at].main == revision; at++)
-		if (find_entry(r, &d->known.rows[at], &found))
+		if (rescue_align_entry(r, &d->known.rows[at], &found))
 			return found == index;
 	return 0;
 }
@@ -259,7 +265,7 @@ static _Bool leads_to_anchor(const struct rescue *r,
 		const struct row_store_row *row = &d->known.rows[at++];
 		uint64_t anchor = 0;
 
-		if (find_entry(r, row, &anchor))
+		if (rescue_align_entry(r, row, &anchor))
 			return skip_writes(r->log, row->main - d->compacted,
 			                   &index) && index == anchor;
 	}
@@ -275,7 +281,7 @@ _Bool rescue_align_compaction(const struct rescue *r,
 	for (unsigned tried = 0; at > 0 && tried < ANCHOR_ROWS_MAX; tried++) {
 		const struct row_store_row *row = &d->known.rows[--at];
 
-		if (find_entry(r, row, out_index))
+		if (rescue_align_entry(r, row, out_index))
 			return skip_writes(r->log, d->compacted - row->main,
 			                   out_index) &&
 			       leads_to_anchor(r, d, *out_index);
@@ -359,10 +365,8 @@ int rescue_align_wrote_any(const struct raft_log *log,
 
 	*out = 0;
 	for (size_t i = 0; rc == 0 && !*out && i < rows->count; i++)
-		*out = find_entry(&index, &rows->rows[i], &unused);
-	free(index.puts.list);
-	free(index.leases.list);
-	free(index.alarms.list);
+		*out = rescue_align_entry(&index, &rows->rows[i], &unused);
+	rescue_align_close(&index);
 	return rc;
 }
 
@@ -443,8 +447,10 @@ uint64_t rescue_align_next_grant(const struct rescue *r, uint64_t lease,
 {
 	const uint64_t next = next_mention(&r->leases, lease, index);
 
-	return next != UINT64_MAX &&
-	       body_at(r, next).number == REQUEST_LEASE_GRANT ? next : 0;
+	if (next == UINT64_MAX ||
+	    body_at(r, next).number != REQUEST_LEASE_GRANT)
+		return UINT64_MAX;
+	return next;
 }
 
 int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
@@ -475,7 +481,8 @@ int rescue_align_leases(const struct rescue *r, const struct rescue_state *base,
 			                      list[end].index <= high);
 		/* etcd 3.4 stores a lease without advancing the index. */
 		changed |= index < base->index &&
-		           rescue_align_next_grant(r, list[i].id, high) != 0;
+		           rescue_align_next_grant(r, list[i].id, high) !=
+		           UINT64_MAX;
 		if (changed &&
 		    set_lease(r, list + i, end - i, index, out, e) < 0)
 			return -1;

@@ -102,8 +102,7 @@ static _Bool has_hidden_row(const struct rescue *r,
 
 		if (rescue_is_member(w) && row->main > w->own_revision)
 			break;
-		if (!row->tombstone &&
-		    rescue_align_writers(r, row, &index) == RESCUE_ONE_WRITER)
+		if (rescue_align_entry(r, row, &index))
 			return index <= s->own_index;
 	}
 	return 0;

@@ -12,7 +12,6 @@
 #include "db/mvcc/fingerprint_set.h"
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
-#include "util/base/bytes.h"
 #include "util/base/interrupt.h"
 
 struct audit {
@@ -42,11 +41,8 @@ static uint64_t id_of(const struct audit *a, const void *key, size_t len)
 /* Return whether the lease exists from the current entry to the end. */
 static _Bool has_lease(const struct audit *a, uint64_t lease)
 {
-	unsigned char key[8];
-
-	bytes_put_be64(key, lease);
-	return mem_bucket_find(&a->r->data.state.buckets[RESCUE_LEASE], key,
-	                       sizeof(key)) != NULL &&
+	return state_machine_find_lease(&a->r->data.state.buckets[RESCUE_LEASE],
+	                                lease) != NULL &&
 	       !rescue_align_lease_changes(a->r, lease, a->entry->index);
 }
 

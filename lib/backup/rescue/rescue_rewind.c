@@ -10,7 +10,6 @@
 #include "backup/rescue/rescue_run.h"
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
-#include "util/base/bytes.h"
 #include "util/base/interrupt.h"
 
 struct rewind {
@@ -22,25 +21,18 @@ struct rewind {
 	_Bool rejects;                  /* the correction rejects a request */
 };
 
-static const struct mem_bucket_item *find_lease(const struct mem_bucket *b,
-                                                uint64_t id)
-{
-	unsigned char key[8];
-
-	bytes_put_be64(key, id);
-	return mem_bucket_find(b, key, sizeof(key));
-}
-
 /* Return a stored lease whose next request is a grant after the entry `index`.
  */
 static const struct mem_bucket_item *find_early_lease(const struct rewind *x,
                                                       uint64_t id,
                                                       uint64_t index)
 {
-	if (id == 0 ||
-	    rescue_align_next_grant(x->r, id, x->base->index) <= index)
+	const uint64_t grant =
+		rescue_align_next_grant(x->r, id, x->base->index);
+
+	if (grant == UINT64_MAX || grant <= index)
 		return NULL;
-	return find_lease(&x->base->buckets[RESCUE_LEASE], id);
+	return state_machine_find_lease(&x->base->buckets[RESCUE_LEASE], id);
 }
 
 /* ---- the entries up to the index ---- */
@@ -94,7 +86,7 @@ static int check_lease(void *arg, const struct protobuf_field *op,
 	(void)depth;
 	(void)e;
 	x->rejects |= find_early_lease(x, id, x->index) != NULL &&
-	              find_lease(x->m.leases, id) == NULL;
+	              state_machine_find_lease(x->m.leases, id) == NULL;
 	return 0;
 }
 

@@ -378,6 +378,7 @@ int rescue_merge(struct rescue_source *const *sources, size_t count,
                  struct rescue_data *d, struct err *e) MUST_USE;
 /* Fill r->puts, r->leases and r->alarms. */
 int rescue_align_index(struct rescue *r, struct err *e) MUST_USE;
+void rescue_align_close(struct rescue *r);
 /* Return whether one of these entries puts the key but keeps its value. */
 _Bool rescue_align_keeps(const struct rescue *r, const struct record *p,
                          uint64_t first, uint64_t last);
@@ -388,6 +389,9 @@ enum rescue_writers { RESCUE_NO_WRITER, RESCUE_ONE_WRITER, RESCUE_ANY_WRITER };
 enum rescue_writers rescue_align_writers(const struct rescue *r,
                                          const struct row_store_row *row,
                                          uint64_t *out_index);
+/* Find the only entry that can have written `row`. */
+_Bool rescue_align_entry(const struct rescue *r,
+                         const struct row_store_row *row, uint64_t *out_index);
 /* Return whether `entry` has a put or a deletion that can have written `row`.
  */
 _Bool rescue_align_writes(const struct raft_log_entry *entry,
@@ -427,7 +431,7 @@ _Bool rescue_align_is_anchor(const struct rescue *r,
 _Bool rescue_align_compaction(const struct rescue *r,
                               const struct rescue_data *d, uint64_t *out_index);
 /* Return the index of the first request for `lease` after `index` if that is a
- * grant, or else 0. */
+ * grant, or else UINT64_MAX. */
 uint64_t rescue_align_next_grant(const struct rescue *r, uint64_t lease,
                                  uint64_t index);
 /* Return the first entry after `index` that clears an alarm, or UINT64_MAX. */

@@ -59,6 +59,15 @@ static int apply_alarm(struct state_machine *m, const struct protobuf_field *r,
 
 /* ---- leases ---- */
 
+const struct mem_bucket_item *state_machine_find_lease(
+	const struct mem_bucket *leases, uint64_t id)
+{
+	unsigned char key[8];
+
+	bytes_put_be64(key, id);
+	return mem_bucket_find(leases, key, sizeof(key));
+}
+
 int state_machine_put_lease(struct mem_bucket *leases, int64_t id,
                             int64_t ttl_s, struct err *e)
 {
@@ -82,11 +91,9 @@ static int grant_lease(struct state_machine *m, const struct protobuf_field *r,
 {
 	const uint64_t id = field_of(r, GRANT_ID).varint;
 	const int64_t ttl_s = (int64_t)field_of(r, GRANT_TTL).varint;
-	unsigned char key[8];
 
-	bytes_put_be64(key, id);
 	if (id == 0 || ttl_s > LEASE_TTL_MAX ||
-	    mem_bucket_find(m->leases, key, sizeof(key)) != NULL)
+	    state_machine_find_lease(m->leases, id) != NULL)
 		return 0;
 	return state_machine_put_lease(m->leases, (int64_t)id, ttl_s, e);
 }

@@ -45,6 +45,9 @@ struct state_machine {
 int state_machine_apply(struct state_machine *m, const void *request,
                         size_t len, const char **out_undecided, struct err *e)
 	MUST_USE;
+/* Return a lease of a `lease` bucket, or NULL. */
+const struct mem_bucket_item *state_machine_find_lease(
+	const struct mem_bucket *leases, uint64_t id);
 /* Add a lease to a `lease` bucket. */
 int state_machine_put_lease(struct mem_bucket *leases, int64_t id,
                             int64_t ttl_s, struct err *e) MUST_USE;

@@ -232,11 +232,9 @@ static int select_txn(struct txn *t, const struct protobuf_field *txn,
 
 static _Bool has_lease(struct txn *t, uint64_t id)
 {
-	const struct mem_bucket_item *lease;
-	unsigned char key[8];
+	const struct mem_bucket_item *lease =
+		state_machine_find_lease(t->m->leases, id);
 
-	bytes_put_be64(key, id);
-	lease = mem_bucket_find(t->m->leases, key, sizeof(key));
 	if (t->m->leases_unsure && (lease == NULL || lease->value_len == 0)) {
 		if (row_store_has_lease(t->m->store, (int64_t)id))
 			return 1;
