@@ -135,7 +135,8 @@ def test_compacted_deletions():
             'compare': [{'key': encode(key), 'target': 'MOD', 'mod_revision': 0}],
             'success': [{'request_put': {'key': encode(key), 'value': encode(rng.randbytes(99))}}]})
     def compact(reply):
-        cluster.call('kv/compaction', {'revision': reply['header']['revision'], 'physical': True})
+        cluster.call('kv/compaction', {'revision': reply['header']['revision'], 'physical': True},
+                     accept='has been compacted')
         save(member, WORK / 'unused.db')
         return bytearray((member.data_dir / 'member/snap/db').read_bytes())
     try:

@@ -79,8 +79,9 @@ def require_histories(judge, *groups):
             require((item['command'] is None) == all(s.kind == CHANGES for s in group),
                     'a command unless there are only change logs', result)
             require(any(source.is_damaged for source in group) or
-                    item['revision'] == max(source.revision for source in group),
-                    'the last revision of each history', result)
+                    item['revision'] == max(s.revision if s.kind == CHANGES else s.data_revision
+                                            for s in group),
+                    'the revision of each history before any replay', result)
         require(all(item['reason'] for item in result.report['histories'][1:]),
                 'the reason why each further history differs', result)
         require(not found, 'no other history', result)
