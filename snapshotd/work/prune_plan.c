@@ -134,7 +134,8 @@ _Bool prune_plan_wants_copy(const struct prune_plan *plan,
 }
 
 /* The nodes' clocks and rounds differ slightly.  Another node may therefore
- * have pruned the oldest copy that this node's count or age still keeps. */
+ * have pruned the oldest copy that this node's count or age still keeps, and
+ * with it any others from the same second. */
 _Bool prune_plan_was_pruned(const struct prune_plan *plan,
                             const struct catalog *stored,
                             const struct catalog_entry *en)
@@ -146,7 +147,7 @@ _Bool prune_plan_was_pruned(const struct prune_plan *plan,
 	while (r < end &&
 	       !(r->is_recent && retention_is_same_node(r->node, en->node)))
 		r++;
-	if (r == end || en->pinned || strcmp(r->name, en->name) != 0)
+	if (r == end || en->pinned || r->time != en->taken)
 		return 0;
 	for (size_t i = 0; i < stored->count; i++) {
 		const struct catalog_entry *copy = &stored->entries[i];

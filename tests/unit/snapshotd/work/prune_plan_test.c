@@ -401,6 +401,26 @@ static void a_node_that_misses_rounds_reports_no_loss(void **state)
 	}
 }
 
+/* A reload can add a snapshot in the same second as a scheduled one. */
+static void snapshots_of_one_second_are_pruned_together(void **state)
+{
+	for (unsigned i = 0, seed = 1; i < 200; i++) {
+		struct cluster c = {
+			.series = 10, .revision = 90000,
+			.skew_s = { 0, -20, -40 },      /* no staggering */
+		};
+
+		(void)setup(state);
+		rules = (struct retention_rules){ .count = 2 + i % 3 };
+		run_rounds(&c, 1);
+		for (int step = 0; step < 40; step++) {
+			now += rand_r(&seed) % 2;
+			take(&c, (unsigned)rand_r(&seed) % NODES);
+			assert_int_equal(count_uploads(1), 0);
+		}
+	}
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup(name, setup)
@@ -417,6 +437,7 @@ int main(void)
 		TEST(pruned_copies_are_not_uploaded_again),
 		TEST(misdated_copies_are_replaced_until_they_expire),
 		TEST(a_node_that_misses_rounds_reports_no_loss),
+		TEST(snapshots_of_one_second_are_pruned_together),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
