@@ -230,7 +230,8 @@ proc_start() { # PID: print its start time; fail if it has exited
 	{ read -r stat <"/proc/$1/stat"; } 2>/dev/null || return 1
 	# shellcheck disable=SC2086  # the fields after the command's name
 	set -- ${stat##*) }
-	[ "$1" != Z ] && [ "$1" != X ] && echo "${20}"
+	# A zombie keeps its ports and locks until its last thread has exited.
+	[[ $1 != [ZX] || ${18} -gt 1 ]] && echo "${20}"
 }
 
 etcd_alive() { # NAME
@@ -415,7 +416,11 @@ etcd_wait() { # NAME...
 	for n in "$@"; do
 		until health=$(etcd_ctl_at "$n" --command-timeout=2s \
 			endpoint health 2>&1) || [[ $health == *"Active Alarm"* ]]; do
-			etcd_alive "$n" && [ $SECONDS -lt $end ] || return 1
+			if ! etcd_alive "$n" || [ $SECONDS -ge $end ]; then
+				echo "etcd '$n' is not healthy:"
+				tail -n 3 "$(etcd_home "$n")/log"
+				return 1
+			fi >&2
 			sleep 0.1
 		done
 	done
