@@ -37,7 +37,7 @@ static void print_status(struct host *h, struct buf *out)
 	int64_t reported_ms = 0;
 	_Bool ready = kubelet != NULL;
 
-	if (ready && kubelet->healthy_at_ms + 5 * STARTUP_MS <= world_now_ms)
+	if (ready && kubelet->healthy_at_ms <= world_now_ms - 5 * STARTUP_MS)
 		reported_ms = kubelet->healthy_at_ms;
 	if (reported_ms != 0 && (h->troubles & NODE_STAYS_UNREADY) != 0)
 		ready = 0;

@@ -112,15 +112,6 @@ static void restore_state_file(const char *kept)
 
 /* ---- in a child process ---- */
 
-static void capture_output(void)
-{
-	int fd = memfd_create("output", MFD_CLOEXEC);
-
-	(void)dup2(fd, STDOUT_FILENO);
-	(void)dup2(fd, STDERR_FILENO);
-	(void)close(fd);
-}
-
 /* Some time passes after a command: its connections close, and everything that
  * it started becomes healthy. */
 static void settle(struct world *w)
@@ -162,12 +153,27 @@ static void report(const char *fault, int exit_code)
 	shared->count += fault != NULL;
 }
 
-/* Wait for a child, and return whether it exited normally. */
-static _Bool wait_for(pid_t pid)
+/* Return true in a child whose output is captured.  The parent waits for it,
+ * and prints that output after a crash: it has the sanitizer's report. */
+static _Bool fork_child(_Bool *out_crashed)
 {
+	const int fd = memfd_create("output", MFD_CLOEXEC);
 	int status = 1;
+	pid_t pid;
 
-	return waitpid(pid, &status, 0) == pid && status == 0;
+	(void)fflush(NULL);
+	pid = fork();
+	*out_crashed = pid != 0 &&
+	               (waitpid(pid, &status, 0) != pid || status != 0);
+	if (pid == 0) {
+		(void)dup2(fd, STDOUT_FILENO);
+		(void)dup2(fd, STDERR_FILENO);
+	} else if (*out_crashed) {
+		(void)dprintf(terminal, "The crashed command printed:\n%s",
+		              read_file(world_text("/proc/self/fd/%d", fd)));
+	}
+	(void)close(fd);
+	return pid == 0;
 }
 
 static const char *describe(enum fault fault)
@@ -188,22 +194,19 @@ static const char *describe(enum fault fault)
 static _Bool fork_faulty_run(enum fault fault)
 {
 	const char *state;
-	pid_t pid;
+	_Bool crashed;
 
 	/* A copy of a download's thread could not continue the command. */
 	if (!run.explores || gettid() != getpid() ||
 	    (shared->calls + run.call_offset) % run.call_stride != 0)
 		return 0;
 	state = read_file(STATE_FILE);
-	(void)fflush(stdout);
-	pid = fork();
-	if (pid == 0) {
+	if (fork_child(&crashed)) {
 		run.explores = 0;
 		run.fault = describe(fault);
-		capture_output();
 		return 1;
 	}
-	if (!wait_for(pid))
+	if (crashed)
 		world_violate("the command crashed after %s", describe(fault));
 	restore_state_file(state);
 	return 0;
@@ -312,12 +315,9 @@ static void run_command(const char *command)
 	(void)snprintf(line, sizeof(line), "lifeboat %s", command);
 	while ((argv[argc] = strsep(&rest, " ")) != NULL)
 		argc++;
-	capture_output();
 	(void)has_changed();
 	exit_code = cli_main(&commands_program, argc, argv);
 	report(run.fault, exit_code);
-	/* A leak checker reports to the test's standard error. */
-	(void)dup2(terminal, STDERR_FILENO);
 	exit(0);
 }
 
@@ -344,19 +344,17 @@ static void enter(const struct outcome *o)
 
 static int start(const char *command, _Bool explores)
 {
-	pid_t pid;
+	_Bool crashed;
 
 	write_file("cluster.yml", world.cluster_yml);
 	restore_state_file(world.state_file);
 	shared->calls = 0;
-	(void)fflush(NULL);
-	pid = fork();
-	if (pid == 0) {
+	if (fork_child(&crashed)) {
 		run.explores = explores;
 		run_command(command);
 	}
 	scenario_options.kill_after = scenario_options.fail_at = NULL;
-	if (!wait_for(pid))
+	if (crashed)
 		fail_test(world_text("'%s' crashed", command));
 	enter(&shared->plain);
 	return shared->plain.exit_code;
