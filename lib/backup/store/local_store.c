@@ -272,7 +272,7 @@ static int put(struct store *s, const char *name, int fd, struct err *e)
 	const struct local_store *f = (const struct local_store *)s;
 	unsigned char md[DIGEST_LEN] = { 0 }, copied[DIGEST_LEN];
 	struct atomic_file copy = ATOMIC_FILE_INIT;
-	int rc = atomic_file_open(&copy, f->path, name, 0600, e);
+	int rc = atomic_file_open_in(&copy, f->fd, f->path, name, 0600, e);
 
 	if (rc == 0)
 		rc = digest_fd(fd, name, &copy, md, e);
@@ -388,8 +388,8 @@ static int note(struct store *s, const char *name, const struct buf *text,
 
 	if (text == NULL)
 		return remove_sidecar(s, name, e);
-	if (atomic_file_open(&new, ((const struct local_store *)s)->path, name,
-	                     SIDECAR_MODE, e) == 0 &&
+	if (atomic_file_open_in(&new, fd_of(s), s->path, name, SIDECAR_MODE,
+	                        e) == 0 &&
 	    fs_compat_set_mode(new.fd, SIDECAR_MODE, name, e) == 0 &&
 	    atomic_file_write(&new, text->data, text->len, e) == 0)
 		rc = atomic_file_publish(&new, e);

@@ -18,6 +18,12 @@ enum { FLUSH_BYTES = 8 << 20 };
 int atomic_file_open(struct atomic_file *s, const char *dir, const char *name,
                      mode_t mode, struct err *e)
 {
+	return atomic_file_open_in(s, -1, dir, name, mode, e);
+}
+
+int atomic_file_open_in(struct atomic_file *s, int dirfd, const char *dir,
+                        const char *name, mode_t mode, struct err *e)
+{
 	size_t n = strlen(name);
 
 	if (n > ATOMIC_FILE_NAME_MAX)
@@ -26,7 +32,8 @@ int atomic_file_open(struct atomic_file *s, const char *dir, const char *name,
 		return err_set(e, ERR_USAGE, "invalid file name '%s'", name);
 	(void)snprintf(s->name, sizeof(s->name), "%s", name);
 	(void)snprintf(s->part, sizeof(s->part), ".%s.part", name);
-	s->dirfd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	s->dirfd = dirfd >= 0 ? fcntl(dirfd, F_DUPFD_CLOEXEC, 0)
+	                      : open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (s->dirfd < 0)
 		return err_sys(e, "cannot open directory '%s'", dir);
 	/* The temporary file of a killed run may be a hard link to a file that

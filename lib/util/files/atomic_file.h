@@ -28,6 +28,10 @@ struct atomic_file {
  * replaces. */
 int atomic_file_open(struct atomic_file *s, const char *dir, const char *name,
                      mode_t mode, struct err *e) MUST_USE;
+/* Like atomic_file_open(), but use `dirfd` unless it is -1. The path `dir` may
+ * lead elsewhere by now, for example after an unmount. */
+int atomic_file_open_in(struct atomic_file *s, int dirfd, const char *dir,
+                        const char *name, mode_t mode, struct err *e) MUST_USE;
 /* Like atomic_file_open(), for a path of the form "dir/name" or "name". */
 int atomic_file_open_path(struct atomic_file *s, const char *path, mode_t mode,
                           struct err *e) MUST_USE;

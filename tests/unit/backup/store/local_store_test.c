@@ -215,6 +215,33 @@ static void segments_are_one_file(void **state)
 	assert_int_equal(e.kind, ERR_MISSING);
 }
 
+/* An unmount also leaves an empty directory at the store's path. */
+static void writes_to_the_directory_that_it_opened(void **state)
+{
+	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	char path[256], moved[256];
+	struct err e = ERR_INIT;
+	struct store *to = NULL;
+	struct store_item i;
+	int fd = -1;
+
+	(void)state;
+	(void)snprintf(path, sizeof(path), "%s/d.zip", tempdir);
+	(void)snprintf(moved, sizeof(moved), "%s/moved", tempdir);
+	assert_int_equal(local_store_open(&to, path, &e), 0);
+	assert_int_equal(rename(path, moved), 0);
+	assert_int_equal(mkdir(path, 0700), 0);
+	assert_int_equal(store_open(s, "a.tar.zst", &fd, &e), 0);
+	assert_int_equal(store_put(to, "a.tar.zst", fd, &e), 0);
+	assert_int_equal(store_stat(to, "a.tar.zst", &i, &e), 0);
+	buf_puts(&text, "{}");
+	assert_int_equal(to->ops->note(to, ".note", &text, &e), 0);
+	assert_int_equal(rmdir(path), 0);
+	buf_close(&text);
+	(void)close(fd);
+	store_close(to);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -228,6 +255,9 @@ int main(void)
 		                                tear_down),
 		cmocka_unit_test_setup_teardown(segments_are_one_file, set_up,
 		                                tear_down),
+		cmocka_unit_test_setup_teardown(
+			writes_to_the_directory_that_it_opened, set_up,
+			tear_down),
 		cmocka_unit_test(reports_a_missing_directory),
 	};
 
