@@ -10,6 +10,8 @@
 /* The search for the newest row that two sources share skips this many. */
 enum { UNSHARED_ROWS_MAX = 1 << 16 };
 
+#define OTHER_MEMBERS "have different members, as after --force-new-cluster"
+
 /* ---- rows ---- */
 
 struct row_pair {
@@ -189,7 +191,7 @@ static const char *compare_states(const struct rescue_source *a,
 		return "have revisions and Raft indexes that only a restore "
 		       "explains";
 	if (forgot_removal(a, b) || forgot_removal(b, a))
-		return "have different members, as after --force-new-cluster";
+		return OTHER_MEMBERS;
 	return NULL;
 }
 
@@ -353,6 +355,16 @@ static int missed_restore(const struct rescue *r, const struct rescue_input *in,
 	return 0;
 }
 
+/* A member stops when it is removed, so its WAL cannot begin after that. */
+static _Bool outlives_removal(const struct raft_log *own,
+                              const struct raft_log *other)
+{
+	const uint64_t removal = raft_roles_removal(other, own->member_id);
+
+	return removal <= other->known_index && own->count > 0 &&
+	       own->entries[0].index > removal;
+}
+
 void rescue_compare_logs(const struct rescue_input *a,
                          const struct rescue_input *b,
                          struct rescue_relation *out)
@@ -367,6 +379,9 @@ void rescue_compare_logs(const struct rescue_input *a,
 	if (relation == RAFT_LOG_CONFLICTING)
 		out->conflict = "have different Raft entries, as after a "
 		                "restore or --force-new-cluster";
+	if (relation == RAFT_LOG_APART && (outlives_removal(a->log, b->log) ||
+	                                   outlives_removal(b->log, a->log)))
+		out->conflict = OTHER_MEMBERS;
 }
 
 int rescue_compare(const struct rescue *r, const struct rescue_input *a,

@@ -84,14 +84,22 @@ enum raft_role raft_roles_find(const struct raft_roles *r,
 	return RAFT_ROLE_UNKNOWN;
 }
 
+uint64_t raft_roles_removal(const struct raft_log *log, uint64_t id)
+{
+	for (size_t i = 0; i < log->count; i++)
+		if (is_change(&log->entries[i], REMOVE, id))
+			return log->entries[i].index;
+	return UINT64_MAX;
+}
+
 _Bool raft_roles_is_removed(const struct raft_roles *r,
                             const struct raft_log *log, uint64_t id,
                             uint64_t index)
 {
-	for (size_t i = 0; i < log->count && log->entries[i].index <= index;
-	     i++)
-		if (is_change(&log->entries[i], REMOVE, id))
-			return 1;
+	const uint64_t removal = raft_roles_removal(log, id);
+
+	if (removal != UINT64_MAX && removal <= index)
+		return 1;
 	return r->snapshot.index > 0 && r->snapshot.index <= index &&
 	       raft_roles_find(r, log, id, index) == RAFT_ROLE_LEARNER;
 }

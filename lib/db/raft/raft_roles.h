@@ -27,6 +27,8 @@ int raft_roles_read(struct raft_roles *r, const char *snap_dir, struct err *e)
 enum raft_role raft_roles_find(const struct raft_roles *r,
                                const struct raft_log *log, uint64_t id,
                                uint64_t index);
+/* Return the entry that removes the member `id`, or UINT64_MAX. */
+uint64_t raft_roles_removal(const struct raft_log *log, uint64_t id);
 /* Return whether the member `id`, which the database lists as a voter, is known
  * to be removed after the entry `index`. */
 _Bool raft_roles_is_removed(const struct raft_roles *r,

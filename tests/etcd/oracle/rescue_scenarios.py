@@ -446,7 +446,8 @@ def record_three(recorder):
     h.leader = stopped.pop(leader.name)
 
     def run_peers():
-        client.fill('/peers/', 60)
+        for _ in range(2):
+            client.fill('/peers/', 60)
         recorder.commit()
         h.peers = recorder.copy_members()
     recorder.force_new_cluster(leader, run_peers)
@@ -534,6 +535,14 @@ def peers_that_continued_are_another_history(judge, h):
                                                  'leaf page')])
 
 
+def wal_of_a_forced_member_is_not_continued_by_its_peers(judge, h):
+    forced = remove_database(rng, h.forced.purged(h.forced.purge_points[0]))
+    peer = h.peers[0].purged(h.peers[0].purge_points[-1])
+    for order in [forced, peer], [peer, forced]:
+        result = judge.check(order)
+        require(result.code == 4, 'two histories', result)
+
+
 def members_that_a_restore_added_again_are_not_removed(judge, h):
     require_data(judge, [h.readded_snapshot, *h.readded], h.readded[0], 'known')
     result = judge.check(h.readded)
@@ -546,6 +555,7 @@ THREE = [
     member_that_missed_a_restore_with_a_new_token_is_another_history,
     deposed_leader_alone_has_an_unknown_end, quorum_overtakes_a_deposed_leader,
     forced_member_continues_its_stale_peers, peers_that_continued_are_another_history,
+    wal_of_a_forced_member_is_not_continued_by_its_peers,
     members_that_a_restore_added_again_are_not_removed, cut_wals_do_not_look_like_a_restore,
 ]
 
