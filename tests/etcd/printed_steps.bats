@@ -99,6 +99,7 @@ old_member_cannot_join() {
 	: >"$(etcd_home m3)/log"
 	etcd_relaunch m3
 	until_true grep -q 'cluster ID mismatch' "$(etcd_home m3)/log"
+	etcd_wait m1 m2         # m3 may have been the leader
 	etcd_ctl_at m1 put later 1
 	run ! etcd_ctl_at m3 --command-timeout 300ms --dial-timeout 300ms get later
 }

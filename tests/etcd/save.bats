@@ -530,5 +530,8 @@ three_members() { # VERSION
 }
 
 @test "three members with TLS, each version: all are compared" {
-	for v in $(etcd_versions); do three_members "$v"; rm "$folder"/*; done
+	for v in $(etcd_versions); do
+		three_members "$v"
+		find "$folder" -mindepth 1 -delete
+	done
 }
