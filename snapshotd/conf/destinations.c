@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "backup/store/aws_keys.h"
+#include "backup/store/local_store.h"
 #include "backup/store/store_url.h"
 #include "util/base/crc32c.h"
 #include "util/files/atomic_file.h"
@@ -185,16 +186,17 @@ static _Bool is_on_device_of(const struct stat *dir, const char *path)
 
 /* The mount point of an unmounted share is an empty directory, which would be
  * filled again and reported as healthy. */
-static int check_mount(const struct settings *s, const char *path,
+static int check_mount(const struct settings *s, const struct store *to,
                        struct err *e)
 {
+	const char *path = to->path;
 	struct buf text = BUF_INIT(BUF_MAX_LINE);
 	struct err unsaved = ERR_INIT;  /* the next upload tries again */
 	char record[PATH_MAX];
 	struct stat dir;
 
-	if (stat(path, &dir) < 0)
-		return 0;               /* opening it reports that */
+	if (fstat(local_store_fd(to), &dir) < 0)
+		return err_sys(e, "cannot stat '%s'", path);
 	(void)snprintf(record, sizeof(record), "%s/.%08x" CATALOG_MOUNTED,
 	               s->dir, crc32c_update(0, path, strlen(path)));
 	if (is_on_device_of(&dir, "/") || is_on_device_of(&dir, s->dir)) {
@@ -215,7 +217,11 @@ int destinations_open(struct store **out, const struct settings *s,
                       const struct destination *p,
                       const volatile sig_atomic_t *stop, struct err *e)
 {
-	if (!store_url_is_remote(p->at) && check_mount(s, p->at, e) < 0)
+	if (destination_open(out, p, s->dir, stop, e) < 0)
 		return -1;
-	return destination_open(out, p, s->dir, stop, e);
+	if ((*out)->path == NULL || check_mount(s, *out, e) == 0)
+		return 0;
+	store_close(*out);
+	*out = NULL;
+	return -1;
 }

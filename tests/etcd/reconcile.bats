@@ -317,12 +317,35 @@ fail_read_back() {
 	until_true status_is '.healthy and .destinations[1].recoverable'
 }
 
-@test "the mount point of an unmounted share is not filled" {
+# Write ./mounting, which runs COMMAND in a namespace where the share is mounted.
+with_share() { # COMMAND
 	unshare -m true 2>/dev/null || skip "mount namespaces are not allowed"
 	printf '#!/bin/sh\nexec unshare -m sh -c %q sh %q "$@"\n' \
-		'mount -t tmpfs none nas && exec "$@"' "$snapshotd" >mounting
+		'mount -t tmpfs none nas && exec "$@"' "$1" >mounting
 	chmod +x mounting
 	configure "name: nas, url: $D/nas"
+}
+
+@test "an unmount just before the share is opened is noticed" {
+	local pid
+
+	with_share env
+	./mounting "$snapshotd" save "${to[@]}"
+	# The open() call waits until the tracer is killed.
+	./mounting strace -Dfqq -o trace -P "$D/nas" -e inject=openat:delay_enter=100s \
+		"$snapshotd" save "${to[@]}" >out 2>&1 3>&- &
+	pid=$!
+	snap_register save $pid
+	until_true grep -qs openat trace
+	nsenter -m -t $pid umount -l "$D/nas"
+	kill -KILL "$(awk '$1 == "TracerPid:" && $2 > 0 { print $2 }' /proc/$pid/status)"
+	if wait $pid; then false; fi
+	grep "'$D/nas' is not mounted" out
+	[ -z "$(ls -A nas)" ]
+}
+
+@test "the mount point of an unmounted share is not filled" {
+	with_share "$snapshotd"
 	snapshotd=$D/mounting start
 	until_true status_is '.destinations[0].recoverable'
 	nsenter -m -t "$daemon" umount -l "$D/nas"

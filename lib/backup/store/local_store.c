@@ -31,6 +31,11 @@ static int fd_of(const struct store *s)
 	return ((const struct local_store *)s)->fd;
 }
 
+int local_store_fd(const struct store *s)
+{
+	return fd_of(s);
+}
+
 _Bool local_store_is_pin(const char *name)
 {
 	return name[0] == '.' && str_has_suffix(name + 1, ".pin");

@@ -17,6 +17,9 @@
 /* Open the directory `path`. Fails with ERR_MISSING if it does not exist. */
 int local_store_open(struct store **out, const char *path, struct err *e)
 	MUST_USE;
+/* Return the open directory of a store from local_store_open(). After a mount
+ * or an unmount, its path leads to another directory. */
+int local_store_fd(const struct store *s);
 /* Return true if `name` is the name of a pin file. */
 _Bool local_store_is_pin(const char *name);
 /* Map a file mode to an item type. */
