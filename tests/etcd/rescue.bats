@@ -88,7 +88,6 @@ scenarios() { # MEMBERS
 }
 
 @test "three members: a missed restore, a deposed leader and a forced member" {
-	long "the random histories also have three members"
 	scenarios 3
 }
 

@@ -27,9 +27,11 @@ static const struct mem_bucket_item *find_early_lease(const struct rewind *x,
                                                       uint64_t id,
                                                       uint64_t index)
 {
-	const uint64_t grant =
-		rescue_align_next_grant(x->r, id, x->base->index);
+	uint64_t grant;
 
+	if (id == 0)
+		return NULL;
+	grant = rescue_align_next_grant(x->r, id, x->base->index);
 	if (grant == UINT64_MAX || grant <= index)
 		return NULL;
 	return state_machine_find_lease(&x->base->buckets[RESCUE_LEASE], id);

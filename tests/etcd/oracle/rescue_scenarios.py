@@ -446,6 +446,7 @@ def record_three(recorder):
     h.leader = stopped.pop(leader.name)
 
     def run_peers():
+        # Enough writes for a purge point after the end of the forced member's WAL.
         for _ in range(2):
             client.fill('/peers/', 60)
         recorder.commit()
