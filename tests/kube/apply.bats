@@ -162,6 +162,9 @@ check_second_accident() {
 		settings '"debug": "on"'
 		tokens=("$(pod_token)" "$(account_token)")
 
+		# A namespace's resources are deleted in random order. If the Secrets go
+		# first, a controller removes the reference that check_tokens needs.
+		! kube_before "$version" 1.21 || k -n shop delete serviceaccount/ci
 		k delete namespace shop --wait=false
 		k create configmap unrelated
 		k delete validatingwebhookconfiguration/guard crd/databases.example.org
