@@ -121,7 +121,7 @@ m3 equal" ]
 m2 not_compared
 m3 not_compared" ]
 		kill_three
-		find "$folder" -mindepth 1 -delete
+		empty_folder
 	done
 }
 
@@ -175,7 +175,7 @@ no_leader() { [ "$(leader_of "$1")" = 0 ]; }
 			grep different)" = "$bad different" ]
 		no_parts "$folder"
 		kill_three
-		find "$folder" -mindepth 1 -delete
+		empty_folder
 	done
 }
 
@@ -237,7 +237,7 @@ diverged_members() {
 		b=$(manifest "$folder/busy-3.tar.zst" .database.revision)
 		[ "$a" -lt "$b" ]
 		kill_three
-		find "$folder" -mindepth 1 -delete
+		empty_folder
 	done
 }
 
@@ -265,7 +265,7 @@ learner_responds() {
 		[[ "$stderr" == *"warning: $(etcd_url m4) is a learner, which may lag behind"* ]]
 		kill_three
 		etcd_kill m4
-		find "$folder" -mindepth 1 -delete
+		empty_folder
 	done
 }
 
@@ -295,7 +295,7 @@ hint: the members have different data; determine which is correct before taking 
 		[ "$before" = "$(sums "$folder")" ]
 		no_parts "$folder"
 		kill_three
-		find "$folder" -mindepth 1 -delete
+		empty_folder
 	done
 }
 
@@ -317,7 +317,7 @@ alarm() { # KIND NAME
 		[ "$(manifest "$folder/full.tar.zst" '.warnings[0]')" = \
 		  "the cluster has a NOSPACE alarm and rejects writes" ]
 		etcd_kill s
-		find "$folder" -mindepth 1 -delete
+		empty_folder
 	done
 }
 
@@ -378,6 +378,6 @@ hint: a restore changes the cluster ID; run 'lifeboat snapshot save --new-cluste
 		[ "$status" -eq 0 ]
 		etcd_kill s
 		etcd_kill other
-		find "$folder" -mindepth 1 -delete
+		empty_folder
 	done
 }

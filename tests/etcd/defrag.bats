@@ -68,7 +68,7 @@ defrag() { "$lifeboat" defrag --dir "$folder" "${to[@]}" "$@"; }
 		[[ $output == *"all etcd members must be healthy"*"m3: "* ]]
 		etcd_kill m1
 		etcd_kill m2
-		find "$folder" -mindepth 1 -delete
+		empty_folder
 	done
 }
 

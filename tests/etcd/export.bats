@@ -93,7 +93,7 @@ restore_with_etcd() { # VERSION FILE
 		lifeboat snapshot export latest "newest-$v.db" -q
 		[ "$(lifeboat get "newest-$v.db" /registry/a -o raw)" = mistake ]
 		etcd_kill new; etcd_kill live; wait
-		find "$folder" -mindepth 1 -delete
+		empty_folder
 	done
 }
 

@@ -532,6 +532,6 @@ three_members() { # VERSION
 @test "three members with TLS, each version: all are compared" {
 	for v in $(etcd_versions); do
 		three_members "$v"
-		find "$folder" -mindepth 1 -delete
+		empty_folder
 	done
 }

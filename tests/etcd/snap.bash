@@ -12,6 +12,9 @@ snap_setup() {
 	mkdir -p "$folder"
 }
 
+# Delete the snapshots in $folder, and the hidden records about them.
+empty_folder() { find "$folder" -mindepth 1 -delete; }
+
 # Set $to to the options that connect to the servers NAME... of one cluster.
 snap_to() { # NAME...
 	local pki
