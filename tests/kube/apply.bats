@@ -93,7 +93,7 @@ check_queries() { # VERSION
 	local keys=(-n shop --encryption-config keys.yml) revision
 
 	lifeboat undelete "${keys[@]}" 2>notes | grep 'kind: Database'
-	revision=$(sed -n 's/.*just before, at revision //p' notes)
+	revision=$(sed -n 's/.*just before.*, at revision //p' notes)
 	lifeboat ls dbs,secrets "${keys[@]}" --revision "$revision" --json |
 		jq -se 'all(.created) and any(.kind == "Database") and any(.encrypted)'
 	lifeboat get dbs/orders "${keys[@]}" --revision "$revision" | grep 'rows: 7'
