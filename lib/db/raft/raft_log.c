@@ -143,7 +143,8 @@ static void note_snapshot(struct raft_log *log, uint64_t index, uint64_t term)
 		log->may_be_restored = 1;
 		log->restored_index = index;
 	}
-	if (index <= log->commit_index || index > INT64_MAX)
+	if ((index <= log->commit_index && index <= log->last_index) ||
+	    index > INT64_MAX)
 		return;
 	if (entry != NULL ? entry->term != term : index > log->last_index) {
 		drop_uncommitted(log);
