@@ -355,18 +355,29 @@ _Bool rescue_align_ends_in(const struct rescue_source *s,
 	return 0;
 }
 
-int rescue_align_wrote_any(const struct raft_log *log,
-                           const struct row_store_list *rows, _Bool *out,
-                           struct err *e)
+int rescue_align_find_written(const struct raft_log *log,
+                              const struct row_store_list *rows, size_t *at,
+                              struct err *e)
 {
 	struct rescue index = { .log = log };
 	const int rc = rescue_align_index(&index, e);
 	uint64_t unused;
 
-	*out = 0;
-	for (size_t i = 0; rc == 0 && !*out && i < rows->count; i++)
-		*out = rescue_align_entry(&index, &rows->rows[i], &unused);
+	while (rc == 0 && *at < rows->count &&
+	       !rescue_align_entry(&index, &rows->rows[*at], &unused))
+		++*at;
 	rescue_align_close(&index);
+	return rc;
+}
+
+int rescue_align_wrote_any(const struct raft_log *log,
+                           const struct row_store_list *rows, _Bool *out,
+                           struct err *e)
+{
+	size_t at = 0;
+	const int rc = rescue_align_find_written(log, rows, &at, e);
+
+	*out = rc == 0 && at < rows->count;
 	return rc;
 }
 

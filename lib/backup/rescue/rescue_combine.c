@@ -134,34 +134,64 @@ static void mark_stale(struct rescue *r, struct rescue_source *s)
 	s->finished = s->covered.count = 0;
 }
 
+/* Return whether the replay took an old database through the WAL of a later
+ * one, with another result.  One damaged key is enough for that, so the result
+ * is neither another history nor a second opinion. */
+static _Bool went_astray(const struct rescue *r, const struct rescue_source *s)
+{
+	const struct rescue_input *in = &r->inputs[s->input];
+
+	if (s->kind != RESCUE_DATABASE || in->log == NULL ||
+	    s->own_index > in->log->last_index)
+		return 0;
+	for (size_t i = 0; i < r->input_count; i++) {
+		const struct rescue_source *later = r->inputs[i].source;
+
+		if (later != NULL && later->own_index > in->log->last_index &&
+		    later->own_index <= s->state.index &&
+		    rescue_relation(r, in, &r->inputs[i])->is_disjoint &&
+		    rescue_compare_rows(s, later) != NULL)
+			return 1;
+	}
+	return 0;
+}
+
+/* Exchange the rows and the state of `s` with those of its replay. */
+static int keep_replay(const struct rescue *r, struct rescue_source *s,
+                       struct rescue_data *d, struct err *e)
+{
+	struct rescue_source next = *s;
+
+	next.rows = d->known;
+	next.state = d->state;
+	next.derived = next.has_end = 1;
+	next.end_unsure = 0;
+	if (d->state.index > r->log_committed)
+		next.uncommitted = d->state.index - r->log_committed;
+	if (s->kind == RESCUE_SNAPSHOT && d->aligned)
+		next.weight = RESCUE_CHECKED;
+	if (went_astray(r, &next))
+		return 0;
+	d->known = s->rows;
+	d->state = s->state;
+	*s = next;
+	return revision_set_add(&s->covered, revision_set_at(0),
+	                        revision_set_at(s->state.revision + 1), e);
+}
+
 /* Apply the WAL to one source alone, and keep the result if it is exact. */
 static int derive(struct rescue *r, struct rescue_source *s, struct err *e)
 {
 	struct rescue_data d = RESCUE_DATA_INIT;
-	const struct row_store_list old_rows = s->rows;
-	const struct rescue_state old_state = s->state;
 	int rc = rescue_merge(&s, 1, &d, e);
 
 	if (rc == 0)
 		rc = rescue_replay(r, s, &d, e);
 	if (rc == 0 && s->has_end && has_inferred_end(s) &&
-	    is_overtaken(r, s, &d.state)) {
+	    is_overtaken(r, s, &d.state))
 		mark_stale(r, s);
-	} else if (rc == 0 && d.lost.count == 0 && d.doubt == NULL) {
-		s->rows = d.known;
-		s->state = d.state;
-		d.known = old_rows;
-		d.state = old_state;
-		s->derived = s->has_end = 1;
-		if (s->state.index > r->log_committed)
-			s->uncommitted = s->state.index - r->log_committed;
-		s->end_unsure = 0;
-		if (s->kind == RESCUE_SNAPSHOT && d.aligned)
-			s->weight = RESCUE_CHECKED;
-		rc = revision_set_add(&s->covered, revision_set_at(0),
-		                      revision_set_at(s->state.revision + 1),
-		                      e);
-	}
+	else if (rc == 0 && d.lost.count == 0 && d.doubt == NULL)
+		rc = keep_replay(r, s, &d, e);
 	rescue_close_data(&d);
 	return rc;
 }

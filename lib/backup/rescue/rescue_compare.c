@@ -105,12 +105,20 @@ static _Bool have_other_rows(const struct rescue_source *a,
 	return previous_pair(a, b, &p) && !row_store_equal(p.row[0], p.row[1]);
 }
 
-_Bool rescue_compare_share_newest(const struct rescue_source *a,
-                                  const struct rescue_source *b)
+/* The rows of `a` before the position `first` do not count. */
+static _Bool shares_newest_from(const struct rescue_source *a, size_t first,
+                                const struct rescue_source *b)
 {
 	struct row_pair p = start_pair(a, b);
 
-	return previous_pair(a, b, &p) && row_store_equal(p.row[0], p.row[1]);
+	return previous_pair(a, b, &p) && p.at[0] >= first &&
+	       row_store_equal(p.row[0], p.row[1]);
+}
+
+_Bool rescue_compare_share_newest(const struct rescue_source *a,
+                                  const struct rescue_source *b)
+{
+	return shares_newest_from(a, 0, b);
 }
 
 /* A change log records the checksum of the revision before its first one. */
@@ -320,6 +328,36 @@ static _Bool is_state_of(const struct rescue *r, const struct rescue_input *x,
 	        compare_directly(r, x, in) == NULL);
 }
 
+/* Set `*out` if `x` has a row that `log` wrote, and after it one of `later`.  A
+ * cluster that was restored from `later` has them in the opposite order. */
+static int links(const struct rescue *r, const struct rescue_input *x,
+                 const struct raft_log *log, const struct rescue_input *later,
+                 _Bool *out, struct err *e)
+{
+	const struct row_store_list *rows = &x->source->rows;
+	size_t at = 0;
+
+	if (is_state_of(r, x, later))
+		return rescue_align_wrote_any(log, rows, out, e);
+	if (compare_directly(r, x, later) != NULL)
+		return 0;
+	if (rescue_align_find_written(log, rows, &at, e) < 0)
+		return -1;
+	at++;
+	*out = later->source != NULL &&
+	       shares_newest_from(x->source, at, later->source);
+	/* A request has no revision, and another history may repeat it.  It
+	 * counts only if the WAL cannot add anything to `x`. */
+	if (*out || later->log == NULL ||
+	    committed_in(x) < later->log->last_index ||
+	    committed_in(x) < committed_in(later))
+		return 0;
+	if (rescue_align_find_written(later->log, rows, &at, e) < 0)
+		return -1;
+	*out = at < rows->count;
+	return 0;
+}
+
 /* A WAL that ends before `later` begins is that of a lagging member or an old
  * copy, or else a restore began it.  Only in the first two cases can `later`
  * have rows that it wrote. */
@@ -346,9 +384,7 @@ static int missed_restore(const struct rescue *r, const struct rescue_input *in,
 
 		if (x->source != NULL &&
 		    committed_in(x) > head->log->last_index &&
-		    is_state_of(r, x, later) &&
-		    rescue_align_wrote_any(head->log, &x->source->rows,
-		                           &has_row, e) < 0)
+		    links(r, x, head->log, later, &has_row, e) < 0)
 			return -1;
 	}
 	*out = !has_row;
@@ -365,6 +401,11 @@ static _Bool outlives_removal(const struct raft_log *own,
 	       own->entries[0].index > removal;
 }
 
+static _Bool ends_before(const struct raft_log *a, const struct raft_log *b)
+{
+	return b->count > 0 && a->last_index < b->entries[0].index;
+}
+
 void rescue_compare_logs(const struct rescue_input *a,
                          const struct rescue_input *b,
                          struct rescue_relation *out)
@@ -376,6 +417,8 @@ void rescue_compare_logs(const struct rescue_input *a,
 	relation = raft_log_compare(a->log, b->log);
 	out->overlaps = relation == RAFT_LOG_OVERLAPPING;
 	out->is_forced = relation == RAFT_LOG_FORCED;
+	out->is_disjoint = ends_before(a->log, b->log) ||
+	                   ends_before(b->log, a->log);
 	if (relation == RAFT_LOG_CONFLICTING)
 		out->conflict = "have different Raft entries, as after a "
 		                "restore or --force-new-cluster";

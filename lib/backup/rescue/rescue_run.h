@@ -145,6 +145,7 @@ struct rescue_relation {
 	_Bool overlaps;                 /* their WALs share a request */
 	_Bool is_forced;                /* see RAFT_LOG_FORCED */
 	const char *conflict;           /* "have ...", or NULL */
+	_Bool is_disjoint;              /* one WAL ends before the other */
 };
 
 /* A revision, and the entry that wrote it. */
@@ -403,6 +404,10 @@ _Bool rescue_align_ends_in(const struct rescue_source *s,
 int rescue_align_wrote_any(const struct raft_log *log,
                            const struct row_store_list *rows, _Bool *out,
                            struct err *e) MUST_USE;
+/* Advance `*at` to the next row that `log` wrote, or to the end of `rows`. */
+int rescue_align_find_written(const struct raft_log *log,
+                              const struct row_store_list *rows, size_t *at,
+                              struct err *e) MUST_USE;
 /* Return the first entry that has a put or a deletion, or NULL. */
 const struct raft_log_entry *rescue_align_first_write(
 	const struct raft_log *log);

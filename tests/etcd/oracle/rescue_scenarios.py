@@ -13,8 +13,8 @@ import types
 
 from bolt_file import BRANCH, LEAF, PAGE, leaf_rows, tree_pages, walk_rows, write_leaf
 from model import difference
-from rescue_damage import (SECTOR, STALE_PAGE, WAL_CUT, ZEROED_SECTOR, cut_wal_at, empty_database,
-                           remove_database, remove_wal, with_database, with_zeroed)
+from rescue_damage import (FLIPPED_BIT, SECTOR, STALE_PAGE, WAL_CUT, ZEROED_SECTOR, cut_wal_at,
+                           empty_database, remove_database, remove_wal, with_database, with_zeroed)
 from rescue_history import CHANGES, SNAPSHOT, Recorder
 from rescue_judge import Judge
 from rescue_runner import EXACT
@@ -446,6 +446,7 @@ def record_three(recorder):
     h.leader = stopped.pop(leader.name)
 
     def run_peers():
+        client.put('/app/030', b'changed')
         # Enough writes for a purge point after the end of the forced member's WAL.
         for _ in range(2):
             client.fill('/peers/', 60)
@@ -464,7 +465,9 @@ def record_three(recorder):
     recorder.restore(after_removal)
     client.fill('/again/', 10)
     h.readded_snapshot = recorder.snapshot()
-    client.fill('/again/', 10)
+    h.readded_early = recorder.copy_members()
+    for n in range(5):
+        client.fill(f'/more/{n}', 20)
     recorder.commit()
     h.readded = recorder.stop()
 
@@ -510,6 +513,31 @@ def cut_wals_do_not_look_like_a_restore(judge, h):
     third = remove_database(rng, third.purged(third.purge_points[-1]))
     result = judge.check([cut_wal_at(first, 6, 10), cut_wal_at(second, 6, 10), third])
     require(result.code != 4 and result.state, 'one history', result)
+
+
+def newer_database_links_two_wals(judge, h):
+    early, newest = h.readded_early[0], h.readded[1].purged(h.readded[1].purge_points[-1])
+    def with_wal_of(member, revision, key):
+        member = remove_database(rng, purged_up_to(member, revision))
+        return judge.check([early, cut_wal_at(member, frame_with(member, key), 10), newest])
+    result = with_wal_of(h.readded[2], early.revision + 20, b'/more/1010')
+    require(result.state == newest.state, 'the data of the newest member', result)
+    result = with_wal_of(h.missed, h.first_revision, b'/old/010')
+    require(result.code == 4, 'two histories', result)
+
+
+def newer_database_links_a_wal_and_a_damaged_database(judge, h):
+    early, newest = h.readded_early[0], h.readded[1].purged(h.readded[1].purge_points[-1])
+    third = remove_wal(rng, h.readded[2])
+    pages = {leaf_with(third, b'/again/%03d' % n) for n in range(10)}
+    require_data(judge, [early, with_zeroed(third, sorted(pages), 'leaf pages'), newest], newest)
+
+
+def damaged_key_in_an_old_copy_is_not_another_history(judge, h):
+    old = h.lagging[0].purged(h.lagging[0].purge_points[-1])
+    old = with_database(old, old.data.replace(b'/app/030', b'/app/03p'), FLIPPED_BIT)
+    result = judge.check([old, purged_up_to(h.peers[0], old.revision)])
+    require(result.state == h.peers[0].state, 'the data of the newer member', result)
 
 
 def deposed_leader_alone_has_an_unknown_end(judge, h):
@@ -558,6 +586,8 @@ THREE = [
     forced_member_continues_its_stale_peers, peers_that_continued_are_another_history,
     wal_of_a_forced_member_is_not_continued_by_its_peers,
     members_that_a_restore_added_again_are_not_removed, cut_wals_do_not_look_like_a_restore,
+    newer_database_links_two_wals, newer_database_links_a_wal_and_a_damaged_database,
+    damaged_key_in_an_old_copy_is_not_another_history,
 ]
 
 
