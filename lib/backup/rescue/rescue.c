@@ -233,6 +233,8 @@ static int borrow_buckets(struct rescue_state *to,
 	if (to->index != from->index)
 		wanted &= has_same_auth(to, from) ? AUTH_BUCKETS : 0;
 	to->damaged &= ~wanted;
+	if ((wanted & 1u << RESCUE_META) != 0)
+		to->stores_term = from->stores_term;
 	for (enum rescue_bucket b = 0; b < RESCUE_BUCKET_COUNT; b++)
 		if ((wanted & 1u << b) != 0 &&
 		    rescue_copy_bucket(&to->buckets[b], &from->buckets[b], e) <

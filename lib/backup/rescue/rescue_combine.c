@@ -156,6 +156,17 @@ static _Bool went_astray(const struct rescue *r, const struct rescue_source *s)
 	return 0;
 }
 
+/* A replay from a state that is ahead of its index accepts puts that etcd
+ * rejected.  It must not outvote the rows that etcd wrote.  The replay of a
+ * member is left to rescue_history_recheck(). */
+static _Bool is_refuted(const struct rescue *r, const struct rescue_source *s)
+{
+	for (size_t i = 0; !s->has_own_log && i < r->source_count; i++)
+		if (rescue_compare_refutes(s, r->sources[i]))
+			return 1;
+	return 0;
+}
+
 /* Exchange the rows and the state of `s` with those of its replay. */
 static int keep_replay(const struct rescue *r, struct rescue_source *s,
                        struct rescue_data *d, struct err *e)
@@ -170,7 +181,7 @@ static int keep_replay(const struct rescue *r, struct rescue_source *s,
 		next.uncommitted = d->state.index - r->log_committed;
 	if (s->kind == RESCUE_SNAPSHOT && d->aligned)
 		next.weight = RESCUE_CHECKED;
-	if (went_astray(r, &next))
+	if (went_astray(r, &next) || (d->may_be_ahead && is_refuted(r, &next)))
 		return 0;
 	d->known = s->rows;
 	d->state = s->state;
@@ -210,6 +221,7 @@ static int add_empty(struct rescue *r, const struct rescue_source *newest,
 	s->weight = RESCUE_CHECKED;
 	s->verified = s->identified = s->has_state = s->has_end = 1;
 	s->state.revision = 1;
+	s->state.stores_term = newest != NULL && newest->state.stores_term;
 	for (size_t i = 0; newest != NULL && i < sizeof(copied) /
 	     sizeof(copied[0]); i++)
 		if (rescue_copy_bucket(&s->state.buckets[copied[i]],

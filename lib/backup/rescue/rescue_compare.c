@@ -31,15 +31,21 @@ static uint64_t end_of(const struct rescue_source *s)
 	return s->state.revision - s->uncommitted;
 }
 
-static struct row_pair start_pair(const struct rescue_source *a,
-                                  const struct rescue_source *b)
+static struct row_pair pair_at(const struct rescue_source *a, uint64_t a_end,
+                               const struct rescue_source *b, uint64_t b_end)
 {
-	const uint64_t end = end_of(a) < end_of(b) ? end_of(a) : end_of(b);
+	const uint64_t end = a_end < b_end ? a_end : b_end;
 
 	return (struct row_pair){ .at = {
 		row_store_position(&a->rows, revision_set_at(end + 1)),
 		row_store_position(&b->rows, revision_set_at(end + 1)),
 	} };
+}
+
+static struct row_pair start_pair(const struct rescue_source *a,
+                                  const struct rescue_source *b)
+{
+	return pair_at(a, end_of(a), b, end_of(b));
 }
 
 static _Bool follows_gap(const struct rescue_source *s, uint64_t revision)
@@ -93,16 +99,22 @@ static _Bool may_be_damaged_copy(const struct row_store_row *a,
 /* Once two histories have separated, their newest rows differ.  Damage is as
  * likely in any other row, and changes little. */
 static _Bool have_other_rows(const struct rescue_source *a,
-                             const struct rescue_source *b)
+                             const struct rescue_source *b, struct row_pair p)
 {
-	struct row_pair p = start_pair(a, b);
-
 	if (!previous_pair(a, b, &p) || row_store_equal(p.row[0], p.row[1]))
 		return 0;
 	if ((has_checksum(a, p.row[0]) && has_checksum(b, p.row[1])) ||
 	    !may_be_damaged_copy(p.row[0], p.row[1]))
 		return 1;
 	return previous_pair(a, b, &p) && !row_store_equal(p.row[0], p.row[1]);
+}
+
+_Bool rescue_compare_refutes(const struct rescue_source *a,
+                             const struct rescue_source *b)
+{
+	const uint64_t stored = b->derived ? b->own_revision : end_of(b);
+
+	return have_other_rows(a, b, pair_at(a, a->state.revision, b, stored));
 }
 
 /* The rows of `a` before the position `first` do not count. */
@@ -151,7 +163,7 @@ static _Bool starts_elsewhere(const struct rescue_source *log,
 const char *rescue_compare_rows(const struct rescue_source *a,
                                 const struct rescue_source *b)
 {
-	if (have_other_rows(a, b) || starts_elsewhere(a, b) ||
+	if (have_other_rows(a, b, start_pair(a, b)) || starts_elsewhere(a, b) ||
 	    starts_elsewhere(b, a))
 		return "have different changes at the same revision";
 	return NULL;

@@ -207,6 +207,21 @@ static _Bool is_newest(const struct rescue *r, const struct raft_log *log)
 	return 1;
 }
 
+/* A row from the WAL suggests that `s` was taken after the WAL's end, although
+ * a client may have repeated a write.  If `s` is the only backup, it was given
+ * as the origin.  rescue_doubt_result() reports either choice. */
+static int seems_later(const struct rescue *r, const struct rescue_source *s,
+                       const struct raft_log *log, _Bool *out, struct err *e)
+{
+	*out = 0;
+	if (s->own_index <= log->last_index)
+		return 0;
+	for (size_t i = 0; i < r->source_count; i++)
+		if (r->sources[i]->kind == RESCUE_CHANGES)
+			return rescue_align_wrote_any(log, &s->rows, out, e);
+	return 0;
+}
+
 /* Make `s` the state of the restored cluster before its first request. */
 static int adopt(struct rescue *r, struct rescue_source *s,
                  const struct rescue_input *member, uint64_t bump,
@@ -233,6 +248,7 @@ static int try_member(struct rescue *r, struct rescue_source *s,
 	const struct raft_log *log = member->log;
 	struct trial t = { .snapshot = s, .log = log, .store = ROW_STORE_INIT };
 	uint64_t bump = 0;
+	_Bool is_later = 0;
 
 	if (log == NULL || log->restored_index == 0 ||
 	    rescue_align_ends_in(s, log))
@@ -240,6 +256,10 @@ static int try_member(struct rescue *r, struct rescue_source *s,
 	if (find_later(r, &t, member->source, e) < 0)
 		return -1;
 	if (t.member == NULL && (!is_only_state(r, s) || !is_newest(r, log)))
+		return 0;
+	if (t.member == NULL && seems_later(r, s, log, &is_later, e) < 0)
+		return -1;
+	if (is_later)
 		return 0;
 	if (run_trial(&t, &bump, e) < 0)
 		return -1;

@@ -115,6 +115,18 @@ static int withdraw(struct rewind *x, size_t from, struct err *e)
 	                          e);
 }
 
+/* The WAL may begin after the request that would show the state at the index.
+ */
+static _Bool may_be_ahead(const struct rewind *x)
+{
+	const uint64_t index = x->base->index;
+
+	for (size_t i = 0; i < x->r->leases.count; i++)
+		if (find_early_lease(x, x->r->leases.list[i].id, index) != NULL)
+			return 1;
+	return rescue_align_next_disarm(x->r, index) != UINT64_MAX;
+}
+
 static _Bool has_discarded(const struct rescue *r)
 {
 	for (size_t i = 0; i < r->log_count; i++)
@@ -138,9 +150,10 @@ int rescue_rewind(struct rescue *r, const struct rescue_state *base,
 
 	*out_unsure = 0;
 	/* A stored alarm rejects those puts anyway. */
-	if (rescue_stores_term(base) || x.m.alarms->n > 0 ||
+	if (base->stores_term || x.m.alarms->n > 0 ||
 	    raft_log_find(r->log, base->index + 1) == NULL)
 		return 0;
+	d->may_be_ahead = may_be_ahead(&x);
 	rc = correct(&x, end, e);
 	if (rc == 0 && has_discarded(r))
 		rc = withdraw(&x, end, e);

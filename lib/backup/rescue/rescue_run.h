@@ -39,13 +39,8 @@ struct rescue_state {
 	uint64_t revision, compact_revision;
 	struct mem_bucket buckets[RESCUE_BUCKET_COUNT];
 	unsigned damaged;               /* bit set of enum rescue_bucket */
+	_Bool stores_term;              /* false for a database of etcd 3.4 */
 };
-
-/* Return false for a database of etcd 3.4. */
-static inline _Bool rescue_stores_term(const struct rescue_state *s)
-{
-	return mem_bucket_find(&s->buckets[RESCUE_META], "term", 4) != NULL;
-}
 
 enum rescue_source_kind {
 	RESCUE_DATABASE,                /* a member's own, without a checksum */
@@ -201,6 +196,7 @@ struct rescue_data {
 	struct row_store store;
 	struct rescue_state state;
 	_Bool aligned;                  /* the WAL reproduces the last rows */
+	_Bool may_be_ahead;             /* see rescue_rewind() */
 	_Bool skipped;                  /* entries were bridged by known rows */
 	_Bool beyond_log;               /* the last rows are in no WAL */
 	const char *undecided;          /* why the next entry was not applied */
@@ -352,6 +348,10 @@ int rescue_compare(const struct rescue *r, const struct rescue_input *a,
 /* Return the conflict in the rows of two sources, or NULL. */
 const char *rescue_compare_rows(const struct rescue_source *a,
                                 const struct rescue_source *b);
+/* Return whether the last rows that `b` has stored differ from those of `a`,
+ * which may be from a replay, by more than damage explains. */
+_Bool rescue_compare_refutes(const struct rescue_source *a,
+                             const struct rescue_source *b);
 /* Return whether they agree at the last revision for which both have a row. */
 _Bool rescue_compare_share_newest(const struct rescue_source *a,
                                   const struct rescue_source *b);
@@ -455,7 +455,8 @@ int rescue_values(struct rescue *r, const struct rescue_source *base,
                   struct err *e) MUST_USE;
 /* Correct the leases and alarms of d->state, which is a copy of `base`, if they
  * are ahead of its index.  If that is unknown and a later write depends on it,
- * set *out_unsure instead.  d->store must be empty. */
+ * set *out_unsure instead.  Set d->may_be_ahead if they can be the result of a
+ * later entry.  d->store must be empty. */
 int rescue_rewind(struct rescue *r, const struct rescue_state *base,
                   struct rescue_data *d, _Bool *out_unsure, struct err *e)
 	MUST_USE;

@@ -354,6 +354,8 @@ int rescue_salvage(struct rescue_source *s, struct err *e)
 		    0)
 			return -1;
 	s->state.term = number_of(&s->state.buckets[RESCUE_META], "term");
+	/* A restore writes the initial term, and etcd 3.4 never updates it. */
+	s->state.stores_term = s->state.term > RAFT_LOG_INITIAL_TERM;
 	return read_rows(s, &root.rows, e);
 }
 

@@ -115,7 +115,7 @@ static int update_meta(const struct writer *w, struct mem_bucket *meta,
 	bytes_put_be64(term, s->term);
 	if (rescue_copy_bucket(meta, &s->buckets[RESCUE_META], e) < 0 ||
 	    put_value(meta, BUCKETS_INDEX, index, sizeof(index), e) < 0 ||
-	    (rescue_stores_term(s) &&
+	    (s->stores_term &&
 	     put_value(meta, "term", term, sizeof(term), e) < 0))
 		return -1;
 	if (compacted.main == 0)

@@ -42,6 +42,13 @@ class Client:
         self.recorder.sync()
         self.send(key, {'request_delete_range': {'key': encode(key)}})
 
+    def put_without_lease(self, lease):
+        self.recorder.cluster.call('kv/put', {'key': encode('/leased'), 'lease': lease},
+                                   accept='lease not found')
+
+    def grant(self, lease):
+        self.recorder.cluster.call('lease/grant', {'ID': lease, 'TTL': 90000})
+
     def fill(self, prefix, count):
         self.recorder.sync()
         for key in (f'{prefix}{n:03}' for n in range(count)):
@@ -180,10 +187,9 @@ def record_single(recorder):
     h.last_week, = recorder.copy_members()
     client.put('/large/new', b'N' * 1600)
     client.fill('/now/', 19)
-    recorder.cluster.call('kv/put', {'key': encode('/leased'), 'lease': 7},
-                          accept='lease not found')
+    client.put_without_lease(7)
     client.put('/now/last', 'value')
-    recorder.cluster.call('lease/grant', {'ID': 7, 'TTL': 90000})
+    client.grant(7)
     recorder.commit()
     h.member, = recorder.copy_members()
 
@@ -211,9 +217,26 @@ def record_single(recorder):
         client.fill('/last/', 40)
         if not bump:
             h.later_snapshot = recorder.snapshot()
+            client.fill('/logged/', 3)
             h.current_backups = recorder.stop_daemon()
         recorder.commit()
         h.restored += recorder.stop()
+
+    # etcd 3.4 stores these leases with the index of the last row.
+    recorder.restore(h.snapshot, with_etcdutl=False)
+    client.fill('/before/', 5)
+    client.put_without_lease(8)
+    client.grant(8)
+    h.snapshot_with_lease = recorder.snapshot()
+    recorder.cluster.call('lease/revoke', {'ID': 8})
+    client.fill('/between/', 5)
+    client.put_without_lease(8)
+    client.grant(8)
+    recorder.commit()
+    h.member_with_lease, = recorder.copy_members()
+    client.fill('/after/', 5)
+    recorder.commit()
+    h.after_leases, = recorder.stop()
     return h
 
 
@@ -253,6 +276,22 @@ def later_snapshot_confirms_the_origin_of_a_member(judge, h):
 
 def lease_granted_after_the_last_write_did_not_exist_before(judge, h):
     require_data(judge, [purged_up_to(h.member, h.late_revision)], h.member)
+
+
+def rejected_put_stays_rejected_after_a_restore(judge, h):
+    require_data(judge, [h.member_with_lease], h.member_with_lease)
+
+
+def replay_of_a_rejected_put_does_not_outvote_a_member(judge, h):
+    require_data(judge, [h.snapshot_with_lease, h.after_leases], h.after_leases)
+
+
+def later_snapshot_with_its_change_log_is_not_the_origin(judge, h):
+    logs = [source for source in h.current_backups if source.kind == CHANGES]
+    result = judge.check([remove_database(rng, h.just_restored), h.later_snapshot, *logs])
+    require(result.state == h.restored[0].state and result.code == 3,
+            'the data of the change log, with a doubt', result)
+    require('was restored' not in str(result.report['sources']), 'no origin', result)
 
 
 def old_copy_does_not_hide_a_damaged_wal_end(judge, h):
@@ -412,6 +451,8 @@ SINGLE = [
     snapshot_links_two_copies_of_a_restored_member,
     later_snapshot_confirms_the_origin_of_a_member,
     lease_granted_after_the_last_write_did_not_exist_before,
+    rejected_put_stays_rejected_after_a_restore, replay_of_a_rejected_put_does_not_outvote_a_member,
+    later_snapshot_with_its_change_log_is_not_the_origin,
     newest_copy_of_a_member_wins, old_copy_does_not_hide_a_damaged_wal_end,
     deleted_key_in_a_stale_page_is_detected, old_value_in_a_stale_page_is_detected,
     key_missing_from_a_stale_page_is_detected, keys_missing_has_no_deleted_key,
