@@ -281,6 +281,25 @@ static void describe_outdated(struct rescue *r, const struct rescue_input *in)
 	}
 }
 
+static _Bool is_ahead_of_log(const struct rescue_input *in)
+{
+	return in->source->own_index > in->log->last_index;
+}
+
+static int compare_pair(const struct rescue *r, const struct rescue_input *a,
+                        const struct rescue_input *b, struct err *e)
+{
+	struct rescue_relation *pair = rescue_relation(r, a, b);
+
+	if (is_open(pair))
+		return rescue_compare(r, a, b, &pair->conflict, e);
+	/* A WAL may have been cut off before the histories separated. */
+	if (pair->overlaps && a->source != NULL && b->source != NULL &&
+	    (is_ahead_of_log(a) || is_ahead_of_log(b)))
+		pair->conflict = rescue_compare_rows(a->source, b->source);
+	return 0;
+}
+
 int rescue_history_check(struct rescue *r, struct err *e)
 {
 	const size_t count = r->input_count;
@@ -295,10 +314,8 @@ int rescue_history_check(struct rescue *r, struct err *e)
 	for (size_t a = 0; a < count; a++)
 		for (size_t b = 0; b < a; b++)
 			if (interrupt_check(e) < 0 ||
-			    (is_open(relation_at(r, a, b)) &&
-			     rescue_compare(r, &r->inputs[a], &r->inputs[b],
-			                    &relation_at(r, a, b)->conflict,
-			                    e) < 0))
+			    compare_pair(r, &r->inputs[a], &r->inputs[b],
+			                 e) < 0)
 				return -1;
 	if (require_one(r, e) < 0)
 		return -1;
@@ -310,6 +327,38 @@ int rescue_history_check(struct rescue *r, struct err *e)
 			describe_outdated(r, &r->inputs[i]);
 	}
 	return 0;
+}
+
+/* Return whether the requests that were replayed onto `in` gave a peer other
+ * rows, which are those of `s`.  The database of `in` is then damaged. */
+static _Bool is_overruled(const struct rescue *r, const struct rescue_input *in,
+                          const struct rescue_source *s)
+{
+	for (size_t i = 0; in->source->derived && i < r->input_count; i++) {
+		const struct rescue_source *peer = r->inputs[i].source;
+
+		if (peer != NULL && peer->derived &&
+		    rescue_relation(r, in, &r->inputs[i])->overlaps &&
+		    peer->state.index == in->source->state.index &&
+		    rescue_compare_rows(in->source, peer) != NULL &&
+		    rescue_compare_share_newest(peer, s))
+			return 1;
+	}
+	return 0;
+}
+
+static void recheck_pair(const struct rescue *r, const struct rescue_input *a,
+                         const struct rescue_input *b)
+{
+	struct rescue_relation *pair = rescue_relation(r, a, b);
+	const char *why;
+
+	if (a->source == NULL || b->source == NULL || !is_open(pair))
+		return;
+	why = rescue_compare_rows(a->source, b->source);
+	if (why != NULL && !is_overruled(r, a, b->source) &&
+	    !is_overruled(r, b, a->source))
+		pair->conflict = why;
 }
 
 int rescue_history_recheck(struct rescue *r, struct err *e)
@@ -327,14 +376,7 @@ int rescue_history_recheck(struct rescue *r, struct err *e)
 			in->source = last;
 	}
 	for (size_t a = 0; a < r->input_count; a++)
-		for (size_t b = 0; b < a; b++) {
-			const struct rescue_source *x = r->inputs[a].source;
-			const struct rescue_source *y = r->inputs[b].source;
-
-			if (x != NULL && y != NULL &&
-			    is_open(relation_at(r, a, b)))
-				relation_at(r, a, b)->conflict =
-					rescue_compare_rows(x, y);
-		}
+		for (size_t b = 0; b < a; b++)
+			recheck_pair(r, &r->inputs[a], &r->inputs[b]);
 	return require_one(r, e);
 }

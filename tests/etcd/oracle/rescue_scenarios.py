@@ -493,6 +493,7 @@ def record_three(recorder):
             client.fill('/peers/', 60)
         recorder.commit()
         h.peers = recorder.copy_members()
+        h.peer_snapshot = recorder.snapshot()
     recorder.force_new_cluster(leader, run_peers)
     # A peer that has applied an entry that the forced member discarded has diverged.
     h.stale_peers = [copy if recorder.timeline.contains(copy) else earlier[name]
@@ -579,6 +580,14 @@ def damaged_key_in_an_old_copy_is_not_another_history(judge, h):
     old = with_database(old, old.data.replace(b'/app/030', b'/app/03p'), FLIPPED_BIT)
     result = judge.check([old, purged_up_to(h.peers[0], old.revision)])
     require(result.state == h.peers[0].state, 'the data of the newer member', result)
+    peer = purged_up_to(h.peers[1], h.first_revision)
+    result = judge.check([old, peer, h.peer_snapshot])
+    require(result.state == peer.state, 'the data of the snapshot', result)
+
+
+def database_shows_another_history_after_the_end_of_its_wal(judge, h):
+    peer = cut_wal_at(h.peers[0], frame_with(h.peers[0], b'/old/010'), 10)
+    require_histories(judge, [peer], [h.forced])
 
 
 def deposed_leader_alone_has_an_unknown_end(judge, h):
@@ -629,6 +638,7 @@ THREE = [
     members_that_a_restore_added_again_are_not_removed, cut_wals_do_not_look_like_a_restore,
     newer_database_links_two_wals, newer_database_links_a_wal_and_a_damaged_database,
     damaged_key_in_an_old_copy_is_not_another_history,
+    database_shows_another_history_after_the_end_of_its_wal,
 ]
 
 
