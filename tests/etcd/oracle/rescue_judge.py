@@ -14,6 +14,7 @@ from rescue_damage import SILENT, WAL_CUT, WAL_GAP, WAL_MISSING
 from rescue_history import CHANGES, FIRST_SEGMENT, MEMBER
 from rescue_runner import EXACT
 from servers import Failure, run_tool
+from wal_file import pack
 
 # Fewer conflicting keys than this could be damage instead of another history.
 CLEAR_CONFLICTS = 5
@@ -46,10 +47,15 @@ def has_unlinked_copy(sources):
     database of a later member has a row from it.  The later one then looks like a member from
     before the other's restore; the manual lists this limit."""
     members = [source for source in sources if source.kind == MEMBER]
+    def is_cut_off(early, key, record):
+        put = pack({1: key.encode(), 2: record.value})
+        return early.wal_damage.startswith(WAL_CUT) and \
+            not any(put in frame for frame in early.frames[:-1])
     def is_linked(early):
-        return any(early.log_start < record.mod <= early.revision and record.value
+        return any(early.log_start < record.mod <= early.revision and record.value and
+                   not is_cut_off(early, key, record)
                    for later in members if later.revision > early.revision and not later.data_damage
-                   for record in later.state.values())
+                   for key, record in later.state.items())
     return any(not is_linked(early) for early in members
                if any(later.log_start >= early.revision or later.wal_damage
                       for later in members if later.revision > early.revision))
