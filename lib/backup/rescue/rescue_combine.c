@@ -167,7 +167,8 @@ static _Bool is_refuted(const struct rescue *r, const struct rescue_source *s)
 	return 0;
 }
 
-/* Exchange the rows and the state of `s` with those of its replay. */
+/* Exchange the rows and the state of `s` with those of its replay, unless
+ * another source shows that the replay is wrong. */
 static int keep_replay(const struct rescue *r, struct rescue_source *s,
                        struct rescue_data *d, struct err *e)
 {

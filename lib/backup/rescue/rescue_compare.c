@@ -351,7 +351,9 @@ static int links(const struct rescue *r, const struct rescue_input *x,
 
 	if (is_state_of(r, x, later))
 		return rescue_align_wrote_any(log, rows, out, e);
-	if (compare_directly(r, x, later) != NULL)
+	/* Each search indexes a WAL, and there may be many snapshots. */
+	if (!rescue_is_member(x->source) ||
+	    compare_directly(r, x, later) != NULL)
 		return 0;
 	if (rescue_align_find_written(log, rows, &at, e) < 0)
 		return -1;

@@ -115,8 +115,7 @@ static int withdraw(struct rewind *x, size_t from, struct err *e)
 	                          e);
 }
 
-/* The WAL may begin after the request that would show the state at the index.
- */
+/* correct() needs an earlier request, which the WAL may not have. */
 static _Bool may_be_ahead(const struct rewind *x)
 {
 	const uint64_t index = x->base->index;
@@ -153,7 +152,7 @@ int rescue_rewind(struct rescue *r, const struct rescue_state *base,
 	if (base->stores_term || x.m.alarms->n > 0 ||
 	    raft_log_find(r->log, base->index + 1) == NULL)
 		return 0;
-	d->may_be_ahead = may_be_ahead(&x);
+	d->may_be_ahead = base->index > 0 && may_be_ahead(&x);
 	rc = correct(&x, end, e);
 	if (rc == 0 && has_discarded(r))
 		rc = withdraw(&x, end, e);

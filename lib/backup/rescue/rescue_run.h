@@ -139,8 +139,9 @@ static inline _Bool rescue_is_origin(const struct rescue_input *in)
 struct rescue_relation {
 	_Bool overlaps;                 /* their WALs share a request */
 	_Bool is_forced;                /* see RAFT_LOG_FORCED */
+	_Bool is_disjoint;              /* one WAL begins after the other's end
+	                                 */
 	const char *conflict;           /* "have ...", or NULL */
-	_Bool is_disjoint;              /* one WAL ends before the other */
 };
 
 /* A revision, and the entry that wrote it. */
