@@ -8,6 +8,7 @@
 #include "backup/datadir/etcd_compat.h"
 #include "backup/rescue/rescue_run.h"
 #include "util/base/array.h"
+#include "util/base/bytes.h"
 
 #define AUTH_BUCKETS (1u << RESCUE_USERS | 1u << RESCUE_ROLES)
 
@@ -89,6 +90,16 @@ const char *rescue_bucket_name(enum rescue_bucket b)
 #undef X
 
 	return names[b];
+}
+
+uint64_t rescue_meta_number(const struct mem_bucket *meta, const char *key)
+{
+	const struct mem_bucket_item *it =
+		mem_bucket_find(meta, key, strlen(key));
+
+	if (it == NULL || it->value_len < 8)
+		return 0;
+	return bytes_be64(it->value) % (UINT64_C(1) << 62);
 }
 
 int rescue_copy_bucket(struct mem_bucket *to, const struct mem_bucket *from,
@@ -233,8 +244,6 @@ static int borrow_buckets(struct rescue_state *to,
 	if (to->index != from->index)
 		wanted &= has_same_auth(to, from) ? AUTH_BUCKETS : 0;
 	to->damaged &= ~wanted;
-	if ((wanted & 1u << RESCUE_META) != 0)
-		to->stores_term = from->stores_term;
 	for (enum rescue_bucket b = 0; b < RESCUE_BUCKET_COUNT; b++)
 		if ((wanted & 1u << b) != 0 &&
 		    rescue_copy_bucket(&to->buckets[b], &from->buckets[b], e) <

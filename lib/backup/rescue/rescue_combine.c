@@ -222,7 +222,6 @@ static int add_empty(struct rescue *r, const struct rescue_source *newest,
 	s->weight = RESCUE_CHECKED;
 	s->verified = s->identified = s->has_state = s->has_end = 1;
 	s->state.revision = 1;
-	s->state.stores_term = newest != NULL && newest->state.stores_term;
 	for (size_t i = 0; newest != NULL && i < sizeof(copied) /
 	     sizeof(copied[0]); i++)
 		if (rescue_copy_bucket(&s->state.buckets[copied[i]],

@@ -129,7 +129,7 @@ static _Bool may_have_other_entries(const struct rescue *r,
                                     const struct rescue_source *s)
 {
 	return s->has_state && s->own_index > r->log_committed &&
-	       !s->state.stores_term &&
+	       !rescue_stores_term(&s->state) &&
 	       raft_log_position(r->log, r->log_committed + 1) <
 	               r->log->count &&
 	       !is_in_own_log(r, s) &&

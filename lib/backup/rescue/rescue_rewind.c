@@ -149,7 +149,7 @@ int rescue_rewind(struct rescue *r, const struct rescue_state *base,
 
 	*out_unsure = 0;
 	/* A stored alarm rejects those puts anyway. */
-	if (base->stores_term || x.m.alarms->n > 0 ||
+	if (rescue_stores_term(base) || x.m.alarms->n > 0 ||
 	    raft_log_find(r->log, base->index + 1) == NULL)
 		return 0;
 	d->may_be_ahead = base->index > 0 && may_be_ahead(&x);

@@ -39,7 +39,6 @@ struct rescue_state {
 	uint64_t revision, compact_revision;
 	struct mem_bucket buckets[RESCUE_BUCKET_COUNT];
 	unsigned damaged;               /* bit set of enum rescue_bucket */
-	_Bool stores_term;              /* false for a database of etcd 3.4 */
 };
 
 enum rescue_source_kind {
@@ -275,6 +274,15 @@ void rescue_describe(struct rescue *r, const char *name, const char *fmt, ...);
 int rescue_check_version(const char *name, const void *version, size_t len,
                          struct err *e) MUST_USE;
 const char *rescue_bucket_name(enum rescue_bucket b);
+/* Return the big-endian number that the value of `key` starts with, or 0. */
+uint64_t rescue_meta_number(const struct mem_bucket *meta, const char *key);
+/* Return false for a database of etcd 3.4.  It has no term, or the initial one
+ * that a restore wrote. */
+static inline _Bool rescue_stores_term(const struct rescue_state *s)
+{
+	return rescue_meta_number(&s->buckets[RESCUE_META], "term") >
+	       RAFT_LOG_INITIAL_TERM;
+}
 /* Add the entries of `from` to `to`. */
 int rescue_copy_bucket(struct mem_bucket *to, const struct mem_bucket *from,
                        struct err *e) MUST_USE;

@@ -257,17 +257,6 @@ static int on_lost_buckets(void *arg, struct salvage_key from,
 	return 0;
 }
 
-/* The values of interest all start with a big-endian number. */
-static uint64_t number_of(const struct mem_bucket *meta, const char *key)
-{
-	const struct mem_bucket_item *it =
-		mem_bucket_find(meta, key, strlen(key));
-
-	if (it == NULL || it->value_len < 8)
-		return 0;
-	return bytes_be64(it->value) % (UINT64_C(1) << 62);
-}
-
 /* Read the `meta` bucket, and mark the root as damaged unless it is usable. */
 static int check_root(struct salvage *file, struct root *root, struct err *e)
 {
@@ -282,9 +271,9 @@ static int check_root(struct salvage *file, struct root *root, struct err *e)
 	rc = read_bucket(file, &root->buckets[RESCUE_META], RESCUE_META, &state,
 	                 e);
 	root->damaged = state.damaged != 0;
-	root->index = number_of(meta, BUCKETS_INDEX);
-	root->finished = number_of(meta, BUCKETS_COMPACTED);
-	root->compacted = number_of(meta, BUCKETS_COMPACTING);
+	root->index = rescue_meta_number(meta, BUCKETS_INDEX);
+	root->finished = rescue_meta_number(meta, BUCKETS_COMPACTED);
+	root->compacted = rescue_meta_number(meta, BUCKETS_COMPACTING);
 	if (root->compacted < root->finished)
 		root->compacted = root->finished;
 	rescue_close_state(&state);
@@ -353,9 +342,8 @@ int rescue_salvage(struct rescue_source *s, struct err *e)
 		if (read_bucket(&s->file, &root.buckets[b], b, &s->state, e) <
 		    0)
 			return -1;
-	s->state.term = number_of(&s->state.buckets[RESCUE_META], "term");
-	/* A restore writes the initial term, and etcd 3.4 never updates it. */
-	s->state.stores_term = s->state.term > RAFT_LOG_INITIAL_TERM;
+	s->state.term =
+		rescue_meta_number(&s->state.buckets[RESCUE_META], "term");
 	return read_rows(s, &root.rows, e);
 }
 

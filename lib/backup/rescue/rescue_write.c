@@ -103,6 +103,8 @@ static int put_value(struct mem_bucket *meta, const char *key,
 	return mem_bucket_put(meta, key, strlen(key), value, len, e);
 }
 
+/* An initial term is kept.  The database may be one of etcd 3.4, and must not
+ * look like that of a later version. */
 static int update_meta(const struct writer *w, struct mem_bucket *meta,
                        struct err *e)
 {
@@ -115,7 +117,7 @@ static int update_meta(const struct writer *w, struct mem_bucket *meta,
 	bytes_put_be64(term, s->term);
 	if (rescue_copy_bucket(meta, &s->buckets[RESCUE_META], e) < 0 ||
 	    put_value(meta, BUCKETS_INDEX, index, sizeof(index), e) < 0 ||
-	    (s->stores_term &&
+	    (rescue_stores_term(s) &&
 	     put_value(meta, "term", term, sizeof(term), e) < 0))
 		return -1;
 	if (compacted.main == 0)
