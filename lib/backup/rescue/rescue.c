@@ -6,6 +6,7 @@
 #include <sys/mman.h>
 
 #include "backup/datadir/etcd_compat.h"
+#include "backup/rescue/rescue_align.h"
 #include "backup/rescue/rescue_run.h"
 #include "util/base/array.h"
 #include "util/base/bytes.h"

@@ -1,6 +1,7 @@
 /* rescue_affected.c - names and counts the keys that a loss affects. */
 #include <stdio.h>
 
+#include "backup/rescue/rescue_match.h"
 #include "backup/rescue/rescue_run.h"
 #include "db/mvcc/fingerprint.h"
 #include "db/mvcc/fingerprint_set.h"
@@ -182,7 +183,7 @@ static uint64_t count_unreplayed(const struct rescue *r)
 
 	for (size_t i = raft_log_position(r->log, r->data.state.index + 1);
 	     i < r->log->count; i++)
-		count += rescue_align_writes(&r->log->entries[i], NULL);
+		count += rescue_match_writes(&r->log->entries[i], NULL);
 	return count;
 }
 

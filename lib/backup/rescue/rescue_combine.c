@@ -1,4 +1,6 @@
 /* rescue_combine.c - brings the sources to one Raft index and merges them. */
+#include "backup/rescue/rescue_align.h"
+#include "backup/rescue/rescue_match.h"
 #include "backup/rescue/rescue_run.h"
 
 static _Bool is_unrelated(const struct rescue_source *s)
@@ -29,7 +31,7 @@ static int find_member(const struct rescue *r, struct rescue_source *s,
 			(struct timeline_position){ m->state.revision,
 			                            m->own_index });
 		if (!s->continues_member && in->log != NULL &&
-		    rescue_align_wrote_any(in->log, &s->rows,
+		    rescue_match_wrote_any(in->log, &s->rows,
 		                           &s->continues_member, e) < 0)
 			return -1;
 	}

@@ -5,6 +5,7 @@
  * indexes and revisions.  Each test below looks for something that one history
  * cannot contain, and that damage to a file does not produce either. */
 #include "backup/changelog/changelog_format.h"
+#include "backup/rescue/rescue_match.h"
 #include "backup/rescue/rescue_run.h"
 
 /* The search for the newest row that two sources share skips this many. */
@@ -303,7 +304,7 @@ static _Bool continues_abandoned(const struct rescue *r,
 		return 0;
 	log = find_head(r, in)->log;
 	return log->restored_index > 0 && log->faults == 0 &&
-	       rescue_align_first_write(log) == NULL;
+	       rescue_match_first_write(log) == NULL;
 }
 
 /* ---- the result ---- */
@@ -336,7 +337,7 @@ static _Bool is_state_of(const struct rescue *r, const struct rescue_input *x,
 {
 	return x == in || rescue_relation(r, x, in)->overlaps ||
 	       (x->log == NULL && in->log != NULL &&
-	        rescue_align_ends_in(x->source, in->log) &&
+	        rescue_match_ends_in(x->source, in->log) &&
 	        compare_directly(r, x, in) == NULL);
 }
 
@@ -350,12 +351,12 @@ static int links(const struct rescue *r, const struct rescue_input *x,
 	size_t at = 0;
 
 	if (is_state_of(r, x, later))
-		return rescue_align_wrote_any(log, rows, out, e);
+		return rescue_match_wrote_any(log, rows, out, e);
 	/* Each search indexes a WAL, and there may be many snapshots. */
 	if (!rescue_is_member(x->source) ||
 	    compare_directly(r, x, later) != NULL)
 		return 0;
-	if (rescue_align_find_written(log, rows, &at, e) < 0)
+	if (rescue_match_find_written(log, rows, &at, e) < 0)
 		return -1;
 	at++;
 	*out = later->source != NULL &&
@@ -366,7 +367,7 @@ static int links(const struct rescue *r, const struct rescue_input *x,
 	    committed_in(x) < later->log->last_index ||
 	    committed_in(x) < committed_in(later))
 		return 0;
-	if (rescue_align_find_written(later->log, rows, &at, e) < 0)
+	if (rescue_match_find_written(later->log, rows, &at, e) < 0)
 		return -1;
 	*out = at < rows->count;
 	return 0;

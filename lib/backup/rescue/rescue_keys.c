@@ -7,6 +7,7 @@
  * the revisions of the entries nor the state before the last compaction. */
 #include <stdlib.h>
 
+#include "backup/rescue/rescue_align.h"
 #include "backup/rescue/rescue_run.h"
 #include "db/mvcc/fingerprint.h"
 #include "db/mvcc/fingerprint_set.h"

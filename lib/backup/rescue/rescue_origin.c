@@ -5,6 +5,7 @@
  * has the Raft index, the members and often the cluster ID of the old cluster.
  * A restore may also have raised the revision, which the WAL does not record.
  */
+#include "backup/rescue/rescue_match.h"
 #include "backup/rescue/rescue_run.h"
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
@@ -156,7 +157,7 @@ static struct rescue_source *find_within(const struct rescue *r,
 		if (may_continue(x, t->snapshot, t->log) &&
 		    (found == NULL ||
 		     x->state.revision < found->state.revision) &&
-		    rescue_align_ends_in(x, t->log))
+		    rescue_match_ends_in(x, t->log))
 			found = x;
 	}
 	return found;
@@ -181,7 +182,7 @@ static int find_later(const struct rescue *r, struct trial *t,
 		    (t->member != NULL &&
 		     x->state.revision >= t->member->state.revision))
 			continue;
-		if (rescue_align_wrote_any(t->log, &x->rows, &has_row, e) < 0)
+		if (rescue_match_wrote_any(t->log, &x->rows, &has_row, e) < 0)
 			return -1;
 		if (has_row)
 			t->member = x;
@@ -218,7 +219,7 @@ static int seems_later(const struct rescue *r, const struct rescue_source *s,
 		return 0;
 	for (size_t i = 0; i < r->source_count; i++)
 		if (r->sources[i]->kind == RESCUE_CHANGES)
-			return rescue_align_wrote_any(log, &s->rows, out, e);
+			return rescue_match_wrote_any(log, &s->rows, out, e);
 	return 0;
 }
 
@@ -251,7 +252,7 @@ static int try_member(struct rescue *r, struct rescue_source *s,
 	_Bool is_later = 0;
 
 	if (log == NULL || log->restored_index == 0 ||
-	    rescue_align_ends_in(s, log))
+	    rescue_match_ends_in(s, log))
 		return 0;
 	if (find_later(r, &t, member->source, e) < 0)
 		return -1;
@@ -288,14 +289,14 @@ static int try_own_database(struct rescue *r, struct rescue_source *s,
 
 	if (in->log == NULL || in->log->restored_index == 0 || s->end_unsure)
 		return 0;
-	first = rescue_align_first_write(in->log);
+	first = rescue_match_first_write(in->log);
 	if (first == NULL || s->own_index < first->index ||
 	    (s->own_index <= in->log->last_index && timeline_is_seeded(at)) ||
 	    !revision_set_covers(&s->covered, revision_set_at(2),
 	                         revision_set_at(s->state.revision + 1)) ||
-	    rescue_align_ends_in(s, in->log))
+	    rescue_match_ends_in(s, in->log))
 		return 0;
-	if (rescue_align_wrote_any(in->log, &s->rows, &has_row, e) < 0)
+	if (rescue_match_wrote_any(in->log, &s->rows, &has_row, e) < 0)
 		return -1;
 	if (has_row)
 		return 0;

@@ -16,6 +16,7 @@
  * the real one, which then fails instead.  See check_guesses(). */
 #include <string.h>
 
+#include "backup/rescue/rescue_align.h"
 #include "backup/rescue/rescue_run.h"
 #include "util/base/interrupt.h"
 

@@ -7,6 +7,8 @@
  *
  * The WAL can also lack an applied request, because --force-new-cluster
  * discarded it.  That looks the same, so nothing is corrected then. */
+#include "backup/rescue/rescue_align.h"
+#include "backup/rescue/rescue_match.h"
 #include "backup/rescue/rescue_run.h"
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
@@ -105,7 +107,7 @@ static int withdraw(struct rewind *x, size_t from, struct err *e)
 		x->index = entry->index;
 		x->rejects = x->index < x->alarm_until &&
 		             (request_lease(&body) != 0 ||
-		              rescue_align_writes(entry, NULL));
+		              rescue_match_writes(entry, NULL));
 		if (interrupt_check(e) < 0 ||
 		    request_each_write(&body, check_lease, x, e) < 0)
 			return -1;

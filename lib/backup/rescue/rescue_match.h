@@ -1,0 +1,26 @@
+/* rescue_match.h - searches any WAL for the entries that wrote given rows. */
+#ifndef RESCUE_RESCUE_MATCH_H
+#define RESCUE_RESCUE_MATCH_H
+
+#include "backup/rescue/rescue_run.h"
+
+/* Return whether `entry` has a put or a deletion that can have written `row`.
+ */
+_Bool rescue_match_writes(const struct raft_log_entry *entry,
+                          const struct row_store_row *row);
+/* Return whether `log` has the last put of `s`, at or before its index. */
+_Bool rescue_match_ends_in(const struct rescue_source *s,
+                           const struct raft_log *log);
+/* Find out whether `log` has the put of any of the `rows`. */
+int rescue_match_wrote_any(const struct raft_log *log,
+                           const struct row_store_list *rows, _Bool *out,
+                           struct err *e) MUST_USE;
+/* Advance `*at` to the next row that `log` wrote, or to the end of `rows`. */
+int rescue_match_find_written(const struct raft_log *log,
+                              const struct row_store_list *rows, size_t *at,
+                              struct err *e) MUST_USE;
+/* Return the first entry that has a put or a deletion, or NULL. */
+const struct raft_log_entry *rescue_match_first_write(
+	const struct raft_log *log);
+
+#endif
