@@ -3,10 +3,10 @@
  * Entries do not record revisions.  But if the key and value of a row occur in
  * exactly one entry, then that entry wrote the row, and a replay can start
  * there.  Such a pair is an anchor. */
+#include "backup/rescue/rescue_align.h"
+
 #include <stdlib.h>
 
-#include "backup/rescue/rescue_align.h"
-#include "backup/rescue/rescue_run.h"
 #include "db/mvcc/fingerprint.h"
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"

@@ -358,6 +358,8 @@ static int links(const struct rescue *r, const struct rescue_input *x,
 		return 0;
 	if (rescue_match_find_written(log, rows, &at, e) < 0)
 		return -1;
+	if (at == rows->count)
+		return 0;
 	at++;
 	*out = later->source != NULL &&
 	       shares_newest_from(x->source, at, later->source);

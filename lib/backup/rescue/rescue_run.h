@@ -138,8 +138,9 @@ static inline _Bool rescue_is_origin(const struct rescue_input *in)
 struct rescue_relation {
 	_Bool overlaps;                 /* their WALs share a request */
 	_Bool is_forced;                /* see RAFT_LOG_FORCED */
-	_Bool is_disjoint;              /* one WAL begins after the other's end
-	                                 */
+	/* One WAL begins after the other's end.  This is stored because
+	 * raft_log_fill() later extends the chosen WAL. */
+	_Bool is_disjoint;
 	const char *conflict;           /* "have ...", or NULL */
 };
 
