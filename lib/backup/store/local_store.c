@@ -26,14 +26,9 @@ struct local_store {
 	char *path;
 };
 
-static int fd_of(const struct store *s)
-{
-	return ((const struct local_store *)s)->fd;
-}
-
 int local_store_fd(const struct store *s)
 {
-	return fd_of(s);
+	return ((const struct local_store *)s)->fd;
 }
 
 _Bool local_store_is_pin(const char *name)
@@ -100,7 +95,7 @@ static int stat_item(int fd, const char *name, struct store_item *out,
 static int item(struct store *s, const char *name, struct store_item *out,
                 struct err *e)
 {
-	return stat_item(fd_of(s), name, out, e);
+	return stat_item(local_store_fd(s), name, out, e);
 }
 
 /* Add a directory entry to the list, unless it was just deleted. */
@@ -131,14 +126,14 @@ static int list_directory(int dir, struct store_list *out, struct err *e)
 
 static int list(struct store *s, struct store_list *out, struct err *e)
 {
-	return list_directory(fd_of(s), out, e);
+	return list_directory(local_store_fd(s), out, e);
 }
 
 static int open_file(struct store *s, const char *name, int *out_fd,
                      struct err *e)
 {
-	int fd = openat(fd_of(s), name, O_RDONLY | O_NONBLOCK | O_NOFOLLOW |
-	                O_NOCTTY | O_CLOEXEC);
+	int fd = openat(local_store_fd(s), name, O_RDONLY | O_NONBLOCK |
+	                O_NOFOLLOW | O_NOCTTY | O_CLOEXEC);
 	struct stat st;
 
 	if (fd < 0 && errno == ENOENT)
@@ -166,7 +161,8 @@ static int list_segments(struct store *s, const char *directory,
 {
 	const int flags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
 	const char *inner = strchr(directory, '/') + 1;
-	int parent = openat(fd_of(s), SEGMENTS_DIR, flags), dir = -1, rc = 0;
+	int parent = openat(local_store_fd(s), SEGMENTS_DIR, flags);
+	int dir = -1, rc = 0;
 	char name[STORE_NAME_MAX + 1];
 
 	if (parent >= 0) {
@@ -216,7 +212,7 @@ static int remove_segments(struct store *s, const struct strvec *paths,
 	for (size_t i = 0; i < paths->count; i++) {
 		const char *path = paths->list[i], *end = strrchr(path, '/');
 
-		if (unlinkat(fd_of(s), path, 0) < 0 && errno != ENOENT)
+		if (unlinkat(local_store_fd(s), path, 0) < 0 && errno != ENOENT)
 			return err_sys(e, "cannot remove '%s'", path);
 		if (end != NULL)
 			str_copy_upto(directory, sizeof(directory), path,
@@ -224,8 +220,8 @@ static int remove_segments(struct store *s, const struct strvec *paths,
 	}
 	/* This fails, as it should, if the directory has other files. */
 	if (directory[0] != '\0')
-		(void)unlinkat(fd_of(s), directory, AT_REMOVEDIR);
-	return fs_compat_sync_dir(fd_of(s), s->path, e);
+		(void)unlinkat(local_store_fd(s), directory, AT_REMOVEDIR);
+	return fs_compat_sync_dir(local_store_fd(s), s->path, e);
 }
 
 /* ---- writing ---- */
@@ -297,8 +293,8 @@ static int put(struct store *s, const char *name, int fd, struct err *e)
 static int append(struct store *s, const char *name,
                   const struct store_bytes *b, struct err *e)
 {
-	int fd = openat(fd_of(s), name, O_WRONLY | O_NONBLOCK | O_NOFOLLOW |
-	                O_NOCTTY | O_CLOEXEC), rc = 0;
+	int fd = openat(local_store_fd(s), name, O_WRONLY | O_NONBLOCK |
+	                O_NOFOLLOW | O_NOCTTY | O_CLOEXEC), rc = 0;
 	struct stat st;
 
 	if (fd < 0)
@@ -322,16 +318,16 @@ static int remove_file(struct store *s, const char *name, struct err *e)
 {
 	struct store_item i;
 
-	if (stat_item(fd_of(s), name, &i, e) < 0)
+	if (stat_item(local_store_fd(s), name, &i, e) < 0)
 		return -1;
 	if (!is_removable(&i))
 		return err_set(e, ERR_REFUSED,
 		               "cannot remove '%s': not a snapshot", name);
 	if (i.pinned)
 		return err_set(e, ERR_REFUSED, "'%s' is pinned", name);
-	if (unlinkat(fd_of(s), name, 0) < 0 && errno != ENOENT)
+	if (unlinkat(local_store_fd(s), name, 0) < 0 && errno != ENOENT)
 		return err_sys(e, "cannot remove '%s'", name);
-	return fs_compat_sync_dir(fd_of(s), name, e);
+	return fs_compat_sync_dir(local_store_fd(s), name, e);
 }
 
 static int create_pin(int fd, const char *pin, const char *name, struct err *e)
@@ -355,7 +351,7 @@ static int create_pin(int fd, const char *pin, const char *name, struct err *e)
 static int set_pin(struct store *s, const char *name, _Bool on, struct err *e)
 {
 	char pin[PIN_SIZE];
-	int fd = fd_of(s);
+	int fd = local_store_fd(s);
 
 	if (!pin_name(name, pin))
 		return err_set(e, ERR_USAGE, "the name '%s' is too long to be "
@@ -378,8 +374,8 @@ static int set_pin(struct store *s, const char *name, _Bool on, struct err *e)
 
 static int remove_sidecar(struct store *s, const char *name, struct err *e)
 {
-	if (unlinkat(fd_of(s), name, 0) == 0)
-		return fs_compat_sync_dir(fd_of(s), name, e);
+	if (unlinkat(local_store_fd(s), name, 0) == 0)
+		return fs_compat_sync_dir(local_store_fd(s), name, e);
 	return errno == ENOENT ? 0 : err_sys(e, "cannot remove '%s'", name);
 }
 
@@ -393,8 +389,8 @@ static int note(struct store *s, const char *name, const struct buf *text,
 
 	if (text == NULL)
 		return remove_sidecar(s, name, e);
-	if (atomic_file_open_in(&new, fd_of(s), s->path, name, SIDECAR_MODE,
-	                        e) == 0 &&
+	if (atomic_file_open_in(&new, local_store_fd(s), s->path, name,
+	                        SIDECAR_MODE, e) == 0 &&
 	    fs_compat_set_mode(new.fd, SIDECAR_MODE, name, e) == 0 &&
 	    atomic_file_write(&new, text->data, text->len, e) == 0)
 		rc = atomic_file_publish(&new, e);
