@@ -219,6 +219,20 @@ each_pair() { # COUNT [OPTION...], with pairs in file 9
 	done
 }
 
+@test "the manifest of a restored member has its current Raft term" {
+	local v term
+
+	v=$(etcd_installed | head -n 1)         # etcd 3.4 does not store it
+	make_source "$v"
+	mkdir "$etcd_dir/a"
+	restore_and_start "$etcd_dir/$v.db" "$v" "$etcd_dir/a" 1
+	term=$(etcd_ctl_at m1 put more x -w json | jq .header.raft_term)
+	[ "$term" -gt 1 ]
+	"${restore%-restore}" snapshot save --endpoints "$(etcd_url m1)" --dir "$etcd_dir/a"
+	tar --zstd -xOf "$etcd_dir"/a/*.tar.zst manifest.json |
+		jq -e ".database.raftTerm == $term"
+}
+
 @test "after a revision bump, watchers of old revisions get a compaction error" {
 	local v dir rev option
 

@@ -8,6 +8,7 @@
 #include "backup/archive/manifest_database.h"
 #include "backup/take/take_run.h"
 #include "db/etcd/etcd_compaction.h"
+#include "db/raft/raft_log.h"
 #include "util/base/version.h"
 #include "util/formats/json.h"
 
@@ -137,8 +138,9 @@ static void describe(struct take_run *t)
 	manifest_set(m, &m->member_name, member_name(t));
 	manifest_set(m, &m->server_version, t->status.version);
 	manifest_database_fill(m, &t->image);
-	/* 3.4 does not keep the term in its database. */
-	if (m->raft_term == 0)
+	/* A database of etcd 3.4 has no term, or the one that a restore wrote.
+	 */
+	if (m->raft_term <= RAFT_LOG_INITIAL_TERM)
 		m->raft_term = t->status.raft_term;
 	add_checks(m);
 }
