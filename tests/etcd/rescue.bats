@@ -31,11 +31,11 @@ trials() { # MODE COUNT LONG-COUNT
 	done
 }
 
-scenarios() { # MEMBERS
+scenarios() { # MEMBERS [ADDITIONAL-VERSION]
 	local version
 
 	etcd_installed >/dev/null
-	for version in $(etcd_versions); do
+	for version in $({ echo "${2-}"; etcd_versions; } | sort -uV); do
 		echo "etcd $version"
 		oracle "$version" rescue_scenarios.py "$1"
 	done
@@ -84,7 +84,8 @@ scenarios() { # MEMBERS
 }
 
 @test "one member: abandoned timelines, stale pages, unknown ends and doubtful keys" {
-	scenarios 1
+	# Some of these faults need etcd 3.4.
+	scenarios 1 "$(etcd_installed | head -n 1)"
 }
 
 @test "three members: a missed restore, a deposed leader and a forced member" {

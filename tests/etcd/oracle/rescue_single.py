@@ -1,0 +1,314 @@
+"""The rescue scenarios with a single member; see rescue_scenarios.py."""
+import types
+
+from bolt_file import BRANCH, PAGE, tree_pages, write_leaf
+from model import difference
+from rescue_damage import (SECTOR, STALE_PAGE, WAL_CUT, ZEROED_SECTOR, cut_wal_at, empty_database,
+                           remove_database, remove_wal, with_database, with_zeroed)
+from rescue_history import CHANGES, SNAPSHOT
+from rescue_runner import EXACT
+from rescue_staging import (Client, find_row, frame_with, leaf_with, purged_up_to, require,
+                            require_data, require_end, require_histories, require_repair_or_loss,
+                            rescue_doubtful, rng, with_stale_rows)
+from servers import Failure, encode
+
+
+def record_single(recorder):
+    h, client = types.SimpleNamespace(), Client(recorder)
+    recorder.start()
+    client.fill('/first/', 15)
+    h.early_revision = recorder.timeline.head
+    client.fill('/app/a', 140)
+    h.older_snapshot = recorder.snapshot()
+    client.put('/deleted', 'was deleted')
+    client.put('/changed', 'old value')
+    client.put('/changed', 'new value')
+    client.fill('/app/b', 140)
+    client.put('/large/old', b'O' * 1600)
+    client.delete('/deleted')
+    h.late_revision = recorder.timeline.head
+    client.fill('/busy/', 25)
+    client.fill('/busy/', 25)
+    recorder.commit()
+    recorder.compact()
+    h.last_week, = recorder.copy_members()
+    client.put('/large/new', b'N' * 1600)
+    client.fill('/now/', 19)
+    client.put_with_missing_lease(7)
+    client.put('/now/last', 'value')
+    client.grant(7)
+    recorder.commit()
+    h.member, = recorder.copy_members()
+
+    # A mass deletion is undone by a restore that keeps the cluster ID and the revision.
+    recorder.start_daemon()
+    client.fill('/good/', 10)
+    h.snapshot = recorder.snapshot()
+    client.fill('/bad/', 30)
+    recorder.cluster.call('kv/deleterange', {'key': encode('/app/'), 'range_end': encode('/app0')})
+    h.abandoned_logs = [source for source in recorder.stop_daemon() if source.kind == CHANGES]
+    h.abandoned_snapshot = recorder.snapshot()
+    recorder.stop()
+    h.restored = []
+    for bump in 0, 100000:
+        recorder.restore(h.snapshot, bump=bump)
+        if not bump:
+            recorder.start_daemon()
+        client.fill('/new/', 8)
+        if not bump:
+            h.just_restored, = recorder.copy_members()
+        client.fill('/new/', 4)
+        client.put('/changed', 'restored value')
+        client.delete('/first/003')
+        recorder.compact()
+        client.fill('/last/', 40)
+        if not bump:
+            h.later_snapshot = recorder.snapshot()
+            client.fill('/logged/', 3)
+            h.current_backups = recorder.stop_daemon()
+        recorder.commit()
+        h.restored += recorder.stop()
+
+    # etcd 3.4 stores these leases with the index of the last row.
+    recorder.restore(h.snapshot, with_etcdutl=False)
+    client.fill('/before/', 5)
+    client.put_with_missing_lease(8)
+    client.grant(8)
+    h.snapshot_with_lease = recorder.snapshot()
+    recorder.cluster.call('lease/revoke', {'ID': 8})
+    client.fill('/between/', 5)
+    client.put_with_missing_lease(8)
+    client.grant(8)
+    recorder.commit()
+    h.member_with_lease, = recorder.copy_members()
+    client.fill('/after/', 5)
+    recorder.commit()
+    h.after_leases, = recorder.stop()
+    return h
+
+
+def abandoned_change_log_is_another_history(judge, h):
+    require_histories(judge, h.restored[:1], h.abandoned_logs)
+
+
+def abandoned_backups_are_another_history(judge, h):
+    require_histories(judge, h.restored[:1], [h.abandoned_snapshot])
+    require_histories(judge, [h.restored[0], *h.current_backups],
+                      [h.abandoned_snapshot, *h.abandoned_logs])
+
+
+def abandoned_backups_are_recognised_after_a_bump(judge, h):
+    require_histories(judge, h.restored[1:], [h.abandoned_snapshot])
+
+
+def current_backups_are_the_same_history(judge, h):
+    if {source.kind for source in h.current_backups} != {SNAPSHOT, CHANGES}:
+        raise Failure('the daemon has not begun a timeline after the restore')
+    require_data(judge, [h.restored[0], *h.current_backups], h.restored[0], 'known')
+
+
+def newest_copy_of_a_member_wins(judge, h):
+    require_data(judge, [h.last_week, purged_up_to(h.member, h.late_revision)], h.member, 'known')
+
+
+def snapshot_links_two_copies_of_a_restored_member(judge, h):
+    member = remove_database(rng, purged_up_to(h.restored[0], h.later_snapshot.revision - 1))
+    require_data(judge, [h.just_restored, h.later_snapshot, member], h.restored[0])
+
+
+def later_snapshot_confirms_the_origin_of_a_member(judge, h):
+    member = remove_database(rng, h.just_restored)
+    require_data(judge, [h.snapshot, member, h.later_snapshot], h.later_snapshot)
+
+
+def lease_granted_after_the_last_write_did_not_exist_before(judge, h):
+    require_data(judge, [purged_up_to(h.member, h.late_revision)], h.member)
+
+
+def rejected_put_stays_rejected_after_a_restore(judge, h):
+    require_data(judge, [h.member_with_lease], h.member_with_lease)
+
+
+def replay_of_a_rejected_put_does_not_outvote_a_member(judge, h):
+    require_data(judge, [h.snapshot_with_lease, h.after_leases], h.after_leases)
+
+
+def later_snapshot_with_its_change_log_is_not_the_origin(judge, h):
+    logs = [source for source in h.current_backups if source.kind == CHANGES]
+    result = judge.check([remove_database(rng, h.just_restored), h.later_snapshot, *logs])
+    require(result.state == h.restored[0].state and result.code == 3,
+            'the data of the change log, with a doubt', result)
+    require('was restored' not in str(result.report['sources']), 'no origin', result)
+
+
+def old_copy_does_not_hide_a_damaged_wal_end(judge, h):
+    number = frame_with(h.member, b'/now/005')
+    garbage = b'x' * sum(map(len, h.member.frames[number:]))
+    overwritten = h.member.but(frames=(*h.member.frames[:number], garbage), wal_damage=WAL_CUT)
+    for damaged in overwritten, cut_wal_at(h.member, number, 100):
+        sources = [empty_database(rng, damaged), h.last_week]
+        results = [judge.check(order) for order in (sources, sources[::-1])]
+        require(results[0].report['verdict'] == results[1].report['verdict'],
+                f'the verdict of the other order, {results[0].report["verdict"]}', results[1])
+        for order in sources, sources[::-1]:
+            require_end(judge, order, 'unknown')
+
+
+def deleted_key_in_a_stale_page_is_detected(judge, h):
+    member = purged_up_to(h.member, h.early_revision)
+    require_repair_or_loss(judge, with_stale_rows(member, back=b'was deleted'))
+
+
+def old_value_in_a_stale_page_is_detected(judge, h):
+    member = purged_up_to(h.member, h.early_revision)
+    require_repair_or_loss(judge, with_stale_rows(member, back=b'old value', without=b'new value'))
+
+
+def key_missing_from_a_stale_page_is_detected(judge, h):
+    member = purged_up_to(h.member, h.early_revision)
+    require_repair_or_loss(judge, with_stale_rows(member, without=b'/app/a050'))
+
+
+def stale_root_of_the_rows_does_not_spoil_other_sources(judge, h):
+    def with_stale_root(member):
+        db = bytearray(member.data)
+        write_leaf(db, tree_pages(db, BRANCH)[0], [find_row(db, b'/app/a050')])
+        return with_database(member, db, STALE_PAGE)
+    member, restored = purged_up_to(h.member, h.late_revision), h.restored[0]
+    require_data(judge, [with_stale_root(member).but(name='stale'), member], member)
+    require_data(judge, [with_stale_root(h.member)], h.member)
+    require_data(judge, [with_stale_root(restored), h.just_restored, h.snapshot], restored)
+
+
+def keys_missing_has_no_deleted_key(judge, h):
+    member = with_stale_rows(purged_up_to(h.member, h.early_revision), back=b'was deleted')
+    member = with_zeroed(member, [leaf_with(member, b'/first/001')], f'{STALE_PAGE}, and leaf')
+    result = judge.check([member])
+    require(result.report['verdict'] == 'uncertain' or '/deleted' not in result.state,
+            'the deleted key to be absent', result)
+
+
+def with_zeroed_sector(member, fill):
+    db, (key, value) = bytearray(member.data), find_row(member.data, fill * 1600)
+    at = db.index(fill * 1600, db.index(key + value, leaf_with(member, value) * PAGE))
+    at += -at % SECTOR
+    db[at:at + SECTOR] = bytes(SECTOR)
+    return with_database(member, db, ZEROED_SECTOR)
+
+
+def zeroed_sector_in_a_value_is_detected(judge, h):
+    member = purged_up_to(h.member, h.early_revision)
+    for fill in b'O', b'N':                     # before and after the compaction
+        require_repair_or_loss(judge, with_zeroed_sector(member, fill))
+
+
+def zeroed_sector_in_the_first_row_of_the_wal_is_detected(judge, h):
+    member = purged_up_to(h.member, h.member.state['/large/old'].mod - 1)
+    require_repair_or_loss(judge, with_zeroed_sector(member, b'O'))
+
+
+def intact_member_has_a_known_end(judge, h):
+    require_end(judge, [h.member], 'known')
+
+
+def database_without_its_wal_has_an_unknown_end(judge, h):
+    unflushed = h.member.but(data=h.last_week.data, data_revision=h.last_week.data_revision,
+                             raft_snapshots=h.last_week.raft_snapshots)
+    for member in h.member, unflushed:
+        require_end(judge, [remove_wal(rng, member)], 'unknown')
+
+
+def snapshot_has_an_unknown_end(judge, h):
+    require_end(judge, [h.snapshot], 'unknown')
+
+
+def wal_cut_inside_a_record_has_an_unknown_end(judge, h):
+    member = cut_wal_at(h.member, frame_with(h.member, b'/now/011'), 100)
+    require_end(judge, [empty_database(rng, member)], 'unknown')
+
+
+def leaves_of_a_lost_branch_page_come_back(judge, h):
+    member = purged_up_to(h.member, h.late_revision)
+    member = with_zeroed(member, tree_pages(member.data, BRANCH)[:1], 'branch page')
+    plain = judge.check([member])
+    result, share = rescue_doubtful(judge, member)
+    require(share >= 0.95, f'95% of the keys, not {share:.0%}', result)
+    require(result.report['verdict'] == 'uncertain', 'the verdict "uncertain"', result)
+    added = result.state.keys() - plain.state.keys()
+    require(added <= set(result.report['doubtfulKeys']), 'each added key to be listed', result)
+    count = len(result.report['doubtfulKeys'])
+    for each in plain, result:
+        require(each.report['doubtfulKeyCount'] == count, f'{count} doubtful keys', each)
+    lost = len(member.state.keys() - plain.state.keys())
+    require(lost / 2 <= plain.report['affectedKeys'] <= lost * 2, f'about {lost} affected keys',
+            plain)
+    require(result.report['affectedKeys'] > 0, 'an estimate of the affected keys', result)
+
+
+def values_of_a_lost_leaf_come_back_from_the_wal(judge, h):
+    member, db = purged_up_to(h.member, h.early_revision), h.member.data
+    # Free pages must not have the rows either.
+    pages = [n for n in range(len(db) // PAGE) if b'/app/a050' in db[n * PAGE:(n + 1) * PAGE]]
+    result, share = rescue_doubtful(judge, with_zeroed(member, pages, 'pages'))
+    require(result.state.keys() >= member.state.keys() and share >= 0.95, 'every key', result)
+
+
+def nothing_is_doubtful_without_a_loss(judge, h):
+    member = purged_up_to(h.member, h.early_revision)
+    result, _ = rescue_doubtful(judge, member)
+    require(result.report['verdict'] in EXACT and result.state == member.state, 'no change', result)
+
+
+def require_rebuilt(judge, member, snapshot, field):
+    sources = [remove_database(rng, member), snapshot]
+    for order in sources, sources[::-1]:
+        result = judge.check(order)
+        require(result.state and result.report['verdict'] == 'uncertain',
+                'the verdict "uncertain"', result)
+        got, want = ({key: field(record) for key, record in state.items()}
+                     for state in (result.state, member.state))
+        require(got == want, f'all keys, but {difference(got, want)}', result)
+
+
+def restored_member_is_rebuilt_from_its_snapshot(judge, h):
+    require_rebuilt(judge, h.restored[0], h.snapshot, lambda record: record)
+
+
+def restored_member_is_rebuilt_after_a_bump(judge, h):
+    require_rebuilt(judge, h.restored[1], h.snapshot, lambda record: record.value)
+
+
+def rows_of_a_restored_member_confirm_its_snapshot(judge, h):
+    member = h.restored[0]
+    require_data(judge, [member, h.snapshot], member, 'known')
+    damaged = with_zeroed(member, [leaf_with(member, b'/app/a050')], 'leaf page')
+    require_data(judge, [damaged, h.snapshot], member, 'known')
+
+
+def restored_member_with_another_snapshot_does_not_succeed(judge, h):
+    for member in h.restored:
+        for snapshot in h.older_snapshot, h.abandoned_snapshot:
+            result = judge.check([remove_database(rng, member), snapshot])
+            require(result.code in (3, 4), 'a loss or a refusal', result)
+
+
+SINGLE = [
+    abandoned_change_log_is_another_history, abandoned_backups_are_another_history,
+    abandoned_backups_are_recognised_after_a_bump, current_backups_are_the_same_history,
+    snapshot_links_two_copies_of_a_restored_member,
+    later_snapshot_confirms_the_origin_of_a_member,
+    lease_granted_after_the_last_write_did_not_exist_before,
+    rejected_put_stays_rejected_after_a_restore, replay_of_a_rejected_put_does_not_outvote_a_member,
+    later_snapshot_with_its_change_log_is_not_the_origin,
+    newest_copy_of_a_member_wins, old_copy_does_not_hide_a_damaged_wal_end,
+    deleted_key_in_a_stale_page_is_detected, old_value_in_a_stale_page_is_detected,
+    key_missing_from_a_stale_page_is_detected, keys_missing_has_no_deleted_key,
+    zeroed_sector_in_a_value_is_detected, zeroed_sector_in_the_first_row_of_the_wal_is_detected,
+    stale_root_of_the_rows_does_not_spoil_other_sources, intact_member_has_a_known_end,
+    database_without_its_wal_has_an_unknown_end, snapshot_has_an_unknown_end,
+    wal_cut_inside_a_record_has_an_unknown_end, leaves_of_a_lost_branch_page_come_back,
+    values_of_a_lost_leaf_come_back_from_the_wal, nothing_is_doubtful_without_a_loss,
+    restored_member_is_rebuilt_from_its_snapshot, restored_member_is_rebuilt_after_a_bump,
+    rows_of_a_restored_member_confirm_its_snapshot,
+    restored_member_with_another_snapshot_does_not_succeed,
+]

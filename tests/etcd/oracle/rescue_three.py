@@ -1,0 +1,180 @@
+"""The rescue scenarios with three members; see rescue_scenarios.py."""
+import types
+
+from rescue_damage import (FLIPPED_BIT, cut_wal_at, remove_database, remove_wal, with_database,
+                           with_zeroed)
+from rescue_staging import (Client, frame_with, leaf_with, purged_fully, purged_up_to, require,
+                            require_data, require_end, require_histories, rng)
+
+
+def record_three(recorder):
+    h, client = types.SimpleNamespace(), Client(recorder)
+    recorder.start()
+    client.fill('/app/', 50)
+    snapshot = recorder.snapshot()
+    for _ in range(4):
+        client.fill('/old/', 40)
+    recorder.compact()
+    h.lagging = recorder.copy_members()
+    client.fill('/late/', 5)
+    earlier = {copy.member: copy for copy in recorder.copy_members()}
+    leader = recorder.cluster.leader
+    stopped = {copy.member: copy for copy in recorder.stop()}
+    h.stopped, h.first_revision = list(stopped.values()), snapshot.revision
+    h.missed = stopped['m3']
+    h.leader = stopped.pop(leader.name)
+
+    def run_peers():
+        client.put('/app/030', b'changed')
+        # Enough writes for a purge point after the end of the forced member's WAL.
+        for _ in range(2):
+            client.fill('/peers/', 60)
+        recorder.commit()
+        h.peers = recorder.copy_members()
+        h.peer_snapshot = recorder.snapshot()
+    recorder.force_new_cluster(leader, run_peers)
+    # A peer that has applied an entry that the forced member discarded has diverged.
+    h.stale_peers = [copy if recorder.timeline.contains(copy) else earlier[name]
+                     for name, copy in stopped.items()]
+    client.fill('/forced/', 30)
+    recorder.compact()
+    client.fill('/alone/', 10)
+    after_removal = recorder.snapshot()
+    h.forced, = recorder.stop()
+
+    recorder.restore(after_removal)
+    client.fill('/again/', 10)
+    h.readded_snapshot = recorder.snapshot()
+    h.readded_early = recorder.copy_members()
+    for n in range(5):
+        client.fill(f'/more/{n}', 20)
+    recorder.commit()
+    h.readded = recorder.stop()
+
+    h.restored = []
+    for options in {}, {'bump': 100000}, {'token': 'new'}:
+        recorder.restore(snapshot, missed_by=recorder.members[2], **options)
+        client.fill('/new/', 30)
+        recorder.commit()
+        h.restored.append(recorder.stop())
+    return h
+
+
+def require_missed_restore(judge, h, restored):
+    purged = purged_fully(h.missed)
+    require_histories(judge, restored, [h.missed])
+    require_histories(judge, restored, [purged])
+    damaged = [with_zeroed(member, [leaf_with(member, b'/app/020')], 'leaf page')
+               for member in restored]
+    require_histories(judge, damaged, [purged])
+
+
+def member_that_missed_a_restore_is_another_history(judge, h):
+    require_missed_restore(judge, h, h.restored[0])
+
+
+def member_that_missed_a_restore_with_a_bump_is_another_history(judge, h):
+    require_missed_restore(judge, h, h.restored[1])
+
+
+def member_that_missed_a_restore_with_a_new_token_is_another_history(judge, h):
+    require_missed_restore(judge, h, h.restored[2])
+
+
+def cut_wals_do_not_look_like_a_restore(judge, h):
+    first, second, third = h.stopped
+    first = remove_database(rng, purged_up_to(first, h.first_revision))
+    second = purged_fully(second)
+    result = judge.check([cut_wal_at(member, 6, 10) for member in (first, second)])
+    require(result.code == 3 and result.state, 'one history with a loss', result)
+    # An intact WAL is ahead of the only database.
+    second, = (copy for copy in h.lagging if copy.member == second.member)
+    second = purged_up_to(second, h.first_revision + 80)
+    third = remove_database(rng, purged_fully(third))
+    result = judge.check([cut_wal_at(first, 6, 10), cut_wal_at(second, 6, 10), third])
+    require(result.code != 4 and result.state, 'one history', result)
+
+
+def newer_database_links_two_wals(judge, h):
+    early, newest = h.readded_early[0], purged_fully(h.readded[1])
+    def with_wal_of(member, revision, key):
+        member = remove_database(rng, purged_up_to(member, revision))
+        return judge.check([early, cut_wal_at(member, frame_with(member, key), 10), newest])
+    result = with_wal_of(h.readded[2], early.revision + 20, b'/more/1010')
+    require(result.state == newest.state, 'the data of the newest member', result)
+    result = with_wal_of(h.missed, h.first_revision, b'/old/010')
+    require(result.code == 4, 'two histories', result)
+
+
+def newer_database_links_a_wal_and_a_damaged_database(judge, h):
+    early, newest = h.readded_early[0], purged_fully(h.readded[1])
+    third = remove_wal(rng, h.readded[2])
+    pages = {leaf_with(third, b'/again/%03d' % n) for n in range(10)}
+    require_data(judge, [early, with_zeroed(third, sorted(pages), 'leaf pages'), newest], newest)
+
+
+def damaged_key_in_an_old_copy_is_not_another_history(judge, h):
+    old = purged_fully(h.lagging[0])
+    old = with_database(old, old.data.replace(b'/app/030', b'/app/03p'), FLIPPED_BIT)
+    result = judge.check([old, purged_up_to(h.peers[0], old.revision)])
+    require(result.state == h.peers[0].state, 'the data of the newer member', result)
+    peer = purged_up_to(h.peers[1], h.first_revision)
+    result = judge.check([old, peer, h.peer_snapshot])
+    require(result.state == peer.state, 'the data of the snapshot', result)
+
+
+def database_shows_another_history_after_the_end_of_its_wal(judge, h):
+    peer = cut_wal_at(h.peers[0], frame_with(h.peers[0], b'/old/010'), 10)
+    require_histories(judge, [peer], [h.forced])
+
+
+def deposed_leader_alone_has_an_unknown_end(judge, h):
+    require_end(judge, [h.leader], 'unknown')
+
+
+def quorum_overtakes_a_deposed_leader(judge, h):
+    require_data(judge, [h.leader, *h.peers], h.peers[0], 'known')
+    require_end(judge, h.peers, 'known')
+
+
+def forced_member_continues_its_stale_peers(judge, h):
+    require_data(judge, [*h.stale_peers, h.forced], h.forced, 'known')
+    forced = h.forced.purged(h.forced.purge_points[0])
+    damaged = with_zeroed(forced, [leaf_with(forced, b'/app/020')], 'leaf page')
+    require_data(judge, [*h.stale_peers, damaged], h.forced, 'known')
+
+
+def peers_that_continued_are_another_history(judge, h):
+    require_histories(judge, h.peers, [h.forced])
+    peers = [purged_fully(peer) for peer in h.peers]
+    require_histories(judge, peers, [purged_fully(h.forced)])
+    require_histories(judge, peers, [with_zeroed(h.forced, [leaf_with(h.forced, b'/app/020')],
+                                                 'leaf page')])
+
+
+def wal_of_a_forced_member_is_not_continued_by_its_peers(judge, h):
+    forced = remove_database(rng, h.forced.purged(h.forced.purge_points[0]))
+    peer = purged_fully(h.peers[0])
+    for order in [forced, peer], [peer, forced]:
+        result = judge.check(order)
+        require(result.code == 4, 'two histories', result)
+
+
+def members_that_a_restore_added_again_are_not_removed(judge, h):
+    require_data(judge, [h.readded_snapshot, *h.readded], h.readded[0], 'known')
+    result = judge.check(h.readded)
+    require('former member' not in str(result.report['sources']), 'no former member', result)
+
+
+THREE = [
+    member_that_missed_a_restore_is_another_history,
+    member_that_missed_a_restore_with_a_bump_is_another_history,
+    member_that_missed_a_restore_with_a_new_token_is_another_history,
+    deposed_leader_alone_has_an_unknown_end, quorum_overtakes_a_deposed_leader,
+    forced_member_continues_its_stale_peers, peers_that_continued_are_another_history,
+    wal_of_a_forced_member_is_not_continued_by_its_peers,
+    members_that_a_restore_added_again_are_not_removed, cut_wals_do_not_look_like_a_restore,
+    newer_database_links_two_wals, newer_database_links_a_wal_and_a_damaged_database,
+    damaged_key_in_an_old_copy_is_not_another_history,
+    database_shows_another_history_after_the_end_of_its_wal,
+]
