@@ -215,7 +215,7 @@ bare_tree() {
 	mkdir -p bin tree/scripts tree/tests/{kube,lab}
 	ln -s /usr/bin/* bin
 	rm -f bin/micromamba
-	cp "$root"/scripts/{check,inputs,why-failed,run-tests,retry,object-store} \
+	cp "$root"/scripts/{check,inputs,results,why-failed,run-tests,retry,object-store} \
 		"$root"/scripts/{kube,helm}-versions tree/scripts
 	program tree/scripts/etcd-versions <<<'echo 3.5.16 /nonexistent'
 	program tree/tests/lab/lab <<<'echo "no loop devices"; exit 1'
@@ -305,6 +305,35 @@ row() { awk -v n="$1" '$1 == n && NF > 4 { NF--; print }' <<<"$output"; }
 	[ "$(runs)" = a ]
 	check 1 tree/scripts/check scripts
 	[ "$(runs)" = a ]
+}
+
+@test "--resume uses the results of other machines, and still reports their skips" {
+	bare_tree
+	echo 'all:' >tree/Makefile
+	mkdir tree/tests/scripts
+	bats_file tree/tests/scripts/a.bats <<-END
+	TEST "a" { test -e $PWD/first; }
+	TEST "skipped" { skip "no server"; }
+	END
+	bats_file tree/tests/scripts/b.bats <<<"TEST \"b\" { test -e $PWD/second; }"
+	for machine in first second; do
+		touch $machine
+		check 1 tree/scripts/check --long scripts
+		mv cache/passed-long.txt $machine.txt
+		rm -r $machine cache
+	done
+	mkdir cache
+	# A line that has lost its end is not a result.
+	cut -d ' ' -f 1-3 first.txt second.txt >cache/passed-long.txt
+	check 1 tree/scripts/check --long --resume scripts
+	[ "$(row scripts)" = "scripts FAILED 0 2 1" ]
+
+	cat first.txt second.txt first.txt >cache/passed-long.txt
+	for _ in files stage; do
+		check 0 tree/scripts/check --long --resume scripts
+		[ "$(row scripts)" = "scripts ok 2 0 1" ]
+		[[ $output == *"skipped in an earlier run: no server"* ]]
+	done
 }
 
 @test "a result depends on the product and on the files that the test reads" {
