@@ -314,6 +314,20 @@ enum raft_log_relation raft_log_compare(const struct raft_log *a,
 	return found;
 }
 
+/* Return how many entries of `other` may fill `log`.  Logs that only adjoin can
+ * be from two clusters that reuse indexes and terms, so a gap is left. */
+static size_t usable_count(const struct raft_log *log,
+                           const struct raft_log *other)
+{
+	const size_t count = raft_log_position(other, log->last_index + 1);
+
+	if (count > 0 && count == other->count &&
+	    raft_log_find(log, other->entries[count - 1].index + 1) != NULL &&
+	    raft_log_compare(log, other) == RAFT_LOG_APART)
+		return count - 1;
+	return count;
+}
+
 /* Two logs that share an entry are equal up to it, and so are two logs of one
  * leader.  The logs are therefore merged from the end. */
 int raft_log_fill(struct raft_log *log, const struct raft_log *other,
@@ -322,7 +336,7 @@ int raft_log_fill(struct raft_log *log, const struct raft_log *other,
 	const size_t capacity = log->count + other->count + 1;
 	struct raft_log_entry *list = malloc(capacity * sizeof(*list));
 	size_t own = log->count, at = capacity;
-	size_t theirs = raft_log_position(other, log->last_index + 1);
+	size_t theirs = usable_count(log, other);
 	uint64_t next_term = log->last_term;
 	_Bool matched = 0;
 

@@ -80,7 +80,8 @@ enum raft_log_relation {
 enum raft_log_relation raft_log_compare(const struct raft_log *a,
                                         const struct raft_log *b);
 /* Add the missing entries that Raft guarantees to be the same in `other`, which
- * must stay open. */
+ * must stay open.  Logs that share no request are never joined without a gap.
+ */
 int raft_log_fill(struct raft_log *log, const struct raft_log *other,
                   struct err *e) MUST_USE;
 void raft_log_close(struct raft_log *log);

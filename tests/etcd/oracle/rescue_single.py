@@ -11,6 +11,7 @@ from rescue_staging import (Client, find_row, frame_with, leaf_with, purged_up_t
                             require_data, require_end, require_histories, require_repair_or_loss,
                             rescue_doubtful, rng, with_stale_rows)
 from servers import Failure, encode
+from wal_file import entry_index
 
 
 def record_single(recorder):
@@ -139,6 +140,15 @@ def later_snapshot_with_its_change_log_is_not_the_origin(judge, h):
     require(result.state == h.restored[0].state and result.code == 3,
             'the data of the change log, with a doubt', result)
     require('was restored' not in str(result.report['sources']), 'no origin', result)
+
+
+def wal_that_begins_at_the_end_of_another_does_not_continue_it(judge, h):
+    # Without their first entries, the WALs do not show that restores began them.
+    old, member = h.just_restored.purged((3, h.snapshot.revision)), h.restored[1]
+    end = max(map(entry_index, old.frames))
+    member = remove_database(rng, member.purged((end, member.revision)))
+    result = judge.check([old, member])
+    require(result.code in (3, 4), 'a loss or a refusal', result)
 
 
 def old_copy_does_not_hide_a_damaged_wal_end(judge, h):
@@ -300,6 +310,7 @@ SINGLE = [
     lease_granted_after_the_last_write_did_not_exist_before,
     rejected_put_stays_rejected_after_a_restore, replay_of_a_rejected_put_does_not_outvote_a_member,
     later_snapshot_with_its_change_log_is_not_the_origin,
+    wal_that_begins_at_the_end_of_another_does_not_continue_it,
     newest_copy_of_a_member_wins, old_copy_does_not_hide_a_damaged_wal_end,
     deleted_key_in_a_stale_page_is_detected, old_value_in_a_stale_page_is_detected,
     key_missing_from_a_stale_page_is_detected, keys_missing_has_no_deleted_key,
