@@ -347,36 +347,45 @@ static _Bool is_overruled(const struct rescue *r, const struct rescue_input *in,
 	return 0;
 }
 
+/* The source `s` has the rows of `a`. */
 static void recheck_pair(const struct rescue *r, const struct rescue_input *a,
+                         const struct rescue_source *s,
                          const struct rescue_input *b)
 {
 	struct rescue_relation *pair = rescue_relation(r, a, b);
 	const char *why;
 
-	if (a->source == NULL || b->source == NULL || !is_open(pair))
+	if (s == NULL || a == b || b->source == NULL || !is_open(pair))
 		return;
-	why = rescue_compare_rows(a->source, b->source);
+	why = rescue_compare_rows(s, b->source);
 	if (why != NULL && !is_overruled(r, a, b->source) &&
-	    !is_overruled(r, b, a->source))
+	    !is_overruled(r, b, s))
 		pair->conflict = why;
+}
+
+/* The rows that were replayed from the start stand for a database that is
+ * missing, or too damaged for a replay.  They would outvote another history. */
+static void recheck_from_start(const struct rescue *r, struct rescue_input *in)
+{
+	struct rescue_source *empty = r->sources[r->source_count - 1];
+
+	if (in->source == NULL || !in->source->has_state)
+		in->source = empty;
+	else if (!in->source->derived &&
+	         rescue_compare_rows(in->source, empty) == NULL)
+		for (size_t i = 0; i < r->input_count; i++)
+			recheck_pair(r, in, empty, &r->inputs[i]);
 }
 
 int rescue_history_recheck(struct rescue *r, struct err *e)
 {
-	struct rescue_source *last = r->source_count > 0
-		? r->sources[r->source_count - 1] : NULL;
-
-	/* The rows that were replayed from the start stand for the database. */
-	for (size_t i = 0; i < r->input_count; i++) {
-		struct rescue_input *in = &r->inputs[i];
-
-		if (r->from_start && in->log != NULL &&
-		    raft_log_find(in->log, 1) != NULL &&
-		    (in->source == NULL || !in->source->has_state))
-			in->source = last;
-	}
+	for (size_t i = 0; r->from_start && i < r->input_count; i++)
+		if (r->inputs[i].log != NULL &&
+		    raft_log_find(r->inputs[i].log, 1) != NULL)
+			recheck_from_start(r, &r->inputs[i]);
 	for (size_t a = 0; a < r->input_count; a++)
 		for (size_t b = 0; b < a; b++)
-			recheck_pair(r, &r->inputs[a], &r->inputs[b]);
+			recheck_pair(r, &r->inputs[a], r->inputs[a].source,
+			             &r->inputs[b]);
 	return require_one(r, e);
 }

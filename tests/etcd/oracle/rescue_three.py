@@ -1,6 +1,7 @@
 """The rescue scenarios with three members; see rescue_scenarios.py."""
 import types
 
+from bolt_file import BRANCH, tree_pages
 from rescue_damage import (FLIPPED_BIT, cut_wal_at, remove_database, remove_wal, with_database,
                            with_zeroed)
 from rescue_staging import (Client, frame_with, leaf_with, purged_fully, purged_up_to, require,
@@ -160,6 +161,11 @@ def wal_of_a_forced_member_is_not_continued_by_its_peers(judge, h):
         require(result.code == 4, 'two histories', result)
 
 
+def wal_shows_the_history_of_a_database_without_rows(judge, h):
+    root = tree_pages(h.forced.data, BRANCH)[:1]
+    require_histories(judge, [with_zeroed(h.forced, root, 'branch page')], [h.peer_snapshot])
+
+
 def members_that_a_restore_added_again_are_not_removed(judge, h):
     require_data(judge, [h.readded_snapshot, *h.readded], h.readded[0], 'known')
     result = judge.check(h.readded)
@@ -177,4 +183,5 @@ THREE = [
     newer_database_links_two_wals, newer_database_links_a_wal_and_a_damaged_database,
     damaged_key_in_an_old_copy_is_not_another_history,
     database_shows_another_history_after_the_end_of_its_wal,
+    wal_shows_the_history_of_a_database_without_rows,
 ]
