@@ -134,12 +134,22 @@ static int run_trial(struct trial *t, uint64_t *out_bump, struct err *e)
 
 /* ---- the snapshot ---- */
 
+/* Return whether `x` has a state to compare with the snapshot `s`.  A database
+ * that has lost all later rows shows no more than a missing one. */
+static _Bool is_comparable(const struct rescue_source *x,
+                           const struct rescue_source *s)
+{
+	return x != NULL && x->has_state &&
+	       (!rescue_is_member(x) || x->has_end ||
+	        x->own_revision > s->state.revision);
+}
+
 /* This cheap test spares most snapshots a replay. */
 static _Bool may_continue(const struct rescue_source *member,
                           const struct rescue_source *s,
                           const struct raft_log *log)
 {
-	return member != NULL && member->has_state &&
+	return is_comparable(member, s) &&
 	       member->state.revision > s->state.revision &&
 	       member->state.revision - s->state.revision <= log->count &&
 	       rescue_compare_rows(s, member) == NULL;
@@ -171,7 +181,7 @@ static int find_later(const struct rescue *r, struct trial *t,
 {
 	t->member = may_continue(own, t->snapshot, t->log) ? own
 	                                                   : find_within(r, t);
-	if (t->member != NULL || (own != NULL && own->has_state))
+	if (t->member != NULL || is_comparable(own, t->snapshot))
 		return 0;
 	for (size_t i = 0; i < r->source_count; i++) {
 		struct rescue_source *x = r->sources[i];
@@ -194,7 +204,7 @@ static _Bool is_only_state(const struct rescue *r,
                            const struct rescue_source *s)
 {
 	for (size_t i = 0; i < r->source_count; i++)
-		if (r->sources[i] != s && r->sources[i]->has_state)
+		if (r->sources[i] != s && is_comparable(r->sources[i], s))
 			return 0;
 	return 1;
 }

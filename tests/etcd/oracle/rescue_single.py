@@ -288,6 +288,16 @@ def restored_member_is_rebuilt_after_a_bump(judge, h):
     require_rebuilt(judge, h.restored[1], h.snapshot, lambda record: record.value)
 
 
+def database_without_rows_counts_as_missing(judge, h):
+    def without_rows(member):
+        return with_zeroed(member, tree_pages(member.data, BRANCH)[:1], 'branch page')
+    result = judge.check([without_rows(h.restored[0]), h.snapshot])
+    require(result.state == h.restored[0].state and result.code == 3, 'all data, with a doubt',
+            result)
+    require_data(judge, [h.snapshot, without_rows(h.just_restored), h.later_snapshot],
+                 h.later_snapshot)
+
+
 def rows_of_a_restored_member_confirm_its_snapshot(judge, h):
     member = h.restored[0]
     require_data(judge, [member, h.snapshot], member, 'known')
@@ -320,6 +330,6 @@ SINGLE = [
     wal_cut_inside_a_record_has_an_unknown_end, leaves_of_a_lost_branch_page_come_back,
     values_of_a_lost_leaf_come_back_from_the_wal, nothing_is_doubtful_without_a_loss,
     restored_member_is_rebuilt_from_its_snapshot, restored_member_is_rebuilt_after_a_bump,
-    rows_of_a_restored_member_confirm_its_snapshot,
+    database_without_rows_counts_as_missing, rows_of_a_restored_member_confirm_its_snapshot,
     restored_member_with_another_snapshot_does_not_succeed,
 ]
