@@ -139,5 +139,7 @@ def damage_randomly(rng, source):
     """Damage the database, the WAL, or both."""
     for kinds in rng.choice([[DATABASE_DAMAGE]] * 3 + [[DATABASE_DAMAGE, WAL_DAMAGE]] * 2 +
                             [[WAL_DAMAGE]]):
-        source = rng.choice(kinds)(rng, source) or source
+        # A purge can leave a WAL without entries.
+        if kinds is DATABASE_DAMAGE or any(map(entry_index, source.frames)):
+            source = rng.choice(kinds)(rng, source) or source
     return source
