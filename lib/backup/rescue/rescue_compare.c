@@ -13,6 +13,14 @@ enum { UNSHARED_ROWS_MAX = 1 << 16 };
 
 #define OTHER_MEMBERS "have different members, as after --force-new-cluster"
 
+/* Damage to the start of a WAL leaves its cluster ID unknown. */
+static _Bool have_other_cluster_ids(const struct rescue_input *a,
+                                    const struct rescue_input *b)
+{
+	return a->cluster_id != 0 && b->cluster_id != 0 &&
+	       a->cluster_id != b->cluster_id;
+}
+
 /* ---- rows ---- */
 
 struct row_pair {
@@ -315,8 +323,7 @@ static const char *compare_directly(const struct rescue *r,
 {
 	const char *why = NULL;
 
-	if (a->cluster_id != 0 && b->cluster_id != 0 &&
-	    a->cluster_id != b->cluster_id && !rescue_is_origin(a) &&
+	if (have_other_cluster_ids(a, b) && !rescue_is_origin(a) &&
 	    !rescue_is_origin(b))
 		return "have different cluster IDs";
 	if (is_abandoned(r, a, b) || is_abandoned(r, b, a))
@@ -429,7 +436,7 @@ void rescue_compare_logs(const struct rescue_input *a,
 {
 	enum raft_log_relation relation;
 
-	if (a->log == NULL || b->log == NULL || a->cluster_id != b->cluster_id)
+	if (a->log == NULL || b->log == NULL || have_other_cluster_ids(a, b))
 		return;
 	relation = raft_log_compare(a->log, b->log);
 	out->overlaps = relation == RAFT_LOG_OVERLAPPING;

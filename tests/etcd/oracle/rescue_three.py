@@ -1,9 +1,9 @@
 """The rescue scenarios with three members; see rescue_scenarios.py."""
 import types
 
-from bolt_file import BRANCH, tree_pages
-from rescue_damage import (FLIPPED_BIT, cut_wal_at, remove_database, remove_wal, with_database,
-                           with_zeroed)
+from bolt_file import BRANCH, PAGE, tree_pages
+from rescue_damage import (FLIPPED_BIT, WAL_GAP, cut_wal_at, remove_database, remove_wal,
+                           with_database, with_zeroed)
 from rescue_staging import (Client, frame_with, leaf_with, purged_fully, purged_up_to, require,
                             require_data, require_end, require_histories, rng)
 
@@ -166,6 +166,16 @@ def wal_shows_the_history_of_a_database_without_rows(judge, h):
     require_histories(judge, [with_zeroed(h.forced, root, 'branch page')], [h.peer_snapshot])
 
 
+def wal_without_its_cluster_id_is_compared(judge, h):
+    def without_start(member):
+        log = b''.join(member.frames)
+        return remove_database(rng, member.but(frames=(bytes(PAGE) + log[PAGE:],),
+                                               wal_damage=WAL_GAP))
+    for order in [without_start(h.missed), h.readded[0]], [h.readded[0], without_start(h.missed)]:
+        result = judge.check(order)
+        require('different Raft entries' in str(result.report), 'two histories', result)
+
+
 def members_that_a_restore_added_again_are_not_removed(judge, h):
     require_data(judge, [h.readded_snapshot, *h.readded], h.readded[0], 'known')
     result = judge.check(h.readded)
@@ -183,5 +193,5 @@ THREE = [
     newer_database_links_two_wals, newer_database_links_a_wal_and_a_damaged_database,
     damaged_key_in_an_old_copy_is_not_another_history,
     database_shows_another_history_after_the_end_of_its_wal,
-    wal_shows_the_history_of_a_database_without_rows,
+    wal_shows_the_history_of_a_database_without_rows, wal_without_its_cluster_id_is_compared,
 ]
