@@ -21,7 +21,7 @@ enum { ZEROS_MIN = 64 };
 
 struct checker {
 	struct rescue *r;
-	const struct rescue_source *base;
+	struct rescue_anchors *anchors;
 	size_t first, end;              /* of the consecutive entries to use */
 	uint32_t *writes;               /* up to each of them, inclusive */
 	size_t *unmatched, unmatched_count, unmatched_capacity;
@@ -32,12 +32,12 @@ static uint64_t writes_up_to(const struct checker *c, uint64_t index)
 	return c->writes[index - c->r->log->entries[c->first].index];
 }
 
-static int open_checker(struct checker *c, struct err *e)
+static int open_checker(struct checker *c, uint64_t last, struct err *e)
 {
 	const struct raft_log *log = c->r->log;
 	uint32_t writes = 0;
 
-	c->end = raft_log_position(log, c->base->state.index + 1);
+	c->end = raft_log_position(log, last + 1);
 	c->first = raft_log_run_start(log, c->end);
 	c->writes = malloc((c->end - c->first + 1) * sizeof(*c->writes));
 	if (c->writes == NULL)
@@ -117,7 +117,7 @@ static int match_rows(struct checker *c, struct rescue_anchor next,
 		             writes_up_to(c, a.index) ==
 		             next.revision - a.revision;
 		next = a;
-		if (add_anchor(&c->r->anchors, a, e) < 0)
+		if (add_anchor(c->anchors, a, e) < 0)
 			return -1;
 	}
 	return 0;
@@ -223,15 +223,15 @@ static _Bool is_after(const void *anchor, const void *revision)
  * if that may be older than the WAL.  The row was written between anchor `n`
  * and the entry `last`.  A value that was kept can be as old as its key. */
 static const struct rescue_anchor *anchor_before(
-	const struct rescue *r, const struct row_store_row *row, size_t n,
+	const struct checker *c, const struct row_store_row *row, size_t n,
 	uint64_t last)
 {
-	const struct rescue_anchors *all = &r->anchors;
+	const struct rescue_anchors *all = c->anchors;
 	const struct record p = row_store_record(row);
 	const uint64_t created = (uint64_t)p.create_revision;
 
 	if (n < all->count &&
-	    rescue_align_keeps(r, &p, all->list[n].index, last))
+	    rescue_align_keeps(c->r, &p, all->list[n].index, last))
 		n = search_lower_bound(all->list, all->count,
 		                       sizeof(*all->list), &created, is_after);
 	return n < all->count && is_reliable(all, n) ? &all->list[n] : NULL;
@@ -257,10 +257,10 @@ static int correct_rows(const struct checker *c, struct rescue_anchor next,
 		const struct rescue_anchor *from;
 		_Bool repaired = 0;
 
-		while (n < r->anchors.count &&
-		       r->anchors.list[n].revision > row->main)
-			next = r->anchors.list[n++];
-		from = anchor_before(r, row, n, next.index);
+		while (n < c->anchors->count &&
+		       c->anchors->list[n].revision > row->main)
+			next = c->anchors->list[n++];
+		from = anchor_before(c, row, n, next.index);
 		/* In a value that may be older than the WAL, only a lost sector
 		 * counts as damage. */
 		if (from == NULL) {
@@ -281,22 +281,62 @@ static int correct_rows(const struct checker *c, struct rescue_anchor next,
 	return 0;
 }
 
+/* Check the rows against the consecutive entries up to `end`, and add the
+ * anchors among them to `anchors`.  *out_first is the index of the first. */
+static int check_run(struct rescue *r, struct rescue_anchor end,
+                     struct rescue_anchors *anchors, uint64_t *out_first,
+                     struct err *e)
+{
+	struct checker c = { .r = r, .anchors = anchors };
+	int rc = 0;
+
+	anchors->end = end.index;
+	if (open_checker(&c, end.index, e) < 0 || match_rows(&c, end, e) < 0 ||
+	    correct_rows(&c, end, e) < 0)
+		rc = -1;
+	*out_first = r->log->entries[c.first].index;
+	free(c.writes);
+	free(c.unmatched);
+	return rc;
+}
+
+/* Check the entries before the index `before`, which a gap separates from the
+ * database.  Each run of them ends at the newest row that it wrote. */
+static int check_earlier_runs(struct rescue *r, uint64_t before, struct err *e)
+{
+	const struct row_store_list *known = &r->data.known;
+	size_t at = known->count;
+
+	while (at > 0 && raft_log_position(r->log, before) > 0) {
+		const struct row_store_row *row = &known->rows[--at];
+		struct rescue_anchor end = { .revision = row->main };
+		struct rescue_anchors anchors = { .list = NULL };
+		int rc;
+
+		if (interrupt_check(e) < 0)
+			return -1;
+		if (!rescue_align_entry(r, row, &end.index) ||
+		    end.index >= before)
+			continue;
+		rc = check_run(r, end, &anchors, &before, e);
+		free(anchors.list);
+		if (rc < 0)
+			return -1;
+		at = row_store_position(known, revision_set_at(end.revision));
+	}
+	return 0;
+}
+
 int rescue_values(struct rescue *r, const struct rescue_source *base,
                   struct err *e)
 {
 	const struct rescue_anchor end = {
 		.revision = base->state.revision, .index = base->state.index,
 	};
-	struct checker c = { .r = r, .base = base };
-	int rc = 0;
+	uint64_t first = end.index;
 
-	if (raft_log_find(r->log, end.index) == NULL)
-		return 0;
-	r->anchors.end = end.index;
-	if (open_checker(&c, e) < 0 || match_rows(&c, end, e) < 0 ||
-	    correct_rows(&c, end, e) < 0)
-		rc = -1;
-	free(c.writes);
-	free(c.unmatched);
-	return rc;
+	if (raft_log_find(r->log, end.index) != NULL &&
+	    check_run(r, end, &r->anchors, &first, e) < 0)
+		return -1;
+	return check_earlier_runs(r, first, e);
 }
