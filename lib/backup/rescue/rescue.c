@@ -302,13 +302,20 @@ static int fail_empty(const struct rescue *r, struct err *e)
 	                "member");
 }
 
+static int open_relations(struct rescue *r, struct err *e)
+{
+	r->relations = calloc(r->input_count * r->input_count + 1,
+	                      sizeof(*r->relations));
+	return r->relations == NULL ? err_nomem(e) : 0;
+}
+
 static int run(struct rescue *r, struct err *e)
 {
 	struct rescue_source *base;
 	unsigned disputed = 0;
 
-	if (rescue_input(r, e) < 0 || rescue_origin(r, e) < 0 ||
-	    rescue_history_check(r, e) < 0 ||
+	if (rescue_input(r, e) < 0 || open_relations(r, e) < 0 ||
+	    rescue_origin(r, e) < 0 || rescue_history_check(r, e) < 0 ||
 	    rescue_wal_choose(r, e) < 0 || rescue_align_index(r, e) < 0 ||
 	    rescue_combine(r, e) < 0)
 		return -1;

@@ -117,8 +117,7 @@ static _Bool is_overtaken(const struct rescue *r, const struct rescue_source *s,
 	for (size_t i = 0; i < r->source_count; i++) {
 		const struct rescue_source *w = r->sources[i];
 
-		if (w->derived && (w->has_own_log || w->kind == RESCUE_EMPTY) &&
-		    w->state.index == end->index &&
+		if (rescue_has_own_replay(w) && w->state.index == end->index &&
 		    w->state.revision > end->revision &&
 		    has_hidden_row(r, w, s))
 			return 1;

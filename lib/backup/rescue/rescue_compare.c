@@ -11,6 +11,8 @@
 /* The search for the newest row that two sources share skips this many. */
 enum { UNSHARED_ROWS_MAX = 1 << 16 };
 
+#define OTHER_POSITIONS "have revisions and Raft indexes that only a restore " \
+	"explains"
 #define OTHER_MEMBERS "have different members, as after --force-new-cluster"
 
 /* Damage to the start of a WAL leaves its cluster ID unknown. */
@@ -34,7 +36,7 @@ static uint64_t end_of(const struct rescue_source *s)
 {
 	if (!s->derived)
 		return s->state.revision;
-	if ((!s->has_own_log && s->kind != RESCUE_EMPTY) ||
+	if (!rescue_has_own_replay(s) ||
 	    s->state.revision < s->own_revision + s->uncommitted)
 		return s->own_revision;
 	return s->state.revision - s->uncommitted;
@@ -217,11 +219,47 @@ static const char *compare_states(const struct rescue_source *a,
 	if (!has_position(a) || !has_position(b))
 		return NULL;
 	if (timeline_contradicts(position_of(a), position_of(b)))
-		return "have revisions and Raft indexes that only a restore "
-		       "explains";
+		return OTHER_POSITIONS;
 	if (forgot_removal(a, b) || forgot_removal(b, a))
 		return OTHER_MEMBERS;
 	return NULL;
+}
+
+/* Return whether `stored` has more revisions than the replay of `s` leaves room
+ * for.  In a vote, `s` would deny them. */
+static _Bool outruns_replay(const struct rescue_source *stored,
+                            const struct rescue_source *s)
+{
+	const struct timeline_position
+		end = { s->state.revision, s->state.index - s->uncommitted },
+		own = { stored->own_revision, stored->own_index };
+
+	return rescue_has_own_replay(s) && has_position(stored) &&
+	       own.revision > end.revision && timeline_contradicts(end, own);
+}
+
+const char *rescue_compare_replayed(const struct rescue_source *a,
+                                    const struct rescue_source *b)
+{
+	const char *why = rescue_compare_rows(a, b);
+
+	if (why == NULL && (outruns_replay(a, b) || outruns_replay(b, a)))
+		return OTHER_POSITIONS;
+	return why;
+}
+
+/* A WAL that begins with the cluster has every put, so it can stand in for a
+ * database that is missing or damaged. */
+static _Bool lacks_puts(const struct rescue_input *in,
+                        const struct rescue_source *s)
+{
+	const struct raft_log *log = in->log;
+
+	return log != NULL && !has_position(in->source) && has_position(s) &&
+	       !log->may_be_restored && !log->has_discarded && !s->is_origin &&
+	       s->own_index > 0 && s->own_index <= log->commit_index &&
+	       raft_log_is_whole(log, 1, s->own_index) &&
+	       rescue_match_ends_elsewhere(s, log);
 }
 
 /* ---- timelines ---- */
@@ -273,6 +311,15 @@ static uint64_t committed_in(const struct rescue_input *in)
 	       ? in->log->known_index : applied;
 }
 
+/* Return whether the WAL ends before its own database, or is damaged before its
+ * first write.  Its end then says nothing about the member. */
+static _Bool is_cut_off(const struct rescue_input *in)
+{
+	return committed_in(in) > in->log->last_index ||
+	       (in->log->damaged_end &&
+	        rescue_match_first_write(in->log) == NULL);
+}
+
 /* Return whether the newest WALs of most members of `later` end before an entry
  * that it has committed. */
 static _Bool outruns_quorum(const struct rescue *r,
@@ -291,9 +338,8 @@ static _Bool outruns_quorum(const struct rescue *r,
 		     rescue_find_member(members, log->member_id) == NULL))
 			continue;
 		given++;
-		/* A WAL that ends before its own database has been cut off. */
 		behind += log->last_index < committed_in(later) &&
-		          committed_in(&r->inputs[i]) <= log->last_index;
+		          !is_cut_off(&r->inputs[i]);
 	}
 	return 2 * behind > (is_listed ? members->n : given);
 }
@@ -332,6 +378,9 @@ static const char *compare_directly(const struct rescue *r,
 		why = rescue_compare_rows(a->source, b->source);
 	if (why == NULL)
 		why = compare_states(a->source, b->source);
+	if (why == NULL &&
+	    (lacks_puts(a, b->source) || lacks_puts(b, a->source)))
+		why = "have different changes up to the same Raft index";
 	if (why == NULL &&
 	    (continues_abandoned(r, a, b) || continues_abandoned(r, b, a)))
 		why = "differ in the changes after a restore";

@@ -63,22 +63,33 @@ static int spread_conflicts(const struct rescue *r, struct err *e)
 
 /* ---- grouping ---- */
 
-static int compare_numbers(uint64_t a, uint64_t b)
+enum { RANKS = 8 };
+
+/* Members come first, and then the newest backups.  The remaining ranks only
+ * keep the names from deciding a tie. */
+static void rank_input(const struct rescue_input *in, uint64_t out[RANKS])
 {
-	return (a > b) - (a < b);
+	const struct rescue_source *s = in->source;
+	const uint64_t ranks[RANKS] = {
+		in->log != NULL, in->timeline.number, revision_of(in),
+		in->log != NULL ? in->log->last_index : 0,
+		in->log != NULL ? in->log->member_id : 0, in->cluster_id,
+		s != NULL ? s->own_index : 0, s != NULL ? s->rows.count : 0,
+	};
+
+	(void)memcpy(out, ranks, sizeof(ranks));
 }
 
-/* Members come first, and then the newest backups. */
 static int by_priority(const void *x, const void *y)
 {
 	const struct rescue_input *a = *(const struct rescue_input *const *)x;
 	const struct rescue_input *b = *(const struct rescue_input *const *)y;
-	int order = compare_numbers(b->log != NULL, a->log != NULL);
+	uint64_t first[RANKS], second[RANKS];
+	int order;
 
-	if (order == 0)
-		order = compare_numbers(b->timeline.number, a->timeline.number);
-	if (order == 0)
-		order = compare_numbers(revision_of(b), revision_of(a));
+	rank_input(a, first);
+	rank_input(b, second);
+	order = rescue_compare_ranks(second, first, RANKS);
 	return order != 0 ? order : strcmp(a->name, b->name);
 }
 
@@ -106,13 +117,21 @@ static _Bool may_share(const struct rescue *r, const struct rescue_input *in,
 	if (in->log != NULL)
 		return rescue_relation(r, in, first)->overlaps &&
 		       !raft_log_is_newer(in->log, first->log);
-	/* Only a WAL can show that a snapshot is the origin of a restore. */
-	if (rescue_is_origin(in) && first->log == NULL)
-		return 0;
 	return in->source != NULL && first->source != NULL &&
 	       revision_of(in) <= revision_of(first) &&
 	       (continues_timeline(in, first) ||
 	        rescue_compare_share_newest(in->source, first->source));
+}
+
+/* A snapshot counts as an origin only together with a member that shows it. */
+static _Bool is_stray_origin(const struct grouping *g,
+                             const struct rescue_input *in)
+{
+	for (size_t i = 0; i < g->r->input_count; i++)
+		if (g->chosen[i] &&
+		    rescue_relation(g->r, in, g->order[i])->is_origin)
+			return 0;
+	return rescue_is_origin(in) && in->log == NULL;
 }
 
 static void choose_history(const struct grouping *g, size_t first)
@@ -127,6 +146,8 @@ static void choose_history(const struct grouping *g, size_t first)
 	for (size_t i = 0; i < count; i++)
 		g->chosen[i] |= may_share(g->r, g->order[i], g->order[first]) &&
 		                find_opponent(g, g->order[i]) == NULL;
+	for (size_t i = 0; i < count; i++)
+		g->chosen[i] &= i == first || !is_stray_origin(g, g->order[i]);
 }
 
 static void describe_input(const struct rescue_input *in,
@@ -304,9 +325,6 @@ int rescue_history_check(struct rescue *r, struct err *e)
 {
 	const size_t count = r->input_count;
 
-	r->relations = calloc(count * count + 1, sizeof(*r->relations));
-	if (r->relations == NULL)
-		return err_nomem(e);
 	for (size_t a = 0; a < count; a++)
 		for (size_t b = 0; b < a; b++)
 			rescue_compare_logs(&r->inputs[a], &r->inputs[b],
@@ -357,7 +375,7 @@ static void recheck_pair(const struct rescue *r, const struct rescue_input *a,
 
 	if (s == NULL || a == b || b->source == NULL || !is_open(pair))
 		return;
-	why = rescue_compare_rows(s, b->source);
+	why = rescue_compare_replayed(s, b->source);
 	if (why != NULL && !is_overruled(r, a, b->source) &&
 	    !is_overruled(r, b, s))
 		pair->conflict = why;

@@ -5,6 +5,9 @@
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
 
+/* Damage may explain fewer puts that a WAL lacks. */
+enum { FOREIGN_PUTS_MIN = 3 };
+
 struct matcher {
 	const struct row_store_row *row;        /* NULL: any */
 	_Bool found;
@@ -54,19 +57,43 @@ const struct raft_log_entry *rescue_match_first_write(
 	return NULL;
 }
 
+/* Return whether `log` has one of the last `count` puts of `s`, at or before
+ * its index.  `*out_tried` is the number of puts that were searched for. */
+static _Bool has_last_put(const struct rescue_source *s,
+                          const struct raft_log *log, size_t count,
+                          size_t *out_tried)
+{
+	const size_t end = raft_log_position(log, s->state.index + 1);
+
+	*out_tried = 0;
+	for (size_t at = s->rows.count; at-- > 0 && *out_tried < count;) {
+		const struct row_store_row *row = &s->rows.rows[at];
+
+		if (row->tombstone)
+			continue;
+		++*out_tried;
+		for (size_t i = end; i-- > 0;)
+			if (rescue_match_writes(&log->entries[i], row))
+				return 1;
+	}
+	return 0;
+}
+
 _Bool rescue_match_ends_in(const struct rescue_source *s,
                            const struct raft_log *log)
 {
-	const struct row_store_row *rows = s->rows.rows;
-	size_t last = s->rows.count;
+	size_t tried;
 
-	while (last > 0 && rows[last - 1].tombstone)
-		last--;
-	for (size_t i = raft_log_position(log, s->state.index + 1);
-	     last > 0 && i-- > 0;)
-		if (rescue_match_writes(&log->entries[i], &rows[last - 1]))
-			return 1;
-	return 0;
+	return has_last_put(s, log, 1, &tried);
+}
+
+_Bool rescue_match_ends_elsewhere(const struct rescue_source *s,
+                                  const struct raft_log *log)
+{
+	size_t tried;
+
+	return !has_last_put(s, log, FOREIGN_PUTS_MIN, &tried) &&
+	       tried == FOREIGN_PUTS_MIN;
 }
 
 int rescue_match_find_written(const struct raft_log *log,

@@ -11,6 +11,9 @@ _Bool rescue_match_writes(const struct raft_log_entry *entry,
 /* Return whether `log` has the last put of `s`, at or before its index. */
 _Bool rescue_match_ends_in(const struct rescue_source *s,
                            const struct raft_log *log);
+/* Return whether `log` has none of the last few puts of `s` up to its index. */
+_Bool rescue_match_ends_elsewhere(const struct rescue_source *s,
+                                  const struct raft_log *log);
 /* Find out whether `log` has the put of any of the `rows`. */
 int rescue_match_wrote_any(const struct raft_log *log,
                            const struct row_store_list *rows, _Bool *out,

@@ -252,13 +252,14 @@ static int adopt(struct rescue *r, struct rescue_source *s,
 	                        revision_set_at(end + bump), e);
 }
 
-/* A snapshot that ends with a row from the WAL was taken after the restore. */
+/* Set `is_origin` in their relation if `member` was restored from `s`.  A
+ * snapshot that ends with a row from the WAL was taken after the restore. */
 static int try_member(struct rescue *r, struct rescue_source *s,
-                      const struct rescue_input *member, struct err *e)
+                      const struct rescue_input *member, uint64_t *out_bump,
+                      struct err *e)
 {
 	const struct raft_log *log = member->log;
 	struct trial t = { .snapshot = s, .log = log, .store = ROW_STORE_INIT };
-	uint64_t bump = 0;
 	_Bool is_later = 0;
 
 	if (log == NULL || log->restored_index == 0 ||
@@ -272,7 +273,7 @@ static int try_member(struct rescue *r, struct rescue_source *s,
 		return -1;
 	if (is_later)
 		return 0;
-	if (run_trial(&t, &bump, e) < 0)
+	if (run_trial(&t, out_bump, e) < 0)
 		return -1;
 	if (t.member == NULL)
 		r->assumed_origin = s;
@@ -280,7 +281,30 @@ static int try_member(struct rescue *r, struct rescue_source *s,
 		return 0;
 	else if (t.member != member->source)
 		t.member->continues_member = 1;
-	return adopt(r, s, member, bump, e);
+	rescue_relation(r, &r->inputs[s->input], member)->is_origin = 1;
+	return 0;
+}
+
+/* Several restores may have used the same snapshot. */
+static int try_members(struct rescue *r, struct rescue_source *s, struct err *e)
+{
+	const struct rescue_input *first = NULL;
+	uint64_t first_bump = 0;
+
+	for (size_t i = 0; i < r->input_count; i++) {
+		const struct rescue_input *member = &r->inputs[i];
+		uint64_t bump = 0;
+
+		if (try_member(r, s, member, &bump, e) < 0)
+			return -1;
+		if (first == NULL &&
+		    rescue_relation(r, &r->inputs[s->input],
+		                    member)->is_origin) {
+			first = member;
+			first_bump = bump;
+		}
+	}
+	return first == NULL ? 0 : adopt(r, s, first, first_bump, e);
 }
 
 /* A database from before the restore may have been put back into the member's
@@ -325,10 +349,8 @@ int rescue_origin(struct rescue *r, struct err *e)
 			continue;
 		if (rescue_is_member(s) && try_own_database(r, s, e) < 0)
 			return -1;
-		for (size_t k = 0; s->kind == RESCUE_SNAPSHOT &&
-		     !s->is_origin && k < r->input_count; k++)
-			if (try_member(r, s, &r->inputs[k], e) < 0)
-				return -1;
+		if (s->kind == RESCUE_SNAPSHOT && try_members(r, s, e) < 0)
+			return -1;
 	}
 	return 0;
 }

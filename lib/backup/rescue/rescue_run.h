@@ -107,6 +107,12 @@ static inline _Bool rescue_is_mere_copy(const struct rescue_source *s)
 	return s->origin == RESCUE_COPY && !s->verified;
 }
 
+/* Return whether the WAL that was applied to `s` is known to continue it. */
+static inline _Bool rescue_has_own_replay(const struct rescue_source *s)
+{
+	return s->derived && (s->has_own_log || s->kind == RESCUE_EMPTY);
+}
+
 struct rescue_log {
 	struct raft_log log;
 	size_t input;
@@ -138,6 +144,7 @@ static inline _Bool rescue_is_origin(const struct rescue_input *in)
 struct rescue_relation {
 	_Bool overlaps;                 /* their WALs share a request */
 	_Bool is_forced;                /* see RAFT_LOG_FORCED */
+	_Bool is_origin;                /* one was restored from the other */
 	/* One WAL begins after the other's end.  This is stored because
 	 * raft_log_fill() later extends the chosen WAL. */
 	_Bool is_disjoint;
@@ -358,6 +365,9 @@ int rescue_compare(const struct rescue *r, const struct rescue_input *a,
 /* Return the conflict in the rows of two sources, or NULL. */
 const char *rescue_compare_rows(const struct rescue_source *a,
                                 const struct rescue_source *b);
+/* Likewise, but also compare the revisions that their replays have reached. */
+const char *rescue_compare_replayed(const struct rescue_source *a,
+                                    const struct rescue_source *b);
 /* Return whether the last rows that `b` has stored differ from those of `a`,
  * which may be from a replay, by more than damage explains. */
 _Bool rescue_compare_refutes(const struct rescue_source *a,

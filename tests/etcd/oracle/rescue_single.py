@@ -3,8 +3,8 @@ import types
 
 from bolt_file import BRANCH, PAGE, tree_pages, write_leaf
 from model import difference
-from rescue_damage import (SECTOR, STALE_PAGE, WAL_CUT, ZEROED_SECTOR, cut_wal_at, empty_database,
-                           remove_database, remove_wal, with_database, with_zeroed)
+from rescue_damage import (FLIPPED_BIT, SECTOR, STALE_PAGE, WAL_CUT, ZEROED_SECTOR, cut_wal_at,
+                           empty_database, remove_database, remove_wal, with_database, with_zeroed)
 from rescue_history import CHANGES, SNAPSHOT
 from rescue_runner import EXACT
 from rescue_staging import (Client, find_row, frame_with, leaf_with, purged_up_to, require,
@@ -151,6 +151,17 @@ def wal_that_begins_at_the_end_of_another_does_not_continue_it(judge, h):
     require(result.code in (3, 4), 'a loss or a refusal', result)
 
 
+def replayed_old_copy_does_not_hide_the_writes_after_a_restore(judge, h):
+    old = with_zeroed(purged_up_to(h.member, h.late_revision), [1], 'meta page')
+    require_histories(judge, [old], [next(s for s in h.current_backups if s.kind == SNAPSHOT)])
+
+
+def whole_wal_shows_another_history_before_any_replay(judge, h):
+    # The snapshot and the restored database contradict each other, so nothing is replayed.
+    require_histories(judge, [remove_database(rng, h.member), h.older_snapshot],
+                      [remove_wal(rng, h.restored[0])])
+
+
 def old_copy_does_not_hide_a_damaged_wal_end(judge, h):
     number = frame_with(h.member, b'/now/005')
     garbage = b'x' * sum(map(len, h.member.frames[number:]))
@@ -215,6 +226,14 @@ def zeroed_sector_in_a_value_is_detected(judge, h):
 def zeroed_sector_in_the_first_row_of_the_wal_is_detected(judge, h):
     member = purged_up_to(h.member, h.member.state['/large/old'].mod - 1)
     require_repair_or_loss(judge, with_zeroed_sector(member, b'O'))
+
+
+def wal_before_a_gap_shows_a_damaged_value(judge, h):
+    old = purged_up_to(h.last_week, h.early_revision)
+    member = h.member.purged((max(map(entry_index, old.frames)) + 2, old.revision + 2))
+    flipped = member.data.replace(b'O' * 1600, b'O' * 1599 + b'M')
+    for damaged in with_zeroed_sector(member, b'O'), with_database(member, flipped, FLIPPED_BIT):
+        require_data(judge, [remove_database(rng, old), damaged], member)
 
 
 def intact_member_has_a_known_end(judge, h):
@@ -321,6 +340,8 @@ SINGLE = [
     rejected_put_stays_rejected_after_a_restore, replay_of_a_rejected_put_does_not_outvote_a_member,
     later_snapshot_with_its_change_log_is_not_the_origin,
     wal_that_begins_at_the_end_of_another_does_not_continue_it,
+    replayed_old_copy_does_not_hide_the_writes_after_a_restore,
+    whole_wal_shows_another_history_before_any_replay, wal_before_a_gap_shows_a_damaged_value,
     newest_copy_of_a_member_wins, old_copy_does_not_hide_a_damaged_wal_end,
     deleted_key_in_a_stale_page_is_detected, old_value_in_a_stale_page_is_detected,
     key_missing_from_a_stale_page_is_detected, keys_missing_has_no_deleted_key,

@@ -1,4 +1,5 @@
 """The rescue scenarios with three members; see rescue_scenarios.py."""
+import itertools
 import types
 
 from bolt_file import BRANCH, PAGE, tree_pages
@@ -13,6 +14,8 @@ def record_three(recorder):
     recorder.start()
     client.fill('/app/', 50)
     snapshot = recorder.snapshot()
+    client.fill('/old/', 2)
+    next_snapshot = recorder.snapshot()
     for _ in range(4):
         client.fill('/old/', 40)
     recorder.compact()
@@ -21,7 +24,7 @@ def record_three(recorder):
     earlier = {copy.member: copy for copy in recorder.copy_members()}
     leader = recorder.cluster.leader
     stopped = {copy.member: copy for copy in recorder.stop()}
-    h.stopped, h.first_revision = list(stopped.values()), snapshot.revision
+    h.stopped, h.first_snapshot = list(stopped.values()), snapshot
     h.missed = stopped['m3']
     h.leader = stopped.pop(leader.name)
 
@@ -58,6 +61,10 @@ def record_three(recorder):
         client.fill('/new/', 30)
         recorder.commit()
         h.restored.append(recorder.stop())
+    recorder.restore(next_snapshot, missed_by=recorder.members[2], token='later')
+    client.fill('/new/', 30)
+    recorder.commit()
+    h.restored_later = recorder.stop()[0]
     return h
 
 
@@ -84,13 +91,13 @@ def member_that_missed_a_restore_with_a_new_token_is_another_history(judge, h):
 
 def cut_wals_do_not_look_like_a_restore(judge, h):
     first, second, third = h.stopped
-    first = remove_database(rng, purged_up_to(first, h.first_revision))
+    first = remove_database(rng, purged_up_to(first, h.first_snapshot.revision))
     second = purged_fully(second)
     result = judge.check([cut_wal_at(member, 6, 10) for member in (first, second)])
     require(result.code == 3 and result.state, 'one history with a loss', result)
     # An intact WAL is ahead of the only database.
     second, = (copy for copy in h.lagging if copy.member == second.member)
-    second = purged_up_to(second, h.first_revision + 80)
+    second = purged_up_to(second, h.first_snapshot.revision + 80)
     third = remove_database(rng, purged_fully(third))
     result = judge.check([cut_wal_at(first, 6, 10), cut_wal_at(second, 6, 10), third])
     require(result.code != 4 and result.state, 'one history', result)
@@ -103,7 +110,7 @@ def newer_database_links_two_wals(judge, h):
         return judge.check([early, cut_wal_at(member, frame_with(member, key), 10), newest])
     result = with_wal_of(h.readded[2], early.revision + 20, b'/more/1010')
     require(result.state == newest.state, 'the data of the newest member', result)
-    result = with_wal_of(h.missed, h.first_revision, b'/old/010')
+    result = with_wal_of(h.missed, h.first_snapshot.revision, b'/old/010')
     require(result.code == 4, 'two histories', result)
 
 
@@ -119,7 +126,7 @@ def damaged_key_in_an_old_copy_is_not_another_history(judge, h):
     old = with_database(old, old.data.replace(b'/app/030', b'/app/03p'), FLIPPED_BIT)
     result = judge.check([old, purged_up_to(h.peers[0], old.revision)])
     require(result.state == h.peers[0].state, 'the data of the newer member', result)
-    peer = purged_up_to(h.peers[1], h.first_revision)
+    peer = purged_up_to(h.peers[1], h.first_snapshot.revision)
     result = judge.check([old, peer, h.peer_snapshot])
     require(result.state == peer.state, 'the data of the snapshot', result)
 
@@ -176,6 +183,31 @@ def wal_without_its_cluster_id_is_compared(judge, h):
         require('different Raft entries' in str(result.report), 'two histories', result)
 
 
+def wals_without_a_write_do_not_look_like_a_restore(judge, h):
+    cut = [cut_wal_at(remove_database(rng, member), 5, 10) for member in h.stopped[:2]]
+    result = judge.check([*cut, purged_fully(h.stopped[2])])
+    require(result.state == h.stopped[2].state, 'the data of the intact member', result)
+
+
+def origin_is_listed_only_with_its_own_members(judge, h):
+    for whole, other in itertools.permutations([h.restored[0][0], h.restored[2][0]]):
+        require_histories(judge, [whole, h.first_snapshot], [other.purged((10, other.revision))])
+        require_histories(judge, [whole, h.first_snapshot], [h.restored_later])
+
+
+def names_do_not_decide_between_histories(judge, h):
+    # The database contradicts neither WAL, and both WALs have no revision.
+    members = [remove_database(rng, purged_fully(h.missed)),
+               remove_database(rng, h.restored[2][0]), remove_wal(rng, h.lagging[0])]
+    found = []
+    for names in 'abc', 'bac':
+        result = judge.check([member.but(name=name) for member, name in zip(members, names)])
+        require(result.code == 4, 'two histories', result)
+        found.append([sorted(map(names.index, history['sources']))
+                      for history in result.report['histories']])
+    require(found[0] == found[1], f'the histories {found[0]} under other names', result)
+
+
 def members_that_a_restore_added_again_are_not_removed(judge, h):
     require_data(judge, [h.readded_snapshot, *h.readded], h.readded[0], 'known')
     result = judge.check(h.readded)
@@ -194,4 +226,6 @@ THREE = [
     damaged_key_in_an_old_copy_is_not_another_history,
     database_shows_another_history_after_the_end_of_its_wal,
     wal_shows_the_history_of_a_database_without_rows, wal_without_its_cluster_id_is_compared,
+    wals_without_a_write_do_not_look_like_a_restore, names_do_not_decide_between_histories,
+    origin_is_listed_only_with_its_own_members,
 ]
