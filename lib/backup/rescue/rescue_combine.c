@@ -178,6 +178,7 @@ static int keep_replay(const struct rescue *r, struct rescue_source *s,
 	next.rows = d->known;
 	next.state = d->state;
 	next.derived = next.has_end = 1;
+	next.aligned = d->aligned;
 	next.end_unsure = 0;
 	if (d->state.index > r->log_committed)
 		next.uncommitted = d->state.index - r->log_committed;

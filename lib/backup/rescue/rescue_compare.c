@@ -226,7 +226,8 @@ static const char *compare_states(const struct rescue_source *a,
 }
 
 /* Return whether `stored` has more revisions than the replay of `s` leaves room
- * for.  In a vote, `s` would deny them. */
+ * for.  In a vote, `s` would deny them.  A stale page may hide rows of `s`
+ * unless the WAL has confirmed its end. */
 static _Bool outruns_replay(const struct rescue_source *stored,
                             const struct rescue_source *s)
 {
@@ -235,6 +236,7 @@ static _Bool outruns_replay(const struct rescue_source *stored,
 		own = { stored->own_revision, stored->own_index };
 
 	return rescue_has_own_replay(s) && has_position(stored) &&
+	       (s->aligned || s->kind == RESCUE_EMPTY) &&
 	       own.revision > end.revision && timeline_contradicts(end, own);
 }
 

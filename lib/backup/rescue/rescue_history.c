@@ -365,20 +365,34 @@ static _Bool is_overruled(const struct rescue *r, const struct rescue_input *in,
 	return 0;
 }
 
+/* The rows that were replayed onto an origin are those of the WAL's member. */
+static const struct rescue_input *find_writer(const struct rescue *r,
+                                              const struct rescue_input *in,
+                                              const struct rescue_input *other)
+{
+	if (rescue_is_origin(in) && in->source->derived &&
+	    r->log_input != NULL && r->log_input != other &&
+	    is_open(rescue_relation(r, r->log_input, other)))
+		return r->log_input;
+	return in;
+}
+
 /* The source `s` has the rows of `a`. */
 static void recheck_pair(const struct rescue *r, const struct rescue_input *a,
                          const struct rescue_source *s,
                          const struct rescue_input *b)
 {
-	struct rescue_relation *pair = rescue_relation(r, a, b);
 	const char *why;
 
-	if (s == NULL || a == b || b->source == NULL || !is_open(pair))
+	if (s == NULL || a == b || b->source == NULL ||
+	    !is_open(rescue_relation(r, a, b)))
 		return;
 	why = rescue_compare_replayed(s, b->source);
-	if (why != NULL && !is_overruled(r, a, b->source) &&
-	    !is_overruled(r, b, s))
-		pair->conflict = why;
+	if (why == NULL || is_overruled(r, a, b->source) ||
+	    is_overruled(r, b, s))
+		return;
+	a = find_writer(r, a, b);
+	rescue_relation(r, a, find_writer(r, b, a))->conflict = why;
 }
 
 /* The rows that were replayed from the start stand for a database that is

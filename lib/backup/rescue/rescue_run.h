@@ -85,7 +85,8 @@ struct rescue_source {
 	_Bool has_end;                  /* state.revision is known */
 	_Bool end_unsure;               /* it may not belong to state.index */
 	_Bool derived;                  /* the WAL has been applied to it */
-	uint64_t uncommitted;           /* of those entries; at most one
+	_Bool aligned;                  /* which reproduced its last rows */
+	uint64_t uncommitted;           /* applied entries; at most one
 	                                 * revision each */
 	/* Set by rescue_merge(): the rows that it shares with other sources,
 	 * those that differ from another's, and those that lost the vote. */

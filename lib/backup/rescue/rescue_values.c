@@ -17,14 +17,16 @@
 /* Each repair reads the entries between two anchors. */
 enum { REPAIRS_MAX = 1000 };
 /* This many zeros are a lost sector, if a request has other bytes there. */
-enum { ZEROS_MIN = 64 };
+enum { ZEROS_MIN = 64, SECTOR_BYTES = 512 };
 
 struct checker {
 	struct rescue *r;
-	struct rescue_anchors *anchors;
+	const struct rescue_source *base;
 	size_t first, end;              /* of the consecutive entries to use */
 	uint32_t *writes;               /* up to each of them, inclusive */
 	size_t *unmatched, unmatched_count, unmatched_capacity;
+	size_t older_count;             /* rows from before those entries */
+	size_t attempts;                /* to repair a lost sector */
 };
 
 static uint64_t writes_up_to(const struct checker *c, uint64_t index)
@@ -32,12 +34,12 @@ static uint64_t writes_up_to(const struct checker *c, uint64_t index)
 	return c->writes[index - c->r->log->entries[c->first].index];
 }
 
-static int open_checker(struct checker *c, uint64_t last, struct err *e)
+static int open_checker(struct checker *c, struct err *e)
 {
 	const struct raft_log *log = c->r->log;
 	uint32_t writes = 0;
 
-	c->end = raft_log_position(log, last + 1);
+	c->end = raft_log_position(log, c->base->state.index + 1);
 	c->first = raft_log_run_start(log, c->end);
 	c->writes = malloc((c->end - c->first + 1) * sizeof(*c->writes));
 	if (c->writes == NULL)
@@ -101,8 +103,10 @@ static int match_rows(struct checker *c, struct rescue_anchor next,
 		struct rescue_anchor a = { .revision = row->main };
 		enum rescue_writers writers;
 
-		if (next.revision - row->main > writes_up_to(c, next.index))
+		if (next.revision - row->main > writes_up_to(c, next.index)) {
+			c->older_count = i + 1;
 			break;
+		}
 		if (interrupt_check(e) < 0)
 			return -1;
 		if (row->tombstone || row->len == 0)
@@ -117,7 +121,7 @@ static int match_rows(struct checker *c, struct rescue_anchor next,
 		             writes_up_to(c, a.index) ==
 		             next.revision - a.revision;
 		next = a;
-		if (add_anchor(c->anchors, a, e) < 0)
+		if (add_anchor(&c->r->anchors, a, e) < 0)
 			return -1;
 	}
 	return 0;
@@ -223,18 +227,30 @@ static _Bool is_after(const void *anchor, const void *revision)
  * if that may be older than the WAL.  The row was written between anchor `n`
  * and the entry `last`.  A value that was kept can be as old as its key. */
 static const struct rescue_anchor *anchor_before(
-	const struct checker *c, const struct row_store_row *row, size_t n,
+	const struct rescue *r, const struct row_store_row *row, size_t n,
 	uint64_t last)
 {
-	const struct rescue_anchors *all = c->anchors;
+	const struct rescue_anchors *all = &r->anchors;
 	const struct record p = row_store_record(row);
 	const uint64_t created = (uint64_t)p.create_revision;
 
 	if (n < all->count &&
-	    rescue_align_keeps(c->r, &p, all->list[n].index, last))
+	    rescue_align_keeps(r, &p, all->list[n].index, last))
 		n = search_lower_bound(all->list, all->count,
 		                       sizeof(*all->list), &created, is_after);
 	return n < all->count && is_reliable(all, n) ? &all->list[n] : NULL;
+}
+
+/* Rows point into the mapped file, so they have its alignment. */
+static _Bool has_zero_sector(const struct row_store_row *row)
+{
+	static const unsigned char zeros[SECTOR_BYTES];
+
+	for (size_t at = -(uintptr_t)row->value % SECTOR_BYTES;
+	     at + SECTOR_BYTES <= row->len; at += SECTOR_BYTES)
+		if (memcmp(row->value + at, zeros, SECTOR_BYTES) == 0)
+			return 1;
+	return 0;
 }
 
 static _Bool has_zeros(const struct row_store_row *row)
@@ -244,12 +260,46 @@ static _Bool has_zeros(const struct row_store_row *row)
 	return memmem(row->value, row->len, zeros, sizeof(zeros)) != NULL;
 }
 
-static int correct_rows(const struct checker *c, struct rescue_anchor next,
+/* In a value that may be from outside the WAL, only a lost sector counts as
+ * damage.  A client may have changed any single byte. */
+static int repair_zeros(struct checker *c, struct row_store_row *row,
+                        uint64_t last, struct err *e)
+{
+	_Bool repaired = 0;
+
+	if (has_zeros(row) && ++c->attempts <= REPAIRS_MAX &&
+	    repair(c, row, 0, last, ZEROS_MIN / 2, &repaired, e) < 0)
+		return -1;
+	c->r->report.wrong_values += repaired;
+	return 0;
+}
+
+/* The entries before a gap have no anchors, but may have the value of a row
+ * that match_rows() did not reach.  A client may have cleared part of that
+ * value within the gap, so only a whole sector counts. */
+static int correct_older_rows(struct checker *c, struct err *e)
+{
+	for (size_t i = c->older_count; c->first > 0 && i-- > 0;) {
+		struct row_store_row *row = &c->r->data.known.rows[i];
+		uint64_t unused;
+
+		if (interrupt_check(e) < 0)
+			return -1;
+		if (!row->tombstone && !row->confirmed &&
+		    has_zero_sector(row) &&
+		    rescue_align_writers(c->r, row, &unused) ==
+		            RESCUE_NO_WRITER &&
+		    repair_zeros(c, row, c->base->state.index, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+static int correct_rows(struct checker *c, struct rescue_anchor next,
                         struct err *e)
 {
 	struct rescue *r = c->r;
-	size_t attempts = 0, damaged = 0;
-	size_t n = 0;
+	size_t damaged = 0, n = 0;
 
 	for (size_t i = 0; i < c->unmatched_count; i++) {
 		struct row_store_row *row =
@@ -257,18 +307,13 @@ static int correct_rows(const struct checker *c, struct rescue_anchor next,
 		const struct rescue_anchor *from;
 		_Bool repaired = 0;
 
-		while (n < c->anchors->count &&
-		       c->anchors->list[n].revision > row->main)
-			next = c->anchors->list[n++];
-		from = anchor_before(c, row, n, next.index);
-		/* In a value that may be older than the WAL, only a lost sector
-		 * counts as damage. */
+		while (n < r->anchors.count &&
+		       r->anchors.list[n].revision > row->main)
+			next = r->anchors.list[n++];
+		from = anchor_before(r, row, n, next.index);
 		if (from == NULL) {
-			if (has_zeros(row) && ++attempts <= REPAIRS_MAX &&
-			    repair(c, row, r->log->entries[c->first].index,
-			           next.index, ZEROS_MIN / 2, &repaired, e) < 0)
+			if (repair_zeros(c, row, next.index, e) < 0)
 				return -1;
-			r->report.wrong_values += repaired;
 			continue;
 		}
 		r->report.wrong_values++;
@@ -281,62 +326,22 @@ static int correct_rows(const struct checker *c, struct rescue_anchor next,
 	return 0;
 }
 
-/* Check the rows against the consecutive entries up to `end`, and add the
- * anchors among them to `anchors`.  *out_first is the index of the first. */
-static int check_run(struct rescue *r, struct rescue_anchor end,
-                     struct rescue_anchors *anchors, uint64_t *out_first,
-                     struct err *e)
-{
-	struct checker c = { .r = r, .anchors = anchors };
-	int rc = 0;
-
-	anchors->end = end.index;
-	if (open_checker(&c, end.index, e) < 0 || match_rows(&c, end, e) < 0 ||
-	    correct_rows(&c, end, e) < 0)
-		rc = -1;
-	*out_first = r->log->entries[c.first].index;
-	free(c.writes);
-	free(c.unmatched);
-	return rc;
-}
-
-/* Check the entries before the index `before`, which a gap separates from the
- * database.  Each run of them ends at the newest row that it wrote. */
-static int check_earlier_runs(struct rescue *r, uint64_t before, struct err *e)
-{
-	const struct row_store_list *known = &r->data.known;
-	size_t at = known->count;
-
-	while (at > 0 && raft_log_position(r->log, before) > 0) {
-		const struct row_store_row *row = &known->rows[--at];
-		struct rescue_anchor end = { .revision = row->main };
-		struct rescue_anchors anchors = { .list = NULL };
-		int rc;
-
-		if (interrupt_check(e) < 0)
-			return -1;
-		if (!rescue_align_entry(r, row, &end.index) ||
-		    end.index >= before)
-			continue;
-		rc = check_run(r, end, &anchors, &before, e);
-		free(anchors.list);
-		if (rc < 0)
-			return -1;
-		at = row_store_position(known, revision_set_at(end.revision));
-	}
-	return 0;
-}
-
 int rescue_values(struct rescue *r, const struct rescue_source *base,
                   struct err *e)
 {
 	const struct rescue_anchor end = {
 		.revision = base->state.revision, .index = base->state.index,
 	};
-	uint64_t first = end.index;
+	struct checker c = { .r = r, .base = base };
+	int rc = 0;
 
-	if (raft_log_find(r->log, end.index) != NULL &&
-	    check_run(r, end, &r->anchors, &first, e) < 0)
-		return -1;
-	return check_earlier_runs(r, first, e);
+	if (raft_log_find(r->log, end.index) == NULL)
+		return 0;
+	r->anchors.end = end.index;
+	if (open_checker(&c, e) < 0 || match_rows(&c, end, e) < 0 ||
+	    correct_rows(&c, end, e) < 0 || correct_older_rows(&c, e) < 0)
+		rc = -1;
+	free(c.writes);
+	free(c.unmatched);
+	return rc;
 }

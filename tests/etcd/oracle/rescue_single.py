@@ -3,8 +3,8 @@ import types
 
 from bolt_file import BRANCH, PAGE, tree_pages, write_leaf
 from model import difference
-from rescue_damage import (FLIPPED_BIT, SECTOR, STALE_PAGE, WAL_CUT, ZEROED_SECTOR, cut_wal_at,
-                           empty_database, remove_database, remove_wal, with_database, with_zeroed)
+from rescue_damage import (SECTOR, STALE_PAGE, WAL_CUT, ZEROED_SECTOR, cut_wal_at, empty_database,
+                           remove_database, remove_wal, with_database, with_zeroed)
 from rescue_history import CHANGES, SNAPSHOT
 from rescue_runner import EXACT
 from rescue_staging import (Client, find_row, frame_with, leaf_with, purged_up_to, require,
@@ -90,6 +90,11 @@ def record_single(recorder):
 
 def abandoned_change_log_is_another_history(judge, h):
     require_histories(judge, h.restored[:1], h.abandoned_logs)
+
+
+def abandoned_change_log_is_not_listed_with_the_restored_member(judge, h):
+    member = remove_database(rng, h.restored[0])
+    require_histories(judge, [member, h.snapshot], h.abandoned_logs)
 
 
 def abandoned_backups_are_another_history(judge, h):
@@ -198,6 +203,8 @@ def stale_root_of_the_rows_does_not_spoil_other_sources(judge, h):
     member, restored = purged_up_to(h.member, h.late_revision), h.restored[0]
     require_data(judge, [with_stale_root(member).but(name='stale'), member], member)
     require_data(judge, [with_stale_root(h.member)], h.member)
+    result = judge.check([with_stale_root(member).but(name='stale'), remove_wal(rng, member)])
+    require(result.code != 4, 'one history', result)
     require_data(judge, [with_stale_root(restored), h.just_restored, h.snapshot], restored)
 
 
@@ -228,12 +235,10 @@ def zeroed_sector_in_the_first_row_of_the_wal_is_detected(judge, h):
     require_repair_or_loss(judge, with_zeroed_sector(member, b'O'))
 
 
-def wal_before_a_gap_shows_a_damaged_value(judge, h):
+def wal_before_a_gap_shows_a_zeroed_sector(judge, h):
     old = purged_up_to(h.last_week, h.early_revision)
     member = h.member.purged((max(map(entry_index, old.frames)) + 2, old.revision + 2))
-    flipped = member.data.replace(b'O' * 1600, b'O' * 1599 + b'M')
-    for damaged in with_zeroed_sector(member, b'O'), with_database(member, flipped, FLIPPED_BIT):
-        require_data(judge, [remove_database(rng, old), damaged], member)
+    require_data(judge, [remove_database(rng, old), with_zeroed_sector(member, b'O')], member)
 
 
 def intact_member_has_a_known_end(judge, h):
@@ -333,6 +338,7 @@ def restored_member_with_another_snapshot_does_not_succeed(judge, h):
 
 SINGLE = [
     abandoned_change_log_is_another_history, abandoned_backups_are_another_history,
+    abandoned_change_log_is_not_listed_with_the_restored_member,
     abandoned_backups_are_recognised_after_a_bump, current_backups_are_the_same_history,
     snapshot_links_two_copies_of_a_restored_member,
     later_snapshot_confirms_the_origin_of_a_member,
@@ -341,7 +347,7 @@ SINGLE = [
     later_snapshot_with_its_change_log_is_not_the_origin,
     wal_that_begins_at_the_end_of_another_does_not_continue_it,
     replayed_old_copy_does_not_hide_the_writes_after_a_restore,
-    whole_wal_shows_another_history_before_any_replay, wal_before_a_gap_shows_a_damaged_value,
+    whole_wal_shows_another_history_before_any_replay, wal_before_a_gap_shows_a_zeroed_sector,
     newest_copy_of_a_member_wins, old_copy_does_not_hide_a_damaged_wal_end,
     deleted_key_in_a_stale_page_is_detected, old_value_in_a_stale_page_is_detected,
     key_missing_from_a_stale_page_is_detected, keys_missing_has_no_deleted_key,
