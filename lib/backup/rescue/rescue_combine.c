@@ -76,6 +76,9 @@ static int check_related(struct rescue *r, struct err *e)
 		     ? raft_log_find(r->log, s->state.index + 1) != NULL
 		     : s->state.index < r->log->last_index))
 			s->end_unsure = s->agreed == 0 || s->differed > 0;
+		s->end_unsure |= rescue_may_be_export(s) &&
+		                 raft_log_find(r->log, s->state.index + 1) !=
+		                 NULL;
 	}
 	return 0;
 }

@@ -236,6 +236,7 @@ static _Bool outruns_replay(const struct rescue_source *stored,
 		own = { stored->own_revision, stored->own_index };
 
 	return rescue_has_own_replay(s) && has_position(stored) &&
+	       !rescue_may_be_export(stored) &&
 	       (s->aligned || s->kind == RESCUE_EMPTY) &&
 	       own.revision > end.revision && timeline_contradicts(end, own);
 }
@@ -259,7 +260,8 @@ static _Bool lacks_puts(const struct rescue_input *in,
 
 	return log != NULL && !has_position(in->source) && has_position(s) &&
 	       !log->may_be_restored && !log->has_discarded && !s->is_origin &&
-	       s->own_index > 0 && s->own_index <= log->commit_index &&
+	       !rescue_may_be_export(s) && s->own_index > 0 &&
+	       s->own_index <= log->commit_index &&
 	       raft_log_is_whole(log, 1, s->own_index) &&
 	       rescue_match_ends_elsewhere(s, log);
 }
@@ -452,7 +454,8 @@ static int missed_restore(const struct rescue *r, const struct rescue_input *in,
 	    committed_in(later) <= head->log->last_index ||
 	    committed_in(head) > head->log->last_index ||
 	    (head->log->restored_index == 0 &&
-	     (later->log == NULL || !outruns_quorum(r, later))))
+	     (later->log == NULL || head->log->count == 0 ||
+	      !outruns_quorum(r, later))))
 		return 0;
 	for (size_t i = 0; !has_row && i < r->input_count; i++) {
 		const struct rescue_input *x = &r->inputs[i];

@@ -108,6 +108,14 @@ static inline _Bool rescue_is_mere_copy(const struct rescue_source *s)
 	return s->origin == RESCUE_COPY && !s->verified;
 }
 
+/* An export is compacted at its last revision, but has the Raft index of the
+ * snapshot that its change log was applied to. */
+static inline _Bool rescue_may_be_export(const struct rescue_source *s)
+{
+	return s->kind == RESCUE_SNAPSHOT && !s->verified && !s->is_origin &&
+	       s->compacted > 0 && s->compacted >= s->own_revision;
+}
+
 /* Return whether the WAL that was applied to `s` is known to continue it. */
 static inline _Bool rescue_has_own_replay(const struct rescue_source *s)
 {

@@ -210,6 +210,13 @@ class Recorder:
         path = save(self.cluster.leader, self.directory / f'snapshot{len(self.sources)}.db')
         return self.add(SNAPSHOT, path.name, path.read_bytes(), data_revision=self.timeline.head)
 
+    def export(self, revision):
+        """Replay the change log of the stopped daemon onto its snapshot."""
+        path = self.directory / f'export{len(self.sources)}.db'
+        must_run(self.lifeboat, 'snapshot', 'export', 'latest', path, '--dir', self.backups,
+                 '--revision', revision)
+        return self.add(SNAPSHOT, path.name, path.read_bytes(), revision, data_revision=revision)
+
     def commit(self):
         """Make every member write its database."""
         for member in self.cluster.members:

@@ -1,7 +1,7 @@
 """The rescue scenarios with a single member; see rescue_scenarios.py."""
 import types
 
-from bolt_file import BRANCH, PAGE, tree_pages, write_leaf
+from bolt_file import BRANCH, LEAF, PAGE, tree_pages, write_leaf
 from model import difference
 from rescue_damage import (SECTOR, STALE_PAGE, WAL_CUT, ZEROED_SECTOR, cut_wal_at, empty_database,
                            remove_database, remove_wal, with_database, with_zeroed)
@@ -44,12 +44,15 @@ def record_single(recorder):
     # A mass deletion is undone by a restore that keeps the cluster ID and the revision.
     recorder.start_daemon()
     client.fill('/good/', 10)
+    for value in 'abcde':
+        recorder.cluster.call('kv/put', {'key': encode('/unguarded'), 'value': encode(value)})
     h.snapshot = recorder.snapshot()
     client.fill('/bad/', 30)
     recorder.cluster.call('kv/deleterange', {'key': encode('/app/'), 'range_end': encode('/app0')})
     h.abandoned_logs = [source for source in recorder.stop_daemon() if source.kind == CHANGES]
     h.abandoned_snapshot = recorder.snapshot()
-    recorder.stop()
+    h.export = recorder.export(h.snapshot.revision + 5)
+    h.abandoned_member, = recorder.stop()
     h.restored = []
     for bump in 0, 100000:
         recorder.restore(h.snapshot, bump=bump)
@@ -111,6 +114,15 @@ def current_backups_are_the_same_history(judge, h):
     if {source.kind for source in h.current_backups} != {SNAPSHOT, CHANGES}:
         raise Failure('the daemon has not begun a timeline after the restore')
     require_data(judge, [h.restored[0], *h.current_backups], h.restored[0], 'known')
+
+
+def export_has_the_raft_index_of_an_earlier_revision(judge, h):
+    member = h.abandoned_member
+    require_data(judge, [remove_database(rng, member), h.export], member)
+    member = purged_up_to(member, h.late_revision)
+    # The WAL must not be applied to the export from that index.
+    for pages in [1], *([leaf] for leaf in tree_pages(member.data, LEAF)[-8:]):
+        require_data(judge, [with_zeroed(member, pages, 'pages'), h.export], member)
 
 
 def newest_copy_of_a_member_wins(judge, h):
@@ -348,6 +360,7 @@ SINGLE = [
     wal_that_begins_at_the_end_of_another_does_not_continue_it,
     replayed_old_copy_does_not_hide_the_writes_after_a_restore,
     whole_wal_shows_another_history_before_any_replay, wal_before_a_gap_shows_a_zeroed_sector,
+    export_has_the_raft_index_of_an_earlier_revision,
     newest_copy_of_a_member_wins, old_copy_does_not_hide_a_damaged_wal_end,
     deleted_key_in_a_stale_page_is_detected, old_value_in_a_stale_page_is_detected,
     key_missing_from_a_stale_page_is_detected, keys_missing_has_no_deleted_key,
