@@ -7,16 +7,7 @@
 
 setup() {
 	source "$BATS_TEST_DIRNAME/lib.sh"
-}
-
-oracle() { # VERSION SCRIPT ARGUMENT...
-	local ports
-
-	mkdir "$BATS_TEST_TMPDIR/$1"
-	mapfile -t ports < <(etcd_ports 7)
-	python3 -B "$BATS_TEST_DIRNAME/oracle/$2" "${@:3}" \
-		"$etcd_root/${BUILD:-build}/lifeboat" "$(etcd_bin "$1")" \
-		"$BATS_TEST_TMPDIR/$1" "${ports[@]}" 3>&-
+	source "$BATS_TEST_DIRNAME/rescue.bash"
 }
 
 trials() { # MODE COUNT LONG-COUNT
@@ -28,16 +19,6 @@ trials() { # MODE COUNT LONG-COUNT
 		seed=${RESCUE_SEED:-$seed}
 		echo "etcd $version, RESCUE_SEED=$seed"
 		oracle "$version" rescue.py "$1" "$count" "$seed"
-	done
-}
-
-scenarios() { # MEMBERS [ADDITIONAL-VERSION]
-	local version
-
-	etcd_installed >/dev/null
-	for version in $({ echo "${2-}"; etcd_versions; } | sort -uV); do
-		echo "etcd $version"
-		oracle "$version" rescue_scenarios.py "$1"
 	done
 }
 
@@ -81,15 +62,6 @@ scenarios() { # MEMBERS [ADDITIONAL-VERSION]
 		echo "etcd $version, RESCUE_SEED=$seeds"
 		oracle "$version" rescue_trials.py "$seeds" "$count"
 	done
-}
-
-@test "one member: abandoned timelines, stale pages, unknown ends and doubtful keys" {
-	# Some of these faults need etcd 3.4.
-	scenarios 1 "$(etcd_installed | head -n 1)"
-}
-
-@test "three members: a missed restore, a deposed leader and a forced member" {
-	scenarios 3
 }
 
 @test "bad input is refused, and no verdict about damaged files is false" {
