@@ -15,7 +15,6 @@
 #include "util/formats/protobuf.h"
 
 enum {
-	SECTOR = 512,
 	/* From this release on, etcd ignores the .snap files. */
 	MINOR_WITHOUT_SNAP_FILES = 7,
 };
@@ -104,14 +103,14 @@ static int note_record(struct wal_reader *x, const struct wal_record *r,
  * record's part of any sector is zero. */
 static _Bool has_zero_sector(int fd, uint64_t record)
 {
-	unsigned char data[SECTOR];
+	unsigned char data[WAL_SECTOR];
 	uint64_t end;
 
 	if (file_read_at(fd, data, 8, record) != 8)
 		return 1;
 	end = record + 8 + bytes_le32(data);
 	for (uint64_t at = record + 8, len; at < end; at += len) {
-		len = SECTOR - at % SECTOR;
+		len = WAL_SECTOR - at % WAL_SECTOR;
 		if (len > end - at)
 			len = end - at;
 		if (file_read_at(fd, data, (size_t)len, at) != (ssize_t)len ||

@@ -55,7 +55,12 @@ static void free_source(struct rescue_source *s)
 
 void rescue_drop_last_source(struct rescue *r)
 {
-	free_source(r->sources[--r->source_count]);
+	struct rescue_source *s = r->sources[--r->source_count];
+
+	for (size_t i = 0; i < r->input_count; i++)
+		if (r->inputs[i].source == s)
+			r->inputs[i].source = NULL;
+	free_source(s);
 }
 
 void rescue_describe(struct rescue *r, const char *name, const char *fmt, ...)
@@ -309,17 +314,11 @@ static int open_relations(struct rescue *r, struct err *e)
 	return r->relations == NULL ? err_nomem(e) : 0;
 }
 
-static int run(struct rescue *r, struct err *e)
+static int finish(struct rescue *r, struct err *e)
 {
-	struct rescue_source *base;
+	struct rescue_source *base = choose_base(r);
 	unsigned disputed = 0;
 
-	if (rescue_input(r, e) < 0 || open_relations(r, e) < 0 ||
-	    rescue_origin(r, e) < 0 || rescue_history_check(r, e) < 0 ||
-	    rescue_wal_choose(r, e) < 0 || rescue_align_index(r, e) < 0 ||
-	    rescue_combine(r, e) < 0)
-		return -1;
-	base = choose_base(r);
 	if (base == NULL)
 		return fail_empty(r, e);
 	if (add_unreached(r, base, e) < 0 ||
@@ -345,8 +344,8 @@ static int run(struct rescue *r, struct err *e)
 	return rescue_report(r, base, e);
 }
 
-int rescue_new(struct rescue **out, const struct rescue_options *o,
-               struct err *e)
+int rescue_begin(struct rescue **out, const struct rescue_options *o,
+                 struct err *e)
 {
 	struct rescue *r = *out = calloc(1, sizeof(*r));
 
@@ -358,7 +357,24 @@ int rescue_new(struct rescue **out, const struct rescue_options *o,
 	r->report.warnings.max = r->report.named_keys.max = BUF_MAX_RPC;
 	r->report.incomplete.max = r->report.outvoted.max = BUF_MAX_RPC;
 	r->report.doubtful_keys.max = BUF_MAX_RPC;
-	return run(r, e);
+	if (rescue_input(r, e) < 0 || open_relations(r, e) < 0 ||
+	    rescue_origin(r, e) < 0)
+		return -1;
+	rescue_doubt_ends(r);
+	if (rescue_history_check(r, e) < 0 || rescue_wal_choose(r, e) < 0 ||
+	    rescue_align_index(r, e) < 0)
+		return -1;
+	return rescue_combine(r, e);
+}
+
+int rescue_new(struct rescue **out, const struct rescue_options *o,
+               struct err *e)
+{
+	if (rescue_begin(out, o, e) == 0)
+		return finish(*out, e);
+	if (*out != NULL && e->kind == ERR_REFUSED)
+		rescue_split(*out, e);
+	return -1;
 }
 
 const struct rescue_report *rescue_result(const struct rescue *r)
@@ -377,11 +393,7 @@ void rescue_free(struct rescue *r)
 		raft_log_close(&r->logs[i].log);
 	for (size_t i = 0; i < r->input_count; i++)
 		free(r->inputs[i].name);
-	for (size_t i = 0; i < r->report.history_count; i++) {
-		free(r->report.histories[i].has_argument);
-		buf_close(&r->report.histories[i].reason);
-	}
-	free(r->report.histories);
+	rescue_history_clear(r);
 	free(r->inputs);
 	free(r->relations);
 	free(r->anchors.list);

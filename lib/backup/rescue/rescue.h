@@ -6,8 +6,10 @@
  *	rescue_salvage.c   read its intact rows and buckets
  *	rescue_changes.c   read the rows of a change log
  *	rescue_origin.c    find the snapshot that a member was restored from
+ *	rescue_rows.c      compare the rows of two sources
  *	rescue_compare.c   find contradictions between two inputs
  *	rescue_history.c   group the inputs by history, and require only one
+ *	rescue_split.c     check that each history can be rescued on its own
  *	rescue_wal.c       choose the WAL
  *	rescue_combine.c   bring the sources to one Raft index
  *	rescue_merge.c     combine the rows, vote, and find the lost revisions

@@ -1,6 +1,7 @@
 /* rescue_combine.c - brings the sources to one Raft index and merges them. */
 #include "backup/rescue/rescue_align.h"
 #include "backup/rescue/rescue_match.h"
+#include "backup/rescue/rescue_rows.h"
 #include "backup/rescue/rescue_run.h"
 
 static _Bool is_unrelated(const struct rescue_source *s)
@@ -25,7 +26,7 @@ static int find_member(const struct rescue *r, struct rescue_source *s,
 
 		if (m == NULL || !rescue_is_member(m) || !m->has_state ||
 		    m->own_index >= s->own_index ||
-		    !rescue_compare_share_newest(m, s))
+		    !rescue_rows_share_newest(m, s))
 			continue;
 		s->continues_member = !timeline_is_seeded(
 			(struct timeline_position){ m->state.revision,
@@ -128,16 +129,6 @@ static _Bool is_overtaken(const struct rescue *r, const struct rescue_source *s,
 	return 0;
 }
 
-/* Its tree may lack any row, and have rows that the compaction deleted. */
-static void mark_stale(struct rescue *r, struct rescue_source *s)
-{
-	buf_printf(&r->report.warnings, "%s has a stale page, which hides its "
-	           "newest rows\n", s->name);
-	buf_printf(&r->report.outvoted, "%s\n", s->name);
-	s->has_end = 0;
-	s->finished = s->covered.count = 0;
-}
-
 /* Return whether the replay took an old database through the WAL of a later
  * one, with another result.  One damaged key is enough for that, so the result
  * is neither another history nor a second opinion. */
@@ -154,7 +145,7 @@ static _Bool went_astray(const struct rescue *r, const struct rescue_source *s)
 		if (later != NULL && later->own_index > in->log->last_index &&
 		    later->own_index <= s->state.index &&
 		    rescue_relation(r, in, &r->inputs[i])->is_disjoint &&
-		    rescue_compare_rows(s, later) != NULL)
+		    rescue_rows_compare(s, later) != NULL)
 			return 1;
 	}
 	return 0;
@@ -166,7 +157,7 @@ static _Bool went_astray(const struct rescue *r, const struct rescue_source *s)
 static _Bool is_refuted(const struct rescue *r, const struct rescue_source *s)
 {
 	for (size_t i = 0; !s->has_own_log && i < r->source_count; i++)
-		if (rescue_compare_refutes(s, r->sources[i]))
+		if (rescue_rows_refute(s, r->sources[i]))
 			return 1;
 	return 0;
 }
@@ -206,7 +197,7 @@ static int derive(struct rescue *r, struct rescue_source *s, struct err *e)
 		rc = rescue_replay(r, s, &d, e);
 	if (rc == 0 && s->has_end && has_inferred_end(s) &&
 	    is_overtaken(r, s, &d.state))
-		mark_stale(r, s);
+		rescue_doubt_stale(r, s);
 	else if (rc == 0 && d.lost.count == 0 && d.doubt == NULL)
 		rc = keep_replay(r, s, &d, e);
 	rescue_close_data(&d);
@@ -287,7 +278,7 @@ static _Bool has_unlogged_rows(const struct rescue *r,
 			continue;
 		if (is_ahead && r->log->has_discarded)
 			return 1;
-		if (rescue_compare_rows(s, empty) != NULL &&
+		if (rescue_rows_compare(s, empty) != NULL &&
 		    (is_ahead || !has_logged_member(r)))
 			return 1;
 	}

@@ -4,12 +4,9 @@
  * --force-new-cluster and a wiped member all keep it, and then reuse Raft
  * indexes and revisions.  Each test below looks for something that one history
  * cannot contain, and that damage to a file does not produce either. */
-#include "backup/changelog/changelog_format.h"
 #include "backup/rescue/rescue_match.h"
+#include "backup/rescue/rescue_rows.h"
 #include "backup/rescue/rescue_run.h"
-
-/* The search for the newest row that two sources share skips this many. */
-enum { UNSHARED_ROWS_MAX = 1 << 16 };
 
 #define OTHER_POSITIONS "have revisions and Raft indexes that only a restore " \
 	"explains"
@@ -23,170 +20,13 @@ static _Bool have_other_cluster_ids(const struct rescue_input *a,
 	       a->cluster_id != b->cluster_id;
 }
 
-/* ---- rows ---- */
-
-struct row_pair {
-	size_t at[2];                   /* the search continues before these */
-	const struct row_store_row *row[2];
-};
-
-/* Rows from another input's WAL are no evidence about the history of `s`, and
- * neither are those of entries that a later leader may have replaced. */
-static uint64_t end_of(const struct rescue_source *s)
-{
-	if (!s->derived)
-		return s->state.revision;
-	if (!rescue_has_own_replay(s) ||
-	    s->state.revision < s->own_revision + s->uncommitted)
-		return s->own_revision;
-	return s->state.revision - s->uncommitted;
-}
-
-static struct row_pair pair_at(const struct rescue_source *a, uint64_t a_end,
-                               const struct rescue_source *b, uint64_t b_end)
-{
-	const uint64_t end = a_end < b_end ? a_end : b_end;
-
-	return (struct row_pair){ .at = {
-		row_store_position(&a->rows, revision_set_at(end + 1)),
-		row_store_position(&b->rows, revision_set_at(end + 1)),
-	} };
-}
-
-static struct row_pair start_pair(const struct rescue_source *a,
-                                  const struct rescue_source *b)
-{
-	return pair_at(a, end_of(a), b, end_of(b));
-}
-
-static _Bool follows_gap(const struct rescue_source *s, uint64_t revision)
-{
-	return s->kind == RESCUE_DATABASE && revision > s->compacted + 1 &&
-	       !revision_set_has(&s->covered, revision_set_at(revision - 1));
-}
-
-/* A tombstone does not repeat its revision, so a flipped bit can move it. */
-static _Bool is_intact(const struct rescue_source *s,
-                       const struct row_store_row *row)
-{
-	return !row->suspect && (!row->tombstone || !follows_gap(s, row->main));
-}
-
-/* Move to the previous revision at which both sources have an intact row. */
-static _Bool previous_pair(const struct rescue_source *a,
-                           const struct rescue_source *b, struct row_pair *p)
-{
-	for (unsigned n = 0;
-	     p->at[0] > 0 && p->at[1] > 0 && n < UNSHARED_ROWS_MAX; n++) {
-		int order;
-
-		p->row[0] = &a->rows.rows[p->at[0] - 1];
-		p->row[1] = &b->rows.rows[p->at[1] - 1];
-		order = revision_set_order(row_store_revision(p->row[0]),
-		                           row_store_revision(p->row[1]));
-		p->at[0] -= order >= 0;
-		p->at[1] -= order <= 0;
-		if (order == 0 && is_intact(a, p->row[0]) &&
-		    is_intact(b, p->row[1]))
-			return 1;
-	}
-	return 0;
-}
-
-static _Bool has_checksum(const struct rescue_source *s,
-                          const struct row_store_row *row)
-{
-	return s->verified || row->main > s->own_revision;
-}
-
-static _Bool may_be_damaged_copy(const struct row_store_row *a,
-                                 const struct row_store_row *b)
-{
-	return a->len == b->len &&
-	       (rescue_looks_damaged(a->value, b->value, a->len) ||
-	        rescue_looks_damaged(b->value, a->value, a->len));
-}
-
-/* Once two histories have separated, their newest rows differ.  Damage is as
- * likely in any other row, and changes little. */
-static _Bool have_other_rows(const struct rescue_source *a,
-                             const struct rescue_source *b, struct row_pair p)
-{
-	if (!previous_pair(a, b, &p) || row_store_equal(p.row[0], p.row[1]))
-		return 0;
-	if ((has_checksum(a, p.row[0]) && has_checksum(b, p.row[1])) ||
-	    !may_be_damaged_copy(p.row[0], p.row[1]))
-		return 1;
-	return previous_pair(a, b, &p) && !row_store_equal(p.row[0], p.row[1]);
-}
-
-_Bool rescue_compare_refutes(const struct rescue_source *a,
-                             const struct rescue_source *b)
-{
-	const uint64_t stored = b->derived ? b->own_revision : end_of(b);
-
-	return have_other_rows(a, b, pair_at(a, a->state.revision, b, stored));
-}
-
-/* The rows of `a` before the position `first` do not count. */
-static _Bool shares_newest_from(const struct rescue_source *a, size_t first,
-                                const struct rescue_source *b)
-{
-	struct row_pair p = start_pair(a, b);
-
-	return previous_pair(a, b, &p) && p.at[0] >= first &&
-	       row_store_equal(p.row[0], p.row[1]);
-}
-
-_Bool rescue_compare_share_newest(const struct rescue_source *a,
-                                  const struct rescue_source *b)
-{
-	return shares_newest_from(a, 0, b);
-}
-
-/* A change log records the checksum of the revision before its first one. */
-static _Bool starts_elsewhere(const struct rescue_source *log,
-                              const struct rescue_source *s)
-{
-	const struct revision from = revision_set_at(log->after);
-	const struct revision to = revision_set_at(log->after + 1);
-	const size_t first = row_store_position(&s->rows, from);
-	const size_t end = row_store_position(&s->rows, to);
-	uint32_t crc = 0;
-
-	if (log->after_crc == 0 || log->after <= s->compacted || first == end ||
-	    log->after > end_of(s) ||
-	    !revision_set_covers(&s->covered, from, to))
-		return 0;
-	for (size_t i = first; i < end; i++) {
-		const struct row_store_row *row = &s->rows.rows[i];
-		const struct revision at = row_store_revision(row);
-
-		/* Only the newest rows are unlikely enough to be damaged. */
-		if (row->suspect ||
-		    (!has_checksum(s, row) && row->main < s->state.revision))
-			return 0;
-		crc = changelog_format_crc(crc, &at, row->value, row->len);
-	}
-	return crc != log->after_crc;
-}
-
-const char *rescue_compare_rows(const struct rescue_source *a,
-                                const struct rescue_source *b)
-{
-	if (have_other_rows(a, b, start_pair(a, b)) || starts_elsewhere(a, b) ||
-	    starts_elsewhere(b, a))
-		return "have different changes at the same revision";
-	return NULL;
-}
-
 /* ---- databases and snapshots ---- */
 
 static _Bool has_position(const struct rescue_source *s)
 {
 	return s != NULL && s->has_state && s->has_end && !s->end_unsure &&
 	       !s->corrupt && s->compacted <= s->own_revision &&
-	       !follows_gap(s, s->own_revision);
+	       !rescue_rows_follow_gap(s, s->own_revision);
 }
 
 static struct timeline_position position_of(const struct rescue_source *s)
@@ -244,7 +84,7 @@ static _Bool outruns_replay(const struct rescue_source *stored,
 const char *rescue_compare_replayed(const struct rescue_source *a,
                                     const struct rescue_source *b)
 {
-	const char *why = rescue_compare_rows(a, b);
+	const char *why = rescue_rows_compare(a, b);
 
 	if (why == NULL && (outruns_replay(a, b) || outruns_replay(b, a)))
 		return OTHER_POSITIONS;
@@ -264,6 +104,32 @@ static _Bool lacks_puts(const struct rescue_input *in,
 	       s->own_index <= log->commit_index &&
 	       raft_log_is_whole(log, 1, s->own_index) &&
 	       rescue_match_ends_elsewhere(s, log);
+}
+
+static uint64_t committed_in(const struct rescue_input *in)
+{
+	const uint64_t applied = has_position(in->source)
+	                         ? in->source->own_index : 0;
+
+	return in->log != NULL && in->log->known_index > applied
+	       ? in->log->known_index : applied;
+}
+
+/* No parent checks the root page of the rows.  A stale one leaves gaps, and too
+ * few revisions for the index.  Overlapping WALs would settle the question. */
+_Bool rescue_compare_hides_end(const struct rescue_input *in,
+                               const struct rescue_input *other)
+{
+	const struct rescue_source *s = in->source, *later = other->source;
+
+	return in->log == NULL && has_position(s) && rescue_is_member(s) &&
+	       !revision_set_covers(&s->covered, revision_set_at(2),
+	                            revision_set_at(s->own_revision)) &&
+	       has_position(later) &&
+	       s->state.revision < later->state.revision &&
+	       s->own_index <= committed_in(other) &&
+	       timeline_contradicts(position_of(s), position_of(later)) &&
+	       rescue_rows_share_from(s, s->rows.count - 1, later);
 }
 
 /* ---- timelines ---- */
@@ -304,15 +170,6 @@ static const struct rescue_input *find_head(const struct rescue *r,
 			i++;
 		}
 	return in;
-}
-
-static uint64_t committed_in(const struct rescue_input *in)
-{
-	const uint64_t applied = has_position(in->source)
-	                         ? in->source->own_index : 0;
-
-	return in->log != NULL && in->log->known_index > applied
-	       ? in->log->known_index : applied;
 }
 
 /* Return whether the WAL ends before its own database, or is damaged before its
@@ -379,7 +236,7 @@ static const char *compare_directly(const struct rescue *r,
 	if (is_abandoned(r, a, b) || is_abandoned(r, b, a))
 		return "belong to different timelines";
 	if (a->source != NULL && b->source != NULL)
-		why = rescue_compare_rows(a->source, b->source);
+		why = rescue_rows_compare(a->source, b->source);
 	if (why == NULL)
 		why = compare_states(a->source, b->source);
 	if (why == NULL &&
@@ -422,7 +279,7 @@ static int links(const struct rescue *r, const struct rescue_input *x,
 		return 0;
 	at++;
 	*out = later->source != NULL &&
-	       shares_newest_from(x->source, at, later->source);
+	       rescue_rows_share_from(x->source, at, later->source);
 	/* A request has no revision, and another history may repeat it.  It
 	 * counts only if the WAL cannot add anything to `x`. */
 	if (*out || later->log == NULL ||

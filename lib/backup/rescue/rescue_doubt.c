@@ -14,6 +14,27 @@ static void doubt(struct rescue *r, const struct rescue_source *s,
 		r->doubt_from = from;
 }
 
+/* ---- stale pages ---- */
+
+/* Its tree may lack any row, and have rows that the compaction deleted. */
+void rescue_doubt_stale(struct rescue *r, struct rescue_source *s)
+{
+	buf_printf(&r->report.warnings, "%s has a stale page, which hides its "
+	           "newest rows\n", s->name);
+	buf_printf(&r->report.outvoted, "%s\n", s->name);
+	s->has_end = 0;
+	s->finished = s->covered.count = 0;
+}
+
+void rescue_doubt_ends(struct rescue *r)
+{
+	for (size_t a = 0; a < r->input_count; a++)
+		for (size_t b = 0; b < r->input_count; b++)
+			if (rescue_compare_hides_end(&r->inputs[a],
+			                             &r->inputs[b]))
+				rescue_doubt_stale(r, r->inputs[a].source);
+}
+
 /* ---- compactions ---- */
 
 /* Find a source that had not reached the compaction revision of `s` at the same

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "backup/rescue/rescue_rows.h"
 #include "backup/rescue/rescue_run.h"
 #include "util/base/clock.h"
 #include "util/base/interrupt.h"
@@ -15,12 +16,6 @@ static struct rescue_relation *relation_at(const struct rescue *r, size_t a,
                                            size_t b)
 {
 	return rescue_relation(r, &r->inputs[a], &r->inputs[b]);
-}
-
-/* Overlapping WALs settle the question, because they have checksums. */
-static _Bool is_open(const struct rescue_relation *relation)
-{
-	return relation->conflict == NULL && !relation->overlaps;
 }
 
 static uint64_t revision_of(const struct rescue_input *in)
@@ -43,7 +38,7 @@ static void inherit_conflicts(const struct rescue *r, size_t from, size_t to)
 	for (size_t i = 0; i < r->input_count; i++) {
 		struct rescue_relation *own = relation_at(r, to, i);
 
-		if (i != to && is_open(own) &&
+		if (i != to && rescue_is_open(own) &&
 		    !continues_timeline(&r->inputs[from], &r->inputs[i]))
 			own->conflict = relation_at(r, from, i)->conflict;
 	}
@@ -120,7 +115,7 @@ static _Bool may_share(const struct rescue *r, const struct rescue_input *in,
 	return in->source != NULL && first->source != NULL &&
 	       revision_of(in) <= revision_of(first) &&
 	       (continues_timeline(in, first) ||
-	        rescue_compare_share_newest(in->source, first->source));
+	        rescue_rows_share_newest(in->source, first->source));
 }
 
 /* A snapshot counts as an origin only together with a member that shows it. */
@@ -240,7 +235,18 @@ out:
 	return rc;
 }
 
-static int require_one(struct rescue *r, struct err *e)
+void rescue_history_clear(struct rescue *r)
+{
+	for (size_t i = 0; i < r->report.history_count; i++) {
+		free(r->report.histories[i].has_argument);
+		buf_close(&r->report.histories[i].reason);
+	}
+	free(r->report.histories);
+	r->report.histories = NULL;
+	r->report.history_count = 0;
+}
+
+int rescue_history_require_one(struct rescue *r, struct err *e)
 {
 	_Bool has_conflict = 0;
 
@@ -312,12 +318,12 @@ static int compare_pair(const struct rescue *r, const struct rescue_input *a,
 {
 	struct rescue_relation *pair = rescue_relation(r, a, b);
 
-	if (is_open(pair))
+	if (rescue_is_open(pair))
 		return rescue_compare(r, a, b, &pair->conflict, e);
 	/* A WAL may have been cut off before the histories separated. */
 	if (pair->overlaps && a->source != NULL && b->source != NULL &&
 	    (is_ahead_of_log(a) || is_ahead_of_log(b)))
-		pair->conflict = rescue_compare_rows(a->source, b->source);
+		pair->conflict = rescue_rows_compare(a->source, b->source);
 	return 0;
 }
 
@@ -335,7 +341,7 @@ int rescue_history_check(struct rescue *r, struct err *e)
 			    compare_pair(r, &r->inputs[a], &r->inputs[b],
 			                 e) < 0)
 				return -1;
-	if (require_one(r, e) < 0)
+	if (rescue_history_require_one(r, e) < 0)
 		return -1;
 	for (size_t i = 0; i < count; i++) {
 		if (r->inputs[i].cluster_id != 0 &&
@@ -358,8 +364,8 @@ static _Bool is_overruled(const struct rescue *r, const struct rescue_input *in,
 		if (peer != NULL && peer->derived &&
 		    rescue_relation(r, in, &r->inputs[i])->overlaps &&
 		    peer->state.index == in->source->state.index &&
-		    rescue_compare_rows(in->source, peer) != NULL &&
-		    rescue_compare_share_newest(peer, s))
+		    rescue_rows_compare(in->source, peer) != NULL &&
+		    rescue_rows_share_newest(peer, s))
 			return 1;
 	}
 	return 0;
@@ -372,7 +378,7 @@ static const struct rescue_input *find_writer(const struct rescue *r,
 {
 	if (rescue_is_origin(in) && in->source->derived &&
 	    r->log_input != NULL && r->log_input != other &&
-	    is_open(rescue_relation(r, r->log_input, other)))
+	    rescue_is_open(rescue_relation(r, r->log_input, other)))
 		return r->log_input;
 	return in;
 }
@@ -385,7 +391,7 @@ static void recheck_pair(const struct rescue *r, const struct rescue_input *a,
 	const char *why;
 
 	if (s == NULL || a == b || b->source == NULL ||
-	    !is_open(rescue_relation(r, a, b)))
+	    !rescue_is_open(rescue_relation(r, a, b)))
 		return;
 	why = rescue_compare_replayed(s, b->source);
 	if (why == NULL || is_overruled(r, a, b->source) ||
@@ -404,7 +410,7 @@ static void recheck_from_start(const struct rescue *r, struct rescue_input *in)
 	if (in->source == NULL || !in->source->has_state)
 		in->source = empty;
 	else if (!in->source->derived &&
-	         rescue_compare_rows(in->source, empty) == NULL)
+	         rescue_rows_compare(in->source, empty) == NULL)
 		for (size_t i = 0; i < r->input_count; i++)
 			recheck_pair(r, in, empty, &r->inputs[i]);
 }
@@ -419,5 +425,5 @@ int rescue_history_recheck(struct rescue *r, struct err *e)
 		for (size_t b = 0; b < a; b++)
 			recheck_pair(r, &r->inputs[a], r->inputs[a].source,
 			             &r->inputs[b]);
-	return require_one(r, e);
+	return rescue_history_require_one(r, e);
 }

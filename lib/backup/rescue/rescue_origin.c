@@ -6,6 +6,7 @@
  * A restore may also have raised the revision, which the WAL does not record.
  */
 #include "backup/rescue/rescue_match.h"
+#include "backup/rescue/rescue_rows.h"
 #include "backup/rescue/rescue_run.h"
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
@@ -152,7 +153,7 @@ static _Bool may_continue(const struct rescue_source *member,
 	return is_comparable(member, s) &&
 	       member->state.revision > s->state.revision &&
 	       member->state.revision - s->state.revision <= log->count &&
-	       rescue_compare_rows(s, member) == NULL;
+	       rescue_rows_compare(s, member) == NULL;
 }
 
 /* Find the first backup that ends with a row from the member's WAL. */

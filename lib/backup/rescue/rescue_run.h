@@ -30,6 +30,9 @@ enum rescue_bucket {
  * but not two. */
 enum { RESCUE_SUSPECT = 1, RESCUE_UNCHECKED = 2, RESCUE_CHECKED = 3 };
 
+/* A lost write affects whole blocks of this size. */
+enum { RESCUE_BLOCK = 4096 };
+
 /* The origin of a snapshot, which may be a copy of any member. */
 enum { RESCUE_COPY = 1 };
 
@@ -160,6 +163,12 @@ struct rescue_relation {
 	const char *conflict;           /* "have ...", or NULL */
 };
 
+/* Overlapping WALs settle the question, because they have checksums. */
+static inline _Bool rescue_is_open(const struct rescue_relation *relation)
+{
+	return relation->conflict == NULL && !relation->overlaps;
+}
+
 /* A revision, and the entry that wrote it. */
 struct rescue_anchor {
 	uint64_t revision, index;
@@ -278,6 +287,9 @@ static inline uint64_t rescue_known_index(const struct rescue *r)
 
 /* ---- rescue.c ---- */
 
+/* Like rescue_new(), but stop after the last step that can find a conflict. */
+int rescue_begin(struct rescue **out, const struct rescue_options *o,
+                 struct err *e) MUST_USE;
 /* Add an empty source, which `r` owns, to the current input. */
 int rescue_add_source(struct rescue *r, enum rescue_source_kind kind,
                       const char *path, struct rescue_source **out,
@@ -371,19 +383,14 @@ void rescue_compare_logs(const struct rescue_input *a,
 int rescue_compare(const struct rescue *r, const struct rescue_input *a,
                    const struct rescue_input *b, const char **out,
                    struct err *e) MUST_USE;
-/* Return the conflict in the rows of two sources, or NULL. */
-const char *rescue_compare_rows(const struct rescue_source *a,
-                                const struct rescue_source *b);
-/* Likewise, but also compare the revisions that their replays have reached. */
+/* Return the conflict in the rows of two sources, or in the revisions that
+ * their replays have reached, or NULL. */
 const char *rescue_compare_replayed(const struct rescue_source *a,
                                     const struct rescue_source *b);
-/* Return whether the last rows that `b` has stored differ from those of `a`,
- * which may be from a replay, by more than damage explains. */
-_Bool rescue_compare_refutes(const struct rescue_source *a,
-                             const struct rescue_source *b);
-/* Return whether they agree at the last revision for which both have a row. */
-_Bool rescue_compare_share_newest(const struct rescue_source *a,
-                                  const struct rescue_source *b);
+/* Return whether `other` shows that the database of `in` has lost its newest
+ * rows, although its tree appears to end normally. */
+_Bool rescue_compare_hides_end(const struct rescue_input *in,
+                               const struct rescue_input *other);
 /* Return what is known about two inputs.  It is the same in either order. */
 static inline struct rescue_relation *rescue_relation(
 	const struct rescue *r, const struct rescue_input *a,
@@ -398,6 +405,12 @@ static inline struct rescue_relation *rescue_relation(
 int rescue_history_check(struct rescue *r, struct err *e) MUST_USE;
 /* Do the same once the WAL has added its rows to the sources. */
 int rescue_history_recheck(struct rescue *r, struct err *e) MUST_USE;
+/* Do the same for the conflicts that r->relations already has. */
+int rescue_history_require_one(struct rescue *r, struct err *e) MUST_USE;
+void rescue_history_clear(struct rescue *r);
+/* After a refusal, divide each listed history that would be refused on its own,
+ * and update `e`.  If that fails, `e` has the cause, and none is listed. */
+void rescue_split(struct rescue *r, struct err *e);
 /* Apply the WAL to each source that it continues, and set r->data. */
 int rescue_combine(struct rescue *r, struct err *e) MUST_USE;
 /* Set r->data from the sources as they are. */
@@ -448,6 +461,10 @@ int rescue_doubtful(struct rescue *r, struct row_store *out, struct err *e)
  * added to the bit set `*disputed`. */
 int rescue_auth_vote(struct rescue *r, struct rescue_source *base,
                      unsigned *disputed, struct err *e) MUST_USE;
+/* Record that a stale page hides the newest rows of `s`. */
+void rescue_doubt_stale(struct rescue *r, struct rescue_source *s);
+/* Do so where a database would otherwise look like another history. */
+void rescue_doubt_ends(struct rescue *r);
 /* Before the merge, discard or doubt the sources whose compaction revision is
  * impossible. */
 void rescue_doubt_compactions(struct rescue *r);

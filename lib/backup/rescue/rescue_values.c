@@ -10,14 +10,16 @@
 #include "backup/rescue/rescue_run.h"
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
+#include "db/raft/wal.h"
 #include "util/base/array.h"
+#include "util/base/bytes.h"
 #include "util/base/interrupt.h"
 #include "util/base/search.h"
 
 /* Each repair reads the entries between two anchors. */
 enum { REPAIRS_MAX = 1000 };
 /* This many zeros are a lost sector, if a request has other bytes there. */
-enum { ZEROS_MIN = 64, SECTOR_BYTES = 512 };
+enum { ZEROS_MIN = 64 };
 
 struct checker {
 	struct rescue *r;
@@ -244,11 +246,9 @@ static const struct rescue_anchor *anchor_before(
 /* Rows point into the mapped file, so they have its alignment. */
 static _Bool has_zero_sector(const struct row_store_row *row)
 {
-	static const unsigned char zeros[SECTOR_BYTES];
-
-	for (size_t at = -(uintptr_t)row->value % SECTOR_BYTES;
-	     at + SECTOR_BYTES <= row->len; at += SECTOR_BYTES)
-		if (memcmp(row->value + at, zeros, SECTOR_BYTES) == 0)
+	for (size_t at = -(uintptr_t)row->value % WAL_SECTOR;
+	     at + WAL_SECTOR <= row->len; at += WAL_SECTOR)
+		if (bytes_are_zero(row->value + at, WAL_SECTOR))
 			return 1;
 	return 0;
 }
@@ -261,22 +261,24 @@ static _Bool has_zeros(const struct row_store_row *row)
 }
 
 /* In a value that may be from outside the WAL, only a lost sector counts as
- * damage.  A client may have changed any single byte. */
+ * damage.  A client may have changed any single byte.  Within a gap, it may
+ * have cleared more, so earlier entries count only for a whole sector. */
 static int repair_zeros(struct checker *c, struct row_store_row *row,
                         uint64_t last, struct err *e)
 {
+	const uint64_t first =
+		has_zero_sector(row) ? 0 : c->r->log->entries[c->first].index;
 	_Bool repaired = 0;
 
 	if (has_zeros(row) && ++c->attempts <= REPAIRS_MAX &&
-	    repair(c, row, 0, last, ZEROS_MIN / 2, &repaired, e) < 0)
+	    repair(c, row, first, last, ZEROS_MIN / 2, &repaired, e) < 0)
 		return -1;
 	c->r->report.wrong_values += repaired;
 	return 0;
 }
 
 /* The entries before a gap have no anchors, but may have the value of a row
- * that match_rows() did not reach.  A client may have cleared part of that
- * value within the gap, so only a whole sector counts. */
+ * that match_rows() did not reach. */
 static int correct_older_rows(struct checker *c, struct err *e)
 {
 	for (size_t i = c->older_count; c->first > 0 && i-- > 0;) {

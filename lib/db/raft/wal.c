@@ -15,7 +15,6 @@
 #define LENGTH_MASK UINT64_C(0x00ffffffffffffff)
 
 enum {
-	SECTOR = 512,
 	TYPE_TAG = 0x08,                /* the first byte of every record */
 	FALSE_STARTS_MAX = 256,         /* bounds the work in one segment */
 };
@@ -276,7 +275,8 @@ static int search_chunk(struct wal_in *w, struct search *s,
  * torn write rather than damage. */
 static _Bool is_torn(const struct search *s)
 {
-	uint64_t written = (s->data_end + SECTOR - 1) / SECTOR * SECTOR;
+	uint64_t written = (s->data_end + WAL_SECTOR - 1) / WAL_SECTOR *
+	                   WAL_SECTOR;
 
 	return s->frame_end > written || s->frame_end > s->file_end;
 }

@@ -1,7 +1,7 @@
 """The rescue scenarios with a single member; see rescue_scenarios.py."""
 import types
 
-from bolt_file import BRANCH, LEAF, PAGE, tree_pages, write_leaf
+from bolt_file import LEAF, PAGE, tree_pages
 from model import difference
 from rescue_damage import (SECTOR, STALE_PAGE, WAL_CUT, ZEROED_SECTOR, cut_wal_at, empty_database,
                            remove_database, remove_wal, with_database, with_zeroed)
@@ -9,7 +9,7 @@ from rescue_history import CHANGES, SNAPSHOT
 from rescue_runner import EXACT
 from rescue_staging import (Client, find_row, frame_with, leaf_with, purged_up_to, require,
                             require_data, require_end, require_histories, require_repair_or_loss,
-                            rescue_doubtful, rng, with_stale_rows)
+                            rescue_doubtful, rng, with_stale_root, with_stale_rows, without_rows)
 from servers import Failure, encode
 from wal_file import entry_index
 
@@ -26,6 +26,7 @@ def record_single(recorder):
     client.put('/changed', 'new value')
     client.fill('/app/b', 140)
     client.put('/large/old', b'O' * 1600)
+    client.put('/cleared', b'C' * 300)
     client.delete('/deleted')
     h.late_revision = recorder.timeline.head
     client.fill('/busy/', 25)
@@ -34,6 +35,7 @@ def record_single(recorder):
     recorder.compact()
     h.last_week, = recorder.copy_members()
     client.put('/large/new', b'N' * 1600)
+    client.put('/cleared', b'C' * 100 + bytes(100) + b'C' * 100)
     client.fill('/now/', 19)
     client.put_with_missing_lease(7)
     client.put('/now/last', 'value')
@@ -170,7 +172,10 @@ def wal_that_begins_at_the_end_of_another_does_not_continue_it(judge, h):
 
 def replayed_old_copy_does_not_hide_the_writes_after_a_restore(judge, h):
     old = with_zeroed(purged_up_to(h.member, h.late_revision), [1], 'meta page')
-    require_histories(judge, [old], [next(s for s in h.current_backups if s.kind == SNAPSHOT)])
+    current = next(s for s in h.current_backups if s.kind == SNAPSHOT)
+    require_histories(judge, [old], [current])
+    # The backups contradict each other before anything is replayed.
+    require_histories(judge, [old, *h.abandoned_logs], [current])
 
 
 def whole_wal_shows_another_history_before_any_replay(judge, h):
@@ -208,16 +213,20 @@ def key_missing_from_a_stale_page_is_detected(judge, h):
 
 
 def stale_root_of_the_rows_does_not_spoil_other_sources(judge, h):
-    def with_stale_root(member):
-        db = bytearray(member.data)
-        write_leaf(db, tree_pages(db, BRANCH)[0], [find_row(db, b'/app/a050')])
-        return with_database(member, db, STALE_PAGE)
+    def stale(member):
+        return with_stale_root(member, b'/app/a050').but(name='stale')
     member, restored = purged_up_to(h.member, h.late_revision), h.restored[0]
-    require_data(judge, [with_stale_root(member).but(name='stale'), member], member)
-    require_data(judge, [with_stale_root(h.member)], h.member)
-    result = judge.check([with_stale_root(member).but(name='stale'), remove_wal(rng, member)])
+    require_data(judge, [stale(member), member], member)
+    require_data(judge, [stale(h.member)], h.member)
+    result = judge.check([stale(member), remove_wal(rng, member)])
     require(result.code != 4, 'one history', result)
-    require_data(judge, [with_stale_root(restored), h.just_restored, h.snapshot], restored)
+    require_data(judge, [stale(restored), h.just_restored, h.snapshot], restored)
+
+
+def stale_root_without_a_wal_does_not_look_like_a_restore(judge, h):
+    stale = remove_wal(rng, with_stale_root(h.member, b'/now/001', b'/now/002'))
+    member = purged_up_to(h.member, h.late_revision)
+    require_data(judge, [stale.but(name='stale'), member], member)
 
 
 def keys_missing_has_no_deleted_key(judge, h):
@@ -247,10 +256,21 @@ def zeroed_sector_in_the_first_row_of_the_wal_is_detected(judge, h):
     require_repair_or_loss(judge, with_zeroed_sector(member, b'O'))
 
 
-def wal_before_a_gap_shows_a_zeroed_sector(judge, h):
+def around_a_gap(h):
+    """Return an old WAL, and the member.  Neither has the two writes between them."""
     old = purged_up_to(h.last_week, h.early_revision)
-    member = h.member.purged((max(map(entry_index, old.frames)) + 2, old.revision + 2))
-    require_data(judge, [remove_database(rng, old), with_zeroed_sector(member, b'O')], member)
+    return (remove_database(rng, old),
+            h.member.purged((max(map(entry_index, old.frames)) + 2, old.revision + 2)))
+
+
+def wal_before_a_gap_shows_a_zeroed_sector(judge, h):
+    old, member = around_a_gap(h)
+    require_data(judge, [old, with_zeroed_sector(member, b'O')], member)
+
+
+def zeros_that_a_client_wrote_in_a_gap_are_kept(judge, h):
+    old, member = around_a_gap(h)
+    require_data(judge, [old, member], member)
 
 
 def intact_member_has_a_known_end(judge, h):
@@ -274,8 +294,7 @@ def wal_cut_inside_a_record_has_an_unknown_end(judge, h):
 
 
 def leaves_of_a_lost_branch_page_come_back(judge, h):
-    member = purged_up_to(h.member, h.late_revision)
-    member = with_zeroed(member, tree_pages(member.data, BRANCH)[:1], 'branch page')
+    member = without_rows(purged_up_to(h.member, h.late_revision))
     plain = judge.check([member])
     result, share = rescue_doubtful(judge, member)
     require(share >= 0.95, f'95% of the keys, not {share:.0%}', result)
@@ -325,8 +344,6 @@ def restored_member_is_rebuilt_after_a_bump(judge, h):
 
 
 def database_without_rows_counts_as_missing(judge, h):
-    def without_rows(member):
-        return with_zeroed(member, tree_pages(member.data, BRANCH)[:1], 'branch page')
     result = judge.check([without_rows(h.restored[0]), h.snapshot])
     require(result.state == h.restored[0].state and result.code == 3, 'all data, with a doubt',
             result)
@@ -360,7 +377,8 @@ SINGLE = [
     wal_that_begins_at_the_end_of_another_does_not_continue_it,
     replayed_old_copy_does_not_hide_the_writes_after_a_restore,
     whole_wal_shows_another_history_before_any_replay, wal_before_a_gap_shows_a_zeroed_sector,
-    export_has_the_raft_index_of_an_earlier_revision,
+    zeros_that_a_client_wrote_in_a_gap_are_kept, export_has_the_raft_index_of_an_earlier_revision,
+    stale_root_without_a_wal_does_not_look_like_a_restore,
     newest_copy_of_a_member_wins, old_copy_does_not_hide_a_damaged_wal_end,
     deleted_key_in_a_stale_page_is_detected, old_value_in_a_stale_page_is_detected,
     key_missing_from_a_stale_page_is_detected, keys_missing_has_no_deleted_key,

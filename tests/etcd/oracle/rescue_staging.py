@@ -2,8 +2,8 @@
 import random
 import re
 
-from bolt_file import LEAF, leaf_rows, tree_pages, walk_rows, write_leaf
-from rescue_damage import STALE_PAGE, with_database
+from bolt_file import BRANCH, LEAF, leaf_rows, tree_pages, walk_rows, write_leaf
+from rescue_damage import STALE_PAGE, with_database, with_zeroed
 from rescue_history import CHANGES
 from servers import Failure, encode
 
@@ -141,6 +141,17 @@ def with_stale_rows(member, back=None, without=None):
         page = [page for page in tree_pages(db, LEAF) if leaf_rows(db, page)[0] < row][-1]
         write_leaf(db, page, sorted([*leaf_rows(db, page), row]))
     return with_database(member, db, STALE_PAGE)
+
+
+def with_stale_root(member, *texts):
+    """Replace the root of the rows with a leaf, which has only the rows with these texts."""
+    db = bytearray(member.data)
+    write_leaf(db, tree_pages(db, BRANCH)[0], [find_row(db, text) for text in texts])
+    return with_database(member, db, STALE_PAGE)
+
+
+def without_rows(member):
+    return with_zeroed(member, tree_pages(member.data, BRANCH)[:1], 'branch page')
 
 
 def purged_up_to(member, revision):

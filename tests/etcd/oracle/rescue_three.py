@@ -2,11 +2,11 @@
 import itertools
 import types
 
-from bolt_file import BRANCH, PAGE, tree_pages
-from rescue_damage import (FLIPPED_BIT, WAL_GAP, cut_wal_at, remove_database, remove_wal,
-                           with_database, with_zeroed)
+from bolt_file import PAGE
+from rescue_damage import (FLIPPED_BIT, STALE_PAGE, WAL_GAP, cut_wal_at, remove_database,
+                           remove_wal, with_database, with_zeroed)
 from rescue_staging import (Client, frame_with, leaf_with, purged_fully, purged_up_to, require,
-                            require_data, require_end, require_histories, rng)
+                            require_data, require_end, require_histories, rng, without_rows)
 
 
 def record_three(recorder):
@@ -19,6 +19,8 @@ def record_three(recorder):
     for _ in range(4):
         client.fill('/old/', 40)
     recorder.compact()
+    client.put('/large', b'L' * 2 * PAGE)
+    recorder.commit()
     h.lagging = recorder.copy_members()
     client.fill('/late/', 5)
     earlier = {copy.member: copy for copy in recorder.copy_members()}
@@ -131,6 +133,18 @@ def damaged_key_in_an_old_copy_is_not_another_history(judge, h):
     require(result.state == peer.state, 'the data of the snapshot', result)
 
 
+def torn_row_is_not_another_history(judge, h):
+    torn, intact = map(purged_fully, h.peers)
+    db, value = bytearray(torn.data), b'L' * 2 * PAGE
+    # Free pages have copies of the value.
+    at = db.index(value, leaf_with(torn, value) * PAGE)
+    at += -at % PAGE
+    db[at:at + 100] = b'x' * 100
+    next_row = db.index(b'/late/000', leaf_with(torn, b'/late/000') * PAGE)
+    db[next_row - 2:next_row] = b'xx'
+    require_data(judge, [h.lagging[0], with_database(torn, db, STALE_PAGE), intact], intact)
+
+
 def database_shows_another_history_after_the_end_of_its_wal(judge, h):
     peer = cut_wal_at(h.peers[0], frame_with(h.peers[0], b'/old/010'), 10)
     require_histories(judge, [peer], [h.forced])
@@ -169,8 +183,7 @@ def wal_of_a_forced_member_is_not_continued_by_its_peers(judge, h):
 
 
 def wal_shows_the_history_of_a_database_without_rows(judge, h):
-    root = tree_pages(h.forced.data, BRANCH)[:1]
-    require_histories(judge, [with_zeroed(h.forced, root, 'branch page')], [h.peer_snapshot])
+    require_histories(judge, [without_rows(h.forced)], [h.peer_snapshot])
 
 
 def wal_without_its_cluster_id_is_compared(judge, h):
@@ -223,7 +236,7 @@ THREE = [
     wal_of_a_forced_member_is_not_continued_by_its_peers,
     members_that_a_restore_added_again_are_not_removed, cut_wals_do_not_look_like_a_restore,
     newer_database_links_two_wals, newer_database_links_a_wal_and_a_damaged_database,
-    damaged_key_in_an_old_copy_is_not_another_history,
+    damaged_key_in_an_old_copy_is_not_another_history, torn_row_is_not_another_history,
     database_shows_another_history_after_the_end_of_its_wal,
     wal_shows_the_history_of_a_database_without_rows, wal_without_its_cluster_id_is_compared,
     wals_without_a_write_do_not_look_like_a_restore, names_do_not_decide_between_histories,
