@@ -11,6 +11,7 @@
 #include "restore/doctor/diagnosis.h"
 #include "util/base/bytes.h"
 #include "util/base/interrupt.h"
+#include "util/files/disk.h"
 #include "util/files/file.h"
 #include "util/formats/protobuf.h"
 
@@ -103,14 +104,14 @@ static int note_record(struct wal_reader *x, const struct wal_record *r,
  * record's part of any sector is zero. */
 static _Bool has_zero_sector(int fd, uint64_t record)
 {
-	unsigned char data[WAL_SECTOR];
+	unsigned char data[DISK_SECTOR];
 	uint64_t end;
 
 	if (file_read_at(fd, data, 8, record) != 8)
 		return 1;
 	end = record + 8 + bytes_le32(data);
 	for (uint64_t at = record + 8, len; at < end; at += len) {
-		len = WAL_SECTOR - at % WAL_SECTOR;
+		len = DISK_SECTOR - at % DISK_SECTOR;
 		if (len > end - at)
 			len = end - at;
 		if (file_read_at(fd, data, (size_t)len, at) != (ssize_t)len ||

@@ -372,8 +372,9 @@ int rescue_new(struct rescue **out, const struct rescue_options *o,
 {
 	if (rescue_begin(out, o, e) == 0)
 		return finish(*out, e);
-	if (*out != NULL && e->kind == ERR_REFUSED)
-		rescue_split(*out, e);
+	if (*out != NULL && e->kind == ERR_REFUSED &&
+	    rescue_split(*out, e) < 0 && e->kind != ERR_REFUSED)
+		rescue_history_clear(*out);
 	return -1;
 }
 

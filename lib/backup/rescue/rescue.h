@@ -129,7 +129,8 @@ struct rescue;
  * temporary files.  Loss is reported in the verdict.  Fails with ERR_BUSY if
  * etcd is running, with ERR_REFUSED if the sources have several histories or
  * belong to a newer etcd, and with ERR_CORRUPT if nothing is recoverable.  Call
- * rescue_free() afterwards, even on failure. */
+ * rescue_free() afterwards, even on failure.  The sources of several histories
+ * may be read more than once. */
 int rescue_new(struct rescue **out, const struct rescue_options *o,
                struct err *e) MUST_USE;
 /* The report is valid until rescue_free().  After a failure, only its `sources`

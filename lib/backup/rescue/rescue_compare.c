@@ -115,20 +115,19 @@ static uint64_t committed_in(const struct rescue_input *in)
 	       ? in->log->known_index : applied;
 }
 
-/* No parent checks the root page of the rows.  A stale one leaves gaps, and too
- * few revisions for the index.  Overlapping WALs would settle the question. */
+/* No parent checks the root page of the rows.  A stale one leaves too few
+ * revisions for the index.  A member with a WAL is compared by that instead. */
 _Bool rescue_compare_hides_end(const struct rescue_input *in,
                                const struct rescue_input *other)
 {
 	const struct rescue_source *s = in->source, *later = other->source;
 
 	return in->log == NULL && has_position(s) && rescue_is_member(s) &&
-	       !revision_set_covers(&s->covered, revision_set_at(2),
-	                            revision_set_at(s->own_revision)) &&
-	       has_position(later) &&
+	       s->has_stale_page && has_position(later) &&
 	       s->state.revision < later->state.revision &&
 	       s->own_index <= committed_in(other) &&
 	       timeline_contradicts(position_of(s), position_of(later)) &&
+	       !forgot_removal(s, later) &&
 	       rescue_rows_share_from(s, s->rows.count - 1, later);
 }
 

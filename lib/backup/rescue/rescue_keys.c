@@ -26,7 +26,8 @@ struct audit {
 	/* Whether etcd was free of alarms, and had today's auth setting. */
 	_Bool no_alarm, same_auth;
 	_Bool has_written;              /* if it may write, it has done so */
-	_Bool revokes_later;            /* a later entry revokes a lease */
+	uint64_t next_revoke;           /* of a lease; UINT64_MAX: none */
+	uint64_t compaction;            /* see find_compaction() */
 	/* For applying a request to one key. */
 	struct row_store single;
 	struct row_store_list rows;
@@ -85,6 +86,16 @@ static int count_write(void *arg, const struct protobuf_field *op,
 	return 0;
 }
 
+/* An absent key may have existed at the current entry, until its lease ended.
+ * After the last compaction, that leaves a tombstone. */
+static _Bool may_have_expired(const struct audit *a,
+                              const struct row_store_row *row)
+{
+	if (row == NULL)
+		return a->next_revoke < a->compaction;
+	return row->tombstone && a->next_revoke != UINT64_MAX;
+}
+
 /* Find out whether the current entry certainly changes a key whose last row is
  * `row`, or NULL. */
 static int changes_key(struct audit *a, struct protobuf_field key,
@@ -102,9 +113,7 @@ static int changes_key(struct audit *a, struct protobuf_field key,
 	       request_changes_data(a->entry->request, a->entry->len, NULL);
 	if (rc < 0 || *out || !a->no_alarm || !a->same_auth)
 		return rc;
-	/* An absent key may have existed at the time, until its lease ended. */
-	if ((row == NULL || row->tombstone) && a->revokes_later &&
-	    body.number == REQUEST_TXN)
+	if (may_have_expired(a, row) && body.number == REQUEST_TXN)
 		return 0;
 	if (row == NULL) {
 		const struct record r = { .key = key.data, .key_len = key.len };
@@ -269,12 +278,14 @@ static int check_entry(struct audit *a, struct err *e)
 		request_body(a->entry->request, a->entry->len);
 	const uint64_t lease = field_of(&body, REVOKE_ID).varint;
 
-	if (body.number == REQUEST_ALARM)
+	/* Health checks list the alarms, which also goes through Raft. */
+	if (body.number == REQUEST_ALARM &&
+	    field_of(&body, ALARM_ACTION).varint >= ALARM_ACTIVATE)
 		a->no_alarm = 0;
 	if (body.number == AUTH_DISABLE)
 		a->same_auth = 0;
 	if (body.number == REQUEST_LEASE_REVOKE && lease != 0) {
-		a->revokes_later = 1;
+		a->next_revoke = a->entry->index;
 		if (row_store_leased(a->store, (int64_t)lease, &a->rows, e) < 0)
 			return -1;
 		return check_rows(a, e);
@@ -282,6 +293,24 @@ static int check_entry(struct audit *a, struct err *e)
 	if (request_each_write(&body, settle_write, a, e) < 0)
 		return -1;
 	return request_each_write(&body, check_write, a, e);
+}
+
+/* Return the index of the last compaction, or UINT64_MAX if it is not among the
+ * entries at those positions. */
+static uint64_t find_compaction(const struct rescue *r, size_t first,
+                                size_t end)
+{
+	for (size_t i = end; i-- > first;) {
+		const struct raft_log_entry *entry = &r->log->entries[i];
+		const struct protobuf_field body =
+			request_body(entry->request, entry->len);
+
+		if (body.number == REQUEST_COMPACT && r->data.compacted > 0 &&
+		    field_of(&body, COMPACT_REVISION).varint ==
+		            r->data.compacted)
+			return entry->index;
+	}
+	return UINT64_MAX;
 }
 
 static int check_entries(struct audit *a, size_t first, size_t end,
@@ -319,6 +348,8 @@ int rescue_keys(struct rescue *r, struct row_store *store, _Bool add_absent,
 		.r = r, .store = store, .wants_absent = add_absent,
 		.found = &found, .settled = FINGERPRINT_SET_INIT,
 		.no_alarm = s->buckets[RESCUE_ALARM].n == 0, .same_auth = 1,
+		.next_revoke = UINT64_MAX,
+		.compaction = find_compaction(r, first, end),
 		.single = ROW_STORE_INIT, .values = SPILL_ARENA_INIT,
 	};
 	int rc = -1;

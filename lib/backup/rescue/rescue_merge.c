@@ -14,6 +14,7 @@
 
 #include "backup/rescue/rescue_run.h"
 #include "util/base/interrupt.h"
+#include "util/files/disk.h"
 
 struct cursor {
 	struct rescue_source *source;
@@ -225,8 +226,8 @@ static _Bool may_share_damage(const struct row_store_row *a,
                               const struct row_store_row *b)
 {
 	return a->suspect && b->suspect &&
-	       (uintptr_t)a->value % RESCUE_BLOCK ==
-	       (uintptr_t)b->value % RESCUE_BLOCK;
+	       (uintptr_t)a->value % DISK_BLOCK ==
+	       (uintptr_t)b->value % DISK_BLOCK;
 }
 
 /* Return the weight of the sources that have the same row as `c`. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "backup/changelog/changelog_format.h"
+#include "util/files/disk.h"
 
 /* The search for the newest row that two sources share skips this many. */
 enum { UNSHARED_ROWS_MAX = 1 << 16 };
@@ -97,11 +98,13 @@ static _Bool may_be_torn(const struct rescue_source *s,
                          const struct row_store_row *row,
                          const struct row_store_row *original)
 {
-	const size_t head = -(uintptr_t)row->value % RESCUE_BLOCK;
+	const size_t head = -(uintptr_t)row->value % DISK_BLOCK;
+	const struct record parsed = row_store_record(row);
 	const struct revision next = { .main = row->main, .sub = row->sub + 1 };
 
 	return !has_checksum(s, row) && !revision_set_has(&s->covered, next) &&
 	       row->len == original->len && head < row->len &&
+	       parsed.value_len > 0 && parsed.value <= row->value + head &&
 	       memcmp(row->value, original->value, head) == 0;
 }
 

@@ -30,9 +30,6 @@ enum rescue_bucket {
  * but not two. */
 enum { RESCUE_SUSPECT = 1, RESCUE_UNCHECKED = 2, RESCUE_CHECKED = 3 };
 
-/* A lost write affects whole blocks of this size. */
-enum { RESCUE_BLOCK = 4096 };
-
 /* The origin of a snapshot, which may be a copy of any member. */
 enum { RESCUE_COPY = 1 };
 
@@ -87,6 +84,7 @@ struct rescue_source {
 	uint64_t own_revision;          /* of its last row before any replay */
 	_Bool has_end;                  /* state.revision is known */
 	_Bool end_unsure;               /* it may not belong to state.index */
+	_Bool has_stale_page;           /* its readable pages do not agree */
 	_Bool derived;                  /* the WAL has been applied to it */
 	_Bool aligned;                  /* which reproduced its last rows */
 	uint64_t uncommitted;           /* applied entries; at most one
@@ -163,7 +161,8 @@ struct rescue_relation {
 	const char *conflict;           /* "have ...", or NULL */
 };
 
-/* Overlapping WALs settle the question, because they have checksums. */
+/* Return whether nothing has confirmed or contradicted one history yet.  WALs
+ * that overlap confirm it, because they have checksums. */
 static inline _Bool rescue_is_open(const struct rescue_relation *relation)
 {
 	return relation->conflict == NULL && !relation->overlaps;
@@ -405,12 +404,13 @@ static inline struct rescue_relation *rescue_relation(
 int rescue_history_check(struct rescue *r, struct err *e) MUST_USE;
 /* Do the same once the WAL has added its rows to the sources. */
 int rescue_history_recheck(struct rescue *r, struct err *e) MUST_USE;
-/* Do the same for the conflicts that r->relations already has. */
+/* Like rescue_history_check(), but use the conflicts in r->relations. */
 int rescue_history_require_one(struct rescue *r, struct err *e) MUST_USE;
+/* Free the report's list of histories, and leave it empty. */
 void rescue_history_clear(struct rescue *r);
-/* After a refusal, divide each listed history that would be refused on its own,
- * and update `e`.  If that fails, `e` has the cause, and none is listed. */
-void rescue_split(struct rescue *r, struct err *e);
+/* Divide each listed history that would be refused on its own.  If there is
+ * one, fail like rescue_history_check().  Success leaves `e` unchanged. */
+int rescue_split(struct rescue *r, struct err *e) MUST_USE;
 /* Apply the WAL to each source that it continues, and set r->data. */
 int rescue_combine(struct rescue *r, struct err *e) MUST_USE;
 /* Set r->data from the sources as they are. */

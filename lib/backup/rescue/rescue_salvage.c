@@ -92,7 +92,7 @@ static int end_range(struct row_reader *x, struct revision at, struct err *e)
 }
 
 /* Every revision after the compaction has rows.  If one has none, then a page
- * is stale although its first key is right. */
+ * is stale although its first key is right.  It may lack earlier rows too. */
 static int check_sequence(struct row_reader *x, const struct row_store_row *row,
                           struct err *e)
 {
@@ -104,7 +104,8 @@ static int check_sequence(struct row_reader *x, const struct row_store_row *row,
 
 	if (row->main < first.main || is_next(row, next))
 		return 0;
-	return end_range(x, next, e);
+	x->source->has_stale_page |= !x->in_gap;
+	return end_range(x, x->next, e);
 }
 
 static int on_row(void *arg, const struct page *p, const struct page_item *it,
@@ -160,6 +161,7 @@ static int read_rows(struct rescue_source *s, const struct page_item *bucket,
 		last = x.next.main;
 	s->own_revision = x.next.main;
 	s->has_end = !x.in_gap;
+	s->has_stale_page |= s->file.has_misfit;
 	s->state.revision = last;
 	return end_range(&x, revision_set_at(last + 1), e);
 }

@@ -86,25 +86,23 @@ static _Bool copy_conflicts(const struct rescue *r, const struct part *p,
 	return is_new;
 }
 
-/* Any other refusal is left to the command of that history to explain. */
+/* Any other failure, such as a full disk, must not hide the list of histories.
+ * The command of that history reports it. */
 static int try_part(const struct rescue *r, const struct part *p,
                     _Bool *out_changed, struct err *e)
 {
 	struct err why = ERR_INIT;
 	struct rescue *own;
-	int rc = rescue_begin(&own, &p->options, &why);
 
-	if (rc < 0 && why.kind != ERR_REFUSED) {
-		*e = why;
-	} else {
-		rc = 0;
-		/* Fewer WAL directories may be paired differently. */
-		if (own->report.history_count > 1 &&
-		    own->input_count == p->input_count)
-			*out_changed |= copy_conflicts(r, p, own);
-	}
+	/* Fewer WAL directories may be paired differently. */
+	if (rescue_begin(&own, &p->options, &why) < 0 && own != NULL &&
+	    own->report.history_count > 1 && own->input_count == p->input_count)
+		*out_changed |= copy_conflicts(r, p, own);
 	rescue_free(own);
-	return rc;
+	if (why.kind != ERR_STOPPED)
+		return 0;
+	*e = why;
+	return -1;
 }
 
 static int try_histories(const struct rescue *r, _Bool *out_changed,
@@ -125,17 +123,18 @@ static int try_histories(const struct rescue *r, _Bool *out_changed,
 	return rc;
 }
 
-void rescue_split(struct rescue *r, struct err *e)
+int rescue_split(struct rescue *r, struct err *e)
 {
 	_Bool changed;
+	int rc = 0;
 
 	while (try_histories(r, &changed, e) == 0) {
 		if (!changed)
-			return;
+			return rc;
 		rescue_history_clear(r);
-		if (rescue_history_require_one(r, e) < 0 &&
-		    e->kind != ERR_REFUSED)
+		rc = rescue_history_require_one(r, e);
+		if (e->kind != ERR_REFUSED)
 			break;
 	}
-	rescue_history_clear(r);
+	return -1;
 }

@@ -10,11 +10,11 @@
 #include "backup/rescue/rescue_run.h"
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
-#include "db/raft/wal.h"
 #include "util/base/array.h"
 #include "util/base/bytes.h"
 #include "util/base/interrupt.h"
 #include "util/base/search.h"
+#include "util/files/disk.h"
 
 /* Each repair reads the entries between two anchors. */
 enum { REPAIRS_MAX = 1000 };
@@ -166,32 +166,37 @@ static size_t count_differences(const struct original *o)
 	return count;
 }
 
-/* Replace the value if it is a damaged copy of exactly one in those entries,
- * and differs from it in at least `min_bytes`. */
-static int repair(const struct checker *c, struct row_store_row *row,
-                  uint64_t first, uint64_t last, size_t min_bytes, _Bool *out,
-                  struct err *e)
+/* Count the values in those entries of which `row` may be a damaged copy. */
+static int find_original(const struct checker *c,
+                         const struct row_store_row *row, uint64_t first,
+                         uint64_t last, struct original *out, struct err *e)
 {
 	const struct raft_log *log = c->r->log;
-	struct original o = { .damaged = row_store_record(row) };
-	struct row_store_row made;
 
+	*out = (struct original){ .damaged = row_store_record(row) };
 	for (size_t i = raft_log_position(log, first);
 	     i < log->count && log->entries[i].index <= last; i++) {
 		const struct protobuf_field body = request_body(
 			log->entries[i].request, log->entries[i].len);
 
-		if (request_each_write(&body, match_put, &o, e) < 0)
+		if (request_each_write(&body, match_put, out, e) < 0)
 			return -1;
 	}
-	*out = o.count == 1 && count_differences(&o) >= min_bytes;
-	if (!*out)
-		return 0;
-	o.damaged.value = o.value.data;
-	if (rescue_make_row(&c->r->values, &o.damaged, &made, e) < 0)
+	return 0;
+}
+
+static int repair(const struct checker *c, struct row_store_row *row,
+                  const struct original *o, struct err *e)
+{
+	struct record record = o->damaged;
+	struct row_store_row made;
+
+	record.value = o->value.data;
+	if (rescue_make_row(&c->r->values, &record, &made, e) < 0)
 		return -1;
 	row->value = made.value;
 	row->len = made.len;
+	c->r->report.wrong_values++;
 	return 0;
 }
 
@@ -206,6 +211,7 @@ static int reject(const struct checker *c, size_t position, struct err *e)
 	/* An unfinished compaction may have left an older row of the key. */
 	if (row.main <= d->floor && row.main > d->finished)
 		d->floor = 0;
+	c->r->report.wrong_values++;
 	if (row_store_append(&d->rejected, &row, e) < 0)
 		return -1;
 	return revision_set_add(&d->lost, at, (struct revision){
@@ -246,9 +252,9 @@ static const struct rescue_anchor *anchor_before(
 /* Rows point into the mapped file, so they have its alignment. */
 static _Bool has_zero_sector(const struct row_store_row *row)
 {
-	for (size_t at = -(uintptr_t)row->value % WAL_SECTOR;
-	     at + WAL_SECTOR <= row->len; at += WAL_SECTOR)
-		if (bytes_are_zero(row->value + at, WAL_SECTOR))
+	for (size_t at = -(uintptr_t)row->value % DISK_SECTOR;
+	     at + DISK_SECTOR <= row->len; at += DISK_SECTOR)
+		if (bytes_are_zero(row->value + at, DISK_SECTOR))
 			return 1;
 	return 0;
 }
@@ -260,25 +266,66 @@ static _Bool has_zeros(const struct row_store_row *row)
 	return memmem(row->value, row->len, zeros, sizeof(zeros)) != NULL;
 }
 
+/* Return whether each byte that differs is in a sector that has only zeros of
+ * `row`. */
+static _Bool has_lost_sectors(const struct row_store_row *row,
+                              const struct original *o)
+{
+	const size_t start = (size_t)(o->damaged.value - row->value);
+
+	for (size_t i = 0; i < o->value.len; i++) {
+		const size_t at = start + i;
+		const size_t skew = (uintptr_t)(row->value + at) % DISK_SECTOR;
+		const size_t from = at > skew ? at - skew : 0;
+		const size_t end = at + (DISK_SECTOR - skew);
+
+		if (o->damaged.value[i] == o->value.data[i])
+			continue;
+		if (!bytes_are_zero(row->value + from,
+		                    (end < row->len ? end : row->len) - from))
+			return 0;
+		i = end - start - 1;
+	}
+	return 1;
+}
+
+/* The entries before a gap have no anchors, but may have the value of a row.
+ * A client may have cleared any part of it within the gap, so the zeros must
+ * begin and end exactly where sectors do. */
+static int repair_across_gap(struct checker *c, struct row_store_row *row,
+                             struct err *e)
+{
+	struct original o;
+
+	if (c->first == 0 || !has_zero_sector(row) ||
+	    ++c->attempts > REPAIRS_MAX)
+		return 0;
+	if (find_original(c, row, 0, c->r->log->entries[c->first - 1].index, &o,
+	                  e) < 0)
+		return -1;
+	return o.count == 1 && has_lost_sectors(row, &o) ? repair(c, row, &o, e)
+	                                                 : 0;
+}
+
 /* In a value that may be from outside the WAL, only a lost sector counts as
- * damage.  A client may have changed any single byte.  Within a gap, it may
- * have cleared more, so earlier entries count only for a whole sector. */
+ * damage.  A client may have changed any single byte. */
 static int repair_zeros(struct checker *c, struct row_store_row *row,
                         uint64_t last, struct err *e)
 {
-	const uint64_t first =
-		has_zero_sector(row) ? 0 : c->r->log->entries[c->first].index;
-	_Bool repaired = 0;
+	struct original o;
 
-	if (has_zeros(row) && ++c->attempts <= REPAIRS_MAX &&
-	    repair(c, row, first, last, ZEROS_MIN / 2, &repaired, e) < 0)
+	if (!has_zeros(row) || ++c->attempts > REPAIRS_MAX)
+		return 0;
+	if (find_original(c, row, c->r->log->entries[c->first].index, last, &o,
+	                  e) < 0)
 		return -1;
-	c->r->report.wrong_values += repaired;
-	return 0;
+	if (o.count == 0)
+		return repair_across_gap(c, row, e);
+	return o.count == 1 && count_differences(&o) >= ZEROS_MIN / 2
+	       ? repair(c, row, &o, e) : 0;
 }
 
-/* The entries before a gap have no anchors, but may have the value of a row
- * that match_rows() did not reach. */
+/* These are the rows that match_rows() did not reach. */
 static int correct_older_rows(struct checker *c, struct err *e)
 {
 	for (size_t i = c->older_count; c->first > 0 && i-- > 0;) {
@@ -291,7 +338,7 @@ static int correct_older_rows(struct checker *c, struct err *e)
 		    has_zero_sector(row) &&
 		    rescue_align_writers(c->r, row, &unused) ==
 		            RESCUE_NO_WRITER &&
-		    repair_zeros(c, row, c->base->state.index, e) < 0)
+		    repair_across_gap(c, row, e) < 0)
 			return -1;
 	}
 	return 0;
@@ -307,7 +354,7 @@ static int correct_rows(struct checker *c, struct rescue_anchor next,
 		struct row_store_row *row =
 			&r->data.known.rows[c->unmatched[i]];
 		const struct rescue_anchor *from;
-		_Bool repaired = 0;
+		struct original o = { .count = 0 };
 
 		while (n < r->anchors.count &&
 		       r->anchors.list[n].revision > row->main)
@@ -318,11 +365,11 @@ static int correct_rows(struct checker *c, struct rescue_anchor next,
 				return -1;
 			continue;
 		}
-		r->report.wrong_values++;
-		if ((++damaged <= REPAIRS_MAX &&
-		     repair(c, row, from->index, next.index, 0, &repaired,
-		            e) < 0) ||
-		    (!repaired && reject(c, c->unmatched[i], e) < 0))
+		if (++damaged <= REPAIRS_MAX &&
+		    find_original(c, row, from->index, next.index, &o, e) < 0)
+			return -1;
+		if ((o.count == 1 ? repair(c, row, &o, e)
+		                  : reject(c, c->unmatched[i], e)) < 0)
 			return -1;
 	}
 	return 0;

@@ -87,6 +87,7 @@ int salvage_open(struct salvage *s, const void *data, size_t size,
 void salvage_restart(struct salvage *s)
 {
 	(void)memset(s->visited, 0, s->pages / 8 + 1);
+	s->has_misfit = 0;
 }
 
 void salvage_close(struct salvage *s)
@@ -212,8 +213,10 @@ static int walk_page(const struct walk *w, uint64_t id, struct salvage_key from,
 	    (p.flags != PAGE_LEAF && !is_intact_branch(&p)))
 		return v->lost(v->arg, from, to, e);
 	count = p.flags == PAGE_LEAF ? trim_leaf(&p) : p.count;
-	if (!fits(&p, count, from, to))
+	if (!fits(&p, count, from, to)) {
+		s->has_misfit |= count > 0;
 		return v->lost(v->arg, from, to, e);
+	}
 	for (uint64_t n = id; (n - id) * s->page_size < p.size; n++)
 		s->visited[n / 8] |= (unsigned char)(1 << n % 8);
 	if (p.flags == PAGE_LEAF)

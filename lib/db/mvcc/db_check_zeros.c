@@ -8,11 +8,9 @@
 #include "db/mvcc/revision.h"
 #include "util/base/bytes.h"
 #include "util/base/escape.h"
+#include "util/files/disk.h"
 
-enum {
-	BLOCK = 4096,
-	ZEROS_MIN = 2,                  /* minimum used bytes in a block */
-};
+enum { ZEROS_MIN = 2 };                 /* minimum used bytes in a block */
 
 static _Bool parse_row(const struct page_item *it, struct record *out)
 {
@@ -40,9 +38,9 @@ _Bool db_check_zeros_in(const struct page *p, size_t used,
 	const size_t start = (size_t)(it->value - p->data);
 	const size_t end = start + it->value_len;
 
-	for (size_t at = (start + BLOCK - 1) / BLOCK * BLOCK; at < end;
-	     at += BLOCK) {
-		size_t len = used - at < BLOCK ? used - at : BLOCK;
+	for (size_t at = (start + DISK_BLOCK - 1) / DISK_BLOCK * DISK_BLOCK;
+	     at < end; at += DISK_BLOCK) {
+		size_t len = used - at < DISK_BLOCK ? used - at : DISK_BLOCK;
 
 		if (len >= ZEROS_MIN && bytes_are_zero(p->data + at, len))
 			return !is_all_zeros(it, p->data + at);
@@ -55,7 +53,7 @@ _Bool db_check_zeros_at_end(const struct page *p, size_t used,
 {
 	const unsigned char *end = p->data + used;
 
-	return used % BLOCK == 1 && it->value_len > 0 &&
+	return used % DISK_BLOCK == 1 && it->value_len > 0 &&
 	       it->value + it->value_len == end && end[-1] == 0 &&
 	       !is_all_zeros(it, end - 1);
 }
@@ -64,7 +62,7 @@ _Bool db_check_zeros_any(const struct page *p)
 {
 	const size_t used = page_used(p);
 
-	for (unsigned i = 0; used > BLOCK && i < p->count; i++) {
+	for (unsigned i = 0; used > DISK_BLOCK && i < p->count; i++) {
 		const struct page_item it = page_item(p, i);
 
 		if (db_check_zeros_in(p, used, &it))

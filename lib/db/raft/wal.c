@@ -9,6 +9,7 @@
 #include "util/base/bytes.h"
 #include "util/base/crc32c.h"
 #include "util/base/interrupt.h"
+#include "util/files/disk.h"
 #include "util/files/file.h"
 #include "util/formats/protobuf.h"
 
@@ -275,8 +276,8 @@ static int search_chunk(struct wal_in *w, struct search *s,
  * torn write rather than damage. */
 static _Bool is_torn(const struct search *s)
 {
-	uint64_t written = (s->data_end + WAL_SECTOR - 1) / WAL_SECTOR *
-	                   WAL_SECTOR;
+	uint64_t written = (s->data_end + DISK_SECTOR - 1) / DISK_SECTOR *
+	                   DISK_SECTOR;
 
 	return s->frame_end > written || s->frame_end > s->file_end;
 }

@@ -17,7 +17,6 @@ enum {
 	WAL_SNAPSHOT = 5,
 	WAL_SEGMENT = 64 * 1000 * 1000, /* preallocated size of a segment */
 	WAL_RECORD_MAX = 32 << 20,      /* largest record that we read */
-	WAL_SECTOR = 512,               /* a disk writes this much at once */
 	WAL_NAME_LEN = 37,
 };
 

@@ -13,6 +13,20 @@ from rescue_staging import (Client, find_row, frame_with, leaf_with, purged_up_t
 from servers import Failure, encode
 from wal_file import entry_index
 
+# Values before and after a client has cleared a part.  No part is a multiple of a sector.
+CLEARED = {
+    '/cleared/little': (b'C' * 300, b'C' * 100 + bytes(100) + b'C' * 100),
+    '/cleared/sector': (b'C' * 3000, b'C' * 900 + bytes(1100) + b'C' * 1000),
+    '/cleared/beside': (b'C' * 300 + bytes(1100) + b'C' * 9,
+                        bytes(100) + b'C' * 200 + bytes(1100) + b'C' * 9),
+}
+
+
+def put_all(recorder, values):
+    recorder.cluster.call('kv/txn', {'success': [
+        {'request_put': {'key': encode(key), 'value': encode(value)}}
+        for key, value in values.items()]})
+
 
 def record_single(recorder):
     h, client = types.SimpleNamespace(), Client(recorder)
@@ -26,7 +40,7 @@ def record_single(recorder):
     client.put('/changed', 'new value')
     client.fill('/app/b', 140)
     client.put('/large/old', b'O' * 1600)
-    client.put('/cleared', b'C' * 300)
+    put_all(recorder, {key: before for key, (before, _) in CLEARED.items()})
     client.delete('/deleted')
     h.late_revision = recorder.timeline.head
     client.fill('/busy/', 25)
@@ -35,7 +49,8 @@ def record_single(recorder):
     recorder.compact()
     h.last_week, = recorder.copy_members()
     client.put('/large/new', b'N' * 1600)
-    client.put('/cleared', b'C' * 100 + bytes(100) + b'C' * 100)
+    # This must be the last write in the gap of around_a_gap().
+    put_all(recorder, {key: after for key, (_, after) in CLEARED.items()})
     client.fill('/now/', 19)
     client.put_with_missing_lease(7)
     client.put('/now/last', 'value')
@@ -72,6 +87,7 @@ def record_single(recorder):
             h.later_snapshot = recorder.snapshot()
             client.fill('/logged/', 3)
             h.current_backups = recorder.stop_daemon()
+            recorder.cluster.call('maintenance/alarm', {'action': 'GET'})
         recorder.commit()
         h.restored += recorder.stop()
 
@@ -223,6 +239,11 @@ def stale_root_of_the_rows_does_not_spoil_other_sources(judge, h):
     require_data(judge, [stale(restored), h.just_restored, h.snapshot], restored)
 
 
+def later_requests_without_a_change_do_not_hide_a_stale_root(judge, h):
+    # The daemon has revoked its lease, and a client has listed the alarms.
+    require_repair_or_loss(judge, with_stale_root(h.restored[0], b'/app/a050'))
+
+
 def stale_root_without_a_wal_does_not_look_like_a_restore(judge, h):
     stale = remove_wal(rng, with_stale_root(h.member, b'/now/001', b'/now/002'))
     member = purged_up_to(h.member, h.late_revision)
@@ -270,6 +291,8 @@ def wal_before_a_gap_shows_a_zeroed_sector(judge, h):
 
 def zeros_that_a_client_wrote_in_a_gap_are_kept(judge, h):
     old, member = around_a_gap(h)
+    if {member.state[key].mod for key in CLEARED} != {member.log_start}:
+        raise Failure('the values were not cleared at the end of the gap')
     require_data(judge, [old, member], member)
 
 
@@ -379,6 +402,7 @@ SINGLE = [
     whole_wal_shows_another_history_before_any_replay, wal_before_a_gap_shows_a_zeroed_sector,
     zeros_that_a_client_wrote_in_a_gap_are_kept, export_has_the_raft_index_of_an_earlier_revision,
     stale_root_without_a_wal_does_not_look_like_a_restore,
+    later_requests_without_a_change_do_not_hide_a_stale_root,
     newest_copy_of_a_member_wins, old_copy_does_not_hide_a_damaged_wal_end,
     deleted_key_in_a_stale_page_is_detected, old_value_in_a_stale_page_is_detected,
     key_missing_from_a_stale_page_is_detected, keys_missing_has_no_deleted_key,

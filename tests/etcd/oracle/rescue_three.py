@@ -6,7 +6,8 @@ from bolt_file import PAGE
 from rescue_damage import (FLIPPED_BIT, STALE_PAGE, WAL_GAP, cut_wal_at, remove_database,
                            remove_wal, with_database, with_zeroed)
 from rescue_staging import (Client, frame_with, leaf_with, purged_fully, purged_up_to, require,
-                            require_data, require_end, require_histories, rng, without_rows)
+                            require_data, require_end, require_histories, rng, with_stale_root,
+                            without_rows)
 
 
 def record_three(recorder):
@@ -43,6 +44,8 @@ def record_three(recorder):
     h.stale_peers = [copy if recorder.timeline.contains(copy) else earlier[name]
                      for name, copy in stopped.items()]
     client.fill('/forced/', 30)
+    recorder.commit()
+    h.just_forced, = recorder.copy_members()
     recorder.compact()
     client.fill('/alone/', 10)
     after_removal = recorder.snapshot()
@@ -174,6 +177,11 @@ def peers_that_continued_are_another_history(judge, h):
                                                  'leaf page')])
 
 
+def stale_root_does_not_hide_that_a_member_was_forced(judge, h):
+    forced = with_stale_root(h.just_forced, b'/late/000', b'/late/001')
+    require_histories(judge, h.peers, [remove_wal(rng, forced)])
+
+
 def wal_of_a_forced_member_is_not_continued_by_its_peers(judge, h):
     forced = remove_database(rng, h.forced.purged(h.forced.purge_points[0]))
     peer = purged_fully(h.peers[0])
@@ -234,6 +242,7 @@ THREE = [
     deposed_leader_alone_has_an_unknown_end, quorum_overtakes_a_deposed_leader,
     forced_member_continues_its_stale_peers, peers_that_continued_are_another_history,
     wal_of_a_forced_member_is_not_continued_by_its_peers,
+    stale_root_does_not_hide_that_a_member_was_forced,
     members_that_a_restore_added_again_are_not_removed, cut_wals_do_not_look_like_a_restore,
     newer_database_links_two_wals, newer_database_links_a_wal_and_a_damaged_database,
     damaged_key_in_an_old_copy_is_not_another_history, torn_row_is_not_another_history,
