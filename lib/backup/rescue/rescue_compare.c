@@ -116,7 +116,7 @@ static uint64_t committed_in(const struct rescue_input *in)
 }
 
 /* No parent checks the root page of the rows.  A stale one leaves too few
- * revisions for the index.  A member with a WAL is compared by that instead. */
+ * revisions for the index.  If the member has a WAL, the WALs are compared. */
 _Bool rescue_compare_hides_end(const struct rescue_input *in,
                                const struct rescue_input *other)
 {

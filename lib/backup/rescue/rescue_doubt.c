@@ -191,6 +191,10 @@ void rescue_doubt_result(struct rescue *r, const struct rescue_source *base)
 	for (size_t i = 0; i < r->source_count; i++) {
 		const struct rescue_source *s = r->sources[i];
 
+		if (s->has_deleted_row)
+			doubt(r, s, FIRST_REVISION, "has keys that a source "
+			      "with a later compaction lacks; rescue without "
+			      "it, and compare the results");
 		if (may_have_other_entries(r, s))
 			doubt(r, s, FIRST_REVISION, "records no Raft term, so "
 			      "it may contradict the uncommitted WAL entries; "

@@ -13,6 +13,8 @@
 #include <stdlib.h>
 
 #include "backup/rescue/rescue_run.h"
+#include "db/mvcc/fingerprint.h"
+#include "db/mvcc/fingerprint_set.h"
 #include "util/base/interrupt.h"
 #include "util/files/disk.h"
 
@@ -30,6 +32,7 @@ struct merge {
 	size_t count;
 	uint64_t floor;
 	_Bool unfinished;               /* see is_compacted_cleanly() */
+	_Bool has_deleted;              /* see was_deleted() */
 	struct rescue_data *data;
 };
 
@@ -165,6 +168,18 @@ static _Bool denies(const struct merge *m, const struct cursor *c,
 	return at.main > s->compacted ||
 	       (!at.tombstone && s->compacted == holder->finished &&
 	        holder->compacted == holder->finished);
+}
+
+/* Return whether the source of `c` shows that a compaction has deleted the row
+ * at `at`.  A database that ends before its compaction may have a stale root.
+ */
+static _Bool was_deleted(const struct cursor *c, struct revision at)
+{
+	const struct rescue_source *s = c->source;
+
+	return c->row == NULL && !at.tombstone && s->has_state &&
+	       at.main <= s->compacted && s->own_revision >= s->compacted &&
+	       !s->has_stale_page && revision_set_has(&s->covered, at);
 }
 
 /* The WAL vouches only for the rows that it added to an unverified snapshot. */
@@ -390,12 +405,89 @@ static int merge_rows(struct merge *m, struct err *e)
 	while (advance(m, &at)) {
 		_Bool any_used = 0;
 
-		for (size_t i = 0; i < m->count; i++)
+		for (size_t i = 0; i < m->count; i++) {
 			any_used = any_used || is_used(m, &m->cursors[i]);
+			m->has_deleted |= was_deleted(&m->cursors[i], at);
+		}
 		if (interrupt_check(e) < 0 || (any_used && vote(m, at, e) < 0))
 			return -1;
 	}
 	return 0;
+}
+
+/* ---- rows that survive the compaction ---- */
+
+/* Point the cursors at the rows of an earlier revision, that of `row`. */
+static void retreat(const struct merge *m, const struct row_store_row *row)
+{
+	for (size_t i = 0; i < m->count; i++) {
+		struct cursor *c = &m->cursors[i];
+		const struct row_store_row *rows = c->source->rows.rows;
+		int order = -1;
+
+		while (c->at > 0 && (order = revision_set_order(
+			row_store_revision(&rows[c->at - 1]),
+			row_store_revision(row))) > 0)
+			c->at--;
+		c->row = order == 0 ? &rows[c->at - 1] : NULL;
+	}
+}
+
+/* The row stays in any case, because the other source may be the wrong one. */
+static void check_survivor(const struct merge *m,
+                           const struct row_store_row *row)
+{
+	uint64_t compacted = 0;
+	unsigned votes;
+
+	retreat(m, row);
+	for (size_t i = 0; i < m->count; i++) {
+		const struct cursor *c = &m->cursors[i];
+
+		if (c->row == NULL || !row_store_equal(c->row, row))
+			continue;
+		cast(c, weight_of(c));
+		if (c->source->compacted > compacted)
+			compacted = c->source->compacted;
+	}
+	votes = tally(m);
+	for (size_t i = 0; i < m->count; i++) {
+		const struct cursor *c = &m->cursors[i];
+
+		if (c->source->compacted > compacted &&
+		    was_deleted(c, row_store_revision(row)))
+			cast(c, weight_at(c->source, row->main));
+	}
+	if (tally(m) < votes)
+		return;
+	for (size_t i = 0; i < m->count; i++)
+		m->cursors[i].source->has_deleted_row |=
+			m->cursors[i].row != NULL;
+}
+
+/* A compaction deletes only superseded rows.  A damaged key or a stale page in
+ * a source that was compacted earlier gives a row that nothing supersedes. */
+static int check_survivors(const struct merge *m, struct err *e)
+{
+	const struct row_store_list *known = &m->data->known;
+	const size_t end = row_store_position(
+		known, revision_set_at(m->data->compacted + 1));
+	struct fingerprint_set keys = FINGERPRINT_SET_INIT;
+	uint64_t seed = 0;
+	int rc = fingerprint_seed(&seed, e);
+
+	if (rc == 0)
+		rc = fingerprint_set_open(&keys, end, e);
+	for (size_t i = end; rc == 0 && i-- > 0;) {
+		const struct record r = row_store_record(&known->rows[i]);
+
+		if (r.key_len > 0 && fingerprint_set_add(
+			&keys, fingerprint_of(seed, r.key, r.key_len)))
+			check_survivor(m, &known->rows[i]);
+		rc = interrupt_check(e);
+	}
+	fingerprint_set_close(&keys);
+	return rc;
 }
 
 int rescue_merge(struct rescue_source *const *sources, size_t count,
@@ -414,13 +506,18 @@ int rescue_merge(struct rescue_source *const *sources, size_t count,
 			first++;
 		m.cursors[i].source = sources[i];
 		m.cursors[i].voter = &m.cursors[first];
-		sources[i]->related = 0;
+		sources[i]->related = sources[i]->has_deleted_row = 0;
 		sources[i]->agreed = sources[i]->differed = 0;
 		sources[i]->outvoted = 0;
 	}
 	rc = find_lost(&m, e);
 	if (rc == 0)
 		rc = merge_rows(&m, e);
+	/* The row that supersedes another may be among the lost ones. */
+	if (rc == 0 && m.has_deleted &&
+	    !revision_set_overlaps(&d->lost, revision_set_at(m.floor + 1),
+	                           revision_set_at(d->compacted + 1)))
+		rc = check_survivors(&m, e);
 	d->floor = m.unfinished ? 0 : m.floor;
 	free(m.cursors);
 	return rc;

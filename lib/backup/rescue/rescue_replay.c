@@ -474,10 +474,10 @@ int rescue_replay(struct rescue *r, const struct rescue_source *base,
 	    replay_tail(&x, e) < 0 || bridge(&x, e) < 0 ||
 	    rewind_to(&x, d->state.revision, e) < 0)
 		return -1;
-	if (d->rejected.count > 0 &&
-	    d->rejected.rows[d->rejected.count - 1].main > d->state.revision)
-		doubt(d, d->state.revision + 1, "the sources disagree on "
-		      "whether later revisions exist");
+	for (size_t i = 0; i < d->rejected.count; i++)
+		if (d->rejected.rows[i].main > d->state.revision)
+			doubt(d, d->state.revision + 1, "the sources disagree "
+			      "on whether later revisions exist");
 	return revision_set_remove(&d->lost,
 	                           revision_set_at(d->state.revision + 1),
 	                           revision_set_at(REVISION_SET_END), e);

@@ -94,6 +94,8 @@ struct rescue_source {
 	uint64_t agreed, differed, outvoted;
 	_Bool related;                  /* it shares a row with a member, or
 	                                 * with an identified source */
+	_Bool has_deleted_row;          /* a later compaction did not leave it
+	                                 */
 };
 
 /* Return whether `s` is a member's own database. */

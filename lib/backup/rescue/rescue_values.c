@@ -157,13 +157,15 @@ static int match_put(void *arg, const struct protobuf_field *op, unsigned depth,
 	return 0;
 }
 
-static size_t count_differences(const struct original *o)
+/* Return whether there is one original, of which the row lacks more than a
+ * client clears in a bitmap. */
+static _Bool lacks_bytes(const struct original *o)
 {
 	size_t count = 0;
 
 	for (size_t i = 0; i < o->value.len; i++)
 		count += o->damaged.value[i] != o->value.data[i];
-	return count;
+	return o->count == 1 && count >= ZEROS_MIN / 2;
 }
 
 /* Count the values in those entries of which `row` may be a damaged copy. */
@@ -303,8 +305,8 @@ static int repair_across_gap(struct checker *c, struct row_store_row *row,
 	if (find_original(c, row, 0, c->r->log->entries[c->first - 1].index, &o,
 	                  e) < 0)
 		return -1;
-	return o.count == 1 && has_lost_sectors(row, &o) ? repair(c, row, &o, e)
-	                                                 : 0;
+	return lacks_bytes(&o) && has_lost_sectors(row, &o)
+	       ? repair(c, row, &o, e) : 0;
 }
 
 /* In a value that may be from outside the WAL, only a lost sector counts as
@@ -321,11 +323,10 @@ static int repair_zeros(struct checker *c, struct row_store_row *row,
 		return -1;
 	if (o.count == 0)
 		return repair_across_gap(c, row, e);
-	return o.count == 1 && count_differences(&o) >= ZEROS_MIN / 2
-	       ? repair(c, row, &o, e) : 0;
+	return lacks_bytes(&o) ? repair(c, row, &o, e) : 0;
 }
 
-/* These are the rows that match_rows() did not reach. */
+/* Repair the rows that match_rows() did not reach. */
 static int correct_older_rows(struct checker *c, struct err *e)
 {
 	for (size_t i = c->older_count; c->first > 0 && i-- > 0;) {

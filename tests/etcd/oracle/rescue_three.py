@@ -19,6 +19,8 @@ def record_three(recorder):
     next_snapshot = recorder.snapshot()
     for _ in range(4):
         client.fill('/old/', 40)
+    recorder.commit()
+    h.before_compaction = recorder.copy_members()[0]
     recorder.compact()
     client.put('/large', b'L' * 2 * PAGE)
     recorder.commit()
@@ -136,6 +138,19 @@ def damaged_key_in_an_old_copy_is_not_another_history(judge, h):
     require(result.state == peer.state, 'the data of the snapshot', result)
 
 
+def later_compaction_shows_a_damaged_key_in_an_old_copy(judge, h):
+    # The row was superseded before the compaction, and is older than the WALs.
+    old = purged_fully(h.before_compaction)
+    row = old.data.index(b'/old/000', leaf_with(old, b'/old/000') * PAGE)
+    old = with_database(old, old.data[:row] + b'/nld' + old.data[row + 4:], FLIPPED_BIT)
+    members = [purged_up_to(member, old.revision) for member in h.stopped[1:]]
+    for later in members, members[:1]:
+        result = judge.check([old, *later])
+        require(result.code == 3 and any(old.name in loss for loss in result.report['losses']),
+                'a loss that names the old copy', result)
+    require_data(judge, [purged_fully(h.before_compaction), *members], members[0])
+
+
 def torn_row_is_not_another_history(judge, h):
     torn, intact = map(purged_fully, h.peers)
     db, value = bytearray(torn.data), b'L' * 2 * PAGE
@@ -246,6 +261,7 @@ THREE = [
     members_that_a_restore_added_again_are_not_removed, cut_wals_do_not_look_like_a_restore,
     newer_database_links_two_wals, newer_database_links_a_wal_and_a_damaged_database,
     damaged_key_in_an_old_copy_is_not_another_history, torn_row_is_not_another_history,
+    later_compaction_shows_a_damaged_key_in_an_old_copy,
     database_shows_another_history_after_the_end_of_its_wal,
     wal_shows_the_history_of_a_database_without_rows, wal_without_its_cluster_id_is_compared,
     wals_without_a_write_do_not_look_like_a_restore, names_do_not_decide_between_histories,
