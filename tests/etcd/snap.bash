@@ -157,7 +157,8 @@ snap_need_preload() {
 		skip "a static executable ignores LD_PRELOAD"
 }
 
-# Run COMMAND, a function or a program, with the clock shifted by OFFSET.
+# Run COMMAND, a function or a program, with the clock shifted by OFFSET.  A skip
+# has no effect under `run`, so call snap_need_preload first there.
 snap_faketime() { # OFFSET COMMAND...
 	local lib
 

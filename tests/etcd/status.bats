@@ -77,6 +77,7 @@ all_agree() { # true|false
 }
 
 @test "--destination fails if the backups are old, gone or unreadable" {
+	snap_need_preload
 	start_daemon n1 nas
 	etcd_ctl_at one put another revision
 	until_true reports "$at" '.destinations[0].recoveryWindows != []'
