@@ -410,6 +410,54 @@ static int finish_with(struct replay *x, struct pass *p, struct err *e)
 	return adopt_all(x, p, e);
 }
 
+static uint64_t lease_at(const struct replay *x, size_t position)
+{
+	const struct row_store_row *row = &x->d->store.list.rows[position];
+
+	return (uint64_t)row_store_record(row).lease;
+}
+
+/* The grant of a lease that `base` has is either a repetition, or `base` is
+ * ahead of its index, and etcd rejected the puts before it.  The second needs
+ * all revisions up to the grant to be such puts. */
+static int check_grant(struct replay *x, uint64_t lease, uint64_t grant,
+                       struct err *e)
+{
+	struct rescue_data *d = x->d;
+	struct pass p = {
+		.from_revision = d->state.revision, .index = d->state.index,
+	};
+	const int rc = run_pass(x, &p, grant, UINT64_MAX, e);
+	uint64_t last = p.from_revision;
+
+	for (size_t i = x->fed; rc == 0 && i < d->store.list.count; i++)
+		last += d->store.list.rows[i].main == last + 1 &&
+		        lease_at(x, i) == lease;
+	if (last > p.from_revision && last == p.m.revision)
+		doubt(d, p.from_revision + 1, "a replayed put has a lease that "
+		      "may not have existed yet");
+	close_pass(&p);
+	return rc;
+}
+
+static int check_first_write(struct replay *x, struct err *e)
+{
+	struct rescue_data *d = x->d;
+	struct pass p = {
+		.from_revision = d->state.revision, .index = d->state.index,
+	};
+	uint64_t lease = 0, grant = 0;
+	const int rc = run_pass(x, &p, UINT64_MAX, p.from_revision + 1, e);
+
+	for (size_t i = x->fed;
+	     rc == 0 && grant <= p.index && i < d->store.list.count; i++) {
+		lease = lease_at(x, i);
+		grant = rescue_rewind_open_grant(x->r, x->base, lease);
+	}
+	close_pass(&p);
+	return grant > p.index ? check_grant(x, lease, grant, e) : rc;
+}
+
 static int replay_tail(struct replay *x, struct err *e)
 {
 	struct rescue_data *d = x->d;
@@ -430,6 +478,9 @@ static int replay_tail(struct replay *x, struct err *e)
 		doubt(d, d->state.revision + 1, "a replayed request depends on "
 		      "a lease or alarm that a discarded WAL entry may have "
 		      "changed");
+	if (d->may_be_ahead && last_known(d) <= d->state.revision &&
+	    check_first_write(x, e) < 0)
+		return -1;
 	rc = run_pass(x, &p, UINT64_MAX, UINT64_MAX, e);
 	if (rc == 0 && p.matches)
 		rc = finish_with(x, &p, e);

@@ -128,6 +128,18 @@ static _Bool may_be_ahead(const struct rewind *x)
 	return rescue_align_next_disarm(x->r, index) != UINT64_MAX;
 }
 
+uint64_t rescue_rewind_open_grant(const struct rescue *r,
+                                  const struct rescue_source *base,
+                                  uint64_t lease)
+{
+	const uint64_t grant = rescue_align_next_grant(r, lease, 0);
+
+	if (lease == 0 || rescue_stores_term(&base->state) || base->is_origin ||
+	    grant == UINT64_MAX || grant <= base->state.index)
+		return 0;
+	return grant;
+}
+
 static _Bool has_discarded(const struct rescue *r)
 {
 	for (size_t i = 0; i < r->log_count; i++)

@@ -435,6 +435,11 @@ int rescue_values(struct rescue *r, const struct rescue_source *base,
 int rescue_rewind(struct rescue *r, const struct rescue_state *base,
                   struct rescue_data *d, _Bool *out_unsure, struct err *e)
 	MUST_USE;
+/* Return the entry that may have granted a lease of `base` after its index, if
+ * the WAL has no earlier request to settle that; otherwise return 0. */
+uint64_t rescue_rewind_open_grant(const struct rescue *r,
+                                  const struct rescue_source *base,
+                                  uint64_t lease);
 /* Build d->store and d->state from the known rows, `base` and the WAL, and
  * reduce d->lost. */
 int rescue_replay(struct rescue *r, const struct rescue_source *base,

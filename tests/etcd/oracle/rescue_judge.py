@@ -136,8 +136,9 @@ def reason_for_loss(sources, report):
         if log.log_start > reached:
             return 'a gap before a change log'
         reached = max(reached, log.revision)
-    # The manual lists this limit of etcd 3.4.
-    return 'no Raft term' if 'no Raft term' in str(report['losses']) else None
+    # The manual lists these limits of etcd 3.4.
+    return next((limit for limit in ('no Raft term', 'may not have existed yet')
+                 if limit in str(report['losses'])), None)
 
 
 class Judge:

@@ -88,7 +88,7 @@ def record_single(recorder):
             h.later_snapshot = recorder.snapshot()
             client.fill('/logged/', 3)
             h.current_backups = recorder.stop_daemon()
-            recorder.cluster.call('maintenance/alarm', {'action': 'GET'})
+            recorder.cluster.leader.call('maintenance/alarm', {'action': 'GET'})
         recorder.commit()
         h.restored += recorder.stop()
 
@@ -168,6 +168,12 @@ def rejected_put_stays_rejected_after_a_restore(judge, h):
 
 def replay_of_a_rejected_put_does_not_outvote_a_member(judge, h):
     require_data(judge, [h.snapshot_with_lease, h.after_leases], h.after_leases)
+
+
+def rejected_put_before_the_first_grant_is_not_applied_silently(judge, h):
+    member = h.after_leases.purged((5, h.snapshot.revision))
+    result = judge.check([h.snapshot_with_lease, remove_database(rng, member)])
+    require(result.code == 3 or result.state == member.state, 'the data or a doubt', result)
 
 
 def later_snapshot_with_its_change_log_is_not_the_origin(judge, h):
@@ -397,6 +403,7 @@ SINGLE = [
     later_snapshot_confirms_the_origin_of_a_member,
     lease_granted_after_the_last_write_did_not_exist_before,
     rejected_put_stays_rejected_after_a_restore, replay_of_a_rejected_put_does_not_outvote_a_member,
+    rejected_put_before_the_first_grant_is_not_applied_silently,
     later_snapshot_with_its_change_log_is_not_the_origin,
     wal_that_begins_at_the_end_of_another_does_not_continue_it,
     replayed_old_copy_does_not_hide_the_writes_after_a_restore,
