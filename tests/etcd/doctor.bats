@@ -218,6 +218,7 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	lifeboat restore data-dir ./old.db --data-dir "$(data m)" --name m \
 		--initial-cluster m=http://localhost:2380 --safe-revision now
 	etcd_restart m
+	etcd_wait m
 	doctor 0 "" "" --endpoints "$(etcd_url m)"
 	etcd_ctl_at m user add root:secret
 	etcd_ctl_at m user add reader:secret

@@ -456,6 +456,7 @@ start_issuer() {
 	count() { s3_curl "$store/bucket?prefix=a" | grep -oF "/$name/" | wc -l; }
 	grows() { etcd_ctl_at one put /segment 1 && [ "$(count)" -ge 3 ]; }
 	merged() { [[ $(s3_curl "$store/bucket?prefix=a") != *"$name.first"* ]]; }
+	copied() { [[ $(s3_curl "$store/bucket?prefix=a") == *'.tar.zst<'* ]]; }
 	name=none
 	for each in log log failing; do
 		FAILING=delete= start_peer $each
@@ -467,6 +468,7 @@ start_issuer() {
 		until_true logged following
 		name=$(sed -n 's/.*following.* file=\([^ ]*\).*/\1/p' "$log" | tail -n 1)
 		until_true grows
+		until_true copied
 		kill -TERM "$daemon"
 		snap_wait
 		etcd_kill peer
