@@ -27,8 +27,10 @@ run_in_debian() { # DIR SUITE MIRROR ROOT COMMANDS
 	mount --bind /etc/apt/apt.conf.d "$1/etc/apt/apt.conf.d"
 	install -D /dev/null "$1/root/.ssh/authorized_keys"
 	echo 'APT::Get::Assume-Yes "true";' >"$1/yes"
-	chroot "$1" env -u TMPDIR APT_CONFIG=/yes DEBIAN_FRONTEND=noninteractive \
-		MAKEFLAGS="-j$(nproc)" \
+	# This machine's settings, such as LDFLAGS, may name tools that Debian lacks.
+	chroot "$1" env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin HOME=/root \
+		${http_proxy:+"http_proxy=$http_proxy"} APT_CONFIG=/yes \
+		DEBIAN_FRONTEND=noninteractive MAKEFLAGS="-j$(nproc)" \
 		bash -euxc "cd /lifeboat; $5"
 }
 
