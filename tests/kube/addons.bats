@@ -50,17 +50,22 @@ start_relay() { # SOCKET PORT
 start_all() { # VERSION
 	local dir=$etcd_dir/a
 
-	mapfile -t ports < <(etcd_ports 1)
 	kube_start a "$1" -- --allow-privileged \
 		--client-ca-file="$dir/pki/ca.crt"
 	kube_ctl a create clusterrolebinding client --user=client \
 		--clusterrole=cluster-admin
 	start_relay "$dir/pki/3" "$(kube_ctl a config view \
 		-o 'jsonpath={.clusters[0].cluster.server}' | sed 's/.*://')"
-	python3 -m http.server "${ports[0]}" --bind 127.0.0.1 \
+	# A port is not reserved until it is bound, so choose this one last.
+	web_port=$(etcd_ports 1)
+	python3 -m http.server "$web_port" --bind 127.0.0.1 \
 		--directory served >web.log 2>&1 3>&- &
 	echo $! >web.pid
-	until [ -S "$dir/pki/3" ] && curl -sf "127.0.0.1:${ports[0]}" >web; do
+	until [ -S "$dir/pki/3" ] && curl -sf "127.0.0.1:$web_port" >web; do
+		if ! kill -0 "$(<web.pid)" || ! kill -0 "$(<relay.pid)"; then
+			cat web.log relay.log
+			return 1
+		fi
 		sleep 0.1
 	done
 }
@@ -75,7 +80,7 @@ config() { # MTU [MORE]
 	network:
 	  plugin: canal
 	  mtu: $1
-	  manifest: {url: "http://127.0.0.1:${ports[0]}/canal.yml"${2-}}
+	  manifest: {url: "http://127.0.0.1:$web_port/canal.yml"${2-}}
 	END
 }
 
