@@ -269,7 +269,7 @@ check_paused_deployment() {
 	k -n shop get replicaset/web-1
 }
 
-volumes() { k get pv -o 'jsonpath={..resourceVersion}'; }
+volumes() { k get pv -o 'jsonpath={.items[*].metadata.resourceVersion}'; }
 
 # A webhook refuses the claim of a StatefulSet, and another claim has the volume
 # "taken".
