@@ -223,6 +223,9 @@ is_refused() {
 	k create configmap bad --dry-run=server 2>&1 | grep 'no bad names'
 }
 
+# The first pass over the plan calls the webhook once for each of two ConfigMaps.
+is_in_second_pass() { [ "$(grep -c '" 503 ' "$etcd_dir/hook/log")" -gt 2 ]; }
+
 revision() { etcd_ctl_at a get --prefix /registry/configmaps/shop/ -w json | jq -c .kvs; }
 
 # The backups have a deletion of configmap/twice, but not the one after it.
@@ -361,9 +364,12 @@ check_missing_key() {
 	touch down
 	"${apply[@]}" --yes >out 2>&1 3>&- &
 	applying=$!
-	eventually grep 'retrying configmaps/good' out
+	# The Secret is completed in the background, until the first pass ends.
+	eventually is_in_second_pass
 	stop "$applying"
 	applying=''
+	cat out
+	grep 'retrying configmaps/good' out
 	grep 'restored 1 of 3' out
 	grep 'run the same command again' out
 	rm down
