@@ -117,6 +117,12 @@ static void advise_others(struct diagnosis *d)
 		advise_query(d, "check whether the other members have quorum");
 	else if (added != NULL && diagnosis_find(d, CAUSE_AHEAD) == NULL)
 		advice_member_first_start(d, added->member);
+	else if (diagnosis_responding(d) == 0 && !diagnosis_asked_all(d))
+		(void)advice_step_add(d, "check-members", "run 'lifeboat "
+		                      "doctor' on the hosts of the other "
+		                      "members, if there are any; if they have "
+		                      "quorum, replace this member as it "
+		                      "advises, and do not restore");
 	else
 		(void)advice_step_add(d, "check-members", "bring the other "
 		                      "members back, if there are any; to see "

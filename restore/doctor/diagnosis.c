@@ -168,6 +168,18 @@ size_t diagnosis_responding(const struct diagnosis *d)
 	return n;
 }
 
+_Bool diagnosis_asked_all(const struct diagnosis *d)
+{
+	size_t n = 0;
+
+	for (size_t i = 0; i < d->member_count; i++) {
+		const struct diagnosis_member *m = &d->members[i];
+
+		n += m->asked && !m->learner && !m->copy;
+	}
+	return d->voters > 0 && n >= d->voters;
+}
+
 _Bool diagnosis_is_live(const struct diagnosis *d)
 {
 	for (size_t i = 0; i < d->member_count; i++)

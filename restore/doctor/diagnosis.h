@@ -8,6 +8,7 @@
  *	diagnosis_log.c       read what its WAL says about the cluster
  *	diagnosis_buckets.c   read the small buckets of its database
  *	diagnosis_peers.c     read the member list from them
+ *	diagnosis_backups.c   read the members' addresses from a snapshot
  *	diagnosis_owner.c     check that etcd's user can write its files
  *	diagnosis_certs.c     check the validity period of certificates
  *	diagnosis_listen.c    check that this host has etcd's listen addresses
@@ -267,6 +268,8 @@ _Bool diagnosis_is_serving(const struct diagnosis_member *m);
 _Bool diagnosis_has_quorum(const struct diagnosis *d);
 /* Count the members that respond. */
 size_t diagnosis_responding(const struct diagnosis *d);
+/* Is the number of voting members known, and was each of them queried? */
+_Bool diagnosis_asked_all(const struct diagnosis *d);
 /* Was any member queried? */
 _Bool diagnosis_is_live(const struct diagnosis *d);
 /* Is `text` the error of a failed TLS handshake? */
@@ -351,6 +354,11 @@ struct diagnosis_member *diagnosis_peers_enter(struct diagnosis *d, uint64_t id,
 /* Match a data directory that has lost its member ID with the only listed
  * member that it can belong to. */
 void diagnosis_peers_identify(struct diagnosis *d);
+
+/* Add the endpoints of the other members, as of the newest snapshot that this
+ * host has taken of `member` and that has any. */
+int diagnosis_backups_endpoints(const char *member, struct strvec *out,
+                                struct err *e) MUST_USE;
 
 /* Check the PEM text `pem`, and return whether a finding was added.  A CA
  * bundle is valid as long as one of its certificates is. */

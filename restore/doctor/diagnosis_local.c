@@ -1,5 +1,6 @@
 /* diagnosis_local.c - examines data directories, endpoints, or the etcd of this
  * host. */
+#include <err.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -232,15 +233,13 @@ static int survey(struct diagnosis *d, char *endpoints, struct err *e)
 
 /* A client cannot mix http and https, and must not send a password without TLS
  * by surprise. */
-static _Bool can_query(const struct diagnosis *d,
-                       const struct diagnosis_member *m)
+static _Bool can_query(const struct diagnosis *d, const char *url)
 {
 	const _Bool tls = str_has_prefix(d->etcd.endpoints, "https:") ||
 	                  (d->etcd.cacert != NULL &&
 	                   !str_has_prefix(d->etcd.endpoints, "http:"));
 
-	return !m->learner && !m->copy &&
-	       str_has_prefix(m->url, tls ? "https:" : "http:");
+	return str_has_prefix(url, tls ? "https:" : "http:");
 }
 
 /* Query the comma-separated `urls` of `members` concurrently.  Record each
@@ -290,7 +289,8 @@ static int survey_peers(struct diagnosis *d, struct err *e)
 		struct diagnosis_member *m = &d->members[i];
 
 		/* Discovery has chosen the URL of this host's member. */
-		if (count == ETCD_CLIENT_ENDPOINTS_MAX || !can_query(d, m) ||
+		if (count == ETCD_CLIENT_ENDPOINTS_MAX || m->learner ||
+		    m->copy || !can_query(d, m->url) ||
 		    (m->dir != NULL && d->distribution != NULL) ||
 		    strcmp(m->url, d->etcd.endpoints) == 0 ||
 		    (count > 0 && str_list_has(urls.data, ",", m->url)))
@@ -303,6 +303,33 @@ static int survey_peers(struct diagnosis *d, struct err *e)
 	if (count > 0 && query_each(d, urls.data, peers, e) > 0)
 		rc = survey(d, urls.data, e);
 out:
+	buf_close(&urls);
+	return rc;
+}
+
+/* The files of this host's member may have lost the member list.  Return 0 if a
+ * member that a snapshot names responds.  The snapshot may be out of date, so
+ * the silence of those addresses is no finding. */
+static int survey_recorded(struct diagnosis *d)
+{
+	struct buf urls = BUF_INIT(BUF_MAX_TEXT);
+	struct strvec all = STRVEC_INIT;
+	struct err why = ERR_INIT;
+	int rc = -1;
+
+	if (d->distribution == NULL || d->member_count != 1 || d->voters > 0)
+		return -1;
+	if (diagnosis_backups_endpoints(d->members[0].name, &all, &why) < 0)
+		warnx("warning: cannot look up the other members in this "
+		      "host's snapshots: %.*s", (int)strcspn(why.text, "\n"),
+		      why.text);
+	for (size_t i = 0; i < all.count; i++)
+		if (can_query(d, all.list[i]))
+			buf_printf(&urls, "%s%s", urls.len > 0 ? "," : "",
+			           all.list[i]);
+	if (urls.len > 0)
+		rc = survey(d, urls.data, &why);
+	strvec_clear(&all);
 	buf_close(&urls);
 	return rc;
 }
@@ -349,7 +376,7 @@ static int query_members(struct diagnosis *d, struct err *e)
 		*e = own;
 		return -1;
 	}
-	if (survey_peers(d, &peers) < 0 &&
+	if (survey_peers(d, &peers) < 0 && survey_recorded(d) < 0 &&
 	    note_silence(d, &own, &peers, e) < 0)
 		return -1;
 	return interrupt_check(e);

@@ -31,8 +31,11 @@ static void summarise(const struct diagnosis *d, char out[DIAGNOSIS_TEXT])
 		(void)snprintf(out, DIAGNOSIS_TEXT, "%s; %zu of %zu members "
 		               "respond", state, diagnosis_responding(d),
 		               d->voters);
-	else if (diagnosis_is_live(d))
+	else if (diagnosis_asked_all(d))
 		(void)snprintf(out, DIAGNOSIS_TEXT, "no member responds");
+	else if (diagnosis_is_live(d))
+		(void)snprintf(out, DIAGNOSIS_TEXT, "no known address "
+		               "responds, but other members may have quorum");
 	else
 		(void)snprintf(out, DIAGNOSIS_TEXT, "%s; no member was queried",
 		               worst == DIAGNOSIS_NOTE

@@ -262,6 +262,35 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	doctor 0 "" ""
 }
 
+@test "a member that has lost its member list does not report the others as down" {
+	start_three --tls
+	mkdir own
+	echo "dir: $PWD/own" >snapshotd.yml
+	export LIFEBOAT_CONFIG=$PWD/snapshotd.yml
+	snap_to m1
+	lifeboat snapshot save of-m1 "${to[@]}"
+	snap_to m3
+	lifeboat snapshot save of-m3 --dir "$folder" "${to[@]}"
+	discover m3
+	etcd_kill m3
+	rm -r "$(data m3)/member"
+	etcd_wait m1 m2
+
+	# A snapshot of another member may be from another cluster.
+	doctor 3 m3:data-missing "check-members restore-cluster restore-backup"
+	[[ $output == *"other members may have quorum"*"replace this member"* ]]
+
+	cp "$folder/of-m3.tar.zst" own
+	if unshare --uts true; then
+		run -3 unshare --uts sh -c 'hostname another-host; lifeboat doctor'
+		[[ $output == *"other members may have quorum"* ]]
+	fi
+	doctor 3 m3:data-missing replace-member
+	[[ $output == *"etcd has quorum; 2 of 3 members respond"* ]]
+	replace_as_advised m3
+	doctor 0 "" ""
+}
+
 @test "a member whose WAL is behind in a running cluster is replaced" {
 	long
 	start_three
