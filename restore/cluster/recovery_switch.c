@@ -9,6 +9,7 @@
 #include "cluster/rollout/deploy.h"
 #include "db/etcd/etcd_digest.h"
 #include "restore/cluster/recovery.h"
+#include "util/base/wait.h"
 
 /* Containers are killed immediately. An API server would wait for its watchers,
  * and the etcd leader for a successor, until Docker kills them anyway. Their
@@ -93,7 +94,8 @@ static int wait_etcd(struct fleet_host *h, void *arg, struct err *e)
 	return component_health_wait(h, &r->session.id, &c, e);
 }
 
-/* Does the member hold what was staged? */
+/* Does the member hold what was staged?  A failure rolls the restore back, so
+ * one slow response must not count. */
 static int check_content(struct fleet_host *h, void *arg, struct err *e)
 {
 	struct recovery *r = arg;
@@ -102,8 +104,12 @@ static int check_content(struct fleet_host *h, void *arg, struct err *e)
 		.revision = own->revision, .hash = own->hash, .keys = own->keys,
 	};
 	struct etcd_client *c = member_client(h, &r->session.id, e);
-	int rc = c == NULL ? -1 : etcd_digest_check(c, &want, e);
+	struct wait w = wait_begin(WAIT_LEADER);
+	int rc = -1;
 
+	while (c != NULL && (rc = etcd_digest_check(c, &want, e)) < 0 &&
+	       e->kind == ERR_REMOTE && wait_more(&w))
+		;
 	etcd_client_free(c);
 	return rc == 0 ? 0 : err_wrap(e, "%s", h->node->address);
 }

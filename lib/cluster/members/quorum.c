@@ -210,11 +210,17 @@ struct statuses {
 	struct etcd_maintenance_status *of;     /* indexed by host number */
 };
 
+/* A member that has just started can be too busy for one request. */
 static int read_status(struct fleet_host *h, void *arg, struct err *e)
 {
 	const struct statuses *v = arg;
+	struct wait w = wait_begin(WAIT_LEADER);
+	int rc;
 
-	return member_status(h, v->id, &v->of[h->number], e);
+	while ((rc = member_status(h, v->id, &v->of[h->number], e)) < 0 &&
+	       e->kind == ERR_REMOTE && wait_more(&w))
+		;
+	return rc;
 }
 
 static int compare(const struct fleet *f, const struct statuses *v,

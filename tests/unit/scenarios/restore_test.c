@@ -347,6 +347,14 @@ static void refuse_ranges(struct host *h, const char *what)
 	count_ranges(h, what);
 }
 
+static void one_failed_request_does_not_roll_back(void **state)
+{
+	(void)state;
+	scenario_options.fail_at = "hash";
+	scenario_expect(RESTORE, 0, "the cluster is restored to revision 8");
+	scenario_assert(is_restored);
+}
+
 static void lists_changes_without_overloading_etcd(void **state)
 {
 	(void)state;
@@ -690,6 +698,7 @@ int main(void)
 		TEST(reports_a_node_that_does_not_return),
 		TEST(reports_a_failed_first_snapshot),
 		TEST(leaves_large_snapshots_to_running_daemons),
+		TEST(one_failed_request_does_not_roll_back),
 		TEST(lists_changes_without_overloading_etcd),
 		TEST(lists_every_difference_from_the_live_data),
 		TEST(resumes_only_with_the_same_snapshot),

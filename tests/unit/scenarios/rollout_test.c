@@ -90,6 +90,27 @@ static void updates_one_instance_at_a_time(void **state)
 	            strstr(scenario_output(), "192.0.2.1        etcd repl"));
 }
 
+static void drop_one_status_of_the_new_members(struct host *h, const char *what)
+{
+	static _Bool dropped;
+
+	(void)h;
+	if (dropped || strcmp(what, "status") != 0 ||
+	    checks_count_with("etcd", CHANGED) < 3)
+		return;
+	dropped = 1;
+	scenario_options.fail_at = "status";
+}
+
+static void waits_for_a_busy_member_after_its_restart(void **state)
+{
+	(void)state;
+	scenario_configure(ROLES, CHANGE_ALL);
+	scenario_options.before_call = drop_one_status_of_the_new_members;
+	scenario_expect(UP, 0, "the cluster is up");
+	scenario_assert(is_updated);
+}
+
 static void an_update_survives_faults(void **state)
 {
 	(void)state;
@@ -546,6 +567,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		SCENARIO(a_second_run_changes_nothing),
 		SCENARIO(updates_one_instance_at_a_time),
+		SCENARIO(waits_for_a_busy_member_after_its_restart),
 		SCENARIO(restarts_the_components_for_new_certificates),
 		SCENARIO(starts_what_has_stopped),
 		SCENARIO(deploys_a_member_that_is_down_once),
