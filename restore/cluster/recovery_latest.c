@@ -150,11 +150,27 @@ static int fetch_served(struct recovery *r, const struct offer *b,
 	return recovery_survivor_fetch(r, h, e);
 }
 
-/* Choose between the rescued data and the backups. */
+static void report_source(const struct recovery *r, uint64_t rescued,
+                          const struct offer *b)
+{
+	char note[80] = "no verified snapshot exists";
+	char text[200] = "the backups; no later revision was rescued";
+
+	if (b->revision > 0)
+		(void)snprintf(note, sizeof(note), "the backups end at "
+		               "revision %" PRIu64, b->revision);
+	if (r->own_data)
+		(void)snprintf(text, sizeof(text), "the members' databases and "
+		               "WALs, at revision %" PRIu64 "; %s", rescued,
+		               note);
+	reporter_change(&r->session.events, NULL, "source:", text);
+}
+
+/* Choose between the rescued data and the backups.  The user needs to know the
+ * source before accepting a loss. */
 static int fetch_rescued(struct recovery *r, struct recovery_rescue *x,
                          const struct offer *b, struct err *e)
 {
-	char note[80] = "no verified snapshot exists";
 	int rc = 1;
 
 	/* The backups may have the history that the user has rejected. */
@@ -163,17 +179,12 @@ static int fetch_rescued(struct recovery *r, struct recovery_rescue *x,
 		                  recovery_rescue_beats(x), e);
 	r->own_data = rc > 0;
 	r->compared_files = 1;
-	if (rc < 0 || recovery_rescue_check_loss(x, r->own_data, e) < 0)
+	if (rc < 0)
 		return -1;
-	if (!r->own_data) {
-		reporter_change(&r->session.events, NULL, "source:", "the "
-		                "backups; no later revision was rescued");
-		return 0;
-	}
-	if (b->revision > 0)
-		(void)snprintf(note, sizeof(note), "the backups end at "
-		               "revision %" PRIu64, b->revision);
-	return recovery_rescue_open(x, note, &r->file, e);
+	report_source(r, recovery_rescue_revision(x), b);
+	if (recovery_rescue_check_loss(x, r->own_data, e) < 0)
+		return -1;
+	return r->own_data ? recovery_rescue_open(x, &r->file, e) : 0;
 }
 
 /* Let the backups fill the gaps in the members' files. */

@@ -455,7 +455,7 @@ void recovery_rescue_report(const struct recovery_rescue *x)
 	report_lines(x, "etcd files", &result->warnings, SIZE_MAX);
 	(void)snprintf(text, sizeof(text), "revision %" PRIu64 ", %s: %s",
 	               result->revision, rescue_verdict_word(result->verdict),
-	               rescue_verdict_text(result->verdict));
+	               rescue_verdict_text(result));
 	reporter_change(&x->r->session.events, NULL, "rescued data:", text);
 	report_loss(x, result);
 	/* A quorum vouches only for the history that its WALs belong to. */
@@ -502,7 +502,11 @@ int recovery_rescue_check_loss(const struct recovery_rescue *x, _Bool is_chosen,
 		                "or pass --accept-loss to continue without "
 		                "them");
 	}
-	if (is_chosen && rescue_has_loss(result))
+	if (is_chosen && result->lost_only_end)
+		(void)err_set(e, ERR_CORRUPT, "the newest data is incomplete: "
+		              "writes after revision %" PRIu64 " may be lost",
+		              result->revision);
+	else if (is_chosen && rescue_has_loss(result))
 		(void)err_set(e, ERR_CORRUPT, "the newest data is incomplete "
 		              "(verdict: %s)",
 		              rescue_verdict_word(result->verdict));
@@ -512,22 +516,21 @@ int recovery_rescue_check_loss(const struct recovery_rescue *x, _Bool is_chosen,
 		              "writes that were not recovered");
 	else
 		return 0;
+	if (!is_chosen || result->lost_only_end)
+		return err_hint(e, "unless you have intact copies of the "
+		                "damaged files, pass --accept-loss to restore "
+		                "the newest data that is left");
 	return err_hint(e, "pass --accept-loss to restore the newest data that "
 	                "is left, or restore an older state: name a snapshot, "
 	                "or give --at latest");
 }
 
-int recovery_rescue_open(struct recovery_rescue *x, const char *note,
-                         int *out_fd, struct err *e)
+int recovery_rescue_open(struct recovery_rescue *x, int *out_fd, struct err *e)
 {
-	char text[200], path[PATH_MAX];
+	char path[PATH_MAX];
 	uint32_t hash;
 	int rc;
 
-	(void)snprintf(text, sizeof(text), "the members' databases and WALs, "
-	               "at revision %" PRIu64 "; %s", result_of(x)->revision,
-	               note);
-	reporter_change(&x->r->session.events, NULL, "source:", text);
 	(void)snprintf(path, sizeof(path), "%s/lifeboat-rescued.%s.db",
 	               tempfile_dir(), x->r->session.fleet.hosts[0].run_id);
 	if (check_space(x, e) < 0 ||

@@ -35,10 +35,9 @@ uint64_t recovery_rescue_beats(const struct recovery_rescue *x);
  * result is restored, or other data that is at least as new. */
 int recovery_rescue_check_loss(const struct recovery_rescue *x, _Bool is_chosen,
                                struct err *e) MUST_USE;
-/* Report that the result is the source, followed by `note`, and write it as a
- * snapshot to an anonymous file. */
-int recovery_rescue_open(struct recovery_rescue *x, const char *note,
-                         int *out_fd, struct err *e) MUST_USE;
+/* Write the result as a snapshot to an anonymous file. */
+int recovery_rescue_open(struct recovery_rescue *x, int *out_fd,
+                         struct err *e) MUST_USE;
 void recovery_rescue_free(struct recovery_rescue *x);
 
 #endif

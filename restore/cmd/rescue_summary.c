@@ -87,7 +87,7 @@ void rescue_summary_format(const struct rescue_report *r, struct buf *b)
 	buf_printf(b, "revision     %" PRIu64 "\nkeys         %" PRIu64 "\n",
 	           r->revision, r->keys);
 	buf_printf(b, "verdict      %s: %s\n", rescue_verdict_word(r->verdict),
-	           rescue_verdict_text(r->verdict));
+	           rescue_verdict_text(r));
 	format_lines(b, "cause", &r->losses, SIZE_MAX);
 	if (r->lost.count > 0) {
 		buf_puts(b, "lost         revisions ");

@@ -70,7 +70,7 @@ static void describe_rescue(struct diagnosis *d, const struct rescue_report *r)
 	buf_printf(&d->recoverable, "%" PRIu64 " key%s at revision %" PRIu64
 	           " (%s: %s)\n", r->keys, r->keys == 1 ? "" : "s",
 	           r->revision, rescue_verdict_word(r->verdict),
-	           rescue_verdict_text(r->verdict));
+	           rescue_verdict_text(r));
 	if (r->doubtful_count > 0) {
 		buf_puts(&d->recoverable, "doubtful: ");
 		rescue_format_doubtful(r, &d->recoverable);

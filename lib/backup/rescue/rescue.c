@@ -424,11 +424,14 @@ const char *rescue_verdict_word(enum rescue_verdict v)
 	return words[v];
 }
 
-const char *rescue_verdict_text(enum rescue_verdict v)
+const char *rescue_verdict_text(const struct rescue_report *r)
 {
 #define X(verdict, word, text) text,
 	static const char *const texts[] = { RESCUE_VERDICTS(X) };
 #undef X
 
-	return texts[v];
+	if (r->lost_only_end)
+		return "no loss was found up to this revision, but later "
+		       "writes may be lost";
+	return texts[r->verdict];
 }

@@ -87,6 +87,8 @@ struct rescue_history {
 
 struct rescue_report {
 	enum rescue_verdict verdict;
+	/* It is uncertain only because writes after `revision` may be lost. */
+	_Bool lost_only_end;
 	uint64_t cluster_id;            /* 0: unknown */
 	uint64_t revision, keys;
 	uint64_t index;                 /* of the last applied Raft entry */
@@ -160,7 +162,7 @@ int rescue_write_temporary(const struct rescue *r, int *out_fd,
 void rescue_free(struct rescue *r);
 
 const char *rescue_verdict_word(enum rescue_verdict v);
-const char *rescue_verdict_text(enum rescue_verdict v);
+const char *rescue_verdict_text(const struct rescue_report *r);
 static inline _Bool rescue_has_loss(const struct rescue_report *r)
 {
 	return r->verdict >= RESCUE_KEYS_MISSING;

@@ -142,6 +142,7 @@ static int offer_doubtful(struct rescue *r, struct err *e)
 		all = certain;
 		out->doubtful_omitted = 0;
 		out->verdict = RESCUE_UNCERTAIN;
+		out->lost_only_end = 0;
 		buf_puts(&out->losses, "the doubtful keys come from "
 		         "unreachable pages, older backups or the WAL\n");
 	}

@@ -99,6 +99,7 @@ static void report_buckets(struct rescue *r)
 		if ((r->data.state.damaged & 1u << b) == 0)
 			continue;
 		r->report.verdict = RESCUE_UNCERTAIN;
+		r->report.lost_only_end = 0;
 		buf_printf(&r->report.losses, "entries of the bucket '%s' are "
 		           "lost or disputed; check etcd's users, roles and "
 		           "alarms\n", rescue_bucket_name(b));
@@ -147,6 +148,7 @@ static int report_stale(struct rescue *r, uint64_t count, const char *what,
 	if (count == 0)
 		return 0;
 	r->report.verdict = RESCUE_UNCERTAIN;
+	r->report.lost_only_end = 0;
 	buf_printf(&r->report.losses, "a page is stale or damaged; %s: %" PRIu64
 	           "\n", what, count);
 	return revision_set_add(&r->report.lost, revision_set_at(2),
@@ -166,6 +168,7 @@ static int inspect_rows(struct rescue *r, struct err *e)
 		    out->verdict == RESCUE_CONFIRMED)
 			out->verdict = RESCUE_COMPLETE;
 		escaped += escaped_compaction(d, i);
+		out->lost_only_end = out->lost_only_end && continues(d, i);
 		if (had_loss || continues(d, i))
 			continue;
 		broken++;
@@ -244,15 +247,19 @@ int rescue_report(struct rescue *r, const struct rescue_source *base,
 	const uint64_t index = r->data.state.index;
 	const uint64_t applied = r->database_index;
 	const uint64_t committed = rescue_known_index(r);
+	_Bool has_rows;
 
 	out->revision = r->data.state.revision;
 	out->index = index;
 	out->replayed = index > applied ? index - applied : 0;
 	out->uncommitted = index > committed ? index - committed : 0;
 	rescue_end_count(r);
-	if (report_ranges(r, e) < 0 || report_end(r, e) < 0 ||
-	    report_change_logs(r, e) < 0)
+	if (report_ranges(r, e) < 0)
 		return -1;
+	has_rows = !rescue_has_loss(out);
+	if (report_end(r, e) < 0 || report_change_logs(r, e) < 0)
+		return -1;
+	out->lost_only_end = has_rows && rescue_has_loss(out);
 	report_buckets(r);
 	if (inspect_rows(r, e) < 0 ||
 	    (out->lost.count > 0 && rescue_affected(r, e) < 0) ||

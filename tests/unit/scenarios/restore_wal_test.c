@@ -284,6 +284,21 @@ static void damaged_wals_need_consent(void **state)
 	assert_non_null(checks_output_has(NOTHING_LOST));
 }
 
+static void a_refusal_names_the_source_and_what_may_be_lost(void **state)
+{
+	(void)state;
+	cut_power(5, 5, 5);
+	remove_file(1, DATABASE);
+	remove_file(1, MEMBER SEGMENT);
+	destroy(2, DATABASE);
+	destroy(2, MEMBER SEGMENT);
+	scenario_expect_no_change(LATEST, EXIT_DAMAGED,
+	                          "writes after revision 13 may be lost");
+	expect_output("uncertain: no loss was found up to this revision");
+	expect_output(FROM_WALS ", at revision 13");
+	expect_ready(" --accept-loss", BASE_REVISION + 5);
+}
+
 static void useless_files_need_consent(void **state)
 {
 	(void)state;
@@ -455,6 +470,7 @@ int main(void)
 		SCENARIO(newer_backups_win),
 		SCENARIO(an_explicit_target_ignores_the_wals),
 		SCENARIO(damaged_wals_need_consent),
+		SCENARIO(a_refusal_names_the_source_and_what_may_be_lost),
 		SCENARIO(useless_files_need_consent),
 		SCENARIO(a_newer_change_log_that_fails_needs_consent),
 		SCENARIO(an_unread_host_needs_a_quorum_or_consent),
