@@ -217,6 +217,16 @@ static void warn_about_destination(struct report *r, const struct json *d)
 	}
 }
 
+/* The health check tolerates this for a while, because etcd may restart. */
+static void warn_about_changes(struct report *r, const struct host_row *w)
+{
+	const char *why = json_text_at(w->status, "changes.reason");
+
+	if (is_ok(w) && why[0] != '\0')
+		strvec_add(&r->warnings, "%s: the change log is interrupted: "
+		           "%.*s", w->host, (int)strcspn(why, "\n"), why);
+}
+
 static void add_warnings(struct report *r)
 {
 	warn_about_recipients(r);
@@ -224,6 +234,7 @@ static void add_warnings(struct report *r)
 		const struct host_row *w = &r->rows[n];
 		const struct json *all = json_find(w->status, "destinations");
 
+		warn_about_changes(r, w);
 		for (size_t i = 0; i < json_count(all); i++)
 			warn_about_destination(r, json_item(all, i));
 	}

@@ -127,6 +127,7 @@ static void print_changes(const struct metrics *m, struct jsonout *o)
 	jsonout_object(o, "changes");
 	jsonout_i64(o, "at_risk_ms", m->changes.at_risk_ms);
 	jsonout_bool(o, "late", health_log_is_late(&m->changes));
+	jsonout_str(o, "reason", m->changes.why);
 	jsonout_u64(o, "revision", m->changes.revision);
 	jsonout_u64(o, "gaps", m->changes.gaps);
 	jsonout_u64(o, "holes", m->changes.gaps);

@@ -229,6 +229,14 @@ has_row() { grep -E "^$1\$" <<<"$output"; }
 	has_row 'warning +127.0.0.1 and 127.0.0.2 are configured with different recipients'
 	[ "$(grep -c 'never been drilled' <<<"$output")" -eq 1 ]
 
+	# The daemon outlasts a restart of its etcd, but does not hide the outage.
+	[[ $output != *interrupted* ]]
+	etcd_kill m2
+	until_true reports "$at" '.changes.reason != ""'
+	run -1 "$lifeboat" status --ssh 127.0.0.1,127.0.0.2
+	has_row '127.0.0.2 +m2 +ok .*'
+	has_row 'warning +127.0.0.2: the change log is interrupted: .+'
+
 	# A host is down, and another one is not named.
 	echo 'Connection refused' >hosts/127.0.0.2/127.0.0.2.error
 	run -1 --separate-stderr "$lifeboat" status --ssh 127.0.0.1,127.0.0.2 --json
