@@ -41,6 +41,9 @@ static const struct {
 	  "run 'lifeboat daemon check'" },
 	{ "--ssh", "doctor",
 	  "log in to an etcd host, and run 'lifeboat doctor' there as root" },
+	{ "--ssh", "save",
+	  "log in to an etcd host, and run 'lifeboat snapshot save' there as "
+	  "root" },
 	{ "--listen", "cluster",
 	  "use --port" },
 	{ "--output", "fetch export extract",

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "backup/catalog/consistency_pending.h"
+#include "backup/source/location.h"
 #include "backup/store/local_store.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/work/node_backup.h"
@@ -24,6 +25,10 @@ int repository_missing(const char *dir, struct err *e)
 {
 	(void)err_set(e, ERR_MISSING, "snapshot directory '%s' does not exist",
 	              dir);
+	if (strcmp(dir, LOCATION_DIR) == 0)
+		return err_hint(e, "run this command on an etcd host; to keep "
+		                "snapshots on this machine, create the "
+		                "directory, or choose another one with --dir");
 	return err_hint(e, "create it, or choose another one with --dir");
 }
 

@@ -19,6 +19,15 @@ void selection_init(struct selection *sel, const struct settings *s)
 	sel->locator.stored_only = 1;
 }
 
+static int fail_missing(const struct cli *cli, const char *dir, struct err *e)
+{
+	(void)repository_missing(dir, e);
+	if (strcmp(dir, LOCATION_DIR) == 0 && cli != NULL &&
+	    cli_find_option(cli->program, cli->handler, "ssh") != NULL)
+		(void)err_hint(e, LOCATOR_ELSEWHERE);
+	return -1;
+}
+
 int selection_find(struct selection *sel, const char *arg, struct err *e)
 {
 	const _Bool is_bare = arg == NULL ||
@@ -33,7 +42,7 @@ int selection_find(struct selection *sel, const char *arg, struct err *e)
 	if (locator_find(&sel->locator, arg, &sel->ref, e) < 0) {
 		if (is_bare && e->sys == ENOENT && f->dir != NULL &&
 		    f->destination == NULL && !sel->locator.is_implicit)
-			return repository_missing(f->dir, e);
+			return fail_missing(sel->s.cli, f->dir, e);
 		return -1;
 	}
 	set = sel->ref.set;

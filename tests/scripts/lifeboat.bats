@@ -134,7 +134,23 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 	expect 2 "--region needs --cluster" lifeboat snapshot list --region x
 	expect 2 AWS_ENDPOINT_URL lifeboat snapshot drill --s3-endpoint x
 	expect 2 "log in to an etcd host" lifeboat doctor --ssh "$h1"
+	expect 2 "log in to an etcd host" lifeboat snapshot save --ssh "$h1"
 	[ ! -s "$MOCK_DIR/log" ]
+}
+
+@test "without the default directory, the hints lead to the etcd hosts" {
+	[ ! -e /opt/rke/etcd-snapshots ] || skip "this machine has the default directory"
+	mkdir workstation
+	cd workstation
+	touch empty.yml
+	export LIFEBOAT_CONFIG=$PWD/empty.yml
+	expect 6 "run this command on an etcd host" "$bin/lifeboat" snapshot save
+	[[ $output != *--ssh* ]]
+	expect 6 "run this command on an etcd host" "$bin/lifeboat" snapshot pin one
+	[[ $output != *--ssh* ]]
+	for command in list verify; do
+		expect 6 "the etcd hosts with --ssh" "$bin/lifeboat" snapshot $command
+	done
 }
 
 @test "all commands find a snapshot in the same ways" {

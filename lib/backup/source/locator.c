@@ -138,8 +138,7 @@ static int open_default(struct locator *l, struct backup_set **out,
 	if (open_set(l, DIRECTORY, dir, out, e) == 0)
 		return 0;
 	if (e->kind == ERR_MISSING)
-		(void)err_hint(e, "to read backups elsewhere, give their "
-		               "--destination, or the etcd hosts with --ssh");
+		(void)err_hint(e, LOCATOR_ELSEWHERE);
 	return hint_k3s(e);
 }
 

@@ -13,6 +13,11 @@
 #include "backup/source/location.h"
 #include "util/base/strvec.h"
 
+/* The hint for a machine without a snapshot directory. */
+#define LOCATOR_ELSEWHERE \
+	"to read backups elsewhere, give their --destination, or the etcd " \
+	"hosts with --ssh"
+
 struct locator {
 	/* Set these first.  The strings are borrowed, and may be NULL. */
 	struct location_options options;
