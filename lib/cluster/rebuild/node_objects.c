@@ -276,11 +276,20 @@ int node_objects_warn_unready(const struct session *s, struct err *e)
 {
 	struct nodes all = NODES_INIT;
 	const int rc = nodes_read(&all, s, e);
+	_Bool found = 0;
 
-	for (size_t i = 0; rc == 0 && i < all.count; i++)
-		if (!all.list[i].ready && all.list[i].of != NULL)
-			reporter_warn(&s->events, all.list[i].name, "the node "
-			              "is not Ready yet: %s", all.list[i].why);
+	for (size_t i = 0; rc == 0 && i < all.count; i++) {
+		if (all.list[i].ready || all.list[i].of == NULL)
+			continue;
+		reporter_warn(&s->events, all.list[i].name, "the node is not "
+		              "Ready yet: %s", all.list[i].why);
+		found = 1;
+	}
+	if (found)
+		reporter_warn(&s->events, "nodes", "a new node becomes Ready "
+		              "when its network plugin has started; if no "
+		              "DaemonSet installs the plugin, install its "
+		              "files in /etc/cni and /opt/cni");
 	nodes_clear(&all);
 	return rc;
 }
