@@ -41,6 +41,10 @@ none_left() {
 	run -1 etcd_bin 0.0.1
 }
 
+@test "a port that nobody has bound yet is not handed out again" {
+	[ "$({ etcd_ports 100; etcd_ports 100; } | sort -u | wc -l)" -eq 200 ]
+}
+
 @test "one server with and without TLS, every version" {
 	for v in $(etcd_versions); do
 		etcd_start plain "$v" "$etcd_dir/$v" --unsafe-no-fsync

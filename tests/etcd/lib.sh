@@ -124,18 +124,24 @@ etcd_bin() { # VERSION
 
 # Print COUNT free TCP ports below the ephemeral range. Test files that run in
 # parallel have different values of LIFEBOAT_SLOT, and so use separate ranges.
+# Recent ports are not repeated, because their server may be stopped, or may not
+# have bound them yet.
 etcd_ports() { # COUNT
-	local p hex taken n=0 span=750
+	local p hex taken n=0 span=750 given=${etcd_dir-}/ports
+
+	[ -d "${etcd_dir-}" ] || given=/dev/null
 
 	# Bats traces every command, so a shell loop over thousands of sockets
 	# would take seconds.  The list of ports is in hexadecimal.
 	taken=$(awk '{ sub(/.*:/, "", $2); printf "<%s>", $2 }' \
 		/proc/net/tcp /proc/net/tcp6 2>/dev/null) || true
+	[ ! -s "$given" ] || taken+=$(tail -n 100 "$given")
 	while [ "$n" -lt "$1" ]; do
 		p=$((20000 + ${LIFEBOAT_SLOT:-0} % 16 * span + RANDOM % span))
 		printf -v hex '<%04X>' "$p"
 		[[ $taken != *"$hex"* ]] || continue
 		taken+=$hex
+		echo "$hex" >>"$given"
 		n=$((n + 1))
 		echo "$p"
 	done

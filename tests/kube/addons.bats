@@ -13,18 +13,11 @@ setup() {
 	cp "$kube_root/tests/lab/canal.yml" served
 }
 
-teardown() {
-	local n
-
-	for n in web relay; do
-		[ ! -e $n.pid ] || kill "$(<$n.pid)" || true
-	done
-	kube_teardown
-}
+teardown() { kube_teardown; }
 
 # Forward a socket to the API server, as ssh does for `up`.
 start_relay() { # SOCKET PORT
-	python3 - "$1" "$2" 3>&- >relay.log 2>&1 <<-'END' &
+	cat >relay.py <<-'END'
 	import socket, sys, threading
 
 	def forward(a, b):
@@ -44,11 +37,11 @@ start_relay() { # SOCKET PORT
 	    for pair in (here, there), (there, here):
 	        threading.Thread(target=forward, args=pair, daemon=True).start()
 	END
-	echo $! >relay.pid
+	etcd_run relay - "$PWD" - python3 relay.py "$1" "$2"
 }
 
 start_all() { # VERSION
-	local dir=$etcd_dir/a
+	local dir=$etcd_dir/a end
 
 	kube_start a "$1" -- --allow-privileged \
 		--client-ca-file="$dir/pki/ca.crt"
@@ -58,12 +51,12 @@ start_all() { # VERSION
 		-o 'jsonpath={.clusters[0].cluster.server}' | sed 's/.*://')"
 	# A port is not reserved until it is bound, so choose this one last.
 	web_port=$(etcd_ports 1)
-	python3 -m http.server "$web_port" --bind 127.0.0.1 \
-		--directory served >web.log 2>&1 3>&- &
-	echo $! >web.pid
+	etcd_run web - "$PWD" - python3 -m http.server "$web_port" \
+		--bind 127.0.0.1 --directory served
+	end=$((SECONDS + etcd_wait_s))
 	until [ -S "$dir/pki/3" ] && curl -sf "127.0.0.1:$web_port" >web; do
-		if ! kill -0 "$(<web.pid)" || ! kill -0 "$(<relay.pid)"; then
-			cat web.log relay.log
+		if ! etcd_alive web || ! etcd_alive relay || [ $SECONDS -ge $end ]; then
+			cat log
 			return 1
 		fi
 		sleep 0.1
@@ -163,8 +156,9 @@ deletes_only_removed_objects() {
 		has_canal
 		keeps_digest
 		deletes_only_removed_objects
-		kill "$(<web.pid)" "$(<relay.pid)"
-		rm web.pid relay.pid "$etcd_dir/a/pki/3"
+		etcd_kill web
+		etcd_kill relay
+		rm "$etcd_dir/a/pki/3"
 		kube_stop a
 		rm -r "$etcd_dir/a"
 	done
