@@ -81,6 +81,7 @@ void rescue_format_json(const struct rescue_report *r, struct jsonout *out)
 {
 	jsonout_str(out, "verdict", rescue_verdict_word(r->verdict));
 	jsonout_bool(out, "lostData", rescue_has_loss(r));
+	jsonout_bool(out, "lostOnlyEnd", r->lost_only_end);
 	jsonout_u64(out, "revision", r->revision);
 	jsonout_u64(out, "keys", r->keys);
 	jsonout_u64(out, "raftIndex", r->index);

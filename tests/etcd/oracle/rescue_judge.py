@@ -231,7 +231,8 @@ class Judge:
         if result.code != (0 if report['verdict'] in EXACT else 3) or result.state is None:
             raise Violation('wrong exit code or no file', result._replace(state=None))
         self.counts[report['verdict']] += 1
-        if report['verdict'] != 'uncertain':
+        self.counts['only the end is lost'] += report['lostOnlyEnd']
+        if report['verdict'] != 'uncertain' or report['lostOnlyEnd']:
             self.check_claims(sources, result)
         if intact == list(sources) and is_one_history(sources):
             self.check_no_alarm(sources, report)
@@ -241,7 +242,7 @@ class Judge:
         report, revision = result.report, result.report['revision']
         def wrong_keys(timeline):
             want, got = timeline.state_at(revision), result.state
-            if report['verdict'] in EXACT:
+            if report['verdict'] in EXACT or report['lostOnlyEnd']:
                 return [key for key in {*got, *want} if got.get(key) != want.get(key)]
             # The version and create_revision may be guessed after a loss.
             return [key for key, record in got.items() if key not in want or
@@ -253,6 +254,8 @@ class Judge:
         own = [source for source in sources if timeline.contains(source)]
         if wrong := sorted(wrong_keys(timeline)):
             self.require_undetectable(sources, own, timeline, result, wrong)
+        if report['lostOnlyEnd']:
+            return
         for source in sources:
             is_later = source.timeline.number > timeline.number and not source.is_damaged
             if (source in own or is_later) and shown_revision(source) > revision or \
