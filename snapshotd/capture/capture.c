@@ -121,6 +121,7 @@ static int begin(struct capture *f, struct err *e)
 		        LOG_TEXT("why", f->chain_error.text),
 		        LOG_TEXT("reason", f->chain_error.text));
 	}
+	f->task->state->connections++;
 	if (write(f->task->event, &one, sizeof(one)) < 0)
 		return err_sys(e, "cannot notify the daemon");
 	log_say(LOG_INFO_LINE, "following",

@@ -25,6 +25,7 @@ struct capture_state {
 	 * a later snapshot. */
 	_Atomic int64_t began_ms;
 	_Atomic uint64_t db_bytes;
+	_Atomic unsigned connections;   /* how often it began to follow etcd */
 	_Atomic uint64_t revision;      /* the last revision on disk */
 	_Atomic uint64_t gaps;          /* chains that could not be resumed */
 	/* Everything that etcd had committed by this time (monotonic clock) is

@@ -102,6 +102,9 @@ struct daemon {
 		int64_t begun_ms, configured_ms;
 		unsigned chains;        /* chains that have a base snapshot */
 		unsigned deferred;      /* the last chain logged as deferred */
+		/* The last attempt found no member to read from. */
+		_Bool missed_etcd;
+		unsigned connections;   /* of the change log, at its start */
 	} snapshot;
 	struct {
 		/* Of a snapshot that waits for disk space, or 0. */

@@ -75,6 +75,22 @@ static int64_t until_restore_settles(struct daemon *d)
 	return left;
 }
 
+static _Bool is_on_new_timeline(const struct daemon *d)
+{
+	return d->dir.timeline != 0 &&
+	       d->dir.timeline != d->shared->capture.timeline;
+}
+
+/* An outage can outlast the retries, and end with a restore or a loss of data.
+ * Other failures are not repeated early, because they may burden etcd. */
+static int64_t until_etcd_is_back(struct daemon *d)
+{
+	if (!d->snapshot.missed_etcd ||
+	    d->snapshot.connections == d->shared->capture.connections)
+		return TASK_NEVER;
+	return is_on_new_timeline(d) ? until_restore_settles(d) : 0;
+}
+
 /* A new chain of change log files is usable only with a snapshot to replay it
  * onto. Return the time until that snapshot is due, or TASK_NEVER if none is
  * needed. */
@@ -93,7 +109,7 @@ static int64_t until_base_due(struct daemon *d)
 		return TASK_NEVER;
 	}
 	/* A new timeline has no backup at all yet. */
-	if (d->dir.timeline != 0 && d->dir.timeline != state->timeline)
+	if (is_on_new_timeline(d))
 		return until_restore_settles(d);
 	if (d->snapshot.taken_ms == 0)
 		return 0;
@@ -167,11 +183,8 @@ static int64_t until_due(struct task *t)
 	if (d->snapshot.requested || d->snapshot.full_compare ||
 	    d->snapshot.files_changed || d->snapshot.withheld)
 		return 0;
-	/* After a failure, only the schedule decides when to retry. */
-	if (state->failures > 0)
-		return p.wait_s * 1000;
-	ms = until_base_due(d);
-	if (until_needed(d) < ms)
+	ms = state->failures > 0 ? until_etcd_is_back(d) : until_base_due(d);
+	if (state->failures == 0 && until_needed(d) < ms)
 		ms = until_needed(d);
 	return ms < p.wait_s * 1000 ? ms : p.wait_s * 1000;
 }
@@ -195,6 +208,7 @@ static void started(struct task *t)
 		if (is_replacement(d))
 			throttle_note(&d->snapshot.replacements, t->started_ms);
 	}
+	d->snapshot.connections = d->shared->capture.connections;
 	d->snapshot.requested = d->snapshot.full_compare = 0;
 	d->snapshot.files_changed = d->snapshot.withheld = 0;
 }
@@ -331,6 +345,8 @@ static void finish(struct task *t, union task_result *result)
 	state->attempt = metrics_update_now();
 	state->failures = r->ok ? 0 : state->failures + 1;
 	state->final = !r->ok && !err_is_transient(r->err.kind);
+	d->snapshot.missed_etcd = !r->ok && r->err.kind == ERR_REMOTE &&
+	                          r->db_bytes == 0;
 	if (r->ok) {
 		state->good = state->attempt;
 		d->snapshot.begun_ms = t->started_ms;

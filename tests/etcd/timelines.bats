@@ -249,6 +249,19 @@ wipe() {
 	is "a b c d" "$folder/latest" --timeline 1
 }
 
+@test "an outage that outlasts the retries does not hide a loss of data" {
+	put a b c
+	snap_run daemon --creation 12h --jitter 0s --node m --retries 0 \
+		--listen 127.0.0.1:0
+	until_true has_snapshots 1
+	until_true logged following
+	etcd_stop m
+	kill -USR1 "$daemon"
+	until_true logged 'after 0 failed retries'
+	wipe
+	until_true metric_is data_lost 1
+}
+
 @test "an emptied etcd that outgrows the lost data unobserved has not returned to it" {
 	put a b c d e f
 	save
