@@ -185,6 +185,8 @@ static void check_removals(struct diagnosis *d)
 	for (size_t i = 0; i < d->member_count; i++) {
 		struct diagnosis_member *m = &d->members[i];
 
+		/* A cluster that started empty has never had the member. */
+		m->removed = m->removed && (!m->ahead || m->witness != NULL);
 		if (!m->removed)
 			continue;
 		d->voters -= m->listed && !m->learner && d->voters > 0;

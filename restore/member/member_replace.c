@@ -396,10 +396,10 @@ static int survey(struct members *j, struct err *e)
 
 /* After a split brain, list the original cluster, from which the other
  * endpoints split off, regardless of the order of the endpoints. */
-static int survey_whole_cluster(struct members *j, struct err *e)
+static int survey_original(struct members *j, struct err *e)
 {
-	const struct split_brain_endpoint *whole = j->split->whole;
-	struct etcd_client *c = etcd_discovery_connect(j->reach, whole->url, e);
+	struct etcd_client *c =
+		etcd_discovery_connect(j->reach, j->split->original->url, e);
 	int rc = c == NULL ? -1 : etcd_cluster_list(c, 0, 0, &j->all, e);
 
 	etcd_client_free(c);
@@ -410,7 +410,7 @@ static int survey_whole_cluster(struct members *j, struct err *e)
  * one. */
 static void mark_foreign(struct members *j)
 {
-	const struct split_brain_endpoint *own = j->split->whole;
+	const struct split_brain_endpoint *own = j->split->original;
 
 	for (size_t i = 0; own == NULL && i < j->split->count; i++)
 		if (j->split->list[i].is.cluster_id == j->all.cluster_id)
@@ -466,7 +466,7 @@ static int list_members(struct members *j, member_replace_use use, void *arg,
 	}
 	if (survey(j, e) < 0)
 		return -1;
-	if (j->split->whole != NULL && survey_whole_cluster(j, e) < 0)
+	if (j->split->original != NULL && survey_original(j, e) < 0)
 		return -1;
 	mark_foreign(j);
 	if (compare_data(j, e) < 0)

@@ -31,7 +31,7 @@ void split_brain_clear(struct split_brain *s)
 	for (size_t i = 0; i < s->count; i++)
 		etcd_cluster_clear(&s->list[i].members);
 	s->count = s->clusters = 0;
-	s->whole = NULL;
+	s->whole = s->original = NULL;
 }
 
 /* ---- grouping ---- */
@@ -109,14 +109,14 @@ static _Bool lists_all(const struct split_brain *s,
 }
 
 static const struct split_brain_endpoint *
-find_whole(const struct split_brain *s)
+find_whole(const struct split_brain *s, _Bool needs_leader)
 {
 	const struct split_brain_endpoint *whole = NULL;
 
 	for (size_t i = 0; i < s->count; i++) {
 		const struct split_brain_endpoint *p = &s->list[i];
 
-		if (p->is.leader_id == 0 || !lists_all(s, p))
+		if ((needs_leader && p->is.leader_id == 0) || !lists_all(s, p))
 			continue;
 		if (whole != NULL && whole->first != p->first)
 			return NULL;
@@ -140,8 +140,10 @@ int split_brain_find(struct split_brain *s, const struct etcd_discovery *r,
 		s->list[i].first = k < i ? s->list[k].first : i;
 		s->clusters += k == i;
 	}
-	if (s->clusters > 1)
-		s->whole = find_whole(s);
+	if (s->clusters < 2)
+		return 0;
+	s->whole = find_whole(s, 1);
+	s->original = s->whole != NULL ? s->whole : find_whole(s, 0);
 	return 0;
 }
 

@@ -28,6 +28,8 @@ struct split_brain {
 	/* An endpoint of the only cluster that has a leader and lists all the
 	 * endpoints as its members, or NULL. */
 	const struct split_brain_endpoint *whole;
+	/* The same or, if there is none, of such a cluster without a leader. */
+	const struct split_brain_endpoint *original;
 };
 
 /* Record a response. `s` must be zeroed before the first call. Learners are

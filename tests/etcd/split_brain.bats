@@ -86,9 +86,12 @@ start_own_cluster() { # NAME [FLAG...]
 	etcd_kill m3
 	has_no_leader() { ! curl -sf "$(etcd_url m2)/metrics" | grep -qx 'etcd_server_has_leader 1'; }
 	until_true has_no_leader
-	member 3 "m1 m2"
-	[[ $output == *"decide which cluster has the data to keep"* ]]
-	[[ $output != *"to keep cluster"* ]]
+	for order in "m1 m2" "m2 m1"; do
+		member 3 "$order"
+		[ "$(grep -cE '^(m1 +foreign|m2 +no leader|m3 +unreachable) ' <<<"$output")" -eq 3 ]
+		[[ $output == *"decide which cluster has the data to keep"* ]]
+		[[ $output != *"to keep cluster"* ]]
+	done
 }
 
 @test "two leaders with one cluster ID are a split brain" {
