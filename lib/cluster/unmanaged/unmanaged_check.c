@@ -280,9 +280,27 @@ static int check_members(struct unmanaged_check *u, size_t i, struct err *e)
 
 /* ---- API servers ---- */
 
-static int refuse_local_etcd(const struct unmanaged_check *u, size_t i,
-                             struct err *e)
+static void locate_etcd(const struct unmanaged_check *u, size_t i,
+                        _Bool *local, _Bool *known)
 {
+	const char *at = text_of(u, i, "api.etcdServers");
+	struct url_list_item m;
+
+	*local = *known = 0;
+	while (url_list_next(&at, &m)) {
+		*local |= etcd_endpoints_is_loopback(m.url);
+		*known |= is_at_any(u, &m);
+	}
+}
+
+static int check_local_etcd(const struct unmanaged_check *u, size_t i,
+                            struct err *e)
+{
+	_Bool local, known;
+
+	locate_etcd(u, i, &local, &known);
+	if (!local || known || has(u, i, "etcd"))
+		return 0;
 	(void)err_set(e, ERR_REFUSED, "%s: the API server uses a local etcd, "
 	              "but the host has no etcd.yaml or etcd.service",
 	              address_of(u, i));
@@ -294,16 +312,11 @@ static int refuse_local_etcd(const struct unmanaged_check *u, size_t i,
 static int check_etcd_servers(const struct unmanaged_check *u, size_t i,
                               struct err *e)
 {
-	const char *all = text_of(u, i, "api.etcdServers"), *at = all;
-	_Bool known = 0, local = 0;
+	const char *all = text_of(u, i, "api.etcdServers"), *at;
 	struct url_list_item m;
+	_Bool local, known;
 
-	while (url_list_next(&at, &m)) {
-		local |= etcd_endpoints_is_loopback(m.url);
-		known |= is_at_any(u, &m);
-	}
-	if (local && !known && !has(u, i, "etcd"))
-		return refuse_local_etcd(u, i, e);
+	locate_etcd(u, i, &local, &known);
 	if (!local && !known) {
 		(void)err_set(e, ERR_REFUSED, "%s: the API server uses an "
 		              "external etcd (%.200s), which no host of --ssh "
@@ -357,6 +370,10 @@ int unmanaged_check_hosts(struct unmanaged_check *u, struct err *e)
 	if (check_cas(u, e) < 0 ||
 	    (first < u->c->count && check_related(u, first, e) < 0))
 		return -1;
+	/* Such a host's member would seem to be missing from --ssh. */
+	for (size_t i = 0; i < u->c->count; i++)
+		if (check_local_etcd(u, i, e) < 0)
+			return -1;
 	for (size_t i = 0; !u->allows_missing && i < u->c->count; i++)
 		if (check_members(u, i, e) < 0)
 			return -1;

@@ -239,6 +239,8 @@ static void an_external_etcd_needs_both_kinds_of_hosts(void **state)
 	fails(CHECK("", etcd), ERR_REFUSED, "add all control plane nodes");
 	fails(CHECK("", etcd, { .servers = LOCAL }), ERR_REFUSED,
 	      "has no etcd.yaml");
+	fails(CHECK("", { .number = 1, .members = M(1) "," M(2) },
+	            { .servers = LOCAL }), ERR_REFUSED, "has no etcd.yaml");
 	assert_int_equal(CHECK("10.0.1.3", etcd, api), 0);
 	assert_true(unmanaged_check_has_remote_clients(&u));
 	assert_int_equal(unmanaged_check_api_server(&u, "10.0.1.1", &e), 0);
