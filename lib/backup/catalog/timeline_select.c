@@ -105,6 +105,7 @@ static void hint_earlier(const struct timelines *t,
 	const struct timelines_one *before = last_with_data(t, current, 0);
 	const struct timelines_one *last = last_with_data(t, current, 1);
 	char id[TIMELINE_TEXT], other[TIMELINE_TEXT], until[CLOCK_TEXT];
+	_Bool has_changes;
 
 	if (before == NULL)
 		return;
@@ -118,11 +119,24 @@ static void hint_earlier(const struct timelines *t,
 		return;
 	}
 	clock_format_local_seconds(before->until_ms * CLOCK_MS, until);
-	(void)err_hint(e, "the last state before that is revision %" PRIu64
-	               " of %s (snapshot '%.100s', %" PRIu64 " keys); restore "
-	               "it with --timeline %s", before->last, until,
+	/* The caller may not have added the change logs. */
+	has_changes = before->last > before->newest->last;
+	(void)err_hint(e, "the last %s before that is revision %" PRIu64
+	               " of %s (%s'%.100s', %" PRIu64 " keys); restore it%s "
+	               "with --timeline %s", has_changes ? "state" : "snapshot",
+	               before->last, until, has_changes ? "snapshot " : "",
 	               before->newest->name, before->newest->keys,
+	               has_changes ? "" : " and any later changes",
 	               timeline_format(before->id, id));
+}
+
+const struct timelines_one *
+timeline_select_before(const struct timelines *t,
+                       const struct timelines_one *lost)
+{
+	const struct timelines_one *before = last_with_data(t, lost, 0);
+
+	return before == last_with_data(t, lost, 1) ? before : NULL;
 }
 
 const struct timelines_one *timeline_select_lost(const struct timelines *t)

@@ -28,6 +28,11 @@ int timeline_select(const struct timelines *t,
 /* The timeline that began with a loss of data, unless etcd has been restored
  * since or the operator has accepted the loss; else NULL. */
 const struct timelines_one *timeline_select_lost(const struct timelines *t);
+/* The last timeline that had the data before `lost`, or NULL if there is none
+ * or it is in doubt. */
+const struct timelines_one *
+timeline_select_before(const struct timelines *t,
+                       const struct timelines_one *lost);
 /* Fail with ERR_REFUSED if timeline_select_lost() finds a loss of data. The
  * hint names the last state that still had the data. */
 int timeline_select_check_loss(const struct timelines *t,

@@ -16,6 +16,9 @@ void pitr_report_source(struct pitr_run *j)
 	char skipped[CATALOG_SKIPPED_MAX];
 
 	recovery_faults_report(&j->set->points, j->notice, NULL);
+	if (p->timeline != NULL && p->timeline->origin == TIMELINE_RESET)
+		j->notice("warning: this timeline began when etcd restarted "
+		          "empty, and lacks all earlier data");
 	if (!j->latest)
 		return;
 	if (recovery_points_wants_newest(&j->request) &&
