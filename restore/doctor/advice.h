@@ -23,11 +23,16 @@ struct advice_platform {
 	const char *name;
 	const char *start, *stop, *renew;       /* commands, or NULL */
 	const char *stop_note;          /* continues the text, or is NULL */
+	/* How to stop etcd so that the commands with --ssh still find it, if
+	 * that is not obvious. */
+	const char *hide;
 	_Bool manages_members;          /* it adds etcd members itself */
 	_Bool supports_ssh;             /* `restore cluster --ssh` works */
 	_Bool needs_export;             /* it restores with its own tool */
 };
 const struct advice_platform *advice_step_platform(const struct diagnosis *d);
+/* Do the commands with --ssh work on this etcd? */
+_Bool advice_step_supports_ssh(const struct diagnosis *d);
 
 /* Add a step, and return the buffer for its command. */
 __attribute__((format(printf, 3, 4)))
@@ -95,6 +100,8 @@ void advice_outage(struct diagnosis *d);
 void advice_restore(struct diagnosis *d, const char *condition);
 /* Restore the cluster from a snapshot of a member that responds. */
 void advice_restore_snapshot(struct diagnosis *d, const char *condition);
+/* Return to the data from before etcd restarted empty. */
+void advice_restore_timeline(struct diagnosis *d);
 /* Find out which of the members that differ has the right data. */
 void advice_restore_compare(struct diagnosis *d);
 /* Choose one of several clusters, without discarding the data of another. */

@@ -173,6 +173,9 @@ void advice_member_replace(struct diagnosis *d,
 {
 	const char *stop = d->cluster_yml == NULL && (m->responds || m->in_use)
 	                   ? "stop its etcd, and " : "";
+	const char *by_ssh = advice_step_supports_ssh(d)
+		? "; with --ssh HOSTS instead of the connection options, the "
+		  "command also does the steps on that host" : tls_hint(d);
 	struct buf *command;
 
 	if (advise_distribution(d, m, condition))
@@ -190,7 +193,7 @@ void advice_member_replace(struct diagnosis *d,
 	command = advice_step_add(
 		d, "replace-member", "%s%sreplace %s, which then receives the "
 		"data from the other members%s", condition, stop,
-		diagnosis_label(m), tls_hint(d));
+		diagnosis_label(m), by_ssh);
 	buf_puts(command, "lifeboat member replace");
 	advice_step_word(command, m->listed ? m->name : "NAME");
 	advice_step_target(command, d);

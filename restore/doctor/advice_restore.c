@@ -10,6 +10,7 @@
 #include "util/base/clock.h"
 
 #define RESCUED "rescued.tar.zst"
+#define UNKNOWN_HOSTS "HOST1,HOST2,HOST3"
 
 /* ---- distributions that restore with their own tool ---- */
 
@@ -251,8 +252,7 @@ static void advise_ssh_restore(struct diagnosis *d, const char *condition)
 		"this dry run shows what will be recovered", condition);
 
 	buf_puts(command, "lifeboat restore cluster");
-	advice_step_option(command, "ssh",
-	                   known ? up.data : "HOST1,HOST2,HOST3");
+	advice_step_option(command, "ssh", known ? up.data : UNKNOWN_HOSTS);
 	if (known && down.len > 0)
 		advice_step_option(command, "lost", down.data);
 	buf_puts(command, " --dry-run");
@@ -325,8 +325,7 @@ static void advise_backup(struct diagnosis *d, const char *condition)
 
 void advice_restore(struct diagnosis *d, const char *condition)
 {
-	/* --ssh requires an etcd with client certificates. */
-	if (advice_step_platform(d)->supports_ssh && d->etcd.cert != NULL) {
+	if (advice_step_supports_ssh(d)) {
 		advise_ssh_restore(d, condition);
 		condition = "to restore it without SSH instead, ";
 	}
@@ -344,6 +343,38 @@ void advice_restore(struct diagnosis *d, const char *condition)
 		advise_backup(d, condition);
 }
 
+/* The empty etcd may not list the other members, which may still have
+ * quorum. */
+void advice_restore_timeline(struct diagnosis *d)
+{
+	const char *condition = "";
+
+	if (d->voters == 1) {
+		(void)advice_step_add(d, "check-members", "if the cluster had "
+		                      "other members, run 'lifeboat doctor' on "
+		                      "their hosts, and follow its advice; "
+		                      "they may still have the data");
+		condition = "if no member has the data, ";
+	}
+	if (advice_step_supports_ssh(d) && d->lost_timeline[0] != '\0')
+		buf_printf(advice_step_add(d, "restore-cluster", "%srestore "
+		                           "that timeline from a machine with "
+		                           "SSH access; name all etcd and "
+		                           "control plane nodes; add "
+		                           "--identity FILE if the backups are "
+		                           "encrypted", condition),
+		           "lifeboat restore cluster --ssh " UNKNOWN_HOSTS
+		           " --timeline %s --dry-run", d->lost_timeline);
+	else
+		buf_puts(advice_step_add(d, "restore-backup", "%srestore the "
+		                         "last timeline that had the data on "
+		                         "all members, with --timeline",
+		                         condition), "lifeboat snapshot list");
+	buf_puts(advice_step_add(d, "accept-reset", "if you emptied etcd on "
+	                         "purpose, confirm that on each node"),
+	         "lifeboat snapshot save --accept-reset");
+}
+
 /* Replaying a WAL shows which member is right, even without a majority. */
 void advice_restore_compare(struct diagnosis *d)
 {
@@ -359,6 +390,7 @@ void advice_restore_compare(struct diagnosis *d)
 
 void advice_restore_choose(struct diagnosis *d)
 {
+	const char *hide = advice_step_platform(d)->hide;
 	struct buf *command;
 	_Bool ahead = 0;
 
@@ -375,14 +407,18 @@ void advice_restore_choose(struct diagnosis *d)
 		ahead |= d->members[i].ahead && d->members[i].dir != NULL;
 	if (ahead) {
 		command = advice_step_add(d, "rescue", "rescue the data that "
-		                          "the running cluster lacks");
+		                          "the running cluster lacks; add the "
+		                          "data directories of any other "
+		                          "members, which may have newer "
+		                          "data, if they still exist");
 		put_rescue(command, d, 1);
 		buf_puts(command, " --output " RESCUED);
 	}
 	command = advice_step_add(
 		d, "choose-cluster", "decide which cluster to keep, and stop "
-		"etcd on the hosts of the others%s", ahead ? "; to keep the "
-		"rescued data, restore it on all members" : "");
+		"etcd on the hosts of the others%s%s", hide != NULL ? hide : "",
+		ahead ? "; to keep the rescued data, restore it on all members"
+		      : "");
 	if (diagnosis_is_live(d))
 		advice_step_lifeboat(command, d, "member list");
 }

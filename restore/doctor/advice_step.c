@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "db/distro/distro.h"
 #include "db/raft/raft_files.h"
 #include "restore/doctor/advice.h"
 #include "util/base/shell_quote.h"
@@ -11,6 +12,8 @@ static const struct advice_platform platforms[] = {
 	{ .name = "kubeadm", .start = "systemctl restart kubelet",
 	  .stop = "mkdir -p /root/stopped && mv --backup=numbered "
 	          "/etc/kubernetes/manifests/etcd.yaml /root/stopped/",
+	  .hide = "; to stop it, rename " DISTRO_MANIFESTS "etcd.yaml to "
+	          DISTRO_STOPPED "etcd.yaml in that directory",
 	  .renew = "kubeadm certs renew all", .supports_ssh = 1 },
 	{ .name = "RKE", .start = "docker start etcd",
 	  .stop = "docker stop etcd" },
@@ -42,6 +45,12 @@ const struct advice_platform *advice_step_platform(const struct diagnosis *d)
 	                           strcmp(p->name, d->distribution) != 0))
 		p++;
 	return p;
+}
+
+/* --ssh requires an etcd with client certificates. */
+_Bool advice_step_supports_ssh(const struct diagnosis *d)
+{
+	return advice_step_platform(d)->supports_ssh && d->etcd.cert != NULL;
 }
 
 struct buf *advice_step_add(struct diagnosis *d, const char *action,

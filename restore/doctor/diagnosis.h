@@ -8,7 +8,7 @@
  *	diagnosis_log.c       read what its WAL says about the cluster
  *	diagnosis_buckets.c   read the small buckets of its database
  *	diagnosis_peers.c     read the member list from them
- *	diagnosis_backups.c   read the members' addresses from a snapshot
+ *	diagnosis_backups.c   read what this host's backups know about etcd
  *	diagnosis_owner.c     check that etcd's user can write its files
  *	diagnosis_certs.c     check the validity period of certificates
  *	diagnosis_listen.c    check that this host has etcd's listen addresses
@@ -29,6 +29,7 @@
 #include <inttypes.h>
 #include <limits.h>
 
+#include "backup/archive/timeline.h"
 #include "backup/rescue/rescue.h"
 #include "cluster/members/divergence.h"
 #include "restore/conf/settings.h"
@@ -123,6 +124,8 @@ enum diagnosis_severity {
 	X(NO_QUORUM, "quorum-lost", PROBLEM, "etcd rejects reads and writes") \
 	X(SPLIT, "split-brain", DAMAGE, \
 	  "clients see different data, depending on the member") \
+	X(DATA_LOST, "restarted-empty", DAMAGE, \
+	  "etcd runs without your data") \
 	X(DIVERGED, "diverged", DAMAGE, \
 	  "clients see different data, depending on the member") \
 	X(CORRUPT, "corrupt-alarm", PROBLEM, "etcd rejects writes") \
@@ -228,6 +231,8 @@ struct diagnosis {
 	struct diagnosis_removal *removals;
 	size_t removal_count, removal_capacity;
 	_Bool split_undecided;          /* it is unclear which side to keep */
+	/* The timeline that had the data before etcd restarted empty, or "". */
+	char lost_timeline[TIMELINE_TEXT];
 	struct diagnosis_finding findings[DIAGNOSIS_FINDINGS_MAX];
 	size_t finding_count;
 	/* What a rescue of the local directories would recover. */
@@ -355,10 +360,13 @@ struct diagnosis_member *diagnosis_peers_enter(struct diagnosis *d, uint64_t id,
  * member that it can belong to. */
 void diagnosis_peers_identify(struct diagnosis *d);
 
+/* These two only warn if the snapshot directory cannot be read. */
 /* Add the endpoints of the other members, as of the newest snapshot that this
  * host has taken of `member` and that has any. */
-int diagnosis_backups_endpoints(const char *member, struct strvec *out,
-                                struct err *e) MUST_USE;
+void diagnosis_backups_endpoints(const char *member, struct strvec *out);
+/* Add a finding if the daemon has seen the running member `m` restart empty. */
+void diagnosis_backups_check_loss(struct diagnosis *d,
+                                  const struct diagnosis_member *m);
 
 /* Check the PEM text `pem`, and return whether a finding was added.  A CA
  * bundle is valid as long as one of its certificates is. */

@@ -22,6 +22,8 @@ void diagnosis_advice(struct diagnosis *d)
 		advice_host_space(d, full->member);
 	else if (diverged != NULL && diverged->member == NULL)
 		advice_restore_compare(d);
+	else if (diagnosis_find(d, CAUSE_DATA_LOST) != NULL)
+		advice_restore_timeline(d);
 	else if (diagnosis_has_quorum(d))
 		advice_quorum(d);
 	else

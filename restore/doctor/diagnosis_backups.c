@@ -1,23 +1,42 @@
-/* diagnosis_backups.c - reads the members' addresses from this host's newest
- * snapshot. */
+/* diagnosis_backups.c - reads what this host's backups know about etcd: the
+ * addresses of the members, and whether it has restarted empty. */
+#include <err.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "backup/archive/manifest_parse.h"
-#include "backup/catalog/catalog.h"
+#include "backup/catalog/timeline_select.h"
+#include "backup/changelog/recovery_points.h"
 #include "backup/source/location.h"
 #include "backup/store/local_store.h"
 #include "restore/doctor/diagnosis.h"
 
-/* The directory may also have copies of another cluster's snapshots, whose
- * members can have the same names. */
-static _Bool is_from_here(const struct manifest *m, const char *member)
-{
-	char host[256] = "";
+struct backups {
+	struct store *store;            /* NULL: the host has no directory */
+	struct catalog list;
+	struct err why;                 /* they cannot be read */
+};
+#define BACKUPS_INIT { .list = CATALOG_INIT, .why = ERR_INIT }
 
-	(void)gethostname(host, sizeof(host) - 1);
-	return m->host != NULL && strcmp(m->host, host) == 0 &&
-	       m->member_name != NULL && strcmp(m->member_name, member) == 0;
+static int open_backups(struct backups *b)
+{
+	const struct location_options defaults = { .config = NULL };
+	char dir[PATH_MAX];
+
+	if (location_dir(&defaults, dir, &b->why) < 0)
+		return -1;
+	if (local_store_open(&b->store, dir, &b->why) < 0)
+		return b->why.kind == ERR_MISSING ? 0 : -1;
+	return catalog_read(&b->list, b->store, &b->why);
+}
+
+static void close_backups(struct backups *b, int rc)
+{
+	if (rc < 0)
+		warnx("warning: this host's backups are not examined: %.*s",
+		      (int)strcspn(b->why.text, "\n"), b->why.text);
+	catalog_clear(&b->list);
+	store_close(b->store);
 }
 
 static int read_manifest(struct manifest *m, const struct catalog_entry *en,
@@ -30,6 +49,19 @@ static int read_manifest(struct manifest *m, const struct catalog_entry *en,
 	rc = manifest_parse_fast(m, fd, e);
 	(void)close(fd);
 	return rc;
+}
+
+/* ---- the other members ---- */
+
+/* The directory may also have copies of another cluster's snapshots, whose
+ * members can have the same names. */
+static _Bool is_from_here(const struct manifest *m, const char *member)
+{
+	char host[256] = "";
+
+	(void)gethostname(host, sizeof(host) - 1);
+	return m->host != NULL && strcmp(m->host, host) == 0 &&
+	       m->member_name != NULL && strcmp(m->member_name, member) == 0;
 }
 
 /* A snapshot has no endpoint for a member that was down at the time. */
@@ -55,23 +87,66 @@ static int add_newest(const struct catalog *c, const char *member,
 	return rc < 0 ? -1 : strvec_check(out, e);
 }
 
-int diagnosis_backups_endpoints(const char *member, struct strvec *out,
-                                struct err *e)
+void diagnosis_backups_endpoints(const char *member, struct strvec *out)
 {
-	const struct location_options defaults = { .config = NULL };
-	struct catalog c = CATALOG_INIT;
-	struct store *store = NULL;
-	char dir[PATH_MAX];
+	struct backups b = BACKUPS_INIT;
+	int rc = open_backups(&b);
+
+	if (rc == 0)
+		rc = add_newest(&b.list, member, out, &b.why);
+	close_backups(&b, rc);
+}
+
+/* ---- a loss of data ---- */
+
+static void report_loss(struct diagnosis *d, const struct timelines *t,
+                        const struct timelines_one *lost)
+{
+	const struct timelines_one *before = timeline_select_before(t, lost);
+	struct err loss = ERR_INIT;
+
+	if (timeline_select_check_loss(t, &loss) < 0)
+		diagnosis_add(d, NULL, CAUSE_DATA_LOST, "%s", loss.text);
+	if (before != NULL)
+		buf_printf(&d->recoverable, "from this host's backups: "
+		           "timeline %s, up to revision %" PRIu64 "\n",
+		           timeline_format(before->id, d->lost_timeline),
+		           before->last);
+}
+
+/* A restore changes the cluster ID, a replacement the member ID, and a snapshot
+ * from the old leader the member list.  The daemon may not have recorded that
+ * yet. */
+static int check_loss(struct diagnosis *d, const struct diagnosis_member *m,
+                      const struct recovery_points *all, struct err *e)
+{
+	const struct timelines_one *lost =
+		timeline_select_lost(&all->timelines);
+	struct manifest empty = MANIFEST_INIT;
 	int rc;
 
-	if (location_dir(&defaults, dir, e) < 0)
-		return -1;
-	if (local_store_open(&store, dir, e) < 0)
-		return e->kind == ERR_MISSING ? 0 : -1;
-	rc = catalog_read(&c, store, e);
-	if (rc == 0)
-		rc = add_newest(&c, member, out, e);
-	catalog_clear(&c);
-	store_close(store);
+	if (lost == NULL || lost->cluster_id != m->is.cluster_id)
+		return 0;
+	rc = read_manifest(&empty, &all->snapshots->entries[
+		lost->newest - all->timelines.items], e);
+	if (rc == 0 && empty.member_id == m->is.member_id &&
+	    empty.member_count >= d->voters)
+		report_loss(d, &all->timelines, lost);
+	manifest_clear(&empty);
 	return rc;
+}
+
+void diagnosis_backups_check_loss(struct diagnosis *d,
+                                  const struct diagnosis_member *m)
+{
+	struct recovery_points all = RECOVERY_POINTS_INIT;
+	struct backups b = BACKUPS_INIT;
+	int rc = open_backups(&b);
+
+	if (rc == 0 && b.list.count > 0 &&
+	    (recovery_points_read(&all, b.store, &b.list, &b.why) < 0 ||
+	     check_loss(d, m, &all, &b.why) < 0))
+		rc = -1;
+	recovery_points_clear(&all);
+	close_backups(&b, rc);
 }

@@ -1,6 +1,5 @@
 /* diagnosis_local.c - examines data directories, endpoints, or the etcd of this
  * host. */
-#include <err.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -319,10 +318,7 @@ static int survey_recorded(struct diagnosis *d)
 
 	if (d->distribution == NULL || d->member_count != 1 || d->voters > 0)
 		return -1;
-	if (diagnosis_backups_endpoints(d->members[0].name, &all, &why) < 0)
-		warnx("warning: cannot look up the other members in this "
-		      "host's snapshots: %.*s", (int)strcspn(why.text, "\n"),
-		      why.text);
+	diagnosis_backups_endpoints(d->members[0].name, &all);
 	for (size_t i = 0; i < all.count; i++)
 		if (can_query(d, all.list[i]))
 			buf_printf(&urls, "%s%s", urls.len > 0 ? "," : "",
@@ -471,6 +467,9 @@ int diagnosis_local(struct diagnosis *d, const struct settings *s,
 		if (query_members(d, e) < 0)
 			return -1;
 	}
+	if (local != NULL && d->member_count > 0 && d->members[0].dir != NULL &&
+	    diagnosis_is_serving(&d->members[0]))
+		diagnosis_backups_check_loss(d, &d->members[0]);
 	if (s->skip_rescue || diagnosis_has_quorum(d) || d->split_undecided)
 		return 0;
 	return diagnosis_estimate(d, e);

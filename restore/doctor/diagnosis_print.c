@@ -24,6 +24,8 @@ static void summarise(const struct diagnosis *d, char out[DIAGNOSIS_TEXT])
 
 	if (d->split_undecided)
 		state = "split brain";
+	else if (diagnosis_find(d, CAUSE_DATA_LOST) != NULL)
+		state = "etcd has restarted empty";
 	else if (diagnosis_has_quorum(d))
 		state = worst == DIAGNOSIS_NOTE ? "etcd is healthy"
 		                                : "etcd has quorum";

@@ -457,6 +457,48 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	run -4 eval "$(jq -r '.next[0].command' <<<"$output")"
 }
 
+@test "an etcd that the backups have seen restart empty is not healthy" {
+	etcd_start one "$version" "$etcd_dir/c" --tls --unsafe-no-fsync
+	discover one
+	snap_to one
+	echo "dir: $folder" >snapshotd.yml
+	export LIFEBOAT_CONFIG=$PWD/snapshotd.yml
+	for n in $(seq 10); do etcd_ctl_at one put key "$n"; done
+	lifeboat snapshot save "${to[@]}"
+	doctor 0 "" ""
+	etcd_stop one
+	rm -r "$(data one)"
+	etcd_relaunch one
+	etcd_wait one
+	lifeboat snapshot save --allow-lower-revision "${to[@]}"
+	doctor 3 restarted-empty "check-members restore-cluster accept-reset"
+	[[ $output == *"up to revision 11"*"--timeline 1-"* ]]
+
+	run -4 lifeboat snapshot info latest
+	[[ $output == *"last snapshot before that is revision 11 "*"any later changes"* ]]
+	run -0 lifeboat snapshot info latest --timeline 2
+	[[ $output == *"warning: this timeline began when etcd restarted empty"* ]]
+	run -0 lifeboat snapshot info latest --timeline 1
+	[[ $output != *warning* ]]
+
+	# The backups do not know yet that the data has been restored.
+	etcd_stop one
+	mv "$(data one)" empty
+	lifeboat restore data-dir latest --timeline 1 --data-dir "$(data one)"
+	etcd_relaunch one
+	etcd_wait one
+	doctor 0 "" ""
+
+	etcd_stop one
+	rm -r "$(data one)"
+	mv empty "$(data one)"
+	etcd_relaunch one
+	etcd_wait one
+	doctor 3 restarted-empty "check-members restore-cluster accept-reset"
+	eval "$last ${to[*]}"
+	doctor 0 "" ""
+}
+
 @test "after quorum loss, the data is saved by the printed commands" {
 	long
 	start_three
