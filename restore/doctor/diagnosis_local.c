@@ -308,7 +308,7 @@ out:
 
 /* The files of this host's member may have lost the member list.  Return 0 if a
  * member that a snapshot names responds.  The snapshot may be out of date, so
- * the silence of those addresses is no finding. */
+ * addresses that do not respond are not reported. */
 static int survey_recorded(struct diagnosis *d)
 {
 	struct buf urls = BUF_INIT(BUF_MAX_TEXT);
