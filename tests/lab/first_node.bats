@@ -61,7 +61,7 @@ is_healthy_everywhere() {
 	on m1 'pkill -STOP -x etcd; rm -r /var/lib/etcd/member; pkill -KILL -x etcd'
 	await doctor_says m1 'etcd has restarted empty'
 	[ "$status" -eq 3 ]
-	await doctor_says m3 'split brain; 2 of 3'
+	await doctor_says m3 'm1: split brain: it is in a separate cluster'
 	[[ $output == *.lifeboat-stopped-etcd.yaml*"member list"*192.168.0.12* ]]
 	[[ $output != *"was removed"* && $output != *"lifeboat rescue"* ]]
 
