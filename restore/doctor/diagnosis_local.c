@@ -306,9 +306,21 @@ out:
 	return rc;
 }
 
-/* The files of this host's member may have lost the member list.  Return 0 if a
- * member that a snapshot names responds.  The snapshot may be out of date, so
- * addresses that do not respond are not reported. */
+/* The files of this host's member may have lost the member list, or the client
+ * URLs, which some releases keep only in the WAL. */
+static _Bool lacks_addresses(const struct diagnosis *d)
+{
+	if (d->distribution == NULL || d->member_count == 0 ||
+	    d->members[0].dir == NULL || d->voters == 1)
+		return 0;
+	for (size_t i = 1; i < d->member_count; i++)
+		if (d->members[i].url[0] == '\0')
+			return 1;
+	return d->member_count == 1;
+}
+
+/* Return 0 if a member that a snapshot names responds.  The snapshot may be out
+ * of date, so addresses that do not respond are not reported. */
 static int survey_recorded(struct diagnosis *d)
 {
 	struct buf urls = BUF_INIT(BUF_MAX_TEXT);
@@ -316,7 +328,7 @@ static int survey_recorded(struct diagnosis *d)
 	struct err why = ERR_INIT;
 	int rc = -1;
 
-	if (d->distribution == NULL || d->member_count != 1 || d->voters > 0)
+	if (!lacks_addresses(d))
 		return -1;
 	diagnosis_backups_endpoints(d->members[0].name, &all);
 	for (size_t i = 0; i < all.count; i++)

@@ -273,8 +273,12 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	lifeboat snapshot save of-m3 --dir "$folder" "${to[@]}"
 	discover m3
 	etcd_kill m3
-	rm -r "$(data m3)/member"
 	etcd_wait m1 m2
+
+	rm -r "$(data m3)/member/wal"
+	echo "dir: $folder" >with-m3.yml
+	LIFEBOAT_CONFIG=with-m3.yml doctor 3 m3:wal-behind replace-member
+	rm -r "$(data m3)/member"
 
 	# A snapshot of another member may be from another cluster.
 	doctor 3 m3:data-missing "check-members restore-cluster restore-backup"
