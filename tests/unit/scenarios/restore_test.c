@@ -347,10 +347,21 @@ static void refuse_ranges(struct host *h, const char *what)
 	count_ranges(h, what);
 }
 
+static void drop_one_hash_of_the_new_data(struct host *h, const char *what)
+{
+	static _Bool dropped;
+
+	if (dropped || strcmp(what, "hash") != 0 ||
+	    h->data.hash == SCENARIO_LIVE_HASH)
+		return;
+	dropped = 1;
+	scenario_options.fail_at = "hash";
+}
+
 static void one_failed_request_does_not_roll_back(void **state)
 {
 	(void)state;
-	scenario_options.fail_at = "hash";
+	scenario_options.before_call = drop_one_hash_of_the_new_data;
 	scenario_expect(RESTORE, 0, "the cluster is restored to revision 8");
 	scenario_assert(is_restored);
 }
