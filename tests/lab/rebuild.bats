@@ -109,11 +109,11 @@ back_up_another_cluster() {
 	long "another cluster"
 	on m2 hostname m3
 	on m3 hostname m2
-	on w2 mv /etc/cni/net.d/10-lab.conflist /root
+	on w2 rm /etc/cni/net.d/10-lab.conflist
 	expect 0 "${rebuild[@]}" --ssh w2,m2,m3
 	[[ $output == *'does not match its key'*apiserver.crt*renewed* ]]
 	[[ $output == *'not Ready yet'*'install its files in /etc/cni'* ]]
-	on w2 mv /root/10-lab.conflist /etc/cni/net.d
+	add_bridge w2 5
 	works_with w2 m2 m3
 	runs shop
 	diff pods <(worker_processes)
