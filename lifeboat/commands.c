@@ -456,14 +456,17 @@ static const struct cli_cmd commands[] = {
 	  .operand = "snapshot",
 	  .handler = { &restore_schema, restore_cmd_rebuild,
 		"cluster ssh/rebuild workers control-plane-endpoint "
-		"advertise-addresses lost/rebuild dry-run " RESTORES },
+		"advertise-addresses lost/rebuild abandon-old-cluster "
+		"dry-run " RESTORES },
 	  .help = "rebuild a cluster on new hosts",
 	  .example = "lifeboat restore rebuild s3://backups/prod --identity "
 	  "backup.key \\\n    --ssh cp1,cp2,cp3\n"
 	  "lifeboat restore rebuild s3://backups/prod/latest",
 	  .text = "Use this when all control plane nodes are lost. The CA does "
 	  "not change, so existing kubeconfigs and tokens keep working. To "
-	  "resume an interrupted rebuild, run the same command again.\n\n"
+	  "resume an interrupted rebuild, run the same command again. A "
+	  "rebuild is refused while the old cluster's API responds or its "
+	  "change log grows.\n\n"
 	  "With --ssh, it rebuilds a kubeadm cluster on empty hosts that have "
 	  "a container runtime, kubeadm and the kubelet. Their names, "
 	  "addresses and number may differ from before. Each host gets a "

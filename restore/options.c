@@ -145,6 +145,10 @@ static const struct cli_opt opts[] = {
 	  .offset = AT(addresses), .arg = "IP,...",
 	  .help = "with --ssh, the node address of each empty host that has "
 	  "several" },
+	{ .name = "abandon-old-cluster", .type = CLI_FLAG,
+	  .offset = AT(abandon_old_cluster),
+	  .help = "replace the old cluster even if it still runs; never use "
+	  "this for a trial" },
 	{ .name = "host", .type = CLI_TEXT, .offset = AT(host),
 	  .arg = "ADDRESS|NAME",
 	  .help = "etcd host to use, as named in cluster.yml" },

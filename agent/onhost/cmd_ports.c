@@ -1,4 +1,4 @@
-/* cmd_ports.c - the "listen" and "reach" commands. */
+/* cmd_ports.c - the "listen", "reach" and "find-api" commands. */
 #include "agent/onhost/commands.h"
 
 #include <errno.h>
@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cluster/rebuild/old_cluster.h"
 #include "util/base/wait.h"
 
 enum { PORTS_MAX = 64, PAIRS_MAX = 4096 };
@@ -161,4 +162,17 @@ int cmd_ports_reach(int argc, char **argv, struct err *e)
 			(void)close(fds[i].fd);
 		}
 	return 0;
+}
+
+int cmd_ports_find_api(int argc, char **argv, struct err *e)
+{
+	struct url_list_item server;
+	int rc;
+
+	if (argc != 2)
+		return err_set(e, ERR_USAGE, "find-api requires URLs and a CA");
+	rc = old_cluster_find_api(argv[0], argv[1], NULL, &server, e);
+	if (rc > 0)
+		(void)fputs(server.url, stdout);
+	return rc < 0 ? -1 : 0;
 }

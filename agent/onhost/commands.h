@@ -84,6 +84,9 @@ int cmd_ports_listen(int argc, char **argv, struct err *e) MUST_USE;
 /* argv: "host port" pairs. Connects to all in parallel, and prints a line with
  * the reason for each one that is unreachable. */
 int cmd_ports_reach(int argc, char **argv, struct err *e) MUST_USE;
+/* argv: the URLs and the CA certificate for old_cluster_find_api(). Prints the
+ * URL that it finds, if any. */
+int cmd_ports_find_api(int argc, char **argv, struct err *e) MUST_USE;
 
 /* Print the regular files of a host file or directory as a tar archive.
  * argv: its path below AGENT_ROOT.  Names start with its last component. */

@@ -28,6 +28,7 @@ int main(int argc, char **argv)
 		{ "install", cmd_install_run }, { "kubeadm", cmd_kubeadm_run },
 		{ "listen", cmd_ports_listen }, { "look", cmd_facts_run },
 		{ "reach", cmd_ports_reach }, { "swap", cmd_swap_run },
+		{ "find-api", cmd_ports_find_api },
 	};
 	struct err e = ERR_INIT;
 

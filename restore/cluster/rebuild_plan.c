@@ -2,12 +2,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/source/destination.h"
 #include "backup/source/location.h"
 #include "cluster/rebuild/endpoint.h"
 #include "cluster/rebuild/node_adapt.h"
 #include "cluster/rebuild/node_backups.h"
 #include "restore/cluster/rebuild.h"
+#include "restore/cluster/rebuild_guard.h"
 #include "util/base/clock.h"
+#include "util/base/units.h"
 
 struct planning {
 	struct rebuild *b;
@@ -76,7 +79,6 @@ static int check_old_endpoint(const struct planning *p, struct err *e)
 {
 	const char *host = p->endpoint.host;
 	_Bool was_node = url_list_has(p->backups.members.data, host, NULL);
-	_Bool has_moved = 0;
 
 	if (is_new_host(p, host))
 		return 0;
@@ -90,14 +92,6 @@ static int check_old_endpoint(const struct planning *p, struct err *e)
 		                "--control-plane-endpoint %s and name all "
 		                "workers with --workers", p->plans[0].address);
 	}
-	for (size_t i = 0; i < p->b->count; i++)
-		has_moved |= !url_list_has(p->backups.members.data,
-		                           p->plans[i].address, NULL);
-	if (has_moved)
-		reporter_warn(&p->session->events, "endpoint", "point %.200s "
-		              "to the new hosts now: Kubernetes evicts the "
-		              "Pods of workers that cannot reach it",
-		              p->endpoint.url);
 	return 0;
 }
 
@@ -114,13 +108,28 @@ static int choose_endpoint(struct planning *p, struct err *e)
 	                   old->port[0] != '\0' ? old->port : "443", e) < 0)
 		return -1;
 	p->adapt.endpoint = &p->endpoint;
-	if (strcmp(old->url, p->endpoint.url) != 0)
+	return 0;
+}
+
+/* This advice would break a running cluster, so it follows all checks. */
+static void advise_on_endpoint(const struct planning *p)
+{
+	_Bool has_moved = 0;
+
+	for (size_t i = 0; i < p->b->count; i++)
+		has_moved |= !url_list_has(p->backups.members.data,
+		                           p->plans[i].address, NULL);
+	if (strcmp(p->record.old_endpoint, p->endpoint.url) != 0)
 		reporter_warn(&p->session->events, "endpoint", "it changes to "
 		              "%.200s: update your kubeconfigs, and any addon "
 		              "that has the old address; Kubernetes evicts the "
 		              "Pods of workers that --workers does not name",
 		              p->endpoint.url);
-	return 0;
+	else if (has_moved && !is_new_host(p, p->endpoint.host))
+		reporter_warn(&p->session->events, "endpoint", "point %.200s "
+		              "to the new hosts now: Kubernetes evicts the "
+		              "Pods of workers that cannot reach it",
+		              p->endpoint.url);
 }
 
 /* ---- the nodes ---- */
@@ -164,36 +173,64 @@ static int adapt_files(struct planning *p, struct err *e)
 	return node_host_check_cas(&p->b->hosts, &p->plans[0].files, e);
 }
 
-/* Two control planes would both direct the workers.  A member without quorum
+/* ---- the old cluster ---- */
+
+/* The endpoint may already lead to the new hosts, and a member without quorum
  * may listen only to its peers. */
-static int check_old_members(const struct planning *p, struct err *e)
+static int check_old_servers(const struct planning *p, struct err *e)
 {
-	const char *peer_port = p->backups.nodes[0]->is.peer.port;
+	const struct node_plan_source *old = p->backups.nodes[0];
+	const char *ca = node_profile_pair(&old->files, "ca").cert.data;
+	struct buf api = BUF_INIT(BUF_MAX_TEXT), etcd = BUF_INIT(BUF_MAX_TEXT);
 	const char *at = p->backups.members.data;
-	struct buf urls = BUF_INIT(BUF_MAX_TEXT);
 	char host[CONFIG_URL_HOST];
 	struct url_list_item m;
-	int rc;
+	int rc = 0;
 
+	buf_puts(&api, old->is.endpoint.url);
 	while (url_list_next(&at, &m)) {
+		if (m.host[0] == '\0' || is_new_host(p, m.host))
+			continue;
 		config_url_host(m.host, host);
-		if (m.host[0] != '\0' && !is_new_host(p, m.host))
-			buf_printf(&urls, "%s=%s,%s=https://%s:%s,", m.name,
-			           m.url, m.name, host, peer_port);
+		buf_printf(&api, ",https://%s:%s", host, old->is.api_port);
+		buf_printf(&etcd, "%s=%s,%s=https://%s:%s,", m.name, m.url,
+		           m.name, host, old->is.peer.port);
 	}
-	rc = buf_check(&urls, e);
-	if (rc == 0 && urls.len > 0)
-		rc = unmanaged_find_listener(&p->b->r->unmanaged, urls.data, &m,
-		                             e);
-	buf_close(&urls);
-	if (rc <= 0)
-		return rc;
-	(void)err_set(e, ERR_REFUSED, "the old member '%.64s' still accepts "
-	              "connections at %.100s", m.name, m.url);
-	return err_hint(e, "it may have newer data than the backups: run "
-	                "'lifeboat doctor' there; to rebuild anyway, shut "
-	                "that host down for good");
+	if (buf_check(&api, e) < 0 || buf_check(&etcd, e) < 0 ||
+	    rebuild_guard_api(p->b->r, api.data, ca, e) < 0 ||
+	    (etcd.len > 0 && rebuild_guard_members(p->b->r, etcd.data, e) < 0))
+		rc = -1;
+	buf_close(&api);
+	buf_close(&etcd);
+	return rc;
 }
+
+/* Return the longest changes_every in a node's snapshotd.yml, or 0. */
+static int64_t upload_interval_ms(const struct node_tar *files)
+{
+	struct err why = ERR_INIT;      /* no daemon uses an invalid file */
+	const struct yaml_node *d;
+	struct yaml *config = NULL;
+	int64_t longest_ms = 0, ms;
+
+	if (node_profile_yaml(&config, files, LOCATION_CONFIG, &why) < 0)
+		return 0;
+	d = yaml_first(yaml_root(config), DESTINATION_KEY);
+	if (d == NULL)
+		d = yaml_first(yaml_root(config), DESTINATION_KEY_ALIAS);
+	for (; d != NULL; d = d->next) {
+		const struct yaml_node *every = yaml_get(d, "changes_every");
+
+		if (every != NULL && every->kind == YAML_SCALAR &&
+		    units_parse_ms(every->text, &ms, &why) == 0 &&
+		    ms > longest_ms)
+			longest_ms = ms;
+	}
+	yaml_free(config);
+	return longest_ms;
+}
+
+/* ---- the hosts ---- */
 
 static int check_host(struct fleet_host *h, void *arg, struct err *e)
 {
@@ -240,10 +277,13 @@ static int run(struct planning *p, struct err *e)
 		return -1;
 	recovery_source_keep_upload(p->b->r);
 	reporter_step(&p->session->events, "hosts");
-	if (match_hosts(p, e) < 0 || check_old_members(p, e) < 0 ||
+	if (match_hosts(p, e) < 0 || check_old_servers(p, e) < 0 ||
 	    choose_endpoint(p, e) < 0 || adapt_files(p, e) < 0 ||
-	    check_hosts(p, e) < 0)
+	    check_hosts(p, e) < 0 ||
+	    rebuild_guard_log(p->b->r, upload_interval_ms(&p->plans[0].files),
+	                      e) < 0)
 		return -1;
+	advise_on_endpoint(p);
 	p->record.request = p->b->request;
 	p->record.id = p->b->r->id;
 	if (!p->session->dry_run && fleet_all(f, ~0U, install, p, e) < 0)

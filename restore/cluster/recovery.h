@@ -108,6 +108,7 @@ struct recovery {
 	_Bool accept_loss;              /* continue if the members' files are
 	                                 * damaged or unreadable */
 	_Bool accept_missing_keys;      /* or if Secrets cannot be decrypted */
+	_Bool abandon_old_cluster;      /* see rebuild_guard.h */
 	struct backup_ref ref;          /* the command's argument */
 	struct snapshot_file from;      /* the snapshot that was opened last */
 	int file;                       /* the verified plaintext, or -1 */

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "restore/cluster/recovery.h"
+#include "restore/cluster/rebuild_guard.h"
 #include "restore/conf/settings.h"
 #include "util/base/interrupt.h"
 
@@ -110,6 +110,9 @@ static int prepare(struct recovery *r, const char *snapshot, struct err *e)
 	if (!recovery_rebuilds_unmanaged(r))
 		reporter_step(&r->session.events, "snapshot");
 	if (recovery_source(r, snapshot, e) < 0)
+		return -1;
+	if (!r->session.c.unmanaged && r->new_hosts == r->session.fleet.count &&
+	    rebuild_guard_managed(r, e) < 0)
 		return -1;
 	if (!r->compared_files && !recovery_rebuilds_unmanaged(r))
 		recovery_changes_report(r);

@@ -182,6 +182,7 @@ static int run(const struct settings *s, enum recovery_command command)
 	r.include_doubtful = s->include_doubtful;
 	r.history = s->history;
 	r.accept_missing_keys = s->accept_missing_keys;
+	r.abandon_old_cluster = s->abandon_old_cluster;
 	r.explicit_target = s->explicit_target;
 	r.command = command;
 	/* The default of --ssh is safe: it is refused while etcd has quorum. */

@@ -28,6 +28,7 @@ struct settings {
 	char *ssh, *lost, *workers, *addresses;         /* comma-separated */
 	char *endpoint;                 /* of the control plane */
 	_Bool dry_run, abort, other_cluster, accept_new_hosts;
+	_Bool abandon_old_cluster;
 	_Bool accept_missing_keys;
 	_Bool explicit_target;          /* refuse a plain "latest" while etcd
 	                                 * has quorum */
