@@ -209,6 +209,8 @@ static int collect_headers(const struct s3 *s, const struct s3_call *c,
 	struct buf text = BUF_INIT(BUF_MAX_LINE);
 	int rc = 0;
 
+	/* libcurl would add its own type, and Ceph rejects an unsigned one. */
+	strvec_add(out, "content-type:application/octet-stream");
 	for (size_t i = 0; c->headers != NULL && i < c->headers->count; i++)
 		strvec_add(out, "%s", c->headers->list[i]);
 	for (size_t i = 0; creates_object(c) && i < s->sse.count; i++)
@@ -269,7 +271,6 @@ static int prepare(const struct s3 *s, struct attempt *t, struct err *e)
 	t->url = (struct buf)BUF_INIT(BUF_MAX_TEXT);
 	if (set_up(s, c, &t->url, &t->headers, e) < 0)
 		return -1;
-	strvec_add(&t->headers, "Content-Type: application/octet-stream");
 	t->http = (struct http_call){
 		.method = c->method, .url = t->url.data, .version = HTTP_1,
 		.headers = (const char *const *)t->headers.list,
@@ -279,7 +280,7 @@ static int prepare(const struct s3 *s, struct attempt *t, struct err *e)
 		                           : c->idle_ms,
 		.connect_ms = s->hurry ? wait_ms(WAIT_BUCKET_EXTRA) : 0,
 	};
-	return strvec_check(&t->headers, e);
+	return 0;
 }
 
 static void release(struct attempt *t)

@@ -2,7 +2,7 @@
 """A read-only S3 server with the latency of a distant one.
 
 bucket.py DIRECTORY LOG serves each subdirectory as a bucket, on a free port of
-127.0.0.1, which it prints.  It does not check signatures.
+127.0.0.1, which it prints.  It checks which headers are signed, but not the signature.
 
 Each request adds a line to LOG: its depth, LIST, HEAD or GET, the key, the bytes
 sent, and how many of them were sent before.  The depth is the length of the longest
@@ -113,7 +113,9 @@ class Server:
             self.depth, self.sent = 0, {}
         depth = self.depth + 1
         await asyncio.sleep(LATENCY_S)
-        if method not in ('GET', 'HEAD') or '..' in unquote(target):
+        unsigned = [name for name in headers if name.startswith(('content-type', 'x-amz-'))
+                    and name not in headers['authorization']]
+        if unsigned or method not in ('GET', 'HEAD') or '..' in unquote(target):
             writer.write(response_head(403, 0, 'Connection: close'))
         elif query:
             query = dict(parse_qsl(query, True))

@@ -3,7 +3,8 @@
 
 store.py SCENARIO [URL] listens on a free port of 127.0.0.1 and prints it.  It
 forwards requests to the store at URL, except as the scenario specifies, and
-runs until it is killed.
+runs until it is killed.  Like Ceph, it always rejects a request with a header
+that must be signed and is not.
 
   log      prints each request
   busy     rejects each request once with SlowDown
@@ -152,11 +153,19 @@ class Peer(http.server.BaseHTTPRequestHandler):
             return re.match(pattern.read().strip() or "$",
                             f"{self.command} {self.path}")
 
+    def has_unsigned_header(self):
+        signed = re.search("SignedHeaders=([^,]*)", self.headers.get("Authorization", ""))
+        return signed and any(
+            name.startswith(("host", "content-type", "content-md5", "x-amz-"))
+            and name not in signed[1].split(";") for name in map(str.lower, self.headers))
+
     def handle_any(self):
         body = self.rfile.read(int(self.headers.get("Content-Length") or 0))
         joins = self.command == "POST" and "uploadId=" in self.path
         if SCENARIO in ("log", "denying", "pausing"):
             sys.stderr.write(f"{self.command} {self.path}\n")
+        if self.has_unsigned_header():
+            return self.refuse(403, "AccessDenied")
         if SCENARIO == "denying" and self.is_denied():
             return self.refuse(403, "AccessDenied")
         while SCENARIO == "pausing" and self.is_denied():
