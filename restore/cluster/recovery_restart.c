@@ -166,6 +166,7 @@ static int start_in_turn(struct fleet_host *h, void *arg, struct err *e)
 	struct start *s = arg;
 	int rc;
 
+	w.what = "the first API server to start";
 	if (__atomic_fetch_add(&s->started, 1, __ATOMIC_RELAXED) > 0)
 		while (__atomic_load_n(&s->finished, __ATOMIC_RELAXED) == 0 &&
 		       wait_more(&w))

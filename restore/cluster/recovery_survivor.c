@@ -52,7 +52,7 @@ static int query_member(struct fleet_host *h, void *arg, struct err *e)
 	}
 	w = wait_begin(WAIT_ETCD);
 	while (read_revision(r, h, &own->served, &why) < 0 &&
-	       why.kind != ERR_STOPPED &&
+	       (why.kind == ERR_SYS || wait_can_cure(&why)) &&
 	       component_health_check_state(h, "etcd", &why) == 0 &&
 	       wait_more(&w))
 		;

@@ -108,7 +108,7 @@ static int check_content(struct fleet_host *h, void *arg, struct err *e)
 	int rc = -1;
 
 	while (c != NULL && (rc = etcd_digest_check(c, &want, e)) < 0 &&
-	       e->kind == ERR_REMOTE && wait_more(&w))
+	       wait_retry(&w, e))
 		;
 	etcd_client_free(c);
 	return rc == 0 ? 0 : err_wrap(e, "%s", h->node->address);

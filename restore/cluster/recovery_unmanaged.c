@@ -148,7 +148,7 @@ static int await_member(struct fleet_host *h, void *arg, struct err *e)
 	struct etcd_maintenance_status is;
 
 	while (member_status(h, &m->r->session.id, &is, e) < 0 &&
-	       e->kind != ERR_STOPPED) {
+	       wait_can_cure(e)) {
 		if (component_health_check_state(h, "etcd", e) < 0) {
 			(void)__atomic_add_fetch(&m->failed, 1,
 			                         __ATOMIC_RELAXED);

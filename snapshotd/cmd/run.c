@@ -26,6 +26,7 @@ static int apply_settings(struct daemon *d, struct err *e)
 {
 	const struct settings *s = d->settings;
 
+	wait_set_reporter(NULL);        /* the log contains only events */
 	log_init(2, (enum log_level)s->log_level, s->log_format == 1);
 	d->metrics.node = settings_node(s, d->hostname);
 	d->metrics.dir = s->dir;

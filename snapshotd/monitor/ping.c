@@ -164,7 +164,7 @@ static int post_with_retries(struct http *http, const char *url,
 	struct wait w = wait_begin(WAIT_WEB);
 
 	for (int i = 1; post(http, url, body, wait_left(&w) + 1, e) < 0; i++) {
-		if (i == TRIES || e->kind != ERR_REMOTE ||
+		if (i == TRIES || !wait_can_cure(e) ||
 		    wait_left(&w) < 2 * PAUSE_MS)
 			return -1;
 		clock_pause(PAUSE_MS);

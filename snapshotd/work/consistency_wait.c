@@ -176,6 +176,7 @@ static int run(struct waiter *p, int64_t wait_ms, struct err *e)
 			return err_set(e, ERR_STOPPED, "stopped by a signal");
 		if (wait_left(&w) == 0)
 			break;
+		wait_report("etcd's next compaction", w.since_ms);
 		if (found(p->out) == 0)
 			clock_pause(POLL_MS);
 	}

@@ -439,7 +439,7 @@ int s3_call(struct s3 *s, struct s3_call *c, struct err *e)
 				(void)err_set(e, ERR_REMOTE,
 				        "truncated response from '%s'",
 				        s->name);
-		} else if (e->kind != ERR_REMOTE || s->hurry) {
+		} else if (!wait_can_cure(e) || s->hurry) {
 			break;
 		}
 		if (!adapt(s, &t, next) || i + 1 == TRIES)

@@ -29,13 +29,17 @@ static int connect_to(const char *path)
 static int read_status_line(int fd, char *out, size_t size)
 {
 	struct pollfd p = { .fd = fd, .events = POLLIN };
+	const struct wait w = wait_begin(WAIT_DOCKER);
 	size_t n = 0;
 
 	out[0] = '\0';
 	while (n + 1 < size && strchr(out, '\n') == NULL) {
 		ssize_t got;
+		int ready;
 
-		if (poll(&p, 1, (int)wait_ms(WAIT_DOCKER)) <= 0)
+		while ((ready = poll(&p, 1, 500)) == 0 && wait_left(&w) > 0)
+			wait_report("Docker", w.since_ms);
+		if (ready <= 0)
 			return -1;
 		got = read(fd, out + n, size - 1 - n);
 		if (got <= 0)

@@ -6,6 +6,7 @@
 
 #include "util/base/escape.h"
 #include "util/base/progress.h"
+#include "util/base/wait.h"
 #include "util/formats/jsonout.h"
 
 /* Each line is written with one call, because threads report concurrently. */
@@ -42,6 +43,7 @@ static void print_text(const char *fmt, ...)
 	(void)vsnprintf(line, sizeof(line), fmt, ap);
 	(void)fputs(escape_lines(line, shown), stderr);
 	progress_resume();
+	wait_postpone_report();
 	va_end(ap);
 }
 

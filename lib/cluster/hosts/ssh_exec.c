@@ -79,6 +79,7 @@ static int await(struct ssh_exec *x, short events, struct err *e)
 			               "host did not finish within %u seconds",
 			               x->h->node->address,
 			               wait_ms(x->limit) / 1000);
+		wait_report(x->h->node->address, x->deadline.since_ms);
 		n = poll(&p, 1, STOP_POLL_MS);
 		if (n > 0)
 			return 0;
@@ -192,10 +193,12 @@ static _Bool drain(int fd)
 	struct pollfd p = { .fd = fd, .events = POLLIN };
 	char ignored[4096];
 
-	while (wait_left(&w) > 0)
-		if (poll(&p, 1, wait_left(&w)) > 0 &&
+	while (wait_left(&w) > 0) {
+		wait_report("ssh to exit", w.since_ms);
+		if (poll(&p, 1, STOP_POLL_MS) > 0 &&
 		    read(fd, ignored, sizeof(ignored)) <= 0)
 			return 1;
+	}
 	return 0;
 }
 

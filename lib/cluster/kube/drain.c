@@ -188,6 +188,7 @@ int drain_node(const struct session *session, const struct nodes_one *n,
 	                              : INT64_MAX / 2);
 	size_t left = 0;
 
+	w.what = "pods to be evicted";
 	if (drain_check(session, n->name, r, e) < 0 ||
 	    drain_cordon(session, n, e) < 0)
 		return -1;

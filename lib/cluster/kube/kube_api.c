@@ -36,7 +36,7 @@ int kube_api_call(const struct session *session, struct tunnel_http_call *c,
 	if (c->method != NULL && c->limit_ms == 0)
 		c->limit_ms = wait_ms(WAIT_API_CHANGE);
 	while (request(session, c, e) < 0) {
-		if (c->status < 500 || !wait_more(&w))
+		if (c->status < 500 || !wait_more_after(&w, e))
 			return -1;
 		if (c->text != NULL)
 			/* it holds the error response */

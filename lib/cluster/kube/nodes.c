@@ -198,7 +198,7 @@ int nodes_wait(struct nodes *out, const struct session *session,
 
 	while (nodes_read(out, session, e) < 0 ||
 	       check(out, &session->fleet, state, before, e) < 0)
-		if (e->kind != ERR_REMOTE || !wait_more(&w))
+		if (!wait_retry(&w, e))
 			return -1;
 	return 0;
 }

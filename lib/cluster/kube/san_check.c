@@ -32,7 +32,7 @@ static int check(struct fleet_host *h, void *arg, struct err *e)
 
 	for (size_t i = 0; i < j->names.count; i++)
 		while (request_as(h, j, j->names.list[i], e) < 0)
-			if (e->kind == ERR_STOPPED || !wait_more(&w))
+			if (!wait_more_after(&w, e))
 				return err_wrap(e, "the API server is not "
 					"reachable as '%.100s'",
 					j->names.list[i]);

@@ -48,7 +48,7 @@ static int refuse_unhealthy(struct err *e)
  * respond, and one that refuses connections is reported promptly. */
 static _Bool try_again(unsigned *tries, const struct err *e)
 {
-	if (e->kind != ERR_REMOTE || ++*tries == TRIES)
+	if (!wait_can_cure(e) || ++*tries == TRIES)
 		return 0;
 	clock_pause(PAUSE_MS);
 	return 1;
@@ -213,7 +213,7 @@ static int check_health(struct defrag *d, enum wait_limit limit, struct err *e)
 
 	for (size_t i = 0; i < d->count; i++)
 		while (check_member(&d->members[i], e) < 0)
-			if (e->kind != ERR_REMOTE || !wait_more(&w))
+			if (!wait_retry(&w, e))
 				return -1;
 	return 0;
 }

@@ -218,7 +218,7 @@ static int read_status(struct fleet_host *h, void *arg, struct err *e)
 	int rc;
 
 	while ((rc = member_status(h, v->id, &v->of[h->number], e)) < 0 &&
-	       e->kind == ERR_REMOTE && wait_more(&w))
+	       wait_retry(&w, e))
 		;
 	return rc;
 }
@@ -263,7 +263,7 @@ int quorum_check(struct session *session, struct err *e)
 	while ((rc = fleet_all(&session->fleet, CONFIG_ETCD, read_status, &v,
 	                       e)) == 0 &&
 	       (rc = compare(&session->fleet, &v, e)) < 0 &&
-	       e->kind == ERR_REMOTE && wait_more(&w))
+	       wait_retry(&w, e))
 		;
 	free(v.of);
 	return rc;

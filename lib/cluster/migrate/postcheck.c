@@ -44,7 +44,7 @@ static int request(const struct postcheck *p, const struct fleet_host *h,
 
 	c.way = FLEET_API;
 	while (tunnel_http_send(h, &p->session->id, &c, e) < 0)
-		if (e->kind != ERR_REMOTE || !wait_more(&w))
+		if (!wait_retry(&w, e))
 			return -1;
 	return 0;
 }

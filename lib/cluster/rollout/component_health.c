@@ -140,7 +140,7 @@ int component_health_wait(struct fleet_host *h,
 				return -1;
 			next_check = clock_monotonic_ms() + every;
 		}
-		if (why.kind != ERR_STOPPED && wait_more(&w))
+		if (wait_more_after(&w, &why))
 			continue;
 		*e = why;
 		return why.kind == ERR_STOPPED ? -1

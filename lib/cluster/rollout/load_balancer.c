@@ -232,7 +232,7 @@ static int wait_for_api(const struct balancer *j, struct fleet_host *h,
 	while (request(j, h, &why) < 0) {
 		if (component_health_check_state(h, DESIRED_BALANCER, e) < 0)
 			return -1;
-		if (why.kind == ERR_STOPPED || !wait_more(&w)) {
+		if (!wait_more_after(&w, &why)) {
 			*e = why;
 			(void)err_wrap(e, "no API server is reachable through "
 			               "the load balancer");

@@ -10,9 +10,9 @@ _Bool etcd_membership_retry(const struct etcd_client *c, struct wait *w,
 {
 	if (etcd_client_fault(c) == ETCD_FAULT_LEARNER_BEHIND)
 		wait_renew(w, WAIT_MEMBERS);
-	else if (e->kind != ERR_REMOTE)
+	else if (!wait_can_cure(e))
 		return 0;
-	return wait_more(w);
+	return wait_more_after(w, e);
 }
 
 int etcd_membership_remove(struct etcd_client *c, uint64_t id, struct err *e)

@@ -164,6 +164,7 @@ int proc_wait(struct proc *p, const char *name, enum wait_limit limit,
 			return err_set(e, ERR_REMOTE, "%s did not exit within "
 			               "%u minutes", name,
 			               wait_ms(limit) / 60000);
+		wait_report(name, w.since_ms);
 		clock_pause(POLL_MS);
 	}
 	return 0;
@@ -200,6 +201,7 @@ static _Bool exits_soon(struct proc *p)
 	 * make a later error suggest --timeout-factor. */
 	struct wait w = wait_begin_ms(wait_ms(WAIT_END));
 
+	w.what = "a process to exit";
 	while (!proc_exited(p))
 		if (!wait_more(&w))
 			return 0;

@@ -9,6 +9,7 @@
 
 #include "util/base/clock.h"
 #include "util/base/units.h"
+#include "util/base/wait.h"
 
 enum {
 	BAR = 20,
@@ -128,6 +129,7 @@ static void draw(struct progress *p, int64_t now_ms, _Bool last)
 	p->drawn = n;
 	p->drawn_ms = now_ms;
 	drawn = last ? NULL : p;
+	wait_postpone_report();
 	/* The bar is cosmetic, so write errors are ignored. */
 	(void)!write(p->fd, text, (size_t)len);
 }

@@ -1,15 +1,100 @@
-/* wait.c - deadlines, retry backoff and the timeout factor. */
+/* wait.c - deadlines, retry backoff, the timeout factor and reports. */
 #include "util/base/wait.h"
 
+#include <errno.h>
 #include <limits.h>
 #include <stdatomic.h>
+#include <string.h>
 
 #include "util/base/clock.h"
+#include "util/base/notice.h"
+#include "util/base/units.h"
 
 enum { PAUSE_FIRST_MS = 20, PAUSE_MAX_MS = 250 };
+/* A wait is ignored at first, so a report can be late by BRIEF_MS. */
+enum { REPORT_MS = 8000, BRIEF_MS = 1000 };
+
+/* What the loops wait for. A single request is reported with its server. */
+static const char *const subjects[WAIT_COUNT] = {
+	[WAIT_SSH] = "SSH logins",
+	[WAIT_ETCD] = "etcd to start",
+	[WAIT_LEADER] = "etcd to have a leader",
+	[WAIT_MEMBERS] = "an etcd membership change",
+	[WAIT_LAG] = "an etcd member to catch up",
+	[WAIT_LEARNER] = "the learner to catch up",
+	[WAIT_DRILL] = "the drill's etcd to start",
+	[WAIT_API_SERVER] = "the API server to start",
+	[WAIT_COMPONENT] = "a Kubernetes component to start",
+	[WAIT_NODE] = "nodes to become Ready",
+	[WAIT_NODE_SEEN] = "kubelets to register",
+	[WAIT_PROBE] = "a network check",
+	[WAIT_KIND] = "a new kind to be served",
+	[WAIT_API_LEADER] = "the API server",
+	[WAIT_CERTIFICATE] = "the API servers to reload certificates",
+	[WAIT_BALANCER] = "the load balancer",
+	[WAIT_TERMINATING] = "a deletion to finish",
+	[WAIT_ADMISSION] = "the API server to accept the objects",
+	[WAIT_CLUSTER_LOCK] = "the cluster lock",
+	[WAIT_SAVE_LOCK] = "a snapshot in progress",
+	[WAIT_SIDECAR_LOCK] = "a lock in the snapshot directory",
+	[WAIT_SAME_COPY] = "another host's upload",
+	[WAIT_END] = "a process to exit",
+};
 
 static unsigned by_option, by_file;
 static atomic_bool timed_out;             /* set by concurrent threads */
+static _Atomic notice_fn reporter;
+static _Atomic int64_t silent_since_ms, last_waited_ms;
+
+/* ---- reports ---- */
+
+void wait_set_reporter(void (*to)(const char *line))
+{
+	reporter = to;
+}
+
+void wait_postpone_report(void)
+{
+	silent_since_ms = clock_monotonic_ms();
+}
+
+static _Bool is_report_due(int64_t since_ms, int64_t now_ms)
+{
+	int64_t silent_ms;
+
+	if (now_ms - since_ms < BRIEF_MS)
+		return 0;
+	/* A wait that directly follows another continues its silence. */
+	if (since_ms > last_waited_ms + BRIEF_MS && since_ms > silent_since_ms)
+		silent_since_ms = since_ms;
+	last_waited_ms = now_ms;
+	silent_ms = silent_since_ms;
+	return now_ms - silent_ms >= REPORT_MS &&
+	       atomic_compare_exchange_strong(&silent_since_ms, &silent_ms,
+	                                      now_ms);
+}
+
+static void report(const char *what, int64_t since_ms, const char *reason)
+{
+	const int64_t now_ms = clock_monotonic_ms();
+	const notice_fn to = reporter;
+	char time[UNITS_TEXT];
+
+	if (to == NULL || !is_report_due(since_ms, now_ms))
+		return;
+	notice_send(to, "still waiting for %s (%s)%s%.*s",
+	            what != NULL ? what : "the current step",
+	            units_format_ms(now_ms - since_ms, time),
+	            reason[0] != '\0' ? ": " : "", (int)strcspn(reason, "\n"),
+	            reason);
+}
+
+void wait_report(const char *what, int64_t since_ms)
+{
+	report(what, since_ms, "");
+}
+
+/* ---- deadlines ---- */
 
 static unsigned clamp_factor(unsigned factor)
 {
@@ -46,8 +131,10 @@ unsigned wait_ms(enum wait_limit limit)
 
 struct wait wait_begin_ms(int64_t ms)
 {
+	const int64_t now_ms = clock_monotonic_ms();
+
 	return (struct wait){
-		.until_ms = clock_monotonic_ms() + ms,
+		.since_ms = now_ms, .until_ms = now_ms + ms,
 		.pause_ms = PAUSE_FIRST_MS,
 	};
 }
@@ -56,6 +143,7 @@ struct wait wait_begin(enum wait_limit limit)
 {
 	struct wait w = wait_begin_ms(wait_ms(limit));
 
+	w.what = subjects[limit];
 	w.listed = 1;
 	return w;
 }
@@ -74,7 +162,9 @@ int wait_left(const struct wait *w)
 	return left < INT_MAX ? (int)left : INT_MAX;
 }
 
-_Bool wait_more(struct wait *w)
+/* ---- retries ---- */
+
+static _Bool back_off(struct wait *w, const char *reason)
 {
 	int left = wait_left(w);
 
@@ -83,10 +173,36 @@ _Bool wait_more(struct wait *w)
 			timed_out = 1;
 		return 0;
 	}
+	report(w->what, w->since_ms, reason);
 	clock_pause((unsigned)left < w->pause_ms ? (unsigned)left
 	            : w->pause_ms);
 	w->pause_ms += w->pause_ms / 2;
 	if (w->pause_ms > PAUSE_MAX_MS)
 		w->pause_ms = PAUSE_MAX_MS;
 	return 1;
+}
+
+_Bool wait_more(struct wait *w)
+{
+	return back_off(w, "");
+}
+
+_Bool wait_more_after(struct wait *w, const struct err *why)
+{
+	return why->kind != ERR_STOPPED && back_off(w, why->text);
+}
+
+void wait_mark_permanent(struct err *e)
+{
+	e->sys = ENOTRECOVERABLE;
+}
+
+_Bool wait_can_cure(const struct err *why)
+{
+	return why->kind == ERR_REMOTE && why->sys != ENOTRECOVERABLE;
+}
+
+_Bool wait_retry(struct wait *w, const struct err *why)
+{
+	return wait_can_cure(why) && wait_more_after(w, why);
 }

@@ -2,14 +2,18 @@
  *
  *	struct wait w = wait_begin(WAIT_LEADER);
  *
- *	while ((rc = query(&reply, e)) < 0 && e->kind == ERR_REMOTE &&
- *	       wait_more(&w))
+ *	while ((rc = query(&reply, e)) < 0 && wait_retry(&w, e))
  *		;
- */
+ *
+ * A loop does not retry an error that waiting cannot cure, and is not silent
+ * for more than ten seconds. One that sleeps by other means than the functions
+ * here calls wait_report(). */
 #ifndef BASE_WAIT_H
 #define BASE_WAIT_H
 
 #include <stdint.h>
+
+#include "util/base/err.h"
 
 /* All timeouts, in milliseconds. Each is far above what a healthy machine
  * needs, because giving up too early does harm, while waiting too long only
@@ -77,7 +81,8 @@ enum wait_limit {
 };
 
 struct wait {
-	int64_t until_ms;
+	const char *what;               /* for reports; may be replaced */
+	int64_t since_ms, until_ms;
 	unsigned pause_ms;
 	_Bool listed;                   /* the timeout is from WAIT_LIMITS */
 };
@@ -103,7 +108,25 @@ void wait_renew(struct wait *w, enum wait_limit limit);
 /* Sleep before the next attempt, with a backoff of up to 250 ms. A signal cuts
  * the sleep short. Returns false at once if the deadline has passed. */
 _Bool wait_more(struct wait *w);
+/* The same after the failure `why`, which the reports include. This is for a
+ * server that is starting or reloading, so that any error may be temporary. */
+_Bool wait_more_after(struct wait *w, const struct err *why);
+/* The same, but return false at once unless wait_can_cure(why). */
+_Bool wait_retry(struct wait *w, const struct err *why);
+/* Return whether `why` is an ERR_REMOTE that is not marked as permanent. */
+_Bool wait_can_cure(const struct err *why);
+/* Mark `e` as a rejection of a certificate, of credentials or of the request
+ * itself. Its kind, and therefore the exit code, does not change. */
+void wait_mark_permanent(struct err *e);
 /* Return the remaining milliseconds, for poll(), or 0 after the deadline. */
 int wait_left(const struct wait *w);
+
+/* Pass the reports to `to`, from any thread. NULL, the default, drops them. */
+void wait_set_reporter(void (*to)(const char *line));
+/* Call this at least once a second while waiting for `what` since the monotonic
+ * time `since_ms`. Consecutive and concurrent waits share one report. */
+void wait_report(const char *what, int64_t since_ms);
+/* Postpone the next report, because other progress was just shown. */
+void wait_postpone_report(void);
 
 #endif

@@ -14,7 +14,8 @@
 	  "for slow machines; overrides the value in cluster.yml", \
 	  .min = 1, .max = WAIT_FACTOR_MAX }
 
-/* Scale all timeouts by the option's value. */
+/* Scale all timeouts by the option's value, and report long waits on standard
+ * error unless --quiet or --json is given. */
 void cli_timeouts_apply(const struct cli *cli);
 /* Could a larger --timeout-factor have prevented the failure `e`? */
 _Bool cli_timeouts_helps(const struct cli *cli, const struct err *e);

@@ -141,7 +141,7 @@ int lock_wait(struct lock *l, const char *dir, const char *name,
 
 	while (lock_take(l, dir, name, e) < 0)
 		if (e->kind != ERR_BUSY || (stop != NULL && *stop != 0) ||
-		    !wait_more(&w))
+		    !wait_more_after(&w, e))
 			return -1;
 	return 0;
 }

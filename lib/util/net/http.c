@@ -527,6 +527,16 @@ static void expire(struct transfer *t)
 	finish(t, CURLE_OPERATION_TIMEDOUT);
 }
 
+static void report_silence(struct transfer *t)
+{
+	char where[HTTP_ERRORS_ORIGIN_MAX];
+
+	if (t->done || clock_monotonic_ms() - t->active_ms < POLL_MS)
+		return;
+	origin(t, where, sizeof(where));
+	wait_report(where, t->active_ms);
+}
+
 static size_t harvest(struct http *h, struct transfer *t, size_t n)
 {
 	size_t open = 0;
@@ -543,6 +553,7 @@ static size_t harvest(struct http *h, struct transfer *t, size_t n)
 	}
 	for (size_t i = 0; i < n; i++) {
 		expire(&t[i]);
+		report_silence(&t[i]);
 		open += !t[i].done;
 	}
 	return open;

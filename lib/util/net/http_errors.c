@@ -5,13 +5,17 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "util/base/wait.h"
+
+enum { NOT_YET_VALID = 9 };
+
 static const struct {
 	long verify;
 	const char *text;
 } verify_errors[] = {
 	/* The numbers are OpenSSL's X509_V_ERR_*. */
 	{7, "the server's certificate is not signed by the trusted CA"},
-	{9, "the server's certificate is not valid yet"},
+	{NOT_YET_VALID, "the server's certificate is not valid yet"},
 	{10, "the server's certificate has expired"},
 	{18, "the server's certificate is not signed by the trusted CA"},
 	{19, "the server's certificate is not signed by the trusted CA"},
@@ -128,6 +132,8 @@ int http_errors_explain(const struct http_errors *w, struct err *e)
 
 	if (tls != NULL) {
 		(void)err_set(e, ERR_REMOTE, "%s: TLS: %s", w->where, tls);
+		if (w->verify != NOT_YET_VALID)
+			wait_mark_permanent(e);
 		if (strstr(tls, "speak TLS") != NULL)
 			return hint_scheme(w, e);
 		if (w->no_ca && strstr(tls, "trusted CA") != NULL)

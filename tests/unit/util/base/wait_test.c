@@ -1,11 +1,14 @@
-/* wait_test.c - tests deadlines and the timeout factor. */
+/* wait_test.c - tests deadlines, the timeout factor, retries and reports. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <string.h>
 #include <cmocka.h>
 
 #include "util/base/wait.h"
+#include "util/net/http_errors.h"
 
 static void factor_scales_all_timeouts(void **state)
 {
@@ -72,6 +75,54 @@ static void records_an_expired_timeout(void **state)
 	assert_true(wait_timed_out());
 }
 
+static void permanent_errors_are_not_retried(void **state)
+{
+	struct http_errors tls = { .where = "https://a", .detail = "" };
+	struct wait w = wait_begin(WAIT_LEADER);
+	struct err e = ERR_INIT;
+
+	(void)state;
+	tls.verify = 10;                /* the certificate has expired */
+	assert_int_equal(http_errors_explain(&tls, &e), -1);
+	(void)err_wrap(&e, "m1");
+	assert_int_equal(e.kind, ERR_REMOTE);
+	assert_false(wait_retry(&w, &e));
+	assert_true(wait_more_after(&w, &e));
+	tls.verify = 9;                 /* it is not valid yet */
+	assert_int_equal(http_errors_explain(&tls, &e), -1);
+	assert_true(wait_retry(&w, &e));
+	(void)err_set(&e, ERR_REFUSED, "permission denied");
+	assert_false(wait_retry(&w, &e));
+	(void)err_set(&e, ERR_STOPPED, "stopped");
+	assert_false(wait_more_after(&w, &e));
+}
+
+static char reported[200];
+
+static void keep_report(const char *line)
+{
+	(void)snprintf(reported, sizeof(reported), "%s", line);
+}
+
+static void a_long_wait_reports_its_subject_and_error(void **state)
+{
+	struct wait w = wait_begin(WAIT_LEADER);
+	struct err e = ERR_INIT;
+
+	(void)state;
+	wait_set_reporter(keep_report);
+	(void)err_set(&e, ERR_REMOTE, "no leader");
+	(void)err_hint(&e, "start a member");
+	w.since_ms -= 9000;
+	assert_true(wait_retry(&w, &e));
+	assert_non_null(strstr(reported, "waiting for etcd to have a leader"));
+	assert_string_equal(strchr(reported, ')'), "): no leader");
+	reported[0] = '\0';
+	wait_report("another host", w.since_ms);
+	assert_string_equal(reported, "");
+	wait_set_reporter(NULL);
+}
+
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
@@ -80,6 +131,8 @@ int main(void)
 		cmocka_unit_test(option_overrides_the_file),
 		cmocka_unit_test(stops_at_the_deadline),
 		cmocka_unit_test(records_an_expired_timeout),
+		cmocka_unit_test(permanent_errors_are_not_retried),
+		cmocka_unit_test(a_long_wait_reports_its_subject_and_error),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
