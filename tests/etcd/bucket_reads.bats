@@ -90,6 +90,33 @@ only_m1() { rm -r "$files"/{,.,.pieces/}*-m[23]-*; }
 	done
 }
 
+@test "an SFTP download resumes after the connection drops" {
+	"$etcd_root/scripts/object-store" --list || skip "there is no rclone"
+	serve_sftp
+	mv "$D/bin/ssh" "$D/bin/server"
+	# The first connection ends in the middle of the packet after the first data.
+	cat >"$D/bin/ssh" <<-'END'
+		#!/usr/bin/env python3
+		import os, struct, subprocess, sys
+		os.chdir(sys.path[0])
+		if os.path.exists('dropped'):
+		    os.execl('server', 'server')
+		server = subprocess.Popen('./server', stdout=subprocess.PIPE)
+		while size := server.stdout.read(4):
+		    packet = size + server.stdout.read(struct.unpack('>I', size)[0])
+		    if packet[4] == 103:
+		        open('dropped', 'w').close()
+		        os.write(1, packet + size)
+		        break
+		    os.write(1, packet)
+		server.kill()
+	END
+	chmod +x "$D/bin/ssh"
+	only_m1
+	reaches "$LAST" ssh://localhost/a
+	[ -e "$D/bin/dropped" ]
+}
+
 @test "files may be pruned or merged between the listing and their download" {
 	only_m1
 	serve_bucket

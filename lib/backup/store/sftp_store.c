@@ -10,8 +10,9 @@
 
 #include "backup/store/local_store.h"
 #include "backup/store/remote_common.h"
-#include "util/base/clock.h"
 #include "util/base/digest.h"
+#include "util/base/interrupt.h"
+#include "util/base/wait.h"
 #include "util/files/file.h"
 #include "util/net/sftp_io.h"
 
@@ -114,6 +115,15 @@ static int write_chunk(void *arg, uint64_t at, const void *data, size_t len,
 	return tempfile_write(arg, at, data, len, e);
 }
 
+static void back_off(unsigned tries, const struct err *why)
+{
+	struct wait w = wait_begin_ms((int64_t)PAUSE_MS << tries);
+
+	w.what = "the SFTP server";
+	while (*interrupt_flag() == 0 && wait_more_after(&w, why))
+		continue;
+}
+
 /* Download a byte range, reconnecting and resuming if the connection is
  * lost. */
 static int download(struct store *s, const char *name, uint64_t from,
@@ -136,9 +146,9 @@ static int download(struct store *s, const char *name, uint64_t from,
 			continue;
 		}
 		do {
-			if (e->kind != ERR_REMOTE || ++tries == TRIES)
+			if (!wait_can_cure(e) || ++tries == TRIES)
 				return -1;
-			clock_pause((unsigned)PAUSE_MS << tries);
+			back_off(tries, e);
 		} while (sftp_reconnect(sftp, e) < 0);
 	}
 	return 0;

@@ -29,6 +29,7 @@ static int handshake(struct sftp *s, struct err *e)
 	if (a.type != SFTP_VERSION || a.id < 3)
 		return err_set(e, ERR_REMOTE, "%s: the SFTP server is too old",
 		               s->w.host);
+	s->has_fsync = s->has_posix_rename = 0;
 	while (sftp_wire_get_text(&a, &name, &len) &&
 	       sftp_wire_get_text(&a, &version, &n)) {
 		s->has_fsync |= is_extension(name, len, "fsync@openssh.com");

@@ -115,6 +115,7 @@ enum { POLL_MS = 200 };        /* interval for checking `stop` */
 int sftp_wire_open(struct sftp_wire *w, const char *const *argv, struct err *e)
 {
 	w->fd = -1;
+	w->taken = 0;
 	w->out = (struct buf)BUF_INIT(SFTP_PACKET_MAX + 4);
 	w->in = (struct buf)BUF_INIT(4 * SFTP_PACKET_MAX);
 	return proc_start_connected(&w->proc, argv, &w->fd, e);
@@ -136,6 +137,7 @@ static int fail(struct sftp_wire *w, struct err *e)
 	struct wait end = wait_begin_ms(wait_ms(WAIT_END));
 	struct buf output = BUF_INIT(BUF_MAX_LINE);
 
+	end.what = "ssh to exit";
 	while (!proc_exited(&w->proc) && wait_more(&end))
 		continue;
 	proc_output(&w->proc, &output);
@@ -157,6 +159,7 @@ static int wait_for(struct sftp_wire *w, short what, struct err *e)
 			return err_set(e, ERR_REMOTE,
 			               "%s: no response for %u s",
 			               w->host, wait_ms(WAIT_SFTP) / 1000);
+		wait_report(w->host, answer.since_ms);
 	}
 	return 0;
 }
@@ -279,7 +282,10 @@ int sftp_wire_receive(struct sftp_wire *w, struct sftp_response *out,
 /* ---- round trips ---- */
 
 /* SFTP status codes. */
-enum { OK, END, NO_FILE, NOT_ALLOWED, FAILURE };
+enum {
+	OK, END, NO_FILE, NOT_ALLOWED, FAILURE, NO_CONNECTION = 6,
+	CONNECTION_LOST,
+};
 
 int sftp_wire_check(const struct sftp *s, struct sftp_response *a,
                     const char *path, struct err *e)
@@ -302,8 +308,12 @@ int sftp_wire_check(const struct sftp *s, struct sftp_response *a,
 	if (code == NOT_ALLOWED)
 		return err_set(e, ERR_REFUSED, "%s: permission denied for '%s'",
 		               s->w.host, path);
-	return err_set(e, ERR_REMOTE, "%s: '%s': %.*s", s->w.host, path,
-	               (int)(len < 200 ? len : 200), text);
+	(void)err_set(e, ERR_REMOTE, "%s: '%s': %.*s", s->w.host, path,
+	              (int)(len < 200 ? len : 200), text);
+	/* A gateway may have lost the connection to its own storage. */
+	if (code != NO_CONNECTION && code != CONNECTION_LOST)
+		wait_mark_permanent(e);
+	return -1;
 }
 
 int sftp_wire_stray(const struct sftp *s, struct err *e)
