@@ -240,6 +240,7 @@ struct search {
 	uint64_t from;                  /* the frame that could not be read */
 	uint64_t frame_end;             /* from its length field; 0 if
 	                                 * unknown */
+	uint64_t first_start;           /* no record begins before it */
 	uint64_t data_end;              /* end of the last non-zero word */
 	uint64_t file_end;
 	_Bool found;
@@ -263,6 +264,7 @@ static int search_chunk(struct wal_in *w, struct search *s,
 		/* Many words in stored values look like a frame length. Skip
 		 * those that are not followed by the first byte of a record. */
 		if (w->false_starts >= FALSE_STARTS_MAX ||
+		    offset < s->first_start ||
 		    (i + 8 < size && chunk[i + 8] != TYPE_TAG))
 			continue;
 		if (try_resume(w, offset, &s->found, e) < 0)
@@ -282,12 +284,28 @@ static _Bool is_torn(const struct search *s)
 	return s->frame_end > written || s->frame_end > s->file_end;
 }
 
+/* A stored value can contain WAL records.  If the frame and its record agree on
+ * their length, nothing inside them belongs to this log. */
+static int skip_record(struct wal_in *w, struct search *s, struct err *e)
+{
+	struct wal_record r = { .type = 0 };
+	size_t size;
+
+	if (read_record(w, &r, &size, e) < 0)
+		return e->kind == ERR_CORRUPT ? 0 : -1;
+	if (r.len > 0 && r.data_offset + r.len + 8 > s->from + size)
+		s->first_start = s->from + size;
+	return 0;
+}
+
 int wal_in_resume(struct wal_in *w, enum wal_rest *out, struct err *e)
 {
 	struct search s = { .from = w->at, .file_end = w->at };
 	unsigned char chunk[16 << 10];
 	size_t got;
 
+	if (skip_record(w, &s, e) < 0)
+		return -1;
 	do {
 		if (read_at(w, s.file_end, chunk, sizeof(chunk), &got, e) < 0)
 			return -1;

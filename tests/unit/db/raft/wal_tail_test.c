@@ -94,6 +94,26 @@ static void a_torn_last_record_is_not_damage(void **state)
 	assert_false(t.has_gap || t.damaged_end);
 }
 
+static void records_inside_a_torn_record_are_not_read(void **state)
+{
+	for (size_t skew = 0; skew < 8; skew++) {
+		struct buf value = BUF_INIT(1 << 20);
+		struct wal_out w;
+
+		assert_int_equal(write_log(state), 0);
+		buf_append(&value, "1234567", skew);
+		buf_append(&value, log_bytes.data, log_bytes.len);
+		buf_clear(&log_bytes);
+		wal_begin(&w, &log_bytes, 0);
+		wal_put(&w, WAL_ENTRY, value.data, value.len);
+		wal_end(&w);
+		buf_close(&value);
+		log_bytes.len = 8192;
+		assert_false(read_after(0, PREALLOCATED).damaged_end);
+		assert_int_equal(delivered, 0);
+	}
+}
+
 /* etcd preallocates a segment, so only its last write can extend the file. */
 static void a_cut_file_is_damage_unless_it_was_full(void **state)
 {
@@ -160,6 +180,7 @@ int main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(an_intact_log_has_no_damage),
 		TEST(a_torn_last_record_is_not_damage),
+		TEST(records_inside_a_torn_record_are_not_read),
 		TEST(a_cut_file_is_damage_unless_it_was_full),
 		TEST(a_changed_last_record_is_damage),
 		TEST(an_empty_segment_is_damage),
