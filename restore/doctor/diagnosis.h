@@ -64,6 +64,8 @@ enum diagnosis_severity {
 	  "do not start etcd: it would run without the restored data") \
 	X(UNRECOVERABLE, "unrecoverable", DAMAGE, \
 	  "etcd does not start, or starts without its data") \
+	X(DB_SPARSE, "database-unconfirmed-zeros", NOTE, \
+	  "etcd starts, and serves the value with those zeros") \
 	X(DB_META, "database-meta-page", NOTE, \
 	  "etcd uses the other meta page, and replays the WAL") \
 	X(DB_SHORT, "database-free-pages-cut", NOTE, "etcd starts normally") \

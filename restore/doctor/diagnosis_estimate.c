@@ -65,6 +65,17 @@ static void check_votes(struct diagnosis *d, const struct rescue_report *r)
 		              "different data, and no majority of them agrees");
 }
 
+/* The rescue has confirmed or refuted the zeros with the other members. */
+static void drop_suspicions(struct diagnosis *d)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < d->finding_count; i++)
+		if (d->findings[i].cause != CAUSE_DB_SPARSE)
+			d->findings[kept++] = d->findings[i];
+	d->finding_count = kept;
+}
+
 static void describe_rescue(struct diagnosis *d, const struct rescue_report *r)
 {
 	buf_printf(&d->recoverable, "%" PRIu64 " key%s at revision %" PRIu64
@@ -174,6 +185,8 @@ int diagnosis_estimate(struct diagnosis *d, struct err *e)
 	if (rc == 0 && r != NULL) {
 		d->rescue = r;
 		check_votes(d, rescue_result(r));
+		if (!rescue_result(r)->has_unconfirmed_zeros)
+			drop_suspicions(d);
 		describe_rescue(d, rescue_result(r));
 		if (d->voters == 0)
 			d->voters = rescue_result(r)->voters;

@@ -8,6 +8,7 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
+#include "backup/verify/zeroed_values.h"
 #include "db/bolt/salvage.h"
 #include "db/mvcc/db_check.h"
 #include "db/mvcc/record.h"
@@ -24,6 +25,7 @@ enum { CHUNK = 1 << 20 };               /* includes both meta pages */
 
 struct database_file {
 	int fd;
+	const char *wal_dir;
 	unsigned char *chunk;
 	uint64_t size;
 	uint64_t read_bytes;            /* from the start, without an error */
@@ -195,20 +197,49 @@ static int scan(struct database_file *f, struct db_check *check, struct err *e)
 	return db_check_finish(check, e);
 }
 
+/* Return whether the padding of a truncated file has become part of a value. */
+static _Bool cuts_value(const struct database_file *f,
+                        const struct db_check_zeros *all)
+{
+	for (size_t i = 0; i < all->count; i++)
+		if (all->list[i].page * f->page_size + all->list[i].offset +
+		    all->list[i].item.value_len > f->size)
+			return 1;
+	return 0;
+}
+
+static int check_values(struct diagnosis *d, const struct diagnosis_member *m,
+                        const struct database_file *f,
+                        const struct db_check *check, struct err *e)
+{
+	struct check_errors damage = CHECK_ERRORS_INIT;
+	struct zeroed_values_doubt doubt = { .count = 0 };
+	struct err first = ERR_INIT;
+	const int rc = zeroed_values_check(&check->zeroed, f->wal_dir, &damage,
+	                                   &doubt, e);
+
+	if (check_errors_check(&damage, &first) < 0)
+		diagnosis_add(d, m, CAUSE_DB_ZEROED, "the database is "
+		              "damaged: %s", first.text);
+	else if (doubt.count > 0)
+		diagnosis_add(d, m, CAUSE_DB_SPARSE, "%s", doubt.text);
+	check_errors_close(&damage);
+	return rc;
+}
+
 static void report_pages(struct diagnosis *d, const struct diagnosis_member *m,
                          struct database_file *f, const struct db_check *check)
 {
-	struct err pages = ERR_INIT, values = ERR_INIT;
+	struct err pages = ERR_INIT;
 	const _Bool bad_pages = check_errors_check(&check->findings,
 	                                           &pages) < 0;
-	const _Bool bad_values = check_errors_check(&check->zeroed,
-	                                            &values) < 0;
 
 	f->has_index = !bad_pages;
 	f->index = check->sum.consistent_index;
 	f->revision = check->sum.revision;
 	if (f->size < f->needed)
-		diagnosis_add(d, m, bad_pages || bad_values ||
+		diagnosis_add(d, m, bad_pages ||
+		              cuts_value(f, &check->zeroed) ||
 		              f->size % f->page_size != 0
 		              ? CAUSE_DB_TRUNCATED : CAUSE_DB_SHORT,
 		              "the database is truncated to %" PRIu64 " of %"
@@ -216,9 +247,6 @@ static void report_pages(struct diagnosis *d, const struct diagnosis_member *m,
 	else if (bad_pages)
 		diagnosis_add(d, m, CAUSE_DB_DAMAGED, "the database is "
 		              "damaged: %s", pages.text);
-	else if (bad_values)
-		diagnosis_add(d, m, CAUSE_DB_ZEROED, "the database is "
-		              "damaged: %s", values.text);
 	if (f->metas == 1)
 		diagnosis_add(d, m, CAUSE_DB_META, "one of the database's two "
 		              "meta pages is invalid");
@@ -243,6 +271,8 @@ static int check_pages(struct diagnosis *d, const struct diagnosis_member *m,
 	}
 	if (rc == 0)
 		report_pages(d, m, f, &check);
+	if (rc == 0 && f->has_index && !diagnosis_has(d, m, CAUSE_DB_TRUNCATED))
+		rc = check_values(d, m, f, &check, e);
 	db_check_close(&check);
 	return rc;
 }
@@ -319,7 +349,7 @@ static void note_position(struct diagnosis_member *m,
 static int check_files(struct diagnosis *d, struct diagnosis_member *m,
                        const struct diagnosis_paths *paths, struct err *e)
 {
-	struct database_file f = { .fd = -1 };
+	struct database_file f = { .fd = -1, .wal_dir = paths->wal };
 	struct diagnosis_wal wal = { .segments = 0 };
 
 	if (check_database(d, m, paths->db, &f, e) < 0 ||

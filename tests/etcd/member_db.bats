@@ -150,14 +150,18 @@ offset_of() { grep -aboF -m 1 "$2" "$1" | head -n 1 | cut -d : -f 1; } # FILE TE
 		etcd_stop one
 		is_intact "$db"
 		at=$(offset_of "$db" LARGE)
+		cp "$db" "$D/intact.db"
 		for page in $((at / 4096 + 2)) $(((at + 20000) / 4096)); do
-			cp "$db" "$D/zeroed.db"
-			zero "$D/zeroed.db" $((page * 4096)) 4096
-			is_refused "$D/zeroed.db" \
+			cp "$D/intact.db" "$db"
+			zero "$db" $((page * 4096)) 4096
+			is_refused "$db" \
 				"zeroed page inside the value of 'large' at revision 4"
 		done
-		gzip -f "$D/zeroed.db"
-		data_dir 3 "$D/zeroed.db.gz"
+		# Without the WAL, nothing shows who wrote the zeros.
+		gzip <"$db" >"$D/zeroed.db.gz"
+		data_dir 0 "$D/zeroed.db.gz"
+		[[ $stderr == *"warning: no other copy confirms"*"'large'"* ]]
+		cp "$D/intact.db" "$db"
 
 		# A snapshot's checksum shows that its zeros are genuine.
 		etcd_relaunch one

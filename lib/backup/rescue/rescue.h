@@ -103,6 +103,7 @@ struct rescue_report {
 	 * REVISION_SET_END if the newest writes are among them. */
 	struct revision_set lost;
 	_Bool has_dispute;              /* sources differ in an intact row */
+	_Bool has_unconfirmed_zeros;    /* see zeroed_values.h */
 	/* The rows and the keys that the WAL or a compaction contradicts. */
 	uint64_t wrong_values, wrong_keys;
 	uint64_t affected;              /* estimated keys that a loss affects */

@@ -114,6 +114,8 @@ static int by_revision(const void *x, const void *y)
 	const int order = revision_set_order(row_store_revision(a),
 	                                     row_store_revision(b));
 
+	if (order == 0 && a->has_zeros != b->has_zeros)
+		return a->has_zeros ? 1 : -1;
 	return order != 0 ? order
 	                  : page_key_cmp(a->value, a->len, b->value, b->len);
 }

@@ -13,6 +13,7 @@
 #include <stdlib.h>
 
 #include "backup/rescue/rescue_run.h"
+#include "backup/verify/zeroed_values.h"
 #include "db/mvcc/fingerprint.h"
 #include "db/mvcc/fingerprint_set.h"
 #include "util/base/interrupt.h"
@@ -22,6 +23,7 @@ struct cursor {
 	struct rescue_source *source;
 	size_t at;
 	const struct row_store_row *row;        /* at the current revision */
+	_Bool is_zeroed;                /* that row has lost a disk block */
 	_Bool below_floor;              /* it is used up to the floor too */
 	struct cursor *voter;           /* the first one of the same origin */
 	unsigned ballot;                /* of that origin; see cast() */
@@ -191,8 +193,40 @@ static unsigned weight_at(const struct rescue_source *s, uint64_t revision)
 
 static unsigned weight_of(const struct cursor *c)
 {
-	return c->row->suspect ? RESCUE_SUSPECT
-	                       : weight_at(c->source, c->row->main);
+	return c->is_zeroed ? RESCUE_SUSPECT
+	                    : weight_at(c->source, c->row->main);
+}
+
+/* Return whether `other` has data where `row` has a block of zeros.  A single
+ * bit may have flipped in either, so that is left to the vote.  Rows point into
+ * the mapped file, so they have its alignment. */
+static _Bool lacks_block(const struct row_store_row *row,
+                         const struct row_store_row *other)
+{
+	int bits = 0;
+
+	if (other == NULL || other == row || other->len != row->len)
+		return 0;
+	for (size_t i = 0; i < row->len && bits < 2; i++)
+		bits += __builtin_popcount(row->value[i] ^ other->value[i]);
+	return bits > 1 &&
+	       zeroed_values_is_copy(row->value, other->value, row->len,
+	                             (uintptr_t)row->value, DISK_BLOCK);
+}
+
+/* Zeros count against a row only with evidence; see zeroed_values.h. */
+static void find_zeroed(const struct merge *m)
+{
+	for (size_t i = 0; i < m->count; i++) {
+		struct cursor *c = &m->cursors[i];
+
+		c->is_zeroed = c->row != NULL && c->row->suspect;
+		if (c->row == NULL || !c->row->has_zeros)
+			continue;
+		for (size_t k = 0; k < m->count; k++)
+			if (lacks_block(c->row, m->cursors[k].row))
+				c->is_zeroed = c->source->has_lost_block = 1;
+	}
 }
 
 static _Bool has_same_origin(const struct rescue_source *a,
@@ -235,14 +269,12 @@ static _Bool confirms(const struct rescue_source *s,
 	        own->origin > RESCUE_COPY);
 }
 
-/* Members often have the same page layout, and can lose the same block.  Equal
- * zeros are a client's own only if they are aligned differently. */
-static _Bool may_share_damage(const struct row_store_row *a,
-                              const struct row_store_row *b)
+/* Members often have the same page layout, and can lose the same block. */
+static _Bool may_share_damage(const struct cursor *a, const struct cursor *b)
 {
-	return a->suspect && b->suspect &&
-	       (uintptr_t)a->value % DISK_BLOCK ==
-	       (uintptr_t)b->value % DISK_BLOCK;
+	return a->is_zeroed && b->is_zeroed &&
+	       (uintptr_t)a->row->value % DISK_BLOCK ==
+	       (uintptr_t)b->row->value % DISK_BLOCK;
 }
 
 /* Return the weight of the sources that have the same row as `c`. */
@@ -262,15 +294,15 @@ static unsigned support(const struct merge *m, const struct cursor *c,
 		if (other == c || other->row == NULL)
 			continue;
 		if (!row_store_equal(c->row, other->row)) {
-			own->differed += both_used && !c->row->suspect &&
-			                 !other->row->suspect;
+			own->differed += both_used && !c->is_zeroed &&
+			                 !other->is_zeroed;
 			continue;
 		}
 		if (both_used) {
 			own->agreed++;
 			own->related |= s->identified || rescue_is_member(s);
 		}
-		if (may_share_damage(c->row, other->row))
+		if (may_share_damage(c, other))
 			continue;
 		cast(other, weight_of(other));
 		*out_confirmed |= confirms(s, own);
@@ -287,6 +319,7 @@ static const struct cursor *count_votes(const struct merge *m,
 	const struct cursor *best = NULL;
 	unsigned most = 0, second = RESCUE_SUSPECT;
 
+	find_zeroed(m);
 	for (size_t i = 0; i < m->count; i++) {
 		const struct cursor *c = &m->cursors[i];
 		_Bool confirmed;
@@ -346,7 +379,7 @@ static int vote(struct merge *m, struct revision at, struct err *e)
 		const struct cursor *c = &m->cursors[i];
 
 		if (c->row != NULL)
-			c->source->outvoted += !c->row->suspect &&
+			c->source->outvoted += !c->is_zeroed &&
 				(margin < 0 || !row_store_equal(c->row, &row));
 		else if (margin > 0)
 			c->source->outvoted += denies(m, c, best->source, at);
@@ -441,6 +474,7 @@ static void check_survivor(const struct merge *m,
 	unsigned votes;
 
 	retreat(m, row);
+	find_zeroed(m);
 	for (size_t i = 0; i < m->count; i++) {
 		const struct cursor *c = &m->cursors[i];
 
@@ -509,6 +543,7 @@ int rescue_merge(struct rescue_source *const *sources, size_t count,
 		sources[i]->related = sources[i]->has_deleted_row = 0;
 		sources[i]->agreed = sources[i]->differed = 0;
 		sources[i]->outvoted = 0;
+		sources[i]->has_lost_block = 0;
 	}
 	rc = find_lost(&m, e);
 	if (rc == 0)

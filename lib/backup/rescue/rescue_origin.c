@@ -63,7 +63,7 @@ static void compare_rows(struct trial *t, size_t from)
 			row_store_position(own, row_store_revision(row));
 
 		if (at == own->count || own->rows[at].main != row->main ||
-		    own->rows[at].sub != row->sub || own->rows[at].suspect)
+		    own->rows[at].sub != row->sub || own->rows[at].has_zeros)
 			continue;
 		if (row_store_equal(&own->rows[at], row))
 			t->matches++;

@@ -53,7 +53,7 @@ _Bool rescue_rows_follow_gap(const struct rescue_source *s, uint64_t revision)
 static _Bool is_intact(const struct rescue_source *s,
                        const struct row_store_row *row)
 {
-	return !row->suspect &&
+	return !row->has_zeros &&
 	       (!row->tombstone || !rescue_rows_follow_gap(s, row->main));
 }
 
@@ -165,7 +165,7 @@ static _Bool starts_elsewhere(const struct rescue_source *log,
 		const struct revision at = row_store_revision(row);
 
 		/* Only the newest rows are unlikely enough to be damaged. */
-		if (row->suspect ||
+		if (row->has_zeros ||
 		    (!has_checksum(s, row) && row->main < s->state.revision))
 			return 0;
 		crc = changelog_format_crc(crc, &at, row->value, row->len);

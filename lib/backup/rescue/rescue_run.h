@@ -92,6 +92,7 @@ struct rescue_source {
 	/* Set by rescue_merge(): the rows that it shares with other sources,
 	 * those that differ from another's, and those that lost the vote. */
 	uint64_t agreed, differed, outvoted;
+	_Bool has_lost_block;           /* another source has its data */
 	_Bool related;                  /* it shares a row with a member, or
 	                                 * with an identified source */
 	_Bool has_deleted_row;          /* a later compaction did not leave it

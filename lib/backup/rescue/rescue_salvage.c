@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "backup/rescue/rescue_run.h"
+#include "backup/verify/zeroed_values.h"
 #include "db/mvcc/buckets.h"
 #include "db/mvcc/db_check_zeros.h"
 #include "db/objects/object.h"
@@ -53,8 +54,9 @@ _Bool rescue_salvage_row(const struct page *p, const struct page_item *it,
 		.value = it->value, .len = it->value_len & ROW_STORE_VALUE_MAX,
 		.main = rev.main, .sub = (uint32_t)rev.sub,
 		.tombstone = rev.tombstone,
-		.suspect = may_have_lost_block(p, it, &r),
+		.has_zeros = may_have_lost_block(p, it, &r),
 	};
+	out->suspect = out->has_zeros && zeroed_values_is_malformed(it);
 	/* A revision bump leaves a row without a value. */
 	if (it->value_len == 0 || (rev.tombstone && r.key_len > 0))
 		return 1;
@@ -120,7 +122,7 @@ static int on_row(void *arg, const struct page *p, const struct page_item *it,
 	    revision_set_order(row_store_revision(&row), x->next) < 0)
 		return end_range(x, x->next, e);
 	if (x->source->verified)
-		row.suspect = 0;
+		row.suspect = row.has_zeros = 0;
 	if (check_sequence(x, &row, e) < 0)
 		return -1;
 	if (x->in_gap)
@@ -182,14 +184,20 @@ static _Bool is_lease(const struct page_item *it)
 	       (uint64_t)l.id == bytes_be64(it->key);
 }
 
+/* A role can end with the range end "\0", which stands for all later keys. */
+static _Bool has_lost_end(const struct page *p, const struct page_item *it)
+{
+	return db_check_zeros_at_end(p, p->size, it) &&
+	       (it->value_len < 2 || it->value[it->value_len - 2] != 1);
+}
+
 static int on_entry(void *arg, const struct page *p, const struct page_item *it,
                     struct err *e)
 {
 	struct bucket_reader *x = arg;
 
 	if (it == NULL || it->is_bucket || it->key_len > PAGE_KEY_MAX ||
-	    db_check_zeros_in(p, p->size, it) ||
-	    db_check_zeros_at_end(p, p->size, it) ||
+	    db_check_zeros_in(p, p->size, it) || has_lost_end(p, it) ||
 	    (x->is_leases && !is_lease(it))) {
 		x->damaged = 1;
 		return 0;
@@ -364,7 +372,7 @@ static int on_stray(void *arg, const struct page *p, const struct page_item *it,
 	struct row_store_row row;
 	struct revision from;
 
-	if (!rescue_salvage_row(p, it, &row) || row.suspect) {
+	if (!rescue_salvage_row(p, it, &row) || row.has_zeros) {
 		x->next = revision_set_at(0);
 		return 0;
 	}

@@ -8,6 +8,7 @@
 
 #include "backup/rescue/rescue_align.h"
 #include "backup/rescue/rescue_run.h"
+#include "backup/verify/zeroed_values.h"
 #include "db/mvcc/request.h"
 #include "db/mvcc/request_fields.h"
 #include "util/base/array.h"
@@ -18,7 +19,7 @@
 
 /* Each repair reads the entries between two anchors. */
 enum { REPAIRS_MAX = 1000 };
-/* This many zeros are a lost sector, if a request has other bytes there. */
+/* This many zeros may be the part of a lost sector that a row has. */
 enum { ZEROS_MIN = 64 };
 
 struct checker {
@@ -114,7 +115,9 @@ static int match_rows(struct checker *c, struct rescue_anchor next,
 		if (row->tombstone || row->len == 0)
 			continue;
 		writers = rescue_align_writers(c->r, row, &a.index);
-		if (writers == RESCUE_NO_WRITER && !row->confirmed &&
+		/* Members can share a lost block, and confirm each other. */
+		if (writers == RESCUE_NO_WRITER &&
+		    (!row->confirmed || row->has_zeros) &&
 		    add_unmatched(c, i, e) < 0)
 			return -1;
 		if (writers != RESCUE_ONE_WRITER || !fits(c, a, next))
@@ -157,15 +160,12 @@ static int match_put(void *arg, const struct protobuf_field *op, unsigned depth,
 	return 0;
 }
 
-/* Return whether there is one original, of which the row lacks more than a
- * client clears in a bitmap. */
-static _Bool lacks_bytes(const struct original *o)
+/* Return whether there is one original, of which the row has lost sectors. */
+static _Bool has_lost_sectors(const struct original *o)
 {
-	size_t count = 0;
-
-	for (size_t i = 0; i < o->value.len; i++)
-		count += o->damaged.value[i] != o->value.data[i];
-	return o->count == 1 && count >= ZEROS_MIN / 2;
+	return o->count == 1 && zeroed_values_is_exact_copy(
+		o->damaged.value, o->value.data, o->value.len,
+		(uintptr_t)o->damaged.value, DISK_SECTOR);
 }
 
 /* Count the values in those entries of which `row` may be a damaged copy. */
@@ -198,6 +198,7 @@ static int repair(const struct checker *c, struct row_store_row *row,
 		return -1;
 	row->value = made.value;
 	row->len = made.len;
+	row->has_zeros = 0;
 	c->r->report.wrong_values++;
 	return 0;
 }
@@ -268,32 +269,7 @@ static _Bool has_zeros(const struct row_store_row *row)
 	return memmem(row->value, row->len, zeros, sizeof(zeros)) != NULL;
 }
 
-/* Return whether each byte that differs is in a sector that has only zeros of
- * `row`. */
-static _Bool has_lost_sectors(const struct row_store_row *row,
-                              const struct original *o)
-{
-	const size_t start = (size_t)(o->damaged.value - row->value);
-
-	for (size_t i = 0; i < o->value.len; i++) {
-		const size_t at = start + i;
-		const size_t skew = (uintptr_t)(row->value + at) % DISK_SECTOR;
-		const size_t from = at > skew ? at - skew : 0;
-		const size_t end = at + (DISK_SECTOR - skew);
-
-		if (o->damaged.value[i] == o->value.data[i])
-			continue;
-		if (!bytes_are_zero(row->value + from,
-		                    (end < row->len ? end : row->len) - from))
-			return 0;
-		i = end - start - 1;
-	}
-	return 1;
-}
-
-/* The entries before a gap have no anchors, but may have the value of a row.
- * A client may have cleared any part of it within the gap, so the zeros must
- * begin and end exactly where sectors do. */
+/* The entries before a gap have no anchors, but may have the value of a row. */
 static int repair_across_gap(struct checker *c, struct row_store_row *row,
                              struct err *e)
 {
@@ -305,12 +281,11 @@ static int repair_across_gap(struct checker *c, struct row_store_row *row,
 	if (find_original(c, row, 0, c->r->log->entries[c->first - 1].index, &o,
 	                  e) < 0)
 		return -1;
-	return lacks_bytes(&o) && has_lost_sectors(row, &o)
-	       ? repair(c, row, &o, e) : 0;
+	return has_lost_sectors(&o) ? repair(c, row, &o, e) : 0;
 }
 
 /* In a value that may be from outside the WAL, only a lost sector counts as
- * damage.  A client may have changed any single byte. */
+ * damage.  The request may be another version of the value. */
 static int repair_zeros(struct checker *c, struct row_store_row *row,
                         uint64_t last, struct err *e)
 {
@@ -323,7 +298,7 @@ static int repair_zeros(struct checker *c, struct row_store_row *row,
 		return -1;
 	if (o.count == 0)
 		return repair_across_gap(c, row, e);
-	return lacks_bytes(&o) ? repair(c, row, &o, e) : 0;
+	return has_lost_sectors(&o) ? repair(c, row, &o, e) : 0;
 }
 
 /* Repair the rows that match_rows() did not reach. */

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "backup/archive/packed_dirs.h"
+#include "backup/verify/zeroed_values.h"
 #include "db/mvcc/request.h"
 #include "db/raft/raft_files.h"
 #include "db/raft/wal_tail.h"
@@ -36,6 +37,20 @@ static void add_warning(struct member_db *db, const char *text)
 
 	(void)snprintf(db->warning + at, sizeof(db->warning) - at, "%s%s",
 	               at > 0 ? "; " : "", text);
+}
+
+static int check_zeros(struct member_db *db, const struct db_check *im,
+                       const char *wal_dir, struct err *e)
+{
+	struct zeroed_values_doubt doubt = { .count = 0 };
+
+	if (zeroed_values_check(&im->zeroed, wal_dir, &db->losses, &doubt,
+	                        e) < 0)
+		return -1;
+	if (doubt.count > 0)
+		add_warning(db, doubt.text);
+	db->has_checked_zeros = 1;
+	return 0;
 }
 
 /* ---- the files next to the database ---- */
@@ -167,12 +182,13 @@ static void report_wal(struct member_db *db, const struct wal_tail *t,
 
 /* `wal_dir` is NULL if the WAL is in the data directory. */
 static int compare_with_wal(struct member_db *db, int fd, const char *wal_dir,
-                            uint64_t applied, struct err *e)
+                            const struct db_check *im, struct err *e)
 {
 	struct unapplied u = {
 		.fd = fd, .tree = TREE_INIT, .keys = KEYSPACE_INIT};
 	struct wal_tail t = {
-		.after = applied, .entry = note_entry, .arg = &u,
+		.after = im->sum.consistent_index, .entry = note_entry,
+		.arg = &u,
 	};
 	char path[PATH_MAX], dir[PATH_MAX + sizeof(SNAP_DIR)];
 	uint64_t snapshot_index = 0;
@@ -189,10 +205,14 @@ static int compare_with_wal(struct member_db *db, int fd, const char *wal_dir,
 	(void)snprintf(dir, sizeof(dir), "%.*s" SNAP_DIR, len, path);
 	rc = newest_raft_snapshot(dir, &snapshot_index, e);
 	(void)snprintf(dir, sizeof(dir), "%.*s/wal", len, path);
+	if (wal_dir == NULL)
+		wal_dir = dir;
 	if (rc == 0)
-		rc = wal_tail_read(&t, wal_dir != NULL ? wal_dir : dir, e);
-	if (rc == 0)
+		rc = wal_tail_read(&t, wal_dir, e);
+	if (rc == 0) {
 		report_wal(db, &t, &u, snapshot_index);
+		rc = check_zeros(db, im, wal_dir, e);
+	}
 	free(u.writes);
 	keyspace_close(&u.keys);
 	tree_close(&u.tree);
@@ -200,7 +220,7 @@ static int compare_with_wal(struct member_db *db, int fd, const char *wal_dir,
 }
 
 static int compare_unpacked(struct member_db *db, const struct packed_dir *d,
-                            uint64_t applied, struct err *e)
+                            const struct db_check *im, struct err *e)
 {
 	char path[PATH_MAX];
 	int fd, rc;
@@ -209,7 +229,7 @@ static int compare_unpacked(struct member_db *db, const struct packed_dir *d,
 	(void)snprintf(path, sizeof(path), "%s" SNAP_DIR "/db", d->path);
 	if (file_open(path, &fd, e) < 0)
 		return -1;
-	rc = compare_with_wal(db, fd, d->wal_dir, applied, e);
+	rc = compare_with_wal(db, fd, d->wal_dir, im, e);
 	(void)close(fd);
 	return rc;
 }
@@ -229,7 +249,7 @@ static int note_failure(struct member_db *db, const struct err *e)
 
 /* The archive has only one database, or it would not have been read.  A lack of
  * temporary space says nothing about the data. */
-static int check_packed(struct member_db *db, int fd, uint64_t applied,
+static int check_packed(struct member_db *db, int fd, const struct db_check *im,
                         struct err *e)
 {
 	struct packed_dirs p = PACKED_DIRS_INIT;
@@ -238,17 +258,17 @@ static int check_packed(struct member_db *db, int fd, uint64_t applied,
 
 	for (size_t i = 0; rc == 0 && i < p.count; i++)
 		if (p.list[i].has_database)
-			rc = compare_unpacked(db, &p.list[i], applied, e);
+			rc = compare_unpacked(db, &p.list[i], im, e);
 	packed_dirs_close(&p);
 	return rc == 0 || is_local_failure ? rc : note_failure(db, e);
 }
 
 static int check_wal(struct member_db *db, int fd, enum file_type form,
-                     uint64_t applied, struct err *e)
+                     const struct db_check *im, struct err *e)
 {
 	if (form != FILE_TYPE_DB_BARE)
-		return check_packed(db, fd, applied, e);
-	if (compare_with_wal(db, fd, NULL, applied, e) < 0)
+		return check_packed(db, fd, im, e);
+	if (compare_with_wal(db, fd, NULL, im, e) < 0)
 		return note_failure(db, e);
 	return 0;
 }
@@ -274,10 +294,10 @@ int member_db_check(struct member_db *db, int fd, enum file_type form,
 		add_warning(db, "one of the two meta pages is invalid; like "
 		            "etcd, Lifeboat uses the other, which may be one "
 		            "transaction older");
-	if (check_wal(db, fd, form, im->sum.consistent_index, e) < 0)
+	if (check_wal(db, fd, form, im, e) < 0 ||
+	    (!db->has_checked_zeros && check_zeros(db, im, NULL, e) < 0))
 		return -1;
 	report_gap(db, &im->sum);
-	check_errors_merge(&db->losses, &im->zeroed);
 	if (db->losses.count > 0)
 		db->wal_note = "it has lost data";
 	return buf_check(&db->losses.text, e);

@@ -14,11 +14,12 @@
 struct member_db {
 	/* Data that is missing or wrong, or may be. */
 	struct check_errors losses;
-	/* Damage that loses no known data, or "". */
-	char warning[320];
+	/* Damage that loses no known data, a suspicion, or "". */
+	char warning[768];
 	/* A phrase for messages that says whether the database was compared
 	 * with its WAL, and with what result. */
 	const char *wal_note;
+	_Bool has_checked_zeros;
 	_Bool is_packed_dir;            /* the file is an archive of a data
 	                                 * directory */
 };

@@ -21,18 +21,6 @@ void check_errors_add(struct check_errors *f, const char *fmt, ...)
 	buf_puts(&f->text, "\n");
 }
 
-void check_errors_merge(struct check_errors *f,
-                        const struct check_errors *other)
-{
-	const uint64_t total = f->count + other->count;
-	const char *at = other->text.data, *end;
-
-	for (; at != NULL && (end = strchr(at, '\n')) != NULL; at = end + 1)
-		check_errors_add(f, "%.*s", (int)(end - at), at);
-	f->count = total;
-	f->text.failed |= other->text.failed;
-}
-
 int check_errors_check(const struct check_errors *f, struct err *e)
 {
 	const char *end;

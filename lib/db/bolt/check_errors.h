@@ -21,9 +21,6 @@ struct check_errors {
 /* Add a finding. It should name the page, bucket and key where known. */
 __attribute__((format(printf, 2, 3)))
 void check_errors_add(struct check_errors *f, const char *fmt, ...);
-/* Add all findings of `other`. */
-void check_errors_merge(struct check_errors *f,
-                        const struct check_errors *other);
 /* Return 0 if there are no findings. Otherwise fail with ERR_CORRUPT, giving
  * the first finding and the number of others. */
 int check_errors_check(const struct check_errors *f, struct err *e) MUST_USE;

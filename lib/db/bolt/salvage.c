@@ -103,6 +103,22 @@ static _Bool is_visited(const struct salvage *s, uint64_t id)
 	return (s->visited[id / 8] >> id % 8 & 1) != 0;
 }
 
+/* A value with a table of small numbers can resemble a page header.  In a real
+ * leaf or branch, the first key also follows the elements directly. */
+static _Bool is_reused(const struct salvage *s, uint64_t id)
+{
+	struct page p;
+
+	if (!has_header(s, s->page_size, id) ||
+	    s->size - id * s->page_size < PAGE_HEADER + PAGE_ELEMENT)
+		return 0;
+	page_view(&p, s->data + id * s->page_size, PAGE_HEADER);
+	if (p.count == 0 || p.flags == PAGE_FREELIST)
+		return p.count > 0;
+	return bytes_le32(p.data + PAGE_HEADER + (p.flags == PAGE_LEAF ? 4 : 0))
+	       == (size_t)p.count * PAGE_ELEMENT;
+}
+
 /* Get page `id`.  Its overflow pages end early at the end of the file, or at a
  * page that has been reused. */
 static _Bool read_page(const struct salvage *s, uint64_t id, struct page *out)
@@ -114,7 +130,7 @@ static _Bool read_page(const struct salvage *s, uint64_t id, struct page *out)
 		return 0;
 	page_view(out, s->data + id * s->page_size, 0);
 	while (end <= id + out->overflow && end < s->pages &&
-	       !is_visited(s, end) && !has_header(s, s->page_size, end))
+	       !is_visited(s, end) && !is_reused(s, end))
 		end++;
 	out->size = (end < s->pages ? end * s->page_size : s->size) -
 	            id * s->page_size;

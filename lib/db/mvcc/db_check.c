@@ -33,7 +33,7 @@ void db_check_close(struct db_check *check)
 	scan_close(&check->scan);
 	row_index_close(&check->rows);
 	check_errors_close(&check->findings);
-	check_errors_close(&check->zeroed);
+	db_check_zeros_close(&check->zeroed);
 	buf_close(&check->members);
 }
 

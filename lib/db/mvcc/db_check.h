@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 #include "db/bolt/scan.h"
+#include "db/mvcc/db_check_zeros.h"
 #include "db/mvcc/row_index.h"
 #include "util/base/buf.h"
 
@@ -62,7 +63,7 @@ struct db_check {
 	/* Values that contain a zeroed block (see db_check_zeros.h). Snapshots
 	 * (`exact`) are not searched for these, because they have a
 	 * checksum. */
-	struct check_errors zeroed;
+	struct db_check_zeros zeroed;
 	struct db_check_summary sum;
 	/* The `members` bucket as a JSON object keyed by ID, without the
 	 * closing "}". Entries that are invalid or do not fit are omitted. */
@@ -76,8 +77,7 @@ struct db_check {
 	int at;                         /* bucket being walked, or -1 */
 };
 #define DB_CHECK_INIT { .findings = CHECK_ERRORS_INIT, .rows = ROW_INDEX_INIT, \
-                        .members = BUF_INIT(BUF_MAX_TEXT), .scan = SCAN_INIT, \
-                        .zeroed = CHECK_ERRORS_INIT }
+                        .members = BUF_INIT(BUF_MAX_TEXT), .scan = SCAN_INIT }
 
 /* Start a check. `check` must be DB_CHECK_INIT. `image_size` and `exact` are as
  * for scan_open(), and `spill_dir` as for row_index_open(). Call

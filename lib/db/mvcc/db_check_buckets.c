@@ -238,8 +238,9 @@ static int visit_leaf(void *arg, uint64_t page, const struct scan_leaf *sum,
 		                 page, b->name);
 		return 0;
 	}
-	if (content != NULL && !c->scan.exact)
-		db_check_zeros_report(&c->zeroed, content, page, b->name);
+	if (content != NULL && !c->scan.exact &&
+	    db_check_zeros_collect(&c->zeroed, content, page, b->name, e) < 0)
+		return -1;
 	if (c->subset != NULL && c->subset->summarizes &&
 	    copy_leaf(c->subset, b->name, content, e) < 0)
 		return -1;

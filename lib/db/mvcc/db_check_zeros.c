@@ -1,13 +1,12 @@
 /* db_check_zeros.c - finds zeroed disk blocks inside values. */
 #include "db/mvcc/db_check_zeros.h"
 
-#include <inttypes.h>
-#include <stdio.h>
+#include <stdlib.h>
 
 #include "db/mvcc/record.h"
 #include "db/mvcc/revision.h"
+#include "util/base/array.h"
 #include "util/base/bytes.h"
-#include "util/base/escape.h"
 #include "util/files/disk.h"
 
 enum { ZEROS_MIN = 2 };                 /* minimum used bytes in a block */
@@ -71,36 +70,37 @@ _Bool db_check_zeros_any(const struct page *p)
 	return 0;
 }
 
-static void report_item(struct check_errors *f, const struct page_item *it,
-                        uint64_t page, const char *bucket)
-{
-	char name[200], shown[ESCAPE_MAX], text[CHECK_ERRORS_KEY];
-	struct record r;
-
-	if (!parse_row(it, &r)) {
-		check_errors_add(f,
-		                 "zeroed page inside the value of '%s' in "
-		                 "bucket '%s' (leaf page %" PRIu64 ")",
-		                 check_errors_key(it->key, it->key_len, text),
-		                 bucket, page);
-		return;
-	}
-	(void)snprintf(name, sizeof(name), "%.*s", (int)r.key_len,
-	               (const char *)r.key);
-	check_errors_add(f, "zeroed page inside the value of '%s' at revision %"
-	                 PRId64 " (leaf page %" PRIu64 ")",
-	                 escape_name(name, shown), r.mod_revision, page);
-}
-
-void db_check_zeros_report(struct check_errors *f, const struct page *p,
-                           uint64_t page, const char *bucket)
+int db_check_zeros_collect(struct db_check_zeros *all, const struct page *p,
+                           uint64_t page, const char *bucket, struct err *e)
 {
 	const size_t used = page_used(p);
 
 	for (unsigned i = 0; i < p->count; i++) {
 		const struct page_item it = page_item(p, i);
+		struct db_check_zeros_value *list, v = {
+			it, bucket, page, (size_t)(it.value - p->data),
+		};
 
-		if (db_check_zeros_in(p, used, &it))
-			report_item(f, &it, page, bucket);
+		if (!db_check_zeros_in(p, used, &it))
+			continue;
+		list = array_grow(all->list, all->count, &all->capacity,
+		                  sizeof(*list));
+		if (list == NULL)
+			return err_nomem(e);
+		all->list = list;
+		if (spill_arena_copy(&all->copies, it.key,
+		                     it.key_len + it.value_len, &v.item.key,
+		                     e) < 0)
+			return -1;
+		v.item.value = v.item.key + it.key_len;
+		list[all->count++] = v;
 	}
+	return 0;
+}
+
+void db_check_zeros_close(struct db_check_zeros *all)
+{
+	free(all->list);
+	spill_arena_close(&all->copies);
+	*all = (struct db_check_zeros){ .count = 0 };
 }

@@ -4,7 +4,7 @@
  * system reads as zeros, and if it is inside a large value, the tree stays
  * valid. Such a block cannot be distinguished from zeros that a client wrote,
  * so it is only a suspicion, and is never reported for a file with a correct
- * checksum.
+ * checksum.  backup/verify/zeroed_values.h looks for evidence.
  *
  * Two cases are considered legitimate: a value that consists only of zeros, and
  * a block that holds just the last byte of a page, because Kubernetes objects
@@ -12,8 +12,22 @@
 #ifndef MVCC_DB_CHECK_ZEROS_H
 #define MVCC_DB_CHECK_ZEROS_H
 
-#include "db/bolt/check_errors.h"
 #include "db/bolt/page.h"
+#include "db/mvcc/spill_arena.h"
+
+struct db_check_zeros_value {
+	struct page_item item;          /* a copy */
+	const char *bucket;             /* borrowed */
+	uint64_t page;                  /* its leaf */
+	size_t offset;                  /* of item.value in that leaf */
+};
+
+/* Start with all zeros; end with db_check_zeros_close(). */
+struct db_check_zeros {
+	struct db_check_zeros_value *list;
+	size_t count, capacity;
+	struct spill_arena copies;
+};
 
 /* Return whether `it` is such a value.  `used` bytes of its leaf are in use. */
 _Bool db_check_zeros_in(const struct page *p, size_t used,
@@ -24,8 +38,10 @@ _Bool db_check_zeros_at_end(const struct page *p, size_t used,
                             const struct page_item *it);
 /* Return whether the validated leaf `p` contains such a value. */
 _Bool db_check_zeros_any(const struct page *p);
-/* Add a finding for each such value. `p` is the content of page `page`. */
-void db_check_zeros_report(struct check_errors *f, const struct page *p,
-                           uint64_t page, const char *bucket);
+/* Add each such value to `all`. `p` is the content of page `page`. */
+int db_check_zeros_collect(struct db_check_zeros *all, const struct page *p,
+                           uint64_t page, const char *bucket, struct err *e)
+	MUST_USE;
+void db_check_zeros_close(struct db_check_zeros *all);
 
 #endif

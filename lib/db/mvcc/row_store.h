@@ -15,15 +15,16 @@ struct row_store_row {
 	const unsigned char *value;     /* a valid KeyValue; borrowed */
 	uint64_t main;
 	uint32_t sub;
-	uint32_t len : 28;
+	uint32_t len : 27;
 	uint32_t tombstone : 1;
 	/* The version and create_revision are guessed, because earlier rows of
 	 * the key may be lost. */
 	uint32_t approximate : 1;
-	uint32_t suspect : 1;           /* the value has a zeroed disk block */
+	uint32_t has_zeros : 1;         /* a disk block that may be lost */
+	uint32_t suspect : 1;           /* and the value no longer parses */
 	uint32_t confirmed : 1;         /* by a checksum or a second member */
 };
-enum { ROW_STORE_VALUE_MAX = (1 << 28) - 1 };
+enum { ROW_STORE_VALUE_MAX = (1 << 27) - 1 };
 
 /* A growing array of rows. */
 struct row_store_list {

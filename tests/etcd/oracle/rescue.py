@@ -410,6 +410,11 @@ def with_digest(db):
     return WORK / 'edited.db'
 
 
+def unparsable(size):
+    """Return bytes that make a value count as lost if they replace its start."""
+    return b'k8s:enc:'.ljust(size, b'\0')
+
+
 def test_last_byte():
     """The only row ends with the first byte of a disk block, and that byte is zero."""
     cluster, value = start(1), b'v' * (PAGE - 61)
@@ -422,7 +427,7 @@ def test_last_byte():
         raise Failure('the value does not end at the start of a block')
     def ending_in_zero(prefix):
         return rescue(with_digest(db.replace(value, prefix + value[len(prefix):-1] + b'\0')))
-    require_doubt('a lost last byte', ending_in_zero(b'{'), 'no intact copy')
+    require_doubt('a lost last byte', ending_in_zero(b'{"kind":"'), 'no intact copy')
     envelope = pack({1: pack({1: b'v1', 2: b'Pod'}), 2: value[:-22], 3: b'', 4: b''})
     for prefix in b'k8s\0' + envelope[:-1], bytes(len(value) - 1):
         if ending_in_zero(prefix)['verdict'] != 'complete':
@@ -444,7 +449,9 @@ def test_damaged_sources(dirs, snapshot, truth):
 
     db = bytearray(snapshot.read_bytes()[:-32])
     zero(db, [p for p in range(len(db) // PAGE) if db[p * PAGE:(p + 1) * PAGE] == b'L' * PAGE])
-    require_doubt('a zeroed block with a valid digest', rescue(with_digest(db)), 'no intact copy')
+    if 'block of zeros' not in str(rescue(with_digest(db))['warnings']):
+        raise Failure('a valid digest hides a zeroed block')
+    require_hash('a zeroed block against a member', rescue(with_digest(db), dirs[0]), truth)
 
     copy.write_bytes(edited(snapshot, b'precious', b'prebious'))
     require_doubt('a wrong digest', rescue(copy), 'failed its integrity check')
@@ -595,7 +602,7 @@ def test_rejected_before_compaction():
         member.kill()
         cut_wal(member.data_dir / 'member/wal', 0.6)
         path = member.data_dir / 'member/snap/db'
-        path.write_bytes(edited(path, b'L' * (2 * PAGE + 1), b'L' + bytes(2 * PAGE)))
+        path.write_bytes(edited(path, b'L' * (2 * PAGE + 1), unparsable(2 * PAGE + 1)))
         report = rescue(member.data_dir)
         require_doubt('a rejected request before the compaction', report, 'no intact copy')
         if b'rejected' in (WORK / 'out.db').read_bytes():
@@ -664,7 +671,7 @@ def test_guesses():
         for case in 'ABCDEF':
             damaged = db
             for fill in b'L', case.encode():
-                damaged = damaged.replace(fill * (2 * PAGE + 1), fill + bytes(2 * PAGE))
+                damaged = damaged.replace(fill * (2 * PAGE + 1), unparsable(2 * PAGE + 1))
             (member.data_dir / 'member/snap/db').write_bytes(damaged)
             report = rescue(member.data_dir / 'member/snap/db',
                             member.data_dir / 'member/wal' if case == 'E' else wal)

@@ -18,6 +18,7 @@ CLEARED = {
     '/cleared/little': (b'C' * 300, b'C' * 100 + bytes(100) + b'C' * 100),
     '/cleared/sector': (b'C' * 3000, b'C' * 900 + bytes(1100) + b'C' * 1000),
     '/cleared/bitmap': (b'C' + bytes(1100) + b'\1' + bytes(1100) + b'C', b'C' + bytes(2201) + b'C'),
+    '/cleared/island': (b'C' + bytes(1100) + b'C' * 99 + bytes(1100), b'C' + bytes(2299)),
     '/cleared/beside': (b'C' * 300 + bytes(1100) + b'C' * 9,
                         bytes(100) + b'C' * 200 + bytes(1100) + b'C' * 9),
 }
