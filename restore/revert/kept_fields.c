@@ -36,6 +36,22 @@ static int keep(const struct exclusion *x, const char *parent, const char *name,
 
 /* ---- workloads ---- */
 
+static _Bool is_scaled_to_zero(const struct json *workload)
+{
+	return json_lookup_number(workload, "spec.replicas", 1) == 0;
+}
+
+/* An autoscaler neither starts nor stops a workload: at zero replicas, it is
+ * disabled.  A workload is stopped only by name, as in the undo command. */
+static int keep_autoscaled(const struct exclusion *x)
+{
+	if (x->s->keeps_replicas == NULL ||
+	    (is_scaled_to_zero(x->after) && is_scaled_to_zero(x->s->live)) ||
+	    (is_scaled_to_zero(x->before) && x->s->is_named))
+		return 0;
+	return keep(x, "spec", "replicas", x->s->keeps_replicas);
+}
+
 static int keep_claims(const struct exclusion *x)
 {
 	static const char policy[] = "persistentVolumeClaimRetentionPolicy";
@@ -164,13 +180,13 @@ int kept_fields_exclude(struct revert_step *s, struct json *before,
 	const struct exclusion x = { s, before, after, e };
 
 	s->lowers_replicas = 0;
-	if (s->keeps_replicas != NULL &&
-	    keep(&x, "spec", "replicas", s->keeps_replicas) < 0)
+	if (keep_autoscaled(&x) < 0)
 		return -1;
 	if (!s->is_named && (keep(&x, "spec", "caBundle", rotated) < 0 ||
 	                     keep_webhook_bundles(&x) < 0))
 		return -1;
 	if (keep_by_kind(&x) < 0)
 		return -1;
+	s->withheld = s->notes.count;
 	return strvec_check(&s->notes, e);
 }

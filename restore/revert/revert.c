@@ -87,6 +87,17 @@ static size_t count_blockers(const struct revert_plan *p)
 	       revert_plan_count(p, REVERT_REJECTED);
 }
 
+/* Count the steps in this state that leave a change in place. */
+static size_t count_withheld(const struct revert_plan *p,
+                             enum revert_state state)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < p->count; i++)
+		count += p->steps[i].state == state && p->steps[i].withheld > 0;
+	return count;
+}
+
 /* A named object that cannot be reverted must not look like a success. */
 static int check_named(const struct revert_plan *p, struct err *e)
 {
@@ -162,13 +173,19 @@ static int summarize(const struct revert_plan *p, struct err *e)
 	const size_t left = failed +
 	                    (p->s.skip_conflicts ? 0 : count_blockers(p));
 	const size_t changed = done + failed + count_blockers(p) +
-	                       revert_plan_count(p, REVERT_SKIPPED);
+	                       revert_plan_count(p, REVERT_SKIPPED) +
+	                       count_withheld(p, REVERT_UNCHANGED);
+	const size_t partly = count_withheld(p, REVERT_DONE);
 	enum err_kind kind = ERR_REFUSED;
 
 	if (!p->s.json) {
 		revert_report_result(p);
-		(void)printf("reverted %zu of %zu changed objects\n", done,
+		(void)printf("reverted %zu of %zu changed objects", done,
 		             changed);
+		if (partly > 0)
+			(void)printf(", %zu of them only in part; see the "
+			             "notes in the plan", partly);
+		(void)printf("\n");
 	}
 	if (interrupt_check(e) < 0)
 		return err_hint(e, "run the same command again to continue");
@@ -192,7 +209,7 @@ static void print_conclusion(const struct revert_plan *p)
 		             ? "nothing was changed, because of --dry-run"
 		             : "add --apply to carry out this plan");
 	else if (p->count > revert_plan_count(p, REVERT_UNCHANGED) ||
-	         p->advice.count > 0)
+	         count_withheld(p, REVERT_UNCHANGED) > 0 || p->advice.count > 0)
 		(void)printf("nothing to revert, apart from what is skipped "
 		             "above\n");
 	else

@@ -236,16 +236,25 @@ static int check_certificates(struct revert_step *s, struct err *e)
 	return check_certificate(s, "spec", "caBundle", e);
 }
 
+/* With the policy Delete, scaling down would delete the claims. */
 static int advise_scaling(struct revert_plan *p, const struct revert_step *s,
                           struct err *e)
 {
+	static const char reason[] = "scale down, and keep the volumes of the "
+		"removed Pods";
+	static const char retain[] = "{\"spec\":{\"persistentVolumeClaim"
+		"RetentionPolicy\":{\"whenScaled\":\"Retain\"}}}";
 	char replicas[40];
 
+	if (json_is_text(s->live, "spec.persistentVolumeClaimRetentionPolicy."
+	                 "whenScaled", "Delete") &&
+	    revert_advice_run(p, reason, s->space, (const char *[]){
+		    "kubectl", "patch", "statefulset", s->name, "-p", retain,
+		    NULL }, e) < 0)
+		return -1;
 	(void)snprintf(replicas, sizeof(replicas), "--replicas=%" PRId64,
 	               json_lookup_number(s->before, "spec.replicas", 1));
-	return revert_advice_run(p, "scale down only if the data of the "
-	                         "removed Pods may be deleted", s->space,
-	                         (const char *[]){
+	return revert_advice_run(p, reason, s->space, (const char *[]){
 		"kubectl", "scale", "statefulset", s->name, replicas, NULL,
 	}, e);
 }

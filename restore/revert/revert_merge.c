@@ -7,6 +7,7 @@
 #include "restore/revert/kept_fields.h"
 #include "restore/revert/three_way.h"
 #include "util/formats/json_edit.h"
+#include "util/formats/json_lookup.h"
 
 /* ---- the content of an object ---- */
 
@@ -193,6 +194,13 @@ int revert_merge_has_lasted(const struct revert_step *s, const struct json *now,
 	struct json *again = NULL;
 	int rc = read_change(&c, s->merged, s->live, now, e);
 
+	/* The autoscaler takes over as soon as the workload runs again. */
+	if (s->keeps_replicas != NULL &&
+	    json_lookup_number(s->merged, "spec.replicas", 0) > 0 &&
+	    json_lookup_number(now, "spec.replicas", 0) > 0) {
+		json_edit_remove(json_edit_find(c.before, "spec"), "replicas");
+		json_edit_remove(json_edit_find(c.after, "spec"), "replicas");
+	}
 	if (rc == 0)
 		rc = undo_change(&c, now, &again, &conflicts, e);
 	if (rc == 0)

@@ -34,6 +34,7 @@ struct revert_step {
 	struct err why;                 /* of a state that is not a success */
 	struct strvec conflicts;        /* paths */
 	struct strvec notes;
+	size_t withheld;                /* changes; see kept_fields.h */
 	_Bool lowers_replicas;          /* a StatefulSet had fewer before */
 	_Bool is_written;               /* by this run */
 	_Bool is_backed_up;             /* `live` is in the change log */
@@ -50,7 +51,7 @@ struct revert_plan {
 	/* The commands that undo the writes, without their revisions. */
 	struct strvec undo;
 	struct buf undo_start;          /* up to the objects; empty: no log */
-	/* The revisions of the first and last change that was written, or 0. */
+	/* A range of revisions that includes all written changes, or 0. */
 	uint64_t first_write, last_write;
 };
 

@@ -35,14 +35,22 @@ workloads() {
 
 	revert 0 -n work --revision "$good" --apply --yes
 	says 'kubectl scale statefulset db --replicas=1 -n work' 'kubectl delete pod db-2 -n work' \
-		'spec.replicas is not reverted: a HorizontalPodAutoscaler' 'left to their controllers:'
+		'spec.replicas is not reverted: a HorizontalPodAutoscaler' 'left to their controllers:' \
+		'2 of them only in part'
 	[ "$(field work statefulset/db .spec.replicas)" = 3 ]
 	k -n work get pvc/data-db-1 pvc/data-db-2
 	[ "$(field work statefulset/db '.spec.template.spec.containers[0].image')" = db:1 ]
 	[ "$(field work deployment/web .spec.replicas)" = 4 ]
 	[ "$(field work deployment/web '.spec.template.spec.containers[0].image')" = web:1 ]
 	revert 0 -n work --revision "$good"
-	says 'nothing to revert'
+	says 'nothing to revert, apart from'
+	[ -z "$policy" ] || follow 'kubectl patch'
+	follow 'kubectl scale'
+	until_prints 1 field work statefulset/db .status.replicas
+	[ "$(field work pvc '..metadata.name}{..ownerReferences}{..deletionTimestamp')" = 'data-db-0 data-db-1 data-db-2' ]
+	k -n work label statefulset/db changed=yes
+	revert 0 statefulsets,deployments -n work --revision "$good" --apply --yes
+	says 'reverted 1 of 2 changed objects'
 	revert 4 pod/db-0 -n work --revision "$good"
 }
 
