@@ -12,6 +12,7 @@
 #include "util/base/notice.h"
 #include "util/base/wait.h"
 #include "util/files/file.h"
+#include "util/formats/json_edit.h"
 #include "util/formats/jsonout.h"
 
 /* One attempt to create an object. */
@@ -63,12 +64,74 @@ static int post(struct attempt *a, _Bool dry_run, struct err *e)
 	return rc;
 }
 
+/* A rejected write may be the repetition of one whose response was lost, so its
+ * target is read.  If that fails, the write counts as having no response. */
+static int read_target(struct attempt *a, const char *path, struct json **out,
+                       struct err *e)
+{
+	struct err why = *e;            /* a 404 must not replace `e` */
+
+	if (a->call.status != 0 &&
+	    live_cluster_get(a->cluster, path, out, &why) == 0)
+		return 0;
+	*e = why;
+	a->call = (struct kube_client_call){ .status = 0 };
+	return err_wrap(e, "the write may have succeeded");
+}
+
+/* Does `live` have all values of `sent`, besides those that the server adds? */
+static _Bool has_values(const struct json *live, const struct json *sent)
+{
+	const struct json *value;
+	const char *key;
+	void *it = NULL;
+
+	if (!json_edit_is_object(sent))
+		return json_edit_is_equal(live, sent);
+	while ((key = json_each(sent, &it, &value)) != NULL)
+		if (!has_values(json_member(live, key), value))
+			return 0;
+	return 1;
+}
+
+/* Set `a->created` if Lifeboat has created the object.  An object that has only
+ * a name gets no field manager, nor does any before Kubernetes 1.18. */
+static int find_created(struct attempt *a, struct err *e)
+{
+	const struct json *sent = a->step->object;
+	char path[LIVE_CLUSTER_PATH];
+	struct json *live = NULL;
+
+	live_cluster_path(json_text_at(sent, "apiVersion"), a->step->resource,
+	                  json_text_at(sent, "metadata.namespace"),
+	                  json_text_at(sent, "metadata.name"), path);
+	if (read_target(a, path, &live, e) < 0)
+		return -1;
+	if (json_find(live, "metadata.managedFields") != NULL
+	    ? own_manager_remains(live, OWN_MANAGER_UNDELETE)
+	    : has_values(live, sent))
+		a->created = live;
+	else
+		json_free(live);
+	return 0;
+}
+
+/* Is the volume reserved for the claim's name, but not for the old claim? */
+static _Bool is_released(const struct apply_step *s, const struct json *volume)
+{
+	const struct json *ref = json_find(volume, "spec.claimRef");
+
+	return apply_plan_is_reserved(s, ref) &&
+	       !json_is_text(ref, "uid", s->old_claim_uid);
+}
+
 /* Without a UID, claimRef reserves the volume for a new claim of that name. */
 static int release_volume(struct attempt *a, struct err *e)
 {
 	struct buf body = BUF_INIT(BUF_MAX_LINE);
 	struct jsonout o = JSONOUT_INIT(&body, 0);
 	char path[LIVE_CLUSTER_PATH];
+	struct json *volume = NULL;
 	int rc;
 
 	jsonout_list(&o, NULL);
@@ -87,6 +150,10 @@ static int release_volume(struct attempt *a, struct err *e)
 	};
 	rc = send_call(a, &body, e);
 	a->call.path = a->call.body = NULL;
+	if (rc < 0 && read_target(a, path, &volume, e) == 0 &&
+	    is_released(a->step, volume))
+		rc = 0;
+	json_free(volume);
 	buf_close(&body);
 	return rc;
 }
@@ -139,6 +206,9 @@ static int adopt_account(struct attempt *a, struct err *e)
 	json_print(a->step->object, &body, 0);
 	rc = live_cluster_patch(a->cluster, path, &body, &a->created,
 	                        &a->call.status, e);
+	/* A temporary failure is retried instead of being reported. */
+	if (rc < 0 && e->kind == ERR_REMOTE)
+		a->call.reason[0] = '\0';
 	buf_close(&body);
 	return rc;
 }
@@ -152,11 +222,16 @@ static int create(struct attempt *a, struct err *e)
 	if (s->old_claim_uid[0] != '\0' && rebind(a, e) < 0)
 		return -1;
 	/* Each repetition removes an address, so the loop ends. */
-	while (post(a, 0, e) < 0)
+	while (post(a, 0, e) < 0) {
+		if (find_created(a, e) < 0)
+			return -1;
+		if (a->created != NULL)
+			return 0;
 		if (strcmp(s->resource, "services") != 0 ||
 		    !service_addresses_drop_rejected(s->object, e->text,
 		                                     &a->notes))
 			return -1;
+	}
 	return 0;
 }
 

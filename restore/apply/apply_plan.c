@@ -131,6 +131,15 @@ void apply_plan_volume_path(const struct apply_step *claim,
 	                  json_text_at(claim->object, "spec.volumeName"), out);
 }
 
+_Bool apply_plan_is_reserved(const struct apply_step *claim,
+                             const struct json *ref)
+{
+	const struct json *meta = json_find(claim->object, "metadata");
+
+	return json_is_text(ref, "name", json_text_at(meta, "name")) &&
+	       json_is_text(ref, "namespace", json_text_at(meta, "namespace"));
+}
+
 /* A volume that names the claim with another UID is released, even if its phase
  * does not show that yet.  A missing claim has no UID. */
 static int plan_rebind(struct apply_step *claim, struct live_cluster *c,
@@ -148,8 +157,7 @@ static int plan_rebind(struct apply_step *claim, struct live_cluster *c,
 		return err_wrap(e, "cannot check the volume of a claim, so "
 		                "nothing was changed");
 	ref = json_find(volume, "spec.claimRef");
-	if (json_is_text(ref, "namespace", json_text_at(meta, "namespace")) &&
-	    json_is_text(ref, "name", json_text_at(meta, "name")) &&
+	if (apply_plan_is_reserved(claim, ref) &&
 	    !json_is_text(ref, "uid", json_text_at(meta, "uid")))
 		(void)snprintf(claim->old_claim_uid,
 		               sizeof(claim->old_claim_uid), "%s",

@@ -51,6 +51,9 @@ void apply_plan_print(const struct apply_plan *p, const struct live_cluster *c);
 /* Format the API path of the volume of a claim. */
 void apply_plan_volume_path(const struct apply_step *claim,
                             char out[LIVE_CLUSTER_PATH]);
+/* Does `ref`, the claimRef of a volume, have the claim's namespace and name? */
+_Bool apply_plan_is_reserved(const struct apply_step *claim,
+                             const struct json *ref);
 void apply_plan_clear(struct apply_plan *p);
 
 #endif

@@ -212,7 +212,8 @@ int keys_apply_run(struct keys_plan *p, const struct keys_etcd *etcd,
 	const struct settings *s = &p->args->q.s;
 	struct application j = {
 		.s = s, .etcd = etcd, .plan = p,
-		.write = { .plan = p, .client = etcd->client },
+		.write = { .plan = p, .client = etcd->client,
+		           .plan_revision = (int64_t)etcd->revision },
 		.out = s->json ? stderr : stdout,
 		.undo = BUF_INIT(BUF_MAX_TEXT),
 	};

@@ -6,6 +6,7 @@
 /* If a request exceeds --max-request-bytes by more than this, etcd resets the
  * stream instead of reporting that the request is too large. */
 enum { BATCH_BYTES = 512 << 10 };
+enum { SEND_TRIES = 3 };
 
 struct batch {
 	struct etcd_kv_write writes[ETCD_KV_TXN_MAX];
@@ -97,6 +98,55 @@ static int take_pair(void *arg, const struct etcd_kv_pair *pair, struct err *e)
 	return 0;
 }
 
+/* Read the i-th key of the batch at `revision`, or at the newest for 0. */
+static int read_key(const struct keys_write *w, const struct batch *b, size_t i,
+                    int64_t revision, struct recheck *out, struct err *e)
+{
+	const struct etcd_kv_range one = {
+		.key = b->writes[i].key, .revision = revision,
+	};
+
+	*out = (struct recheck){
+		.step = b->steps[i],
+		.has_wanted = b->steps[i]->action == KEYS_PLAN_DELETE,
+	};
+	return etcd_kv_range(w->client, &one, take_pair, out, NULL, e);
+}
+
+/* A resent transaction fails its own comparisons.  Set `*out_revision` if one
+ * revision gave all keys their wanted values.  That is the first revision that
+ * changed any of them, and a deleted key reveals it only by bisection. */
+static int find_commit(const struct keys_write *w, const struct batch *b,
+                       int64_t *out_revision, struct err *e)
+{
+	int64_t unchanged = w->plan_revision, changed;
+	struct recheck c;
+
+	if (etcd_kv_revision(w->client, ETCD_CLIENT_ANY, &changed, e) < 0)
+		return -1;
+	while (changed - unchanged > 1) {
+		const int64_t middle = unchanged + (changed - unchanged) / 2;
+		const int rc = read_key(w, b, 0, middle, &c, e);
+
+		if (rc < 0 &&
+		    etcd_client_fault(w->client) != ETCD_FAULT_COMPACTED)
+			return -1;
+		if (rc < 0 || c.mod_revision == b->writes[0].mod_revision)
+			unchanged = middle;
+		else
+			changed = middle;
+	}
+	for (size_t i = 0; i < b->count; i++) {
+		if (read_key(w, b, i, changed, &c, e) < 0)
+			return -1;
+		if (!c.has_wanted ||
+		    (c.mod_revision != 0 && c.mod_revision != changed))
+			return 0;
+	}
+	*out_revision = changed;
+	return 0;
+}
+
 /* A comparison has failed.  Take the changed keys out of the open writes. */
 static int find_changes(struct keys_write *w, const struct batch *b,
                         struct err *e)
@@ -104,13 +154,10 @@ static int find_changes(struct keys_write *w, const struct batch *b,
 	size_t conflicts = 0;
 
 	for (size_t i = 0; i < b->count; i++) {
-		const struct etcd_kv_range one = { .key = b->writes[i].key };
 		struct keys_plan_step *s = b->steps[i];
-		struct recheck c = {
-			.step = s, .has_wanted = s->action == KEYS_PLAN_DELETE,
-		};
+		struct recheck c;
 
-		if (etcd_kv_range(w->client, &one, take_pair, &c, NULL, e) < 0)
+		if (read_key(w, b, i, 0, &c, e) < 0)
 			return -1;
 		if (c.mod_revision == s->live.mod_revision)
 			continue;
@@ -143,13 +190,26 @@ static void note_commit(struct keys_write *w, const struct batch *b,
 		w->first = w->last;
 }
 
-static int explain(const struct keys_write *w, _Bool only_compares,
-                   struct err *e)
+/* Like etcd_kv_txn().  The comparisons make it safe to resend a request. */
+static int send_batch(const struct keys_write *w, const struct batch *b,
+                      int64_t *out_revision, struct err *e)
 {
-	if (only_compares || etcd_client_unsent(w->client) ||
-	    e->kind != ERR_REMOTE)
-		return -1;
-	return err_wrap(e, "the last transaction may have succeeded");
+	unsigned tries = 0;
+	int rc;
+
+	do
+		rc = etcd_kv_txn(w->client, b->writes, b->count, out_revision,
+		                 e);
+	while (rc < 0 && e->kind == ERR_REMOTE && ++tries < SEND_TRIES);
+	if (b->writes[0].type == ETCD_KV_COMPARE_ONLY)
+		return rc;
+	if (rc == 0 && *out_revision == 0)
+		rc = find_commit(w, b, out_revision, e);
+	if (rc < 0 &&
+	    (tries > 0 || e->kind == ERR_REMOTE || e->kind == ERR_STOPPED))
+		return err_wrap(e, "the last transaction may have succeeded, "
+		                "but no undo command covers it");
+	return rc;
 }
 
 static int run_batches(struct keys_write *w, _Bool only_compares, struct err *e)
@@ -161,10 +221,9 @@ static int run_batches(struct keys_write *w, _Bool only_compares, struct err *e)
 
 		if (interrupt_check(e) < 0)
 			return -1;
-		if (etcd_kv_txn(w->client, b.writes, b.count, &revision,
-		                e) < 0) {
+		if (send_batch(w, &b, &revision, e) < 0) {
 			if (!shrink(w, &b))
-				return explain(w, only_compares, e);
+				return -1;
 			print_notice("warning: etcd rejected a transaction as "
 			             "too large, so it is split and is no "
 			             "longer atomic");

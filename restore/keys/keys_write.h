@@ -6,9 +6,10 @@
 #include "restore/keys/keys_plan.h"
 
 struct keys_write {
-	/* Set these first.  Both are borrowed. */
+	/* Set these first.  The pointers are borrowed. */
 	struct keys_plan *plan;
 	struct etcd_client *client;
+	int64_t plan_revision;          /* at which the live keys were read */
 
 	size_t keys_max, bytes_max;     /* of a transaction */
 	size_t planned, committed;      /* numbers of transactions */

@@ -86,6 +86,50 @@ static int put(struct revert_plan *p, struct revert_step *s, _Bool dry_run,
 	return rc;
 }
 
+/* A request may have taken effect although it has no response, or although it
+ * conflicts: libcurl resends a request if the connection breaks. */
+static _Bool may_be_written(int status)
+{
+	return status == 0 || status == 409 || status >= 500;
+}
+
+/* All pending objects were read before the first write. */
+static uint64_t newest_read(const struct revert_plan *p)
+{
+	uint64_t newest = 0;
+
+	for (size_t i = 0; i < p->count; i++)
+		if (p->steps[i].state == REVERT_PENDING &&
+		    revert_plan_revision(p->steps[i].live) > newest)
+			newest = revert_plan_revision(p->steps[i].live);
+	return newest;
+}
+
+/* If the live object shows the write, it replaces `s->merged`.  A write that
+ * only removes fields leaves no field manager. */
+static int find_write(struct revert_plan *p, struct revert_step *s,
+                      _Bool *out_found, struct err *e)
+{
+	struct json *now = NULL;
+	int rc;
+
+	if (read_again(p, s, &now, e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	rc = revert_merge_has_lasted(s, now, out_found, e);
+	*out_found |= own_manager_remains(now, OWN_MANAGER_REVERT) &&
+	              !own_manager_remains(s->live, OWN_MANAGER_REVERT);
+	if (rc < 0 || !*out_found) {
+		json_free(now);
+		return rc;
+	}
+	/* The revision of `now` may be that of a later status update. */
+	if (p->first_write == 0)
+		p->first_write = newest_read(p) + 1;
+	json_free(s->merged);
+	s->merged = now;
+	return 0;
+}
+
 /* Returns 0 if the write succeeded, or if the step is no longer pending. */
 static int put_latest(struct revert_plan *p, struct revert_step *s,
                       _Bool dry_run, int *out_status, struct err *e)
@@ -93,10 +137,18 @@ static int put_latest(struct revert_plan *p, struct revert_step *s,
 	struct wait w = wait_begin(WAIT_API_LEADER);
 
 	while (s->state == REVERT_PENDING &&
-	       put(p, s, dry_run, out_status, e) < 0)
+	       put(p, s, dry_run, out_status, e) < 0) {
+		_Bool found = 0;
+
+		if (!dry_run && may_be_written(*out_status) &&
+		    find_write(p, s, &found, e) < 0)
+			return -1;
+		if (found)
+			return 0;
 		if ((*out_status != 409 && *out_status != 404) ||
 		    !wait_more(&w) || merge_again(p, s, e) < 0)
 			return -1;
+	}
 	return 0;
 }
 
@@ -256,18 +308,23 @@ static int patch_managers(struct revert_plan *p, const struct revert_step *s,
 	return rc;
 }
 
-/* A controller often updates the status between the two writes. */
+/* A controller often updates the status between the two writes.  If the patch
+ * itself has changed the object, the next attempt finds nothing to do. */
 static int finish(struct revert_plan *p, struct revert_step *s, struct err *e)
 {
 	struct ownership_patch patch = { .path = s->path, .live = s->merged };
 	struct wait w = wait_begin(WAIT_API_LEADER);
+	uint64_t revision = revert_plan_revision(s->merged);
 	struct json *now = NULL;
 	int rc;
 
 	while ((rc = patch_managers(p, s, &patch, e)) < 0 &&
-	       patch.status == 409 && wait_more(&w) &&
-	       read_again(p, s, &now, e) == 0)
+	       may_be_written(patch.status) && wait_more(&w) &&
+	       read_again(p, s, &now, e) == 0 &&
+	       revert_plan_revision(now) != revision) {
+		revision = revert_plan_revision(now);
 		patch.live = now;
+	}
 	json_free(now);
 	if (rc == 0)
 		s->state = REVERT_DONE;
@@ -298,8 +355,9 @@ static void write_step(struct revert_plan *p, struct revert_step *s)
 	int status = 0;
 
 	if (put_latest(p, s, 0, &status, &why) < 0) {
-		if (status == 0 || status >= 500)
-			(void)err_wrap(&why, "the write may have succeeded");
+		if (may_be_written(status))
+			(void)err_wrap(&why, "the write may have succeeded, "
+			               "but no undo command covers it");
 		s->state = REVERT_FAILED;
 		s->why = why;
 		return;

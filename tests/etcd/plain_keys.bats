@@ -388,6 +388,40 @@ hotfix /app/deleted good /app/empty /app/later hotfix /apple bad" ]
 	done
 }
 
+@test "a transaction whose response is lost is recognised, and can be undone" {
+	long "a revert for each request"
+	start
+	put /app/b good
+	back_up
+	good=$(contents /app/)
+	put /app/a new
+	put /app/b bad
+	bad=$(contents /app/)
+	url=$(etcd_url live)
+	"$etcd_root/tests/aged/link.py" "${url#*//}" plan >link.log 3>&- &
+	snap_register link $!
+	disown $!
+	until_true test -s link.log
+	for n in {1..40}; do
+		echo "lose=$n times=1" >plan
+		run lifeboat revert first /app/ --prune --apply --yes \
+			--endpoints "http://127.0.0.1:$(head -n 1 link.log)"
+		echo "$n: $output"
+		if [ "$(contents /app/)" = "$bad" ]; then
+			[ "$status" -eq 1 ]
+			continue
+		fi
+		[ "$status" -eq 0 ]
+		[ "$(contents /app/)" = "$good" ]
+		rm plan
+		recorded
+		eval "$(grep '^  lifeboat revert' <<<"$output") --yes"
+		[ "$(contents /app/)" = "$bad" ]
+		grep -qx "lose $n" link.log || return 0
+	done
+	false
+}
+
 @test "a second run finishes after a kill" {
 	long
 	start

@@ -130,7 +130,86 @@ a_conflict_stops_every_write() {
 	next_deployment_equals_twin hotfix
 }
 
+# Write lossy.conf, a kubeconfig with which each write loses its response once.
+lose_responses() { # FAULT
+	local url
+
+	url=$(etcd_url a-api)
+	[ ! -d lossy ] || etcd_kill lossy
+	rm -rf lossy
+	mkdir lossy
+	etcd_run lossy - "$PWD/lossy" - \
+		python3 "$BATS_TEST_DIRNAME/lossy_proxy.py" "${url##*:}" "$etcd_dir/a/pki" "$1"
+	until_prints 0 succeeds test -s lossy/log
+	sed "s|$url|https://127.0.0.1:$(head -n 1 lossy/log)|" "$KUBECONFIG" >lossy.conf
+}
+
+# The first revert writes only a Deployment, whose status changes at once.  The
+# second only removes a key from the ConfigMap, which leaves no field manager.
+revert_with_lost_responses() { # NAMESPACE FAULT
+	local good bad kinds
+
+	k -n "$1" autoscale deployment/web --min=1 --max=9
+	good=$(revision)
+	k -n "$1" scale deployment/web --replicas=0
+	set_value "$1" app extra
+	set_password "$1" wrong
+	bad=$(deployed "$1")
+	for kinds in deployments deployments,configmaps,secrets; do
+		recorded
+		lose_responses "$2"
+		revert 0 $kinds -n "$1" --revision "$good" --apply --yes --kubeconfig lossy.conf
+		grep '^PUT .*/deployments/web' lossy/log
+		recorded
+		follow 'lifeboat revert'
+		diff <(echo "$bad") <(deployed "$1")
+	done
+	revert 0 -n "$1" --revision "$good" --apply --yes
+}
+
+undelete_with_lost_responses() { # NAMESPACE FAULT
+	local good addresses='.spec.clusterIP}{..nodePort' old
+
+	k -n "$1" create -f - <<-END
+	{"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "empty"}}
+	{"apiVersion": "v1", "kind": "Service", "metadata": {"name": "web", "ownerReferences": [{"name": "web",
+	 "apiVersion": "apps/v1", "kind": "Deployment", "uid": "$(field "$1" deploy/web .metadata.uid)"}]},
+	 "spec": {"type": "NodePort", "ports": [{"port": 80}]}}
+	{"apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": "$1"}, "spec": {
+	 "capacity": {"storage": "1Gi"}, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": "/none"},
+	 "claimRef": {"namespace": "$1", "name": "data", "uid": "old"}}}
+	{"apiVersion": "v1", "kind": "PersistentVolumeClaim", "metadata": {"name": "data"}, "spec": {
+	 "accessModes": ["ReadWriteOnce"], "volumeName": "$1", "resources": {"requests": {"storage": "1Gi"}}}}
+	END
+	old=$(field "$1" service/web "$addresses")
+	good=$(revision)
+	k -n "$1" patch pvc/data -p '{"metadata": {"finalizers": null}}'
+	k -n "$1" delete deployment/web configmap/empty service/web pvc/data
+	recorded
+	lose_responses "$2"
+	run lifeboat undelete -n "$1" --revision "$good" "${from[@]}" --apply --yes --kubeconfig lossy.conf
+	echo "$output"
+	[ "$status" -eq 0 ]
+	says 'restored 4 of 4' "rebound persistentvolumes/$1"
+	lacks 'allocates another'
+	[ "$(grep -c '^POST' lossy/log)" -eq 4 ]
+	[ "$(field "$1" service/web "$addresses")" = "$old" ]
+	[ "$(field "$1" service/web '..ownerReferences[*].uid')" = "$(field "$1" deploy/web .metadata.uid)" ]
+}
+
+lost_responses() {
+	local fault
+
+	for fault in close ${LIFEBOAT_LONG:+truncate 504}; do
+		deploy_with_twin "lost-$fault"
+		revert_with_lost_responses "lost-$fault" "$fault"
+		undelete_with_lost_responses "lost-$fault" "$fault"
+		next_deployment_equals_twin "lost-$fault"
+	done
+	etcd_kill lossy
+}
+
 @test "the next deployment notices no accident, and later changes survive" {
 	each_version overwritten_secret a_forced_apply_keeps_no_field \
-		later_changes_survive a_conflict_stops_every_write
+		later_changes_survive a_conflict_stops_every_write lost_responses
 }
