@@ -96,9 +96,14 @@ keys_of() { # ARG...: the keys that `ls` prints, on one line
 
 # ---- the files of three daemons
 
-unpack_deployment() {
+each_deployment() { # FUNCTION: call it among the files of each $release
 	lifeboat=${restore%-restore}
-	cd c4584d9a && tar -xf files.tar.xz
+	for release in c4584d9a e703d500; do
+		echo "== $release"
+		cd "$BATS_TEST_TMPDIR/$release" || return 1
+		tar -xf files.tar.xz
+		"$1"
+	done
 }
 
 holds() { # "NAME..." LS-ARG...: it has exactly these ConfigMaps
@@ -125,31 +130,41 @@ serves() { # KEYS SOURCE: a restored etcd has this many keys, and accepts a writ
 	start_on restored "$2" --identity identity
 	[ "$(etcd_ctl_at restored get / --prefix -w json | jq .count)" -eq "$1" ]
 	etcd_ctl_at restored put next write
+	etcd_kill restored
 }
 
-@test "a bucket that three daemons shared opens whole, with its segments" {
-	unpack_deployment
-	start_minio
-	find bucket -type f -printf "upload-file=%p\nurl=$store/bucket/prod/%P\n" |
+bucket_opens() {
+	find bucket -type f -printf "upload-file=%p\nurl=$store/bucket/$release/%P\n" |
 		curl -fsS --fail-early --retry 5 --config - \
 		--user known:secretsecret --aws-sigv4 aws:amz:us-east-1:s3 \
 		-H 'x-amz-content-sha256: UNSIGNED-PAYLOAD'
-	opens_whole s3://bucket/prod 3
-	serves 55 s3://bucket/prod/latest
+	opens_whole "s3://bucket/$release" 3
+	serves 55 "s3://bucket/$release/latest"
 }
 
-@test "a shared directory and a killed daemon's own directory open whole" {
-	unpack_deployment
+@test "a bucket that three daemons shared opens whole, with its segments" {
+	start_minio
+	each_deployment bucket_opens
+}
+
+directories_open() {
 	opens_whole "$PWD/nas" 3
 	opens_whole "$PWD/m1" 1
 	serves 55 nas/latest
 }
 
-@test "a rescued snapshot is intact, and etcd starts from it" {
-	unpack_deployment
+@test "a shared directory and a killed daemon's own directory open whole" {
+	each_deployment directories_open
+}
+
+rescued_opens() {
 	"$lifeboat" snapshot verify ./rescued.tar.zst
 	holds "$(echo c{1..30})" ./rescued.tar.zst
 	serves 30 ./rescued.tar.zst
+}
+
+@test "a rescued snapshot is intact, and etcd starts from it" {
+	each_deployment rescued_opens
 }
 
 # ---- public names

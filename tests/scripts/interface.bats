@@ -54,10 +54,10 @@ accepts() { # PROGRAM COMMAND OPTION
 	run ! accepts snapshotd pin --unknown
 }
 
-@test "lifeboat has every released command and option, and reads its configuration" {
-	local last=$root/tests/data/released/c4584d9a
+has_interface_of() { # RELEASE OPTION-COUNT
+	local last=$root/tests/data/released/$1
 
-	[ "$(wc -l <"$last/options.txt")" -eq 667 ]
+	[ "$(wc -l <"$last/options.txt")" -eq "$2" ]
 	while read -r command; do
 		# shellcheck disable=SC2086  # one or two words
 		"$bin/lifeboat" $command --help |
@@ -67,6 +67,11 @@ accepts() { # PROGRAM COMMAND OPTION
 	"$bin/lifeboat" daemon run --print-config \
 		--config "$last/print-config.yml" >printed
 	run ! grep '^<' <(diff "$last/print-config.yml" printed)
+}
+
+@test "lifeboat has every released command and option, and reads its configuration" {
+	has_interface_of c4584d9a 667
+	has_interface_of e703d500 820
 }
 
 @test "the other program names have exactly their released commands and options" {
