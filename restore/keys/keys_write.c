@@ -2,6 +2,7 @@
 #include "restore/keys/keys_write.h"
 
 #include "util/base/interrupt.h"
+#include "util/base/wait.h"
 
 /* If a request exceeds --max-request-bytes by more than this, etcd resets the
  * stream instead of reporting that the request is too large. */
@@ -200,7 +201,7 @@ static int send_batch(const struct keys_write *w, const struct batch *b,
 	do
 		rc = etcd_kv_txn(w->client, b->writes, b->count, out_revision,
 		                 e);
-	while (rc < 0 && e->kind == ERR_REMOTE && ++tries < SEND_TRIES);
+	while (rc < 0 && wait_can_cure(e) && ++tries < SEND_TRIES);
 	if (b->writes[0].type == ETCD_KV_COMPARE_ONLY)
 		return rc;
 	if (rc == 0 && *out_revision == 0)

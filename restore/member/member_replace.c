@@ -251,17 +251,11 @@ static int check(struct members *j, struct err *e)
 static int add(struct members *j, struct err *e)
 {
 	struct wait w = wait_begin(WAIT_MEMBERS);
-	enum etcd_errors fault;
 
 	report(j, "joining");
-	while (etcd_cluster_add(j->c, j->lost.urls, 1, &j->lost.id, e) < 0) {
-		fault = etcd_client_fault(j->c);
-		if (fault == ETCD_FAULT_PEER_EXISTS ||
-		    fault == ETCD_FAULT_MEMBER_EXISTS)
-			break;          /* an earlier attempt succeeded */
+	while (etcd_membership_add(j->c, j->lost.urls, &j->lost.id, e) < 0)
 		if (is_stopped(j) || !etcd_membership_retry(j->c, &w, e))
 			return -1;
-	}
 	return list(j, e) < 0
 	               ? -1
 	               : member_select_find(&j->lost, &j->all, j->lost.urls, e);
@@ -346,13 +340,10 @@ static int promote(struct members *j, struct err *e)
 	struct wait silence = wait_begin(WAIT_MEMBERS);
 
 	report(j, "waiting for the learner to start and catch up");
-	while (etcd_cluster_promote(j->c, j->lost.id, e) < 0) {
-		if (etcd_client_fault(j->c) == ETCD_FAULT_NOT_A_LEARNER)
-			break;
+	while (etcd_membership_promote(j->c, j->lost.id, e) < 0)
 		if (is_stopped(j) || !etcd_membership_retry(j->c, &silence, e))
 			return err_wrap(e, "'%s' is still a learner",
 			                j->lost.name);
-	}
 	return list(j, e);
 }
 

@@ -68,7 +68,9 @@ int kube_api_send(const struct session *session, const char *method,
 		        ? "application/merge-patch+json" : NULL,
 	};
 
-	return kube_api_call(session, &c, e);
+	if (kube_api_call(session, &c, e) == 0)
+		return 0;
+	return strcmp(method, "POST") == 0 && c.status == 409 ? 0 : -1;
 }
 
 int kube_api_delete(const struct session *session, const char *path,
@@ -97,10 +99,5 @@ int kube_api_put(const struct session *session, const char *path,
 	*out_changed = rc < 0 && e->kind == ERR_MISSING;
 	if (!*out_changed)
 		return rc;
-	/* ERR_REFUSED means that the object exists by now: another client
-	 * created it, or our first attempt did and the response was lost. */
-	if (kube_api_send(session, "POST", path, text, e) == 0 ||
-	    e->kind == ERR_REFUSED)
-		return 0;
-	return -1;
+	return kube_api_send(session, "POST", path, text, e);
 }

@@ -16,7 +16,8 @@ int kube_api_call(const struct session *session, struct tunnel_http_call *c,
  * not exist. */
 int kube_api_get(const struct session *session, const char *path,
                  struct json **out, struct err *e) MUST_USE;
-/* Send a JSON body. "PATCH" sends it as a merge patch. */
+/* Send a JSON body. "PATCH" sends it as a merge patch. "POST" succeeds if the
+ * object exists, because an attempt without a response may have created it. */
 int kube_api_send(const struct session *session, const char *method,
                   const char *path, const char *text, struct err *e) MUST_USE;
 /* Delete an object if it exists, and increment *out_count if it did. */

@@ -111,7 +111,7 @@ static int merge_patch(const struct session *session,
 		          "application/merge-patch+json", &body, e);
 	if (rc < 0 && e->kind == ERR_MISSING) {
 		*strrchr(path->data, '/') = '\0';
-		rc = send(session, "POST", path->data, NULL, &body, e);
+		rc = kube_api_send(session, "POST", path->data, body.data, e);
 	}
 	buf_close(&body);
 	return rc;

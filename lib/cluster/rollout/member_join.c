@@ -177,9 +177,10 @@ static int add(struct join *j, struct err *e)
 	struct wait w = wait_begin(WAIT_MEMBERS);
 
 	report(j, j->h->node->address, "joining");
-	while (etcd_cluster_add(j->c, j->own.is.peer_urls, 1, &j->id, e) < 0)
+	while (etcd_membership_add(j->c, j->own.is.peer_urls, &j->id, e) < 0)
 		if (!etcd_membership_retry(j->c, &w, e) ||
-		    remove_all(j, is_unlisted, e) < 0)
+		    (etcd_client_fault(j->c) == ETCD_FAULT_UNHEALTHY &&
+		     remove_all(j, is_unlisted, e) < 0))
 			return -1;
 	return list_members(j, e);
 }
@@ -233,7 +234,7 @@ static int catch_up(struct join *j, const struct desired_container *want,
 	struct wait retry = wait_begin(WAIT_MEMBERS);
 	struct err why = ERR_INIT;
 
-	while (etcd_cluster_promote(j->c, j->id, &why) < 0) {
+	while (etcd_membership_promote(j->c, j->id, &why) < 0) {
 		if (wait_left(&all) == 0 ||
 		    !etcd_membership_retry(j->c, &retry, &why)) {
 			*e = why;

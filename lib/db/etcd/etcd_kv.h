@@ -60,8 +60,9 @@ struct etcd_kv_write {
 
 /* Carry out up to ETCD_KV_TXN_MAX writes atomically, if every key has its
  * expected mod_revision. `*out_revision` is etcd's revision afterwards, or 0 if
- * a key differed and nothing was written. A request that was sent is not
- * repeated, so after ERR_REMOTE or ERR_STOPPED it may have succeeded. */
+ * a key differed. After ERR_REMOTE or ERR_STOPPED, the writes may have
+ * succeeded. They may also be the difference, because libcurl resends a
+ * request if a reused connection breaks. */
 int etcd_kv_txn(struct etcd_client *c, const struct etcd_kv_write *writes,
                 size_t count, int64_t *out_revision, struct err *e) MUST_USE;
 

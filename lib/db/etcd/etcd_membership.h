@@ -2,7 +2,10 @@
  *
  * etcd rejects membership changes while the cluster is unsettled: members must
  * have been connected for five seconds, and a stopped leader must be replaced
- * by an election first. */
+ * by an election first.
+ *
+ * A response can be lost, so each change also succeeds if it is already
+ * made. */
 #ifndef ETCD_ETCD_MEMBERSHIP_H
 #define ETCD_ETCD_MEMBERSHIP_H
 
@@ -15,6 +18,12 @@
  * up. */
 _Bool etcd_membership_retry(const struct etcd_client *c, struct wait *w,
                             const struct err *e);
+/* Try once to add a learner with the comma-separated `peer_urls`. */
+int etcd_membership_add(struct etcd_client *c, const char *peer_urls,
+                        uint64_t *out_id, struct err *e) MUST_USE;
+/* Try once to make a learner a voting member. */
+int etcd_membership_promote(struct etcd_client *c, uint64_t id,
+                            struct err *e) MUST_USE;
 /* Remove a member, with retries. Succeeds if it does not exist. */
 int etcd_membership_remove(struct etcd_client *c, uint64_t id,
                            struct err *e) MUST_USE;

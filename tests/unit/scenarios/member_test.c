@@ -51,6 +51,32 @@ static void a_replacement_survives_every_fault(void **state)
 	});
 }
 
+/* Lose the response to each change, until it has taken effect. */
+static void lose_next_change(struct host *h, const char *what)
+{
+	const struct etcd_member *m = &world_live_etcd()->members[0];
+
+	(void)h;
+	(void)what;
+	if (m->id == before.hosts[0].data.member_id)
+		scenario_options.fail_at = "member remove";
+	else if (m->id == 0)
+		scenario_options.fail_at = "member add";
+	else if (m->learner)
+		scenario_options.fail_at = "member promote";
+}
+
+static void a_lost_response_does_not_stop_a_replacement(void **state)
+{
+	(void)state;
+	before = world;
+	scenario_options.invariant = keeps_quorum_and_old_data;
+	scenario_options.before_call = lose_next_change;
+	scenario_options.fault = FAULT_LOST_RESPONSE;
+	scenario_expect(REPLACE, 0, "has rejoined");
+	scenario_assert(is_replaced);
+}
+
 static void a_replacement_survives_faults_under_kubeadm(void **state)
 {
 	(void)state;
@@ -322,6 +348,7 @@ int main(void)
 		SCENARIO(a_host_that_loses_the_role_keeps_its_data),
 		SCENARIO(stale_data_does_not_replace_the_members),
 		SCENARIO(never_starts_an_empty_etcd),
+		SCENARIO(a_lost_response_does_not_stop_a_replacement),
 		SCENARIO(a_replacement_survives_every_fault),
 		SCENARIO(a_replacement_survives_faults_under_kubeadm),
 		SCENARIO(moving_a_member_survives_faults),

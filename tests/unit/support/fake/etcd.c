@@ -250,7 +250,7 @@ static _Bool begin(struct etcd_client *c, const char *what, enum need need)
 	c->cluster = world_etcd_of(c->host);
 	if (is_stopped(c) || !world_is_healthy(c->host, "etcd"))
 		c->fault = FAULT_ERROR;
-	if (c->fault != FAULT_NONE)
+	if (c->fault != FAULT_NONE && c->fault != FAULT_LOST_RESPONSE)
 		return 0;
 	if (need != ANY_MEMBER &&
 	    c->cluster->members[world_number(c->host)].learner)
