@@ -38,7 +38,7 @@
 #define SOURCE LOCATION "cluster/source " SSH "identity "
 #define PITR "at revision timeline "
 #define OBJECTS "namespace all-namespaces " SOURCE "encryption-config " \
-	"token-file "
+	"token-file etcd-prefix "
 #define REWRITES "safe-revision bump-revision mark-compacted compact " \
 	"clear-alarms skip-hash-check accept-loss encryption-config/check " \
 	"accept-missing-keys json quiet "
@@ -206,7 +206,7 @@ static const struct cli_cmd commands[] = {
 	  .similar = "status",
 	  .reads_backups = 1,
 	  .handler = { &restore_schema, restore_cmd_info,
-		SOURCE PITR "for-version json" },
+		SOURCE PITR "etcd-prefix for-version json" },
 	  .help = "show the size and contents of a snapshot",
 	  .example = "lifeboat snapshot info latest",
 	  .text = "The output has the hash, revision, key count and size, as "
@@ -850,7 +850,8 @@ static const struct cli_section sections[] = {
 };
 
 static const struct cli_group groups[] = {
-	{ "source options", STORED LOCATION "cluster/source " SSH, 1 },
+	{ "source options", STORED LOCATION "cluster/source " SSH
+	  "etcd-prefix", 1 },
 	{ "key options", "identity encryption-config token-file", 1 },
 	{ "etcd connection options", CONNECTS, 0 },
 	{ "Kubernetes connection options", "kubeconfig context", 0 },

@@ -239,6 +239,10 @@ static const struct cli_opt opts[] = {
 	  .offset = AT(files_node), .arg = "NODE",
 	  .help = "require the node files of the node with this name or "
 	  "address; 'latest' then means that node's newest snapshot" },
+	{ .name = "etcd-prefix", .type = CLI_TEXT, .offset = AT(etcd_prefix),
+	  .arg = "PREFIX",
+	  .help = "if several Kubernetes clusters share the etcd, read the one "
+	  "whose API server has this --etcd-prefix" },
 	{ .name = "for-version", .type = CLI_TEXT, .offset = AT(for_version),
 	  .arg = "X.Y",
 	  .help = "convert objects to the API versions that this Kubernetes "

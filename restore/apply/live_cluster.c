@@ -271,6 +271,29 @@ void live_cluster_forget(struct live_cluster *c)
 
 /* ---- identity ---- */
 
+static int read_uid(void *arg, char out[OBJECT_UID], struct err *e)
+{
+	struct live_cluster *c = arg;
+	struct json *system = NULL;
+	struct kube_client_call call = {
+		.path = "/api/v1/namespaces/kube-system", .out = &system,
+	};
+
+	/* Without the permission, the user has to select the prefix. */
+	if (kube_client_send(&c->client, &call, e) < 0 && call.status != 403)
+		return err_wrap(e, "cannot read namespace kube-system");
+	(void)snprintf(out, OBJECT_UID, "%s",
+	               json_text_at(system, "metadata.uid"));
+	json_free(system);
+	return 0;
+}
+
+void live_cluster_select_prefix(struct live_cluster *c, struct etcd_prefix *p)
+{
+	p->read_live_uid = read_uid;
+	p->arg = c;
+}
+
 enum match { MATCH_UNKNOWN, MATCH_SAME, MATCH_DIFFERENT };
 
 /* Compare the UID of a Namespace in the snapshot and in the cluster. */
@@ -328,6 +351,9 @@ int live_cluster_check_identity(struct live_cluster *c, struct err *e)
 		              "of the cluster at %.100s: that needs namespace "
 		              "kube-system in the backup, and the RBAC "
 		              "permission to get it", c->client.server);
+	if (c->m->reader->prefix->known.count > 1)
+		(void)err_hint(e, "several clusters share this etcd; check the "
+		               "value of --etcd-prefix first");
 	return err_hint(e, "select another --kubeconfig or --context, or add "
 	                "--other-cluster to restore into this cluster anyway");
 }

@@ -35,6 +35,9 @@ void live_cluster_attach(struct live_cluster *c, struct deleted_objects *m);
 int live_cluster_check(const struct live_cluster *c, struct err *e) MUST_USE;
 /* Discard the cached results of all lookups. */
 void live_cluster_forget(struct live_cluster *c);
+/* If the backups turn out to contain several clusters, make `p` select this
+ * one. */
+void live_cluster_select_prefix(struct live_cluster *c, struct etcd_prefix *p);
 /* Fail with ERR_REFUSED unless the snapshot is known to be of this cluster. */
 int live_cluster_check_identity(struct live_cluster *c,
                                 struct err *e) MUST_USE;

@@ -200,9 +200,9 @@ static int set_targets(struct diff *j, struct err *e)
 	return pitr_fix_time(b, j->at[1], e);
 }
 
-static int open_both(struct diff *j, const struct backup_ref *refs,
-                     struct err *e)
+static int open_both(struct diff *j, struct query_args *q, struct err *e)
 {
+	struct etcd_prefix *prefix = query_args_prefix(q, &j->pick);
 	const struct keyspace_options o = {
 		.prefix = j->pick.prefix, .unsorted = 1,
 		.filter = selector_filter_for(&j->pick,
@@ -212,9 +212,10 @@ static int open_both(struct diff *j, const struct backup_ref *refs,
 	/* Check the files one at a time to limit memory use. */
 	for (int i = 0; i < 2; i++) {
 		j->d[i].in.identity = j->s->identity;
-		if (database_open(&j->d[i], &refs[i], &o, print_notice,
+		if (database_open(&j->d[i], &q->refs[i], &o, print_notice,
 		                  e) < 0 ||
-		    database_check(&j->d[i], e) < 0)
+		    database_check(&j->d[i], e) < 0 ||
+		    etcd_prefix_restrict(prefix, &j->d[i].view, e) < 0)
 			return -1;
 	}
 	if (secret_keys_load(&j->keys, &j->d[0], &j->d[1], e) < 0)
@@ -260,7 +261,7 @@ int restore_cmd_diff(void *config, int argc, char **argv)
 		rc = secret_keys_open(&j.keys, j.s->encryption_config,
 		                      j.s->token_file, &e);
 	if (rc == 0)
-		rc = open_both(&j, q.refs, &e);
+		rc = open_both(&j, &q, &e);
 	if (rc == 0)
 		rc = compare(&j, &e);
 	warn_undecrypted(&j);

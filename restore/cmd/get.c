@@ -190,6 +190,9 @@ static int get(const struct settings *given, int argc, char **argv)
 	if (rc == 0)
 		rc = database_check(&j.d, &e);
 	if (rc == 0)
+		rc = etcd_prefix_restrict(query_args_prefix(&q, &j.pick),
+		                          &j.d.view, &e);
+	if (rc == 0)
 		rc = secret_keys_load(&j.out.keys, &j.d, NULL, &e);
 	if (rc == 0)
 		rc = secret_keys_learn(&j.out.keys, &j.pick, &j.d.view, &e);

@@ -8,6 +8,7 @@
 
 #include "backup/catalog/catalog.h"
 #include "backup/datadir/database.h"
+#include "backup/query/etcd_prefix.h"
 #include "backup/query/kube_minor.h"
 #include "backup/query/selector.h"
 #include "backup/query/tally.h"
@@ -103,7 +104,7 @@ static enum keyspace_keep keep_needed(const void *arg, const struct record *r)
 {
 	struct object o;
 
-	if (is_unknown(arg, r, &o))
+	if (is_unknown(arg, r, &o) || etcd_prefix_is_marker(r))
 		return KEYSPACE_ROW;
 	return selector_is_plain_key(r) ? KEYSPACE_MARKED_KEY : KEYSPACE_KEY;
 }
@@ -119,8 +120,28 @@ static int count_unknown(struct info *j, const struct record *r, struct err *e)
 	return tally_add(&j->unknown, name, r->key_len + r->value_len, e);
 }
 
+/* The totals describe a file, so they may cover several clusters. */
+static int select_prefix(struct info *j, struct err *e)
+{
+	struct etcd_prefix p;
+	int rc;
+
+	etcd_prefix_init(&p, j->s->etcd_prefix, print_notice);
+	rc = j->s->etcd_prefix != NULL ? etcd_prefix_restrict(&p, &j->d.view, e)
+	                               : etcd_prefix_scan(&p, &j->d.view, e);
+	if (etcd_prefix_is_ambiguous(&p))
+		notice_send(print_notice, "note: the totals cover %zu "
+		            "Kubernetes clusters; --etcd-prefix selects one",
+		            p.known.count);
+	rc = etcd_prefix_check_found(&p, rc, e);
+	etcd_prefix_clear(&p);
+	return rc;
+}
+
 static int count(struct info *j, struct err *e)
 {
+	if (select_prefix(j, e) < 0)
+		return -1;
 	for (size_t i = 0; i < j->d.view.count; i++) {
 		const struct keyspace_item *it = &j->d.view.items[i];
 		struct record r;

@@ -22,6 +22,7 @@ enum {
 struct query {
 	const struct settings *s;
 	struct selector pick;
+	struct etcd_prefix *prefix;
 	struct age_keys own;            /* decrypt the change log */
 	struct secret_keys keys;        /* decrypt objects */
 	struct buf plain;               /* the last decrypted value */
@@ -128,6 +129,10 @@ static int handle_row(void *arg, const struct log_walk_row *row, struct err *e)
 	if (row->is_first)
 		previous_clear(&j->previous);
 	change_summary_read(c, &it->revision, it->value, it->len);
+	if (etcd_prefix_scan_row(j->prefix, &c->record, e) < 0)
+		return -1;
+	if (!etcd_prefix_has(j->prefix, &c->record))
+		return 0;
 	selector_note_kind(&j->pick, c->names.resource);
 	j->pick.has_keys |= selector_has_maybe_key(&j->pick, &c->record);
 	if (!selector_has(&j->pick, &c->record, &c->names) &&
@@ -180,6 +185,8 @@ static int summarize(struct query *j, struct err *e)
 	char from[TIME_PARSE_TEXT], until[TIME_PARSE_TEXT];
 
 	log_print_flush(&j->out);
+	if (etcd_prefix_select(j->prefix, e) < 0)
+		return -1;
 	if (j->out.has_merged)
 		print_notice("mass deletions are shown as one line each; "
 		             "--expand lists every object");
@@ -216,6 +223,8 @@ static int follow(struct query *j, struct err *e)
 		if (interrupt_check(e) < 0 || log_walk_resume(&j->walk, e) < 0)
 			return -1;
 		log_print_flush(&j->out);
+		if (etcd_prefix_select(j->prefix, e) < 0)
+			return -1;
 		busy_ms += clock_monotonic_ms();
 		if (busy_ms > FOLLOW_REMOTE_MS)
 			busy_ms = FOLLOW_REMOTE_MS;
@@ -292,6 +301,7 @@ static int prepare(struct query *j, struct query_args *q, struct err *e)
 	if (s->identity != NULL && age_key_read(&j->own, s->identity, e) < 0)
 		return -1;
 	j->pick.accepts_keys = 1;
+	j->prefix = query_args_prefix(q, &j->pick);
 	j->previous.keys.prefix = j->pick.prefix;
 	j->previous.keys.filter =
 		selector_filter_for(&j->pick, SELECTOR_FILTER_MATCHES);

@@ -232,6 +232,9 @@ static int list(const struct settings *given, int argc, char **argv)
 	if (rc == 0)
 		rc = database_open(&j.d, q.refs, &o, print_notice, &e);
 	if (rc == 0)
+		rc = etcd_prefix_restrict(query_args_prefix(&q, &j.pick),
+		                          &j.d.view, &e);
+	if (rc == 0)
 		rc = secret_keys_load(&j.reader.keys, &j.d, NULL, &e);
 	if (rc == 0 && !s->json)
 		rc = ls_table_open(&j.table, database_size(&j.d), &e);

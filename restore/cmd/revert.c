@@ -61,17 +61,20 @@ static int list_versions(const struct query_args *q, int argc, char **argv)
 /* Add one selection to the plan in `s->shared`, or list its versions. */
 static int add_selection(const struct settings *s, int argc, char **argv)
 {
+	struct revert_plan *plan = s->shared;
 	struct err e = ERR_INIT;
 	struct query_args q;
 	int rc, code = 0;
 
 	query_args_split(&q, s, 1, argc, argv);
 	q.needs_cluster = q.given > 0 || settings_has_pitr(s);
+	if (!s->other_cluster)
+		live_cluster_select_prefix(&plan->cluster, &q.prefix);
 	rc = check_selection(&q, &e);
 	if (rc == 0 && q.needs_cluster)
 		rc = query_args_locate(&q, &e);
 	if (rc == 0 && has_start(&q))
-		rc = revert_add(s->shared, &q, &e);
+		rc = revert_add(plan, &q, &e);
 	else if (rc == 0 && (rc = check_listing(s, &e)) == 0)
 		code = list_versions(&q, argc, argv);
 	rc = query_args_finish(&q, rc, &e);

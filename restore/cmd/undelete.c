@@ -220,7 +220,7 @@ static int open_b(struct undelete *j, const char *name, struct err *e)
 	if (j->s->apply)
 		return err_set(e, ERR_REFUSED, "--apply compares with the live "
 		               "cluster; omit the second snapshot or list");
-	return 0;
+	return etcd_prefix_restrict(&j->q.prefix, &j->m.now.d.view, e);
 }
 
 /* Is the argument after A certainly B, the current state, and not a kind? */
@@ -447,11 +447,13 @@ static int open_inputs(struct undelete *j, struct err *e)
 		                              SELECTOR_FILTER_RELATED),
 	};
 
+	if (j->s->apply && !j->s->other_cluster)
+		live_cluster_select_prefix(&j->cluster, &j->q.prefix);
 	m->now.filter = o.filter;
 	key_search_add(&j->out.keys.backups, &m->d);
 	if (j->searches) {
 		j->state.backups = (struct backups){
-			.set = j->q.refs[0].set,
+			.set = j->q.refs[0].set, .prefix = &j->q.prefix,
 			.identity = j->s->identity, .filter = o.filter,
 		};
 		j->state.query = &j->q;
@@ -461,6 +463,7 @@ static int open_inputs(struct undelete *j, struct err *e)
 	m->now.d.lender = &m->d;
 	/* Check the files one at a time to limit memory use. */
 	if (open_a(j, &o, e) < 0 ||
+	    etcd_prefix_restrict(&j->q.prefix, &m->d.view, e) < 0 ||
 	    secret_keys_learn(&j->out.keys, &m->pick, &m->d.view, e) < 0)
 		return -1;
 	if (m->compared)
@@ -516,6 +519,7 @@ static int run(struct undelete *j, struct err *e)
 		    .encryption_config = s->encryption_config,
 	    }, e) < 0)
 		return -1;
+	j->out.prefix = &j->q.prefix;
 	if (s->list)
 		return burst_list_print(&j->q, &j->out, e);
 	if (apply_connect(&j->cluster, s, e) < 0 || open_inputs(j, e) < 0 ||

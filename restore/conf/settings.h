@@ -34,6 +34,7 @@ struct settings {
 	                                 * has quorum */
 	char *space;                    /* namespace */
 	_Bool all_namespaces;
+	char *etcd_prefix;
 	char *encryption_config, *token_file;
 	uint64_t revision;
 	char *at, *since, *until;       /* times, not yet parsed */

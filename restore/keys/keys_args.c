@@ -13,7 +13,8 @@
 #include "util/base/str.h"
 
 #define OBJECT_OPTIONS "namespace all-namespaces selector list salvage " \
-	"from-revision for-version all-kinds show-omitted kubeconfig context"
+	"from-revision for-version all-kinds show-omitted kubeconfig " \
+	"context etcd-prefix"
 #define KEY_OPTIONS "exact prune endpoints cacert cert key user password-file"
 
 /* ---- the command line ---- */

@@ -146,6 +146,7 @@ static int count_deletion(void *arg, const struct keyspace_row *row,
 	if (!row->at.tombstone || row->at.main < h->created ||
 	    row->at.main > view->revision ||
 	    !selector_has(&h->m->pick, &r, &n) || teardown_is_routine(&n) ||
+	    !etcd_prefix_has(h->m->reader->prefix, &r) ||
 	    keyspace_find(view, r.key, r.key_len) < view->count)
 		return 0;
 	if (h->count++ == 0)

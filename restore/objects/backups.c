@@ -50,8 +50,11 @@ int backups_open(struct backups *b, const char *name, uint64_t revision,
 	if (name == NULL && b->timeline != NULL &&
 	    b->set->points.timelines.count > 1)
 		d->in.target.timeline = b->timeline->newest->name;
-	if (database_open(d, &ref, &o, print_unless_revision, e) == 0)
-		return database_check(d, e);
+	if (database_open(d, &ref, &o, print_unless_revision, e) == 0) {
+		if (database_check(d, e) < 0)
+			return -1;
+		return etcd_prefix_restrict(b->prefix, &d->view, e);
+	}
 	/* The search chose this snapshot, so any way to its data will do. */
 	en = name != NULL ? catalog_find(&b->set->snapshots, name) : NULL;
 	if (en == NULL || !en->excluded || b->timeline == NULL)

@@ -4,12 +4,14 @@
 #define RESTORE_BACKUPS_H
 
 #include "backup/datadir/database.h"
+#include "backup/query/etcd_prefix.h"
 
 struct backups {
 	/* Set these first.  All are borrowed. */
 	struct backup_set *set;
 	const char *identity;           /* age identity file, or NULL */
 	struct keyspace_filter filter;
+	struct etcd_prefix *prefix;     /* or NULL */
 	/* Optional: the database for backups_open_newest(), if it stays open
 	 * while the others are read.  They may then share its snapshot. */
 	struct database *newest;

@@ -12,7 +12,7 @@ static void repeat_option(const struct cli_word *w, struct buf *out)
 		"config", "dir", "destination", "versions-at", "cluster", "ssh",
 		"accept-new-hosts", "identity", "encryption-config",
 		"token-file", "accept-loss", "kubeconfig", "context",
-		"other-cluster", "timeout-factor", NULL,
+		"other-cluster", "timeout-factor", "etcd-prefix", NULL,
 	};
 
 	if (str_is_one_of(w->opt->name, repeated))

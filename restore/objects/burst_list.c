@@ -249,6 +249,7 @@ int burst_list_print(const struct query_args *q, struct object_export *reader,
 {
 	struct backups backups = {
 		.set = q->refs[0].set, .identity = q->s.identity,
+		.prefix = reader->prefix,
 	};
 	struct listing l = {
 		.q = q, .scope.space = settings_namespace(&q->s),

@@ -38,16 +38,29 @@ struct file_scan {
 	uint64_t reached;                       /* a result */
 };
 
-static _Bool parse_row(struct deletion_log_row *row)
+static _Bool parse_key(struct deletion_log_row *row)
 {
 	const struct record *r = &row->record;
 
-	return record_parse(&row->record, row->item->value, row->item->len) &&
-	       r->key_len < KEY_MAX &&
+	return r->key_len < KEY_MAX &&
 	       resource_key_parse(&row->names, r->key, r->key_len) &&
 	       !change_summary_is_routine(&row->names) &&
 	       (resource_key_has_default_prefix(r->key, r->key_len) ||
 	        resource_key_has_known_layout(r->key, r->key_len));
+}
+
+static int scan_row(struct etcd_prefix *prefix, const struct file_scan *s,
+                    struct deletion_log_row *row, struct err *e)
+{
+	if (!record_parse(&row->record, row->item->value, row->item->len))
+		return 0;
+	if (etcd_prefix_scan_row(prefix, &row->record, e) < 0)
+		return -1;
+	/* list_deletions() selects a prefix once all of them are known. */
+	if (!etcd_prefix_is_ambiguous(prefix) &&
+	    !etcd_prefix_has(prefix, &row->record))
+		return 0;
+	return parse_key(row) ? s->take(s->arg, row, e) : 0;
 }
 
 static int scan_file(struct deletion_log *l, struct changelog_reader_input file,
@@ -68,8 +81,8 @@ static int scan_file(struct deletion_log *l, struct changelog_reader_input file,
 		if (it.revision.main > s->last)
 			break;
 		s->reached = it.revision.main;
-		if (it.revision.main > s->after && parse_row(&row))
-			rc = s->take(s->arg, &row, e);
+		if (it.revision.main > s->after)
+			rc = scan_row(l->backups->prefix, s, &row, e);
 	}
 	if (rc == 0)
 		s->head = *changelog_reader_head(in);
@@ -205,12 +218,21 @@ static int list_deletions(struct deletion_log *l, struct err *e)
 {
 	struct step *steps = l->steps.at;
 
+	if (etcd_prefix_select(l->backups->prefix, e) < 0)
+		return -1;
 	if (l->n_steps > 0)
 		qsort(steps, l->n_steps, sizeof(*steps), by_key);
 	l->count = 0;
-	for (size_t i = 0; i < l->n_steps; i++)
-		if (apply_step(l, &steps[i], e) < 0)
+	for (size_t i = 0; i < l->n_steps; i++) {
+		const struct record r = {
+			.key = (const unsigned char *)steps[i].key,
+			.key_len = strlen(steps[i].key),
+		};
+
+		if (etcd_prefix_has(l->backups->prefix, &r) &&
+		    apply_step(l, &steps[i], e) < 0)
 			return -1;
+	}
 	return 0;
 }
 

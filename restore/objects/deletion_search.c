@@ -26,7 +26,8 @@ static int match(struct deletion_search *s, const struct record *r,
 
 	if (r->key_len < len || r->key_len >= sizeof(key) ||
 	    memcmp(r->key + r->key_len - len, s->subject->name, len) != 0 ||
-	    !selector_has(s->subject, r, &n))
+	    !selector_has(s->subject, r, &n) ||
+	    !etcd_prefix_has(s->reader->prefix, r))
 		return 0;
 	str_copy_upto(key, sizeof(key), r->key, r->key_len);
 	if (s->key[0] != '\0' && strcmp(key, s->key) != 0) {

@@ -3,6 +3,7 @@
 #ifndef RESTORE_OBJECT_EXPORT_H
 #define RESTORE_OBJECT_EXPORT_H
 
+#include "backup/query/etcd_prefix.h"
 #include "db/mvcc/keyspace.h"
 #include "db/objects/object.h"
 #include "db/objects/resource_key.h"
@@ -14,6 +15,7 @@ struct object_export {
 	_Bool secrets;                  /* show the data of Secrets */
 	_Bool omits_managed_fields;     /* see struct object_print */
 	struct secret_keys keys;        /* see secret_keys_load() */
+	struct etcd_prefix *prefix;     /* for searches; borrowed, or NULL */
 	struct buf plain;               /* the last decrypted value */
 	unsigned minor;                 /* target Kubernetes version; 0: a
 	                                 * current one */

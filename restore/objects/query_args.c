@@ -88,6 +88,7 @@ void query_args_split(struct query_args *q, const struct settings *s, int count,
 		.s = *s, .locator = settings_locator(s), .backups = argv,
 		.count = count,
 	};
+	etcd_prefix_init(&q->prefix, s->etcd_prefix, print_notice);
 	while (q->given < count && q->given < argc &&
 	       (s->backups.legacy ||
 	        !is_selector(&q->locator, argv[q->given], guess)))
@@ -109,6 +110,13 @@ int query_args_select(const struct query_args *q, struct selector *out,
 	    !s->all_namespaces && !s->backups.legacy)
 		out->maybe_key = q->argv[0];
 	return 0;
+}
+
+struct etcd_prefix *query_args_prefix(struct query_args *q,
+                                      const struct selector *pick)
+{
+	return pick->prefix == NULL || q->s.etcd_prefix != NULL ? &q->prefix
+	                                                        : NULL;
 }
 
 /* ---- defaults from the cluster ---- */
@@ -182,6 +190,12 @@ int query_args_finish(struct query_args *q, int rc, struct err *e)
 {
 	const char *key = query_args_possible_key(q);
 
+	rc = etcd_prefix_check_found(&q->prefix, rc, e);
+	if (rc < 0 && q->s.backups.legacy &&
+	    etcd_prefix_is_ambiguous(&q->prefix))
+		(void)err_hint(e, "only the 'lifeboat' program has that "
+		               "option");
+	etcd_prefix_clear(&q->prefix);
 	locator_close(&q->locator);
 	if (rc == 0)
 		return 0;

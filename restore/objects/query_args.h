@@ -3,6 +3,7 @@
 #ifndef RESTORE_QUERY_ARGS_H
 #define RESTORE_QUERY_ARGS_H
 
+#include "backup/query/etcd_prefix.h"
 #include "backup/query/selector.h"
 #include "cluster/certs/state_file.h"
 #include "restore/conf/settings.h"
@@ -12,6 +13,7 @@ struct query_args {
 	 * --encryption-config, and its kubeconfig that of --kubeconfig. */
 	struct settings s;
 	struct locator locator;
+	struct etcd_prefix prefix;
 	struct backup_ref refs[2];      /* an omitted one is the newest state */
 	char **backups;                 /* the arguments that name them */
 	int count, given;               /* how many are needed, and named */
@@ -28,6 +30,10 @@ void query_args_split(struct query_args *q, const struct settings *s, int count,
 /* Parse the selection. */
 int query_args_select(const struct query_args *q, struct selector *out,
                       struct err *e) MUST_USE;
+/* Return the prefix for a command that only shows `pick`, or NULL if `pick` is
+ * an etcd key, which is unambiguous without one. */
+struct etcd_prefix *query_args_prefix(struct query_args *q,
+                                      const struct selector *pick);
 /* Open the locations of the backups, and set `q->refs`. */
 int query_args_locate(struct query_args *q, struct err *e) MUST_USE;
 /* Fail because nothing in `v` is selected. */

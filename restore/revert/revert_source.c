@@ -24,15 +24,13 @@ static enum keyspace_keep keep_row(const void *arg, const struct record *r)
 	const char *space = src->m.pick.space;
 	struct resource_key n;
 
+	if (etcd_prefix_is_marker(r))
+		return KEYSPACE_ROW;
 	if (keep == KEYSPACE_DROP &&
-	    memmem(r->key, r->key_len, "/namespaces/", 12) == NULL &&
 	    memmem(r->key, r->key_len, "/" HELM_RELEASE_PREFIX,
 	           sizeof(HELM_RELEASE_PREFIX)) == NULL)
 		return keep;
 	(void)resource_key_parse(&n, r->key, r->key_len);
-	if (strcmp(n.resource, "namespaces") == 0 &&
-	    strcmp(n.name, "kube-system") == 0)
-		return KEYSPACE_ROW;
 	if (helm_release_is_record(&n) && keep != KEYSPACE_ROW)
 		return space == NULL || strcmp(space, n.space) == 0
 		       ? KEYSPACE_ROW : KEYSPACE_KEY;
@@ -52,9 +50,10 @@ static int open_state(struct revert_source *src, struct database *d,
 
 	d->in.identity = src->q->s.identity;
 	d->in.target = target;
-	if (database_open(d, ref, &o, print_notice, e) < 0)
+	if (database_open(d, ref, &o, print_notice, e) < 0 ||
+	    database_check(d, e) < 0)
 		return -1;
-	return database_check(d, e);
+	return etcd_prefix_restrict(&src->q->prefix, &d->view, e);
 }
 
 /* ---- the end ---- */
@@ -212,6 +211,7 @@ int revert_source_open(struct revert_source *src, struct err *e)
 	    secret_keys_load(&src->reader.keys, &m->d,
 	                     src->is_end_open ? &src->end : NULL, e) < 0)
 		return -1;
+	src->reader.prefix = &src->q->prefix;
 	return secret_keys_learn(&src->reader.keys, &m->pick, &m->d.view, e);
 }
 

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "backup/query/etcd_prefix.h"
 #include "util/base/escape.h"
 #include "util/base/interrupt.h"
 #include "util/base/str.h"
@@ -22,7 +23,8 @@ static enum keyspace_keep keep_encrypted(const void *arg,
                                          const struct record *r)
 {
 	(void)arg;
-	return record_is_encrypted(r) ? KEYSPACE_ROW : KEYSPACE_KEY;
+	return record_is_encrypted(r) || etcd_prefix_is_marker(r)
+	       ? KEYSPACE_ROW : KEYSPACE_KEY;
 }
 
 int key_check_open(struct database *d, int fd, struct err *e)
@@ -67,6 +69,18 @@ static void check_plaintext(struct key_check *c, const struct record *r)
 		             "unencrypted Secrets is missing");
 }
 
+/* Each cluster in a shared etcd has its own keys.  If one has the default
+ * prefix, only its values are required to fit the keys. */
+static _Bool may_be_foreign(const struct key_check *c, const struct record *r)
+{
+	struct etcd_prefix own;
+
+	if (!c->is_shared)
+		return 0;
+	etcd_prefix_init(&own, "/registry", NULL);
+	return !etcd_prefix_has(&own, r);
+}
+
 int key_check_record(struct key_check *c, const struct record *r, struct err *e)
 {
 	struct buf plain = BUF_INIT(r->value_len + BUF_MAX_LINE);
@@ -90,6 +104,8 @@ int key_check_record(struct key_check *c, const struct record *r, struct err *e)
 		c->readable++;
 	else if (e->kind != ERR_REFUSED)
 		return -1;
+	else if (may_be_foreign(c, r))
+		c->foreign++;
 	else if (count_unreadable(c, r))
 		blame_key(c, &wanted);
 	return interrupt_check(e);
@@ -97,14 +113,18 @@ int key_check_record(struct key_check *c, const struct record *r, struct err *e)
 
 int key_check_view(struct key_check *c, const struct keyspace *v, struct err *e)
 {
+	struct etcd_prefix all = { .notice = NULL };
+	int rc = etcd_prefix_scan(&all, v, e);
 	struct record r;
 
-	for (size_t i = 0; i < v->count; i++) {
+	c->is_shared = etcd_prefix_is_ambiguous(&all) &&
+	               tally_find(&all.known, "/registry") != NULL;
+	etcd_prefix_clear(&all);
+	for (size_t i = 0; rc == 0 && i < v->count; i++) {
 		keyspace_get(v, i, &r);
-		if (key_check_record(c, &r, e) < 0)
-			return -1;
+		rc = key_check_record(c, &r, e);
 	}
-	return 0;
+	return rc;
 }
 
 static const char *values(uint64_t count)
@@ -125,6 +145,14 @@ enum key_check_result key_check_describe(const struct key_check *c,
 		               values(c->unreadable), c->first_revision,
 		               c->problem);
 		return KEY_CHECK_FAILED;
+	}
+	if (c->foreign > 0) {
+		(void)snprintf(out, KEY_CHECK_TEXT, "the keys in %.120s do not "
+		               "decrypt %" PRIu64 " %s outside /registry, "
+		               "which may belong to other clusters that share "
+		               "the etcd", k->source, c->foreign,
+		               values(c->foreign));
+		return KEY_CHECK_UNKNOWN;
 	}
 	if (c->unchecked > 0) {
 		(void)snprintf(out, KEY_CHECK_TEXT, "the keys for %" PRIu64

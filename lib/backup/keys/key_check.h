@@ -21,6 +21,8 @@ enum { KEY_CHECK_TEXT = 400 };
 struct key_check {
 	const struct key_set *keys;
 	uint64_t readable, unreadable, unchecked;
+	_Bool is_shared;                /* the etcd has several clusters */
+	uint64_t foreign;               /* unchecked for that reason */
 	int64_t first_revision;         /* of the oldest unreadable value */
 	char problem[140];              /* why that value is unreadable */
 };

@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "backup/query/etcd_prefix.h"
 #include "db/secrets/k3s_bootstrap.h"
 #include "util/base/str.h"
 #include "util/base/suggest.h"
@@ -86,7 +87,8 @@ static enum keyspace_keep keep(const struct selector *p, const struct record *r,
 	if (p->prefix != NULL ? has_prefix(r, p->prefix)
 	                      : p->word[0] == '\0' && p->space == NULL)
 		return KEYSPACE_ROW;
-	if (has_prefix(r, K3S_BOOTSTRAP_PREFIX) || selector_has_maybe_key(p, r))
+	if (has_prefix(r, K3S_BOOTSTRAP_PREFIX) || etcd_prefix_is_marker(r) ||
+	    selector_has_maybe_key(p, r))
 		return KEYSPACE_ROW;
 	(void)resource_key_parse(&n, r->key, r->key_len);
 	if ((needs >= SELECTOR_FILTER_VERSION && shows_version(&n)) ||

@@ -2,7 +2,8 @@
  *
  * A filter runs before selector_learn() can, so it keeps every row that might
  * match later. It also keeps the keys that selector_is_recognized() and
- * selector_none() look at, and the bootstrap data of k3s and RKE2. */
+ * selector_none() look at, the namespace kube-system, and the bootstrap data of
+ * k3s and RKE2. */
 #ifndef QUERY_SELECTOR_FILTER_H
 #define QUERY_SELECTOR_FILTER_H
 
