@@ -1,6 +1,8 @@
-"""An admission webhook on 127.0.0.1 that refuses names that start with "bad".
+"""An admission webhook that refuses names that start with "bad".
 
-usage: webhook.py PORT PKI_DIR FILE; it responds with HTTP 503 while FILE exists.
+usage: webhook.py [ADDRESS:]PORT PKI_DIR FILE
+
+It listens on 127.0.0.1 by default, and responds with HTTP 503 while FILE exists.
 """
 import http.server
 import json
@@ -8,7 +10,8 @@ import os
 import ssl
 import sys
 
-port, pki, down = sys.argv[1:]
+listen, pki, down = sys.argv[1:]
+address, _, port = listen.rpartition(":")
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -28,7 +31,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(body)
 
 
-server = http.server.ThreadingHTTPServer(("127.0.0.1", int(port)), Handler)
+server = http.server.ThreadingHTTPServer((address or "127.0.0.1", int(port)), Handler)
 tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
 tls.load_cert_chain(pki + "/server.crt", pki + "/server.key")
 server.socket = tls.wrap_socket(server.socket, server_side=True)

@@ -20,6 +20,8 @@ setup_file() {
 teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
 
 rebuild=(restore rebuild s3://backups/prod --config snapshotd.yml "${identity[@]}")
+# shellcheck disable=SC2034  # for add_firewall
+control_plane='m1 m2 m3 w2'
 ignore_checks=--ignore-preflight-errors=all
 
 refuses() { # CODE TEXT ARG...
@@ -65,13 +67,46 @@ back_up_another_cluster() {
 	kill $pid
 }
 
+# Insert (-I) or delete (-D) a rule that keeps an address from the API servers.
+block_api() { # -I|-D ADDRESS
+	local host
+
+	for host in m1 m2 m3; do
+		on $host iptables -w "$1" INPUT -s "$2" -p tcp --syn --dport 6443 -j REJECT
+	done
+}
+
+@test "a trial rebuild is refused on each sign that the cluster still runs" {
+	long "another cluster"
+	ssh_hosts=w2
+	configuration >before
+	trial=("${rebuild[@]}" --ssh w2)
+	refuses 4 '192.168.0.10:6443 responds' "${trial[@]}" \
+		--control-plane-endpoint 192.168.0.15
+	block_api -I 192.168.0.10
+	refuses 4 'w2: the old cluster is still running' "${trial[@]}"
+	block_api -I 192.168.0.15
+	refuses 4 'still adding changes' "${trial[@]}"
+	[[ $output != *'to the new hosts now'* ]]
+	refuses 4 'still adding changes' "${trial[@]}" --dry-run \
+		--revision "$(grep -oP '^revision \K\d+' <<<"$output")"
+	in_parallel add_firewall m1 m2 m3
+	refuses 4 'still accepts connections' "${trial[@]}"
+	expect 0 "${trial[@]}" --dry-run --abandon-old-cluster
+	[[ $output == *'it is abandoned'*'to the new hosts now'* ]]
+	block_api -D 192.168.0.10,192.168.0.15
+
+	unchanged
+	has_all_writes
+	works_with m1 m2 m3
+}
+
 @test "a rebuild that cannot work is refused before any host changes" {
 	long "another cluster"
 	ssh_hosts=w2
 	configuration >before
 	refuses 4 'm1 is not empty' "${rebuild[@]}" --ssh w2,m1
 	refuses 4 'name a worker with --workers' "${rebuild[@]}" --ssh w2,w1
-	refuses 4 'still accepts connections' "${rebuild[@]}" --ssh w2
 	refuses 4 'still accepts connections' member replace m3 --ssh m1,m2,w2
 	refuses 4 'still has its member' member replace m3 --ssh m1,m2,m3,w2
 	on m2 lifeboat snapshot save bare --node-files off --to=

@@ -109,31 +109,18 @@ add_secrets_key() { # NAME HOST...
 
 restart_api_server() { on "$1" pkill -KILL -x kube-apiserver; } # HOST
 
-# ---- a write load
+# ---- the other teams
 
-# Create ConfigMaps with the service account token in the file "bearer".  The file
-# "written" lists those that the API has acknowledged.
-start_writes() {
-	cat >write <<-'END'
-	curl -sfk -m 5 -o /dev/null -H "Authorization: Bearer $(<bearer)" \
-		--json '{"metadata": {"name": "'$1'"}}' \
-		https://192.168.0.10:6443/api/v1/namespaces/default/configmaps
-	END
-	touch writing written
-	# shellcheck disable=SC2016
-	"$lab" run bash -c 'for n in {1..3000}; do
-		[ -e writing ] || break
-		bash write load-$n && echo load-$n >>written
-		sleep 0.3
-	done' 3>&- &
-	writer=$!
-	await test -s written
+# Check that the cluster has their acknowledged writes, apart from those after the
+# revision of a recovery.
+has_all_writes() { # [REVISION]
+	"$lab" run python3 -B "$root/tests/aged/noise.py" audit admin.json ledger "$@" |
+		sed 's/^/# /' >&3
+	return "${PIPESTATUS[0]}"
 }
 
-stop_writes() {
-	rm writing
-	wait "$writer"
-}
+# A return to an earlier state discards writes on purpose.
+forget_writes() { : >ledger; }
 
 # ---- losing hosts
 
@@ -144,6 +131,7 @@ reinstall() { # HOST...
 	for host; do "$lab" kill "$host"; done
 	for host; do "$lab" wipe "$host"; done
 	in_parallel install_packages "$@"
+	[ -n "${LAB_NEW-}" ] || in_parallel add_firewall "$@"
 }
 
 printed_rebuild_command() {

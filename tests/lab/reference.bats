@@ -8,18 +8,26 @@ load reference
 setup_file() {
 	bats_require_minimum_version 1.5.0
 	setup
-	"$lab" reference --for $$ >&2
+	"$lab" reference --workers 2 --for $$ >&2
 }
 teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
 
 restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
+
+old_snapshots() {
+	lifeboat snapshot list "${bucket[@]}" --json |
+		jq -r --arg day "$(date -ud '7 days ago' +%Y%m%d)" '.[].file | select(. < $day)'
+}
 
 @test "three daemons copy backups to one prefix, which only the operator can read" {
 	deploy shop
 	runs shop
 	on m1 'cd /var/lib/etcd/member; grep -rq k8s:enc:aescbc:v1:key1 . &&
 		! grep -r password-of-shop .'
-	await prints 'm1 m2 m3' nodes_with_copy 1
+	old_snapshots >old
+	[ "$(wc -l <old)" -eq 18 ]
+	last=$(grep -oP -- '-r0*\K\d+' old | sort -n | tail -n 1)
+	await prints 'm1 m2 m3' nodes_with_copy $((last + 1))
 	await is_off_site shop
 	expect 4 ls latest secrets -n shop "${bucket[@]}"
 	[[ $output == *--identity* ]]
@@ -41,6 +49,15 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 	[[ $output == *"Secrets     passed"*"node files  passed"*"receipt     left"* ]]
 }
 
+@test "doctor finds no problem, and a trial rebuild beyond the firewall is refused" {
+	run -0 on m2 lifeboat doctor
+	has_no_warning
+	on w2 '! timeout 1 bash -c "</dev/tcp/192.168.0.11/2379"'
+	expect 4 restore rebuild "${bucket[@]}" "${identity[@]}" --ssh w2
+	[[ $output == *"still running: https://192.168.0.10:6443"*--abandon-old-cluster* ]]
+	on w2 '! test -e /etc/kubernetes/pki'
+}
+
 @test "a deleted namespace is recovered from the bucket" {
 	await api delete namespace shop --ignore-not-found --timeout 30s
 	deletion_is_off_site() {
@@ -51,6 +68,7 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 	expect 0 undelete -n shop "${bucket[@]}" "${identity[@]}" \
 		--apply --yes --kubeconfig admin.conf
 	runs shop
+	has_all_writes
 }
 
 @test "a restore after quorum loss is interrupted twice, and no write is lost" {
@@ -73,6 +91,7 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 	create c-after-a-failed-resume
 	expect 0 "${restore_cluster[@]}"
 	serve 'a-before-the-outage b-after-a-kill c-after-a-failed-resume' m1 m2 m3
+	has_all_writes
 	unchanged
 }
 
@@ -119,6 +138,7 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 	runs forum
 	[ "$(revision_of namespace/forum)" -gt "$seen" ]
 	await is_off_site forum
+	forget_writes
 }
 
 @test "--abort returns to compacted data, and the backups continue from there" {
@@ -138,6 +158,7 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 	deploy news
 	await is_off_site news
 	is_off_site chat
+	forget_writes
 	for host in m1 m2 m3; do await on $host lifeboat status; done
 }
 
@@ -186,30 +207,40 @@ restore_cluster=(restore cluster --ssh "$ssh_hosts" "${identity[@]}")
 		--serviceaccount default:writer
 	api create --raw /api/v1/namespaces/default/serviceaccounts/writer/token -f - \
 		<<<'{}' | jq -er .status.token >bearer
-	start_writes
 	add_secrets_key key3 m1 m2 m3
-	cp written written-earlier
 	create f-after-the-rotation
 	await lifeboat get latest configmaps/f-after-the-rotation -n default \
 		"${bucket[@]}" "${identity[@]}"
+	old=$(revision_of configmap/f-after-the-rotation)
 	worker_processes >before
 	reinstall m1 m2 m3
-	stop_writes
-	lifeboat ls latest configmaps -n default "${bucket[@]}" "${identity[@]}" |
-		grep -o 'load-[0-9]*' | sort >off-site
+	lifeboat ls latest configmaps -n billing "${bucket[@]}" "${identity[@]}" |
+		grep -o 'order-[0-9]*' | sort >off-site
 
 	mv snapshotd.yml hidden.yml
-	eval "$(printed_rebuild_command)"
+	run -0 eval "$(printed_rebuild_command)"
 	mv hidden.yml snapshotd.yml
-	api get configmaps -o name | grep -o 'load-[0-9]*' | sort | diff off-site -
-	[ -s written-earlier ]
-	[ -z "$(sort written-earlier | comm -23 - off-site)" ]
-	old=$(revision_of configmap/f-after-the-rotation)
+	recovered=$(grep -oP 'rebuilt from revision \K\d+' <<<"$output")
+	[ "$recovered" -ge "$old" ]
+	has_all_writes "$recovered"
+	api -n billing get configmaps -o json | jq -r --argjson last "$recovered" \
+		'.items[].metadata | select(.resourceVersion | tonumber <= $last).name' |
+		grep order- | sort | diff off-site -
 	prints 'm1 m2 m3' nodes_with_copy $((old + 1000000))
-	"$lab" run bash write after-the-rebuild
+	"$lab" run curl -sfk -o /dev/null -H "Authorization: Bearer $(<bearer)" \
+		--json '{"metadata": {"name": "with-an-old-token"}}' \
+		https://192.168.0.10:6443/api/v1/namespaces/default/configmaps
 	runs shop
 	diff before <(worker_processes)
 	works_with m1 m2 m3
+}
+
+@test "the link was faulty, and the snapshots of earlier months still open" {
+	grep -q ^cut link.log
+	grep -q ^lose link.log
+	old_snapshots | diff old -
+	expect 0 ls "$(head -n 1 old)" services -n billing "${bucket[@]}" "${identity[@]}"
+	[[ $output == *api-9* ]]
 }
 
 @test "the API and the backups continue without the first node" {

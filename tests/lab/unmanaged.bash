@@ -45,6 +45,14 @@ install_packages() { # HOST
 	add_bridge "$1" "${address: -1}"
 }
 
+# Open etcd's ports only to the hosts in $control_plane, until the next boot.
+add_firewall() { # HOST
+	local host allowed=127.0.0.1 rule='iptables -w -I INPUT -p tcp --dport 2379:2380'
+
+	for host in ${control_plane-m1 m2 m3}; do allowed+=,$(address_of "$host"); done
+	on "$1" "$rule -j DROP && $rule -s $allowed -j ACCEPT"
+}
+
 kubeadm_join() { # HOST [SETTING]
 	on "$1" 'cat >admin.conf' <admin.conf
 	on "$1" 'cat >join.yml; kubeadm join --config join.yml \
