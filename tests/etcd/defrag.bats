@@ -108,10 +108,16 @@ defrag() { "$lifeboat" defrag --dir "$folder" "${to[@]}" "$@"; }
 		--backend-batch-limit 1 --heartbeat-interval 20 --election-timeout 200
 	etcd_launch m2 "$version" "$etcd_dir/m2" "http://127.0.0.1:${ports[0]}"
 	until_true etcd_ctl_at m2 endpoint status
+	# The leader may learn the client URL after the learner has begun to serve it.
+	is_listed() { etcd_ctl_at m1 member list | grep -F "$(etcd_url m2)"; }
+	until_true is_listed
 	run -0 defrag --skip-snapshot
 	[[ $output == *"learners cannot be defragmented"*"of the 2.9 MiB quota"* ]]
 
 	fill /big
+	# Writes do not wait for a learner, so the leader may have filled up first.
+	is_full() { [ "$(field m2 dbSize)" -gt 2700000 ]; }
+	until_true is_full
 	for option in --dry-run --skip-snapshot; do
 		run -4 defrag $option
 		[[ $output =~ "the learner m2 is full".*"'etcdctl "([^\']*) ]]
