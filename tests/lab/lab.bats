@@ -3,14 +3,18 @@
 
 setup_file() {
 	bats_require_minimum_version 1.5.0
+	[ -n "${LIFEBOAT_LONG-}" ] || return 0
 	export lab=$BATS_TEST_DIRNAME/lab before=$BATS_FILE_TMPDIR/before
 	export slot=${LIFEBOAT_SLOT:-0}
 	machine >"$before"
 	"$lab" up --for $$ --masters 2 --workers 0 >&2
 }
-teardown_file() { "$lab" down; }
+teardown_file() { "$BATS_TEST_DIRNAME/lab" down; }
 
-setup() { load ../common; }
+setup() {
+	load ../common
+	long "tests of the lab itself"
+}
 
 # Print the test machine's links and its routes to the hosts. No packet is sent.
 machine() {
@@ -61,7 +65,6 @@ responds() { "$lab" ssh "$1" true 2>/dev/null; }
 }
 
 @test "a container of each image starts" {
-	long "restore.bats runs a cluster from the images"
 	run -0 "$lab" ssh m1 docker images --format '{{.Repository}}:{{.Tag}}'
 	tags=$(sort -V <<<"$output")
 	start() { # IMAGE COMMAND...
@@ -85,7 +88,6 @@ responds() { "$lab" ssh "$1" true 2>/dev/null; }
 }
 
 @test "cut, heal, kill, start, fill and wipe work" {
-	long "two more starts of a host"
 	"$lab" cut m2
 	run ! "$lab" run ssh -o ConnectTimeout=1 m2 true
 	[[ "$("$lab" status)" == *'192.168.0.12  cut'* ]]
@@ -122,7 +124,6 @@ responds() { "$lab" ssh "$1" true 2>/dev/null; }
 }
 
 @test "hosts are removed after their owner process exits" {
-	long "another lab"
 	"$lab" down
 	sleep 60 &
 	"$lab" up --for $! --masters 1 --workers 0
@@ -134,7 +135,6 @@ responds() { "$lab" ssh "$1" true 2>/dev/null; }
 }
 
 @test "a new lab starts after all processes of the last one were killed" {
-	long
 	"$lab" up --masters 2 --workers 0
 	"$lab" ssh m1 docker run -d lifeboat-lab/pause:3.2
 	find /sys/fs/cgroup/pids -path "*/lb$slot-*" -name cgroup.procs \
