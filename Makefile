@@ -3,6 +3,7 @@
 # make fault      make every system call fail or crash once; use with SAN=1
 # make fuzz       build the fuzzers into build-fuzz/ with clang
 # make fuzz-replay   run the saved fuzzer inputs
+# make coverage   measure which lines the tests run; see scripts/coverage
 # make layers     check the include order and the exported names
 # make install    install; accepts DESTDIR= and PREFIX=/usr/local
 # make deb        build a Debian package into build/

@@ -54,7 +54,8 @@ fault-tests: $(FAULT)
 # Start the longest test first, so that it does not run alone at the end.
 LONGEST := $(BUILD)/tests/fault/take_fault
 fault: $(FAULT)
-	$(Q)scripts/run-tests --limit 1800 $(LONGEST) $(filter-out $(LONGEST),$^)
+	$(Q)scripts/run-tests --limit 1800 $(filter $(LONGEST),$^) \
+	    $(filter-out $(LONGEST),$^)
 
 # A fuzz target is linked with libFuzzer, or with replay.c to run saved inputs.
 FUZZ := $(patsubst %.c,$(BUILD)/%,$(wildcard tests/fuzz/*_fuzz.c))
@@ -76,3 +77,7 @@ fuzz-replay: $(FUZZ)
 test-objects: $(addsuffix .o,$(UNIT) $(FAULT) $(FUZZ)) $(ENGINE) \
               $(FAKE_SRC:%.c=$(BUILD)/%.o)
 .PHONY: test-objects
+
+coverage:
+	$(Q)MAKEFLAGS= scripts/coverage
+.PHONY: coverage
