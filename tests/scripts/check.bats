@@ -79,26 +79,23 @@ why() { # <log
 	ended "$(cat left.pid)"
 }
 
-@test "--again retries only the failed tests, and reports the retry" {
-	bats_file moody.bats <<-'END'
-	TEST "sound" { echo x >>"$HERE/sound"; }
-	TEST "moody (a.b|c)" { echo x >>"$HERE/moody"; [ "$(wc -l <"$HERE/moody")" -eq 2 ]; }
+@test "a sanitizer's report fails a test that ignores the program's status" {
+	gcc -fsanitize=address,undefined -fno-sanitize-recover=undefined -o faulty -xc - <<-'END'
+	#include <stdlib.h>
+	int main(int argc, char **argv)
+	{
+		char *p = malloc(1);
+		free(p);
+		return *argv[1] == 'f' ? *p : argc << atoi(argv[1]);
+	}
 	END
-	run_tests 1 moody.bats
-	[[ $output != *"second try"* ]]
-	rm sound moody
-	run_tests 0 --again moody.bats
-	[[ $output == *"# first try: not ok 2 moody (a.b|c)"* ]]
-	[[ $output == *"second try passed: moody (a.b|c)"* ]]
-	[ "$(wc -l <sound)" -eq 1 ]
-	[ "$(grep -c '^ok ' <<<"$output")" -eq 2 ]
-	run ! grep '^not ok' <<<"$output"
-	bats_file broken.bats <<-'END'
-	TEST "broken" { false; }
-	END
-	run_tests 1 --again broken.bats
-	[ "$(grep -c '^not ok ' <<<"$output")" -eq 1 ]
-	[[ $output == *"# second try: not ok 1 broken"* ]]
+	# shellcheck disable=SC2016  # for the program
+	program careless <<<'"$BUILD/faulty" "$1" 2>/dev/null; true'
+	run_tests 0 --sanitized . careless './careless 1'
+	for fault in freed 99; do
+		run_tests 1 --sanitized . careless "./careless $fault"
+		[[ $output == *"a sanitizer has found an error"*" in main"* ]]
+	done
 }
 
 @test "parallel jobs get separate slots, and SIGINT is not ignored" {
@@ -274,6 +271,20 @@ row() { awk -v n="$1" '$1 == n && NF > 4 { NF--; print }' <<<"$output"; }
 	check 0 tree/scripts/check scripts
 	[ "$(row scripts)" = "scripts skipped 0 0 1" ]
 	[ "${lines[-1]}" = "1 passed, 0 failed" ]
+}
+
+@test "a failed test is not retried, and skips are counted by reason" {
+	bare_tree
+	echo 'all etcd-tests:' >tree/Makefile
+	program tree/scripts/kube-versions <<<'echo 1.34.3'
+	bats_file tree/tests/kube/a.bats <<<"TEST \"flaky\" { ! mkdir $PWD/ran; }"
+	printf 'TEST "%s" { skip "%s"; }\n' a 'no server' b 'runs only with --long' \
+		c 'runs only with --long: slow' d 'runs only with --long: big' |
+		bats_file tree/tests/kube/b.bats
+	check 1 tree/scripts/check kube lab
+	[ "$(row kube)" = "kube FAILED 0 1 4" ]
+	[ "$(grep -A 3 'by reason' <<<"$output" | xargs)" = "skipped, by reason: \
+3 runs only with --long 2 micromamba is not installed 1 no server" ]
 }
 
 @test "--resume repeats only what has not passed with the same source tree" {

@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# What `scripts/check --long` adds: flaky tests fail, and the benchmarks are run.
+# What `scripts/check --long` adds: more stages, the sanitizers and the benchmarks.
 # shellcheck disable=SC2016  # the variables belong to the generated scripts
 
 setup() {
@@ -15,27 +15,6 @@ isolated() {
 }
 
 program() { printf '#!/bin/bash\n%s\n' "$2" >"$1" && chmod +x "$1"; }
-
-fails_once='[ -e "$HERE/ran" ] || (touch "$HERE/ran"; false)'
-
-@test "a test that passes only on retry fails with LIFEBOAT_LONG" {
-	printf '@%s\n' 'test "stable" { true; }' \
-		"test \"flaky\" { $fails_once; }" >flaky.bats
-	run -0 isolated "$root/scripts/run-tests" --again flaky.bats
-	rm ran
-	run -1 isolated LIFEBOAT_LONG=1 "$root/scripts/run-tests" --again flaky.bats
-	[[ $(grep '^ok ' <<<"$output") =~ ^ok\ 1\ stable\ in\ [0-9]+ms$ ]]
-	[[ $(grep '^not ok ' <<<"$output") =~ ^not\ ok\ 2\ flaky\ in\ [0-9]+ms$ ]]
-	[[ $output == *"second try passed: flaky"* ]]
-}
-
-@test "a setup_file that passes only on retry fails with LIFEBOAT_LONG" {
-	printf 'setup_file() { %s; }\n@%s\n' "$fails_once" 'test "one" { true; }' \
-		>flaky.bats
-	run -1 isolated LIFEBOAT_LONG=1 "$root/scripts/run-tests" --again flaky.bats
-	[[ $output == *"second try passed: flaky.bats"* ]]
-	run ! grep '^ok ' <<<"$output"
-}
 
 # Copy the check to a tree in which the benchmarks only record their arguments.
 # The benchmark named in $BROKEN fails, and the lab cannot run if $NO_LAB is set.
@@ -91,6 +70,21 @@ bench_tree() {
 	isolated tree/scripts/check --long unit sanitize
 	diff <(xargs -n 1 <ran) <(printf '%s\n' build/tests/unit/scenarios/lock_test \
 		build-san-quick/tests/unit/{scenarios/new,util/lock}_test build{,-san}/all)
+}
+
+@test "a sample of the server tests uses the sanitizers, and all do with --long" {
+	bench_tree
+	cp "$root/scripts/run-tests" tree/scripts
+	echo 'all etcd-tests:' >tree/Makefile
+	program tree/scripts/kube-versions 'echo 1.34.3'
+	mkdir tree/tests/kube
+	for name in print revert; do
+		printf '@%s\n' "test $name { echo \${BUILD-build} >>$PWD/$name; }" \
+			>tree/tests/kube/$name.bats
+	done
+	isolated tree/scripts/check kube
+	isolated tree/scripts/check --long kube
+	[ "$(cat print revert | xargs)" = 'build build-san build-san-quick build-san' ]
 }
 
 @test "the summary quotes the error messages of the lifeboat command" {

@@ -202,6 +202,7 @@ static void fits_the_terminal(void **state)
 		print_message("skipped: no pseudo-terminal here\n");
 		if (pt >= 0)
 			(void)close(pt);
+		print_message("skipped: no pseudo-terminal\n");
 		skip();
 		return;
 	}
