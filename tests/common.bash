@@ -13,6 +13,9 @@ limit_tracing() {
 }
 limit_tracing
 
+# Some tests preload a library, which a build with SAN=1 would refuse.
+export ASAN_OPTIONS=verify_asan_link_order=0:${ASAN_OPTIONS-}
+
 # Skip the current test unless `scripts/check --long` runs it.
 long() { # [REASON]
 	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long${1:+: $1}"

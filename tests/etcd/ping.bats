@@ -57,7 +57,7 @@ shows() { curl -s "$(metrics_url)$1" | grep -q -e "$2"; }
 	save
 	snap_need_preload
 	fast=(env "LD_PRELOAD=$(snap_faketime +0 printenv LD_PRELOAD)"
-		ASAN_OPTIONS=verify_asan_link_order=0 'FAKETIME=+0 x60')
+		'FAKETIME=+0 x60')
 	etcd_run daemon - "$D" - "${fast[@]}" "$snapshotd" run --dir "$folder" \
 		"${to[@]}" --config "$D/c.yml" --pitr-window 0 --listen off
 	until_true pinged_times 3

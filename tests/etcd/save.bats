@@ -433,7 +433,8 @@ hint: create it, or choose another one with --dir" ]
 	END
 	for i in $(seq 1000); do ln big "copy-$i.tar.zst"; done
 	rm big
-	strace -f -qq -e trace=read,pread64,readv,preadv,mmap -o ../trace \
+	LSAN_OPTIONS=detect_leaks=0 \
+		strace -f -qq -e trace=read,pread64,readv,preadv,mmap -o ../trace \
 		"$snapshotd" list --dir . --json >../listed
 	[ "$(jq '[.[] | select(.kind == "archive" and
 		.verdict == "verified")] | length' ../listed)" -eq 1001 ]

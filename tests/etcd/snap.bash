@@ -165,7 +165,7 @@ snap_faketime() { # OFFSET COMMAND...
 	snap_need_preload
 	lib=$(faketime_library libfaketime.so.1)
 	[ -n "$lib" ] || skip "libfaketime is not installed"
-	ASAN_OPTIONS=verify_asan_link_order=0 LD_PRELOAD=$lib \
+	LD_PRELOAD=$lib \
 		FAKETIME_FORCE_MONOTONIC_FIX=0 \
 		FAKETIME=$1 FAKETIME_DONT_FAKE_MONOTONIC=1 "${@:2}"
 }

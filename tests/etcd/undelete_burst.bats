@@ -41,7 +41,7 @@ record() { # FIRST
 
 	lib=$(faketime_library libfaketimeMT.so.1)
 	[ -n "$lib" ] || skip "libfaketime is not installed"
-	ASAN_OPTIONS=verify_asan_link_order=0 LD_PRELOAD=$lib FAKETIME_NO_CACHE=1 \
+	LD_PRELOAD=$lib FAKETIME_NO_CACHE=1 \
 		FAKETIME_FORCE_MONOTONIC_FIX=0 FAKETIME_DONT_FAKE_MONOTONIC=1 \
 		FAKETIME_TIMESTAMP_FILE=$PWD/clock \
 		"$etcd_root/${BUILD:-build}/tests/etcd/follow" "$(etcd_url live)" \

@@ -483,7 +483,7 @@ release() { k -n shop patch "$1" -p '{"metadata":{"finalizers":null}}'; }
 	for factor in 1 100; do
 		echo +0 >offset
 		LD_PRELOAD=$clock FAKETIME_TIMESTAMP_FILE=$PWD/offset FAKETIME_NO_CACHE=1 \
-			FAKETIME_DONT_FAKE_MONOTONIC=0 ASAN_OPTIONS=verify_asan_link_order=0 \
+			FAKETIME_DONT_FAKE_MONOTONIC=0 \
 			NO_FAKE_STAT=1 lifeboat undelete ./a.db -n shop --apply --yes \
 			--timeout-factor $factor >"out$factor" 2>&1 3>&- &
 		applying=$!

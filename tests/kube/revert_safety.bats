@@ -177,7 +177,8 @@ before_first_write() { # EXIT-CODE COMMAND ARG...
 	local tracer status=0
 
 	: >plan
-	strace -qq -o trace -P "$PWD/plan" -e inject=write:signal=STOP:when=1 \
+	LSAN_OPTIONS=detect_leaks=0 \
+		strace -qq -o trace -P "$PWD/plan" -e inject=write:signal=STOP:when=1 \
 		lifeboat revert "${@:3}" "${from[@]}" --apply --yes >plan 3>&- &
 	tracer=$!
 	until_prints 1 grep -c 'stopped by SIGSTOP' trace

@@ -36,7 +36,7 @@ class Clock:
         """The environment of a process whose clock is `error` seconds fast."""
         return {**os.environ, 'LD_PRELOAD': str(self.libfaketime), 'NO_FAKE_STAT': '1',
                 'FAKETIME': f'{self.offset + error:+}', 'FAKETIME_DONT_FAKE_MONOTONIC': '1',
-                'FAKETIME_FORCE_MONOTONIC_FIX': '0', 'ASAN_OPTIONS': 'verify_asan_link_order=0'}
+                'FAKETIME_FORCE_MONOTONIC_FIX': '0'}
 
     def stamp(self, directory, error=0):
         """Convert the modification times that the kernel has set since the last skip."""

@@ -4,7 +4,7 @@
 # shellcheck disable=SC2034  # the tests use the variables
 
 root=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
-bin=${BIN:-$root/build}
+bin=${BIN:-$root/${BUILD:-build}}
 h1=192.0.2.1 h2=192.0.2.2 h3=192.0.2.3
 archive=$root/tests/data/released/d060d2d/etcd-3.5.30.tar.zst
 
