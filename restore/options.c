@@ -69,6 +69,8 @@ static const struct cli_opt opts[] = {
 	{ .name = "skip-hash-check", .alias = "no-digest", .type = CLI_FLAG,
 	  .offset = AT(skip_hash_check),
 	  .help = "accept a database that has no checksum at its end" },
+	{ .name = "disable-auth", .type = CLI_FLAG, .offset = AT(disable_auth),
+	  .hidden = 1, .help = "disable etcd's authentication, for a drill" },
 	{ .name = "status-hash", .type = CLI_COUNT, .offset = AT(status_hash),
 	  .max = UINT32_MAX, .hidden = 1, .arg = "N",
 	  .help = "check this status hash instead of the digest" },

@@ -111,6 +111,7 @@ static int read_settings(const struct settings *s, struct data_dir_options *o,
 		.mark_compacted = s->mark_compacted,
 		.compact = s->compact,
 		.clear_alarms = s->clear_alarms,
+		.disable_auth = s->disable_auth,
 		.skip_hash_check = s->skip_hash_check,
 		.status_hash = (uint32_t)s->status_hash,
 		/* A cluster restore passes the hash, and checks the keys. */

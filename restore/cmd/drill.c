@@ -116,6 +116,7 @@ static int build(struct drill *j, struct err *e)
 	recovery_stage_command(&j->r, &args);
 	strvec_add(&args, "--data-dir=" DIRECTORY "/data");
 	strvec_add(&args, "--name=drill");
+	strvec_add(&args, "--disable-auth");
 	strvec_add(&args, "--initial-advertise-peer-urls=" PEERS);
 	strvec_add(&args, "--initial-cluster=drill=" PEERS);
 	if (j->etcd.version[0] != '\0')
@@ -192,7 +193,7 @@ static int check_content(struct drill *j, struct err *e)
 		if (check_running(j, e) < 0)
 			break;
 		*e = why;
-		if (why.kind != ERR_REMOTE || !wait_more(&w))
+		if (!wait_retry(&w, &why))
 			break;
 	}
 	j->started_ms = clock_monotonic_ms() - begun;

@@ -19,6 +19,7 @@ struct settings {
 	char *initial_advertise_peer_urls;
 	char *server_version, *owner, *safe_revision;
 	uint64_t bump_revision, quota_backend_bytes, status_hash;
+	_Bool disable_auth;
 	_Bool mark_compacted, compact, clear_alarms, skip_hash_check, json,
 		quiet;
 	_Bool accept_loss, include_doubtful, skip_rescue;

@@ -102,11 +102,14 @@ static void show_progress(const struct drill_run *w, uint64_t *seen)
 	*seen = (uint64_t)st.st_size;
 }
 
+/* The drill may have no credentials that the snapshot accepts.  Its etcd is
+ * reachable only through a private directory, so it needs none. */
 static int build(struct drill_run *w, const char *file, struct err *e)
 {
 	const char *const argv[] = {
 		"lifeboat-restore", "data-dir", file, "--json",
 		"--data-dir=data", "--name=drill", CLUSTER, ADVERTISE,
+		"--disable-auth",
 		w->identity.fd >= 0 ? "--identity" : NULL, w->identity.path,
 		NULL,
 	};
@@ -168,7 +171,7 @@ static int wait_for_etcd(struct drill_run *w, struct err *e)
 			rc = report_exit(w, e);
 			break;
 		}
-		if (!wait_more(&up))
+		if (!wait_retry(&up, e))
 			break;
 	}
 	etcd_client_free(c);

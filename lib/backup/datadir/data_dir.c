@@ -122,6 +122,7 @@ static int write_database(struct builder *j, struct err *e)
 		.members = j->stored, .n_members = j->members.n,
 		.index = bootstrap_index(&j->members), .term = BOOTSTRAP_TERM,
 		.clear_alarms = j->o->clear_alarms,
+		.disable_auth = j->o->disable_auth,
 	};
 	int rc;
 

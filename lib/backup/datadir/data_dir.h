@@ -31,6 +31,7 @@ struct data_dir_options {
 	_Bool mark_compacted;           /* required with bump_revision */
 	_Bool compact;                  /* defragment the database */
 	_Bool clear_alarms;
+	_Bool disable_auth;             /* for the private copy of a drill */
 	_Bool skip_hash_check;          /* accept a database without a digest */
 	/* The caller has verified the data, and found this status hash, which
 	 * is much faster to check.  0: check the digest. */

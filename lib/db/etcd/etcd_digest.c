@@ -14,11 +14,14 @@ static int wait_for_leader(struct etcd_client *c, unsigned timeout_ms,
 {
 	struct wait w = wait_begin_ms(timeout_ms);
 
-	while (etcd_maintenance_status(c, 0, out, e) < 0 ||
-	       out->leader_id == 0)
-		if (!wait_more(&w))
-			return err_set(e, ERR_REMOTE, "etcd is not responding");
-	return 0;
+	do {
+		if (etcd_maintenance_status(c, 0, out, e) < 0)
+			continue;
+		if (out->leader_id != 0)
+			return 0;
+		(void)err_set(e, ERR_REMOTE, "etcd has no leader");
+	} while (wait_retry(&w, e));
+	return -1;
 }
 
 int etcd_digest_read(struct etcd_client *c, uint64_t revision,

@@ -112,6 +112,22 @@ static int plan_alarms(struct membership_reset *r, struct tree *t,
 	return 0;
 }
 
+/* `auth` is the last of `buckets`, and is otherwise not replaced. */
+static int plan_auth(struct membership_reset *r, struct tree *t,
+                     const struct membership_reset_options *opts, struct err *e)
+{
+	static const char key[] = "authEnabled";
+
+	if (!opts->disable_auth) {
+		r->patch.n_replace--;
+		return 0;
+	}
+	if (buckets_copy(t, "auth", &r->auth, e) < 0)
+		return -1;
+	mem_bucket_delete(&r->auth, key, strlen(key));
+	return 0;
+}
+
 static int put_revision(struct membership_reset *r, const char *key,
                         struct err *e)
 {
@@ -152,7 +168,7 @@ int membership_reset_plan(struct membership_reset *r, struct tree *t,
 	const struct bucket_edit_bucket buckets[MEMBERSHIP_RESET_BUCKETS] = {
 		{ "members", &r->members }, { "members_removed", &r->removed },
 		{ "cluster", &r->cluster }, { "meta", &r->meta },
-		{ "alarm", &r->alarm },
+		{ "alarm", &r->alarm }, { "auth", &r->auth },
 	};
 
 	*r = (struct membership_reset)MEMBERSHIP_RESET_INIT;
@@ -164,7 +180,7 @@ int membership_reset_plan(struct membership_reset *r, struct tree *t,
 		r->patch.n_replace -= MEMBER_BUCKETS;
 	}
 	if (plan_members(r, opts, e) < 0 || plan_meta(r, t, opts, e) < 0 ||
-	    plan_alarms(r, t, opts, e) < 0 ||
+	    plan_alarms(r, t, opts, e) < 0 || plan_auth(r, t, opts, e) < 0 ||
 	    buckets_revision(t, &r->meta, &r->revision, e) < 0)
 		return -1;
 	return plan_bump(r, opts, e);
@@ -177,4 +193,5 @@ void membership_reset_close(struct membership_reset *r)
 	mem_bucket_close(&r->cluster);
 	mem_bucket_close(&r->meta);
 	mem_bucket_close(&r->alarm);
+	mem_bucket_close(&r->auth);
 }

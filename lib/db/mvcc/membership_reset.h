@@ -15,7 +15,7 @@
 
 #include "db/bolt/bucket_edit.h"
 
-enum { MEMBERSHIP_RESET_BUCKETS = 5, MEMBERSHIP_RESET_ROW_KEY = 17 };
+enum { MEMBERSHIP_RESET_BUCKETS = 6, MEMBERSHIP_RESET_ROW_KEY = 17 };
 
 struct membership_reset_member {
 	uint64_t id;
@@ -31,6 +31,7 @@ struct membership_reset_options {
 	 * compacts when it starts. */
 	const struct leaf_filter *live;
 	_Bool clear_alarms;
+	_Bool disable_auth;             /* the users and roles are kept */
 	/* Make only the optional changes, because another program resets the
 	 * membership.  `n_members` must be 0. */
 	_Bool keep_members;
@@ -40,7 +41,7 @@ struct membership_reset {
 	struct bucket_edit patch;       /* the result; points into this
 	                                 * struct */
 	struct bucket_edit_bucket buckets[MEMBERSHIP_RESET_BUCKETS];
-	struct mem_bucket members, removed, cluster, meta, alarm;
+	struct mem_bucket members, removed, cluster, meta, alarm, auth;
 	unsigned char row_key[MEMBERSHIP_RESET_ROW_KEY + 1];
 	uint64_t revision;              /* current revision, after any bump */
 	unsigned nospace, corrupt;      /* alarms in the database */
