@@ -255,7 +255,7 @@ static _Bool is_temporary(const struct apply_plan *p, const struct attempt *a,
 		if (a->call.status == 403 &&
 		    strstr(why->text, forbidden[i]) != NULL)
 			return 1;
-	return why->kind == ERR_REMOTE || why->kind == ERR_STOPPED ||
+	return wait_can_cure(why) || why->kind == ERR_STOPPED ||
 	       strcmp(a->call.reason, "Conflict") == 0;
 }
 

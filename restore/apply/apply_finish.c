@@ -115,7 +115,7 @@ static _Bool finish(struct apply_step *s, struct live_cluster *c,
 	record(s, rc, p.status, &why);
 	json_free(live);
 	buf_close(&notes);
-	return rc == 0 || why.kind == ERR_REMOTE || p.status == 409;
+	return rc == 0 || wait_can_cure(&why) || p.status == 409;
 }
 
 /* ---- overlapping with the next step ---- */

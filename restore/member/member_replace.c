@@ -287,6 +287,7 @@ static int run(const struct members *j, const struct strvec *flags,
 {
 	const char *const argv[] = { "/bin/sh", "-c", j->s->start, NULL };
 	struct buf output = BUF_INIT(300), all = BUF_INIT(BUF_MAX_TEXT);
+	const int64_t since_ms = clock_monotonic_ms();
 	struct proc p = PROC_INIT;
 	int rc;
 
@@ -298,6 +299,7 @@ static int run(const struct members *j, const struct strvec *flags,
 	if (rc == 0)
 		rc = proc_start(&p, argv, e);
 	while (rc == 0 && !proc_exited(&p)) {
+		wait_report("the --start command", since_ms);
 		clock_pause(PAUSE_MS);
 		if (is_stopped(j))
 			rc = err_set(e, ERR_STOPPED, "stopped by a signal");

@@ -126,6 +126,7 @@ static int build(struct drill_run *w, const char *file, struct err *e)
 			return err_set(e, ERR_SYS, "building the data "
 			               "directory timed out");
 		show_progress(w, &seen);
+		wait_report("the drill's data directory", deadline.since_ms);
 		clock_pause(POLL_MS);
 	}
 	w->out->build_ms = clock_monotonic_ms() - begun;
