@@ -72,6 +72,131 @@ static int add_blocker(struct live_cluster *c, size_t i, struct tally *paths,
 	return tally_add(paths, path, 0, e);
 }
 
+/* ---- live objects that are deleted together with a blocker ---- */
+
+enum { OWNER_DEPTH = 6 };               /* references can form a cycle */
+
+struct cascade {
+	struct live_cluster *c;
+	const struct tally *blockers;   /* paths */
+	struct undelete_hints *hints;
+};
+
+static int find_owner(const struct cascade *x, const struct json *object,
+                      unsigned depth, struct err *e);
+
+/* Returns 1 if the owner that `ref` names is a blocker, or depends on one
+ * through at most `depth` further owners. */
+static int follow_owner(const struct cascade *x, const struct json *ref,
+                        unsigned depth, struct err *e)
+{
+	struct deleted_objects *m = x->c->m;
+	struct document owner = DOCUMENT_INIT;
+	char path[LIVE_CLUSTER_PATH];
+	struct resource_key n;
+	struct record r;
+	size_t at;
+	int rc;
+
+	if (deleted_objects_find_uid(m, json_text_at(ref, "uid"), &at, e) < 0)
+		return -1;
+	if (at == m->d.view.count)
+		return 0;
+	keyspace_get(&m->d.view, at, &r);
+	(void)resource_key_parse(&n, r.key, r.key_len);
+	live_cluster_path_of(x->c, &r, &n, path);
+	rc = tally_find(x->blockers, path) != NULL;
+	if (rc != 0 || depth == 0)
+		return rc;
+	rc = object_export_read(m->reader, &r, &owner, e);
+	if (rc == 0)
+		rc = find_owner(x, owner.json, depth - 1, e);
+	object_export_free(&owner);
+	return rc;
+}
+
+/* Like follow_owner(), for all owners of the object. */
+static int find_owner(const struct cascade *x, const struct json *object,
+                      unsigned depth, struct err *e)
+{
+	const struct json *all = json_find(object, "metadata.ownerReferences");
+	int rc = 0;
+
+	for (size_t i = 0; rc == 0 && i < json_count(all); i++)
+		rc = follow_owner(x, json_item(all, i), depth, e);
+	return rc;
+}
+
+static int advise_detaching(const struct cascade *x, const struct document *one,
+                            struct err *e)
+{
+	struct json *live = NULL;
+	int rc = live_objects_read(&x->c->m->now, &one->at, &live, e);
+	const struct json *all = json_find(live, "metadata.ownerReferences");
+
+	for (size_t i = json_count(all); rc >= 0 && i-- > 0; ) {
+		const struct json *ref = json_item(all, i);
+
+		rc = follow_owner(x, ref, 0, e);
+		if (rc > 0)
+			undelete_hints_detach(x->hints, &one->names, i,
+			                      json_text_at(ref, "uid"));
+	}
+	json_free(live);
+	return rc < 0 ? -1 : 0;
+}
+
+static int advise_keeping(const struct cascade *x, const struct document *one,
+                          struct err *e)
+{
+	const _Bool is_claim = strcmp(one->names.resource,
+	                              "persistentvolumeclaims") == 0;
+	char space[LIVE_CLUSTER_PATH];
+	_Bool unused;
+	int rc = 1;
+
+	live_cluster_path("v1", "namespaces", "", one->names.space, space);
+	if (tally_find(x->blockers, space) == NULL)
+		rc = find_owner(x, one->json, is_claim ? OWNER_DEPTH : 0, e);
+	if (rc <= 0)
+		return rc;
+	if (advise_detaching(x, one, e) < 0)
+		return -1;
+	return is_claim ? volumes_plan_claim(x->c->m, one, x->hints, &unused, e)
+	                : 0;
+}
+
+/* add_blocker() has covered the objects that are restored. */
+static void find_dependents(const struct cascade *x)
+{
+	struct deleted_objects *m = x->c->m;
+	char shown[ESCAPE_LINES_MAX];
+	struct err why = ERR_INIT;
+	size_t unknown = 0;
+
+	for (size_t i = 0; i < m->d.view.count; i++) {
+		struct document one = DOCUMENT_INIT;
+		struct resource_key n;
+		struct record r;
+
+		keyspace_get(&m->d.view, i, &r);
+		if (m->ranks[i] != DELETED_OBJECTS_NOT ||
+		    !resource_key_parse(&n, r.key, r.key_len) ||
+		    deleted_objects_is_generated(&n) ||
+		    deleted_objects_is_foreign(m, &r, &n))
+			continue;
+		unknown += object_export_read(m->reader, &r, &one, &why) < 0 ||
+		           advise_keeping(x, &one, &why) < 0;
+		object_export_free(&one);
+	}
+	if (unknown > 0)
+		(void)fprintf(stderr, "warning: cannot check whether %zu "
+		              "objects depend on a Terminating one: %s\n",
+		              unknown, escape_lines(why.text, shown));
+}
+
+/* ---- waiting ---- */
+
 static int find_blockers(struct live_cluster *c, struct tally *paths,
                          struct err *e)
 {
@@ -85,11 +210,13 @@ static int find_blockers(struct live_cluster *c, struct tally *paths,
 	for (size_t i = 0; rc == 0 && i < m->d.view.count; i++)
 		if (m->ranks[i] < DELETED_OBJECTS_RANKS)
 			rc = add_blocker(c, i, paths, &hints, e);
+	if (rc == 0 && paths->count > 0)
+		find_dependents(&(struct cascade){ c, paths, &hints });
 	if (rc == 0)
 		rc = live_cluster_check(c, e);
-	/* This warning cannot wait; the others follow with the plan. */
+	/* These warnings cannot wait; the others follow with the plan. */
 	for (size_t i = 0; i < UNDELETE_HINTS_LISTS; i++)
-		if (i != UNDELETE_HINTS_RETENTION)
+		if (i != UNDELETE_HINTS_RETENTION && i != UNDELETE_HINTS_DETACH)
 			buf_clear(&hints.lists[i]);
 	if (rc == 0 && paths->count > 0)
 		rc = undelete_hints_print(&hints, m, e);
@@ -151,8 +278,9 @@ static int wait_for(struct live_cluster *c, const char *path, struct wait *w,
 	(void)err_set(e, ERR_REMOTE, "%.200s is still Terminating; nothing was "
 	              "changed", title);
 	return err_hint(e, "'kubectl describe' shows the finalizers that block "
-	                "its deletion; resolve them, and run this command "
-	                "again");
+	                "its deletion. Removing them deletes all that it owns, "
+	                "including disks, so first run any commands above, and "
+	                "look for dependents that are newer than the backup");
 }
 
 int terminating_wait(struct live_cluster *c, struct err *e)

@@ -509,6 +509,7 @@ static int run(struct undelete *j, struct err *e)
 	m->d.in.target = settings_pitr(s);
 	m->now.all_kinds = s->all_kinds;
 	m->labels = s->labels;
+	m->query = &j->q;
 	j->manifest.lists_omitted = s->show_omitted;
 	if (s->labels != NULL && label_selector_check(s->labels, e) < 0)
 		return -1;

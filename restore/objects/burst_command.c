@@ -25,14 +25,36 @@ void burst_command_options(const struct cli *cli, struct buf *out)
 		repeat_option(&cli->words[i], out);
 }
 
-void burst_command_format(const struct query_args *q, const struct burst *b,
-                          const char *space, struct buf *out)
+static void begin(const struct query_args *q, const char *verb, struct buf *out)
 {
-	buf_puts(out, "lifeboat undelete");
-	if (q->given > 0) {             /* a directory or a destination */
+	buf_printf(out, "lifeboat %s", verb);
+	if (q->given > 0) {
 		buf_puts(out, " ");
 		shell_quote(out, q->backups[0]);
 	}
+}
+
+void burst_command_object(const struct query_args *q, const char *verb,
+                          const struct resource_key *n, uint64_t revision,
+                          struct buf *out)
+{
+	begin(q, verb, out);
+	buf_printf(out, " %s/", n->resource);
+	shell_quote(out, n->name);
+	buf_puts(out, " -n ");
+	shell_quote(out, n->space);
+	buf_printf(out, " --revision %" PRIu64, revision);
+	if (q->s.timeline != NULL) {
+		buf_puts(out, " --timeline ");
+		shell_quote(out, q->s.timeline);
+	}
+	burst_command_options(q->s.cli, out);
+}
+
+void burst_command_format(const struct query_args *q, const struct burst *b,
+                          const char *space, struct buf *out)
+{
+	begin(q, "undelete", out);
 	if (space != NULL) {
 		buf_puts(out, " -n ");
 		shell_quote(out, space);

@@ -12,5 +12,10 @@ void burst_command_format(const struct query_args *q, const struct burst *b,
                           const char *space, struct buf *out);
 /* Append only those options, each after a space. */
 void burst_command_options(const struct cli *cli, struct buf *out);
+/* Append "lifeboat VERB", with the arguments that select the object `n` at
+ * `revision` in the backups of `q`, and those options. */
+void burst_command_object(const struct query_args *q, const char *verb,
+                          const struct resource_key *n, uint64_t revision,
+                          struct buf *out);
 
 #endif

@@ -23,7 +23,10 @@ struct deleted_objects_uid {
 	size_t index;                   /* of the key in the snapshot */
 };
 
+struct query_args;
+
 struct deleted_objects {
+	const struct query_args *query; /* borrowed; for printed commands */
 	struct database d;              /* the snapshot, sorted by key */
 	struct live_objects now;
 	_Bool compared;                 /* `now` was given */

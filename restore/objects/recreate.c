@@ -328,7 +328,7 @@ void recreate_all(struct recreate *j)
 	rollouts_add(j->m);
 	volume_snapshots_add(j->m);
 	list_unranked(j);
-	j->replaced = replaced_report(j->m);
+	j->replaced = replaced_report(j->m, j->todo);
 	/* A sink prints nothing, and a signal must interrupt its requests. */
 	export_pipeline_run(&(struct export_pipeline){
 		.m = j->m, .adapt = take_object, .arg = j,

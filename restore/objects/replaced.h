@@ -3,10 +3,10 @@
 #ifndef RESTORE_REPLACED_H
 #define RESTORE_REPLACED_H
 
-#include "restore/objects/deleted_objects.h"
+#include "restore/objects/undelete_hints.h"
 
 /* Warn on standard error about each such claim, Secret or ConfigMap that `m`
- * selects, and count them. */
-size_t replaced_report(struct deleted_objects *m);
+ * selects, and count them.  The commands for the claims are added to `t`. */
+size_t replaced_report(struct deleted_objects *m, struct undelete_hints *t);
 
 #endif

@@ -9,6 +9,8 @@
 /* In the order in which they are printed. */
 enum undelete_hints_list {
 	UNDELETE_HINTS_RETENTION,
+	UNDELETE_HINTS_DETACH,
+	UNDELETE_HINTS_REPLACE,
 	UNDELETE_HINTS_DELETED_DISKS,
 	UNDELETE_HINTS_TAKEN,
 	UNDELETE_HINTS_IN_USE,
@@ -34,6 +36,16 @@ void undelete_hints_add(struct undelete_hints *t, const struct record *r,
 void undelete_hints_volume(struct undelete_hints *t, const char *volume);
 /* The volume's disk will be deleted unless its policy becomes Retain. */
 void undelete_hints_retention(struct undelete_hints *t, const char *volume);
+/* The live object is deleted with the owner at `index` in its references.  Add
+ * the owners of one object from the last to the first. */
+void undelete_hints_detach(struct undelete_hints *t,
+                           const struct resource_key *n, size_t index,
+                           const char *owner_uid);
+/* A recreated claim has `new_volume`, which may be "".  Once the claim is
+ * deleted, the command `restore` binds it to its old volume. */
+void undelete_hints_replace(struct undelete_hints *t,
+                            const struct resource_key *claim,
+                            const char *new_volume, const char *restore);
 /* The volume is printed without its reclaim policy Delete, which the operator
  * can set again later. */
 void undelete_hints_reset_policy(struct undelete_hints *t, const char *volume);

@@ -125,6 +125,16 @@ int volumes_plan_volume(struct deleted_objects *m,
 	return 0;
 }
 
+_Bool volumes_is_taken(const struct live_objects_details *volume,
+                       const struct resource_key *claim)
+{
+	const char *holder = volume->bound_to;
+	char own[sizeof(*claim)];
+
+	(void)snprintf(own, sizeof(own), "%s/%s", claim->space, claim->name);
+	return holder[0] != '\0' && strcmp(holder, own) != 0;
+}
+
 /* The volume is not in the manifest: it exists, or may exist. */
 static void plan_rebind(const struct deleted_objects *m,
                         const struct document *claim,
@@ -132,11 +142,8 @@ static void plan_rebind(const struct deleted_objects *m,
                         struct undelete_hints *t)
 {
 	const char *holder = b->volume.bound_to;
-	char own[sizeof(claim->names)];
 
-	(void)snprintf(own, sizeof(own), "%s/%s", claim->names.space,
-	               claim->names.name);
-	if (holder[0] != '\0' && strcmp(holder, own) != 0) {
+	if (volumes_is_taken(&b->volume, &claim->names)) {
 		undelete_hints_volume_taken(t, volume->names.name, holder);
 		return;
 	}

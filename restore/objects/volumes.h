@@ -27,5 +27,8 @@ int volumes_plan_volume(struct deleted_objects *m,
 int volumes_plan_claim(struct deleted_objects *m, const struct document *claim,
                        struct undelete_hints *t, _Bool *out_new_disk,
                        struct err *e) MUST_USE;
+/* Is the volume now reserved for another claim than this one? */
+_Bool volumes_is_taken(const struct live_objects_details *volume,
+                       const struct resource_key *claim);
 
 #endif

@@ -321,7 +321,7 @@ put_bytes() { # KEY FORMAT
 	undelete a.db -n shop | diff - <(printf '%s\n' Namespace/shop \
 		CustomResourceDefinition/boats.example.org Boat/b1)
 	grep "apply the manifest twice" stderr
-	grep "kubectl patch boats.example.org b1 -n shop --type=merge" stderr
+	grep -A 1 "have finalizers" stderr | grep -x "  boats.example.org/b1 -n shop"
 	[ "$(undelete a.db | wc -l)" -eq 3 ]
 	# Foreign keys are listed as keys, not as objects.
 	"$restore" ls a.db | grep -F " /calico/ipam/v2/host/n1/ipv4/block/x"

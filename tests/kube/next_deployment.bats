@@ -216,8 +216,10 @@ secrets() { # PASSWORD
 		[[ $output == *"secrets/db in namespace shop was recreated"* && $output != *secrets/same* ]]
 		[[ $output != *"nothing is missing"* ]]
 	done
-	k -n shop delete pvc orders
-	undelete -n shop
+	[[ $output != *"kubectl delete"* ]]
+	run -0 eval "$(grep '^  lifeboat undelete' <<<"$output") --kubeconfig $etcd_dir/a/kubeconfig"
+	eval "$(sed -n 's/^  kubectl /k /p' <<<"$output")"
+	eval "$(grep '^  lifeboat undelete' <<<"$output") --yes"
 	until_prints "with-data Bound" claims
 }
 
