@@ -148,13 +148,15 @@ static int confirm(struct revert_plan *p, struct err *e)
 	return -1;
 }
 
-/* The change log may be absent, or may never record these versions. */
+/* The change log may be absent, or may never record these versions.  A saved
+ * StatefulSet may have fewer replicas than the reverted one. */
 static int advise_replacing(struct revert_plan *p, struct err *e)
 {
 	for (size_t i = 0; i < p->count; i++) {
 		const struct revert_step *s = &p->steps[i];
 
-		if (s->saved_as == NULL || s->state != REVERT_DONE)
+		if (s->saved_as == NULL || s->state != REVERT_DONE ||
+		    revert_advice_deletes_claims(s->live))
 			continue;
 		if (revert_advice_run(p, "to return to a saved version, which "
 		                      "also discards later changes", "",

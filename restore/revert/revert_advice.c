@@ -236,7 +236,12 @@ static int check_certificates(struct revert_step *s, struct err *e)
 	return check_certificate(s, "spec", "caBundle", e);
 }
 
-/* With the policy Delete, scaling down would delete the claims. */
+_Bool revert_advice_deletes_claims(const struct json *object)
+{
+	return json_is_text(object, "spec.persistentVolumeClaimRetentionPolicy."
+	                    "whenScaled", "Delete");
+}
+
 static int advise_scaling(struct revert_plan *p, const struct revert_step *s,
                           struct err *e)
 {
@@ -246,8 +251,7 @@ static int advise_scaling(struct revert_plan *p, const struct revert_step *s,
 		"RetentionPolicy\":{\"whenScaled\":\"Retain\"}}}";
 	char replicas[40];
 
-	if (json_is_text(s->live, "spec.persistentVolumeClaimRetentionPolicy."
-	                 "whenScaled", "Delete") &&
+	if (revert_advice_deletes_claims(s->live) &&
 	    revert_advice_run(p, reason, s->space, (const char *[]){
 		    "kubectl", "patch", "statefulset", s->name, "-p", retain,
 		    NULL }, e) < 0)

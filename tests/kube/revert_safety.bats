@@ -44,6 +44,12 @@ workloads() {
 	[ "$(field work deployment/web '.spec.template.spec.containers[0].image')" = web:1 ]
 	revert 0 -n work --revision "$good"
 	says 'nothing to revert, apart from'
+	kube_save a "$PWD/three.db"
+	k -n work label statefulset/db unrecorded=yes
+	run -0 lifeboat revert ./three.db statefulset/db -n work --apply --yes
+	says 'saved the live version'
+	[ -z "$policy" ] || lacks 'kubectl replace'
+	revert 0 -n work --revision "$good"
 	[ -z "$policy" ] || follow 'kubectl patch'
 	follow 'kubectl scale'
 	until_prints 1 field work statefulset/db .status.replicas
