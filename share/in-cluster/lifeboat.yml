@@ -98,6 +98,8 @@ spec:
             - {name: config, mountPath: /etc/lifeboat, readOnly: true}
             - {name: etc, mountPath: /host/etc, readOnly: true}
             - {name: kubernetes, mountPath: /host/etc/kubernetes, readOnly: true}
+            - {name: kubelet-config, mountPath: /host/var/lib/kubelet/config.yaml, readOnly: true}
+            - {name: kubelet-flags, mountPath: /host/var/lib/kubelet/kubeadm-flags.env, readOnly: true}
             # The daemon keeps its resolv.conf equal to the one in /host-dns.
             - {name: etc, mountPath: /host-dns/etc, readOnly: true}
             - {name: resolved, mountPath: /host-dns/run/systemd/resolve, readOnly: true}
@@ -118,6 +120,11 @@ spec:
           hostPath: {path: /etc/kubernetes, type: Directory}
         - name: etc
           hostPath: {path: /etc, type: Directory}
+        # A rebuild needs these.  Their directory has the volumes of all pods.
+        - name: kubelet-config
+          hostPath: {path: /var/lib/kubelet/config.yaml, type: File}
+        - name: kubelet-flags
+          hostPath: {path: /var/lib/kubelet/kubeadm-flags.env, type: File}
         - name: resolved
           hostPath: {path: /run/systemd/resolve, type: DirectoryOrCreate}
         - name: node-dns

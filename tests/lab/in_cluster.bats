@@ -47,6 +47,12 @@ eventually_tries=300
 	cp "$root/share/in-cluster/lifeboat.yml" .
 	as_admin "$(step 1 docs/in-cluster.md 'Deploy the DaemonSet')"
 	eventually status_shows '^health  *ok: the last verified snapshot'
+	in_pod snapshot extract latest /opt/rke/etcd-snapshots/parts
+	on_m1 'cd /opt/rke/etcd-snapshots
+		tar -tf parts/node-files.tar >parts/names
+		grep var/lib/kubelet/config.yaml parts/names
+		grep var/lib/kubelet/kubeadm-flags.env parts/names
+		rm -r parts'
 	kubectl -n lifeboat logs daemonset/lifeboat | tee log
 	grep -q 'discovered.*kubeadm' log
 	run ! grep -E '^[^ ]+ (warn|error) ' log

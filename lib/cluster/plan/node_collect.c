@@ -12,7 +12,6 @@
 #include "db/distro/distro.h"
 #include "util/base/str.h"
 #include "util/files/file.h"
-#include "util/files/rooted.h"
 
 #define SAVE CUSTOM_FILES_SCAN_PATH
 #define KUBERNETES "/etc/kubernetes/"
@@ -215,17 +214,6 @@ static _Bool is_listed(const struct node_collect *c, const char *path)
 	return strvec_has(&c->missing, path);
 }
 
-/* A DaemonSet deliberately does not mount the kubelet's directory, which has
- * the volumes of all pods. */
-static _Bool is_unmounted(const char *root, const char *path)
-{
-	char local[PATH_MAX];
-
-	rooted_path(root, NODE_INSPECT_KUBELET_DIR, local);
-	return root[0] != '\0' && access(local, F_OK) < 0 &&
-	       strcmp(path, NODE_INSPECT_KUBELET_CONFIG) == 0;
-}
-
 /* The scan's limits do not apply to these.  A manifest that is added in one
  * round names more files in the next. */
 static int add_essential(const char *root, struct node_collect *out,
@@ -241,8 +229,6 @@ static int add_essential(const char *root, struct node_collect *out,
 		strvec_clear(&out->missing);
 		rc = node_inspect_missing(&out->files, &paths, e);
 		for (size_t i = 0; rc == 0 && i < paths.count; i++) {
-			if (is_unmounted(root, paths.list[i]))
-				continue;
 			strvec_add(&out->missing, "%s", paths.list[i]);
 			rc = node_collect_file(root, paths.list[i], out, e);
 		}

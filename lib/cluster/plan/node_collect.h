@@ -12,8 +12,7 @@ struct node_collect {
 	struct node_tar files;
 	struct strvec problems;         /* such as "'/etc/x' cannot be read" */
 	/* The paths from node_inspect_missing(), and those of CA keys and
-	 * manifests that exist but could not be saved.  Below a root, the
-	 * kubelet's configuration counts only if its directory is mounted. */
+	 * manifests that exist but could not be saved. */
 	struct strvec missing;
 };
 #define NODE_COLLECT_INIT { .files = NODE_TAR_INIT }
