@@ -2,6 +2,7 @@
  * difference. */
 #include "snapshotd/capture/changelog_copy.h"
 
+#include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -47,6 +48,26 @@ static int check_original(int fd, uint64_t sent, struct err *e)
 	               "disk");
 }
 
+/* Files are uploaded in order, so a later one shows that an earlier process has
+ * uploaded this one.  Both the date and the revision must agree, because either
+ * can go backwards. */
+static _Bool was_uploaded(const struct changelog_copy_target *t,
+                          const struct changelog_copy *f)
+{
+	struct name own, n;
+
+	if (f->confirmed > 0)
+		return 1;
+	if (!name_parse_changelog(f->name, &own))
+		return 0;
+	for (size_t i = t->remote.count; i-- > 0; )
+		if (name_parse_changelog(t->remote.items[i].name, &n) &&
+		    strcmp(n.node, own.node) == 0 && n.time > own.time &&
+		    n.revision >= own.revision)
+			return 1;
+	return 0;
+}
+
 static int read_progress(struct changelog_copy_target *t,
                          struct changelog_copy *f, int fd, uint64_t size,
                          struct err *e)
@@ -58,7 +79,7 @@ static int read_progress(struct changelog_copy_target *t,
 	f->known = 1;
 	f->sent = 0;
 	f->in_pieces = f->is_damaged = 0;
-	f->is_short = remote == NULL && f->confirmed > 0;
+	f->is_short = remote == NULL && was_uploaded(t, f);
 	/* Segments in a directory, copied from a bucket, cannot be extended. */
 	if (remote == NULL ||
 	    (remote->in_pieces && !store_uses_segments(t->to)))
