@@ -453,17 +453,18 @@ start_issuer() {
 	long "another store"
 	start_minio
 	echo 'places: [{at: "s3://bucket/a&b", changes_every: 100ms}]' >"$D/c.yml"
-	count() { s3_curl "$store/bucket?prefix=a" | grep -oF "/$name/" | wc -l; }
-	grows() { etcd_ctl_at one put /segment 1 && [ "$(count)" -ge 3 ]; }
-	merged() { [[ $(s3_curl "$store/bucket?prefix=a") != *"$name.first"* ]]; }
-	copied() { [[ $(s3_curl "$store/bucket?prefix=a") == *'.tar.zst<'* ]]; }
+	# A failed listing must not pass for an empty one.
+	list() { s3_curl -o "$D/listing" "$store/bucket?prefix=a"; }
+	count() { grep -oF "/$name/" "$D/listing" | wc -l; }
+	grows() { etcd_ctl_at one put /segment 1 && list && [ "$(count)" -ge 3 ]; }
+	merged() { list && ! grep -qF "$name.first" "$D/listing" && [ "$(count)" -eq 0 ]; }
+	copied() { list && grep -qF '.tar.zst<' "$D/listing"; }
 	name=none
 	for each in log log failing; do
 		FAILING=delete= start_peer $each
 		AWS_ENDPOINT_URL=$peer snap_run daemon --config "$D/c.yml" --creation 1d \
 			--listen off
 		until_true merged
-		[ "$(count)" -eq 0 ]
 		run ! grep '^DELETE .*/.pieces/' "$D/peer.log"
 		until_true logged following
 		name=$(sed -n 's/.*following.* file=\([^ ]*\).*/\1/p' "$log" | tail -n 1)

@@ -75,7 +75,8 @@ lose_cluster() {
 	start_node new
 	next_snapshot
 	next_snapshot
-	logged 'copied .*removed=[1-9]'
+	# A periodic check can upload a snapshot before the run that prunes.
+	until_true logged 'copied .*removed=[1-9]'
 	sha256sum -c last-state
 	[ -e "$early" ]
 	logged "data-lost .*destination 'nas'"
@@ -98,7 +99,7 @@ lose_cluster() {
 	etcd_wait kube
 	start_node new
 	next_snapshot
-	[ ! -e "$early" ]
+	until_true test ! -e "$early"
 	sha256sum -c last-state
 	curl -fs "$(metrics_url)/healthz"
 
