@@ -28,6 +28,16 @@ groups:
           summary: "No Lifeboat daemon is being monitored"
           description: "Add the daemons to the scrape job `lifeboat`."
 
+      - alert: LifeboatUnhealthy
+        # The health check fails, for any reason.
+        expr: lifeboat_healthy == 0
+        for: 15m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The backups of {{ $labels.instance }} fail the health check"
+          description: "A recovery might be impossible or incomplete. Run `lifeboat status` on the host to see the reason."
+
       - alert: LifeboatSnapshotTooOld
         # The last verified snapshot is older than the schedule allows.
         expr: lifeboat_snapshot_last_verified_age_seconds > lifeboat_snapshot_max_age_seconds
@@ -199,7 +209,7 @@ groups:
           severity: warning
         annotations:
           summary: "Destination {{ $labels.destination }} of {{ $labels.instance }} also has the backups of another cluster"
-          description: "`latest` is ambiguous there. Give each cluster its own prefix."
+          description: "`latest` is ambiguous there. Move this cluster to a new, empty prefix."
 
       - alert: LifeboatRecipientsDiffer
         # The newest snapshots of two nodes in a destination have different recipients.

@@ -31,7 +31,7 @@
 
 struct copy_task {
 	const struct settings *s;
-	const char *name;
+	const struct take_result *taken;
 	struct destination dest;
 	struct child child;
 };
@@ -40,19 +40,33 @@ static void copy_work(const void *task, void *result)
 {
 	const struct copy_task *t = task;
 
-	upload_one(t->s, &t->dest, t->name, result);
+	upload_one(t->s, &t->dest, t->taken->file, result);
+}
+
+static void report_copy(const struct copy_task *t,
+                        const struct upload_result *r)
+{
+	const _Bool is_older = r->twin_revision < t->taken->manifest.revision;
+	char dest[ESCAPE_MAX], node[ESCAPE_MAX];
+
+	(void)escape_name(destination_name(&t->dest), dest);
+	if (r->twin_node[0] != '\0' && (is_older || !t->s->quiet))
+		warnx("%snot copied to '%s': it has node %s's snapshot of this "
+		      "name, at %srevision %llu", is_older ? "warning: " : "",
+		      dest, escape_name(r->twin_node, node),
+		      is_older ? "the earlier " : "",
+		      (unsigned long long)r->twin_revision);
+	else if (!t->s->quiet)
+		warnx("copied to '%s'", dest);
 }
 
 static int finish_copy(struct copy_task *t, int rc, struct err *e)
 {
 	struct upload_result r = { .err = ERR_INIT };
-	char dest[ESCAPE_MAX];
 
 	child_await(&t->child, &settings_stop);
 	if (child_finish(&t->child, &r, sizeof(r), &r.err) == 0 && r.ok) {
-		if (!t->s->quiet)
-			warnx("copied to '%s'",
-			      escape_name(destination_name(&t->dest), dest));
+		report_copy(t, &r);
 		return rc;
 	}
 	if (rc == 0)
@@ -64,8 +78,8 @@ static int finish_copy(struct copy_task *t, int rc, struct err *e)
 
 /* Copy the snapshot in parallel to the destinations in --to, or to all
  * configured ones, and report each result. Return the first error. */
-static int copy_to_destinations(const struct settings *s, const char *name,
-                                struct err *e)
+static int copy_to_destinations(const struct settings *s,
+                                const struct take_result *r, struct err *e)
 {
 	struct destination dests[DESTINATIONS_MAX];
 	struct copy_task all[DESTINATIONS_MAX];
@@ -80,7 +94,7 @@ static int copy_to_destinations(const struct settings *s, const char *name,
 		};
 
 		all[started] = (struct copy_task){
-			.s = s, .name = name, .dest = dests[started],
+			.s = s, .taken = r, .dest = dests[started],
 		};
 		rc = child_start(&all[started].child, &w, e);
 		if (rc < 0)
@@ -227,7 +241,7 @@ static int wait_for_check(const struct settings *s, struct take_result *r,
 	*differs |= check.different > 0;
 	/* If the verdict has changed, update it in the destinations too. */
 	return s->json || r->manifest.verdict == first ? 0
-	       : copy_to_destinations(s, r->file, e);
+	       : copy_to_destinations(s, r, e);
 }
 
 static int fail_diverged(enum verdict verdict, struct err *e)
@@ -285,7 +299,7 @@ int snapshotd_cmd_save(void *config, int argc, char **argv)
 			report(s, &r);
 	}
 	if (rc == 0)
-		rc = copy_to_destinations(s, r.file, &e);
+		rc = copy_to_destinations(s, &r, &e);
 	if (rc == 0 && !s->json)
 		rc = wait_for_check(s, &r, &differs, &e);
 	if (rc == 0 && differs)

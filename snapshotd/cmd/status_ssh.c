@@ -271,7 +271,7 @@ static void print_json(const struct report *r, struct buf *b)
 	jsonout_end(&o);
 }
 
-/* Format the lag of the most current destination, or return "". */
+/* Format the lag of the most current healthy destination, or return "". */
 static const char *format_lag(const struct json *status, char out[UNITS_TEXT])
 {
 	const struct json *all = json_find(status, "destinations");
@@ -281,7 +281,8 @@ static const char *format_lag(const struct json *status, char out[UNITS_TEXT])
 		const int64_t ms = json_lookup_number(json_item(all, i),
 		                                      "lag_ms", -1);
 
-		if (ms >= 0 && (least_ms < 0 || ms < least_ms))
+		if (json_lookup_flag(json_item(all, i), "healthy") &&
+		    ms >= 0 && (least_ms < 0 || ms < least_ms))
 			least_ms = ms;
 	}
 	return least_ms >= 0 ? units_format_ms(least_ms, out) : "";

@@ -201,7 +201,9 @@ static void plan_next(struct task *t, const struct reconcile_result *r)
 	int64_t ms = lesser(d->settings->reconcile_ms,
 	                    age_ms > YOUNG_MS ? age_ms : YOUNG_MS);
 
-	if (!r->had_snapshot || destination_state_is_complete(d, t->index)) {
+	if (!r->had_snapshot ||
+	    (destination_state_is_complete(d, t->index) &&
+	     d->metrics.dests[t->index].inventory.not_latest[0] == '\0')) {
 		u->rechecks = 0;
 	} else {
 		ms = lesser(d->settings->reconcile_ms,
@@ -220,6 +222,7 @@ static _Bool lacks_snapshot(const struct daemon *d, size_t i)
 	const struct daemon_upload *u = &d->uploads[i];
 
 	return u->rechecks > RECHECKS && u->chains == d->snapshot.chains &&
+	       !destination_state_is_complete(d, i) &&
 	       (!v->is_recoverable || v->problem[0] != '\0' ||
 	        !u->is_catching_up);
 }

@@ -152,6 +152,7 @@ void health_evaluate_destination(const struct metrics *m,
 {
 	const struct inventory *v = &d->inventory;
 	const struct drill_receipt *drill = drill_receipts_failed(&v->drills);
+	const struct inventory_node *incomplete = inventory_nodes_incomplete(v);
 	char t[UNITS_TEXT];
 
 	*out = (struct health){ .ok = 1 };
@@ -164,6 +165,8 @@ void health_evaluate_destination(const struct metrics *m,
 		fail(out, "destination '%s' %s: %.240s", d->name,
 		     offsite_inability(v),
 		     d->error[0] != '\0' ? d->error : v->problem);
+	else if (v->not_latest[0] != '\0')
+		fail(out, "destination '%s': %s", d->name, v->not_latest);
 	else
 		check_copies(m, d, out);
 	if (!out->ok)
@@ -175,6 +178,10 @@ void health_evaluate_destination(const struct metrics *m,
 	else if (v->is_recoverable && v->problem[0] != '\0')
 		fail(out, "destination '%s' cannot restore its newest state: "
 		     "%.240s", d->name, v->problem);
+	else if (incomplete != NULL)
+		fail(out, "destination '%s' cannot rebuild a node: the newest "
+		     "snapshot of %s lacks %s", d->name, incomplete->name,
+		     incomplete->files.missing);
 	else if (drill != NULL)
 		fail(out, "the last drill of destination '%s' failed: %s; "
 		     "repeat it once the cause is fixed", d->name,
@@ -207,6 +214,9 @@ void health_evaluate(const struct metrics *m, struct health *out)
 	if (m->members_diverged > 0)
 		fail(out, "etcd members have diverged: the last comparison "
 		     "found %.180s", m->diverged_note);
+	if (out->ok && m->latest_error[0] != '\0')
+		fail(out, "the snapshot directory cannot restore its newest "
+		     "state: %s", m->latest_error);
 	check_changes(m, out);
 	check_destinations(m, out);
 	if (out->ok && m->changes.on && m->changes.verified == MANIFEST_FAILED)

@@ -4,6 +4,8 @@
  * - the last verified snapshot, locally or in a destination, is older than the
  *   schedule allows, or there is none after a grace period;
  * - a destination cannot restore its newest state, lags, or cannot be read;
+ * - "latest" is refused, locally or in a destination, or means another etcd;
+ * - the newest snapshot lacks essential node files;
  * - snapshots are refused, members have diverged, or etcd has lost its data;
  * - the change log is a minute behind, or has failed verification;
  * - the last restore drill failed, here or of a destination. */

@@ -143,6 +143,7 @@ struct metrics {
 	char missing_files[160];
 	/* the snapshot directory */
 	char dir_error[METRICS_ERROR];  /* why it cannot be listed, or "" */
+	char latest_error[METRICS_ERROR];       /* why "latest" is refused */
 	struct inventory_history history;
 	uint64_t free_bytes, total_bytes, reserve_bytes;
 	struct disk_space_rule space_rule;

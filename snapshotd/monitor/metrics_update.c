@@ -161,6 +161,18 @@ static void note_data_loss(struct metrics *m, const struct timelines *t)
 	              strlen(e.text));
 }
 
+static void note_latest(struct metrics *m, const struct timelines *t)
+{
+	const struct timeline_select_request latest = { .name = NULL };
+	const struct timelines_one *one;
+	struct err e = ERR_INIT;
+
+	m->latest_error[0] = '\0';
+	if (timeline_select(t, &latest, &one, &e) < 0)
+		str_copy_upto(m->latest_error, sizeof(m->latest_error), e.text,
+		              strcspn(e.text, ";\n"));
+}
+
 int metrics_update_windows(struct metrics *m, struct store *store,
                            const struct catalog *list,
                            struct changelog_links *links, struct err *e)
@@ -172,6 +184,7 @@ int metrics_update_windows(struct metrics *m, struct store *store,
 		rc = changelog_links_check(&all.changes, links, e);
 		inventory_local_history(&m->history, &all);
 		note_data_loss(m, &all.timelines);
+		note_latest(m, &all.timelines);
 	}
 	if (rc == 0)
 		rc = changelog_index_check_skipped(&all.changes, e);

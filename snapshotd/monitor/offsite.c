@@ -38,22 +38,25 @@ static const char *why_none(const struct metrics *m)
 		if (d->is_unknown)
 			return "a recovery might be impossible: the contents "
 			       "of a destination are unknown";
-		if (d->inventory.is_recoverable)
+		if (drill_receipts_failed(&d->inventory.drills) != NULL)
 			return "a recovery might be impossible: the last "
 			       "drill failed";
+		if (d->inventory.is_recoverable)
+			return "a recovery might be impossible or incomplete: "
+			       "the health check fails";
 	}
 	return "no destination could restore the cluster";
 }
 
-_Bool offsite_summary(const struct metrics *m, char out[OFFSITE_TEXT])
+_Bool offsite_summary(const struct metrics *m, _Bool is_healthy,
+                      char out[OFFSITE_TEXT])
 {
 	const struct metrics_destination *best = NULL;
 	char lag[UNITS_TEXT];
 
 	for (const struct metrics_destination *d = m->dests;
-	     d < m->dests + m->destination_count; d++)
+	     is_healthy && d < m->dests + m->destination_count; d++)
 		if (d->inventory.is_recoverable && !d->is_unknown &&
-		    drill_receipts_failed(&d->inventory.drills) == NULL &&
 		    (best == NULL || d->lag_ms < best->lag_ms))
 			best = d;
 	if (metrics_data_loss(m) != NULL) {
@@ -118,6 +121,11 @@ const char *offsite_describe(const struct metrics_destination *d, int64_t now,
 
 	if (d->checked == 0)
 		return "not checked yet";
+	if (d->is_unknown) {
+		(void)snprintf(out, OFFSITE_TEXT, "unknown; last read %s ago",
+		               age_of(d->checked, now, age));
+		return out;
+	}
 	if (!v->is_recoverable) {
 		(void)snprintf(out, OFFSITE_TEXT, "it %s: %s",
 		               offsite_inability(v), v->problem);

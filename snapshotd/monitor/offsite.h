@@ -9,9 +9,10 @@ enum { OFFSITE_TEXT = 480, OFFSITE_TIME = 48 };
 
 /* Format a Unix time with its zone, since the reader may be in another one. */
 const char *offsite_time(int64_t wall, char out[OFFSITE_TIME]);
-/* Say what the loss of all nodes would cost now.  Returns true if a destination
- * is known to restore something. */
-_Bool offsite_summary(const struct metrics *m, char out[OFFSITE_TEXT]);
+/* Say what the loss of all nodes would cost now.  Returns true if that promises
+ * a restore, which it does only for a healthy daemon. */
+_Bool offsite_summary(const struct metrics *m, _Bool is_healthy,
+                      char out[OFFSITE_TEXT]);
 /* Describe a destination that is not recoverable, as a predicate. */
 const char *offsite_inability(const struct inventory *v);
 /* Say what one destination can restore. */

@@ -271,6 +271,6 @@ void status_print(const struct metrics *m, struct buf *b)
 		return;
 	for (size_t i = 0; i < m->destination_count; i++)
 		print_copies(m, &h, &m->dests[i], b);
-	(void)offsite_summary(m, text);
+	(void)offsite_summary(m, h.ok, text);
 	status_print_line(b, "off-site", text);
 }

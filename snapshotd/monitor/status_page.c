@@ -105,7 +105,7 @@ static void print_summary(const struct metrics *m, const struct health *h,
 {
 	const enum status_state health = h->ok ? STATUS_GOOD : STATUS_FAILING;
 	char cost[OFFSITE_TEXT];
-	const _Bool is_recoverable = offsite_summary(m, cost);
+	const _Bool is_recoverable = offsite_summary(m, h->ok, cost);
 
 	cost[0] = (char)toupper((unsigned char)cost[0]);
 	buf_printf(b, "<header%s>\n<p class=\"cost\">",

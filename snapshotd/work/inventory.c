@@ -2,9 +2,11 @@
  * it. */
 #include "snapshotd/work/inventory.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "backup/catalog/timeline_lineage.h"
+#include "backup/catalog/timeline_select.h"
 #include "backup/changelog/recovery_path.h"
 #include "util/base/str.h"
 
@@ -109,6 +111,7 @@ static void note_path(struct inventory *out, const struct recovery_points *m,
 	if (newest == NULL)
 		newest = path->base;
 	out->is_recoverable = 1;
+	(void)strcpy(out->base, path->base->name);
 	describe(out->problem, &path->incomplete);
 	out->revision = path->point.revision;
 	out->snapshot_at = newest->taken;
@@ -125,11 +128,35 @@ static void note_path(struct inventory *out, const struct recovery_points *m,
 	}
 }
 
+/* After a disaster, no node is left to name its timeline, so "latest" must
+ * select it.  A loss of its data has its own alarm. */
+static void check_latest(struct inventory *out, const struct timelines *t,
+                         const struct timelines_one *own)
+{
+	const struct timeline_select_request latest = { .name = NULL };
+	const struct timelines_one *one = NULL;
+	struct err why = ERR_INIT;
+
+	if (timeline_select(t, &latest, &one, &why) == 0)
+		(void)err_set(&why, ERR_REFUSED, "'latest' selects another "
+		              "timeline than this node's");
+	if (one == own || timeline_select_lost(t) == own)
+		return;
+	if (out->other_cluster[0] != '\0')
+		(void)strcpy(out->not_latest, out->other_cluster);
+	else
+		(void)snprintf(out->not_latest, sizeof(out->not_latest),
+		               "%.*s; if another cluster wrote there, "
+		               OTHER_CLUSTER_ADVICE,
+		               (int)strcspn(why.text, ";\n"), why.text);
+}
+
 static void plan(struct inventory *out, struct recovery_points *m,
                  const struct inventory_options *o)
 {
 	struct recovery_points_request request = { .skips_reading = 1 };
 	struct recovery_path path = RECOVERY_PATH_INIT;
+	const struct timelines_one *last;
 	struct err why = ERR_INIT;
 
 	if (o->own != NULL)
@@ -147,9 +174,14 @@ static void plan(struct inventory *out, struct recovery_points *m,
 	else if (path.found)
 		note_path(out, m, &path);
 	note_marks(&out->history, m, path.timeline);
+	last = m->timelines.list[m->timelines.count - 1];
 	if (path.timeline != NULL) {
 		inventory_nodes_read(out, m, path.timeline, o);
 		(void)other_cluster_find(&m->timelines, path.timeline,
+		                         out->other_cluster);
+		check_latest(out, &m->timelines, path.timeline);
+	} else if (last->newest != NULL) {
+		(void)other_cluster_find(&m->timelines, last,
 		                         out->other_cluster);
 	}
 	recovery_path_clear(&path);
@@ -159,7 +191,8 @@ static void plan(struct inventory *out, struct recovery_points *m,
 static int check_readable(const struct inventory *v,
                           const struct recovery_points *m, struct err *e)
 {
-	if (v->is_recoverable && v->problem[0] == '\0')
+	if (v->is_recoverable && v->problem[0] == '\0' &&
+	    v->not_latest[0] == '\0')
 		return 0;
 	if (m->changes.unreadable.kind != ERR_NONE) {
 		*e = m->changes.unreadable;
@@ -190,6 +223,8 @@ int inventory_read(struct inventory *out, struct store *store,
 		plan(out, &m, o);
 		rc = check_readable(out, &m, e);
 	}
+	if (rc < 0 && out->not_latest[0] != '\0')
+		(void)err_wrap(e, "'latest' may be ambiguous");
 	if (rc == 0 && drill_receipts_read(&out->drills, store, &why) < 0)
 		describe(out->drills_error, &why);
 	recovery_points_clear(&m);

@@ -36,6 +36,7 @@ struct inventory_node {
 	int64_t snapshot_at;
 	enum verdict verdict;
 	struct recipients recipients;
+	struct catalog_node files;
 	/* Of its newest change log chain; `until_ms` is 0 if there is none. */
 	uint64_t after, last;
 	int64_t until_ms;
@@ -47,6 +48,9 @@ struct inventory {
 	_Bool is_recoverable;
 	/* Why it is not, or why a later state is out of reach; or "". */
 	char problem[INVENTORY_TEXT];
+	/* Why "latest" does not select this node's timeline, or "". */
+	char not_latest[INVENTORY_TEXT];
+	char base[STORE_NAME_MAX + 1];  /* the snapshot that a restore reads */
 	/* The newest state, and the newest usable snapshot. */
 	uint64_t revision;
 	int64_t until_ms, snapshot_at;
@@ -90,6 +94,10 @@ unsigned inventory_nodes_turn(const struct inventory *v, const char *name,
  * return true, if there are any. */
 _Bool inventory_nodes_disagree(const struct inventory *v,
                                const struct inventory_node *out[2]);
+/* Return an active node whose newest snapshot lacks essential node files, or
+ * NULL if there is none or a rebuild could use those of another one. */
+const struct inventory_node *
+inventory_nodes_incomplete(const struct inventory *v);
 /* Fill `nodes` for the timeline `one`. */
 void inventory_nodes_read(struct inventory *out,
                           const struct recovery_points *m,

@@ -75,6 +75,7 @@ static const char *add_snapshots(struct inventory *v,
 		n->snapshot_at = en->taken;
 		n->verdict = en->verdict;
 		n->recipients = en->recipients;
+		n->files = en->files;
 		(void)strcpy(n->member, en->member);
 	}
 	return members != NULL ? members : "";
@@ -183,4 +184,19 @@ _Bool inventory_nodes_disagree(const struct inventory *v,
 				return 1;
 		}
 	return 0;
+}
+
+const struct inventory_node *
+inventory_nodes_incomplete(const struct inventory *v)
+{
+	const struct inventory_node *found = NULL;
+
+	for (size_t i = 0; i < v->node_count; i++) {
+		if (!v->nodes[i].is_active || v->nodes[i].files.name[0] == '\0')
+			continue;
+		found = &v->nodes[i];
+		if (found->files.missing[0] == '\0')
+			return NULL;
+	}
+	return found;
 }

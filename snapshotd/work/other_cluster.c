@@ -19,8 +19,8 @@ _Bool other_cluster_find(const struct timelines *t,
 			continue;
 		(void)snprintf(out, OTHER_CLUSTER_TEXT, "it has backups of "
 		               "another cluster (ID %" PRIx64 ", node %.64s), "
-		               "so 'latest' is ambiguous; give each cluster "
-		               "its own prefix", other->cluster_id,
+		               "so 'latest' is ambiguous; "
+		               OTHER_CLUSTER_ADVICE, other->cluster_id,
 		               other->newest->node);
 		return 1;
 	}

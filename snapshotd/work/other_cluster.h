@@ -6,6 +6,10 @@
 #include "snapshotd/conf/settings.h"
 
 enum { OTHER_CLUSTER_TEXT = 320 };
+/* The daemons of both clusters give this advice, so it must delete nothing. */
+#define OTHER_CLUSTER_ADVICE \
+	"change the destination's URL to a new, empty prefix on all nodes of " \
+	"this cluster, and reload their daemons"
 
 /* Describe a cluster other than that of `one` and return true, if there is
  * one. */

@@ -2,6 +2,7 @@
  * destination. */
 #include "snapshotd/work/reconcile.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -96,6 +97,49 @@ static int update(struct upload *w, _Bool reads_back, struct err *e)
 	return -1;
 }
 
+/* Readable ends do not outweigh a failed download. */
+static void mark_unread(struct upload *w)
+{
+	for (size_t i = 0; w->unread != NULL && i < w->remote.count; i++) {
+		struct catalog_entry *en = &w->remote.entries[i];
+
+		if (strcmp(en->name, w->unread->name) != 0)
+			continue;
+		en->kind = CATALOG_UNREADABLE;
+		en->verdict = VERDICT_NOT_CHECKED;
+		(void)snprintf(en->note, sizeof(en->note), "%.200s",
+		               w->unread_error.text);
+	}
+}
+
+static _Bool is_readable(struct store *s, const char *name)
+{
+	struct err ignored = ERR_INIT;  /* the next listing reports it */
+	struct catalog_entry en;
+
+	return catalog_read_one(&en, s, name, &ignored) == 0 &&
+	       catalog_is_snapshot(&en) && en.kind != CATALOG_NO_INDEX;
+}
+
+/* The listing describes most copies from memory.  If the one that a restore
+ * needs cannot be read now, read all of them, as the restore would. */
+static int read_inventory(struct inventory *out, struct upload *w,
+                          const struct inventory_options *o, struct err *e)
+{
+	const struct catalog none = CATALOG_INIT;
+
+	mark_unread(w);
+	if (inventory_read(out, w->to, &w->remote, o, e) < 0)
+		return -1;
+	if (!out->is_recoverable || is_readable(w->to, out->base))
+		return 0;
+	catalog_clear(&w->remote);
+	if (catalog_read_copies(&w->remote, w->to, &none, e) < 0)
+		return -1;
+	mark_unread(w);
+	return inventory_read(out, w->to, &w->remote, o, e);
+}
+
 static int take_inventory(const struct reconcile_task *t, struct upload *w,
                           struct reconcile_result *out, struct err *e)
 {
@@ -109,7 +153,7 @@ static int take_inventory(const struct reconcile_task *t, struct upload *w,
 	/* A copy that could not be compared must be tried again. */
 	if (w->is_compared)
 		remember(w, t->memory);
-	if (inventory_read(&t->memory->inventory, w->to, &w->remote, &o, e) < 0)
+	if (read_inventory(&t->memory->inventory, w, &o, e) < 0)
 		return -1;
 	out->is_read = 1;
 	return 0;

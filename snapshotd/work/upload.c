@@ -2,6 +2,7 @@
  * policy. */
 #include "snapshotd/work/upload.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -26,18 +27,22 @@ static void note_verified(struct upload *w, const struct catalog_entry *en)
 	w->out->revision = en->revision;
 }
 
-/* Return true if the destination has a verified snapshot with this name from
- * the same cluster and about the same time. Several nodes may take a named
- * snapshot in parallel, and one upload is enough. */
-static _Bool has_twin(const struct upload *w, const struct catalog_entry *en)
+_Bool upload_is_same(const struct catalog_entry *a,
+                     const struct catalog_entry *b)
 {
-	struct catalog_entry remote;
-	struct err ignored = ERR_INIT;
+	return a->taken == b->taken && a->revision == b->revision &&
+	       a->cluster_id == b->cluster_id && strcmp(a->node, b->node) == 0;
+}
 
-	return catalog_read_one(&remote, w->to, en->name, &ignored) == 0 &&
-	       remote.verdict == VERDICT_VERIFIED && remote.cluster_id != 0 &&
-	       remote.cluster_id == en->cluster_id &&
-	       llabs(remote.taken - en->taken) <= TWIN_S;
+/* Several nodes may take a named snapshot in parallel, and one upload is
+ * enough. */
+static _Bool is_twin(const struct catalog_entry *remote,
+                     const struct catalog_entry *en)
+{
+	return remote->verdict == VERDICT_VERIFIED && remote->cluster_id != 0 &&
+	       remote->cluster_id == en->cluster_id &&
+	       strcmp(remote->node, en->node) != 0 &&
+	       llabs(remote->taken - en->taken) <= TWIN_S;
 }
 
 /* Upload the snapshot. Return 1 if another node has uploaded an equivalent one.
@@ -47,17 +52,32 @@ static int write_copy(const struct upload *w, const struct catalog_entry *en,
                       int fd, struct err *e)
 {
 	struct wait end = wait_begin(WAIT_SAME_COPY);
+	struct err ignored = ERR_INIT;  /* the upload's error is reported */
+	struct catalog_entry remote;
 
 	if (reserve_check_copy(w->s, w->to, en->size, e) < 0)
 		return -1;
 	do {
 		if (store_put(w->to, en->name, fd, e) == 0)
 			return 0;
-		if (has_twin(w, en))
+		if (catalog_read_one(&remote, w->to, en->name, &ignored) < 0 ||
+		    !remote.ours)
+			continue;
+		/* The upload has succeeded, and only its reply was lost. */
+		if (e->kind == ERR_REMOTE && remote.size == en->size &&
+		    upload_is_same(&remote, en))
+			return 0;
+		if (is_twin(&remote, en)) {
+			(void)strcpy(w->out->twin_node, remote.node);
+			w->out->twin_revision = remote.revision;
 			return 1;
-		if (e->kind != ERR_REFUSED)
-			return -1;
-	} while (wait_more(&end));
+		}
+		if (e->kind == ERR_REFUSED &&
+		    strcmp(remote.node, en->node) == 0)
+			return err_hint(e, "the destination keeps its snapshot "
+			                "of revision %" PRIu64 "; save under "
+			                "another name", remote.revision);
+	} while (e->kind == ERR_REFUSED && wait_more(&end));
 	return -1;
 }
 
@@ -318,6 +338,7 @@ static int copy_records(const struct upload *w, struct err *e)
 		if (!en->ours)
 			continue;
 		if (own != NULL && own->size == en->size &&
+		    upload_is_same(own, en) &&
 		    (en->sidecar_size == 0 || own->compared != en->compared ||
 		     (own->restored && !en->restored)))
 			rc = copy_record(w, own, e);

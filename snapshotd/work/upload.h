@@ -13,6 +13,10 @@ struct upload_result {
 	/* The time and revision of the newest verified copy; 0 if none. */
 	int64_t verified;
 	uint64_t revision;
+	/* The node and revision of the snapshot that the destination has under
+	 * the same name instead; `twin_node` is "" if there is none. */
+	char twin_node[64];
+	uint64_t twin_revision;
 	/* The destination was listed; it shows that etcd has lost its data. */
 	_Bool listed, data_lost;
 	/* Copies that were uploaded again, that stay damaged, and that are

@@ -24,9 +24,7 @@ static int is_copy_of(const struct upload *w, const struct catalog_entry *own,
 		return err_set(e, ERR_REMOTE, "%s", copy.note);
 	if (copy.taken_by != CATALOG_BY_MANIFEST)
 		return !name_is_given(own->name);
-	return copy.taken == own->taken && copy.revision == own->revision &&
-	       copy.cluster_id == own->cluster_id &&
-	       strcmp(copy.node, own->node) == 0;
+	return upload_is_same(&copy, own);
 }
 
 /* Return 1 if the original is intact.  Otherwise the copy may be the better
@@ -51,7 +49,7 @@ static int check_original(const struct upload *w,
 }
 
 /* Return 1 if the copy is damaged, and the original can replace it. */
-static int is_damaged(const struct upload *w, const struct catalog_entry *own,
+static int is_damaged(struct upload *w, const struct catalog_entry *own,
                       const struct catalog_entry *copy, struct err *e)
 {
 	_Bool same = copy->size == own->size &&
@@ -62,6 +60,10 @@ static int is_damaged(const struct upload *w, const struct catalog_entry *own,
 		return -1;
 	if (same)
 		rc = read_back_compare(w->to, own->name, fd, &same, e);
+	if (rc < 0 && e->kind != ERR_MISSING) {
+		w->unread = own;
+		w->unread_error = *e;
+	}
 	if (rc == 0 && !same)
 		rc = is_copy_of(w, own, e);
 	if (rc == 1)
@@ -152,7 +154,8 @@ int upload_repair_run(struct upload *w, _Bool reads_back, struct err *e)
 		if (!own->ours || !catalog_is_usable(own))
 			continue;
 		copy = upload_find(&w->remote, own->name);
-		if (copy == NULL || copy->kind == CATALOG_UNREADABLE)
+		if (copy == NULL || copy->kind == CATALOG_UNREADABLE ||
+		    (catalog_is_usable(copy) && !upload_is_same(copy, own)))
 			continue;
 		rc = examine(w, own, copy, reads_back && !w->out->read_back, e);
 		/* Either file may have been pruned since the listing. */

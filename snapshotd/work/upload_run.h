@@ -15,6 +15,9 @@ struct upload {
 	struct catalog earlier;
 	_Bool may_repair, prunes;
 	_Bool is_compared;              /* upload_repair_run() has succeeded */
+	/* The entry of `local` whose copy could not be read back, or NULL. */
+	const struct catalog_entry *unread;
+	struct err unread_error;
 	struct prune_plan plan;
 	struct upload_result *out;
 };
@@ -26,6 +29,10 @@ void upload_finish(struct upload *w, int rc, const struct err *e);
 /* Find a file by its exact name, or return NULL. */
 const struct catalog_entry *upload_find(const struct catalog *list,
                                         const char *name);
+/* Do the manifests describe one snapshot?  A name does not show that, because
+ * it can be given again, or on several nodes. */
+_Bool upload_is_same(const struct catalog_entry *a,
+                     const struct catalog_entry *b);
 /* Upload a snapshot whose copy is gone, and count and log the repair.  Does
  * nothing if the original was deleted after the listing. */
 int upload_again(struct upload *w, const struct catalog_entry *en,

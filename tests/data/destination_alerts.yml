@@ -58,3 +58,15 @@ tests:
     eval_time: 8d2h
     exp_samples:
     - {labels: '{destination="good"}', value: 1}
+# Ill health raises an alert without the help of any other metric, unless it is
+# as brief as after a restore.
+- interval: 1m
+  input_series:
+  - {series: 'lifeboat_healthy{instance="good"}', values: 1x60}
+  - {series: 'lifeboat_healthy{instance="restored"}', values: 1x55 0x4}
+  - {series: 'lifeboat_healthy{instance="failing"}', values: 0x60}
+  promql_expr_test:
+  - expr: count by (instance) (ALERTS{alertname="LifeboatUnhealthy",alertstate="firing"})
+    eval_time: 1h
+    exp_samples:
+    - {labels: '{instance="failing"}', value: 1}

@@ -318,8 +318,15 @@ has_two_children() { [ "$(pgrep -c -P "$1")" -eq 2 ]; }
 	mkdir "$D/nas" "$D/m2"
 	save --name before --to "$D/nas"
 	first=$(cksum "$D/nas/before.tar.zst")
-	folder=$D/m2 save --name before --to "$D/nas"
+	etcd_ctl_at one put /meanwhile 1
+	folder=$D/m2 save --name before --to "$D/nas" --node m2
 	[ "$status" -eq 0 ]
+	[[ $stderr == *"warning: not copied to"*"at the earlier revision"* ]]
+	# A node's own earlier snapshot does not stand in for the new one.
+	rm "$folder/before.tar.zst"
+	save --name before --to "$D/nas"
+	[ "$status" -eq 4 ]
+	[[ $stderr == *"save under another name"* && $stderr != *"copied to"* ]]
 	[ "$first" = "$(cksum "$D/nas/before.tar.zst")" ]
 	save --name nowhere --to ''
 	[ "$status" -eq 0 ]
@@ -357,23 +364,30 @@ copied() { [ "$(find "$1" -name '*.tar.zst' | wc -l)" -ge "$2" ]; }
 	places:
 	  - {at: s3://bucket/prod, name: store, endpoint: "$store"}
 	  - {at: "$D/nas", retention: {count: 2, at_least: 2}}
+	interval: 1s
 	END
 	mkdir "$D/nas"
 	touch -d '2 days ago' "$D/nas/.cut-off.tar.zst.part"
 	save
 	save
 	etcd_kill store
-	snap_run daemon --config "$D/snapshotd.yml" --creation 1s --jitter 0s \
-		--retries 0 --listen off
+	snap_run daemon --config "$D/snapshotd.yml" --jitter 0s --retries 0 --listen off
 	until_true logged 'copy-failed.*place=store.*cannot connect'
 	until_true logged 'copied.*removed=[1-9]'
 	snap_store "${store##*:}"
 	until_true copied "$D/store/bucket/prod" 4
+	# End the schedule first, or the daemon may exit between copying and pruning.
+	sed -i 's/^interval:.*/interval: 365d/' "$D/snapshotd.yml"
+	kill -HUP "$daemon"
+	until_true logged reloaded
+	# Snapshots of the same second are equally new, so the count keeps all of them.
+	keeps() {
+		"$snapshotd" list --dir "$D/nas" --json | jq -e '[.[] |
+			select(.file | endswith(".tar.zst")).taken[:19]] | unique | length == 2'
+	}
+	until_true keeps
 	kill -TERM "$daemon"
 	snap_wait
 	[ "$status" -eq 0 ]
-	# Snapshots of the same second are equally new, so the count keeps all of them.
-	"$snapshotd" list --dir "$D/nas" --json | jq -e '[.[] |
-		select(.file | endswith(".tar.zst")).taken[:19]] | unique | length | IN(2, 3)'
 	no_parts "$D/nas"
 }

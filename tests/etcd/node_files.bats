@@ -129,13 +129,31 @@ install_files() { # SNAPSHOT OPTION...
 	touch host$path
 	[ "$(manifest "$(take)" .nodeFiles.missing)" = $path ]
 	rm host$path
-	# An external CA, and a DaemonSet without the kubelet's directory.
-	rm -r $kube/pki/ca.key host/var
+	# An external CA.
+	rm $kube/pki/ca.key
 	pod kube-controller-manager --cluster-signing-key-file=
 	[ "$(manifest "$(take)" .nodeFiles.missing)" = null ]
 	rm -r $kube
 	echo 'ETCD_INITIAL_ADVERTISE_PEER_URLS=https://[fd00::1]:2380' >host/etc/etcd.env
 	[ "$(manifest "$(take --node e1)" '.nodeFiles | join(",")')" = e1,fd00::1, ]
+}
+
+@test "the DaemonSet mounts all essential files, and a pod without them is reported" {
+	mkdir pod
+	create host/var/lib/kubelet/kubeadm-flags.env
+	grep -oP 'mountPath: /host/\K[^,]+' "$etcd_root/share/in-cluster/lifeboat.yml" |
+		(cd host && xargs cp -a --parents -t ../pod srv)
+	rm -r host
+	mv pod host
+	age-keygen -o key
+	to+=(--to "$D/far" --recipients "$(age-keygen -y key)")
+	install_files "$(take --name a)" -i key
+	[ -s new/var/lib/kubelet/kubeadm-flags.env ]
+	"$lifeboat" status --destination "$D/far"
+	rm -r host/var
+	take --name b
+	run -1 "$lifeboat" status --destination "$D/far"
+	[[ $output == *"cannot rebuild"*"lacks /var/lib/kubelet/config.yaml"* ]]
 }
 
 @test "health fails from the daemon's start until the missing file is saved" {

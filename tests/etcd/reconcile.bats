@@ -105,6 +105,24 @@ start_peer() { # SCENARIO
 	status_is '.destinations[0].warnings | any(test("uploaded again"))'
 }
 
+@test "a restarted daemon uploads a lost change log again, but not a pruned one" {
+	start_with "name: nas, url: $D/nas"
+	lost=$(only nas '*.changes')
+	sleep 1         # for a later date in the next file's name
+	next_log
+	etcd_kill daemon
+	# After a clock jump, a node keeps logs whose copies the others have pruned.
+	pruned=20200101T000000Z-m-r000000000001.changes
+	mv "$lost" "$folder/$pruned"
+	touch -d 2020-01-01 "$folder/$pruned"
+	snap_run daemon --config "$LIFEBOAT_CONFIG" --interval 365d --listen 127.0.0.1:0
+	until_true cmp -s "$lost" "$folder/${lost#nas/}"
+	[ -e "$folder/$pruned" ]
+	[ ! -e "nas/$pruned" ]
+	rm "$folder/$pruned"
+	recovers_a_new_write
+}
+
 @test "truncated copies are replaced, and reading back finds a flipped bit" {
 	read_back=1s
 	start_with "name: nas, url: $D/nas"
@@ -378,6 +396,36 @@ with_share() { # COMMAND
 	until_true status_is '.destinations[0].other_cluster'
 	[ "$(check)" -eq 1 ]
 	[ "$(count destination-shared)" -eq 1 ]
+
+	run -4 "$lifeboat" ls nas:latest -i key
+	[[ $output == *"--timeline 1-"*": revisions 1 to 1, "*"of node staging"* ]]
+	status_is '(.healthy | not) and (.reason | test("ambiguous.*new, empty prefix"))'
+	run -1 "$lifeboat" status --destination nas
+	[[ $output == *"new, empty prefix"* ]]
+	mkdir empty
+	configure "name: nas, url: $D/empty"
+	next_log
+	"$lifeboat" status --destination nas
+	[ "$(count snapshot-needed)" -eq 0 ]
+}
+
+@test "a restore is promised only while a snapshot in the bucket can be read" {
+	snap_store
+	touch denied
+	DENIED_FILE=$D/denied start_peer denying
+	start_with 'name: s3, url: s3://bucket/a'
+	echo 'GET .*\.age$' >denied
+	until_true status_is '.destinations[0].stale'
+	# The grace period has only begun.
+	run -0 curl -fs "$(metrics_url)/status"
+	[[ $output == *"might be impossible"* && $output != *"s3: restores"* ]]
+	run -1 "$lifeboat" status --destination s3
+	# Archived old snapshots do no harm next to a readable one.
+	snapshot=$(only "$folder" '*.age')
+	echo "GET .*/${snapshot##*/}" >denied
+	kill -USR1 "$daemon"
+	until_true status_is '.destinations[0].healthy'
+	recovers_a_new_write
 }
 
 @test "a copy in a bucket with Object Lock is repaired by a new version" {

@@ -131,7 +131,7 @@ follow() { # MEMBER FIRST LAST NODE [WRAPPER...]
 		[[ $command != *extract* || $output == *"has no --timeline"* ]]
 		[[ $output == *"several clusters"*"of node new, 0 keys"* ]]
 	done
-	[[ $output =~ --timeline\ ([0-9a-f-]+):\ \'full ]]
+	[[ $output =~ --timeline\ ([0-9a-f-]+):[^\;]*\;\ \'full ]]
 	run -0 lifeboat ls latest --timeline "${BASH_REMATCH[1]}"
 	[[ $output == *kept* ]]
 }

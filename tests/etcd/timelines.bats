@@ -71,6 +71,27 @@ wipe() {
 	etcd_wait m
 }
 
+@test "health fails until a new timeline has a snapshot" {
+	local lock
+
+	put a b c
+	start_daemon
+	until_true logged verdict=verified
+	etcd_ctl_at m snapshot save "$D/base.db"
+	put old
+	until_true is_logged old
+	exec {lock}>>"$folder/.save.lock"
+	flock "$lock"
+	restore_with_same_id m "$D/base.db"
+	until_true metric_is healthy 0
+	curl -s "$(metrics_url)/healthz" | grep 'new timeline .* has no usable snapshot'
+	flock -u "$lock"
+	kill -USR1 "$daemon"
+	until_true metric_is healthy 1
+	put d
+	until_true is 'a b c d' "$folder/latest"
+}
+
 @test "after a restore that keeps the cluster ID, each timeline has its own data" {
 	put a
 	start_daemon

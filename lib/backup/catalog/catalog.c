@@ -59,7 +59,8 @@ static int by_time(const void *a, const void *b)
 /* Describe a file in a destination by the entry of its local original, to avoid
  * a download. Damage to the local file does not apply to the remote one, which
  * has its own verification record. Records of equal size are assumed to be
- * identical. */
+ * identical. A generated name identifies the data, but a given name may have
+ * been used again, so such an archive must also have the same time. */
 static _Bool fill_known(struct catalog_entry *en, const struct store_item *i,
                         const struct catalog *known)
 {
@@ -70,6 +71,9 @@ static _Bool fill_known(struct catalog_entry *en, const struct store_item *i,
 
 		if (!own->ours || own->kind == CATALOG_DAMAGED ||
 		    own->size != i->size || strcmp(own->name, i->name) != 0)
+			continue;
+		if (own->kind == CATALOG_ARCHIVE && own->mtime != i->mtime &&
+		    name_is_given(i->name))
 			continue;
 		if (!same && i->sidecar_size > 0)
 			return 0;
@@ -400,6 +404,7 @@ int catalog_add_timelines(const struct catalog *c, struct timelines *t,
 		const struct catalog_entry *en = &c->entries[i];
 		const struct timelines_item item = {
 			.name = en->name, .node = en->node,
+			.address = en->files.address,
 			.cluster_id = en->cluster_id, .id = en->timeline,
 			.first = en->revision, .last = en->revision,
 			.from_ms = en->taken * 1000,

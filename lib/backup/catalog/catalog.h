@@ -98,8 +98,8 @@ struct catalog {
 /* List `s`. On success, call catalog_clear(). */
 int catalog_read(struct catalog *out, struct store *s,
                  struct err *e) MUST_USE;
-/* Like catalog_read(), for a destination. A file with the same name and size as
- * an entry of the local catalog `known` reuses that entry and is not read. */
+/* Like catalog_read(), for a destination. A file that matches an entry of
+ * `known` reuses that entry. It is not read, so it may be unreadable. */
 int catalog_read_copies(struct catalog *out, struct store *s,
                         const struct catalog *known, struct err *e) MUST_USE;
 /* Inspect a single file. Fails with ERR_MISSING if it does not exist. */

@@ -254,17 +254,21 @@ static int check_current(const struct timelines *t,
 
 /* ---- several clusters ---- */
 
+/* A copy of a cluster can have its node names, and more keys. */
 static void hint_cluster(const struct timelines_one *one, struct err *e)
 {
 	const struct timelines_item *it = one->newest;
-	char id[TIMELINE_TEXT];
+	char text[TIMELINE_SELECT_TEXT], address[80] = "";
 
-	if (it == NULL)
+	if (it == NULL) {
 		hint_timeline(one, e);
-	else
-		(void)err_hint(e, "--timeline %s: '%.80s' of node %s, %" PRIu64
-		               " keys", timeline_format(one->id, id), it->name,
-		               it->node, it->keys);
+		return;
+	}
+	if (it->address != NULL && it->address[0] != '\0')
+		(void)snprintf(address, sizeof(address), " (%s)", it->address);
+	(void)err_hint(e, "--%s; '%.80s' of node %s%s, %" PRIu64 " keys",
+	               timeline_select_describe(one, text), it->name, it->node,
+	               address, it->keys);
 }
 
 /* A request for an earlier point cannot mean a cluster that began later. */

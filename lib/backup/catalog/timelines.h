@@ -34,6 +34,7 @@ struct timelines_item {
 	uint32_t resumed;
 
 	/* Snapshots only. */
+	const char *address;            /* of the node; NULL or "": unknown */
 	enum timeline_origin origin;
 	uint32_t differs;               /* see timeline_differs_bit() */
 	_Bool usable;                   /* neither damaged nor diverged */

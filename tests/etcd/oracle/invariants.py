@@ -161,9 +161,13 @@ def is_disturbed(site):
             or any(file.misdated and file.size for file in site.files.values()))
 
 
+def may_be_ambiguous(sim):
+    return sim.neighbour.snapshots() or any(looks_foreign(sim.site, t) for t in sim.site.timelines)
+
+
 def healthy_without_faults(sim, site):
     for node, status in site.statuses().items():
-        if not status['healthy'] and not is_disturbed(site):
+        if not status['healthy'] and not is_disturbed(site) and not may_be_ambiguous(sim):
             raise Failure(f'{node.name} is unhealthy without a fault: {status["reason"]}')
         sim.counts['healthy statuses' if status['healthy'] else 'failing statuses'] += 1
 
@@ -189,6 +193,9 @@ def healthy_means_recoverable(sim, site):
     destination, = status['destinations']
     if not destination['recoverable']:
         raise Failure(f'{site.last_started.name} is healthy, but reports {destination}')
+    result = sim.operator.read('ls', 'offsite:latest', runner=run_tool)
+    if 'ambiguous' in result.stderr:
+        raise Failure(f'{site.last_started.name} is healthy, but:\n{result.stderr}')
     result = sim.operator.read('ls', 'offsite:latest', '--json',
                                '--revision', destination['revision'],
                                '--timeline', daemon.events('snapshot')[-1]['name'])

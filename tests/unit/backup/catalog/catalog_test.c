@@ -374,7 +374,7 @@ static void applies_verification_records(void **state)
 	expect(&c, ".a.tar.zst.remark", CATALOG_HELPER, "");
 
 	/* A copy can have a different verdict from its original. */
-	assert_int_equal(sh("mkdir there; cp *.tar.zst there; "
+	assert_int_equal(sh("mkdir there; cp -p *.tar.zst there; "
 	                    "cp .a.tar.zst.remark there"), 0);
 	assert_int_equal(local_store_open(&s, tempdir_path("there"), &e), 0);
 	assert_int_equal(catalog_read_copies(&copies, s, &c, &e), 0);
@@ -389,6 +389,29 @@ static void applies_verification_records(void **state)
 	assert_int_equal(catalog_read_copies(&copies, s, &c, &e), 0);
 	assert_int_equal(entry(&copies, "b")->verdict, VERDICT_DAMAGED);
 	assert_int_equal(entry(&copies, "a")->verdict, VERDICT_VERIFIED);
+	store_close(s);
+	catalog_clear(&copies);
+	catalog_clear(&c);
+}
+
+static void a_reused_name_is_not_described_by_the_new_file(void **state)
+{
+	struct catalog c, copies;
+	struct err e = ERR_INIT;
+	struct store *s;
+
+	(void)state;
+	archive("a.tar.zst", "2020-01-01T00:00:00Z", 1, VERDICT_VERIFIED);
+	assert_int_equal(sh("mkdir there; mv a.tar.zst there; "
+	                    "touch -d 2020-01-01 there/a.tar.zst"), 0);
+	archive("a.tar.zst", "2020-01-01T00:00:00Z", 2, VERDICT_VERIFIED);
+	read_all(&c);
+	assert_int_equal(local_store_open(&s, tempdir_path("there"), &e), 0);
+	assert_int_equal(catalog_read(&copies, s, &e), 0);
+	c.entries[0].size = entry(&copies, "a")->size;
+	catalog_clear(&copies);
+	assert_int_equal(catalog_read_copies(&copies, s, &c, &e), 0);
+	assert_int_equal(entry(&copies, "a")->revision, 1);
 	store_close(s);
 	catalog_clear(&copies);
 	catalog_clear(&c);
@@ -471,6 +494,9 @@ static void large_files_cost_little(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test_setup_teardown(
+			a_reused_name_is_not_described_by_the_new_file, set_up,
+			tempdir_remove),
 		cmocka_unit_test_setup_teardown(detects_every_kind, set_up,
 		                                tempdir_remove),
 		cmocka_unit_test_setup_teardown(sorted_by_the_time_taken,

@@ -382,8 +382,10 @@ static void only_a_restored_successor_is_the_same_cluster(void **state)
 	assert_int_equal(select_of_two(files, 0, 0)->last, 5001);
 	assert_int_equal(select_of_two(files, 7, 7)->last, 5001);
 	assert_null(select_of_two(files, 7, 8));
-	assert_non_null(strstr(e.text, "--timeline 1-00000001: 'b1'"));
-	assert_non_null(strstr(e.text, "--timeline 1-00000003: 'y1'"));
+	assert_non_null(strstr(e.text, "--timeline 1-00000001: revisions "));
+	assert_non_null(strstr(e.text, "; 'b1' of node "));
+	assert_non_null(strstr(e.text, "--timeline 1-00000003: revisions "));
+	assert_non_null(strstr(e.text, "; 'y1' of node "));
 	assert_null(select_by(NULL, 5001));
 	assert_ptr_equal(select_by(NULL, 905), timeline_of("a1"));
 

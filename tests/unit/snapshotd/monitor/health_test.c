@@ -1,4 +1,4 @@
-/* health_test.c - when a destination or a deferred comparison fails health. */
+/* health_test.c - when health fails, and what the daemon reports then. */
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -7,6 +7,8 @@
 #include <cmocka.h>
 
 #include "snapshotd/monitor/health.h"
+#include "snapshotd/monitor/status.h"
+#include "snapshotd/monitor/status_page.h"
 
 #define NOW ((int64_t)1795154400)
 #define H ((int64_t)3600)
@@ -22,6 +24,7 @@ static int reset(void **state)
 	(void)state;
 	(void)memset(&m, 0, sizeof(m));
 	m.node = "m1";
+	m.dir = "/backup";
 	m.now = (struct schedule_time){ NOW, 100 * H };
 	m.started = m.configured = (struct schedule_time){ NOW - 99 * H, H };
 	m.verified = (struct schedule_time){ NOW, 100 * H };
@@ -34,14 +37,89 @@ static int reset(void **state)
 	return 0;
 }
 
-/* `why` is NULL if the check must pass. */
+static _Bool shows(void (*print)(const struct metrics *, struct buf *),
+                   const char *text)
+{
+	struct buf b = BUF_INIT(BUF_MAX_TEXT);
+	_Bool found;
+
+	print(&m, &b);
+	found = strstr(b.data, text) != NULL;
+	buf_close(&b);
+	return found;
+}
+
+/* `why` is NULL if the check must pass.  Every failure must set the metric of
+ * the alert LifeboatUnhealthy, and withdraw the promise of a restore. */
 static void expect(const char *why)
 {
+	const _Bool promises = why == NULL && !d->is_unknown &&
+	                       d->inventory.is_recoverable;
 	struct health h;
 
 	health_evaluate(&m, &h);
 	if (why == NULL ? !h.ok : h.ok || strstr(h.why, why) == NULL)
 		fail_msg("%s", h.why);
+	assert_int_equal(shows(metrics_print, "\nlifeboat_healthy 0\n"), !h.ok);
+	assert_int_equal(shows(status_print, "would lack at most"), promises);
+	assert_int_equal(shows(status_page_print, "would lack at most"),
+	                 promises);
+}
+
+static void every_reported_error_fails_health(void **state)
+{
+	char *const errors[] = {
+		m.refused, m.data_loss, m.missing_files, m.dir_error,
+		m.latest_error, m.unreachable, d->data_loss,
+		d->inventory.problem, d->inventory.not_latest,
+	};
+
+	for (size_t i = 0; i < sizeof(errors) / sizeof(errors[0]); i++) {
+		(void)reset(state);
+		(void)strcpy(errors[i], "the cause");
+		expect("the cause");
+	}
+}
+
+/* Each cause takes precedence over those before it. */
+static void every_failed_check_fails_health(void **state)
+{
+	m.drill.at = NOW;
+	expect("the restore drill failed");
+	m.changes = (struct metrics_changelog){
+		.on = 1, .verified = MANIFEST_FAILED, .verify_note = "wrong" };
+	expect("wrong");
+	d->changes = (struct metrics_shipped){ .on = 1, .at_risk_ms = NOW };
+	expect("behind etcd in destination");
+	d->verified = NOW - 3 * H;
+	expect("the newest verified snapshot in destination");
+	d->verified = 0;
+	expect("no verified snapshot in destination");
+	m.changes.at_risk_ms = H * 1000;
+	expect("the change log is 1h");
+	m.members_diverged = 1;
+	expect("have diverged");
+	(void)reset(state);
+	m.verified = (struct schedule_time){ NOW + H, -1 };
+	expect("in the future");
+	m.verified.wall = 0;
+	expect("no verified snapshot since");
+	m.had_verified = 1;
+	expect("gone or damaged");
+}
+
+static void a_destination_needs_the_files_of_one_active_node(void **state)
+{
+	struct inventory *v = &d->inventory;
+
+	(void)state;
+	v->nodes[v->node_count++] = (struct inventory_node){
+		.is_active = 1,
+		.files = { .name = "m2", .missing = "sa.key" } };
+	v->nodes[v->node_count++].files = (struct catalog_node){ .name = "m3" };
+	expect("lacks sa.key");
+	v->nodes[1].is_active = 1;
+	expect(NULL);
 }
 
 static void only_a_new_destination_may_be_empty(void **state)
@@ -124,6 +202,9 @@ static void a_daily_comparison_suffices_for_timely_snapshots(void **state)
 int main(void)
 {
 	const struct CMUnitTest tests[] = {
+		TEST(every_reported_error_fails_health),
+		TEST(every_failed_check_fails_health),
+		TEST(a_destination_needs_the_files_of_one_active_node),
 		TEST(only_a_new_destination_may_be_empty),
 		TEST(a_short_outage_is_tolerated),
 		TEST(a_failed_drill_lasts_until_the_newest_state_passes),
