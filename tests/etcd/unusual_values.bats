@@ -63,7 +63,7 @@ finds() { # EXIT CODES DIRECTORY...
 		start "$v"
 		head -c 20000 "$db" | put bolt
 		head -c 20000 "$data"/member/wal/*.wal | put wal
-		tar -C "$(etcd_home one)" -c args | put tar
+		tar -b 40 -C "$(etcd_home one)" -c args | put tar
 		bytes "b'a' + bytes(20000) + b'z'" | put sparse
 		hash=$(live_hash one)
 		etcd_stop one
@@ -85,6 +85,7 @@ finds() { # EXIT CODES DIRECTORY...
 		[[ $output == *"warning: no other copy confirms a block of zeros"* ]]
 		rescues "$hash" "$data"
 		[[ $(jq -r '.warnings[]' <<<"$output") == "no other copy confirms"*"block" ]]
+		jq -e '.unconfirmedKeys | index("tar") and (index("sparse") | not)' <<<"$output"
 	done
 }
 
@@ -122,7 +123,7 @@ finds() { # EXIT CODES DIRECTORY...
 	done
 }
 
-@test "another member confirms zeros, or shows that they are a lost block" {
+@test "another member shows that zeros are a lost block" {
 	long "another cluster"
 	v=$(etcd_versions | tail -n 1)
 	start "$v"
@@ -142,7 +143,7 @@ finds() { # EXIT CODES DIRECTORY...
 	etcd_wait m1 m2
 	hash=$(live_hash m1)
 	for m in m1 m2; do etcd_stop $m; done
-	finds 0 '' "$etcd_dir"/m[12]/data
+	lifeboat doctor "$etcd_dir"/m[12]/data
 	lose_block "$etcd_dir/m2/data/member/snap/db" SPARSE
 	run -3 lifeboat doctor "$etcd_dir"/m[12]/data
 	[[ $output == *"m2"*": its data is wrong"* ]]

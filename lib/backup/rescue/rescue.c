@@ -356,6 +356,7 @@ int rescue_begin(struct rescue **out, const struct rescue_options *o,
 	r->report.sources.max = r->report.losses.max = BUF_MAX_RPC;
 	r->report.warnings.max = r->report.named_keys.max = BUF_MAX_RPC;
 	r->report.incomplete.max = r->report.outvoted.max = BUF_MAX_RPC;
+	r->report.unconfirmed_keys.max = BUF_MAX_RPC;
 	r->report.doubtful_keys.max = BUF_MAX_RPC;
 	if (rescue_input(r, e) < 0 || open_relations(r, e) < 0 ||
 	    rescue_origin(r, e) < 0)
@@ -411,6 +412,7 @@ void rescue_free(struct rescue *r)
 	buf_close(&r->report.incomplete);
 	buf_close(&r->report.outvoted);
 	buf_close(&r->report.named_keys);
+	buf_close(&r->report.unconfirmed_keys);
 	buf_close(&r->report.doubtful_keys);
 	free(r);
 }

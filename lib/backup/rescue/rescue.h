@@ -120,6 +120,7 @@ struct rescue_report {
 	struct buf named_keys;          /* up to RESCUE_NAMED_MAX keys that are
 	                                 * probably lost; never a full list */
 	struct buf doubtful_keys;       /* up to RESCUE_NAMED_MAX */
+	struct buf unconfirmed_keys;    /* likewise, with unconfirmed zeros */
 	/* If the sources have several histories.  The order of the arguments
 	 * does not affect theirs. */
 	struct rescue_history *histories;

@@ -1,8 +1,10 @@
 /* rescue_affected.c - names and counts the keys that a loss affects. */
 #include <stdio.h>
 
+#include "backup/rescue/rescue_align.h"
 #include "backup/rescue/rescue_match.h"
 #include "backup/rescue/rescue_run.h"
+#include "backup/verify/zeroed_values.h"
 #include "db/mvcc/fingerprint.h"
 #include "db/mvcc/fingerprint_set.h"
 #include "db/mvcc/request.h"
@@ -25,6 +27,33 @@ static void list_key(struct buf *out, const unsigned char *key, size_t len)
 	               (const char *)key);
 	if (out->len <= NAMED_BYTES_MAX)
 		buf_printf(out, "%s\n", escape_name(name, shown));
+}
+
+void rescue_affected_zeros(struct rescue *r)
+{
+	const struct row_store_list *all = &r->data.store.list;
+	struct zeroed_values_doubt doubt = { .count = 0 };
+	uint64_t unused, named = 0;
+
+	for (size_t i = 0; i < all->count; i++) {
+		const struct row_store_row *row = &all->rows[i];
+		const uint64_t before = doubt.count;
+		struct record record;
+
+		if (!row->has_zeros || row->confirmed ||
+		    rescue_align_writers(r, row, &unused) != RESCUE_NO_WRITER)
+			continue;
+		record = row_store_record(row);
+		zeroed_values_note(&doubt, &record);
+		if (doubt.count > before &&
+		    row_store_is_live(&r->data.store, i) &&
+		    named++ < RESCUE_NAMED_MAX)
+			list_key(&r->report.unconfirmed_keys, record.key,
+			         record.key_len);
+	}
+	r->report.has_unconfirmed_zeros = doubt.count > 0;
+	if (doubt.count > 0)
+		buf_printf(&r->report.warnings, "%s\n", doubt.text);
 }
 
 /* ---- naming lost keys ---- */

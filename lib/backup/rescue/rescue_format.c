@@ -94,6 +94,7 @@ void rescue_format_json(const struct rescue_report *r, struct jsonout *out)
 	jsonout_u64(out, "doubtfulKeyCount", r->doubtful_count);
 	jsonout_u64(out, "doubtfulKeysOmitted", r->doubtful_omitted);
 	list_lines(out, "doubtfulKeys", &r->doubtful_keys);
+	list_lines(out, "unconfirmedKeys", &r->unconfirmed_keys);
 	list_ranges(out, &r->lost);
 	list_lines(out, "lostKeys", &r->named_keys);
 	list_lines(out, "losses", &r->losses);

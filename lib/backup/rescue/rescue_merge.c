@@ -269,10 +269,11 @@ static _Bool confirms(const struct rescue_source *s,
 	        own->origin > RESCUE_COPY);
 }
 
-/* Members often have the same page layout, and can lose the same block. */
+/* Members often have the same page layout, and can lose the same block.  Equal
+ * zeros confirm each other only if they are aligned differently. */
 static _Bool may_share_damage(const struct cursor *a, const struct cursor *b)
 {
-	return a->is_zeroed && b->is_zeroed &&
+	return a->row->has_zeros && b->row->has_zeros &&
 	       (uintptr_t)a->row->value % DISK_BLOCK ==
 	       (uintptr_t)b->row->value % DISK_BLOCK;
 }
@@ -302,10 +303,11 @@ static unsigned support(const struct merge *m, const struct cursor *c,
 			own->agreed++;
 			own->related |= s->identified || rescue_is_member(s);
 		}
-		if (may_share_damage(c, other))
+		if (c->is_zeroed && may_share_damage(c, other))
 			continue;
 		cast(other, weight_of(other));
-		*out_confirmed |= confirms(s, own);
+		*out_confirmed |= confirms(s, own) &&
+		                  !may_share_damage(c, other);
 	}
 	return tally(m);
 }

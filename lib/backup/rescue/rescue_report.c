@@ -1,7 +1,5 @@
 /* rescue_report.c - reaches the verdict of a rescue, and explains it. */
-#include "backup/rescue/rescue_align.h"
 #include "backup/rescue/rescue_run.h"
-#include "backup/verify/zeroed_values.h"
 
 /* ---- losses ---- */
 
@@ -205,27 +203,6 @@ static void count_keys(struct rescue *r)
 		           approximate);
 }
 
-static void report_zeros(struct rescue *r)
-{
-	const struct row_store_list *all = &r->data.store.list;
-	struct zeroed_values_doubt doubt = { .count = 0 };
-	uint64_t unused;
-
-	for (size_t i = 0; i < all->count; i++) {
-		const struct row_store_row *row = &all->rows[i];
-		struct record record;
-
-		if (!row->has_zeros || row->confirmed ||
-		    rescue_align_writers(r, row, &unused) != RESCUE_NO_WRITER)
-			continue;
-		record = row_store_record(row);
-		zeroed_values_note(&doubt, &record);
-	}
-	r->report.has_unconfirmed_zeros = doubt.count > 0;
-	if (doubt.count > 0)
-		buf_printf(&r->report.warnings, "%s\n", doubt.text);
-}
-
 static void add_warnings(struct rescue *r)
 {
 	struct buf *out = &r->report.warnings;
@@ -291,12 +268,13 @@ int rescue_report(struct rescue *r, const struct rescue_source *base,
 		return -1;
 	rescue_end_judge(r);
 	count_keys(r);
-	report_zeros(r);
+	rescue_affected_zeros(r);
 	add_warnings(r);
 	if (out->wrong_values + out->wrong_keys > 0)
 		buf_printf(&out->outvoted, "%s\n", base->name);
 	if (buf_check(&out->sources, e) < 0 || buf_check(&out->losses, e) < 0 ||
 	    buf_check(&out->warnings, e) < 0 ||
+	    buf_check(&out->unconfirmed_keys, e) < 0 ||
 	    buf_check(&out->doubtful_keys, e) < 0)
 		return -1;
 	return buf_check(&out->named_keys, e);

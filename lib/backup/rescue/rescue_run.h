@@ -486,6 +486,8 @@ void rescue_end_count(struct rescue *r);
 void rescue_end_judge(struct rescue *r);
 /* After a loss, offer the doubtful keys, and name and count the lost ones. */
 int rescue_affected(struct rescue *r, struct err *e) MUST_USE;
+/* Warn about the values with zeros that nothing confirms, and name them. */
+void rescue_affected_zeros(struct rescue *r);
 int rescue_report(struct rescue *r, const struct rescue_source *base,
                   struct err *e) MUST_USE;
 

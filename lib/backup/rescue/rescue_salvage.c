@@ -38,6 +38,15 @@ static _Bool may_have_lost_block(const struct page *p,
 	return object.form != OBJECT_PROTOBUF;
 }
 
+/* The key of the next row follows directly, and begins with its revision. */
+static _Bool zeros_reach_next_row(const struct page *p,
+                                  const struct page_item *it)
+{
+	const unsigned char *end = it->value + it->value_len;
+
+	return p->data + p->size - end >= 8 && bytes_are_zero(end - 1, 9);
+}
+
 _Bool rescue_salvage_row(const struct page *p, const struct page_item *it,
                          struct row_store_row *out)
 {
@@ -56,7 +65,8 @@ _Bool rescue_salvage_row(const struct page *p, const struct page_item *it,
 		.tombstone = rev.tombstone,
 		.has_zeros = may_have_lost_block(p, it, &r),
 	};
-	out->suspect = out->has_zeros && zeroed_values_is_malformed(it);
+	out->suspect = out->has_zeros && (zeros_reach_next_row(p, it) ||
+	                                  zeroed_values_is_malformed(it));
 	/* A revision bump leaves a row without a value. */
 	if (it->value_len == 0 || (rev.tombstone && r.key_len > 0))
 		return 1;

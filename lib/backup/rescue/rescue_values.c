@@ -115,9 +115,7 @@ static int match_rows(struct checker *c, struct rescue_anchor next,
 		if (row->tombstone || row->len == 0)
 			continue;
 		writers = rescue_align_writers(c->r, row, &a.index);
-		/* Members can share a lost block, and confirm each other. */
-		if (writers == RESCUE_NO_WRITER &&
-		    (!row->confirmed || row->has_zeros) &&
+		if (writers == RESCUE_NO_WRITER && !row->confirmed &&
 		    add_unmatched(c, i, e) < 0)
 			return -1;
 		if (writers != RESCUE_ONE_WRITER || !fits(c, a, next))

@@ -21,7 +21,7 @@ struct row_store_row {
 	 * the key may be lost. */
 	uint32_t approximate : 1;
 	uint32_t has_zeros : 1;         /* a disk block that may be lost */
-	uint32_t suspect : 1;           /* and the value no longer parses */
+	uint32_t suspect : 1;           /* the page or the value shows it */
 	uint32_t confirmed : 1;         /* by a checksum or a second member */
 };
 enum { ROW_STORE_VALUE_MAX = (1 << 27) - 1 };

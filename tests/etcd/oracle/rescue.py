@@ -391,9 +391,10 @@ def test_damage():
             try:
                 report = rescue(*dirs[:count])
                 verdict = report['verdict'] if report else 'nothing'
-                if verdict in EXACT:
+                is_exact = verdict in EXACT and not report['unconfirmedKeys']
+                if is_exact:
                     require_hash('an exact verdict', report, truth)
-                score.add(verdict, state.keys() if verdict in EXACT else
+                score.add(verdict, state.keys() if is_exact else
                           check_lossy(report, state) if report else set(), readable)
             except Failure as failure:
                 kept = keep_trial(dirs[:count], intact[dirs[0]][0])

@@ -62,12 +62,16 @@ class Runner:
         lost = [(r['first'], r['last'] or math.inf) for r in report['lostRevisions']]
         found, right = {}, set()
         for revision, row in walk_rows((self.work / 'out.db').read_bytes()):
-            if row:
+            if row and revision[17:] == b't':           # a tombstone
+                found.pop(row[2:2 + row[1]].decode(), None)
+            elif row:
                 found[row[2:2 + row[1]].decode()] = int.from_bytes(revision[:8], 'big'), row
         for key in state.keys() | found.keys():
             want, (mod, row) = state.get(key), found.get(key, (0, b''))
             if want and want.mod == mod and want.value in row:
                 right.add(key)
+            elif want and want.mod == mod and key in report['unconfirmedKeys']:
+                pass                    # no source shows who wrote the zeros
             elif row and report['verdict'] != 'uncertain':
                 raise Failure(f'{key} is stale or deleted: {report}')
             elif not any(first <= want.mod <= last if want else mod <= last
