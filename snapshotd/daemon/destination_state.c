@@ -118,16 +118,6 @@ void destination_state_end(struct daemon *d, size_t i,
 	d->shared->ship[i].compares++;
 }
 
-static void extend(struct inventory *v, uint64_t revision, int64_t until_ms)
-{
-	if (revision < v->revision || until_ms <= v->until_ms)
-		return;
-	recovery_points_add(&v->history.spans, (struct recovery_points_span){
-		v->until_ms, until_ms });
-	v->revision = revision;
-	v->until_ms = until_ms;
-}
-
 void destination_state_refresh(struct daemon *d, size_t i)
 {
 	const struct changelog_upload_state *ship = &d->shared->ship[i];
@@ -142,7 +132,8 @@ void destination_state_refresh(struct daemon *d, size_t i)
 	if (d->shared->capture.chains != u->chains)
 		m->is_current = 0;
 	if (m->is_current)
-		extend(&m->inventory, revision, until_ms);
+		inventory_extend(&m->inventory, d->metrics.node, revision,
+		                 until_ms);
 	m->lag_ms = now_ms > m->inventory.until_ms
 	            ? now_ms - m->inventory.until_ms : 0;
 	/* An idle etcd has no changes to lose. */

@@ -230,3 +230,22 @@ int inventory_read(struct inventory *out, struct store *store,
 	recovery_points_clear(&m);
 	return rc;
 }
+
+void inventory_extend(struct inventory *v, const char *node, uint64_t revision,
+                      int64_t until_ms)
+{
+	const struct inventory_node *own = inventory_nodes_find(v, node);
+	struct recovery_points_span added = { v->until_ms, until_ms };
+	struct recovery_points_spans *s = &v->history.spans;
+
+	if (revision < v->revision || until_ms <= v->until_ms)
+		return;
+	/* A snapshot can arrive before the changes that lead to it. */
+	if (own != NULL && s->count > 0 &&
+	    s->list[s->count - 1].until_ms >= own->until_ms &&
+	    s->list[s->count - 1].until_ms < added.from_ms)
+		added.from_ms = s->list[s->count - 1].until_ms;
+	recovery_points_add(s, added);
+	v->revision = revision;
+	v->until_ms = until_ms;
+}

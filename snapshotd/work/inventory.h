@@ -77,6 +77,9 @@ struct inventory_options {
 int inventory_read(struct inventory *out, struct store *store,
                    const struct catalog *list,
                    const struct inventory_options *o, struct err *e) MUST_USE;
+/* Record that `node` has since uploaded its newest chain up to this point. */
+void inventory_extend(struct inventory *v, const char *node, uint64_t revision,
+                      int64_t until_ms);
 /* Fill in the history of the newest cluster, for the snapshot directory. */
 void inventory_local_history(struct inventory_history *out,
                              const struct recovery_points *m);

@@ -6,7 +6,7 @@ no_alarm() { # ARG...
 	run timeout 200 lifeboat "$@"
 	printf 'lifeboat %s\n%s\n' "$*" "$output"
 	[ "$status" -eq 0 ]
-	! grep -Ei 'warning|damaged|problem|uncertain|^note' <<<"$output"
+	! grep -Ei 'warning|damaged|problem|uncertain| gaps?\b|^note' <<<"$output"
 }
 
 is_recorded() { # KEY
