@@ -48,16 +48,14 @@ static int check_original(int fd, uint64_t sent, struct err *e)
 	               "disk");
 }
 
-/* Files are uploaded in order, so a later one shows that an earlier process has
- * uploaded this one.  Both the date and the revision must agree, because either
- * can go backwards. */
-static _Bool was_uploaded(const struct changelog_copy_target *t,
-                          const struct changelog_copy *f)
+/* Files are uploaded in order, so a later one shows that this one was uploaded
+ * too.  Both the date and the revision must agree, because either can go
+ * backwards. */
+static _Bool has_successor(const struct changelog_copy_target *t,
+                           const struct changelog_copy *f)
 {
 	struct name own, n;
 
-	if (f->confirmed > 0)
-		return 1;
 	if (!name_parse_changelog(f->name, &own))
 		return 0;
 	for (size_t i = t->remote.count; i-- > 0; )
@@ -79,7 +77,9 @@ static int read_progress(struct changelog_copy_target *t,
 	f->known = 1;
 	f->sent = 0;
 	f->in_pieces = f->is_damaged = 0;
-	f->is_short = remote == NULL && was_uploaded(t, f);
+	f->absences = remote == NULL && has_successor(t, f) ? f->absences + 1
+	                                                    : 0;
+	f->is_short = remote == NULL && f->confirmed > 0;
 	/* Segments in a directory, copied from a bucket, cannot be extended. */
 	if (remote == NULL ||
 	    (remote->in_pieces && !store_uses_segments(t->to)))
@@ -185,7 +185,11 @@ static int prepare_repair(struct changelog_copy_target *t,
 	struct changelog_upload_state *state = t->task->state;
 	struct err damage = ERR_INIT;   /* verifying the log reports it */
 
-	if (!grows && !f->is_damaged && st->st_mtime < state->needed_from)
+	/* Another node may have pruned the copy since `needed_from` was set,
+	 * and an upload would renew its retention.  The next comparison has a
+	 * later value. */
+	if (!grows && !f->is_damaged &&
+	    (f->absences == 1 || st->st_mtime < state->needed_from))
 		return 1;
 	if ((!grows && !t->may_repair) ||
 	    (f->is_damaged && (t->task->dest->append_only ||
@@ -241,7 +245,8 @@ int changelog_copy_update(struct changelog_copy_target *t,
 
 		if (rc == 0 && t->read_backs > 0)
 			rc = read_back(t, f, fd, size, e);
-		if (rc == 0 && (f->is_short || f->is_damaged))
+		if (rc == 0 &&
+		    (f->is_short || f->is_damaged || f->absences > 0))
 			rc = prepare_repair(t, f, fd, &st, grows, e);
 		f->done = rc == 1;
 		if (rc != 0)

@@ -15,6 +15,8 @@ struct changelog_copy {
 	_Bool in_pieces;
 	_Bool done;                     /* nothing more can be uploaded */
 	_Bool seen;                     /* it still exists locally */
+	/* Consecutive comparisons that found a later file, but not this. */
+	unsigned absences;
 };
 
 /* An open destination. */

@@ -38,9 +38,7 @@ static void configure(struct daemon *d)
 	for (size_t i = 0; i < m->destination_count; i++) {
 		(void)memset(&d->shared->ship[i], 0, sizeof(*d->shared->ship));
 		d->shared->ship[i].safe_ms = safe_ms[i];
-		/* A pruned file that is uploaded again counts as new, so
-		 * repairs wait for the first reconciliation. */
-		d->shared->ship[i].needed_from = INT64_MAX;
+		d->shared->ship[i].needed_from = INT64_MIN;
 		if (is_enabled(d, i))
 			(void)memcpy(d->ship_names[i], m->dests[i].name,
 			             METRICS_NAME);
