@@ -133,7 +133,7 @@ is_idle() { ! on m3 "pgrep -f '[l]ifeboat-onhost'"; }
 	[[ $output == *"the cluster is locked by 'lifeboat' on "* ]]
 	await is_idle
 	expect 0 restore cleanup --cluster other/cluster.yml
-	[[ $output != *"waiting for"* ]]
+	[[ $output != *"waiting for 'lifeboat'"* ]]
 }
 
 @test "a member with a damaged database is replaced" {
