@@ -10,7 +10,7 @@ setup() {
 }
 
 on_host() { # FUNCTION
-	tar -c -C "$etcd_root/build" lifeboat lifeboat-onhost \
+	tar -c -C "$etcd_root/${BUILD:-build}" lifeboat lifeboat-onhost \
 		-C "$(etcd_bin "$(etcd_versions | tail -n 1)")" etcd \
 		-C "$etcd_root/tests/etcd/peer" dns.py \
 		-C "$etcd_root/tests/scripts/mock" daemon-spec \

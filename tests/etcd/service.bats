@@ -12,7 +12,7 @@ setup() {
 
 # Run FUNCTION on a kubeadm node that has only a downloaded ./lifeboat.
 on_node() { # FUNCTION
-	tar -c -C "$etcd_root/build" lifeboat \
+	tar -c -C "$etcd_root/${BUILD:-build}" lifeboat \
 		-C "$(etcd_bin "$(etcd_versions | tail -n 1)")" etcd \
 		-C "$etcd_root" tests/etcd/pages.sh docs share/systemd |
 		"$etcd_root/tests/scripts/booted" bash -euxo pipefail -c "
@@ -22,6 +22,8 @@ on_node() { # FUNCTION
 node_up() {
 	unit=/etc/systemd/system/lifeboat-snapshotd.service
 	config=/etc/lifeboat/snapshotd.yml dir=/opt/rke/etcd-snapshots
+	# The leak check of a build with SAN=1 needs ptrace, which the unit forbids.
+	systemctl set-environment LSAN_OPTIONS=detect_leaks=0
 	mkdir /tmp/download
 	cd /tmp/download || return 1
 	tar -x
