@@ -61,7 +61,10 @@ static int check_claim(struct deleted_objects *m, const struct document *old,
                        struct undelete_hints *t, size_t *count, struct err *e)
 {
 	const char *name = json_text_at(old->json, "spec.volumeName");
-	char title[ESCAPE_MAX], shown[ESCAPE_MAX], command[ESCAPE_LINES_MAX];
+	const char *created =
+		json_text_at(old->json, "metadata.creationTimestamp");
+	char title[ESCAPE_MAX], shown[ESCAPE_MAX], time[ESCAPE_MAX];
+	char command[ESCAPE_LINES_MAX];
 	struct live_objects_details now, volume;
 	_Bool is_taken;
 
@@ -75,9 +78,12 @@ static int check_claim(struct deleted_objects *m, const struct document *old,
 		return -1;
 	++*count;
 	is_taken = volumes_is_taken(&volume, &old->names);
-	(void)fprintf(stderr, "warning: %s was recreated without its data, "
-	              "which is on persistentvolumes/%s, which %s\n",
+	/* The deleted claim may itself have been an empty replacement. */
+	(void)fprintf(stderr, "warning: %s was recreated. The deleted claim, "
+	              "created at %s, used another volume, "
+	              "persistentvolumes/%s, which %s\n",
 	              object_export_title(&old->at, title),
+	              escape_name(created, time),
 	              escape_name(name, shown), is_taken
 	              ? "belongs to another claim" : describe_volume(&volume));
 	if (!is_taken && volume.deletes_disk)

@@ -217,7 +217,8 @@ static void print_volume_warnings(const struct undelete_hints *t,
 	      "soon as their Terminating owner is gone. To keep them, run this "
 	      "before you remove any finalizer:",
 	      &t->lists[UNDELETE_HINTS_DETACH], cluster);
-	print("to return the recreated claims to their old volumes, check that "
+	print("if the recreated claims have your data, leave them alone. To "
+	      "return them to the deleted claims' volumes instead, check that "
 	      "those disks exist, stop the workloads and any GitOps tool, and "
 	      "run:", &t->lists[UNDELETE_HINTS_REPLACE], cluster);
 	print("warning: the volumes of these claims no longer exist and had "

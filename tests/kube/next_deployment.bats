@@ -212,7 +212,7 @@ secrets() { # PASSWORD
 		# shellcheck disable=SC2086  # a list of words
 		run -0 $command
 		[[ $output == *"persistentvolumeclaims/orders in namespace shop was recreated"* ]]
-		[[ $output == *"persistentvolumes/with-data, which still exists"* ]]
+		[[ $output == *"created at 2"*"persistentvolumes/with-data, which still exists"* ]]
 		[[ $output == *"secrets/db in namespace shop was recreated"* && $output != *secrets/same* ]]
 		[[ $output != *"nothing is missing"* ]]
 	done
