@@ -118,7 +118,7 @@ static void print_report(const struct metrics *m, const struct health *h,
 	status_print_health(b, h);
 	if (d->inventory.is_recoverable)
 		status_print_line(b, "copies",
-		                  offsite_describe(d, d->checked, text));
+		                  offsite_describe(d, d->checked, h->ok, text));
 	offsite_warnings(d, d->checked, &warnings);
 	for (size_t i = 0; i < warnings.count; i++)
 		status_print_line(b, "warning", warnings.list[i]);

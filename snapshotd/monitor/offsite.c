@@ -92,28 +92,31 @@ const char *offsite_inability(const struct inventory *v)
 	       : "has snapshots, but cannot restore its newest state";
 }
 
-static void describe_reach(const struct inventory *v, char *out, size_t size)
+static void describe_reach(const struct inventory *v, _Bool is_healthy,
+                           char *out, size_t size)
 {
 	const struct recovery_points_spans *s = &v->history.spans;
 	char from[OFFSITE_TIME], until[OFFSITE_TIME], gaps[40] = "";
 
 	if (s->count == 0 ||
 	    s->list[s->count - 1].until_ms / 1000 < v->snapshot_at) {
-		(void)snprintf(out, size, "restores the snapshot of %s",
+		(void)snprintf(out, size, "%s the snapshot of %s",
+		               is_healthy ? "restores" : "failing; has",
 		               offsite_time(v->snapshot_at, until));
 		return;
 	}
 	if (s->count > 1)
 		(void)snprintf(gaps, sizeof(gaps), ", with %zu gap%s",
 		               s->count - 1, s->count == 2 ? "" : "s");
-	(void)snprintf(out, size, "restores from %s until %s%s",
+	(void)snprintf(out, size, "%s from %s until %s%s",
+	               is_healthy ? "restores" : "failing; has files",
 	               offsite_time(s->list[0].from_ms / 1000, from),
 	               offsite_time(s->list[s->count - 1].until_ms / 1000,
 	                            until), gaps);
 }
 
 const char *offsite_describe(const struct metrics_destination *d, int64_t now,
-                             char out[OFFSITE_TEXT])
+                             _Bool is_healthy, char out[OFFSITE_TEXT])
 {
 	const struct inventory *v = &d->inventory;
 	const struct drill_receipt *drill = drill_receipts_last(&v->drills, 0);
@@ -131,7 +134,7 @@ const char *offsite_describe(const struct metrics_destination *d, int64_t now,
 		               offsite_inability(v), v->problem);
 		return out;
 	}
-	describe_reach(v, reach, sizeof(reach));
+	describe_reach(v, is_healthy, reach, sizeof(reach));
 	if (drill != NULL && drill->ok)
 		(void)snprintf(drilled, sizeof(drilled), "; passed a drill %s "
 		               "ago", age_of(drill->at, now, age));

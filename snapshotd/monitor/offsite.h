@@ -15,9 +15,10 @@ _Bool offsite_summary(const struct metrics *m, _Bool is_healthy,
                       char out[OFFSITE_TEXT]);
 /* Describe a destination that is not recoverable, as a predicate. */
 const char *offsite_inability(const struct inventory *v);
-/* Say what one destination can restore. */
+/* Say what one destination can restore, or only what it has if it fails the
+ * health check. */
 const char *offsite_describe(const struct metrics_destination *d, int64_t now,
-                             char out[OFFSITE_TEXT]);
+                             _Bool is_healthy, char out[OFFSITE_TEXT]);
 /* Add what needs attention in a destination, whether or not it is healthy. */
 void offsite_warnings(const struct metrics_destination *d, int64_t now,
                       struct strvec *out);

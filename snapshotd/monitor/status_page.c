@@ -145,7 +145,7 @@ static void print_destination(const struct metrics *m,
 	if (h.ok || d->inventory.is_recoverable)
 		put_element(b, "p", h.ok ? status_of_destination(d, &h)
 		                         : STATUS_NEUTRAL,
-		            offsite_describe(d, m->now.wall, text));
+		            offsite_describe(d, m->now.wall, h.ok, text));
 	offsite_warnings(d, m->now.wall, &warnings);
 	for (size_t i = 0; i < warnings.count; i++)
 		put_element(b, "p", STATUS_WARNING, warnings.list[i]);

@@ -138,6 +138,8 @@ become_kubeadm_node() {
 	[[ $stderr == *"not encrypted to any of the given keys"* ]]
 	until_true status_is '.healthy | not'
 	grep "the last drill of destination 'offsite' failed" status.json
+	run -1 "$lifeboat" status --destination "$PWD/far"
+	[[ $output == *"failing; has "* && $output != *restores* ]]
 
 	# These receipts fill the file.
 	jq '.drills += [range(11) | {time: 1, ok: true, latest: false}]' \
