@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "db/distro/distro.h"
 #include "restore/doctor/advice.h"
 
 /* ---- starting ---- */
@@ -76,6 +77,13 @@ void advice_member_start(struct diagnosis *d,
 			"kubelet' under kubeadm; do not run 'lifeboat cluster "
 			"up', which also starts damaged members", condition,
 			where);
+	} else if (d->has_hidden_manifest) {
+		command = advice_step_add(
+			d, "start-etcd", "%sstart etcd on %s by renaming "
+			DISTRO_MANIFESTS DISTRO_STOPPED "etcd.yaml to "
+			"etcd.yaml, unless you stopped it because of a split "
+			"brain; if a Lifeboat command was interrupted, repeat "
+			"that instead", condition, where);
 	} else {
 		command = advice_step_add(
 			d, "start-etcd", "%sstart etcd on %s%s; if it exits, "

@@ -226,6 +226,7 @@ struct diagnosis {
 	/* How etcd was found. */
 	const char *cluster_yml;        /* or NULL */
 	const char *distribution;       /* of a discovered etcd, or NULL */
+	_Bool has_hidden_manifest;      /* see DISTRO_STOPPED */
 	struct etcd_flags etcd;         /* borrowed */
 	struct diagnosis_member members[DIAGNOSIS_MEMBERS_MAX];
 	size_t member_count;

@@ -24,6 +24,7 @@ static int add_local_member(struct diagnosis *d, struct distro_etcd *found,
 	struct diagnosis_member *m;
 
 	d->distribution = found->distribution;
+	d->has_hidden_manifest = strstr(found->source, DISTRO_STOPPED) != NULL;
 	if (found->data_dir[0] == '\0')
 		return 0;
 	m = diagnosis_add_member(d, e);

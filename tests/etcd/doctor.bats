@@ -114,6 +114,10 @@ lost_leader() { ! curl -sf "$(etcd_url "$1")/metrics" | grep -qx 'etcd_server_ha
 	etcd_stop one
 	discover one
 	doctor 1 one:member-down start-etcd
+	mv "$etcd_dir"/etc/kubernetes/manifests/{,.lifeboat-stopped-}etcd.yaml
+	doctor 1 one:member-down start-etcd
+	[[ $output == *.lifeboat-stopped-etcd.yaml* && $next != *kubelet* ]]
+	mv "$etcd_dir"/etc/kubernetes/manifests/{.lifeboat-stopped-,}etcd.yaml
 	mv "$(data one)/member/wal" "$etcd_dir/wal"
 	doctor 3 one:wal-behind "restore-cluster rescue"
 	[[ $next == "lifeboat restore cluster --ssh "*" --dry-run" ]]
