@@ -83,9 +83,10 @@ static int add_programs(struct agent_bundle *o, const char *const *programs,
 
 	for (; *programs != NULL; programs++) {
 		if (executable_find(*programs, path, e) < 0)
-			return err_hint(e, "the installation is incomplete; "
-			                "use the package, 'make install' or "
-			                "the static executable");
+			return err_hint(e, "this copy of Lifeboat cannot act "
+			                "on other hosts; use the package, "
+			                "'make install' or the static "
+			                "executable");
 		(void)snprintf(name, sizeof(name), "usr/bin/%s", *programs);
 		add_file(o, path, name);
 	}

@@ -85,8 +85,14 @@ static int hint_scheme(const struct http_errors *w, struct err *e)
 	return -1;
 }
 
+/* A tunnel accepts a connection, and closes it if the server does not. */
+#define NOT_LISTENING "the server may not be listening"
+
 static int tls_failed(const struct http_errors *w, struct err *e)
 {
+	if (w->is_tunnel)
+		return err_set(e, ERR_REMOTE, "%s: " NOT_LISTENING "; TLS: the "
+		               "handshake failed (%s)", w->where, w->detail);
 	(void)err_set(e, ERR_REMOTE, "%s: TLS: the handshake failed (%s)",
 		      w->where, w->detail);
 	if (strstr(w->detail, "SSL_ERROR_SYSCALL") != NULL ||
@@ -156,6 +162,9 @@ int http_errors_explain(const struct http_errors *w, struct err *e)
 		errno = (int)w->sys;
 		if (errno == EMFILE)
 			return err_sys(e, "%s: cannot connect", w->where);
+		if (w->is_tunnel && w->sys == 0)
+			return err_set(e, ERR_REMOTE, "%s: cannot connect: "
+			               NOT_LISTENING, w->where);
 		return err_set(e, ERR_REMOTE, "%s: cannot connect: %s",
 			       w->where,
 			       w->sys != 0 ? strerror((int)w->sys) : w->detail);

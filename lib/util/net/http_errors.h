@@ -32,6 +32,7 @@ struct http_errors {
 	_Bool have_cert;        /* we offered a client certificate */
 	_Bool no_ca;            /* only the system's CAs are trusted */
 	const char *ca_bundle;  /* the system's CA file, or NULL */
+	_Bool is_tunnel;        /* https through a Unix socket */
 	_Bool connecting;       /* failed before the request was sent */
 	_Bool no_response;      /* no response was received */
 	unsigned limit_ms;      /* the timeout that applied */
