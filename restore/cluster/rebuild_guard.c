@@ -35,10 +35,10 @@ static int refuse(struct err *e)
 
 /* ---- the servers ---- */
 
-static int refuse_api(const char *url, struct err *e)
+static int refuse_api(const char *url, const char *client, struct err *e)
 {
-	(void)err_set(e, ERR_REFUSED, "%.200s responds with a certificate from "
-	              "its CA", url);
+	(void)err_set(e, ERR_REFUSED, "%.200s responds to %.100s with a "
+	              "certificate from its CA", url, client);
 	return refuse(e);
 }
 
@@ -48,7 +48,7 @@ static int probe_from_host(struct fleet_host *h, void *arg, struct err *e)
 	int rc = agent_run(h, arg, &url, e);
 
 	if (rc == 0 && url.len > 0)
-		rc = refuse_api(url.data, e);
+		rc = refuse_api(url.data, h->node->address, e);
 	buf_close(&url);
 	return rc;
 }
@@ -65,7 +65,7 @@ int rebuild_guard_api(struct recovery *r, const char *urls, const char *ca,
 		return 0;
 	rc = old_cluster_find_api(urls, ca, f->options.stop, &server, e);
 	if (rc > 0)
-		return refuse_api(server.url, e);
+		return refuse_api(server.url, "this machine", e);
 	if (rc < 0 || !r->session.c.unmanaged)
 		return rc;
 	return fleet_all(f, ~0U, probe_from_host,

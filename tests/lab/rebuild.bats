@@ -81,10 +81,10 @@ block_api() { # -I|-D ADDRESS
 	ssh_hosts=w2
 	configuration >before
 	trial=("${rebuild[@]}" --ssh w2)
-	refuses 4 '192.168.0.10:6443 responds' "${trial[@]}" \
+	refuses 4 '192.168.0.10:6443 responds to this machine' "${trial[@]}" \
 		--control-plane-endpoint 192.168.0.15
 	block_api -I 192.168.0.10
-	refuses 4 'w2: the old cluster is still running' "${trial[@]}"
+	refuses 4 'responds to w2' "${trial[@]}"
 	block_api -I 192.168.0.15
 	refuses 4 'still adding changes' "${trial[@]}"
 	[[ $output != *'to the new hosts now'* ]]
