@@ -14,9 +14,9 @@ setup() {
 
 teardown() { etcd_teardown; }
 
-start() { # VERSION COUNT
+start() { # VERSION COUNT [QUOTA]
 	etcd_cluster_start "$1" "$etcd_dir/$1" "$2" --unsafe-no-fsync -- \
-		--quota-backend-bytes 4000000 --backend-batch-limit 1
+		--quota-backend-bytes "${3-4000000}" --backend-batch-limit 1
 	snap_to m1
 }
 
@@ -95,7 +95,8 @@ defrag() { "$lifeboat" defrag --dir "$folder" "${to[@]}" "$@"; }
 
 @test "a full learner is named, and the advice makes etcd accept writes" {
 	version=$(etcd_versions | tail -n 1)
-	start "$version" 1
+	# A leader's database can grow much faster, and must not be full first.
+	start "$version" 1 500000000
 	until_true has_cluster_version m1
 	mapfile -t ports < <(etcd_ports 2)
 	cluster=$(etcd_ctl_at m1 member add m2 --learner \
@@ -115,9 +116,6 @@ defrag() { "$lifeboat" defrag --dir "$folder" "${to[@]}" "$@"; }
 	[[ $output == *"learners cannot be defragmented"*"of the 2.9 MiB quota"* ]]
 
 	fill /big
-	# Writes do not wait for a learner, so the leader may have filled up first.
-	is_full() { [ "$(field m2 dbSize)" -gt 2700000 ]; }
-	until_true is_full
 	for option in --dry-run --skip-snapshot; do
 		run -4 defrag $option
 		[[ $output =~ "the learner m2 is full".*"'etcdctl "([^\']*) ]]
