@@ -117,6 +117,42 @@ only_m1() { rm -r "$files"/{,.,.pieces/}*-m[23]-*; }
 	[ -e "$D/bin/dropped" ]
 }
 
+@test "an SFTP server without extensions replaces records, and deletes only as asked" {
+	"$etcd_root/scripts/object-store" --list || skip "there is no rclone"
+	serve_sftp
+	mv "$D/bin/ssh" "$D/bin/server"
+	# The first packet has the protocol version, and then the extensions.
+	cat >"$D/bin/ssh" <<-'END'
+		#!/bin/bash
+		"${0%/*}/server" | {
+			head -c "$(head -c 4 | od -An -tu4 --endian big | xargs)" >/dev/null
+			printf '\0\0\0\5\2\0\0\0\3'
+			exec cat
+		}
+	END
+	chmod +x "$D/bin/ssh"
+	remote() { "$lifeboat" snapshot "$@" --destination ssh://localhost/b; }
+	mkdir "$D/store/bucket/b"
+	cd "$D/store/bucket/b"
+	cp "$etcd_root"/tests/data/released/6c1e28a/restored/*.zst .
+	set -- *.zst
+	mv "$1" "$D/intact"
+	find . | sort >"$D/others"
+	cp "$D/intact" "$1"
+	printf damaged | dd of="$1" bs=1 seek=200 conv=notrunc
+	run -3 remote verify "$1"
+	remote list | grep "^$1 *damaged"
+	cp "$D/intact" "$1"
+	remote verify "$1"
+	remote list | grep "^$1 *verified"
+
+	remote pin "$1"
+	run -4 remote delete "$1"
+	remote unpin "$1"
+	remote delete "$1"
+	find . | sort | diff "$D/others" -
+}
+
 @test "files may be pruned or merged between the listing and their download" {
 	only_m1
 	serve_bucket
