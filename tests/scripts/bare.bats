@@ -6,7 +6,7 @@ releases='12 13'
 setup() {
 	bats_require_minimum_version 1.5.0
 	root=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "bootstrapping two Debian releases needs --long"
+	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long: it bootstraps two Debian releases"
 	[ "$(id -u)" -eq 0 ] || skip "debootstrap needs root"
 	# shellcheck source=tests/etcd/pages.sh
 	source "$root/tests/etcd/pages.sh"

@@ -238,7 +238,7 @@ fish_offers() { fish -c "source c.fish; complete -C 'lifeboat $1'" | cut -f 1 | 
 }
 
 @test "log --follow asks a host again after a failed listing" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "only with --long"
+	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long"
 	cp "$root"/tests/data/released/6c1e28a/changes/* "$MOCK_DIR/snapshots"
 	rm "$MOCK_DIR/snapshots/one.tar.zst"
 	rule "$h1 create .* backups" 'status: 500, times: 1'
