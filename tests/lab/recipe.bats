@@ -17,7 +17,7 @@ lab_cluster_yml() {
 }
 
 @test "create-cluster.md builds seven nodes and passes a restore drill" {
-	[ -n "${LIFEBOAT_LONG-}" ] || skip "seven nodes need --long"
+	[ -n "${LIFEBOAT_LONG-}" ] || skip "runs only with --long: seven nodes"
 	bats_require_minimum_version 1.5.0
 	load cluster
 	# shellcheck source=tests/etcd/pages.sh
