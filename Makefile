@@ -125,9 +125,9 @@ $(BUILD)/agent/%/entry.o: agent/%/main.c | $(PB_C)
 # The compiler does not report embedded files (embed.h) as dependencies.
 $(patsubst %.c,$(BUILD)/%.o,$(shell grep -l '^EMBED_FILE' $(LIB_SRC))): \
     $(wildcard share/kubernetes/* share/hosts/*)
-$(BUILD)/agent/onhost/service_dir.o: share/hosts/discard_service.sh
-$(BUILD)/snapshotd/work/install_config.o: share/debian/snapshotd.yml
-$(BUILD)/snapshotd/work/install_service.o: \
+$(BUILD)/agent/service/service_dir.o: share/hosts/discard_service.sh
+$(BUILD)/snapshotd/install/install_config.o: share/debian/snapshotd.yml
+$(BUILD)/snapshotd/install/install_service.o: \
     share/systemd/lifeboat-snapshotd.service.in
 
 objects_in = $(patsubst %.c,$(BUILD)/%.o,$(wildcard $1/*.c $1/*/*.c))
@@ -137,7 +137,8 @@ PROG_OBJ := $(foreach p,$(PARTS),$(call objects_in,$(p))) \
 AGENT_OBJ := $(patsubst %/main.o,%/entry.o,$(call objects_in,agent))
 
 $(BUILD)/lifeboat: $(PROG_OBJ) $(AGENT_OBJ) $(LIB)
-$(BUILD)/lifeboat-onhost: $(call objects_in,agent/onhost) $(LIB)
+$(BUILD)/lifeboat-onhost: \
+    $(filter-out $(BUILD)/agent/probe/%,$(call objects_in,agent)) $(LIB)
 $(BUILD)/lifeboat-probe: $(call objects_in,agent/probe) $(LIB)
 $(BUILD)/lifeboat $(HELPERS):
 	$(call say,LD,$@)

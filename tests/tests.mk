@@ -35,8 +35,8 @@ $(BUILD)/tests/unit/cluster/hosts/transport_choice_test: \
 	private ALL_LDFLAGS += -Wl,--wrap=host_probe_run
 
 # kubelet_test.c replaces the host of the on-host helper.
-KUBELET_TEST := $(BUILD)/tests/unit/agent/onhost/kubelet_test
-$(KUBELET_TEST): $(KUBELET_TEST).o $(BUILD)/agent/onhost/kubelet.o $(LIB)
+KUBELET_TEST := $(BUILD)/tests/unit/agent/node/kubelet_test
+$(KUBELET_TEST): $(KUBELET_TEST).o $(BUILD)/agent/node/kubelet.o $(LIB)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(ALL_LDFLAGS) -Wl,--wrap=file_read -o $@ $^ $(LDLIBS) -lcmocka
 

@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
-#include "agent/onhost/host_ns.h"
-#include "agent/onhost/unmanaged_survey.h"
+#include "agent/node/unmanaged_survey.h"
+#include "agent/system/host_ns.h"
 #include "cluster/backups/host_listing.h"
 #include "util/cli/cli.h"
 

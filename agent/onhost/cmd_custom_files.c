@@ -8,8 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/onhost/cmd_install.h"
-#include "agent/onhost/host_ns.h"
+#include "agent/system/host_ns.h"
 #include "cluster/plan/custom_files_scan.h"
 #include "util/files/dir_walk.h"
 #include "util/files/file.h"
@@ -63,7 +62,7 @@ static int create_file(const struct dir_walk_entry *t, void *arg, struct err *e)
 		return err_sys(e, "cannot access '%s'", path);
 	rc = file_read(t->path, &text, e);
 	if (rc == 0)
-		rc = cmd_install_write(path, t->st, &text, 0, e);
+		rc = host_ns_write(path, t->st, &text, 0, e);
 	jsonout_str(arg, NULL, path);
 	file_wipe(&text);
 	return rc;
@@ -91,7 +90,7 @@ int cmd_custom_files_run(int argc, char **argv, struct err *e)
 
 	if (argc < 1)
 		return err_set(e, ERR_USAGE, "custom requires a command");
-	if (cmd_install_enter("/host", e) < 0)
+	if (host_ns_chroot("/host", e) < 0)
 		return -1;
 	if (strcmp(argv[0], "scan") == 0)
 		rc = scan(argv + 1, &o, e);

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agent/onhost/containerd.h"
-#include "agent/onhost/host_ns.h"
-#include "agent/onhost/service_dir.h"
+#include "agent/service/service_dir.h"
+#include "agent/system/containerd.h"
+#include "agent/system/host_ns.h"
 #include "cluster/cri/cri.h"
 #include "util/files/file.h"
 

@@ -1,5 +1,5 @@
 /* cmd_install.c - the "install" command: copy staged files to the host. */
-#include "agent/onhost/cmd_install.h"
+#include "agent/onhost/commands.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/onhost/host_ns.h"
+#include "agent/system/host_ns.h"
 #include "cluster/certs/encryption_rotate.h"
 #include "util/base/buf.h"
 #include "util/base/digest.h"
@@ -32,32 +32,6 @@ static _Bool is_current(const char *path, const struct stat *want,
 
 	file_wipe(&old);
 	return same;
-}
-
-int cmd_install_write(char *path, const struct stat *want,
-                      const struct buf *text, _Bool replace, struct err *e)
-{
-	struct atomic_file s = ATOMIC_FILE_INIT;
-	char *slash = strrchr(path, '/');
-	int rc = -1;
-
-	*slash = '\0';
-	if (host_ns_make_dir(path, e) < 0 ||
-	    atomic_file_open(&s, slash == path ? "/" : path, slash + 1, 0600,
-	                     e) < 0)
-		goto out;
-	if (fchown(s.fd, want->st_uid, want->st_gid) < 0 ||
-	    fchmod(s.fd, want->st_mode & 07777) < 0) {
-		(void)err_sys(e, "cannot set the owner of '%s'", slash + 1);
-		goto out;
-	}
-	if (atomic_file_write(&s, text->data, text->len, e) == 0)
-		rc = replace ? atomic_file_publish(&s, e)
-		     : atomic_file_publish_as(&s, s.name, e);
-out:
-	atomic_file_close(&s);
-	*slash = '/';
-	return rc;
 }
 
 /* Older snapshots, and the data that a restore moves aside, may need a Secrets
@@ -102,7 +76,7 @@ static int install(const struct dir_walk_entry *t, void *arg, struct err *e)
 	if (rc == 0 && !is_current(path, t->st, &text)) {
 		rc = keep_dropped_keys(path, &text, e);
 		if (rc == 0)
-			rc = cmd_install_write(path, t->st, &text, 1, e);
+			rc = host_ns_write(path, t->st, &text, 1, e);
 		if (rc == 0)
 			(void)printf("%s\n", name);
 	}
@@ -110,19 +84,12 @@ static int install(const struct dir_walk_entry *t, void *arg, struct err *e)
 	return rc;
 }
 
-int cmd_install_enter(const char *root, struct err *e)
-{
-	if (chdir("/") < 0 || chroot(root) < 0)
-		return err_sys(e, "cannot enter '%s'", root);
-	return 0;
-}
-
 int cmd_install_run(int argc, char **argv, struct err *e)
 {
 	if (argc < 2)
 		return err_set(e, ERR_USAGE, "install requires source "
 		               "directories and the host's root directory");
-	if (cmd_install_enter(argv[argc - 1], e) < 0)
+	if (host_ns_chroot(argv[argc - 1], e) < 0)
 		return -1;
 	for (int i = 0; i < argc - 1; i++) {
 		char *directory = argv[i] + strspn(argv[i], "/");

@@ -1,16 +1,16 @@
 /* cmd_kubeadm.c - the "kubeadm" command and its subcommands. */
-#include "agent/onhost/cmd_kubeadm.h"
+#include "agent/onhost/commands.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mount.h>
 
-#include "agent/onhost/cmd_install.h"
-#include "agent/onhost/host_ns.h"
+#include "agent/node/kubelet.h"
+#include "agent/node/static_pod.h"
 #include "agent/onhost/kubeadm_facts.h"
-#include "agent/onhost/kubelet.h"
-#include "agent/onhost/static_pod.h"
+#include "agent/system/host_ns.h"
+#include "cluster/config/kubeadm.h"
 #include "cluster/cri/cri.h"
 
 static _Bool is_kubelet(const char *name)
@@ -38,15 +38,15 @@ static int confine(char kubeadm[PATH_MAX], struct err *e)
 {
 	if (!host_ns_find("kubeadm", kubeadm))
 		return err_set(e, ERR_MISSING, "kubeadm is not installed");
-	if (host_ns_make_dir(CMD_KUBEADM_NEW, e) < 0 ||
+	if (host_ns_make_dir(KUBEADM_NEW, e) < 0 ||
 	    host_ns_make_dir(KUBEADM_PATCHES, e) < 0)
 		return -1;
 	if (host_ns_unshare(e) < 0)
 		return -1;
 	if (setenv("PATH", "/nowhere", 1) < 0)
 		return err_nomem(e);
-	return mount_over(CMD_KUBEADM_MANIFESTS, CMD_KUBEADM_NEW, e) < 0 ||
-	       mount_over(KUBELET_DIR, CMD_KUBEADM_NEW, e) < 0 ||
+	return mount_over(KUBEADM_MANIFESTS, KUBEADM_NEW, e) < 0 ||
+	       mount_over(KUBELET_DIR, KUBEADM_NEW, e) < 0 ||
 	       mount_over(KUBEADM_PKI, NULL, e) < 0 ? -1 : 0;
 }
 

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "agent/onhost/call_record.h"
-#include "agent/onhost/host_ns.h"
+#include "agent/system/host_ns.h"
 #include "cluster/hosts/host_paths.h"
 #include "util/files/file.h"
 #include "util/files/lock.h"

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "agent/onhost/node_setup.h"
-#include "agent/onhost/systemd.h"
+#include "agent/node/node_setup.h"
+#include "agent/system/systemd.h"
 #include "backup/source/location.h"
 #include "cluster/plan/custom_files_scan.h"
 #include "cluster/plan/node_collect.h"

@@ -11,7 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/onhost/host_ns.h"
+#include "agent/system/host_ns.h"
 #include "cluster/hosts/host_paths.h"
 #include "util/base/str.h"
 #include "util/base/strvec.h"

@@ -6,9 +6,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/onhost/host_ns.h"
-#include "agent/onhost/service_dir.h"
-#include "agent/onhost/service_runner.h"
+#include "agent/service/service_dir.h"
+#include "agent/service/service_runner.h"
+#include "agent/system/host_ns.h"
 #include "util/files/file.h"
 #include "util/files/lock.h"
 #include "util/formats/jsonout.h"

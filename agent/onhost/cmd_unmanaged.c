@@ -6,12 +6,12 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "agent/onhost/kubelet.h"
-#include "agent/onhost/static_pod.h"
-#include "agent/onhost/systemd.h"
-#include "agent/onhost/unmanaged_pod.h"
-#include "agent/onhost/unmanaged_survey.h"
-#include "agent/onhost/unmanaged_unit.h"
+#include "agent/node/kubelet.h"
+#include "agent/node/static_pod.h"
+#include "agent/node/unmanaged_pod.h"
+#include "agent/node/unmanaged_survey.h"
+#include "agent/node/unmanaged_unit.h"
+#include "agent/system/systemd.h"
 #include "cluster/config/config.h"
 #include "util/files/file.h"
 

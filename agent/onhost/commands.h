@@ -1,5 +1,4 @@
-/* commands.h - the subcommands of lifeboat-onhost. Those that also have
- * helpers for other files are in cmd_install.h and cmd_kubeadm.h. */
+/* commands.h - the subcommands of lifeboat-onhost. */
 #ifndef AGENT_COMMANDS_H
 #define AGENT_COMMANDS_H
 
@@ -36,6 +35,31 @@ int cmd_facts_run(int argc, char **argv, struct err *e) MUST_USE;
  *	load            import the archive /stage/file
  *	remove IMAGE */
 int cmd_image_run(int argc, char **argv, struct err *e) MUST_USE;
+
+/* Install files on the host.
+ * argv: directories that contain the new files under their host paths, then the
+ * host's root directory. Each file that differs is replaced atomically, and its
+ * path is printed. A missing directory counts as empty. */
+int cmd_install_run(int argc, char **argv, struct err *e) MUST_USE;
+
+/* Manage the static pods and the kubelet service that kubeadm installs.
+ * argv is one of the following.  Everything in /stage is installed first.
+ *
+ *	look, programs          print facts about the host as JSON
+ *	stage NAME...           have kubeadm generate the components' files
+ *	phase WORD...           run `kubeadm init phase` for the cluster
+ *	keep NAME               copy its files now, so that `undo` is safe
+ *	                        even if `place` or `remove` never runs
+ *	place NAME              activate staged files; NAME must be stopped
+ *	stop NAME SECONDS       stop it, and keep it stopped after a reboot
+ *	pause                   stop the kubelet until the next reboot
+ *	start NAME
+ *	remove NAME             remove a stopped component
+ *	undo NAME               revert `place` or `remove`; NAME must be stopped
+ *	why NAME                if it exits at startup, print its log tail
+ *	lacks RUNTIME IMAGE...  print the images that are missing
+ *	empty RUNTIME           remove all pods */
+int cmd_kubeadm_run(int argc, char **argv, struct err *e) MUST_USE;
 
 /* Manage the services of a host without Docker; see service_manager.h.
  * argv: the CRI endpoint, then one of the following.
@@ -121,7 +145,7 @@ int cmd_swap_run(int argc, char **argv, struct err *e) MUST_USE;
  *
  *	survey              print the JSON that unmanaged_check.h describes
  *	look, why NAME, stop NAME SECONDS, start NAME, pause
- *	                    as in cmd_kubeadm.h
+ *	                    as for cmd_kubeadm_run()
  *	join MEMBERS        start the stopped etcd as a new member, with this
  *	                    --initial-cluster until the next `stop` or `start`
  *	joinable            fail if `join` is impossible

@@ -5,12 +5,12 @@
 #include <string.h>
 #include <sys/statvfs.h>
 
-#include "agent/onhost/cmd_kubeadm.h"
-#include "agent/onhost/containerd.h"
-#include "agent/onhost/host_ns.h"
-#include "agent/onhost/kubelet.h"
-#include "agent/onhost/node_setup.h"
-#include "agent/onhost/static_pod.h"
+#include "agent/node/kubelet.h"
+#include "agent/node/node_setup.h"
+#include "agent/node/static_pod.h"
+#include "agent/system/containerd.h"
+#include "agent/system/host_ns.h"
+#include "cluster/config/kubeadm.h"
 #include "cluster/cri/cri.h"
 #include "cluster/plan/desired.h"
 #include "cluster/plan/node_files_kubeadm.h"

@@ -3,10 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agent/onhost/cmd_install.h"
-#include "agent/onhost/cmd_kubeadm.h"
 #include "agent/onhost/commands.h"
-#include "agent/onhost/host_ns.h"
+#include "agent/system/host_ns.h"
 
 int main(int argc, char **argv)
 {

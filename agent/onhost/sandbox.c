@@ -9,8 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/onhost/cmd_install.h"
-#include "agent/onhost/host_ns.h"
+#include "agent/system/host_ns.h"
 #include "cluster/hosts/agent.h"
 #include "cluster/hosts/host_paths.h"
 #include "util/base/str.h"
@@ -165,7 +164,7 @@ static int copy_resolver(struct err *e)
 
 		(void)snprintf(path, sizeof(path), ROOT "%s", files[i]);
 		if (file_read(files[i], &text, e) == 0)
-			rc = cmd_install_write(path, &mode, &text, 1, e);
+			rc = host_ns_write(path, &mode, &text, 1, e);
 		else if (e->kind != ERR_MISSING)
 			rc = -1;
 		buf_close(&text);
@@ -202,7 +201,7 @@ static int extract_one(struct tarball_in *t, const struct tar_entry *entry,
 		buf_append(&text, data, len);
 	if (rc == 0 && (buf_check(&text, e) < 0 ||
 	                join(path, "", entry->name, e) < 0 ||
-	                cmd_install_write(path, &want, &text, 1, e) < 0))
+	                host_ns_write(path, &want, &text, 1, e) < 0))
 		rc = -1;
 	file_wipe(&text);
 	return rc;

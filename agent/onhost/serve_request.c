@@ -7,7 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agent/onhost/host_ns.h"
+#include "agent/system/host_ns.h"
 #include "cluster/hosts/agent_wire.h"
 #include "cluster/hosts/host_paths.h"
 #include "util/base/bytes.h"

@@ -5,7 +5,7 @@
 
 #include "restore/apply/live_cluster.h"
 #include "restore/conf/settings.h"
-#include "restore/objects/deleted_state.h"
+#include "restore/deletions/deleted_state.h"
 
 /* Check the options and, with --apply, connect to the cluster. Call it before
  * the snapshot is read, so that a wrong kubeconfig fails at once. `c` must be

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "restore/objects/recreate.h"
+#include "restore/recreate/recreate.h"
 #include "util/base/interrupt.h"
 #include "util/base/parallel.h"
 #include "util/base/wait.h"

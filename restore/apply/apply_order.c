@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "restore/objects/pod_spec.h"
-#include "restore/objects/volume_snapshots.h"
+#include "restore/recreate/pod_spec.h"
+#include "restore/recreate/volume_snapshots.h"
 #include "util/base/str.h"
 #include "util/formats/json_lookup.h"
 

@@ -7,8 +7,8 @@
 
 #include "restore/apply/apply_order.h"
 #include "restore/apply/permissions.h"
-#include "restore/objects/recreate.h"
 #include "restore/objects/rollouts.h"
+#include "restore/recreate/recreate.h"
 #include "util/base/array.h"
 
 /* ---- objects ---- */

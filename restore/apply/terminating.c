@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "restore/deletions/dependents.h"
 #include "restore/objects/controller_owned.h"
-#include "restore/objects/dependents.h"
-#include "restore/objects/volume_snapshots.h"
-#include "restore/objects/volumes.h"
+#include "restore/recreate/volume_snapshots.h"
+#include "restore/recreate/volumes.h"
 #include "util/base/interrupt.h"
 #include "util/base/wait.h"
 #include "util/formats/json_lookup.h"

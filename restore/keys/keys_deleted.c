@@ -4,8 +4,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "restore/deletions/burst.h"
 #include "restore/keys/keys_plan.h"
-#include "restore/objects/burst.h"
 
 struct search {
 	struct keys_history *h;

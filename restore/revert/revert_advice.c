@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "cluster/certs/cert.h"
-#include "restore/objects/burst_command.h"
+#include "restore/deletions/burst_command.h"
 #include "util/base/base64.h"
 #include "util/base/clock.h"
 #include "util/base/shell_quote.h"

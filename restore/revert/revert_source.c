@@ -9,7 +9,7 @@
 #include "backup/changelog/recovery_path.h"
 #include "backup/query/selector_filter.h"
 #include "db/objects/label_selector.h"
-#include "restore/objects/deletion_log.h"
+#include "restore/deletions/deletion_log.h"
 #include "restore/revert/helm_release.h"
 #include "restore/revert/skipped_objects.h"
 

@@ -4,7 +4,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "snapshotd/work/repository.h"
+#include "snapshotd/repository/repository.h"
 #include "util/base/bytes.h"
 #include "util/files/file.h"
 

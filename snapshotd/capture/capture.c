@@ -12,7 +12,7 @@
 #include "db/etcd/etcd_watch.h"
 #include "snapshotd/capture/backlog.h"
 #include "snapshotd/capture/capture_run.h"
-#include "snapshotd/work/repository.h"
+#include "snapshotd/repository/repository.h"
 #include "util/base/clock.h"
 #include "util/base/crc32c.h"
 #include "util/base/digest.h"

@@ -13,7 +13,7 @@
 #include "snapshotd/capture/backfill.h"
 #include "snapshotd/capture/backlog.h"
 #include "snapshotd/capture/timeline_follow.h"
-#include "snapshotd/work/repository.h"
+#include "snapshotd/repository/repository.h"
 #include "util/base/clock.h"
 #include "util/base/log.h"
 #include "util/base/str.h"

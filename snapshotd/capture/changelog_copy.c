@@ -8,7 +8,7 @@
 
 #include "backup/changelog/changelog_index.h"
 #include "snapshotd/conf/reserve.h"
-#include "snapshotd/work/read_back.h"
+#include "snapshotd/upload/read_back.h"
 #include "util/base/clock.h"
 #include "util/base/log.h"
 #include "util/files/file.h"

@@ -10,7 +10,7 @@
 
 #include "backup/store/store.h"
 #include "snapshotd/capture/capture.h"
-#include "snapshotd/work/throttle.h"
+#include "snapshotd/upload/throttle.h"
 
 /* The state of the process, in memory shared with the daemon. Times are on the
  * monotonic clock. */

@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 
 #include "snapshotd/capture/timeline_follow.h"
-#include "snapshotd/work/changelog_retention.h"
+#include "snapshotd/repository/changelog_retention.h"
 #include "util/base/clock.h"
 
 enum {

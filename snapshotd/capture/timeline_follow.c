@@ -3,7 +3,7 @@
 
 #include "db/etcd/etcd_kv.h"
 #include "db/etcd/etcd_maintenance.h"
-#include "snapshotd/work/timeline_state.h"
+#include "snapshotd/repository/timeline_state.h"
 
 enum { STATUS_TRIES = 3 };
 

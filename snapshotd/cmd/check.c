@@ -18,7 +18,7 @@
 #include "snapshotd/conf/reserve.h"
 #include "snapshotd/daemon/maintenance_window.h"
 #include "snapshotd/monitor/ping.h"
-#include "snapshotd/work/repository.h"
+#include "snapshotd/repository/repository.h"
 #include "util/age/age_key.h"
 #include "util/base/clock.h"
 #include "util/base/strvec.h"

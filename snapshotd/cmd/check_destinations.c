@@ -4,7 +4,7 @@
 #include <errno.h>
 
 #include "snapshotd/conf/destinations.h"
-#include "snapshotd/work/other_cluster.h"
+#include "snapshotd/upload/other_cluster.h"
 #include "util/cli/cli.h"
 
 struct check {

@@ -6,7 +6,7 @@
 
 #include "snapshotd/cmd/commands.h"
 #include "snapshotd/conf/discovery.h"
-#include "snapshotd/work/selection.h"
+#include "snapshotd/repository/selection.h"
 #include "util/cli/cli.h"
 #include "util/cli/cli_json.h"
 

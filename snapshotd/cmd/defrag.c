@@ -11,7 +11,7 @@
 #include "cluster/members/defrag.h"
 #include "db/distro/local_member.h"
 #include "snapshotd/conf/discovery.h"
-#include "snapshotd/work/repository.h"
+#include "snapshotd/repository/repository.h"
 #include "util/cli/cli.h"
 #include "util/files/file.h"
 

@@ -10,8 +10,8 @@
 #include "backup/changelog/recovery_loss.h"
 #include "backup/retention/prune_scope.h"
 #include "snapshotd/conf/destinations.h"
-#include "snapshotd/work/repository.h"
-#include "snapshotd/work/selection.h"
+#include "snapshotd/repository/repository.h"
+#include "snapshotd/repository/selection.h"
 #include "util/base/escape.h"
 #include "util/cli/cli.h"
 

@@ -4,7 +4,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "snapshotd/work/drill.h"
+#include "snapshotd/drill/drill.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/base/progress.h"

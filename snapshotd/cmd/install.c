@@ -9,9 +9,9 @@
 #include <unistd.h>
 
 #include "snapshotd/cmd/status_daemon.h"
-#include "snapshotd/work/install_host.h"
-#include "snapshotd/work/install_ssh.h"
-#include "snapshotd/work/install_summary.h"
+#include "snapshotd/install/install_host.h"
+#include "snapshotd/install/install_ssh.h"
+#include "snapshotd/install/install_summary.h"
 
 /* Return 1 if another daemon leaves nothing to install. */
 static int install_here(struct settings *s, struct install_input *in,

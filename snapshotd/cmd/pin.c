@@ -7,9 +7,9 @@
 
 #include "backup/store/local_store.h"
 #include "snapshotd/conf/destinations.h"
-#include "snapshotd/work/pin_copy.h"
-#include "snapshotd/work/repository.h"
-#include "snapshotd/work/selection.h"
+#include "snapshotd/repository/repository.h"
+#include "snapshotd/repository/selection.h"
+#include "snapshotd/upload/pin_copy.h"
 #include "util/base/escape.h"
 #include "util/cli/cli.h"
 #include "util/cli/cli_json.h"

@@ -4,8 +4,8 @@
 #include <stdio.h>
 
 #include "snapshotd/conf/destinations.h"
-#include "snapshotd/work/prune_plan.h"
-#include "snapshotd/work/repository.h"
+#include "snapshotd/repository/prune_plan.h"
+#include "snapshotd/repository/repository.h"
 #include "util/base/escape.h"
 #include "util/base/units.h"
 #include "util/cli/cli.h"

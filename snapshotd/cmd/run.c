@@ -13,7 +13,7 @@
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/daemon/directory.h"
 #include "snapshotd/monitor/metrics_update.h"
-#include "snapshotd/work/repository.h"
+#include "snapshotd/repository/repository.h"
 #include "util/base/clock.h"
 #include "util/base/version.h"
 #include "util/cli/cli.h"

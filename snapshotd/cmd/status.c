@@ -13,7 +13,7 @@
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/monitor/status.h"
 #include "snapshotd/monitor/status_json.h"
-#include "snapshotd/work/repository.h"
+#include "snapshotd/repository/repository.h"
 #include "util/base/str.h"
 #include "util/cli/cli.h"
 

@@ -11,7 +11,7 @@
 #include "snapshotd/monitor/offsite.h"
 #include "snapshotd/monitor/status.h"
 #include "snapshotd/monitor/status_json.h"
-#include "snapshotd/work/repository.h"
+#include "snapshotd/repository/repository.h"
 #include "util/base/clock.h"
 #include "util/base/str.h"
 #include "util/cli/cli.h"

@@ -14,7 +14,7 @@
 #include "backup/keys/key_verify.h"
 #include "backup/verify/verify_print.h"
 #include "backup/verify/verify_record.h"
-#include "snapshotd/work/selection.h"
+#include "snapshotd/repository/selection.h"
 #include "util/base/escape.h"
 #include "util/base/progress.h"
 #include "util/base/str.h"

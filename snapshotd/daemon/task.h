@@ -7,11 +7,11 @@
 #define SNAPSHOTD_TASK_H
 
 #include "backup/changelog/changelog_verify.h"
+#include "snapshotd/drill/drill.h"
 #include "snapshotd/monitor/metrics.h"
-#include "snapshotd/work/consistency_wait.h"
-#include "snapshotd/work/drill.h"
-#include "snapshotd/work/node_changes.h"
-#include "snapshotd/work/reconcile.h"
+#include "snapshotd/repository/consistency_wait.h"
+#include "snapshotd/repository/node_changes.h"
+#include "snapshotd/upload/reconcile.h"
 #include "util/base/log.h"
 #include "util/base/wait.h"
 #include "util/process/child.h"

@@ -9,7 +9,7 @@
 #include "snapshotd/daemon/directory.h"
 #include "snapshotd/daemon/free_space.h"
 #include "snapshotd/monitor/metrics_update.h"
-#include "snapshotd/work/repository.h"
+#include "snapshotd/repository/repository.h"
 #include "util/base/clock.h"
 #include "util/files/file.h"
 

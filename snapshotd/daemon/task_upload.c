@@ -9,8 +9,8 @@
 #include "snapshotd/conf/discovery.h"
 #include "snapshotd/daemon/destination_state.h"
 #include "snapshotd/monitor/metrics_update.h"
-#include "snapshotd/work/node_backup.h"
-#include "snapshotd/work/timeline_state.h"
+#include "snapshotd/repository/node_backup.h"
+#include "snapshotd/repository/timeline_state.h"
 #include "util/base/clock.h"
 #include "util/base/str.h"
 

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "snapshotd/daemon/directory.h"
-#include "snapshotd/work/repository.h"
+#include "snapshotd/repository/repository.h"
 #include "util/base/buf.h"
 
 static int64_t until_due(struct task *t)

@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "backup/verify/verify.h"
-#include "snapshotd/work/repository.h"
+#include "snapshotd/repository/repository.h"
 
 enum { POLL_MS = 1000 };        /* until the change log reaches the snapshot */
 

@@ -15,7 +15,7 @@
 #include "db/etcd/disk_space.h"
 #include "snapshotd/conf/destinations.h"
 #include "snapshotd/monitor/database_status.h"
-#include "snapshotd/work/inventory.h"
+#include "snapshotd/upload/inventory.h"
 #include "util/base/buf.h"
 #include "util/base/err.h"
 #include "util/net/httpd.h"

@@ -8,8 +8,8 @@
 #include "backup/catalog/consistency_pending.h"
 #include "backup/catalog/recency.h"
 #include "backup/catalog/timeline_select.h"
-#include "snapshotd/work/node_backup.h"
-#include "snapshotd/work/repository.h"
+#include "snapshotd/repository/node_backup.h"
+#include "snapshotd/repository/repository.h"
 #include "util/base/str.h"
 
 /* The verdicts that count as a snapshot for the schedule. */

@@ -10,7 +10,7 @@
 
 #include "backup/verify/verify.h"
 #include "db/etcd/rpc.pb-c.h"
-#include "snapshotd/work/repository.h"
+#include "snapshotd/repository/repository.h"
 #include "torture.h"
 #include "util/base/digest.h"
 #include "util/net/grpc.h"

@@ -36,11 +36,11 @@ JSON_SECTIONS = {
     "restore/doctor/*.c": "doctor",
     "restore/history/*.c": "ls, diff and log",
     "restore/keys/*.c": "undelete and revert of etcd keys",
-    "restore/objects/burst_list.c": "undelete --list",
+    "restore/deletions/burst_list.c": "undelete --list",
     "restore/member/member_start_hint.c": "Progress events",
     "restore/member/*.c": "member list",
     "restore/revert/*.c": "revert",
-    "snapshotd/work/install_summary.c": "Progress events",
+    "snapshotd/install/install_summary.c": "Progress events",
     "snapshotd/cmd/check.c": "daemon check",
     "snapshotd/cmd/delete.c": "snapshot delete",
     "lib/backup/catalog/catalog_node.c": "snapshot list",
@@ -61,7 +61,7 @@ JSON_STORED = (
     "lib/backup/archive/manifest_print.c",
     "lib/backup/catalog/sidecar.c",
     "lib/backup/verify/drill_receipts.c",
-    "snapshotd/work/timeline_state.c",
+    "snapshotd/repository/timeline_state.c",
 )
 
 # Files that write JSON for Docker, Kubernetes or Lifeboat's own use.

@@ -10,6 +10,7 @@
 enum { KUBEADM_OLDEST = 30, KUBEADM_WITHOUT_RKE = 33, KUBEADM_NEWEST = 37 };
 
 #define KUBEADM_DIR "/etc/kubernetes/"
+#define KUBEADM_MANIFESTS KUBEADM_DIR "manifests"
 #define KUBEADM_PKI KUBEADM_DIR "pki/"
 /* Lifeboat's input for kubeadm: the host configuration, the cluster
  * configuration, and patches for settings that have no kubeadm key. */
@@ -17,6 +18,11 @@ enum { KUBEADM_OLDEST = 30, KUBEADM_WITHOUT_RKE = 33, KUBEADM_NEWEST = 37 };
 #define KUBEADM_HOST_FILE KUBEADM_OWN "/host.yml"
 #define KUBEADM_CLUSTER_FILE KUBEADM_OWN "/cluster.yml"
 #define KUBEADM_PATCHES KUBEADM_OWN "/patches"
+/* kubeadm writes the components' files to KUBEADM_NEW, where they have no
+ * effect until the agent places them.  Replaced files go to KUBEADM_OLD. */
+#define KUBEADM_NEW KUBEADM_OWN "/new"
+#define KUBEADM_OLD KUBEADM_OWN "/old"
+#define KUBEADM_STOPPED KUBEADM_OWN "/stopped"
 /* The drop-in for the kubelet unit, staged here until the kubelet is
  * replaced. */
 #define KUBEADM_UNIT_FILE KUBEADM_OWN "/20-lifeboat.conf"

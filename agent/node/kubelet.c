@@ -1,0 +1,324 @@
+/* kubelet.c - start, stop and reconfigure the kubelet's systemd service. */
+#include "agent/node/kubelet.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "agent/system/host_ns.h"
+#include "agent/system/systemd.h"
+#include "cluster/config/kubeadm.h"
+#include "cluster/cri/cri.h"
+#include "cluster/plan/desired.h"
+#include "cluster/plan/kubelet_flags.h"
+#include "db/distro/launch_read.h"
+#include "util/base/str.h"
+#include "util/files/atomic_file.h"
+#include "util/files/file.h"
+#include "util/formats/json_strvec.h"
+
+#define SETTINGS KUBELET_DIR "/config.yaml"
+#define FLAGS KUBELET_DIR "/kubeadm-flags.env"
+#define UNIT_DIR SYSTEMD_UNITS "/kubelet.service.d"
+#define UNIT UNIT_DIR "/20-lifeboat.conf"
+#define RUNTIME "--container-runtime-endpoint="
+#define DOCKER_UNITS "cri-docker.socket", "cri-docker.service"
+
+/* config.yaml comes last, because the packaged unit starts the kubelet as soon
+ * as that file exists. */
+static const struct {
+	const char *new, *live, *old;
+} files[] = {
+#define OWN(name) \
+	{ KUBEADM_NEW name, KUBELET_DIR name, KUBEADM_OLD name }
+	{ KUBEADM_UNIT_FILE, UNIT, KUBEADM_OLD "/20-lifeboat.conf" },
+	OWN("/instance-config.yaml"), OWN("/kubeadm-flags.env"),
+	OWN("/config.yaml"),
+#undef OWN
+};
+enum { FILES = sizeof(files) / sizeof(files[0]) };
+
+/* ---- status ---- */
+
+_Bool kubelet_is_configured(void)
+{
+	return host_ns_has(SETTINGS) && host_ns_has(FLAGS);
+}
+
+_Bool kubelet_runs(void)
+{
+	return systemd_is_active("kubelet");
+}
+
+/* The file has one line, NAME="--flag=value ...". Since 1.34, kubeadm sets the
+ * runtime endpoint in config.yaml instead. */
+static int read_flags(struct strvec *out, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct yaml *settings = NULL;
+	const char *at = NULL, *word;
+	size_t len;
+	int rc = host_ns_has(FLAGS) ? file_read(FLAGS, &text, e) : 0;
+
+	strvec_add(out, "kubelet");
+	if (rc == 0 && text.data != NULL)
+		at = strstr(text.data, "--");
+	while (at != NULL && str_list_next(&at, " \n", &word, &len))
+		strvec_add(out, "%.*s", (int)len, word);
+	if (rc == 0 && host_ns_has(SETTINGS) &&
+	    strvec_get(out, "--container-runtime-endpoint") == NULL)
+		rc = yaml_read(&settings, SETTINGS, e);
+	if (rc == 0 && settings != NULL) {
+		word = config_text_in(yaml_root(settings),
+		                      "containerRuntimeEndpoint", "");
+		strvec_add(out, RUNTIME "%s", word[0] != '\0' ? word
+		           : KUBEADM_CONTAINERD);
+	}
+	yaml_free(settings);
+	buf_close(&text);
+	return rc;
+}
+
+/* The unit may override kubeadm's files with KUBELET_EXTRA_ARGS, and that of
+ * kubespray does not read them.  `out` is "" if the unit names no runtime. */
+static int read_unit_runtime(char out[KUBELET_RUNTIME], struct err *e)
+{
+	struct launch unit = LAUNCH_INIT, settings = LAUNCH_INIT;
+	char path[PATH_MAX];
+	int rc = launch_read_unit(&unit, "/", "kubelet", path, e);
+	const char *named = launch_flag(&unit, "container-runtime-endpoint");
+	const char *file = launch_flag(&unit, "config");
+
+	if (rc > 0 && named == NULL && file != NULL) {
+		rc = launch_read_yaml(&settings, "/", file, e);
+		named = launch_flag(&settings, "containerRuntimeEndpoint");
+	}
+	(void)snprintf(out, KUBELET_RUNTIME, "%s", named != NULL ? named : "");
+	if (rc >= 0)
+		rc = launch_check(&unit, e);
+	if (rc >= 0)
+		rc = launch_check(&settings, e);
+	launch_clear(&settings);
+	launch_clear(&unit);
+	return rc;
+}
+
+static const char *installed_runtime(void)
+{
+	if (host_ns_has(CRI_CRIO_SOCKET) &&
+	    !host_ns_has(str_skip_prefix(KUBEADM_CONTAINERD, "unix://")))
+		return "unix://" CRI_CRIO_SOCKET;
+	return KUBEADM_CONTAINERD;
+}
+
+static int read_kubeadm_runtime(char out[KUBELET_RUNTIME], struct err *e)
+{
+	struct strvec flags = STRVEC_INIT;
+	int rc = read_flags(&flags, e);
+	const char *named = strvec_get(&flags, "--container-runtime-endpoint");
+
+	(void)snprintf(out, KUBELET_RUNTIME, "%s",
+	               named != NULL ? named : installed_runtime());
+	strvec_clear(&flags);
+	return rc;
+}
+
+int kubelet_runtime(char out[KUBELET_RUNTIME], struct err *e)
+{
+	if (read_unit_runtime(out, e) < 0 ||
+	    (out[0] == '\0' && read_kubeadm_runtime(out, e) < 0))
+		return err_wrap(e, "cannot determine the container runtime");
+	return 0;
+}
+
+static void describe_digest(struct jsonout *o)
+{
+	static const char start[] = "# " DESIRED_DIGEST "=";
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct err ignored = ERR_INIT;
+	size_t n = strlen(start);
+
+	jsonout_object(o, "labels");
+	if (file_read(UNIT, &text, &ignored) == 0 && text.len > n &&
+	    strncmp(text.data, start, n) == 0)
+		jsonout_text(o, DESIRED_DIGEST, text.data + n,
+		             strcspn(text.data + n, "\n"));
+	jsonout_end(o);
+	buf_close(&text);
+}
+
+void kubelet_describe(struct jsonout *o)
+{
+	struct strvec flags = STRVEC_INIT;
+
+	if (!kubelet_is_configured())
+		return;
+	/* Missing flags count as drift, so `up` rewrites the files. */
+	(void)read_flags(&flags, &(struct err)ERR_INIT);
+	jsonout_object(o, NULL);
+	jsonout_str(o, "name", "kubelet");
+	jsonout_str(o, "state", kubelet_runs() ? "running" : "exited");
+	json_strvec_put(o, "args", &flags);
+	describe_digest(o);
+	jsonout_end(o);
+	strvec_clear(&flags);
+}
+
+int kubelet_why(struct err *e)
+{
+	static const char *const argv[] = {
+		"journalctl", "--unit=kubelet", "--lines=200", "--output=cat",
+		"--identifier=kubelet", "--identifier=sh", NULL,
+	};
+	struct buf output = BUF_INIT(BUF_MAX_TEXT);
+	struct err ignored = ERR_INIT;
+
+	(void)e;
+	if (kubelet_runs())
+		return 0;
+	(void)!host_ns_call(argv, &output, &ignored);
+	(void)printf(KUBEADM_NO_KUBELET "%s",
+	             output.data == NULL ? "" : output.data);
+	buf_close(&output);
+	return 0;
+}
+
+/* ---- starting and stopping ---- */
+
+/* Enable the host's cri-dockerd if the kubelet uses it. Restart it if it does
+ * not respond: RKE's kubelet runs its own cri-dockerd, which takes over the
+ * socket. */
+static int start_runtime(struct err *e)
+{
+	struct err ignored = ERR_INIT;
+	char runtime[KUBELET_RUNTIME];
+	struct json *settings = NULL;
+	struct cri c = CRI_INIT;
+	_Bool reachable;
+
+	if (kubelet_runtime(runtime, e) < 0)
+		return -1;
+	if (!kubeadm_is_docker(runtime))
+		return 0;
+	reachable = cri_open(&c, runtime, &ignored) == 0 &&
+	          cri_settings(&c, &settings, &ignored) == 0;
+	json_free(settings);
+	cri_close(&c);
+	(void)!SYSTEMCTL(&ignored, "reset-failed", DOCKER_UNITS);
+	if (SYSTEMCTL(e, "enable", "--no-reload", DOCKER_UNITS) < 0)
+		return -1;
+	return reachable ? 0 : SYSTEMCTL(e, "restart", DOCKER_UNITS);
+}
+
+/* kubeadm writes this flag up to 1.34, and kubelet 1.35 exits on it. That
+ * kubelet gets the old flags if its host reboots during an upgrade, or if the
+ * upgrade is reverted. The rest of the file is kept. */
+static int drop_removed_flag(struct err *e)
+{
+	static const char *const argv[] = { "kubelet", "--version", NULL };
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct buf output = BUF_INIT(BUF_MAX_LINE);
+	int rc = host_ns_has(FLAGS) ? file_read(FLAGS, &text, e) : 0;
+	_Bool had = rc == 0 && kubelet_flags_drop_pause_image(&text);
+
+	if (had)
+		rc = host_ns_call(argv, &output, e);
+	if (had && rc == 0 && kubelet_flags_rejects_pause_image(output.data))
+		rc = atomic_file_save(FLAGS, &text, 0600, 1, e);
+	buf_close(&output);
+	buf_close(&text);
+	return rc;
+}
+
+int kubelet_start(struct err *e)
+{
+	struct err why = ERR_INIT;
+
+	if (start_runtime(e) < 0 ||
+	    SYSTEMCTL(e, "enable", "--no-reload", "kubelet") < 0)
+		return -1;
+	if (kubelet_runs())
+		return SYSTEMCTL(e, "start", "kubelet");
+	/* Most kubelets accept the flag, so a failure must not keep this one
+	 * stopped. */
+	if (drop_removed_flag(&why) < 0)
+		(void)fprintf(stderr, "warning: " FLAGS " is unchanged: %s\n",
+		              why.text);
+	return SYSTEMCTL(e, "restart", "kubelet");
+}
+
+int kubelet_pause(struct err *e)
+{
+	return SYSTEMCTL(e, "stop", "kubelet");
+}
+
+int kubelet_stop(struct err *e)
+{
+	struct err ignored = ERR_INIT;
+
+	/* Stop the kubelet even if a full disk prevents disabling it. */
+	(void)!SYSTEMCTL(&ignored, "disable", "--no-reload", "kubelet");
+	return kubelet_pause(e);
+}
+
+/* ---- configuration files ---- */
+
+int kubelet_keep(struct err *e)
+{
+	int rc = host_ns_make_dir(KUBEADM_OLD, e);
+
+	for (int i = 0; rc == 0 && i < FILES; i++)
+		rc = host_ns_copy(files[i].live, files[i].old, e);
+	return rc;
+}
+
+static int reload_and_start(struct err *e)
+{
+	return SYSTEMCTL(e, "daemon-reload") < 0 ? -1 : kubelet_start(e);
+}
+
+/* The replaced files are copied first, for kubelet_undo(). */
+int kubelet_place(struct err *e)
+{
+	if (kubelet_stop(e) < 0 || kubelet_keep(e) < 0 ||
+	    host_ns_make_dir(UNIT_DIR, e) < 0)
+		return -1;
+	for (int i = 0; i < FILES; i++)
+		if (host_ns_copy(files[i].new, files[i].live, e) < 0)
+			return -1;
+	return reload_and_start(e);
+}
+
+/* Also stop the host's cri-dockerd, because RKE's kubelet may run next. */
+static int remove_files(struct err *e)
+{
+	struct err ignored = ERR_INIT;
+	char runtime[KUBELET_RUNTIME];
+
+	/* Errors are ignored: the kubelet's files must be removed even if they
+	 * are unreadable, and the cri-dockerd units may not exist. */
+	if (kubelet_runtime(runtime, &ignored) == 0 &&
+	    kubeadm_is_docker(runtime))
+		(void)!SYSTEMCTL(&ignored, "disable", "--no-reload", "--now",
+		                 DOCKER_UNITS);
+	for (int i = FILES; i-- > 0;)
+		if (host_ns_move(files[i].live, NULL, e) < 0)
+			return -1;
+	return 0;
+}
+
+/* The removed files are copied first, for kubelet_undo(). */
+int kubelet_remove(struct err *e)
+{
+	return kubelet_keep(e) < 0 ? -1 : remove_files(e);
+}
+
+/* This discards only the generated files of the failed change. */
+int kubelet_undo(struct err *e)
+{
+	if (!host_ns_has(files[FILES - 1].old))
+		return remove_files(e);
+	for (int i = 0; i < FILES; i++)
+		if (host_ns_copy(files[i].old, files[i].live, e) < 0)
+			return -1;
+	return reload_and_start(e);
+}

@@ -1,0 +1,283 @@
+/* node_preflight.c - check that a node's files can work on this host. */
+#include <dirent.h>
+#include <errno.h>
+#include <netdb.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/sysinfo.h>
+#include <unistd.h>
+
+#include "agent/node/node_setup.h"
+#include "agent/system/containerd.h"
+#include "agent/system/systemd.h"
+#include "cluster/cri/cri.h"
+#include "cluster/rebuild/node_needs.h"
+#include "db/etcd/disk_space.h"
+#include "util/base/units.h"
+
+/* ---- programs ---- */
+
+/* Return the minor version that the program prints, or 0. */
+static unsigned long minor_of(const char *program, const char *option)
+{
+	struct buf output = BUF_INIT(BUF_MAX_LINE);
+	struct err missing = ERR_INIT;
+	unsigned long minor = 0;
+	const char *at;
+
+	if (HOST_NS_CALL(&output, &missing, program, option) == 0 &&
+	    output.len > 0 && (at = strstr(output.data, "v1.")) != NULL)
+		minor = strtoul(at + 3, NULL, 10);
+	buf_close(&output);
+	return minor;
+}
+
+static int check_versions(const struct node_needs *n, struct err *e)
+{
+	const unsigned long kubelet = minor_of("kubelet", "--version");
+
+	if (n->minor == 0)
+		(void)printf("the kubelet's version was not checked, because "
+		             "the API server's image has no version tag\n");
+	if (kubelet == 0 || SYSTEMCTL(e, "cat", "kubelet.service") < 0)
+		(void)err_set(e, ERR_REFUSED, "the kubelet is not installed as "
+		              "a systemd service");
+	else if (n->minor != 0 && kubelet != n->minor)
+		(void)err_set(e, ERR_REFUSED, "the kubelet has version 1.%lu, "
+		              "but the control plane has 1.%lu", kubelet,
+		              n->minor);
+	else if (minor_of("kubeadm", "version") == 0)
+		(void)err_set(e, ERR_REFUSED, "kubeadm is not installed");
+	else
+		return 0;
+	return err_hint(e, "install the kubelet and kubeadm packages that "
+	                "match %.200s", n->api_image);
+}
+
+static int check_swap(const struct node_needs *n, struct err *e)
+{
+	struct sysinfo host;
+
+	if (n->accepts_swap || sysinfo(&host) < 0 || host.totalswap == 0)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "the host uses swap, which the kubelet's "
+	              "configuration forbids");
+	return err_hint(e, "run 'swapoff -a', and remove the swap space from "
+	                "/etc/fstab");
+}
+
+static int check_path(const char *path, struct err *e)
+{
+	if (host_ns_has(path))
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "the kubelet or a static pod needs "
+	              "'%.200s', which is neither on the host nor among the "
+	              "node files", path);
+	return err_hint(e, "create it, or install the service that provides "
+	                "it");
+}
+
+/* ---- the container runtime ---- */
+
+static int check_image(struct cri *c, const char *image, _Bool pulls,
+                       struct err *e)
+{
+	_Bool has = 0;
+
+	if (cri_has_image(c, image, &has, e) < 0)
+		return -1;
+	if (!has && !pulls)
+		(void)printf("the image %s is missing; a dry run does not "
+		             "test whether it can be pulled\n", image);
+	if (has || !pulls || cri_pull_image(c, image, "", "", e) == 0)
+		return 0;
+	err_make_room(e, 280);
+	e->kind = ERR_REFUSED;
+	(void)err_wrap(e, "the image %.100s is missing and cannot be pulled",
+	               image);
+	return err_hint(e, "pull or import it on the host");
+}
+
+/* With two drivers, the pods start, but are killed again within minutes. */
+static int check_cgroups(const struct node_needs *n,
+                         const struct json *settings, struct err *e)
+{
+	if (json_find(settings, "containerd.runtimes") == NULL ||
+	    containerd_uses_systemd(settings) == n->uses_systemd_cgroups)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "containerd and the kubelet's "
+	              "configuration use different cgroup drivers");
+	return err_hint(e, "set 'SystemdCgroup = %s' in "
+	                "/etc/containerd/config.toml, and restart containerd",
+	                n->uses_systemd_cgroups ? "true" : "false");
+}
+
+static int check_runtime(const struct node_needs *n, _Bool pulls, struct err *e)
+{
+	struct json *settings = NULL;
+	struct cri c = CRI_INIT;
+	const char *pause;
+	int rc = 0;
+
+	if (cri_open(&c, n->runtime, e) < 0 ||
+	    cri_settings(&c, &settings, e) < 0) {
+		e->kind = ERR_REFUSED;
+		(void)err_wrap(e, "the node's container runtime, %.100s, does "
+		               "not respond", n->runtime);
+		rc = err_hint(e, "install and start it, with CRI enabled");
+	}
+	if (rc == 0)
+		rc = check_cgroups(n, settings, e);
+	pause = json_text_at(settings, "sandboxImage");
+	if (rc == 0 && pause[0] != '\0')
+		rc = check_image(&c, pause, pulls, e);
+	for (size_t i = 0; rc == 0 && i < n->images.count; i++)
+		rc = check_image(&c, n->images.list[i], pulls, e);
+	json_free(settings);
+	cri_close(&c);
+	return rc;
+}
+
+/* ---- disks and ports ---- */
+
+static int is_content(const struct dirent *entry)
+{
+	return entry->d_name[0] != '.' &&
+	       strcmp(entry->d_name, "lost+found") != 0;
+}
+
+static int check_empty(const char *dir, struct err *e)
+{
+	struct dirent **names;
+	const int count = scandir(dir, &names, is_content, NULL);
+
+	if (count < 0)
+		return errno == ENOENT ? 0
+		       : err_sys(e, "cannot list '%s'", dir);
+	for (int i = 0; i < count; i++)
+		free(names[i]);
+	free(names);
+	if (count == 0)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "etcd's directory '%.100s' is not empty",
+	              dir);
+	return err_hint(e, "move its contents elsewhere and keep them: they "
+	                "may be newer than any backup; see 'lifeboat rescue'");
+}
+
+static int check_space(const char *dir, uint64_t database_bytes, struct err *e)
+{
+	const uint64_t needed = disk_space_for_repair(database_bytes);
+	char path[PATH_MAX], is[UNITS_TEXT], wanted[UNITS_TEXT], *slash;
+	struct disk_space disk;
+
+	(void)snprintf(path, sizeof(path), "/%.4000s", dir);
+	while (!host_ns_has(path) && (slash = strrchr(path, '/')) != NULL)
+		*slash = '\0';
+	if (disk_space_read(&(struct disk_space_rule){ .bytes = 0 }, path,
+	                    &disk, e) < 0)
+		return -1;
+	if (disk.free_bytes >= needed)
+		return 0;
+	units_format_bytes(disk.free_bytes, is);
+	units_format_bytes(needed, wanted);
+	return err_set(e, ERR_REFUSED, "not enough disk space: %s free for "
+	               "'%.200s', but %s needed", is, dir, wanted);
+}
+
+static int check_port(const char *address, const char *port, struct err *e)
+{
+	const struct addrinfo hints = {
+		.ai_flags = AI_NUMERICHOST, .ai_socktype = SOCK_STREAM,
+	};
+	struct addrinfo *a;
+	const int on = 1;
+	int fd, rc = 0;
+
+	if (getaddrinfo(address, port, &hints, &a) != 0)
+		return err_set(e, ERR_REFUSED, "invalid port '%s'", port);
+	fd = socket(a->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	if (fd < 0 ||
+	    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) < 0 ||
+	    bind(fd, a->ai_addr, a->ai_addrlen) < 0) {
+		rc = err_sys(e, "cannot listen on port %s of %s", port,
+		             address);
+		e->kind = ERR_REFUSED;
+	}
+	if (fd >= 0)
+		(void)close(fd);
+	freeaddrinfo(a);
+	return rc;
+}
+
+/* An interrupted setup has passed these checks, and may have staged data. */
+static int check_unused(const struct node_profile *p, uint64_t database_bytes,
+                        struct err *e)
+{
+	if (host_ns_has(NODE_SETUP_BEGUN))
+		return 0;
+	if (check_empty(p->data_dir, e) < 0 || check_empty(p->wal_dir, e) < 0 ||
+	    check_space(p->data_dir, database_bytes, e) < 0 ||
+	    check_port(p->address, p->client.port, e) < 0 ||
+	    check_port(p->address, p->peer.port, e) < 0)
+		return -1;
+	return check_port(p->address, p->api_port, e);
+}
+
+/* The control plane itself can start without these. */
+static void warn_of_network(const struct node_profile *p)
+{
+	char off[] = "0\n";
+	struct err why = ERR_INIT;
+
+	if (!config_is_address(p->endpoint.host) &&
+	    HOST_NS_CALL(NULL, &why, "getent", "hosts", "--",
+	                 p->endpoint.host) < 0)
+		(void)printf("the host cannot resolve the control plane "
+		             "endpoint %s; add it to DNS or /etc/hosts\n",
+		             p->endpoint.host);
+	if (strchr(p->address, ':') == NULL &&
+	    host_ns_has_text("/proc/sys/net/ipv4/ip_forward",
+	                     &(struct buf){ .data = off, .len = strlen(off) }))
+		(void)printf("net.ipv4.ip_forward is 0, but most pod networks "
+		             "need it to be 1; set it in /etc/sysctl.d, and "
+		             "run 'sysctl --system'\n");
+}
+
+/* Keep the first failure in `e`, and print the others. */
+static void note(int rc, struct err *why, struct err *e)
+{
+	if (rc == 0)
+		return;
+	if (e->kind == ERR_NONE) {
+		*e = *why;
+		return;
+	}
+	err_join_hints(why);
+	(void)printf("%s\n", why->text);
+}
+
+int node_preflight_run(const struct node_tar *files, uint64_t database_bytes,
+                       _Bool pulls, struct err *e)
+{
+	struct node_needs needs = { .minor = 0 };
+	struct node_profile is;
+	struct err why = ERR_INIT;
+
+	if (node_profile_read(&is, files, e) < 0 ||
+	    node_needs_read(&needs, files, e) < 0) {
+		node_needs_clear(&needs);
+		return -1;
+	}
+	*e = why;
+	note(check_unused(&is, database_bytes, &why), &why, e);
+	note(check_versions(&needs, &why), &why, e);
+	note(check_swap(&needs, &why), &why, e);
+	for (size_t i = 0; i < needs.paths.count; i++)
+		note(check_path(needs.paths.list[i], &why), &why, e);
+	note(check_runtime(&needs, pulls, &why), &why, e);
+	warn_of_network(&is);
+	node_needs_clear(&needs);
+	return e->kind == ERR_NONE ? 0 : -1;
+}

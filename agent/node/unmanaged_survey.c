@@ -1,0 +1,330 @@
+/* unmanaged_survey.c - collect a host's settings, members and certificates. */
+#include "agent/node/unmanaged_survey.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "agent/node/node_setup.h"
+#include "agent/node/unmanaged_pod.h"
+#include "agent/node/unmanaged_unit.h"
+#include "agent/system/host_ns.h"
+#include "backup/source/location.h"
+#include "cluster/config/kubeadm.h"
+#include "cluster/kube/kubeconfig_in.h"
+#include "db/distro/launch_read.h"
+#include "db/mvcc/stored_members.h"
+#include "db/raft/raft_log.h"
+#include "util/base/base64.h"
+#include "util/base/str.h"
+#include "util/files/file.h"
+
+/* ---- certificates and keys ---- */
+
+/* With `base64`, the file has the data that a kubeconfig embeds. */
+static int put_file(struct jsonout *o, const char *key, const char *path,
+                    _Bool base64, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT), pem = BUF_INIT(BUF_MAX_TEXT);
+	unsigned char *room;
+	int rc = path[0] == '\0' ? 0 : file_read(path, &text, e);
+
+	if (rc == 0 && path[0] != '\0' && text.len == 0)
+		rc = err_set(e, ERR_REFUSED, "'%.200s' is empty", path);
+	if (rc == 0 && text.len > 0 && !base64)
+		jsonout_text(o, key, text.data, text.len);
+	if (rc == 0 && text.len > 0 && base64) {
+		room = buf_reserve(&pem, text.len);
+		if (room != NULL &&
+		    base64_decode(text.data, strcspn(text.data, "="), room,
+		                  text.len, &pem.len))
+			jsonout_text(o, key, pem.data, pem.len);
+		else
+			rc = err_set(e, ERR_CORRUPT, "cannot decode the base64 "
+			             "data for '%s'", key);
+	}
+	file_wipe(&text);
+	file_wipe(&pem);
+	return rc;
+}
+
+static int put_pem(struct jsonout *o, const char *key,
+                   const struct kubeconfig_in_pem *pem, struct err *e)
+{
+	return put_file(o, key, pem->path, pem->data.fd >= 0, e);
+}
+
+static int put_admin(struct jsonout *o, struct err *e)
+{
+	static const char path[] = KUBEADM_DIR "admin.conf";
+	struct kubeconfig_in k;
+	int rc;
+
+	if (!host_ns_has(path))
+		return 0;
+	rc = kubeconfig_in_read(&k, path, NULL, e);
+	jsonout_object(o, "admin");
+	if (rc == 0 && (put_pem(o, "ca", &k.ca, e) < 0 ||
+	                put_pem(o, "cert", &k.cert, e) < 0 ||
+	                put_pem(o, "key", &k.key, e) < 0))
+		rc = -1;
+	jsonout_end(o);
+	kubeconfig_in_close(&k);
+	return rc;
+}
+
+static int put_kubeconfig_cert(struct jsonout *o, const char *path,
+                               struct err *e)
+{
+	struct kubeconfig_in k;
+	int rc;
+
+	if (!host_ns_has(path))
+		return 0;
+	rc = kubeconfig_in_read(&k, path, NULL, e);
+	if (rc == 0)
+		rc = put_pem(o, path, &k.cert, e);
+	kubeconfig_in_close(&k);
+	return rc;
+}
+
+static void add_path(struct strvec *paths, const char *path)
+{
+	if (path[0] != '\0' && !strvec_has(paths, path))
+		strvec_add(paths, "%s", path);
+}
+
+static int put_certificates(struct jsonout *o, const struct distro_etcd *etcd,
+                            const struct launch *api, struct err *e)
+{
+	static const char *const flags[] = {
+		"tls-cert-file", "client-ca-file", "etcd-certfile", NULL,
+	};
+	static const char *const kubeconfigs[] = {
+		KUBEADM_DIR "admin.conf", KUBEADM_DIR "controller-manager.conf",
+		KUBEADM_DIR "scheduler.conf", NULL,
+	};
+	struct strvec paths = STRVEC_INIT;
+	char path[PATH_MAX];
+	int rc;
+
+	add_path(&paths, etcd->cacert);
+	add_path(&paths, etcd->server_cert);
+	add_path(&paths, etcd->peer_cert);
+	add_path(&paths, etcd->cert);
+	for (size_t i = 0; flags[i] != NULL; i++) {
+		const char *named = launch_flag(api, flags[i]);
+
+		if (named != NULL && launch_host_path(api, named, path))
+			add_path(&paths, path);
+	}
+	rc = strvec_check(&paths, e);
+	jsonout_object(o, "certificates");
+	for (size_t i = 0; rc == 0 && i < paths.count; i++)
+		rc = put_file(o, paths.list[i], paths.list[i], 0, e);
+	for (size_t i = 0; rc == 0 && api->args.count > 0 &&
+	     kubeconfigs[i] != NULL; i++)
+		rc = put_kubeconfig_cert(o, kubeconfigs[i], e);
+	jsonout_end(o);
+	strvec_clear(&paths);
+	return rc;
+}
+
+/* ---- etcd ---- */
+
+static _Bool is_true(const char *value)
+{
+	static const char *const words[] = {
+		"1", "t", "T", "true", "TRUE", "True", NULL,
+	};
+
+	return value != NULL && str_is_one_of(value, words);
+}
+
+static _Bool forces_new_cluster(const struct launch *l)
+{
+	return strvec_has(&l->args, "--force-new-cluster") ||
+	       strvec_has(&l->args, "-force-new-cluster") ||
+	       is_true(launch_setting(l, "force-new-cluster"));
+}
+
+/* Damaged data is what a restore repairs, so it is only reported. */
+static void put_data(struct jsonout *o, const struct unmanaged_etcd *etcd)
+{
+	struct buf members = BUF_INIT(BUF_MAX_TEXT);
+	struct raft_log log = RAFT_LOG_INIT;
+	struct err why = ERR_INIT;
+	char path[PATH_MAX];
+	int fd = -1;
+
+	unmanaged_etcd_database(etcd, path);
+	if (file_open(path, &fd, &why) == 0 &&
+	    stored_members_read(fd, &members, &why) == 0)
+		jsonout_str(o, "members", members.data);
+	else if (why.kind != ERR_MISSING)
+		jsonout_str(o, "membersError", why.text);
+	if (fd >= 0)
+		(void)close(fd);
+	buf_close(&members);
+	/* Without the ID, the member lists identify the cluster. */
+	unmanaged_etcd_wal(etcd, path);
+	(void)!raft_log_read(&log, path, ".wal", &why);
+	jsonout_hex(o, "clusterId", log.cluster_id);
+	raft_log_close(&log);
+}
+
+static int put_etcd(struct jsonout *o, const struct unmanaged_etcd *etcd,
+                    struct err *e)
+{
+	const struct distro_etcd *found = &etcd->found;
+	const struct launch *l = &etcd->launch;
+	int rc = 0;
+
+	jsonout_object(o, "etcd");
+	jsonout_str(o, "source", found->source);
+	jsonout_str(o, "name", found->name);
+	jsonout_str(o, "peerUrls",
+	            launch_setting(l, "initial-advertise-peer-urls"));
+	jsonout_str(o, "clientUrls",
+	            launch_setting(l, "advertise-client-urls"));
+	jsonout_str(o, "initialCluster", launch_setting(l, "initial-cluster"));
+	jsonout_bool(o, "forceNewCluster", forces_new_cluster(l));
+	put_data(o, etcd);
+	if (put_file(o, "ca", found->cacert, 0, e) < 0 ||
+	    put_file(o, "cert", found->cert, 0, e) < 0 ||
+	    put_file(o, "key", found->key, 0, e) < 0)
+		rc = -1;
+	jsonout_end(o);
+	return rc;
+}
+
+/* ---- Kubernetes ---- */
+
+/* An unreadable file must not prevent a restore, so it is only reported. */
+static void put_encryption(struct jsonout *o, const struct launch *api)
+{
+	const char *named = launch_flag(api, "encryption-provider-config");
+	struct err why = ERR_INIT;
+	char path[PATH_MAX];
+
+	if (named == NULL || named[0] == '\0')
+		return;
+	if (!launch_host_path(api, named, path)) {
+		jsonout_fmt(o, "encryptionError", "'%.200s' is not mounted "
+		            "from the host", named);
+		return;
+	}
+	jsonout_str(o, "encryptionPath", path);
+	if (put_file(o, "encryption", path, 0, &why) < 0)
+		jsonout_str(o, "encryptionError", why.text);
+}
+
+static void put_api(struct jsonout *o, const struct launch *api)
+{
+	jsonout_object(o, "api");
+	jsonout_str(o, "bindAddress", launch_flag(api, "bind-address"));
+	jsonout_str(o, "port", launch_flag(api, "secure-port"));
+	jsonout_str(o, "address", launch_flag(api, "advertise-address"));
+	jsonout_str(o, "etcdServers", launch_flag(api, "etcd-servers"));
+	put_encryption(o, api);
+	jsonout_end(o);
+}
+
+_Bool unmanaged_survey_has_kubelet(void)
+{
+	return host_ns_has(KUBEADM_DIR "kubelet.conf");
+}
+
+static _Bool has_stopped_component(void)
+{
+	for (size_t i = 0; node_inspect_pods[i] != NULL; i++)
+		if (unmanaged_pod_is_stopped(node_inspect_pods[i]))
+			return 1;
+	return unmanaged_unit_is_stopped();
+}
+
+/* ---- the backup daemon ---- */
+
+int unmanaged_survey_daemon(char program[PATH_MAX], char config[PATH_MAX],
+                            struct err *e)
+{
+	struct launch l = LAUNCH_INIT;
+	int found = launch_read_unit(&l, "/", "lifeboat-snapshotd", program, e);
+	const char *named = launch_flag(&l, "config");
+
+	if (found == 1 && l.args.count == 0)
+		found = 0;
+	if (found == 1)
+		(void)snprintf(program, PATH_MAX, "%s", l.args.list[0]);
+	(void)snprintf(config, PATH_MAX, "%s",
+	               named != NULL ? named : LOCATION_CONFIG);
+	launch_clear(&l);
+	return found;
+}
+
+int unmanaged_survey_snapshot_dir(char out[PATH_MAX], struct err *e)
+{
+	char program[PATH_MAX], config[PATH_MAX];
+	const char *dir = LOCATION_DIR;
+	struct yaml *settings = NULL;
+	int rc = 0;
+
+	if (unmanaged_survey_daemon(program, config, e) < 0 ||
+	    (host_ns_has(config) && yaml_read(&settings, config, e) < 0))
+		return -1;
+	if (settings != NULL)
+		dir = config_text_in(yaml_root(settings), "dir", dir);
+	if (realpath(dir, out) == NULL) {
+		out[0] = '\0';
+		if (errno != ENOENT)
+			rc = err_sys(e, "cannot resolve '%s'", dir);
+	}
+	yaml_free(settings);
+	return rc;
+}
+
+static int put_daemon(struct jsonout *o, struct err *e)
+{
+	char program[PATH_MAX], config[PATH_MAX];
+	const int found = unmanaged_survey_daemon(program, config, e);
+
+	jsonout_bool(o, "daemon", found == 1);
+	return found < 0 ? -1 : 0;
+}
+
+int unmanaged_survey_put(struct jsonout *o, const struct unmanaged_etcd *etcd,
+                         struct err *e)
+{
+	static const char ca[] = KUBEADM_PKI "ca.crt";
+	struct launch api = LAUNCH_INIT;
+	char path[PATH_MAX], name[256] = "";
+	int rc = unmanaged_pod_check_unique(e);
+
+	if (rc == 0 && unmanaged_pod_manifest("kube-apiserver", path))
+		rc = launch_read_pod(&api, "/", path, "kube-apiserver", e) < 0
+		     ? -1 : launch_check(&api, e);
+	(void)gethostname(name, sizeof(name) - 1);
+	jsonout_object(o, NULL);
+	jsonout_str(o, "hostname", name);
+	jsonout_bool(o, "kubelet", unmanaged_survey_has_kubelet());
+	jsonout_bool(o, "stopped", has_stopped_component());
+	if (rc == 0 && etcd->exists)
+		rc = put_etcd(o, etcd, e);
+	if (rc == 0 && api.args.count > 0) {
+		put_api(o, &api);
+		rc = put_admin(o, e);
+	}
+	if (rc == 0 && host_ns_has(ca))
+		rc = put_file(o, "clusterCa", ca, 0, e);
+	if (rc == 0)
+		rc = put_certificates(o, &etcd->found, &api, e);
+	if (rc == 0)
+		rc = put_daemon(o, e);
+	if (rc == 0)
+		rc = node_facts_put_record(o, e);
+	jsonout_end(o);
+	launch_clear(&api);
+	return rc;
+}

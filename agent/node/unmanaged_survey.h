@@ -1,0 +1,23 @@
+/* unmanaged_survey.h - describe a host that Lifeboat does not manage; requires
+ * host_ns_enter(). */
+#ifndef AGENT_UNMANAGED_SURVEY_H
+#define AGENT_UNMANAGED_SURVEY_H
+
+#include "agent/node/unmanaged_etcd.h"
+#include "util/formats/jsonout.h"
+
+/* Write the object that cluster/unmanaged/unmanaged_check.h describes.  It
+ * contains private keys. */
+int unmanaged_survey_put(struct jsonout *o, const struct unmanaged_etcd *etcd,
+                         struct err *e) MUST_USE;
+/* Check whether the host has a kubelet that has joined a cluster. */
+_Bool unmanaged_survey_has_kubelet(void);
+/* Read the paths of the executable and the configuration file from
+ * lifeboat-snapshotd.service.  Returns 1 on success, 0 if the unit is not
+ * installed, and -1 on error. */
+int unmanaged_survey_daemon(char program[PATH_MAX], char config[PATH_MAX],
+                            struct err *e) MUST_USE;
+/* Resolve the daemon's snapshot directory; "" if it does not exist. */
+int unmanaged_survey_snapshot_dir(char out[PATH_MAX], struct err *e) MUST_USE;
+
+#endif

@@ -1,0 +1,92 @@
+/* service_runner_pod.c - run a service as a static pod. */
+#include "agent/service/service_runner.h"
+
+#include "agent/node/kubelet.h"
+#include "agent/node/static_pod.h"
+#include "agent/system/host_ns.h"
+#include "cluster/hosts/service_pod.h"
+
+struct pod {
+	char name[SERVICE_SPEC_HOST_NAME];
+};
+
+static struct pod pod_of(const char *name)
+{
+	struct pod p = { .name = "" };
+
+	service_spec_host_name(name, p.name);
+	return p;
+}
+
+/* A static pod starts at boot unless it is stopped, so it is always reported as
+ * enabled. */
+static int status(const struct service_spec *s, struct service_spec_status *out,
+                  struct service_state *out_state, struct err *e)
+{
+	const struct pod p = pod_of(s->c.name);
+	struct buf want = BUF_INIT(BUF_MAX_TEXT);
+	int rc = service_pod_print(s, &want, e);
+
+	*out_state = (struct service_state){ .running = 0 };
+	if (rc == 0)
+		rc = static_pod_runs(p.name, &out_state->running, e);
+	out->enabled = 1;
+	out->edited = rc == 0 && !static_pod_has_manifest(p.name, &want);
+	buf_close(&want);
+	return rc;
+}
+
+static int read_log(const struct service_spec *s, _Bool with_stderr,
+                    struct buf *out, struct err *e)
+{
+	(void)with_stderr;
+	return static_pod_log(pod_of(s->c.name).name, out, e);
+}
+
+static int enable(const struct service_spec *s, _Bool enabled, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	int rc = enabled ? service_pod_print(s, &text, e) : 0;
+
+	if (enabled && rc == 0)
+		rc = static_pod_write(pod_of(s->c.name).name, &text, e);
+	buf_close(&text);
+	return rc;
+}
+
+static int start(const struct service_spec *s, struct err *e)
+{
+	const struct pod p = pod_of(s->c.name);
+
+	if (enable(s, 1, e) < 0 || static_pod_start(p.name, e) < 0)
+		return -1;
+	return static_pod_wait(p.name, e);
+}
+
+static int reload(const struct service_spec *s, struct err *e)
+{
+	return err_set(e, ERR_REFUSED, "cannot reload the static pod %s",
+	               s->c.name);
+}
+
+static int stop(const char *name, unsigned grace_s, struct err *e)
+{
+	const struct pod p = pod_of(name);
+
+	if (!static_pod_has_manifest(p.name, NULL))
+		return 0;
+	return static_pod_stop(p.name, grace_s, e);
+}
+
+/* The pods are removed with the kubelet, whose files name the runtime. */
+static int uninstall(const char *name, struct err *e)
+{
+	if (kubelet_is_configured() && stop(name, 0, e) < 0)
+		return -1;
+	return static_pod_delete(pod_of(name).name, e);
+}
+
+const struct service_runner service_runner_pod = {
+	.status = status, .log = read_log, .enable = enable, .start = start,
+	.reload = reload, .stop = stop, .uninstall = uninstall,
+};

@@ -1,0 +1,119 @@
+/* containerd.c - import and copy images with the host's `ctr`. */
+#include "agent/system/containerd.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "agent/system/host_ns.h"
+#include "cluster/cri/cri.h"
+#include "util/base/str.h"
+#include "util/formats/json_lookup.h"
+
+#define CTR_IMAGES(runtime, e, ...) \
+	HOST_NS_CALL(NULL, e, "ctr", "--address", containerd_socket(runtime), \
+	             "--namespace", "k8s.io", "images", __VA_ARGS__)
+
+enum { SNAPSHOTTER_FLAG = 80 };
+
+const char *containerd_socket(const char *runtime)
+{
+	const char *path = str_skip_prefix(runtime, "unix://");
+
+	return path != NULL ? path : runtime;
+}
+
+/* A missing program must not be mistaken for a missing image. */
+static int need_ctr(const char *runtime, struct err *e)
+{
+	char path[PATH_MAX];
+
+	if (cri_refuse_crio(runtime, e) < 0)
+		return -1;
+	if (host_ns_find("ctr", path))
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "containerd's client 'ctr' is not "
+	              "installed");
+	return err_hint(e, "install the package that provides it");
+}
+
+/* Use the snapshotter of the pods, if containerd reports it. */
+static int find_snapshotter(const char *runtime, char out[SNAPSHOTTER_FLAG],
+                            struct err *e)
+{
+	struct json *settings = NULL;
+	struct cri c = CRI_INIT;
+	int rc = cri_open(&c, runtime, e);
+
+	if (rc == 0)
+		rc = cri_settings(&c, &settings, e);
+	(void)snprintf(out, SNAPSHOTTER_FLAG, "--snapshotter=%.60s",
+	               json_text_at(settings, "containerd.snapshotter"));
+	json_free(settings);
+	cri_close(&c);
+	return rc;
+}
+
+int containerd_import(const char *runtime, const char *archive, struct err *e)
+{
+	static const char *const invalid[] = {
+		"archive/tar", "unrecognized image format", "unexpected EOF",
+		"invalid character",
+	};
+	char snapshotter[SNAPSHOTTER_FLAG];
+
+	if (need_ctr(runtime, e) < 0 ||
+	    find_snapshotter(runtime, snapshotter, e) < 0)
+		return -1;
+	if (CTR_IMAGES(runtime, e, "import", snapshotter, archive) == 0)
+		return 0;
+	for (size_t i = 0; i < sizeof(invalid) / sizeof(invalid[0]); i++)
+		if (strstr(e->text, invalid[i]) != NULL)
+			e->kind = ERR_CORRUPT;
+	return err_wrap(e, "cannot import the image archive");
+}
+
+int containerd_copy(const char *runtime, const char *image, const char *path,
+                    const char *to, const char *scratch, struct err *e)
+{
+	char snapshotter[SNAPSHOTTER_FLAG], from[PATH_MAX];
+	struct err why = ERR_INIT;
+	int rc;
+
+	if (need_ctr(runtime, e) < 0 ||
+	    find_snapshotter(runtime, snapshotter, e) < 0 ||
+	    host_ns_make_dir(scratch, e) < 0 || host_ns_unshare(e) < 0 ||
+	    CTR_IMAGES(runtime, e, "mount", snapshotter, image, scratch) < 0)
+		return err_wrap(e, "cannot mount the image");
+	(void)snprintf(from, sizeof(from), "%s%s/.", scratch, path);
+	rc = HOST_NS_CALL(NULL, e, "cp", "-a", from, to);
+	if (CTR_IMAGES(runtime, &why, "unmount", "--rm", snapshotter,
+	               scratch) < 0) {
+		if (rc == 0)
+			*e = why;
+		return -1;
+	}
+	if (rmdir(scratch) < 0 && rc == 0)
+		return err_sys(e, "cannot remove '%s'", scratch);
+	return rc;
+}
+
+/* An error is harmless: containerd releases the image after 24 hours. */
+void containerd_release(const char *runtime, const char *scratch)
+{
+	struct err ignored = ERR_INIT;
+
+	if (host_ns_has(scratch))
+		(void)!CTR_IMAGES(runtime, &ignored, "unmount", "--rm",
+		                  scratch);
+}
+
+_Bool containerd_uses_systemd(const struct json *settings)
+{
+	const struct json *all = json_find(settings, "containerd.runtimes");
+	const char *name = json_text(json_find(settings, "containerd."
+	                                       "defaultRuntimeName"));
+
+	return json_lookup_flag(json_member(all, name != NULL ? name : "runc"),
+	                        "options.SystemdCgroup");
+}

@@ -1,0 +1,227 @@
+/* host_ns.c - run programs and move files in the host's mount namespace. */
+#include "agent/system/host_ns.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sched.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "util/base/proc.h"
+#include "util/base/str.h"
+#include "util/files/atomic_file.h"
+#include "util/files/dir_walk.h"
+#include "util/files/file.h"
+#include "util/files/fs_compat.h"
+
+#define PATH "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin:" \
+	"/opt/bin:/snap/bin"
+
+int host_ns_enter(struct err *e)
+{
+	int fd = open("/proc/1/ns/mnt", O_RDONLY | O_CLOEXEC), rc;
+
+	if (fd < 0)
+		return err_sys(e, "cannot open the host's mount namespace");
+	rc = setns(fd, CLONE_NEWNS);
+	if (rc < 0)
+		(void)err_sys(e, "cannot enter the host's mount namespace");
+	(void)close(fd);
+	return rc == 0 && setenv("PATH", PATH, 1) < 0 ? err_nomem(e) : rc;
+}
+
+int host_ns_chroot(const char *root, struct err *e)
+{
+	if (chdir("/") < 0 || chroot(root) < 0)
+		return err_sys(e, "cannot enter '%s'", root);
+	return 0;
+}
+
+int host_ns_unshare(struct err *e)
+{
+	if (unshare(CLONE_NEWNS) < 0 ||
+	    mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0)
+		return err_sys(e, "cannot create a mount namespace");
+	return 0;
+}
+
+/* ---- programs ---- */
+
+_Bool host_ns_find(const char *name, char out[PATH_MAX])
+{
+	const char *at = PATH, *directory;
+	size_t len;
+
+	while (str_list_next(&at, ":", &directory, &len)) {
+		(void)snprintf(out, PATH_MAX, "%.*s/%s", (int)len, directory,
+		               name);
+		if (access(out, X_OK) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+/* Find the error in a program's output. kubeadm prints warnings before it, and
+ * a line about stack traces after it. */
+static const char *last_line(char *output)
+{
+	const char *found = "no output", *line;
+
+	while ((line = strsep(&output, "\n")) != NULL)
+		if (line[0] != '\0' && strncmp(line, "To see the ", 11) != 0)
+			found = line;
+	return found;
+}
+
+int host_ns_call(const char *const *argv, struct buf *output, struct err *e)
+{
+	struct buf own = BUF_INIT(BUF_MAX_TEXT);
+	struct proc p = PROC_INIT;
+	int rc = proc_start(&p, argv, e);
+
+	if (rc == 0)
+		rc = proc_wait(&p, argv[0], WAIT_PROGRAM, e);
+	if (output != NULL)
+		proc_output(&p, output);
+	proc_output(&p, &own);
+	if (rc == 0 && p.status != 0)
+		rc = err_set(e, ERR_REMOTE, "%s failed: %.350s", argv[0],
+		             last_line(own.data));
+	buf_close(&own);
+	proc_stop(&p);
+	return rc;
+}
+
+int host_ns_run(int argc, char **argv, struct err *e)
+{
+	const char *input = str_skip_prefix(argc > 1 ? argv[0] : "",
+	                                    "--input=");
+
+	if (input != NULL && freopen(input, "r", stdin) == NULL)
+		return err_sys(e, "cannot open '%s'", input);
+	argv += input != NULL;
+	if (argc < 1)
+		return err_set(e, ERR_USAGE, "host requires a program");
+	if (host_ns_enter(e) < 0)
+		return -1;
+	(void)execvp(argv[0], argv);
+	return err_sys(e, "cannot start '%s'", argv[0]);
+}
+
+/* ---- files ---- */
+
+_Bool host_ns_has(const char *path)
+{
+	return access(path, F_OK) == 0 ||
+	       (errno != ENOENT && errno != ENOTDIR);
+}
+
+_Bool host_ns_has_text(const char *path, const struct buf *text)
+{
+	struct buf found = BUF_INIT(BUF_MAX_TEXT);
+	struct err ignored = ERR_INIT;
+	_Bool same = file_read(path, &found, &ignored) == 0 &&
+	             found.len == text->len &&
+	             (found.len == 0 ||
+	              memcmp(found.data, text->data, found.len) == 0);
+
+	buf_close(&found);
+	return same;
+}
+
+int host_ns_make_dir(const char *path, struct err *e)
+{
+	char part[PATH_MAX];
+
+	for (size_t n = 0; path[n] != '\0';) {
+		n += 1 + strcspn(path + n + 1, "/");
+		(void)snprintf(part, sizeof(part), "%.*s", (int)n, path);
+		if (mkdir(part, 0755) < 0 && errno != EEXIST)
+			return err_sys(e, "cannot create '%s'", part);
+	}
+	return 0;
+}
+
+static int sync_dir_of(const char *path, struct err *e)
+{
+	char directory[PATH_MAX];
+	int fd, rc;
+
+	(void)snprintf(directory, sizeof(directory), "%.*s/",
+	               (int)(strrchr(path, '/') - path), path);
+	fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0)
+		return err_sys(e, "cannot open '%s'", directory);
+	rc = fs_compat_sync_dir(fd, path, e);
+	(void)close(fd);
+	return rc;
+}
+
+int host_ns_copy(const char *from, const char *to, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	int rc;
+
+	if (!host_ns_has(from))
+		return host_ns_move(to, NULL, e);
+	rc = file_read(from, &text, e);
+	if (rc == 0)
+		rc = atomic_file_save(to, &text, 0600, 1, e);
+	buf_close(&text);
+	return rc;
+}
+
+int host_ns_write(char *path, const struct stat *want,
+                  const struct buf *text, _Bool replace, struct err *e)
+{
+	struct atomic_file s = ATOMIC_FILE_INIT;
+	char *slash = strrchr(path, '/');
+	int rc = -1;
+
+	*slash = '\0';
+	if (host_ns_make_dir(path, e) < 0 ||
+	    atomic_file_open(&s, slash == path ? "/" : path, slash + 1, 0600,
+	                     e) < 0)
+		goto out;
+	if (fchown(s.fd, want->st_uid, want->st_gid) < 0 ||
+	    fchmod(s.fd, want->st_mode & 07777) < 0) {
+		(void)err_sys(e, "cannot set the owner of '%s'", slash + 1);
+		goto out;
+	}
+	if (atomic_file_write(&s, text->data, text->len, e) == 0)
+		rc = replace ? atomic_file_publish(&s, e)
+		     : atomic_file_publish_as(&s, s.name, e);
+out:
+	atomic_file_close(&s);
+	*slash = '/';
+	return rc;
+}
+
+int host_ns_move(const char *from, const char *to, struct err *e)
+{
+	if (!host_ns_has(from))
+		return 0;
+	if ((to == NULL ? unlink(from) : rename(from, to)) < 0)
+		return err_sys(e, "cannot move or remove '%s'", from);
+	return to != NULL && sync_dir_of(to, e) < 0 ? -1
+	       : sync_dir_of(from, e);
+}
+
+static int remove_entry(const struct dir_walk_entry *t, void *arg,
+                        struct err *e)
+{
+	(void)arg;
+	if ((t->directory ? rmdir(t->path) : unlink(t->path)) < 0 &&
+	    errno != ENOENT)
+		return err_sys(e, "cannot remove '%s'", t->path);
+	return 0;
+}
+
+int host_ns_remove_tree(const char *path, struct err *e)
+{
+	return dir_walk(path, remove_entry, NULL, e);
+}

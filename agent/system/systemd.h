@@ -1,0 +1,20 @@
+/* systemd.h - control the host's systemd units; requires host_ns_enter(). */
+#ifndef AGENT_SYSTEMD_H
+#define AGENT_SYSTEMD_H
+
+#include "agent/system/host_ns.h"
+
+#define SYSTEMD_UNITS "/etc/systemd/system"
+/* Units in this directory disappear at the next boot. */
+#define SYSTEMD_RUNTIME_UNITS "/run/systemd/system"
+
+#define SYSTEMCTL(e, ...) HOST_NS_CALL(NULL, e, "systemctl", __VA_ARGS__)
+
+static inline _Bool systemd_is_active(const char *unit)
+{
+	struct err ignored = ERR_INIT;
+
+	return SYSTEMCTL(&ignored, "is-active", unit) == 0;
+}
+
+#endif

@@ -1,0 +1,44 @@
+/* deleted_state.h - choose the two states that `undelete` compares when it is
+ * given no snapshot, and explain the choice on standard error. */
+#ifndef RESTORE_DELETED_STATE_H
+#define RESTORE_DELETED_STATE_H
+
+#include "restore/deletions/accident.h"
+#include "restore/deletions/burst_filter.h"
+#include "restore/deletions/deletion_search.h"
+#include "restore/objects/query_args.h"
+
+struct deleted_state {
+	struct backups backups;         /* see backups.h for what to set */
+	const struct query_args *query; /* set it too; borrowed */
+	struct deletion_search search;
+	struct selector subject;        /* of the search */
+	struct accident accident;
+	struct burst_filter filter;
+};
+
+/* Find the last deletion of the object that `m->pick` names, the last burst of
+ * deletions in its namespace, or the deletions that --from-revision selects.
+ * Open the deleted objects as `m->d`, and the newest state as `m->now`.
+ * ERR_MISSING if the backups have no such deletion.  Call deleted_state_close()
+ * after closing `m`, even on failure. */
+int deleted_state_open(struct deleted_state *t, struct deleted_objects *m,
+                       struct err *e) MUST_USE;
+/* If the namespace `m->pick.space` was deleted before the open state `m->d`,
+ * set ERR_MISSING with the revision and return true.  Otherwise, including when
+ * the history is unreadable, `e` is left unchanged. */
+_Bool deleted_state_explain(struct deleted_objects *m,
+                            const struct backup_ref *ref, struct err *e);
+/* Call this once `m->now` queries the cluster.  Fails with ERR_REFUSED if the
+ * object was recreated after the deletion that was found, and the cluster no
+ * longer has that object.  Accepts a zeroed `t`. */
+int deleted_state_check_live(const struct deleted_state *t,
+                             struct deleted_objects *m, struct err *e) MUST_USE;
+/* Once the objects are chosen, name the other deleted ones on standard error.
+ * This and the next function accept a zeroed `t` too. */
+int deleted_state_report_others(struct deleted_state *t,
+                                struct deleted_objects *m, struct err *e)
+	MUST_USE;
+void deleted_state_close(struct deleted_state *t);
+
+#endif

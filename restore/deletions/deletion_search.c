@@ -1,0 +1,434 @@
+/* deletion_search.c - find the last state before an object's deletion began. */
+#include "restore/deletions/deletion_search.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "restore/conf/print_notice.h"
+#include "restore/deletions/teardown.h"
+#include "util/base/escape.h"
+#include "util/base/interrupt.h"
+#include "util/base/notice.h"
+#include "util/base/str.h"
+
+enum state { GONE, TERMINATING, LIVE };
+
+/* ---- the object's rows ---- */
+
+/* Returns 1 if the key is that of the object. */
+static int match(struct deletion_search *s, const struct record *r,
+                 struct err *e)
+{
+	const size_t len = strlen(s->subject->name);
+	char key[sizeof(s->key)], shown[2][ESCAPE_MAX];
+	struct resource_key n;
+
+	if (r->key_len < len || r->key_len >= sizeof(key) ||
+	    memcmp(r->key + r->key_len - len, s->subject->name, len) != 0 ||
+	    !selector_has(s->subject, r, &n) ||
+	    !etcd_prefix_has(s->reader->prefix, r))
+		return 0;
+	str_copy_upto(key, sizeof(key), r->key, r->key_len);
+	if (s->key[0] != '\0' && strcmp(key, s->key) != 0) {
+		(void)err_set(e, ERR_USAGE, "several objects match: %.150s and "
+		              "%.150s", escape_name(s->key, shown[0]),
+		              escape_name(key, shown[1]));
+		return err_hint(e, "give one kind, and the namespace with -n");
+	}
+	(void)memcpy(s->key, key, sizeof(key));
+	s->names = n;
+	return 1;
+}
+
+/* Without the key, a half-deleted namespace would pass for a complete one. */
+static int read_state(struct deletion_search *s, const struct record *r,
+                      enum state *out, struct err *e)
+{
+	char shown[ESCAPE_MAX];
+	struct object o;
+
+	if (object_export_decrypt(s->reader, r, &o, e) < 0) {
+		secret_keys_hint(&s->reader->keys, e);
+		return err_wrap(e, "cannot read %.100s",
+		                escape_name(s->key, shown));
+	}
+	*out = teardown_has_begun(s->reader, r, &s->names, &o) ? TERMINATING
+	                                                       : LIVE;
+	return 0;
+}
+
+static int look_up(struct deletion_search *s, const struct database *d,
+                   enum state *out, struct record *out_record, struct err *e)
+{
+	*out = GONE;
+	for (size_t i = 0; i < d->view.count; i++) {
+		struct record r;
+		int rc;
+
+		keyspace_get(&d->view, i, &r);
+		rc = match(s, &r, e);
+		if (rc < 0 || (rc > 0 && read_state(s, &r, out, e) < 0))
+			return -1;
+		if (rc > 0)
+			*out_record = r;
+	}
+	return 0;
+}
+
+/* Finds the first row of the last deletion up to the revision `until`. */
+struct row_scan {
+	struct deletion_search *s;
+	uint64_t until;
+	struct deletion_search_point first;
+	_Bool saw_live;                 /* so `first` began the deletion */
+	struct err unreadable;          /* of a row after the last live one */
+};
+
+/* Rows must be passed in the order of their revisions. */
+static int add_row(struct row_scan *c, const struct changelog_reader_item *it,
+                   struct err *e)
+{
+	struct err why = ERR_INIT;
+	enum state state = GONE;
+	struct record r;
+	int rc;
+
+	if (it->revision.main > c->until ||
+	    !record_parse(&r, it->value, it->len))
+		return 0;
+	rc = match(c->s, &r, e);
+	if (rc <= 0)
+		return rc;
+	/* After a key rotation, a later live row makes this one irrelevant. */
+	if (!it->revision.tombstone && read_state(c->s, &r, &state, &why) < 0) {
+		c->unreadable = why;
+		return 0;
+	}
+	if (state == LIVE) {
+		c->first.changed = 0;
+		c->saw_live = 1;
+		c->unreadable.kind = ERR_NONE;
+	} else if (!c->first.changed) {
+		c->first = (struct deletion_search_point){
+			.revision = it->revision.main, .time_ms = it->time_ms,
+			.changed = 1, .timed = it->earliest_ms == 0,
+		};
+	}
+	return 0;
+}
+
+/* Call this after the last row. */
+static int check_readable(const struct row_scan *c, struct err *e)
+{
+	if (c->unreadable.kind == ERR_NONE)
+		return 0;
+	*e = c->unreadable;
+	return -1;
+}
+
+/* ---- the change log ---- */
+
+/* Add the rows of the file to `c`, and move `p` back to the file's start. */
+static int scan_file(struct row_scan *c, struct changelog_reader_input file,
+                     struct deletion_search_point *p, struct err *e)
+{
+	struct changelog_reader_item it;
+	struct changelog_reader *in = NULL;
+	int rc = changelog_reader_open(&in, file, &c->s->backups->set->keys, e);
+
+	while (rc == 0 && (rc = changelog_reader_next(in, &it, e)) == 0 &&
+	       it.type != 0)
+		if (it.type == CHANGELOG_FORMAT_ROW)
+			rc = add_row(c, &it, e);
+	if (rc == 0)
+		rc = check_readable(c, e);
+	if (rc == 0)
+		*p = (struct deletion_search_point){
+			.revision = changelog_reader_head(in)->after,
+			.time_ms = changelog_reader_head(in)->time_ms,
+		};
+	changelog_reader_free(in);
+	return rc;
+}
+
+/* Move `p` back to the deletion and return 1, or to a gap and return 0. */
+static int search_log(struct deletion_search *s,
+                      struct deletion_search_point *p, struct err *e)
+{
+	struct changelog_reader_input file;
+	int rc;
+
+	while ((rc = backups_find_file(s->backups, p->revision, &file,
+	                               e)) > 0) {
+		struct row_scan c = { .s = s, .until = p->revision };
+
+		if (interrupt_check(e) < 0 || scan_file(&c, file, p, e) < 0)
+			return -1;
+		if (c.first.changed) {
+			*p = c.first;
+			return 1;
+		}
+	}
+	return rc;
+}
+
+/* Find the last deletion up to `revision`.  Its rows can span several files, so
+ * go back until the object is live, or to a gap. */
+static int search_earlier(struct deletion_search *s, uint64_t revision,
+                          struct err *e)
+{
+	struct deletion_search_point p = { .revision = revision };
+	struct changelog_reader_input file;
+	int rc;
+
+	while ((rc = backups_find_file(s->backups, p.revision, &file, e)) > 0) {
+		struct row_scan c = { .s = s, .until = p.revision };
+
+		if (interrupt_check(e) < 0 || scan_file(&c, file, &p, e) < 0)
+			return -1;
+		if (c.first.changed)
+			s->earlier = c.first;
+		if (c.saw_live)
+			return 0;
+	}
+	return rc;
+}
+
+/* ---- snapshots ---- */
+
+static int open_state(struct deletion_search *s, const char *name,
+                      uint64_t revision, struct database *d, struct err *e)
+{
+	char shown[ESCAPE_MAX];
+
+	if (revision == 0)
+		(void)fprintf(stderr, "searching snapshot %s\n",
+		              escape_name(name, shown));
+	s->snapshot = name;
+	s->state_ms = 0;
+	return backups_open(s->backups, name, revision, d, e);
+}
+
+static int take_row(void *arg, const struct keyspace_row *row, struct err *e)
+{
+	return add_row(arg, &(struct changelog_reader_item){
+		.revision = row->at, .value = row->record, .len = row->len,
+	}, e);
+}
+
+static int scan_history(struct row_scan *c, struct database *d, struct err *e)
+{
+	if (database_each_row(d, take_row, c, e) < 0)
+		return -1;
+	return check_readable(c, e);
+}
+
+/* A snapshot has the changes since etcd's last compaction, so the first one
+ * after a gap may have the deletion.  `open` is the last state opened. */
+static int search_history(struct deletion_search *s, struct database *open,
+                          struct database *d, struct err *e)
+{
+	const struct catalog *all = s->backups->set->points.snapshots;
+	struct row_scan c = { .s = s, .until = s->gone.revision };
+	const struct catalog_entry *first = NULL;
+
+	for (size_t i = 0; i < all->count; i++) {
+		const struct catalog_entry *en = &all->entries[i];
+
+		if (backups_is_current(s->backups, en) &&
+		    en->revision >= c.until &&
+		    en->hash_compact_revision < (int64_t)c.until &&
+		    (first == NULL || en->revision < first->revision))
+			first = en;
+	}
+	if (first != NULL && first->revision < open->view.revision) {
+		if (open_state(s, first->name, 0, d, e) < 0)
+			return -1;
+		open = d;
+	}
+	if (first != NULL && first->revision == open->view.revision)
+		s->snapshot = first->name;
+	if (scan_history(&c, open, e) < 0)
+		return -1;
+	if (c.first.changed)
+		s->gone = (struct deletion_search_point){
+			.revision = c.first.revision, .changed = 1,
+			.time_ms = s->gone.time_ms,
+		};
+	return 0;
+}
+
+/* Return the newest snapshot before `revision`, or NULL.  Those of other tools
+ * have no known revision, and are taken in the order of their times. */
+static const struct catalog_entry *previous_snapshot(struct deletion_search *s,
+                                                     uint64_t revision)
+{
+	const struct catalog *all = s->backups->set->points.snapshots;
+	const struct catalog_entry *best = NULL;
+
+	while (s->backups->timeline == NULL && s->next_entry > 0)
+		if (backups_is_current(s->backups,
+		                       &all->entries[--s->next_entry]))
+			return &all->entries[s->next_entry];
+	for (size_t i = 0; s->backups->timeline != NULL && i < all->count;
+	     i++) {
+		const struct catalog_entry *en = &all->entries[i];
+
+		if (backups_is_current(s->backups, en) &&
+		    en->revision < revision &&
+		    (best == NULL || en->revision > best->revision))
+			best = en;
+	}
+	return best;
+}
+
+/* Open the last state before a gap.  Returns 0 if there is none. */
+static int open_previous(struct deletion_search *s, struct database *d,
+                         struct err *e)
+{
+	const uint64_t revision = s->gone.revision;
+	const struct changelog_index_chain *c =
+		backups_previous_chain(s->backups, revision);
+	const uint64_t last = c != NULL ? c->last : 0;
+	const int64_t until_ms = c != NULL ? c->until_ms : 0;
+	const struct catalog_entry *en;
+
+	while ((en = previous_snapshot(s, revision)) != NULL &&
+	       (c == NULL || en->revision > c->last)) {
+		if (open_state(s, en->name, 0, d, e) < 0)
+			return -1;
+		s->state_ms = en->taken * 1000;
+		if (d->view.revision < revision)
+			return 1;
+	}
+	if (c == NULL)
+		return 0;
+	if (open_state(s, NULL, last, d, e) == 0) {
+		s->state_ms = until_ms;
+		return 1;
+	}
+	/* If the attempt found damage, it has split the chain there. */
+	c = backups_previous_chain(s->backups, revision);
+	if (e->kind == ERR_STOPPED || (c != NULL && c->last == last))
+		return -1;
+	return open_previous(s, d, e);
+}
+
+/* ---- the search ---- */
+
+/* Move s->gone back, and open the last recoverable state before it.  Returns 0
+ * if there is none. */
+static int step_back(struct deletion_search *s, struct database *open,
+                     struct database *d, struct err *e)
+{
+	const int in_log = search_log(s, &s->gone, e);
+
+	if (in_log < 0 || (in_log == 0 && search_history(s, open, d, e) < 0))
+		return -1;
+	if (s->gone.changed) {
+		if (open_state(s, in_log ? NULL : s->snapshot,
+		               s->gone.revision - 1, d, e) == 0)
+			return 1;
+		/* The revision is compacted, or outside the recovery window. */
+		if (e->kind != ERR_REFUSED && e->kind != ERR_MISSING)
+			return -1;
+	}
+	return open_previous(s, d, e);
+}
+
+/* Set `p` to the latest point at which an object that is now in `state` was not
+ * live. */
+static void start_at(struct deletion_search_point *p, enum state state,
+                     const struct record *r, uint64_t revision, int64_t time_ms)
+{
+	*p = (struct deletion_search_point){
+		.revision = revision, .time_ms = time_ms,
+		.changed = state == TERMINATING,
+	};
+	if (state == TERMINATING)
+		p->revision = (uint64_t)r->mod_revision;
+	else if (state == LIVE)
+		p->revision = (uint64_t)r->create_revision - 1;
+}
+
+int deletion_search_start(struct deletion_search *s, struct database *newest,
+                          struct err *e)
+{
+	struct record r;
+	enum state state;
+
+	if (look_up(s, newest, &state, &r, e) < 0)
+		return -1;
+	s->exists = state == LIVE;
+	return 0;
+}
+
+int deletion_search_earlier(struct deletion_search *s, uint64_t created,
+                            struct err *e)
+{
+	if (created == 0 || search_earlier(s, created - 1, e) == 0)
+		return 0;
+	if (e->kind == ERR_STOPPED)
+		return -1;
+	/* The state that was found does not depend on an earlier deletion. */
+	notice_send(print_notice, "warning: cannot search for an earlier "
+	            "deletion: %s", e->text);
+	s->earlier.changed = 0;
+	return 0;
+}
+
+int deletion_search_run(struct deletion_search *s, struct database *newest,
+                        struct database *d, struct err *e)
+{
+	const struct timelines_one *timeline = s->backups->timeline;
+	struct record r = { .key = NULL };
+	enum state state;
+
+	s->found = 0;
+	s->snapshot = NULL;
+	s->state_ms = timeline != NULL ? timeline->until_ms : 0;
+	s->next_entry = s->backups->set->points.snapshots->count;
+	if (look_up(s, newest, &state, &r, e) < 0)
+		return -1;
+	s->exists = state == LIVE;
+	for (struct database *open = newest; !s->found; open = d) {
+		int rc;
+
+		start_at(&s->gone, state, &r, open->view.revision, s->state_ms);
+		rc = step_back(s, open, d, e);
+		if (rc <= 0)
+			return rc;
+		if (look_up(s, d, &state, &r, e) < 0)
+			return -1;
+		s->found = state == LIVE;
+	}
+	return 0;
+}
+
+/* Search the change log up to `revision`, and then the one before a gap. */
+static int search_up_to(struct deletion_search *s, uint64_t revision,
+                        struct err *e)
+{
+	const struct changelog_index_chain *c;
+
+	if (search_earlier(s, revision, e) < 0)
+		return -1;
+	c = backups_previous_chain(s->backups, revision);
+	if (s->key[0] != '\0' || c == NULL)
+		return 0;
+	return search_earlier(s, c->last, e);
+}
+
+int deletion_search_within(struct deletion_search *s, struct database *d,
+                           struct err *e)
+{
+	struct row_scan c = { .s = s, .until = d->view.revision };
+
+	if ((s->backups != NULL && search_up_to(s, c.until, e) < 0) ||
+	    scan_history(&c, d, e) < 0)
+		return -1;
+	s->found = c.saw_live ? c.first.changed : s->earlier.changed;
+	s->gone = c.saw_live || !s->found ? c.first : s->earlier;
+	return 0;
+}

@@ -1,0 +1,239 @@
+/* last_versions.c - merge the later versions of objects into a state. */
+#include "restore/deletions/last_versions.h"
+
+#include <search.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "db/mvcc/fingerprint.h"
+#include "db/mvcc/keyspace_sort.h"
+#include "restore/deletions/teardown.h"
+
+enum { ROWS_MAX = 1 << 24 };            /* taken from the change log */
+
+struct merge {
+	struct last_versions *v;
+	struct deleted_objects *m;
+	uint64_t seed;
+	struct keyspace all;            /* a later item replaces an earlier */
+	void *taken;                    /* a tsearch() tree of the last record
+	                                 * of each key from the change log */
+	_Bool *is_intact;               /* for each key of the newest state */
+};
+
+static int by_key(const void *a, const void *b)
+{
+	const struct record *x = a, *y = b;
+
+	return page_key_cmp(x->key, x->key_len, y->key, y->key_len);
+}
+
+static int append(struct merge *g, struct keyspace_item it,
+                  const struct record *r, struct err *e)
+{
+	it.part = fingerprint_of(g->seed, r->key, r->key_len);
+	return keyspace_append(&g->all, &it, e);
+}
+
+/* Find the version of the key that has been chosen so far. */
+static _Bool find_chosen(const struct merge *g, const struct record *r,
+                         struct record *out)
+{
+	const struct keyspace *base = &g->m->d.view;
+	struct record *const *taken = tfind(r, &g->taken, by_key);
+	size_t at;
+
+	if (taken != NULL) {
+		*out = **taken;
+		return 1;
+	}
+	at = keyspace_find(base, r->key, r->key_len);
+	if (at < base->count)
+		keyspace_get(base, at, out);
+	return at < base->count;
+}
+
+/* An unreadable version may be the last one, so it must not be skipped.  The
+ * error is reported when the object is restored. */
+static _Bool has_begun(struct merge *g, const struct record *r,
+                       const struct resource_key *n)
+{
+	struct err unused = ERR_INIT;
+	struct object o;
+
+	return object_export_decrypt(g->m->reader, r, &o, &unused) == 0 &&
+	       teardown_has_begun(g->m->reader, r, n, &o);
+}
+
+/* ---- objects that still exist ---- */
+
+/* Objects that have not changed since the base state need no decision. */
+static void find_intact(struct merge *g)
+{
+	const struct keyspace *now = &g->m->now.d.view;
+
+	for (size_t i = 0; i < now->count; i++) {
+		struct resource_key n;
+		struct record r;
+
+		keyspace_get(now, i, &r);
+		g->is_intact[i] =
+			(uint64_t)r.mod_revision > g->m->d.view.revision &&
+			resource_key_parse(&n, r.key, r.key_len) &&
+			!has_begun(g, &r, &n);
+	}
+}
+
+static _Bool still_exists(const struct merge *g, const struct record *r)
+{
+	const struct keyspace *now = &g->m->now.d.view;
+	const size_t at = keyspace_find(now, r->key, r->key_len);
+	struct record newest;
+
+	if (at == now->count || !g->is_intact[at])
+		return 0;
+	keyspace_get(now, at, &newest);
+	return newest.create_revision == r->create_revision;
+}
+
+/* With --apply, they may turn out to have been deleted after the backup. */
+static int add_existing(struct merge *g, struct err *e)
+{
+	const struct keyspace *now = &g->m->now.d.view;
+
+	for (size_t i = 0; i < now->count; i++) {
+		struct record r, chosen;
+
+		if (!g->is_intact[i])
+			continue;
+		keyspace_get(now, i, &r);
+		if (burst_has_key(&g->v->burst, g->v->log, &r) &&
+		    find_chosen(g, &r, &chosen) &&
+		    chosen.create_revision != r.create_revision)
+			continue;
+		if (append(g, now->items[i], &r, e) < 0)
+			return -1;
+	}
+	return 0;
+}
+
+/* ---- the change log ---- */
+
+static _Bool is_caused_by_burst(struct merge *g, const struct record *r)
+{
+	struct document before = DOCUMENT_INIT, now = DOCUMENT_INIT;
+	struct err unused = ERR_INIT;   /* as in has_begun() */
+	struct record chosen;
+	_Bool caused = 0;
+
+	if (object_export_read(g->m->reader, r, &now, &unused) < 0)
+		goto out;
+	if (!find_chosen(g, r, &chosen))
+		caused = teardown_is_hook(now.json);
+	else if (object_export_read(g->m->reader, &chosen, &before,
+	                            &unused) == 0)
+		caused = teardown_is_side_effect(&before, &now);
+out:
+	object_export_free(&before);
+	object_export_free(&now);
+	return caused;
+}
+
+static _Bool is_version(struct merge *g, const struct deletion_log_row *row)
+{
+	const struct keyspace_filter *filter = &g->v->log->backups->filter;
+	const uint64_t revision = row->item->revision.main;
+	const struct last_versions *v = g->v;
+	const struct record *r = &row->record;
+
+	if (row->item->revision.tombstone ||
+	    filter->keep(filter->arg, r) != KEYSPACE_ROW || still_exists(g, r))
+		return 0;
+	if ((uint64_t)r->create_revision > v->until &&
+	    !burst_has_key(&v->burst, v->log, r))
+		return 0;
+	if (has_begun(g, r, &row->names))
+		return 0;
+	return revision < v->burst.first || revision > v->until ||
+	       !is_caused_by_burst(g, r);
+}
+
+static int take_row(void *arg, const struct deletion_log_row *row,
+                    struct err *e)
+{
+	struct keyspace_item it = { .len = (uint32_t)row->item->len };
+	struct record *copy, **node;
+	struct merge *g = arg;
+
+	if (!is_version(g, row))
+		return 0;
+	if (spill_arena_copy(&g->v->records, row->item->value, it.len,
+	                     &it.record, e) < 0)
+		return -1;
+	copy = malloc(sizeof(*copy));
+	if (copy == NULL)
+		return err_nomem(e);
+	(void)record_parse(copy, it.record, it.len);    /* as in `row` */
+	node = tsearch(copy, &g->taken, by_key);
+	if (node == NULL) {
+		free(copy);
+		return err_nomem(e);
+	}
+	if (*node != copy) {
+		**node = *copy;
+		free(copy);
+	}
+	return append(g, it, *node, e);
+}
+
+/* ---- the view ---- */
+
+static int collect(struct merge *g, struct err *e)
+{
+	const struct keyspace *base = &g->m->d.view, *now = &g->m->now.d.view;
+
+	if (fingerprint_seed(&g->seed, e) < 0 ||
+	    keyspace_create(&g->all, base->count + now->count + ROWS_MAX,
+	                    e) < 0)
+		return -1;
+	for (size_t i = 0; i < base->count; i++) {
+		struct record r;
+
+		keyspace_get(base, i, &r);
+		if (append(g, base->items[i], &r, e) < 0)
+			return -1;
+	}
+	find_intact(g);
+	if (deletion_log_each_row(g->v->log, base->revision, take_row, g,
+	                          e) < 0 || add_existing(g, e) < 0)
+		return -1;
+	return keyspace_newest(&g->all, e);
+}
+
+int last_versions_apply(struct last_versions *v, struct deleted_objects *m,
+                        struct err *e)
+{
+	struct merge g = {
+		.v = v, .m = m, .all = KEYSPACE_INIT,
+		.is_intact = calloc(m->now.d.view.count + 1, sizeof(_Bool)),
+	};
+	const int rc = g.is_intact != NULL ? collect(&g, e) : err_nomem(e);
+
+	tdestroy(g.taken, free);
+	free(g.is_intact);
+	if (rc < 0) {
+		keyspace_close(&g.all);
+		return -1;
+	}
+	keyspace_sort(g.all.items, g.all.count);
+	g.all.revision = v->burst.first - 1;
+	g.all.compact_revision = m->d.view.compact_revision;
+	keyspace_close(&m->d.view);
+	m->d.view = g.all;
+	return 0;
+}
+
+void last_versions_close(struct last_versions *v)
+{
+	spill_arena_close(&v->records);
+}

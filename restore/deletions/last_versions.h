@@ -1,0 +1,28 @@
+/* last_versions.h - give each object its last version from before its own
+ * deletion began.
+ *
+ * No single revision has these versions, because objects are created and
+ * changed while others are already being deleted. */
+#ifndef RESTORE_LAST_VERSIONS_H
+#define RESTORE_LAST_VERSIONS_H
+
+#include "restore/deletions/burst.h"
+#include "restore/objects/deleted_objects.h"
+
+struct last_versions {
+	/* Set these first.  The log is borrowed. */
+	struct deletion_log *log;
+	struct burst burst;
+	uint64_t until;                 /* the end of its surroundings */
+
+	struct spill_arena records;     /* the view points into them */
+};
+
+/* `m->d` is a state before the burst, and `m->now.d` the newest state.  Replace
+ * the view of `m->d`.  An object that was deleted in the burst and exists again
+ * keeps its deleted version.  `v` must outlive the view. */
+int last_versions_apply(struct last_versions *v, struct deleted_objects *m,
+                        struct err *e) MUST_USE;
+void last_versions_close(struct last_versions *v);
+
+#endif

@@ -1,0 +1,398 @@
+/* recreate.c - turn stored objects into objects that an API server accepts. */
+#include "restore/recreate/recreate.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "restore/deletions/dependents.h"
+#include "restore/objects/controller_owned.h"
+#include "restore/objects/one_time.h"
+#include "restore/objects/rollouts.h"
+#include "restore/recreate/export_pipeline.h"
+#include "restore/recreate/pod_spec.h"
+#include "restore/recreate/replaced.h"
+#include "restore/recreate/token_references.h"
+#include "restore/recreate/volume_snapshots.h"
+#include "restore/recreate/volumes.h"
+#include "util/base/str.h"
+#include "util/formats/json_edit.h"
+
+/* ---- fields to omit ---- */
+
+/* Omit the server-set fields, and the annotations that mark a PVC as bound:
+ * Kubernetes would treat a recreated PVC that has them as having lost its
+ * volume. */
+static _Bool is_old(const char *owner, const char *key)
+{
+	return object_is_server_field(owner, key) ||
+	       (strcmp(owner, "annotations") == 0 &&
+	        (strcmp(key, "pv.kubernetes.io/bind-completed") == 0 ||
+	         strcmp(key, "pv.kubernetes.io/bound-by-controller") == 0));
+}
+
+/* The disk is gone, so the claim must get a new volume. */
+static _Bool is_old_claim(const char *owner, const char *key)
+{
+	return is_old(owner, key) || (strcmp(owner, "spec") == 0 &&
+	                              strcmp(key, "volumeName") == 0);
+}
+
+/* See struct volumes_plan. */
+static _Bool is_old_volume(const char *owner, const char *key)
+{
+	return is_old(owner, key) ||
+	       strcmp(key, "persistentVolumeReclaimPolicy") == 0;
+}
+
+static _Bool is_claim_uid(const char *owner, const char *key)
+{
+	return strcmp(owner, "claimRef") == 0 && strcmp(key, "uid") == 0;
+}
+
+static _Bool is_old_but_claim_uid(const char *owner, const char *key)
+{
+	return is_old(owner, key) && !is_claim_uid(owner, key);
+}
+
+static _Bool is_old_volume_but_claim_uid(const char *owner, const char *key)
+{
+	return is_old_volume(owner, key) && !is_claim_uid(owner, key);
+}
+
+/* The node may be gone; let the scheduler choose one. */
+static _Bool is_old_pod(const char *owner, const char *key)
+{
+	return is_old(owner, key) || (strcmp(owner, "spec") == 0 &&
+	                              strcmp(key, "nodeName") == 0);
+}
+
+/* A controller fills in the new token. */
+static _Bool is_old_token(const char *owner, const char *key)
+{
+	return is_old(owner, key) ||
+	       (owner[0] == '\0' && strcmp(key, "data") == 0) ||
+	       strcmp(key, "kubernetes.io/service-account.uid") == 0;
+}
+
+/* The API server generates a selector from the new UID and rejects the old
+ * one. */
+static _Bool is_old_job(const char *owner, const char *key)
+{
+	return is_old(owner, key) ||
+	       (strcmp(owner, "spec") == 0 && strcmp(key, "selector") == 0) ||
+	       (strcmp(owner, "labels") == 0 &&
+	        (strcmp(key, "controller-uid") == 0 ||
+	         strcmp(key, "batch.kubernetes.io/controller-uid") == 0));
+}
+
+typedef _Bool (*skip)(const char *owner, const char *key);
+
+static skip skip_of(const struct resource_key *n, const struct json *j,
+                    _Bool gone)
+{
+	const char *type = json_text(json_member(j, "type"));
+	struct err ignored = ERR_INIT;
+	_Bool manual = 0;
+
+	if (strcmp(n->resource, "pods") == 0)
+		return is_old_pod;
+	if (strcmp(n->resource, "persistentvolumeclaims") == 0 && gone)
+		return is_old_claim;
+	if (strcmp(n->resource, "secrets") == 0 && type != NULL &&
+	    strcmp(type, "kubernetes.io/service-account-token") == 0)
+		return is_old_token;
+	if (strcmp(n->resource, "jobs") == 0 &&
+	    json_opt_bool(j, "spec.manualSelector", &manual, &ignored) == 0 &&
+	    !manual)
+		return is_old_job;
+	return is_old;
+}
+
+static skip skip_of_volume(const struct volumes_plan *p)
+{
+	if (p->retain)
+		return p->keep_claim_uid ? is_old_volume_but_claim_uid
+		       : is_old_volume;
+	return p->keep_claim_uid ? is_old_but_claim_uid : is_old;
+}
+
+/* ---- adapting ---- */
+
+/* Only the top level has server-set fields; the rest is the user's data. */
+static int adapt_custom(struct recreate *j, const struct document *one,
+                        struct json *object, struct buf *notes, struct err *e)
+{
+	const _Bool had_status = json_count(json_member(object, "status")) > 0;
+
+	json_edit_prune(json_edit_member(object, "metadata"), "metadata",
+	                object_is_server_field);
+	if (custom_resource_load(&j->definition, j->m, one, e) < 0 ||
+	    custom_resource_adapt(&j->definition, object, notes, e) < 0)
+		return -1;
+	if (had_status && json_member(object, "status") == NULL)
+		return tally_add(&j->without_status, one->names.resource, 0, e);
+	return 0;
+}
+
+static void note_load_balancer(const struct json *service, struct buf *notes)
+{
+	const struct json *first =
+		json_find(service, "status.loadBalancer.ingress[0]");
+	const char *ip = json_text_at(first, "ip");
+
+	if (first != NULL && !json_is_text(service, "spec.loadBalancerIP", ip))
+		buf_printf(notes, "its load balancer had the address %s, and "
+		           "may get another\n", ip[0] != '\0' ? ip
+		           : json_text_at(first, "hostname"));
+}
+
+static int adapt_built_in(struct recreate *j, const struct document *one,
+                          skip skipped, struct json *object, struct buf *notes,
+                          struct err *e)
+{
+	const _Bool is_service = strcmp(one->names.resource, "services") == 0;
+	struct json *pod;
+
+	if (is_service)
+		note_load_balancer(object, notes);
+	/* The controller compares the `data` of a revision byte by byte. */
+	if (strcmp(one->names.resource, "controllerrevisions") == 0)
+		json_edit_prune(json_edit_member(object, "metadata"),
+		                "metadata", skipped);
+	else
+		json_edit_prune(object, "", skipped);
+	pod = pod_spec_find(object);
+	pod_spec_drop_ephemeral(pod, notes);
+	/* A plain create request accepts duplicates. */
+	if (j->sink == NULL)
+		pod_spec_drop_duplicates(pod, notes);
+	if (skipped == is_old_token)
+		buf_puts(notes, "it gets a new token, and the old one is no "
+		         "longer valid\n");
+	if (!is_service)
+		return 0;
+	return service_addresses_adapt(&j->addresses, &j->m->now, object, notes,
+	                               e);
+}
+
+static int adapt(struct recreate *j, const struct document *one,
+                 struct json *object, skip skipped, struct err *e)
+{
+	const _Bool had_owner =
+		json_find(object, "metadata.ownerReferences[0]") != NULL;
+	struct buf notes = BUF_INIT(BUF_MAX_RPC);
+	int rc;
+
+	rollouts_note(object, j->sink != NULL, &notes);
+	if (custom_resource_is(&one->names))
+		rc = adapt_custom(j, one, object, &notes, e);
+	else
+		rc = adapt_built_in(j, one, skipped, object, &notes, e);
+	if (rc == 0)
+		rc = token_references_adapt(j->m, one, object, &notes, e);
+	if (rc == 0 && had_owner && j->sink == NULL)
+		rc = tally_add(&j->ownerless, one->names.resource, 0, e);
+	if (rc == 0)
+		rc = buf_check(&notes, e);
+	if (rc == 0) {
+		recreate_print_notes(&one->at, &notes);
+		object_export_report_unknown(j->m->reader, one, skipped);
+	}
+	buf_close(&notes);
+	return rc;
+}
+
+/* ---- printing ---- */
+
+/* These functions return 1 if `one`, which they edit, is to be printed. */
+
+static int emit(struct recreate *j, struct document *one, unsigned rank,
+                skip skipped, struct err *e)
+{
+	struct json *object = NULL;
+
+	if (object_export_convert_in_place(j->m->reader, one, e) < 0)
+		return -1;
+	if (j->sink == NULL)
+		return adapt(j, one, one->json, skipped, e) < 0 ? -1 : 1;
+	if (json_edit_copy(one->json, &object, e) < 0 ||
+	    adapt(j, one, object, skipped, e) < 0) {
+		json_free(object);
+		return -1;
+	}
+	return j->sink(j->arg, one, rank, object, e);
+}
+
+static int prepare(struct recreate *j, struct document *one, unsigned rank,
+                   struct err *e)
+{
+	const struct resource_key *n = &one->names;
+	struct volumes_plan plan;
+	_Bool new_disk = 0;
+	skip skipped;
+
+	if (strcmp(n->resource, "persistentvolumeclaims") == 0 &&
+	    volumes_plan_claim(j->m, one, j->todo, &new_disk, e) < 0)
+		return -1;
+	skipped = skip_of(n, one->json, new_disk);
+	if (strcmp(n->resource, "persistentvolumes") == 0) {
+		if (volumes_plan_volume(j->m, one, j->todo, &plan, e) < 0)
+			return -1;
+		j->omitted_volume |= plan.omit;
+		if (plan.omit)
+			return 0;
+		skipped = skip_of_volume(&plan);
+	}
+	if (undelete_hints_wait(j->todo, n,
+	                        live_objects_look(&j->m->now, &one->at, n),
+	                        e) < 0)
+		return -1;
+	undelete_hints_add(j->todo, &one->at, n, one->json);
+	return emit(j, one, rank, skipped, e);
+}
+
+static void list_omitted(const struct recreate *j, const struct record *r,
+                         const char *reason)
+{
+	char title[ESCAPE_MAX];
+
+	if (j->lists_omitted)
+		(void)fprintf(stderr, "omitted %s: %s\n",
+		              object_export_title(r, title), reason);
+}
+
+static void list_unranked(const struct recreate *j)
+{
+	for (size_t i = 0; j->lists_omitted && i < j->m->d.view.count; i++) {
+		struct resource_key n;
+		struct record r;
+
+		keyspace_get(&j->m->d.view, i, &r);
+		if (j->m->ranks[i] == DELETED_OBJECTS_MADE)
+			list_omitted(j, &r, "Kubernetes maintains it");
+		else if (j->m->ranks[i] == DELETED_OBJECTS_NOT &&
+		         deleted_objects_is_selected(j->m, &r, &n) &&
+		         deleted_objects_is_foreign(j->m, &r, &n))
+			list_omitted(j, &r, "it is not a Kubernetes object");
+	}
+}
+
+static int take_unless_owned(struct recreate *j, struct document *one,
+                             unsigned rank, struct err *e)
+{
+	enum controller_owned remade;
+	char title[ESCAPE_MAX];
+
+	if (controller_owned_look(j->m, &one->at, &one->names, one->json,
+	                          &remade, e) < 0)
+		return -1;
+	if (remade == CONTROLLER_OWNED_ENDED)
+		(void)fprintf(stderr, "note: %s is omitted, because it could "
+		              "run again\n",
+		              object_export_title(&one->at, title));
+	else if (j->m->pick.name != NULL &&
+	         one_time_has_run(&one->names, one->json))
+		(void)fprintf(stderr, "warning: %s has already run, and can "
+		              "run again when it is created\n",
+		              object_export_title(&one->at, title));
+	if (remade == CONTROLLER_OWNED_NOT)
+		return prepare(j, one, rank, e);
+	if (remade == CONTROLLER_OWNED_BY_CLUSTER)
+		list_omitted(j, &one->at, "its controller recreates it");
+	return tally_add(remade == CONTROLLER_OWNED_ENDED ? &j->ended
+	                                                  : &j->remade,
+	                 one->names.resource, 0, e);
+}
+
+static int take_object(void *arg, struct document *one, unsigned rank,
+                       struct err *e)
+{
+	struct buf notes = BUF_INIT(BUF_MAX_TEXT);
+	enum volume_snapshots_action action;
+	struct recreate *j = arg;
+	const int rc = volume_snapshots_adapt(j->m, one, &action, &notes, e);
+
+	recreate_print_notes(&one->at, &notes);
+	j->omitted_volume |= notes.len > 0;
+	buf_close(&notes);
+	if (rc < 0 || action == VOLUME_SNAPSHOTS_OMIT)
+		return rc;
+	if (action == VOLUME_SNAPSHOTS_IMPORT)
+		return prepare(j, one, rank, e);
+	return take_unless_owned(j, one, rank, e);
+}
+
+void recreate_all(struct recreate *j)
+{
+	dependents_add(j->m);
+	rollouts_add(j->m);
+	volume_snapshots_add(j->m);
+	list_unranked(j);
+	j->replaced = replaced_report(j->m, j->todo);
+	/* A sink prints nothing, and a signal must interrupt its requests. */
+	export_pipeline_run(&(struct export_pipeline){
+		.m = j->m, .adapt = take_object, .arg = j,
+		.single_thread = j->sink != NULL,
+	});
+}
+
+/* ---- the report ---- */
+
+void recreate_print_notes(const struct record *r, const struct buf *notes)
+{
+	char title[ESCAPE_MAX], line[ESCAPE_MAX], shown[ESCAPE_MAX];
+	size_t n;
+
+	for (size_t at = 0; at < notes->len; at += n + 1) {
+		n = strcspn(notes->data + at, "\n");
+		str_copy_upto(line, sizeof(line), notes->data + at, n);
+		(void)fprintf(stderr, "note: %s: %s\n",
+		              object_export_title(r, title),
+		              escape_name(line, shown));
+	}
+}
+
+void recreate_print_totals(const char *title, struct tally *t)
+{
+	char shown[ESCAPE_MAX];
+
+	if (t->count == 0)
+		return;
+	tally_sort(t);
+	(void)fprintf(stderr, "%s:", title);
+	for (size_t i = 0; i < t->count; i++)
+		(void)fprintf(stderr, "%s %zu %s", i > 0 ? "," : "",
+		              (size_t)t->list[i].count,
+		              escape_name(t->list[i].name, shown));
+	(void)fprintf(stderr, "\n");
+}
+
+void recreate_report(struct recreate *j)
+{
+	recreate_print_totals("omitted, because controllers recreate them",
+	                      &j->remade);
+	recreate_print_totals("omitted, because they had finished", &j->ended);
+	if (j->m->foreign > 0)
+		(void)fprintf(stderr, "omitted, because they are not "
+		              "Kubernetes objects: %zu keys\n", j->m->foreign);
+	if (j->remade.count + j->m->foreign > 0 && !j->lists_omitted)
+		(void)fprintf(stderr, "hint: --show-omitted names them\n");
+	if (j->ended.count > 0)
+		(void)fprintf(stderr, "hint: to restore one of them anyway, "
+		              "select it as TYPE/NAME\n");
+	recreate_print_totals("note: restored without their owner references",
+	                      &j->ownerless);
+	recreate_print_totals("note: restored without their status, which "
+	                      "their operators maintain", &j->without_status);
+}
+
+void recreate_clear(struct recreate *j)
+{
+	custom_resource_clear(&j->definition);
+	service_addresses_clear(&j->addresses);
+	j->omitted_volume = 0;
+	tally_clear(&j->ownerless);
+	tally_clear(&j->without_status);
+	tally_clear(&j->remade);
+	tally_clear(&j->ended);
+}

@@ -1,0 +1,202 @@
+/* replaced.c - find objects that were recreated without their old data. */
+#include "restore/recreate/replaced.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "restore/deletions/burst_command.h"
+#include "restore/recreate/volumes.h"
+#include "util/formats/json_edit.h"
+
+static _Bool has_other_uid(const struct document *old, const char *uid)
+{
+	return uid[0] != '\0' && !json_is_text(old->json, "metadata.uid", uid);
+}
+
+/* The object's last write may be older than every backup, so the command names
+ * the revision of the open state, unless the object changed after that. */
+static int format_command(const struct deleted_objects *m, const char *verb,
+                          const struct document *old,
+                          char out[ESCAPE_LINES_MAX], struct err *e)
+{
+	struct buf command = BUF_INIT(ESCAPE_LINES_MAX - 1);
+	uint64_t revision = m->d.view.revision;
+	int rc;
+
+	if ((uint64_t)old->at.mod_revision > revision)
+		revision = (uint64_t)old->at.mod_revision;
+	burst_command_object(m->query, verb, &old->names, revision, &command);
+	rc = buf_check(&command, e);
+	if (rc == 0)
+		(void)escape_lines(command.data, out);
+	buf_close(&command);
+	return rc;
+}
+
+/* ---- claims ---- */
+
+static int read_volume(struct deleted_objects *m, const struct document *claim,
+                       struct live_objects_details *out, struct err *e)
+{
+	const size_t at = deleted_objects_find_volume(m, claim);
+	struct record r;
+
+	*out = (struct live_objects_details){ .state = LIVE_OBJECTS_UNKNOWN };
+	if (at == m->d.view.count)
+		return 0;
+	keyspace_get(&m->d.view, at, &r);
+	return live_objects_describe(&m->now, &r, out, e);
+}
+
+static const char *describe_volume(const struct live_objects_details *volume)
+{
+	if (live_objects_is_unknown(volume->state))
+		return "may still exist";
+	if (volume->state == LIVE_OBJECTS_NO)
+		return "has been deleted; its disk may still exist";
+	return volume->deletes_disk ? "is about to be deleted" : "still exists";
+}
+
+static int check_claim(struct deleted_objects *m, const struct document *old,
+                       struct undelete_hints *t, size_t *count, struct err *e)
+{
+	const char *name = json_text_at(old->json, "spec.volumeName");
+	const char *created =
+		json_text_at(old->json, "metadata.creationTimestamp");
+	char title[ESCAPE_MAX], shown[ESCAPE_MAX], time[ESCAPE_MAX];
+	char command[ESCAPE_LINES_MAX];
+	struct live_objects_details now, volume;
+	_Bool is_taken;
+
+	if (live_objects_describe(&m->now, &old->at, &now, e) < 0)
+		return -1;
+	if (name[0] == '\0' || !has_other_uid(old, now.uid) ||
+	    strcmp(now.bound_to, name) == 0)
+		return 0;
+	if (read_volume(m, old, &volume, e) < 0 ||
+	    format_command(m, "undelete", old, command, e) < 0)
+		return -1;
+	++*count;
+	is_taken = volumes_is_taken(&volume, &old->names);
+	/* The deleted claim may itself have been an empty replacement. */
+	(void)fprintf(stderr, "warning: %s was recreated. The deleted claim, "
+	              "created at %s, used another volume, "
+	              "persistentvolumes/%s, which %s\n",
+	              object_export_title(&old->at, title),
+	              escape_name(created, time),
+	              escape_name(name, shown), is_taken
+	              ? "belongs to another claim" : describe_volume(&volume));
+	if (!is_taken && volume.deletes_disk)
+		undelete_hints_retention(t, name);
+	if (is_taken || m->query->s.salvage)
+		return 0;               /* the command would not work */
+	/* Only the live cluster shows what a deletion would affect. */
+	if (m->query->s.apply)
+		undelete_hints_replace(t, &old->names, now.bound_to, command);
+	else
+		(void)fprintf(stderr, "hint: for the steps that return it to "
+		              "that volume, run:\n  %s --apply\n", command);
+	return 0;
+}
+
+/* ---- Secrets and ConfigMaps ---- */
+
+static _Bool is_same(const struct json *a, const struct json *b,
+                     const char *field)
+{
+	a = json_member(a, field);
+	b = json_member(b, field);
+	return json_count(a) + json_count(b) == 0 || json_edit_is_equal(a, b);
+}
+
+static int check_data(struct deleted_objects *m, const struct document *old,
+                      size_t *count, struct err *e)
+{
+	char title[ESCAPE_MAX], command[ESCAPE_LINES_MAX];
+	struct json *now;
+
+	/* Each cluster issues its own tokens. */
+	if (json_is_text(old->json, "type",
+	                 "kubernetes.io/service-account-token"))
+		return 0;
+	if (format_command(m, "revert", old, command, e) < 0 ||
+	    live_objects_read(&m->now, &old->at, &now, e) < 0)
+		return -1;
+	if (has_other_uid(old, json_text_at(now, "metadata.uid")) &&
+	    (!is_same(old->json, now, "data") ||
+	     !is_same(old->json, now, "binaryData"))) {
+		++*count;
+		(void)fprintf(stderr, "warning: %s was recreated with other "
+		              "contents\n",
+		              object_export_title(&old->at, title));
+		if (!m->query->s.salvage)
+			(void)fprintf(stderr, "hint: to review a return to the "
+			              "old contents, run:\n  %s\n", command);
+	}
+	json_free(now);
+	return 0;
+}
+
+/* ---- all objects ---- */
+
+static void check_object(struct deleted_objects *m, const struct record *r,
+                         _Bool is_claim, struct undelete_hints *t,
+                         size_t *count)
+{
+	struct document old = DOCUMENT_INIT;
+	char title[ESCAPE_MAX], shown[ESCAPE_LINES_MAX];
+	struct err why = ERR_INIT;
+	int rc = object_export_read(m->reader, r, &old, &why);
+
+	if (rc == 0)
+		rc = is_claim ? check_claim(m, &old, t, count, &why)
+		              : check_data(m, &old, count, &why);
+	/* The object exists, so a restore of the others can go ahead. */
+	if (rc < 0)
+		(void)fprintf(stderr, "note: %s exists, but was not compared "
+		              "with the backup: %s\n",
+		              object_export_title(r, title),
+		              escape_lines(why.text, shown));
+	object_export_free(&old);
+}
+
+/* This needs no decryption key. */
+static _Bool was_never_deleted(const struct deleted_objects *m,
+                               const struct record *r)
+{
+	const struct keyspace *now = &m->now.d.view;
+	struct record current;
+	size_t at;
+
+	if (m->now.source.look != NULL || m->now.is_list)
+		return 0;
+	at = keyspace_find(now, r->key, r->key_len);
+	if (at == now->count)
+		return 0;
+	keyspace_get(now, at, &current);
+	return current.create_revision == r->create_revision;
+}
+
+size_t replaced_report(struct deleted_objects *m, struct undelete_hints *t)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; m->compared && i < m->d.view.count; i++) {
+		struct resource_key n;
+		struct record r;
+		_Bool is_claim;
+
+		keyspace_get(&m->d.view, i, &r);
+		if (m->ranks[i] != DELETED_OBJECTS_NOT ||
+		    !deleted_objects_is_selected(m, &r, &n))
+			continue;
+		is_claim = strcmp(n.resource, "persistentvolumeclaims") == 0;
+		if ((is_claim || strcmp(n.resource, "secrets") == 0 ||
+		     strcmp(n.resource, "configmaps") == 0) &&
+		    !deleted_objects_is_generated(&n) &&
+		    !was_never_deleted(m, &r) &&
+		    live_objects_look(&m->now, &r, &n) == LIVE_OBJECTS_YES)
+			check_object(m, &r, is_claim, t, &count);
+	}
+	return count;
+}

@@ -1,0 +1,296 @@
+/* volume_snapshots.c - reconnect deleted VolumeSnapshots to their data. */
+#include "restore/recreate/volume_snapshots.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "util/base/str.h"
+#include "util/formats/json_edit.h"
+
+#define GROUP "snapshot.storage.k8s.io"
+#define SNAPSHOTS "volumesnapshots." GROUP
+
+/* ---- the stored objects ---- */
+
+static const char *handle_of(const struct json *content)
+{
+	const char *handle = json_text_at(content, "status.snapshotHandle");
+
+	return handle[0] != '\0'
+	       ? handle : json_text_at(content, "spec.source.snapshotHandle");
+}
+
+/* `out->json` remains NULL if the snapshot lacks the key "REGISTRY/REST". */
+static int read_at(struct deleted_objects *m, const struct record *near,
+                   const char *rest, struct document *out, struct err *e)
+{
+	const size_t at = deleted_objects_find(m, near, rest);
+	struct record r;
+
+	if (at == m->d.view.count)
+		return 0;
+	keyspace_get(&m->d.view, at, &r);
+	return object_export_read(m->reader, &r, out, e);
+}
+
+static _Bool are_bound(const struct document *snapshot,
+                       const struct document *content)
+{
+	return snapshot->json != NULL && content->json != NULL &&
+	       json_is_text(content->json, "spec.volumeSnapshotRef.uid",
+	                    json_text_at(snapshot->json, "metadata.uid"));
+}
+
+/* `out->json` remains NULL unless the storage system has taken the snapshot. */
+static int read_content(struct deleted_objects *m,
+                        const struct document *snapshot, struct document *out,
+                        struct err *e)
+{
+	char rest[400];
+
+	(void)snprintf(rest, sizeof(rest), GROUP "/volumesnapshotcontents/%s",
+	               json_text_at(snapshot->json,
+	                            "status.boundVolumeSnapshotContentName"));
+	if (read_at(m, &snapshot->at, rest, out, e) < 0)
+		return err_wrap(e, "cannot read its VolumeSnapshotContent");
+	if (!are_bound(snapshot, out) || handle_of(out->json)[0] == '\0') {
+		object_export_free(out);
+		*out = (struct document)DOCUMENT_INIT;
+	}
+	return 0;
+}
+
+static size_t index_of(const struct deleted_objects *m,
+                       const struct document *one)
+{
+	return keyspace_find(&m->d.view, one->at.key, one->at.key_len);
+}
+
+static int is_snapshot_selected(struct deleted_objects *m,
+                                const struct document *content, _Bool *out,
+                                struct err *e)
+{
+	const struct json *ref = json_find(content->json,
+	                                   "spec.volumeSnapshotRef");
+	struct document snapshot = DOCUMENT_INIT;
+	char rest[400];
+	int rc;
+
+	(void)snprintf(rest, sizeof(rest), GROUP "/volumesnapshots/%s/%s",
+	               json_text_at(ref, "namespace"),
+	               json_text_at(ref, "name"));
+	rc = read_at(m, &content->at, rest, &snapshot, e);
+	*out = rc == 0 && are_bound(&snapshot, content) &&
+	       m->ranks[index_of(m, &snapshot)] < DELETED_OBJECTS_RANKS;
+	object_export_free(&snapshot);
+	return rc;
+}
+
+/* ---- the current state ---- */
+
+/* The policy may have been changed since the backup, to save the data. */
+static int is_retained(struct deleted_objects *m,
+                       const struct document *content, _Bool *out,
+                       struct err *e)
+{
+	struct json *now;
+
+	if (live_objects_read(&m->now, &content->at, &now, e) < 0)
+		return err_wrap(e, "cannot read its VolumeSnapshotContent");
+	*out = json_is_text(now != NULL ? now : content->json,
+	                    "spec.deletionPolicy", "Retain");
+	json_free(now);
+	return 0;
+}
+
+static int set_key(struct deleted_objects *m, struct document *content,
+                   unsigned attempt, struct err *e)
+{
+	const size_t len = content->at.key_len - strlen(content->names.name);
+	struct strvec *keys = &m->new_keys;
+
+	strvec_add(keys, "%.*srestored-%.64s-%u", (int)len,
+	           (const char *)content->at.key,
+	           json_text_at(content->json, "metadata.uid"), attempt);
+	if (strvec_check(keys, e) < 0)
+		return -1;
+	content->at.key = (const unsigned char *)keys->list[keys->count - 1];
+	content->at.key_len = strlen(keys->list[keys->count - 1]);
+	(void)resource_key_parse(&content->names, content->at.key,
+	                         content->at.key_len);
+	return 0;
+}
+
+/* Give `content` the key of its import.  An interrupted run may have created
+ * that; one that has been bound belongs to an earlier recovery. */
+static int choose_key(struct deleted_objects *m, struct document *content,
+                      _Bool *out_exists, struct err *e)
+{
+	_Bool is_bound = 1;
+
+	for (unsigned attempt = 1; is_bound; attempt++) {
+		struct json *now;
+
+		if (set_key(m, content, attempt, e) < 0 ||
+		    live_objects_read(&m->now, &content->at, &now, e) < 0)
+			return -1;
+		*out_exists = now != NULL;
+		is_bound = json_find(now, "spec.volumeSnapshotRef.uid") != NULL;
+		json_free(now);
+	}
+	return 0;
+}
+
+/* ---- selecting ---- */
+
+static int add_content(struct deleted_objects *m, const struct record *r,
+                       struct err *e)
+{
+	struct document snapshot = DOCUMENT_INIT, content = DOCUMENT_INIT;
+	struct err unused = ERR_INIT;   /* it is reported when it is printed */
+	_Bool retained = 0;
+	int rc = 0;
+
+	if (object_export_read(m->reader, r, &snapshot, &unused) == 0 &&
+	    read_content(m, &snapshot, &content, &unused) == 0 &&
+	    content.json != NULL)
+		rc = is_retained(m, &content, &retained, e);
+	if (retained) {
+		m->ranks[index_of(m, &content)] = DELETED_OBJECTS_CUSTOM;
+		deleted_objects_add(m, deleted_objects_find_definition(
+			m, &content.at, &content.names));
+	}
+	object_export_free(&snapshot);
+	object_export_free(&content);
+	return rc;
+}
+
+void volume_snapshots_add(struct deleted_objects *m)
+{
+	for (size_t i = 0; i < m->d.view.count; i++) {
+		struct err why = ERR_INIT;
+		struct resource_key n;
+		struct record r;
+
+		if (m->ranks[i] != DELETED_OBJECTS_CUSTOM)
+			continue;
+		keyspace_get(&m->d.view, i, &r);
+		if (resource_key_parse(&n, r.key, r.key_len) &&
+		    strcmp(n.resource, SNAPSHOTS) == 0 &&
+		    add_content(m, &r, &why) < 0)
+			object_export_fail(m->reader, &r, &why);
+	}
+}
+
+/* ---- editing ---- */
+
+/* These annotations make the CSI driver create or delete a snapshot. */
+static _Bool is_of_old_binding(const char *owner, const char *key)
+{
+	return (strcmp(owner, "volumeSnapshotRef") == 0 &&
+	        (strcmp(key, "uid") == 0 ||
+	         strcmp(key, "resourceVersion") == 0)) ||
+	       strcmp(key, "volumeHandle") == 0 ||
+	       str_has_prefix(key, "snapshot.storage.kubernetes.io/"
+	                      "volumesnapshot-being-");
+}
+
+/* With Retain, no mistake in the import can delete the data. */
+static int edit_content(struct document *content, struct err *e)
+{
+	struct json *meta = json_edit_member(content->json, "metadata");
+	struct json *spec = json_edit_member(content->json, "spec");
+
+	if (json_edit_set_text(json_edit_member(spec, "source"),
+	                       "snapshotHandle", handle_of(content->json),
+	                       e) < 0 ||
+	    json_edit_set_text(spec, "deletionPolicy", "Retain", e) < 0)
+		return -1;
+	json_edit_prune(content->json, "", is_of_old_binding);
+	json_edit_remove(content->json, "status");
+	json_edit_remove(meta, "finalizers");
+	json_edit_remove(meta, "managedFields");
+	return json_edit_set_text(meta, "name", content->names.name, e);
+}
+
+static int adapt_content(struct deleted_objects *m, struct document *content,
+                         enum volume_snapshots_action *out, struct buf *notes,
+                         struct err *e)
+{
+	_Bool retained, has_snapshot, exists = 0;
+
+	if (handle_of(content->json)[0] == '\0')
+		return 0;
+	if (is_retained(m, content, &retained, e) < 0 ||
+	    is_snapshot_selected(m, content, &has_snapshot, e) < 0)
+		return -1;
+	*out = VOLUME_SNAPSHOTS_OMIT;
+	if (!retained && m->pick.name == NULL) {
+		buf_puts(notes, "it is omitted, because its policy was Delete; "
+		         "if the storage system still has the snapshot, select "
+		         "it as TYPE/NAME\n");
+		return 0;
+	}
+	if (retained && has_snapshot && choose_key(m, content, &exists, e) < 0)
+		return -1;
+	if (exists)
+		return 0;
+	*out = VOLUME_SNAPSHOTS_IMPORT;
+	return edit_content(content, e);
+}
+
+static int import_from(struct deleted_objects *m, struct document *snapshot,
+                       struct document *content, struct buf *notes,
+                       struct err *e)
+{
+	struct json *source = json_edit_find(snapshot->json, "spec.source");
+	_Bool exists;
+
+	if (choose_key(m, content, &exists, e) < 0)
+		return -1;
+	buf_printf(notes, "it imports its old data, %s, through the new "
+	           "VolumeSnapshotContent %s\n", handle_of(content->json),
+	           content->names.name);
+	json_edit_remove(source, "persistentVolumeClaimName");
+	json_edit_remove(snapshot->json, "status");
+	json_edit_remove(json_edit_member(snapshot->json, "metadata"),
+	                 "finalizers");
+	return json_edit_set_text(source, "volumeSnapshotContentName",
+	                          content->names.name, e);
+}
+
+static int adapt_snapshot(struct deleted_objects *m, struct document *snapshot,
+                          enum volume_snapshots_action *out, struct buf *notes,
+                          struct err *e)
+{
+	struct document content = DOCUMENT_INIT;
+	_Bool retained = 0;
+	int rc = read_content(m, snapshot, &content, e);
+
+	if (rc < 0 || content.json == NULL)
+		goto out;
+	rc = is_retained(m, &content, &retained, e);
+	if (rc == 0 && retained) {
+		*out = VOLUME_SNAPSHOTS_IMPORT;
+		rc = import_from(m, snapshot, &content, notes, e);
+	} else if (rc == 0) {
+		buf_printf(notes, "its data, %s, is not recovered, because its "
+		           "deletion policy was Delete\n",
+		           handle_of(content.json));
+	}
+out:
+	object_export_free(&content);
+	return rc;
+}
+
+int volume_snapshots_adapt(struct deleted_objects *m, struct document *one,
+                           enum volume_snapshots_action *out, struct buf *notes,
+                           struct err *e)
+{
+	*out = VOLUME_SNAPSHOTS_NONE;
+	if (strcmp(one->names.resource, SNAPSHOTS) == 0)
+		return adapt_snapshot(m, one, out, notes, e);
+	if (strcmp(one->names.resource, VOLUME_SNAPSHOTS_CONTENTS) == 0)
+		return adapt_content(m, one, out, notes, e);
+	return 0;
+}

@@ -1,0 +1,181 @@
+/* volumes.c - decide how undelete handles PersistentVolumes and their disks. */
+#include "restore/recreate/volumes.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static _Bool deletes_disk(const struct json *volume)
+{
+	return json_is_text(volume, "spec.persistentVolumeReclaimPolicy",
+	                    "Delete") &&
+	       json_find(volume, "spec.claimRef") != NULL;
+}
+
+/* Look up the current state of the snapshot's key "REGISTRY/REST".  An object
+ * that the snapshot lacks is reported as absent. */
+static int describe(struct deleted_objects *m, const struct document *volume,
+                    const char *rest, struct live_objects_details *out,
+                    struct err *e)
+{
+	const size_t at = deleted_objects_find(m, &volume->at, rest);
+	struct record r;
+
+	*out = (struct live_objects_details){ .state = LIVE_OBJECTS_NO };
+	if (at == m->d.view.count)
+		return 0;
+	keyspace_get(&m->d.view, at, &r);
+	return live_objects_describe(&m->now, &r, out, e);
+}
+
+/* Absence only means deletion in a later state of the same cluster.  The UID of
+ * kube-system identifies a cluster, because it cannot be deleted. */
+static int is_later_state(struct deleted_objects *m,
+                          const struct document *volume, _Bool *out,
+                          struct err *e)
+{
+	static const char rest[] = "namespaces/kube-system";
+	const size_t at = deleted_objects_find(m, &volume->at, rest);
+	struct live_objects_details now;
+	struct object_meta then;
+	struct object o;
+	struct record r;
+
+	*out = !deleted_objects_is_reversed(m);
+	if (!*out || at == m->d.view.count)
+		return 0;
+	keyspace_get(&m->d.view, at, &r);
+	if (describe(m, volume, rest, &now, e) < 0 ||
+	    object_export_decrypt(m->reader, &r, &o, e) < 0)
+		return -1;
+	object_meta(&o, &then);
+	*out = now.state == LIVE_OBJECTS_YES && strcmp(now.uid, then.uid) == 0;
+	return 0;
+}
+
+/* The current state of a volume and of the claim that it was bound to. */
+struct binding {
+	struct live_objects_details volume, claim;
+	_Bool in_use;                   /* the claim exists and names it */
+	_Bool disk_deleted;
+};
+
+static int read_binding(struct deleted_objects *m,
+                        const struct document *volume, struct binding *b,
+                        struct err *e)
+{
+	char rest[700];
+
+	(void)snprintf(rest, sizeof(rest), "persistentvolumeclaims/%s/%s",
+	               json_text_at(volume->json, "spec.claimRef.namespace"),
+	               json_text_at(volume->json, "spec.claimRef.name"));
+	if (live_objects_describe(&m->now, &volume->at, &b->volume, e) < 0 ||
+	    describe(m, volume, rest, &b->claim, e) < 0)
+		return -1;
+	b->in_use = strcmp(b->claim.bound_to, volume->names.name) == 0;
+	b->disk_deleted = 0;
+	/* A volume that was requested by name is restored even if its disk
+	 * seems to have been deleted. */
+	if (!m->compared || m->pick.name != NULL ||
+	    !deletes_disk(volume->json) || b->volume.state != LIVE_OBJECTS_NO ||
+	    b->in_use || live_objects_is_unknown(b->claim.state))
+		return 0;
+	return is_later_state(m, volume, &b->disk_deleted, e);
+}
+
+/* Will the disk be deleted with the claim, unless the operator steps in? */
+static _Bool is_at_risk(const struct deleted_objects *m,
+                        const struct document *volume, const struct binding *b)
+{
+	if (!m->compared || live_objects_is_unknown(b->volume.state))
+		return deletes_disk(volume->json);
+	return b->volume.deletes_disk;
+}
+
+int volumes_plan_volume(struct deleted_objects *m,
+                        const struct document *volume, struct undelete_hints *t,
+                        struct volumes_plan *out, struct err *e)
+{
+	const char *name = volume->names.name;
+	struct binding b;
+	_Bool alive;
+
+	if (read_binding(m, volume, &b, e) < 0)
+		return -1;
+	*out = (struct volumes_plan){ .omit = b.disk_deleted };
+	if (out->omit) {
+		undelete_hints_deleted_disk(
+			t, name,
+			json_text_at(volume->json, "spec.claimRef.namespace"),
+			json_text_at(volume->json, "spec.claimRef.name"));
+		return 0;
+	}
+	if (is_at_risk(m, volume, &b))
+		undelete_hints_retention(t, name);
+	alive = b.in_use && b.claim.state == LIVE_OBJECTS_YES;
+	if (alive && b.volume.state == LIVE_OBJECTS_TERMINATING) {
+		undelete_hints_volume_in_use(t, name);
+		out->omit = 1;
+		return 0;
+	}
+	out->keep_claim_uid = alive && json_is_text(
+		volume->json, "spec.claimRef.uid", b.claim.uid);
+	out->retain = deletes_disk(volume->json);
+	if (out->retain)
+		undelete_hints_reset_policy(t, name);
+	return 0;
+}
+
+_Bool volumes_is_taken(const struct live_objects_details *volume,
+                       const struct resource_key *claim)
+{
+	const char *holder = volume->bound_to;
+	char own[sizeof(*claim)];
+
+	(void)snprintf(own, sizeof(own), "%s/%s", claim->space, claim->name);
+	return holder[0] != '\0' && strcmp(holder, own) != 0;
+}
+
+/* The volume is not in the manifest: it exists, or may exist. */
+static void plan_rebind(const struct deleted_objects *m,
+                        const struct document *claim,
+                        const struct document *volume, const struct binding *b,
+                        struct undelete_hints *t)
+{
+	const char *holder = b->volume.bound_to;
+
+	if (volumes_is_taken(&b->volume, &claim->names)) {
+		undelete_hints_volume_taken(t, volume->names.name, holder);
+		return;
+	}
+	if (is_at_risk(m, volume, b))
+		undelete_hints_retention(t, volume->names.name);
+	undelete_hints_volume(t, volume->names.name);
+}
+
+int volumes_plan_claim(struct deleted_objects *m, const struct document *claim,
+                       struct undelete_hints *t, _Bool *out_new_disk,
+                       struct err *e)
+{
+	const size_t at = deleted_objects_find_volume(m, claim);
+	struct document volume = DOCUMENT_INIT;
+	struct binding b;
+	struct record r;
+	int rc;
+
+	*out_new_disk = 0;
+	if (at == m->d.view.count)
+		return 0;
+	keyspace_get(&m->d.view, at, &r);
+	rc = object_export_read(m->reader, &r, &volume, e);
+	if (rc == 0)
+		rc = read_binding(m, &volume, &b, e);
+	if (rc == 0) {
+		*out_new_disk = b.disk_deleted;
+		if (m->ranks[at] == DELETED_OBJECTS_NOT)
+			plan_rebind(m, claim, &volume, &b, t);
+		else if (!m->compared)
+			undelete_hints_volume(t, volume.names.name);
+	}
+	object_export_free(&volume);
+	return rc == 0 ? 0 : err_wrap(e, "cannot check its volume");
+}

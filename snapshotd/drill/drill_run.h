@@ -1,0 +1,48 @@
+/* drill_run.h - the state of one drill, private to drill*.c. */
+#ifndef SNAPSHOTD_DRILL_RUN_H
+#define SNAPSHOTD_DRILL_RUN_H
+
+#include "backup/datadir/pitr.h"
+#include "db/etcd/etcd_digest.h"
+#include "snapshotd/drill/drill.h"
+#include "util/base/proc.h"
+#include "util/files/memfile.h"
+
+/* The restored database, relative to the work directory. */
+#define DRILL_RUN_DATABASE "data/member/snap/db"
+
+struct drill_run {
+	const struct settings *s;
+	const struct backup_ref *ref;
+	struct backup_set *set;
+	struct drill_result *out;
+	struct progress *bar;           /* or NULL */
+	_Bool is_manual;                /* not the daemon's drill */
+	_Bool is_destination;
+	_Bool is_in_place;              /* `directory` has the snapshots */
+	char directory[PATH_MAX];       /* contains the work directory */
+	struct memfile identity;        /* for the subprocess */
+	struct catalog_entry base;      /* the snapshot that was used last */
+	/* The first failure was caused by the backup, not by this machine, its
+	 * connection or the command line. */
+	_Bool blames_backup;
+
+	char etcd[PATH_MAX];            /* valid in any directory */
+	struct proc proc;
+	struct etcd_digest expected, actual;
+	_Bool bad_data;                 /* etcd exited because of its data */
+};
+
+/* Restore the snapshot `file` in the current directory, start etcd on it,
+ * compare it, and stop it. */
+int drill_etcd_run(struct drill_run *w, const char *file,
+                   struct err *e) MUST_USE;
+/* Then fill the checks of the findings; `work` is that directory.  Fails only
+ * if a check could not be completed. */
+int drill_checks_run(struct drill_run *w, int work, struct err *e) MUST_USE;
+
+/* Mark the damaged snapshots of a directory, and give a destination its
+ * receipt. */
+void drill_record_store(struct drill_run *w);
+
+#endif

@@ -1,0 +1,368 @@
+/* install_config.c - changes the given settings, and keeps all others. */
+#include "snapshotd/install/install_config.h"
+
+#include <err.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "backup/store/aws_keys.h"
+#include "snapshotd/conf/destinations.h"
+#include "snapshotd/install/install_report.h"
+#include "util/base/embed.h"
+#include "util/base/str.h"
+#include "util/cli/cli_value.h"
+#include "util/files/file.h"
+#include "util/net/pem.h"
+
+EMBED_FILE(config_template, "share/debian/snapshotd.yml");
+
+#define FORMER ".previous"
+
+/* ---- keys and files ---- */
+
+static const struct yaml_node *root_of(const struct install_config *c)
+{
+	return yaml_root(c->file.doc);
+}
+
+static _Bool is_set(const struct yaml_node *n)
+{
+	return n != NULL && !yaml_is_null(n);
+}
+
+/* A list equals its items, joined with commas.  NULL means unset. */
+static _Bool has_value(const struct yaml_node *n, const char *value)
+{
+	if (value == NULL || !is_set(n))
+		return value == NULL && !is_set(n);
+	if (n->kind == YAML_SCALAR)
+		return strcmp(n->text, value) == 0;
+	for (n = n->first; n != NULL && value != NULL; n = n->next) {
+		value = n->text != NULL ? str_skip_prefix(value, n->text)
+		                        : NULL;
+		if (value != NULL && n->next != NULL)
+			value = str_skip_prefix(value, ",");
+	}
+	return value != NULL && value[0] == '\0';
+}
+
+static int set_key(struct install_config *c, const struct yaml_node *map,
+                   const char *key, const char *value, struct err *e)
+{
+	if (has_value(yaml_get(map, key), value))
+		return 0;
+	return yaml_edit_set(&c->file, map, key, value, e);
+}
+
+/* Set an option under the spelling that the file already uses. */
+static int set_option(struct install_config *c, const struct yaml_node *map,
+                      const struct cli_opt *o, const char *value, struct err *e)
+{
+	const size_t len = strcspn(o->yaml, ".");
+	const struct yaml_node *outer;
+	char key[64];
+
+	if (o->yaml_alias != NULL && is_set(yaml_get(map, o->yaml_alias)))
+		return set_key(c, map, o->yaml_alias, value, e);
+	str_copy_upto(key, sizeof(key), o->yaml, len);
+	outer = o->yaml[len] == '.' ? yaml_get(map, key) : NULL;
+	if (is_set(outer) && outer->kind == YAML_MAP)
+		return set_key(c, outer, o->yaml + len + 1, value, e);
+	return set_key(c, map, is_set(outer) && o->shorthand ? key : o->yaml,
+	               value, e);
+}
+
+/* Plan a file, after a copy of what it replaces.  A link stays a link. */
+static int replace_file(struct install_plan *p, const char *path, mode_t mode,
+                        const struct buf *text, struct err *e)
+{
+	struct buf old = BUF_INIT(BUF_MAX_CONFIG);
+	char real[PATH_MAX], former[PATH_MAX + sizeof(FORMER)];
+	int rc = -1;
+
+	if (!install_plan_exists(path) || install_plan_has_contents(path, text))
+		return install_plan_file(p, path, mode, text, e);
+	if (realpath(path, real) == NULL)
+		return err_sys(e, "cannot resolve '%s'", path);
+	(void)snprintf(former, sizeof(former), "%s" FORMER, path);
+	if (file_read(real, &old, e) == 0 &&
+	    (old.len == 0 || install_plan_file(p, former, 0600, &old, e) == 0))
+		rc = install_plan_file(p, real, mode, text, e);
+	file_wipe(&old);
+	return rc;
+}
+
+/* ---- options ---- */
+
+/* Print an option's value for the service, which has no working directory. */
+static int print_value(const struct cli_opt *o, const struct settings *s,
+                       struct buf *out, struct err *e)
+{
+	char cwd[PATH_MAX];
+
+	buf_clear(out);
+	(void)cli_value_print(o, s, out);
+	if (o->type == CLI_PATH && out->len > 0 && out->data[0] != '/') {
+		if (getcwd(cwd, sizeof(cwd)) == NULL)
+			return err_sys(e, "cannot find the current directory");
+		buf_clear(out);
+		buf_printf(out, "%s/", cwd);
+		(void)cli_value_print(o, s, out);
+	}
+	buf_puts(out, "");
+	return buf_check(out, e);
+}
+
+/* A variable may be left over from other work, so it changes no settings. */
+static int refuse_variable(const struct cli_opt *o, const char *variable,
+                           struct err *e)
+{
+	(void)err_set(e, ERR_REFUSED, SETTINGS_FILE " already has settings, "
+	              "and its '%s' differs from %s", o->yaml, variable);
+	return err_hint(e, "unset the variable, or give --%s to change the "
+	                "file", o->name);
+}
+
+/* The service sees neither the options nor the variables of this command. */
+static int edit_options(struct install_config *c, struct err *e)
+{
+	const struct cli *cli = c->s->cli;
+	const struct cli_opt *opts = cli->handler->schema->opts;
+	struct buf value = BUF_INIT(BUF_MAX_CONFIG);
+	int rc = 0;
+
+	for (const struct cli_opt *o = opts; rc == 0 && o->name != NULL; o++) {
+		const struct cli_origin *origin = &cli->origins[o - opts];
+
+		if (o->yaml == NULL || (origin->from != CLI_FROM_LINE &&
+		                        origin->from != CLI_FROM_ENV))
+			continue;
+		if (origin->from == CLI_FROM_ENV && c->had_settings)
+			rc = refuse_variable(o, origin->variable, e);
+		else if (print_value(o, c->s, &value, e) < 0 ||
+		         set_option(c, root_of(c), o, value.data, e) < 0)
+			rc = -1;
+	}
+	buf_close(&value);
+	if (rc < 0 || cli_typed(cli, "interval") == NULL)
+		return rc;
+	/* These keys would override the interval. */
+	if (set_key(c, root_of(c), "cron", NULL, e) < 0)
+		return -1;
+	return set_key(c, root_of(c), "interval_hours", NULL, e);
+}
+
+static int edit_recipients(struct install_config *c, struct err *e)
+{
+	const struct yaml_node *old = yaml_get(root_of(c), "recipients");
+	const char *wanted = c->request->recipients.data;
+	const _Bool encrypts = is_set(old) && !has_value(old, "");
+
+	/* An unset shell variable must not turn encryption off. */
+	if (wanted == NULL && encrypts &&
+	    cli_typed(c->s->cli, "recipients") != NULL)
+		return err_set(e, ERR_REFUSED, "--recipients is empty; to stop "
+		               "encrypting, edit " SETTINGS_FILE);
+	if (wanted == NULL)
+		return 0;
+	if (encrypts && c->request->new_key) {
+		(void)err_set(e, ERR_REFUSED, "the backups already have an age "
+		              "key, but the file of --generate-key is missing");
+		return err_hint(e, "omit the option to keep that key; to "
+		                "replace it, give --recipients instead");
+	}
+	if (encrypts && !has_value(old, wanted))
+		warnx("warning: the recipients change; keep the former age "
+		      "keys until the existing backups have expired");
+	free(c->s->recipients);
+	c->s->recipients = strdup(wanted);
+	if (c->s->recipients == NULL)
+		return err_nomem(e);
+	return set_key(c, root_of(c), "recipients", wanted, e);
+}
+
+/* ---- the destination ---- */
+
+static const char *list_key(const struct install_config *c)
+{
+	return is_set(yaml_get(root_of(c), DESTINATION_KEY_ALIAS))
+	       ? DESTINATION_KEY_ALIAS : DESTINATION_KEY;
+}
+
+static struct destination *row_of(const struct install_config *c)
+{
+	return (struct destination *)c->s->dests.list + c->row;
+}
+
+static int add_row(struct install_config *c, const char *url, struct err *e)
+{
+	struct cli_rows *rows = &c->s->dests;
+	void *list = reallocarray(rows->list, rows->count + 1,
+	                          sizeof(struct destination));
+
+	if (list == NULL)
+		return err_nomem(e);
+	rows->list = list;
+	c->row = rows->count++;
+	*row_of(c) = (struct destination){ .at = NULL };
+	if (cli_value_defaults(destination_options, row_of(c), e) < 0)
+		return -1;
+	return yaml_edit_add_row(&c->file, list_key(c), "url", url, e);
+}
+
+/* Select the destination with the request's name or URL, or add one. */
+static int choose_row(struct install_config *c, const char *url, struct err *e)
+{
+	const char *name = strvec_get(&c->request->destination, "name");
+	size_t same_url = 0;
+
+	for (size_t i = 0; i < c->s->dests.count; i++) {
+		const struct destination *p = destinations_at(c->s, i);
+
+		if (name != NULL && strcmp(destination_name(p), name) == 0) {
+			c->row = i;
+			return 0;
+		}
+		if (destination_compare_urls(p->at, url) == 0 &&
+		    (name == NULL || p->name == NULL)) {
+			c->row = i;
+			same_url++;
+		}
+	}
+	if (same_url > 1)
+		return destination_refuse_shared_url(url, e);
+	return same_url == 1 ? 0 : add_row(c, url, e);
+}
+
+static int set_column(struct install_config *c, const struct cli_opt *o,
+                      const char *value, struct err *e)
+{
+	const struct yaml_node *list = yaml_get(root_of(c), list_key(c));
+	const struct yaml_node *n = list != NULL ? list->first : NULL;
+
+	for (size_t i = 0; n != NULL && i < c->row; i++)
+		n = n->next;
+	if (n == NULL || n->kind != YAML_MAP)
+		return err_set(e, ERR_BUSY, SETTINGS_FILE " has changed since "
+		               "the command started");
+	if (value == NULL)
+		cli_value_clear(o, row_of(c));
+	else if (cli_value_set(o, row_of(c), value, e) < 0)
+		return -1;
+	return set_option(c, n, o, value, e);
+}
+
+/* Does the file that the destination names have the same CA or credentials? */
+static _Bool is_current(const char *path, _Bool is_ca, const struct buf *wanted)
+{
+	const struct aws_keys_from from = { .file = path };
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct aws_keys found = AWS_KEYS_INIT;
+	struct err ignored = ERR_INIT;  /* an unusable file is superseded */
+	_Bool same = path != NULL;
+
+	if (same && is_ca)
+		same = pem_read_certs(path, "CA", &text, &ignored) == 0;
+	else if (same)
+		same = aws_keys_find(&found, &from, &ignored) == 0 &&
+		       daemon_request_print_keys(&found.keys, &text,
+		                                 &ignored) == 0;
+	same = same && strcmp(text.data, wanted->data) == 0;
+	aws_keys_clear(&found);
+	file_wipe(&text);
+	return same;
+}
+
+/* The user's own file may have other readers, so it is never replaced. */
+static int set_file(struct install_config *c, const struct cli_opt *o,
+                    struct err *e)
+{
+	const _Bool is_ca = strcmp(o->yaml, "ca") == 0;
+	const struct buf *text = is_ca ? &c->request->ca
+	                               : &c->request->credentials;
+	const struct destination *p = row_of(c);
+	const char *name = destination_name(p);
+	char id[DIGEST_HEX + 1], path[80];
+
+	if (text->len == 0)
+		return set_column(c, o, NULL, e);
+	if (is_current(is_ca ? p->ca : p->keys, is_ca, text))
+		return 0;
+	if (digest_of_hex(name, strlen(name), id, e) < 0)
+		return -1;
+	(void)snprintf(path, sizeof(path), "/etc/lifeboat/s3-%.8s%s", id,
+	               is_ca ? "-ca.pem" : ".keys");
+	if (replace_file(c->plan, path, is_ca ? 0644 : 0600, text, e) < 0)
+		return -1;
+	return set_column(c, o, path, e);
+}
+
+/* The connection is replaced as a whole, so that the daemon writes to the
+ * bucket that the operator reads from. */
+static int edit_destination(struct install_config *c, struct err *e)
+{
+	const struct strvec *keys = &c->request->destination;
+	const char *url = strvec_get(keys, "url");
+	int rc;
+
+	if (url == NULL)
+		return 0;
+	rc = choose_row(c, url, e);
+	for (const struct cli_opt *o = destination_options;
+	     rc == 0 && o->name != NULL; o++) {
+		const char *value = strvec_get(keys, o->yaml);
+
+		if (cli_has_word("ca credentials_file", o->yaml))
+			rc = set_file(c, o, e);
+		else if (value != NULL ||
+		         cli_has_word("endpoint region", o->yaml))
+			rc = set_column(c, o, value, e);
+	}
+	return rc < 0 ? -1 : destinations_check(c->s, e);
+}
+
+/* ---- the file ---- */
+
+static int check_encryption(const struct install_config *c, struct err *e)
+{
+	const struct settings *s = c->s;
+
+	if (c->request->destination.count == 0 || c->request->recovery ||
+	    (s->recipients != NULL && s->recipients[0] != '\0') ||
+	    settings_node_files(s) == SETTINGS_NODE_FILES_PLAINTEXT)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "the copies contain the cluster's "
+	              "Secrets, and would not be encrypted");
+	return err_hint(e, "give --recipients or --generate-key; to copy them "
+	                "anyway, give '--node-files plaintext'");
+}
+
+int install_config_edit(struct install_config *c, struct err *e)
+{
+	if (!install_plan_exists(SETTINGS_FILE))
+		buf_puts(&c->file.text, config_template);
+	else if (file_read(SETTINGS_FILE, &c->file.text, e) < 0)
+		return -1;
+	if (yaml_edit_begin(&c->file, e) < 0)
+		return -1;
+	c->had_settings = root_of(c)->first != NULL;
+	if (edit_recipients(c, e) < 0 || edit_options(c, e) < 0 ||
+	    edit_destination(c, e) < 0)
+		return -1;
+	return check_encryption(c, e);
+}
+
+int install_config_plan(struct install_config *c, struct err *e)
+{
+	/* In the file, the same connection no longer implies the node files. */
+	if (c->s->discovery.named_node &&
+	    !cli_is_given(c->s->cli, "node-files") &&
+	    set_key(c, root_of(c), "node_files", "on", e) < 0)
+		return -1;
+	if (install_plan_has_contents(SETTINGS_FILE, &c->file.text))
+		install_report(c->s->json,
+		               "keeping the configuration " SETTINGS_FILE);
+	return replace_file(c->plan, SETTINGS_FILE, 0644, &c->file.text, e);
+}

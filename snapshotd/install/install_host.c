@@ -1,0 +1,352 @@
+/* install_host.c - checks the host, and controls the service. */
+#include "snapshotd/install/install_host.h"
+
+#include <err.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "cluster/plan/desired.h"
+#include "snapshotd/conf/discovery.h"
+#include "snapshotd/install/install_report.h"
+#include "snapshotd/install/install_service.h"
+#include "snapshotd/repository/repository.h"
+#include "util/base/clock.h"
+
+/* ---- checks that precede any change ---- */
+
+static int check_root(const struct settings *s, struct err *e)
+{
+	return geteuid() == 0 ? 0
+	       : err_set(e, ERR_REFUSED, "'%s %s' must be run as root",
+	                 s->cli->program->name, s->cli->cmd->name);
+}
+
+static int check_service(struct install_host *in, struct err *e)
+{
+	const char *config = in->s->config_read;
+
+	if (systemctl_check(e) < 0 || check_root(in->s, e) < 0 ||
+	    systemctl_state(&in->before, e) < 0)
+		return -1;
+	if (in->before.masked) {
+		(void)err_set(e, ERR_REFUSED, SYSTEMCTL_SERVICE " is masked");
+		return err_hint(e, "run 'systemctl unmask " SYSTEMCTL_SERVICE
+		                "'");
+	}
+	if (config != NULL && strcmp(config, SETTINGS_FILE) != 0)
+		return err_set(e, ERR_USAGE, "the service reads " SETTINGS_FILE
+		               ", not '%.200s'; move the file there, and unset "
+		               "LIFEBOAT_CONFIG", config);
+	return 0;
+}
+
+/* Check whether a daemon holds the lock of `dir`. This avoids lock_take(),
+ * which would write to the lock file even in a dry run. */
+static _Bool has_daemon(const char *dir)
+{
+	char path[PATH_MAX];
+
+	(void)snprintf(path, sizeof(path), "%s/." REPOSITORY_DAEMON ".lock",
+	               dir);
+	return lock_is_held(path);
+}
+
+/* Return 1 if the daemon of `lifeboat cluster up` already backs up the node. */
+static int check_other_daemon(const struct install_host *in, struct err *e)
+{
+	if (in->before.pid != 0 || !has_daemon(in->s->dir))
+		return 0;
+	if (access(DESIRED_SNAPSHOTD, F_OK) == 0) {
+		if (in->s->install.is_request ||
+		    in->request->destination.count > 0 ||
+		    in->s->install.key_file != NULL || in->s->identity != NULL)
+			return err_set(e, ERR_REFUSED, "'lifeboat cluster up' "
+			               "manages the daemon of this node; "
+			               "configure it in cluster.yml");
+		install_report(in->s->json, "nothing to install: the container "
+		               "etcd-rolling-snapshots of 'lifeboat cluster "
+		               "up' already backs up this node to %s; "
+		               "configure it in cluster.yml", in->s->dir);
+		return 1;
+	}
+	(void)err_set(e, ERR_BUSY, "another Lifeboat daemon already uses "
+	              "'%.300s'", in->s->dir);
+	return err_hint(e, "stop that daemon first; 'lifeboat status' shows "
+	                "its state");
+}
+
+static int check_etcd(struct settings *s, struct err *e)
+{
+	struct etcd_maintenance_status status;
+
+	/* The service does not inherit the variable. */
+	(void)unsetenv(DISTRO_ROOT_ENV);
+	if (discovery_apply(s, e) < 0)
+		return -1;
+	if (s->install.is_request && s->discovery.found)
+		(void)printf("found etcd (%s) at %s\n",
+		             s->discovery.etcd.distribution, s->etcd.endpoints);
+	else
+		discovery_print(s, s->json ? stderr : stdout);
+	if (discovery_probe(s, &status, e) < 0) {
+		if (s->discovery.pending)
+			(void)err_set(e, ERR_MISSING, "no etcd found on this "
+			              "host\nhint: run the command on an etcd "
+			              "host, or give --endpoints, --cacert, "
+			              "--cert and --key");
+		return -1;
+	}
+	if (s->install.is_request && s->dry_run)
+		(void)printf(DAEMON_REQUEST_CLUSTER "%" PRIx64 "\n",
+		             status.cluster_id);
+	if (!s->discovery.found)
+		install_report(s->json, "using the etcd at %s",
+		               s->etcd.endpoints);
+	else if (strcmp(s->discovery.etcd.distribution, "RKE") == 0)
+		install_report(s->json, "RKE's own snapshots continue if they "
+		               "are enabled; Lifeboat lists those in %s, but "
+		               "never deletes them", s->dir);
+	return 0;
+}
+
+/* A missing directory other than the default may be on a network share that is
+ * not mounted, so it is an error, except on a rebuilt host. */
+static int plan_directory(struct install_host *in, struct err *e)
+{
+	const char *dir = in->s->dir;
+
+	if (install_plan_exists(dir))
+		return 0;
+	if (strcmp(dir, LOCATION_DIR) != 0) {
+		if (!in->request->recovery || dir[0] != '/')
+			return repository_missing(dir, e);
+		warnx("warning: the snapshot directory '%s' was missing; check "
+		      "whether it should be a mount", dir);
+	}
+	return install_plan_directory(&in->plan, dir, 0700, e);
+}
+
+static int plan_files(struct install_host *in, struct err *e)
+{
+	struct install_config config = {
+		.plan = &in->plan, .s = in->s, .request = in->request,
+		.file = YAML_EDIT_INIT(SETTINGS_FILE),
+	};
+	int rc = -1;
+
+	if (install_config_edit(&config, e) == 0 && check_etcd(in->s, e) == 0 &&
+	    install_config_plan(&config, e) == 0 && plan_directory(in, e) == 0)
+		rc = install_service_plan(&in->plan, in->request->recovery, e);
+	yaml_edit_close(&config.file);
+	return rc;
+}
+
+int install_host_prepare(struct install_host *in, struct err *e)
+{
+	const struct daemon_request *r = in->request;
+	int rc = check_service(in, e);
+
+	if (rc == 0)
+		rc = check_other_daemon(in, e);
+	if (rc != 0)
+		return rc;
+	in->plan.json = in->s->json;
+	in->verify.s = in->s;
+	/* An unreachable destination must not keep a plain installation from
+	 * starting local backups. */
+	in->verify.needs_copies = in->s->install.is_request ||
+	                          r->destination.count > 0;
+	if (plan_files(in, e) < 0 || install_verify_begin(&in->verify, e) < 0 ||
+	    (in->verify.needs_copies && !r->recovery &&
+	     install_verify_access(in->s, &in->plan, e) < 0))
+		return -1;
+	in->restarts = in->plan.count > 0 || !in->before.active ||
+	               !has_daemon(in->s->dir) ||
+	               install_service_is_outdated(in->before.pid);
+	if (in->plan.count > 0 && r->destination.count > 0 &&
+	    in->verify.has_plaintext)
+		warnx("warning: '%s' has unencrypted backups, which are copied "
+		      "as they are, except for snapshots with node files",
+		      in->s->dir);
+	return 0;
+}
+
+/* ---- the service ---- */
+
+/* A file inherits the SELinux label of its directory, and systemd may not run
+ * programs from a new /opt/bin. */
+static int restore_labels(const struct install_plan *p, struct err *e)
+{
+	const char *paths[INSTALL_PLAN_STEPS];
+	size_t count = 0;
+
+	for (size_t i = 0; i < p->count; i++)
+		if (p->steps[i].action != INSTALL_REMOVE)
+			paths[count++] = p->steps[i].path;
+	return systemctl_label(paths, count, e);
+}
+
+static _Bool needs_snapshot(const struct install_host *in)
+{
+	return in->restarts || !in->verify.has_own || in->verify.needs_copies;
+}
+
+static int start(struct install_host *in, struct err *e)
+{
+	const struct install_plan *p = &in->plan;
+	/* The link of a unit that was removed must be replaced. */
+	const _Bool relink = p->count > 0 &&
+	                     p->steps[p->count - 1].action == INSTALL_REMOVE;
+	struct systemctl_state now;
+
+	in->verify.started_ns = clock_wall_ns();
+	/* Enabling also makes systemd read the unit files again. */
+	if (systemctl_run(relink ? "reenable" : "enable", e) < 0 ||
+	    systemctl_run(in->restarts ? "restart" : "reload", e) < 0 ||
+	    systemctl_state(&now, e) < 0)
+		return -1;
+	install_report(in->s->json, "%s " SYSTEMCTL_SERVICE,
+	               in->restarts ? "started" : "reloaded");
+	/* A daemon that starts without any snapshot takes one by itself. */
+	if (!needs_snapshot(in) ||
+	    (in->restarts && in->verify.known.count == 0))
+		return 0;
+	if (now.pid > 0 && kill(now.pid, SIGUSR1) < 0)
+		return err_sys(e, "cannot request a snapshot");
+	return 0;
+}
+
+static int wait_for_backup(struct install_host *in, struct err *e)
+{
+	if (!needs_snapshot(in))
+		return 0;
+	if (!in->s->install.is_request)
+		install_report(in->s->json, "waiting for the first snapshot");
+	return install_verify_wait(&in->verify, e);
+}
+
+static void print_log(const struct install_host *in)
+{
+	struct buf log = BUF_INIT(BUF_MAX_TEXT);
+	struct err e = ERR_INIT;
+
+	if (systemctl_log(in->verify.started_ns, &log, &e) < 0)
+		warnx("warning: %s", e.text);
+	else if (log.len > 0)
+		(void)fprintf(stderr, "the service logged:\n%s", log.data);
+	buf_close(&log);
+}
+
+/* Put the files and the service back, and add the outcome to `e`. */
+static int roll_back(struct install_host *in, struct err *e)
+{
+	struct err why = ERR_INIT, ignored = ERR_INIT;
+	const _Bool touched = in->verify.started_ns != 0;
+	int rc = 0;
+
+	if (touched && in->restarts) {
+		rc |= systemctl_run("stop", &why);
+		/* Ignore errors: reset-failed can fail if the unit is not in
+		 * the failed state. */
+		(void)!systemctl_run("reset-failed", &ignored);
+	}
+	if (touched && !in->before.enabled)
+		rc |= systemctl_run("disable", &why);
+	rc |= install_plan_roll_back(&in->plan, &why);
+	if (touched)
+		rc |= systemctl_reload_units(&why);
+	if (touched && in->before.active)
+		rc |= systemctl_run("start", &why);
+	if (rc < 0)
+		return err_hint(e, "the rollback failed too: %.200s; run "
+		                "'lifeboat daemon uninstall'", why.text);
+	return err_hint(e, "the installation was rolled back");
+}
+
+static int handle_failure(struct install_host *in, struct err *e)
+{
+	struct systemctl_state now = { .active = 0 };
+	struct err ignored = ERR_INIT;  /* the rollback reports it */
+	const _Bool started = in->verify.started_ns != 0;
+
+	if (started && e->kind != ERR_STOPPED)
+		print_log(in);
+	if (e->kind != ERR_STOPPED &&
+	    !(started && in->request->recovery &&
+	      systemctl_state(&now, &ignored) == 0 && now.active))
+		return roll_back(in, e);
+	return err_hint(e, "the service is installed and keeps running; see "
+	                "'lifeboat status'");
+}
+
+int install_host_apply(struct install_host *in, struct err *e)
+{
+	struct err why = ERR_INIT;
+
+	if (in->s->dry_run) {
+		if (install_plan_apply(&in->plan, 1, e) < 0)
+			return -1;
+		install_report(in->s->json,
+		               "would enable and %s " SYSTEMCTL_SERVICE,
+		               in->restarts ? "start" : "reload");
+		return 0;
+	}
+	if (install_plan_apply(&in->plan, 0, e) < 0 ||
+	    restore_labels(&in->plan, e) < 0 || start(in, e) < 0 ||
+	    wait_for_backup(in, e) < 0)
+		return handle_failure(in, e);
+	if (install_service_prune(&why) < 0)
+		warnx("warning: %s", why.text);
+	return 0;
+}
+
+void install_host_close(struct install_host *in)
+{
+	install_plan_clear(&in->plan);
+	strvec_clear(&in->verify.known);
+}
+
+/* ---- removal ---- */
+
+static int uninstall(const struct settings *s, struct install_plan *plan,
+                     struct err *e)
+{
+	struct systemctl_state state;
+	_Bool runs;
+
+	if (systemctl_check(e) < 0 || check_root(s, e) < 0 ||
+	    systemctl_state(&state, e) < 0 ||
+	    (!state.masked && install_service_plan_removal(plan, e) < 0))
+		return -1;
+	runs = state.enabled || state.pid != 0;
+	if (!runs && plan->count == 0) {
+		install_report(s->json, "the service is not installed");
+		return 0;
+	}
+	if (runs && !s->dry_run && (systemctl_run("stop", e) < 0 ||
+	                            systemctl_run("disable", e) < 0))
+		return -1;
+	if (runs)
+		install_report(s->json, "%s " SYSTEMCTL_SERVICE, s->dry_run
+		               ? "would stop and disable"
+		               : "stopped and disabled");
+	if (install_plan_apply(plan, s->dry_run, e) < 0 ||
+	    (!s->dry_run && (systemctl_reload_units(e) < 0 ||
+	                     install_service_prune(e) < 0)))
+		return -1;
+	install_report(s->json, "the snapshots in %s and " SETTINGS_FILE
+	               " are kept", s->dir);
+	return 0;
+}
+
+int install_host_remove(const struct settings *s, struct err *e)
+{
+	struct install_plan plan = { .json = s->json };
+	const int rc = uninstall(s, &plan, e);
+
+	install_plan_clear(&plan);
+	return rc;
+}

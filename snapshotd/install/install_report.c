@@ -1,0 +1,23 @@
+/* install_report.c - prints a step as text or as a progress event. */
+#include "snapshotd/install/install_report.h"
+
+#include <limits.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include "cluster/hosts/reporter.h"
+
+void install_report(_Bool json, const char *fmt, ...)
+{
+	const struct reporter events = { .json = json };
+	char line[2 * PATH_MAX];
+	va_list ap;
+
+	va_start(ap, fmt);
+	(void)vsnprintf(line, sizeof(line), fmt, ap);
+	va_end(ap);
+	if (json)
+		reporter_change(&events, NULL, "daemon", line);
+	else
+		(void)printf("%s\n", line);
+}

@@ -1,0 +1,282 @@
+/* install_service.c - chooses the executable and the unit of the service. */
+#include "snapshotd/install/install_service.h"
+
+#include <err.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "snapshotd/install/install_report.h"
+#include "snapshotd/install/install_runtime.h"
+#include "snapshotd/install/systemctl.h"
+#include "util/base/embed.h"
+#include "util/base/executable.h"
+#include "util/cli/cli.h"
+#include "util/files/file.h"
+
+EMBED_FILE(unit_template, "share/systemd/lifeboat-snapshotd.service.in");
+
+#define UNIT "/etc/systemd/system/" SYSTEMCTL_SERVICE
+/* The first lines of a unit that an installation owns. */
+#define UNIT_MARK "# Written by 'lifeboat daemon install'.  Use 'systemctl " \
+                  "edit' to change it.\n"
+#define COPY_MARK "# 'lifeboat daemon uninstall' also removes "
+
+/* The directories for a copy of the executable, in order of preference. */
+static const char *const copy_dirs[] = { "/usr/local/bin", "/opt/bin", NULL };
+
+/* Read the unit in /etc.  Return 1 if an installation wrote it, and set `copy`
+ * to the executable that it copied, or to "". */
+static int read_own_unit(char copy[PATH_MAX], struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	char line[200];
+	int rc = 0;
+
+	copy[0] = '\0';
+	if (file_read(UNIT, &text, e) < 0)
+		rc = e->kind == ERR_MISSING ? 0 : -1;
+	else if (text.len > 0)
+		rc = strncmp(text.data, UNIT_MARK, strlen(UNIT_MARK)) == 0;
+	for (size_t i = 0; rc == 1 && copy_dirs[i] != NULL; i++) {
+		(void)snprintf(line, sizeof(line), COPY_MARK "%s/lifeboat\n",
+		               copy_dirs[i]);
+		if (strstr(text.data, line) != NULL)
+			(void)snprintf(copy, PATH_MAX, "%s/lifeboat",
+			               copy_dirs[i]);
+	}
+	buf_close(&text);
+	return rc;
+}
+
+static const char *find_packaged_unit(void)
+{
+	static const char *const units[] = {
+		"/usr/local/lib/systemd/system/" SYSTEMCTL_SERVICE,
+		"/usr/lib/systemd/system/" SYSTEMCTL_SERVICE,
+		"/lib/systemd/system/" SYSTEMCTL_SERVICE, NULL,
+	};
+	const char *const *unit = units;
+
+	while (*unit != NULL && !install_plan_exists(*unit))
+		unit++;
+	return *unit;
+}
+
+static _Bool is_permanent(const char *executable)
+{
+	return cli_has_word("/usr/bin/lifeboat /usr/sbin/lifeboat "
+	                    "/usr/local/bin/lifeboat /usr/local/sbin/lifeboat "
+	                    "/opt/bin/lifeboat", executable);
+}
+
+static int choose_copy(const struct install_plan *p, char out[PATH_MAX],
+                       struct err *e)
+{
+	struct err first = ERR_INIT;
+
+	(void)snprintf(out, PATH_MAX, "%s/lifeboat", copy_dirs[0]);
+	if (install_plan_check_writable(out, &first) == 0)
+		return 0;
+	(void)snprintf(out, PATH_MAX, "%s/lifeboat", copy_dirs[1]);
+	if (install_plan_check_writable(out, e) < 0)
+		return err_wrap(e, "cannot install the executable: %s; and",
+		                first.text);
+	install_report(p->json, "%s; using %s instead", first.text,
+	               copy_dirs[1]);
+	return 0;
+}
+
+/* The running program. */
+struct program {
+	struct loader loader;
+	_Bool has_loader;
+	char path[PATH_MAX];
+	struct buf contents;
+	_Bool any_version;
+};
+
+static int read_program(struct program *self, struct err *e)
+{
+	const int found = loader_find(&self->loader, e);
+
+	if (found < 0)
+		return -1;
+	self->has_loader = found == 1;
+	if (realpath(self->has_loader ? self->loader.program : EXECUTABLE_SELF,
+	             self->path) == NULL)
+		return err_sys(e, "cannot find the running executable");
+	return file_read(self->path, &self->contents, e);
+}
+
+static int keep_foreign(const struct program *self, const char *path,
+                        struct err *e)
+{
+	(void)err_set(e, ERR_REFUSED, "'%s' differs from this executable, and "
+	              "'lifeboat daemon install' did not put it there", path);
+	if (!self->any_version)
+		return err_hint(e, "replace or remove that file, and run the "
+		                "command again");
+	warnx("warning: %s; the service uses it", e->text);
+	return 0;
+}
+
+/* Replace only the executable that an earlier installation copied. */
+static int add_copy(struct install_plan *p, const struct program *self,
+                    const char *path, const char *copy, struct err *e)
+{
+	struct buf script = BUF_INIT(BUF_MAX_LINE);
+	int rc;
+
+	if (install_plan_has_contents(path, &self->contents))
+		return 0;
+	if (strcmp(path, copy) != 0 && install_plan_exists(path) &&
+	    !install_runtime_is_script(path))
+		return keep_foreign(self, path, e);
+	if (!self->has_loader)
+		return install_plan_file(p, path, 0755, &self->contents, e);
+	rc = install_runtime_plan(p, &self->loader, path, &script, e);
+	if (rc == 0)
+		rc = install_plan_file(p, path, 0755, &script, e);
+	buf_close(&script);
+	return rc;
+}
+
+/* Set `path` to the service's executable, and `copy` to the same if this
+ * installation or an earlier one has copied it there. */
+static int plan_executable(struct install_plan *p, const struct program *self,
+                           char path[PATH_MAX], char copy[PATH_MAX],
+                           struct err *e)
+{
+	const size_t count = p->count;
+
+	(void)memcpy(path, self->path, PATH_MAX);
+	if (!is_permanent(path) &&
+	    (choose_copy(p, path, e) < 0 ||
+	     add_copy(p, self, path, copy, e) < 0))
+		return -1;
+	if (p->count > count || install_runtime_is_script(path))
+		(void)snprintf(copy, PATH_MAX, "%s", path);
+	else if (strcmp(copy, path) != 0)
+		copy[0] = '\0';
+	return 0;
+}
+
+/* Build the unit file from the template, without its leading comment, which
+ * refers to files that only a package installs. */
+static void print_unit(const char *executable, const char *copy,
+                       struct buf *out)
+{
+	const char *unit = strstr(unit_template, "[Unit]");
+	const char *program = strstr(unit, "@BINDIR@/lifeboat");
+
+	buf_puts(out, UNIT_MARK);
+	if (copy[0] != '\0')
+		buf_printf(out, COPY_MARK "%s\n", copy);
+	buf_printf(out, "%.*s%s%s", (int)(program - unit), unit, executable,
+	           program + strlen("@BINDIR@/lifeboat"));
+}
+
+static void check_package(const struct program *self, const char *unit)
+{
+	const char *path = strstr(unit, "/local/") != NULL
+	                   ? "/usr/local/bin/lifeboat" : "/usr/bin/lifeboat";
+
+	if (!install_plan_has_contents(path, &self->contents))
+		warnx("warning: '%s' is another build of Lifeboat; to upgrade "
+		      "the daemon, upgrade that package", path);
+}
+
+static int plan_service(struct install_plan *p, const struct program *self,
+                        struct err *e)
+{
+	struct buf unit = BUF_INIT(BUF_MAX_TEXT);
+	const char *packaged = find_packaged_unit();
+	char executable[PATH_MAX], copy[PATH_MAX];
+	int own = read_own_unit(copy, e), rc;
+
+	if (own < 0)
+		return -1;
+	if (own == 0 && install_plan_exists(UNIT)) {
+		install_report(p->json, "keeping your unit " UNIT " and the "
+		               "executable that it names");
+		return 0;
+	}
+	if (packaged != NULL) {
+		install_report(p->json, "using the package's executable and "
+		               "its unit %s", packaged);
+		check_package(self, packaged);
+		return install_service_plan_removal(p, e);
+	}
+	if (plan_executable(p, self, executable, copy, e) < 0)
+		return -1;
+	print_unit(executable, copy, &unit);
+	rc = install_plan_file(p, UNIT, 0644, &unit, e);
+	buf_close(&unit);
+	return rc;
+}
+
+int install_service_plan(struct install_plan *p, _Bool any_version,
+                         struct err *e)
+{
+	struct program self = {
+		.contents = BUF_INIT(INSTALL_PLAN_FILE_MAX),
+		.any_version = any_version,
+	};
+	int rc = read_program(&self, e);
+
+	if (rc == 0)
+		rc = plan_service(p, &self, e);
+	buf_close(&self.contents);
+	return rc;
+}
+
+/* Remove the unit last, because it records which executable was copied: an
+ * interrupted run can then be repeated. */
+int install_service_plan_removal(struct install_plan *p, struct err *e)
+{
+	char copy[PATH_MAX];
+	int own = read_own_unit(copy, e);
+
+	if (own <= 0)
+		return own;
+	/* Keep the executable if `make install` has since installed its own
+	 * unit, which uses the same path. */
+	if (copy[0] != '\0' &&
+	    !install_plan_exists("/usr/local/lib/systemd/system/"
+	                         SYSTEMCTL_SERVICE) &&
+	    install_plan_removal(p, copy, e) < 0)
+		return -1;
+	return install_plan_removal(p, UNIT, e);
+}
+
+_Bool install_service_is_outdated(pid_t pid)
+{
+	char link[40], path[PATH_MAX], command[PATH_MAX];
+	struct stat st;
+
+	(void)snprintf(link, sizeof(link), "/proc/%ld/exe", (long)pid);
+	if (stat(link, &st) == 0 && st.st_nlink == 0)
+		return 1;
+	if (realpath(link, path) == NULL)
+		return 0;
+	for (size_t i = 0; copy_dirs[i] != NULL; i++) {
+		(void)snprintf(command, PATH_MAX, "%s/lifeboat", copy_dirs[i]);
+		if (install_runtime_is_unused(command, path))
+			return 1;
+	}
+	return 0;
+}
+
+int install_service_prune(struct err *e)
+{
+	char command[PATH_MAX];
+
+	for (size_t i = 0; copy_dirs[i] != NULL; i++) {
+		(void)snprintf(command, PATH_MAX, "%s/lifeboat", copy_dirs[i]);
+		if (install_runtime_prune(command, e) < 0)
+			return -1;
+	}
+	return 0;
+}

@@ -1,0 +1,214 @@
+/* install_summary.c - prints the files to keep, and the commands to use. */
+#include "snapshotd/install/install_summary.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "backup/store/store_url.h"
+#include "util/age/age_identity.h"
+#include "util/base/env.h"
+#include "util/base/shell_quote.h"
+#include "util/cli/cli_json.h"
+
+/* Each function below adds to the list, and to the words that locate the
+ * backups.  A space precedes each word in the buffers. */
+struct summary {
+	struct strvec list;
+	struct buf variables, arguments;
+	struct buf rebuild, drill;
+};
+
+/* A `prefix` such as "NAME=" sets a variable. */
+static void add_word(struct summary *m, const char *prefix, const char *value)
+{
+	struct buf *words = strchr(prefix, '=') != NULL ? &m->variables
+	                                                : &m->arguments;
+
+	if (value == NULL)
+		return;
+	buf_printf(words, " %s", prefix);
+	shell_quote(words, value);
+}
+
+/* The command must work in any directory. */
+static void add_file(struct summary *m, const char *prefix, const char *what,
+                     const char *path)
+{
+	char real[PATH_MAX];
+
+	if (path == NULL)
+		return;
+	if (realpath(path, real) != NULL)
+		path = real;
+	strvec_add(&m->list, "%s: %s", what, path);
+	if (prefix != NULL)
+		add_word(m, prefix, path);
+}
+
+static void add_credentials(struct summary *m, const struct daemon_request *r,
+                            _Bool uses_config)
+{
+	const char *file = strvec_get(&r->destination, "credentials_file");
+	const char *variable = "AWS_SHARED_CREDENTIALS_FILE=";
+
+	if (file != NULL) {
+		add_file(m, uses_config ? NULL : variable, "the S3 credentials",
+		         file);
+	} else if (r->credentials.len == 0 ||
+	           env_get("AWS_SECRET_ACCESS_KEY") != NULL) {
+		strvec_add(&m->list, "S3 credentials, to be set in "
+		           "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
+	} else {
+		file = env_get("AWS_SHARED_CREDENTIALS_FILE");
+		if (file == NULL)
+			strvec_add(&m->list, "the S3 credentials: ~/.aws");
+		add_file(m, variable, "the S3 credentials", file);
+		add_word(m, "AWS_CONFIG_FILE=", env_get("AWS_CONFIG_FILE"));
+		add_word(m, "AWS_PROFILE=", env_get("AWS_PROFILE"));
+		add_word(m, "AWS_DEFAULT_PROFILE=",
+		         env_get("AWS_DEFAULT_PROFILE"));
+	}
+}
+
+static void add_access(struct summary *m, const struct daemon_request *r,
+                       const char *url, _Bool uses_config)
+{
+	const struct strvec *keys = &r->destination;
+
+	if (!store_url_is_bucket(url)) {
+		strvec_add(&m->list, "access to %s", url);
+		return;
+	}
+	/* The operator's file may leave these three to the environment. */
+	add_word(m, "AWS_ENDPOINT_URL_S3=", strvec_get(keys, "endpoint"));
+	add_word(m, "AWS_REGION=", strvec_get(keys, "region"));
+	add_file(m, "AWS_CA_BUNDLE=", "the CA of the S3 service",
+	         strvec_get(keys, "ca"));
+	add_credentials(m, r, uses_config);
+}
+
+static void add_keys(struct summary *m, const struct daemon_request *r,
+                     const struct settings *s)
+{
+	const size_t before = m->arguments.len;
+	const char *identity = s->identity;
+	char path[PATH_MAX];
+
+	add_file(m, "--identity ", "the age key", s->install.key_file);
+	while (age_identity_next(&identity, path))
+		if (!age_identity_is_stream(path))
+			add_file(m, "--identity ", "the age key", path);
+	if (m->arguments.len > before ||
+	    (r->recipients.len == 0 &&
+	     settings_node_files(s) == SETTINGS_NODE_FILES_PLAINTEXT))
+		return;
+	strvec_add(&m->list, "KEY_FILE, the age key for %s",
+	           r->recipients.len > 0 ? r->recipients.data
+	                                 : "the configured recipients");
+	add_word(m, "--identity ", "KEY_FILE");
+}
+
+static void compose(const struct summary *m, const char *command,
+                    struct buf *out)
+{
+	buf_append(out, m->variables.data, m->variables.len);
+	buf_printf(out, " lifeboat %s", command);
+	buf_append(out, m->arguments.data, m->arguments.len);
+}
+
+static void add_commands(struct summary *m, const struct install_input *in,
+                         const struct settings *s, const char *url)
+{
+	const char *hosts = s->install.ssh;
+	const _Bool uses_config = in->is_configured && hosts != NULL;
+
+	add_access(m, &in->request, url, uses_config);
+	add_word(m, "", url);
+	if (uses_config)
+		add_file(m, "--config ", "the configuration", s->config_read);
+	add_keys(m, &in->request, s);
+	compose(m, "snapshot drill --destination", &m->drill);
+	add_word(m, "--ssh ", hosts != NULL ? hosts : "HOSTS");
+	if (settings_node_files(s) != SETTINGS_NODE_FILES_OFF)
+		compose(m, "restore rebuild", &m->rebuild);
+	if (hosts == NULL)
+		strvec_add(&m->list, "HOSTS, the control plane nodes, "
+		           "separated by commas");
+}
+
+static int collect(struct summary *m, const struct install_input *in,
+                   const struct settings *s, const char *url, struct err *e)
+{
+	if (url != NULL)
+		add_commands(m, in, s, url);
+	else
+		add_keys(m, &in->request, s);
+	if (settings_node_files(s) == SETTINGS_NODE_FILES_OFF)
+		strvec_add(&m->list, "your own copy of /etc/kubernetes, "
+		           "because node files are not saved");
+	if (buf_check(&m->variables, e) < 0 ||
+	    buf_check(&m->arguments, e) < 0 ||
+	    buf_check(&m->rebuild, e) < 0 || buf_check(&m->drill, e) < 0)
+		return -1;
+	return strvec_check(&m->list, e);
+}
+
+static int print_text(const struct summary *m, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+
+	buf_puts(&text, "\nKeep these off the cluster; a recovery needs "
+	         "them:\n");
+	for (size_t i = 0; i < m->list.count; i++)
+		buf_printf(&text, "  - %s\n", m->list.list[i]);
+	if (m->rebuild.len > 0)
+		buf_printf(&text, "\nIf all control plane nodes of a kubeadm "
+		           "cluster are lost, run:\n %s\n", m->rebuild.data);
+	if (m->drill.len > 0)
+		buf_printf(&text, "\nTo test the backups, put the cluster's "
+		           "etcd in PATH, and run:\n %s\n", m->drill.data);
+	return cli_print(&text, e);
+}
+
+static int print_json(const struct summary *m, struct err *e)
+{
+	struct buf line;
+	struct jsonout o = cli_json_begin(&line);
+
+	jsonout_str(&o, "event", "recovery");
+	jsonout_list(&o, "keep");
+	for (size_t i = 0; i < m->list.count; i++)
+		jsonout_str(&o, NULL, m->list.list[i]);
+	jsonout_end(&o);
+	if (m->rebuild.len > 0)
+		jsonout_str(&o, "rebuild", m->rebuild.data + 1);
+	if (m->drill.len > 0)
+		jsonout_str(&o, "drill", m->drill.data + 1);
+	return cli_json_print(&o, e);
+}
+
+int install_summary_print(const struct install_input *in,
+                          const struct settings *s, struct err *e)
+{
+	const char *url = strvec_get(&in->request.destination, "url");
+	struct summary m = {
+		.list = STRVEC_INIT,
+		.variables = BUF_INIT(BUF_MAX_TEXT),
+		.arguments = BUF_INIT(BUF_MAX_TEXT),
+		.rebuild = BUF_INIT(BUF_MAX_TEXT),
+		.drill = BUF_INIT(BUF_MAX_TEXT),
+	};
+	int rc;
+
+	if (url == NULL && in->request.recipients.len == 0)
+		return 0;
+	rc = collect(&m, in, s, url, e);
+	if (rc == 0)
+		rc = s->json ? print_json(&m, e) : print_text(&m, e);
+	strvec_clear(&m.list);
+	buf_close(&m.variables);
+	buf_close(&m.arguments);
+	buf_close(&m.rebuild);
+	buf_close(&m.drill);
+	return rc;
+}

@@ -1,0 +1,12 @@
+/* install_summary.h - what the operator needs after the loss of all hosts. */
+#ifndef SNAPSHOTD_INSTALL_SUMMARY_H
+#define SNAPSHOTD_INSTALL_SUMMARY_H
+
+#include "snapshotd/install/install_input.h"
+
+/* Print what to keep off the cluster, and the commands for a rebuild and a
+ * drill. */
+int install_summary_print(const struct install_input *in,
+                          const struct settings *s, struct err *e) MUST_USE;
+
+#endif

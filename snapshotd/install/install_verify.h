@@ -1,0 +1,31 @@
+/* install_verify.h - shows that an installation makes backups: it tests the
+ * destinations beforehand, and afterwards waits for a snapshot in each. */
+#ifndef SNAPSHOTD_INSTALL_VERIFY_H
+#define SNAPSHOTD_INSTALL_VERIFY_H
+
+#include "snapshotd/conf/settings.h"
+#include "snapshotd/install/install_plan.h"
+
+struct install_verify {
+	const struct settings *s;
+	_Bool needs_copies;             /* a local snapshot is not enough */
+	struct strvec known;            /* the snapshots that existed before */
+	_Bool has_own;                  /* one of them is this node's */
+	_Bool has_plaintext;            /* one of them is not encrypted */
+	int64_t started_ns;             /* set this before the service starts */
+	int64_t since_ns;               /* earlier failures are irrelevant */
+	int64_t checked_ms;             /* the service's state and log */
+	char name[STORE_NAME_MAX + 1];  /* the new snapshot, or "" */
+};
+
+/* Test access to each destination, with the files that `plan` would write. */
+int install_verify_access(const struct settings *s,
+                          const struct install_plan *plan,
+                          struct err *e) MUST_USE;
+/* List the existing snapshots.  Clear `known` afterwards. */
+int install_verify_begin(struct install_verify *v, struct err *e) MUST_USE;
+/* Wait for a new snapshot of this node and any needed copies, or until the
+ * service reports a failure.  A signal or a timeout gives ERR_STOPPED. */
+int install_verify_wait(struct install_verify *v, struct err *e) MUST_USE;
+
+#endif

@@ -1,0 +1,119 @@
+/* systemctl.c - runs systemctl, journalctl and restorecon. */
+#include "snapshotd/install/systemctl.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "util/base/clock.h"
+#include "util/base/proc.h"
+#include "util/base/strvec.h"
+
+int systemctl_check(struct err *e)
+{
+	if (access("/run/systemd/system", F_OK) == 0)
+		return 0;
+	(void)err_set(e, ERR_REFUSED, "this host does not run systemd");
+	return err_hint(e, "have your service manager start 'lifeboat daemon "
+	                "run', which stays in the foreground");
+}
+
+static int run(const char *const *argv, struct buf *out, struct err *e)
+{
+	struct proc p = PROC_INIT;
+	int rc = proc_start(&p, argv, e);
+
+	if (rc == 0)
+		rc = proc_wait(&p, argv[0], WAIT_PROGRAM, e);
+	if (rc == 0)
+		proc_output(&p, out);
+	buf_puts(out, "");
+	if (rc == 0 && p.status != 0)
+		rc = err_set(e, ERR_REMOTE, "'%s %s' failed: %.*s", argv[0],
+		             argv[1], out->len == 0 ? 0
+		             : (int)strcspn(out->data, "\n"), out->data);
+	proc_stop(&p);
+	return rc;
+}
+
+static int systemctl(const char *verb, const char *unit, struct err *e)
+{
+	struct buf said = BUF_INIT(BUF_MAX_LINE);
+	int rc = run((const char *[]){ "systemctl", verb, unit, NULL }, &said,
+	             e);
+
+	buf_close(&said);
+	return rc;
+}
+
+int systemctl_run(const char *verb, struct err *e)
+{
+	return systemctl(verb, SYSTEMCTL_SERVICE, e);
+}
+
+int systemctl_reload_units(struct err *e)
+{
+	return systemctl("daemon-reload", NULL, e);
+}
+
+int systemctl_state(struct systemctl_state *out, struct err *e)
+{
+	static const char *const argv[] = {
+		"systemctl", "show", SYSTEMCTL_SERVICE,
+		"--property=UnitFileState,ActiveState,MainPID", NULL,
+	};
+	struct buf said = BUF_INIT(BUF_MAX_LINE);
+	int rc = run(argv, &said, e);
+	const char *pid = rc == 0 && said.len > 0
+	                  ? strstr(said.data, "MainPID=") : NULL;
+
+	if (pid != NULL)
+		*out = (struct systemctl_state){
+			.enabled = strstr(said.data, "=enabled\n") != NULL,
+			.masked = strstr(said.data, "=masked") != NULL,
+			.active = strstr(said.data, "=active\n") != NULL ||
+			          strstr(said.data, "=reloading\n") != NULL,
+			.pid = (pid_t)strtol(strchr(pid, '=') + 1, NULL, 10),
+		};
+	else if (rc == 0)
+		rc = err_set(e, ERR_REMOTE, "'systemctl show' did not report "
+		             "the state of " SYSTEMCTL_SERVICE);
+	buf_close(&said);
+	return rc;
+}
+
+int systemctl_log(int64_t since_ns, struct buf *out, struct err *e)
+{
+	char since[40];
+	const char *const argv[] = {
+		"journalctl", "--unit", SYSTEMCTL_SERVICE, since, "--lines=20",
+		"--output=cat", "--quiet", "--no-pager", NULL,
+	};
+
+	(void)snprintf(since, sizeof(since), "--since=@%" PRId64 ".%03d",
+	               since_ns / CLOCK_NS,
+	               (int)(since_ns % CLOCK_NS / CLOCK_MS));
+	return run(argv, out, e);
+}
+
+int systemctl_label(const char *const *paths, size_t count, struct err *e)
+{
+	struct buf said = BUF_INIT(BUF_MAX_LINE);
+	struct strvec argv = STRVEC_INIT;
+	int rc;
+
+	if (count == 0 || access("/sys/fs/selinux/enforce", F_OK) < 0)
+		return 0;
+	strvec_add(&argv, "restorecon");
+	for (size_t i = 0; i < count; i++)
+		strvec_add(&argv, "%s", paths[i]);
+	rc = strvec_check(&argv, e);
+	if (rc == 0)
+		rc = run((const char *const *)argv.list, &said, e);
+	strvec_clear(&argv);
+	buf_close(&said);
+	/* Without the tool, the start shows whether inherited labels work. */
+	return rc < 0 && e->kind != ERR_MISSING ? -1 : 0;
+}

@@ -1,0 +1,236 @@
+/* node_backup.c - collects the node files, and keeps them off destinations. */
+#include "snapshotd/repository/node_backup.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "backup/archive/archive_in.h"
+#include "backup/archive/manifest_parse.h"
+#include "cluster/plan/custom_files_scan.h"
+#include "cluster/plan/node_inspect.h"
+#include "snapshotd/conf/discovery.h"
+#include "util/files/file.h"
+#include "util/formats/yaml.h"
+
+enum { WARNINGS_MAX = 5, MISSING_MAX = 3 };
+
+/* ---- the daemon's own files ---- */
+
+/* Translate a path of this process.  In a container, a file that is not below
+ * the root does not belong to the host. */
+static _Bool to_host(const char *root, const char *path, char out[PATH_MAX])
+{
+	char directory[PATH_MAX] = "";
+	size_t top = strlen(root);
+
+	while (top > 0 && root[top - 1] == '/')
+		top--;
+	if (path == NULL || path[0] == '\0' || strncmp(path, root, top) != 0)
+		return 0;
+	if (path[top] != '/' &&
+	    (top > 0 || getcwd(directory, sizeof(directory)) == NULL))
+		return 0;
+	return snprintf(out, PATH_MAX, "%s%s%s", directory,
+	                path[top] == '/' ? "" : "/", path + top) < PATH_MAX &&
+	       !custom_files_scan_excludes(out);
+}
+
+static int add_named(const char *root, const char *path,
+                     struct node_collect *out, struct err *e)
+{
+	char host[PATH_MAX];
+
+	if (!to_host(root, path, host))
+		return 0;
+	return node_collect_file(root, host, out, e);
+}
+
+/* A URL that was commented out may still be valid.  Destroys `text`. */
+static _Bool mentions_ping_url(char *text)
+{
+	const char *line;
+
+	while ((line = strsep(&text, "\n")) != NULL) {
+		line = strstr(line, "ping_url:");
+		if (line != NULL && strstr(line, "://") != NULL)
+			return 1;
+	}
+	return 0;
+}
+
+/* The file may have been edited since the settings were read from it. */
+static _Bool may_have_secret(const char *config)
+{
+	struct buf text = BUF_INIT(BUF_MAX_CONFIG);
+	struct err why = ERR_INIT;
+	const struct yaml_node *url;
+	struct yaml *y = NULL;
+	_Bool may = 1;
+
+	if (yaml_read(&y, config, &why) == 0 &&
+	    file_read(config, &text, &why) == 0) {
+		url = yaml_get(yaml_root(y), "ping_url");
+		may = (url != NULL && !yaml_is_null(url)) ||
+		      mentions_ping_url(text.data);
+	}
+	file_wipe(&text);
+	yaml_free(y);
+	return may;
+}
+
+static int add_configuration(const struct settings *s, const char *root,
+                             struct node_collect *out, struct err *e)
+{
+	const _Bool encrypted = s->recipients != NULL && s->recipients[0] != 0;
+	const char *config = s->cli != NULL ? s->cli->file : NULL;
+	const struct destination *dests = s->dests.list;
+	const struct {
+		const char *path;
+		_Bool is_secret;
+	} files[] = {
+		{ config, config != NULL && may_have_secret(config) },
+		{ s->etcd.cacert, 0 }, { s->etcd.cert, 0 }, { s->etcd.key, 1 },
+		{ s->peer_cacert, 0 }, { s->peer_cert, 0 }, { s->peer_key, 1 },
+		{ s->etcd.password_file, 1 }, { s->ping_url_file, 1 },
+	};
+
+	if (config == NULL)
+		return 0;
+	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++)
+		if ((encrypted || !files[i].is_secret) &&
+		    add_named(root, files[i].path, out, e) < 0)
+			return -1;
+	for (size_t i = 0; i < s->dests.count; i++)
+		if (add_named(root, dests[i].ca, out, e) < 0 ||
+		    (encrypted && add_named(root, dests[i].keys, out, e) < 0))
+			return -1;
+	return 0;
+}
+
+/* ---- the node files of a snapshot ---- */
+
+static const char *root_of(const struct settings *s)
+{
+	const char *root = distro_root(s->host_root);
+
+	return root == NULL || strcmp(root, "/") == 0 ? "" : root;
+}
+
+int node_backup_read(const struct settings *s, struct node_collect *out,
+                     struct err *e)
+{
+	if (!discovery_wants_node_files(s))
+		return 0;
+	if (node_collect_run(root_of(s), out, e) < 0)
+		return -1;
+	if (out->files.count == 0)
+		return 0;
+	return add_configuration(s, root_of(s), out, e);
+}
+
+static void note_missing(const struct strvec *missing, struct manifest *m)
+{
+	struct buf list = BUF_INIT(MANIFEST_TEXT);
+	const size_t count = missing->count;
+
+	for (size_t i = 0; i < count && i < MISSING_MAX; i++)
+		buf_printf(&list, "%s%.200s", i > 0 ? ", " : "",
+		           missing->list[i]);
+	if (count > MISSING_MAX)
+		buf_printf(&list, " and %zu more", count - MISSING_MAX);
+	m->failed |= list.failed;
+	manifest_set(m, &m->files_missing, list.data);
+	if (list.len > 0)
+		manifest_warn(m, "this snapshot cannot rebuild the node: it "
+		              "lacks %s", list.data);
+	buf_close(&list);
+}
+
+static void describe(const struct settings *s, const struct node_collect *c,
+                     struct manifest *m)
+{
+	struct node_inspect_owner owner;
+	char hostname[256];
+
+	for (size_t i = 0; i < c->problems.count && i < WARNINGS_MAX; i++)
+		manifest_warn(m, "the node files are incomplete: %s",
+		              c->problems.list[i]);
+	if (c->problems.count > WARNINGS_MAX)
+		manifest_warn(m, "the node files lack %zu more files",
+		              c->problems.count - WARNINGS_MAX);
+	if (c->files.count == 0 && c->problems.count == 0) {
+		manifest_warn(m, "this host has no node files to save");
+		return;
+	}
+	note_missing(&c->missing, m);
+	node_inspect_owner(&c->files, &owner);
+	manifest_set(m, &m->files_node, owner.name[0] != '\0' ? owner.name
+	             : settings_node(s, hostname));
+	if (owner.address[0] != '\0')
+		manifest_set(m, &m->files_address, owner.address);
+}
+
+int node_backup_collect(const struct settings *s, struct memtar *out,
+                        struct manifest *m, struct err *e)
+{
+	struct node_collect c = NODE_COLLECT_INIT;
+	int rc = node_backup_read(s, &c, e);
+
+	if (rc == 0 && discovery_wants_node_files(s))
+		describe(s, &c, m);
+	if (rc == 0 && c.files.count > 0)
+		rc = node_tar_write(&c.files, out, e);
+	node_collect_clear(&c);
+	return rc;
+}
+
+/* ---- saved snapshots ---- */
+
+const struct catalog_entry *node_backup_newest(const struct catalog *list,
+                                               const char *node)
+{
+	const struct catalog_entry *en = NULL;
+
+	do
+		en = catalog_newest(list, CATALOG_USABLE, en);
+	while (en != NULL &&
+	       strncmp(en->node, node, sizeof(en->node) - 1) != 0);
+	return en;
+}
+
+/* The content decides, because a renamed archive is copied like any other. */
+static int has_plaintext_keys(int fd, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct manifest m = MANIFEST_INIT;
+	enum file_type form;
+	int rc;
+
+	if (file_type_recognise(fd, &form, e) < 0)
+		return -1;
+	if (form != FILE_TYPE_TAR_ZSTD)
+		return 0;
+	rc = archive_in_manifest_fast(fd, &text, e);
+	if (rc == 0)
+		rc = manifest_parse(&m, text.data, text.len, e);
+	if (rc == 0)
+		rc = manifest_find_part(&m, TAR_ENTRY_NAME_NODE_FILES) != NULL;
+	manifest_clear(&m);
+	buf_close(&text);
+	return rc;
+}
+
+int node_backup_is_withheld(const struct settings *s, struct store *store,
+                            const char *name, struct err *e)
+{
+	int fd, rc;
+
+	if (settings_node_files(s) == SETTINGS_NODE_FILES_PLAINTEXT)
+		return 0;
+	if (store_open(store, name, &fd, e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	rc = has_plaintext_keys(fd, e);
+	(void)close(fd);
+	return rc < 0 ? err_wrap(e, "'%s'", name) : rc;
+}

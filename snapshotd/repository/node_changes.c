@@ -1,0 +1,161 @@
+/* node_changes.c - compares a node's files with those of its last snapshot. */
+#include "snapshotd/repository/node_changes.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "backup/archive/archive_in.h"
+#include "backup/archive/manifest_parse.h"
+#include "snapshotd/conf/discovery.h"
+#include "snapshotd/repository/node_backup.h"
+#include "snapshotd/repository/repository.h"
+#include "util/files/file.h"
+
+struct reader {
+	struct node_changes *out;
+	struct digest keys;
+};
+
+_Bool node_changes_apply(const struct settings *s)
+{
+	return s->cluster_state != NULL || discovery_wants_node_files(s);
+}
+
+/* ---- the current files ---- */
+
+static _Bool contains(const struct buf *text, const char *word)
+{
+	return text->len > 0 &&
+	       memmem(text->data, text->len, word, strlen(word)) != NULL;
+}
+
+static int read_node_files(struct reader *r, const struct settings *s,
+                           struct err *e)
+{
+	struct node_collect c = NODE_COLLECT_INIT;      /* snapshots warn */
+	struct memtar files = MEMTAR_INIT;
+	int rc = node_backup_read(s, &c, e);
+
+	r->out->has_api_server = node_tar_find(
+		&c.files, DISTRO_MANIFESTS "kube-apiserver.yaml") != NULL;
+	for (size_t i = 0; i < c.files.count; i++) {
+		const struct buf *text = &c.files.list[i].data;
+
+		if (contains(text, "EncryptionConfig") ||
+		    contains(text, "PRIVATE KEY"))
+			digest_update(&r->keys, text->data, text->len);
+	}
+	if (rc == 0 && c.files.count > 0 &&
+	    (node_tar_write(&c.files, &files, e) < 0 ||
+	     digest_of_hex(files.tar.data, files.tar.len,
+	                   r->out->parts[TAR_ENTRY_NODE_FILES], e) < 0))
+		rc = -1;
+	memtar_clear(&files);
+	node_collect_clear(&c);
+	return rc;
+}
+
+/* A cluster.yml is watched only if it has its own keys for Secrets. */
+static int read_part(struct reader *r, enum tar_entry_role role,
+                     const char *path, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_STATE);
+	int rc = path == NULL ? 0 : file_read(path, &text, e);
+
+	if (rc == 0 && text.len > 0 &&
+	    (role != TAR_ENTRY_CONFIG || contains(&text, "custom_config"))) {
+		digest_update(&r->keys, text.data, text.len);
+		rc = digest_of_hex(text.data, text.len, r->out->parts[role], e);
+	}
+	file_wipe(&text);
+	return rc;
+}
+
+int node_changes_read(const struct settings *s, struct node_changes *out,
+                      struct err *e)
+{
+	struct reader r = { .out = out, .keys = DIGEST_INIT };
+	int rc = -1;
+
+	(void)memset(out, 0, sizeof(*out));
+	if (digest_init(&r.keys, e) < 0 ||
+	    read_part(&r, TAR_ENTRY_STATE, s->cluster_state, e) < 0)
+		goto out;
+	/* An RKE zip has only the state. */
+	if (s->format == 0 &&
+	    (read_part(&r, TAR_ENTRY_CONFIG, s->cluster_config, e) < 0 ||
+	     read_node_files(&r, s, e) < 0))
+		goto out;
+	if (digest_final_hex(&r.keys, out->keys, e) == 0)
+		rc = digest_of_hex(out->parts, sizeof(out->parts), out->all, e);
+out:
+	digest_clear(&r.keys);
+	return rc;
+}
+
+/* ---- the saved files ---- */
+
+static int read_zip_manifest(struct manifest *m, int fd, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct archive_in *a = NULL;
+	const struct tar_entry *p;
+	int rc = archive_in_open(&a, fd, e);
+
+	while (rc == 0 && (rc = archive_in_next(a, &p, e)) == 0 && p != NULL)
+		if (p->role == TAR_ENTRY_MANIFEST)
+			rc = archive_in_slurp(a, &text, e);
+	if (rc == 0)
+		rc = manifest_parse(m, text.data, text.len, e);
+	archive_in_close(a);
+	buf_close(&text);
+	return rc;
+}
+
+static _Bool has_part(const struct manifest *m, const char *checksum)
+{
+	char saved[DIGEST_HEX + 1];
+
+	for (size_t i = 0; i < m->part_count; i++) {
+		digest_hex(m->parts[i].sha256, DIGEST_LEN, saved);
+		if (strcmp(saved, checksum) == 0)
+			return 1;
+	}
+	return 0;
+}
+
+static int compare(struct store *store, const struct catalog_entry *en,
+                   const struct node_changes *now, struct err *e)
+{
+	struct manifest m = MANIFEST_INIT;
+	_Bool same = 1;
+	int fd, rc;
+
+	if (store_open(store, en->name, &fd, e) < 0)
+		return -1;
+	rc = en->kind == CATALOG_RKE_ZIP ? read_zip_manifest(&m, fd, e)
+	                                 : manifest_parse_fast(&m, fd, e);
+	for (size_t i = 0; i < TAR_ENTRY_OTHER; i++)
+		same &= now->parts[i][0] == '\0' || has_part(&m, now->parts[i]);
+	manifest_clear(&m);
+	(void)close(fd);
+	return rc < 0 ? err_wrap(e, "'%s'", en->name) : same;
+}
+
+int node_changes_are_saved(const struct settings *s,
+                           const struct node_changes *now, struct err *e)
+{
+	struct repository repo = REPOSITORY_INIT;
+	const struct catalog_entry *en;
+	char hostname[256];
+	const char *node = settings_node(s, hostname);
+	int rc = 0;
+
+	if (repository_open(&repo, s, e) < 0)
+		return -1;
+	en = node_backup_newest(&repo.list, node);
+	if (en != NULL)
+		rc = compare(repo.store, en, now, e);
+	repository_close(&repo);
+	return rc;
+}

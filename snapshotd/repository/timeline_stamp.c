@@ -1,0 +1,241 @@
+/* timeline_stamp.c - decide whether a new snapshot continues the timeline. */
+#include "snapshotd/repository/timeline_stamp.h"
+
+#include <inttypes.h>
+
+#include "backup/changelog/changelog_index.h"
+
+static uint64_t reached(const struct timeline_stamp *s)
+{
+	uint64_t revision = s->state.position.revision;
+
+	return s->logged > revision ? s->logged : revision;
+}
+
+uint64_t timeline_stamp_prepare(struct timeline_stamp *s, struct store *store)
+{
+	struct changelog_index l = CHANGELOG_INDEX_INIT;
+
+	if (timeline_state_read(s->dir, &s->state, &s->failure) < 0 ||
+	    !timeline_is_set(s->state.id))
+		return 0;
+	if (changelog_index_read(&l, store, &s->failure) == 0)
+		for (size_t i = 0; i < l.count; i++) {
+			const struct changelog_index_chain *c = &l.chains[i];
+
+			if (!timeline_is_same(c->timeline, s->state.id) ||
+			    c->last <= s->logged)
+				continue;
+			s->logged = c->last;
+			s->logged_crc = c->last_crc;
+		}
+	changelog_index_clear(&l);
+	return reached(s);
+}
+
+/* Return 0 if the snapshot lacks the revision or has compacted it. */
+static uint32_t revision_crc(const struct take_facts *f,
+                             const struct manifest *m, uint64_t revision)
+{
+	if ((int64_t)revision <= m->hash_compact_revision)
+		return 0;
+	return row_index_revision_crc(f->rows, revision);
+}
+
+static _Bool rows_differ(const struct take_facts *f, const struct manifest *m,
+                         uint64_t revision, uint32_t expected)
+{
+	uint32_t crc = revision_crc(f, m, revision);
+
+	return expected != 0 && crc != 0 && crc != expected;
+}
+
+static _Bool rows_match(const struct take_facts *f, const struct manifest *m,
+                        uint64_t revision, uint32_t expected)
+{
+	return expected != 0 && revision_crc(f, m, revision) == expected;
+}
+
+static struct timeline_position position(const struct manifest *m)
+{
+	return (struct timeline_position){ m->revision, m->raft_index };
+}
+
+static _Bool is_new_timeline(const struct timeline_stamp *s,
+                             const struct take_facts *f,
+                             const struct manifest *m)
+{
+	const struct timeline_state *old = &s->state;
+
+	if (!timeline_is_set(old->id) || old->cluster_id != m->cluster_id ||
+	    f->confirmed_revision < reached(s) ||
+	    timeline_contradicts(old->position, position(m)) ||
+	    rows_differ(f, m, old->position.revision, old->revision_crc) ||
+	    rows_differ(f, m, s->logged, s->logged_crc))
+		return 1;
+	return timeline_state_has_returned(old, reached(s), position(m)) &&
+	       !rows_match(f, m, old->position.revision, old->revision_crc) &&
+	       !rows_match(f, m, s->logged, s->logged_crc);
+}
+
+/* Compaction removes the rows that two snapshots had in common. A Kubernetes
+ * cluster still has its UID. Another etcd whose restore was rolled back keeps
+ * its cluster ID and most of its keys, and continues its Raft log. */
+static _Bool descends_from(const struct catalog_entry *en,
+                           const struct timeline_state *state,
+                           const struct manifest *m)
+{
+	const struct timeline_position then = { en->revision, en->raft_index };
+
+	if (en->kube_uid_crc != 0 || m->kube_uid_crc != 0)
+		return en->kube_uid_crc == m->kube_uid_crc;
+	return timeline_precedes(en->timeline, state->id) &&
+	       state->id.number - en->timeline.number > 1 &&
+	       en->cluster_id == m->cluster_id &&
+	       (int64_t)en->revision <= m->hash_compact_revision &&
+	       !timeline_contradicts(then, position(m)) &&
+	       !timeline_is_reset(m->revision, m->live_keys, en->revision,
+	                          state->earlier_keys);
+}
+
+/* Return true if the snapshot continues the data of an earlier one, which shows
+ * that etcd was restored. Ignore those of an etcd that had restarted empty. */
+static _Bool has_earlier_data(const struct timeline_stamp *s,
+                              const struct timeline_state *state,
+                              const struct take_facts *f,
+                              const struct manifest *m)
+{
+	for (size_t i = 0; i < s->snapshots->count; i++) {
+		const struct catalog_entry *en = &s->snapshots->entries[i];
+
+		if (en->origin != TIMELINE_RESET &&
+		    (rows_match(f, m, en->revision, en->revision_crc) ||
+		     descends_from(en, state, m)))
+			return 1;
+	}
+	return 0;
+}
+
+/* Return the set of earlier timelines whose rows the snapshot contradicts. */
+static uint32_t find_differing(const struct timeline_stamp *s,
+                               struct timeline_id id,
+                               const struct take_facts *f,
+                               const struct manifest *m)
+{
+	uint32_t set = 0;
+
+	for (size_t i = 0; i < s->snapshots->count; i++) {
+		const struct catalog_entry *en = &s->snapshots->entries[i];
+		const uint32_t bit = timeline_differs_bit(en->timeline, id);
+
+		if ((bit & ~set) != 0 && catalog_is_usable(en) &&
+		    rows_differ(f, m, en->revision, en->revision_crc))
+			set |= bit;
+	}
+	return set;
+}
+
+static enum timeline_origin find_origin(const struct timeline_stamp *s,
+                                        const struct timeline_state *state,
+                                        const struct take_facts *f,
+                                        const struct manifest *m)
+{
+	if (state->id.number == 1)
+		return TIMELINE_UNKNOWN;
+	if (timeline_is_seeded(position(m)) || has_earlier_data(s, state, f, m))
+		return TIMELINE_RESTORE;
+	if (timeline_is_reset(state->position.revision, m->live_keys,
+	                      state->earlier_revision, state->earlier_keys))
+		return TIMELINE_RESET;
+	return TIMELINE_UNKNOWN;
+}
+
+static void advance(const struct timeline_stamp *s,
+                    struct timeline_state *state, const struct take_facts *f,
+                    const struct manifest *m)
+{
+	if (!state->has_snapshot) {
+		state->origin = find_origin(s, state, f, m);
+		state->differs = find_differing(s, state->id, f, m);
+	}
+	if (s->accept_reset && state->origin != TIMELINE_RESTORE)
+		state->origin = TIMELINE_ACCEPTED;
+	if (m->revision < state->position.revision)
+		return;
+	state->has_snapshot = 1;
+	state->position = position(m);
+	state->revision_crc = m->revision_crc;
+	state->keys = m->live_keys;
+}
+
+static int decide(const struct timeline_stamp *s, const struct take_facts *f,
+                  const struct manifest *m, struct timeline_state *out,
+                  struct err *e)
+{
+	struct timeline_state next = s->state;
+	struct timeline_id seen = s->state.id;
+	_Bool is_new = is_new_timeline(s, f, m);
+	int rc;
+
+	if (is_new && timeline_state_begin(&next, reached(s), m->cluster_id,
+	                                   position(m), e) < 0)
+		return -1;
+	advance(s, &next, f, m);
+	*out = next;
+	rc = timeline_state_replace(s->dir, seen, &next, e);
+	/* If the snapshot continues the old timeline and another process has
+	 * begun a new one meanwhile, the snapshot predates it and keeps the old
+	 * ID. */
+	if (rc <= 0 || !is_new)
+		return rc < 0 ? -1 : 0;
+	/* The change log writer has noticed the same new timeline first. */
+	seen = next.id;
+	if (next.cluster_id == m->cluster_id) {
+		advance(s, &next, f, m);
+		*out = next;
+		rc = timeline_state_replace(s->dir, seen, &next, e);
+	}
+	if (rc <= 0)
+		return rc;
+	return err_set(e, ERR_REFUSED, "etcd changed its history while the "
+	               "snapshot was being taken");
+}
+
+static int fail(const struct timeline_stamp *s, struct manifest *m,
+                struct err *e)
+{
+	if (s->failure.kind == ERR_SYS) {
+		*e = s->failure;
+		return err_wrap(e, "timeline record");
+	}
+	manifest_warn(m, "the snapshot has no timeline: %s", s->failure.text);
+	return 0;
+}
+
+int timeline_stamp_apply(struct timeline_stamp *s, const struct take_facts *f,
+                         struct manifest *m, struct err *e)
+{
+	struct timeline_state state;
+
+	/* The data of a diverged member is on no timeline of the cluster. */
+	if (m->verdict == VERDICT_DIVERGED)
+		return 0;
+	m->revision_crc = revision_crc(f, m, m->revision);
+	if (f->confirmed_revision == 0 && s->failure.kind == ERR_NONE)
+		(void)err_set(&s->failure, ERR_REMOTE, "the member is behind "
+		              "revision %" PRIu64 ", and no quorum confirms "
+		              "whether it is only lagging", reached(s));
+	if (s->failure.kind != ERR_NONE ||
+	    decide(s, f, m, &state, &s->failure) < 0)
+		return fail(s, m, e);
+	m->timeline = state.id;
+	m->origin = state.origin;
+	m->timeline_differs = state.differs;
+	if (state.origin == TIMELINE_RESET)
+		manifest_warn(m, "etcd lost its data: it restarted empty after "
+		              "revision %" PRIu64 "; restore it, or confirm "
+		              "the reset with 'lifeboat snapshot save "
+		              "--accept-reset'",
+		              state.earlier_revision);
+	return 0;
+}

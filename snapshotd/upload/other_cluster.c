@@ -1,0 +1,96 @@
+/* other_cluster.c - compare a store's timelines with this node's. */
+#include "snapshotd/upload/other_cluster.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#include "backup/catalog/timeline_lineage.h"
+#include "snapshotd/repository/repository.h"
+
+_Bool other_cluster_find(const struct timelines *t,
+                         const struct timelines_one *one,
+                         char out[OTHER_CLUSTER_TEXT])
+{
+	for (size_t i = t->count; i-- > 0; ) {
+		const struct timelines_one *other = t->list[i];
+
+		if (other->newest == NULL ||
+		    !timeline_lineage_is_foreign(t, one, other))
+			continue;
+		(void)snprintf(out, OTHER_CLUSTER_TEXT, "it has backups of "
+		               "another cluster (ID %" PRIx64 ", node %.64s), "
+		               "so 'latest' is ambiguous; "
+		               OTHER_CLUSTER_ADVICE, other->cluster_id,
+		               other->newest->node);
+		return 1;
+	}
+	return 0;
+}
+
+/* Only a snapshot can show whether etcd was restored from these backups. */
+static _Bool find_by_id(const struct timelines *t, uint64_t cluster_id,
+                        char out[OTHER_CLUSTER_TEXT])
+{
+	const struct timelines_one *last = NULL;
+
+	for (size_t i = t->count; i-- > 0; ) {
+		const struct timelines_one *one = t->list[i];
+
+		if (one->newest == NULL)
+			continue;
+		if (cluster_id == 0 || one->cluster_id == cluster_id)
+			return other_cluster_find(t, one, out);
+		if (last == NULL)
+			last = one;
+	}
+	if (last == NULL)
+		return 0;
+	(void)snprintf(out, OTHER_CLUSTER_TEXT, "it has backups of another "
+	               "cluster (ID %" PRIx64 ", node %.64s); unless etcd was "
+	               "restored from them, give each cluster its own prefix",
+	               last->cluster_id, last->newest->node);
+	return 1;
+}
+
+/* Only the store's files may count as another cluster. */
+static int add_own_timelines(struct timelines *t, const struct catalog *local,
+                             struct err *e)
+{
+	const uint64_t history = catalog_history(local);
+
+	if (catalog_add_timelines(local, t, e) < 0)
+		return -1;
+	for (size_t i = 0; i < local->count; i++)
+		if (local->entries[i].history != history)
+			t->items[i].cluster_id = 0;
+	return 0;
+}
+
+int other_cluster_read(const struct settings *s, struct store *store,
+                       uint64_t cluster_id, char out[OTHER_CLUSTER_TEXT],
+                       struct err *e)
+{
+	struct repository local = REPOSITORY_INIT;
+	struct catalog remote = CATALOG_INIT;
+	struct timelines t = TIMELINES_INIT;
+	const struct timelines_one *one = NULL;
+	const struct catalog_entry *own;
+	int rc = -1;
+
+	/* The local snapshots come first, so their items have their indexes. */
+	if (repository_open(&local, s, e) < 0 ||
+	    catalog_read_copies(&remote, store, &local.list, e) < 0 ||
+	    add_own_timelines(&t, &local.list, e) < 0 ||
+	    catalog_timelines(&remote, &t, e) < 0)
+		goto out;
+	own = catalog_newest(&local.list, CATALOG_USABLE, NULL);
+	if (own != NULL && (cluster_id == 0 || own->cluster_id == cluster_id))
+		one = t.items[own - local.list.entries].timeline;
+	rc = one != NULL ? other_cluster_find(&t, one, out)
+	                 : find_by_id(&t, cluster_id, out);
+out:
+	timelines_clear(&t);
+	catalog_clear(&remote);
+	repository_close(&local);
+	return rc;
+}

@@ -1,0 +1,61 @@
+/* pin_copy.c - repeat a local pin in a destination, and remove it again. */
+#include "snapshotd/upload/pin_copy.h"
+
+#include <stdio.h>
+
+/* The marker is the sidecar of "NAME.pin". */
+enum { MARKER_SIZE = STORE_NAME_MAX + sizeof(".pin") };
+
+static const char *marker_of(const char *name, char out[MARKER_SIZE])
+{
+	(void)snprintf(out, MARKER_SIZE, "%s.pin", name);
+	return out;
+}
+
+static int find_marker(struct store *dest, const char *name, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	char marker[MARKER_SIZE];
+	int rc = store_get_sidecar(dest, marker_of(name, marker), &text, e);
+
+	buf_close(&text);
+	return rc;
+}
+
+int pin_copy_add(struct store *dest, const char *name, struct err *e)
+{
+	struct buf text = BUF_INIT(BUF_MAX_LINE);
+	char marker[MARKER_SIZE];
+	struct store_item copy;
+	int rc;
+
+	if (store_stat(dest, name, &copy, e) < 0)
+		return -1;
+	if (copy.pinned)
+		return 0;
+	buf_puts(&text, "{\"inherited\": true}\n");
+	rc = buf_check(&text, e);
+	if (rc == 0)
+		rc = store_set_sidecar(dest, marker_of(name, marker), &text, e);
+	if (rc == 0)
+		rc = store_pin(dest, name, e);
+	buf_close(&text);
+	return rc;
+}
+
+int pin_copy_remove(struct store *dest, const char *name, struct err *e)
+{
+	if (find_marker(dest, name, e) < 0 || store_unpin(dest, name, e) < 0)
+		return -1;
+	return pin_copy_detach(dest, name, e);
+}
+
+/* Look first, because the credentials may not allow deletions. */
+int pin_copy_detach(struct store *dest, const char *name, struct err *e)
+{
+	char marker[MARKER_SIZE];
+
+	if (find_marker(dest, name, e) < 0)
+		return e->kind == ERR_MISSING ? 0 : -1;
+	return store_set_sidecar(dest, marker_of(name, marker), NULL, e);
+}

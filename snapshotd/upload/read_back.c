@@ -1,0 +1,72 @@
+/* read_back.c - download a copy block by block, and compare it. */
+#include "snapshotd/upload/read_back.h"
+
+#include <string.h>
+#include <unistd.h>
+
+#include "snapshotd/conf/settings.h"
+#include "util/files/file.h"
+
+enum { CHUNK = 64 << 10 };
+
+static int compare_block(int original, uint64_t at, const char *data,
+                         size_t len, _Bool *same, struct err *e)
+{
+	char own[CHUNK];
+
+	for (size_t done = 0; *same && done < len; done += CHUNK) {
+		const size_t n = len - done < CHUNK ? len - done : CHUNK;
+		const ssize_t got = file_read_at(original, own, n, at + done);
+
+		if (got < 0)
+			return err_sys(e, "cannot read the original");
+		*same = (size_t)got == n && memcmp(own, data + done, n) == 0;
+	}
+	if (settings_stop != 0)
+		return err_set(e, ERR_STOPPED, "stopped by a signal");
+	return 0;
+}
+
+static int compare_remote(struct store *s, const char *name, int original,
+                          _Bool *same, struct err *e)
+{
+	struct store_reader r = STORE_READER_INIT;
+	int rc;
+
+	while ((rc = store_read(s, name, &r, e)) == 0 && r.block.len > 0 &&
+	       (rc = compare_block(original, r.at - r.block.len, r.block.data,
+	                           r.block.len, same, e)) == 0 && *same)
+		;
+	store_reader_close(&r);
+	if (rc == 0 || e->kind != ERR_CORRUPT)
+		return rc;
+	*same = 0;                      /* by the store's own checksum */
+	return 0;
+}
+
+static int compare_file(struct store *s, const char *name, int original,
+                        _Bool *same, struct err *e)
+{
+	char block[CHUNK];
+	ssize_t n = 1;
+	int fd, rc = 0;
+
+	if (store_open(s, name, &fd, e) < 0)
+		return -1;
+	for (uint64_t at = 0; rc == 0 && *same && n > 0; at += (uint64_t)n) {
+		n = file_read_at(fd, block, CHUNK, at);
+		rc = n < 0 ? err_sys(e, "cannot read the copy")
+		     : compare_block(original, at, block, (size_t)n, same, e);
+	}
+	(void)close(fd);
+	return rc;
+}
+
+int read_back_compare(struct store *s, const char *name, int original,
+                      _Bool *out_same, struct err *e)
+{
+	*out_same = 1;
+	if (s->ops->read != NULL)
+		return compare_remote(s, name, original, out_same, e);
+	return compare_file(s, name, original, out_same, e);
+}
