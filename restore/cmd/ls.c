@@ -2,23 +2,113 @@
 #include "restore/cmd/commands.h"
 
 #include <inttypes.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "backup/datadir/database.h"
-#include "backup/query/ls_table.h"
 #include "backup/query/selector_filter.h"
+#include "db/mvcc/keyspace.h"
 #include "db/mvcc/keyspace_sort.h"
 #include "db/objects/object.h"
 #include "restore/history/object_diff.h"
 #include "restore/objects/object_export.h"
 #include "restore/objects/query_args.h"
 #include "restore/objects/query_each.h"
+#include "util/base/buf.h"
 #include "util/base/clock.h"
 #include "util/base/escape.h"
 #include "util/base/units.h"
 #include "util/files/file.h"
 #include "util/formats/jsonout.h"
+#include "util/formats/protobuf.h"
+
+/* The rows of the `ls` table, sorted by key.
+ *
+ * The rows are collected in file order, because reading the objects in key
+ * order would cause a cache miss for each one. */
+
+struct ls_table_note {
+	int64_t created;                /* Unix time; 0: unknown */
+	int64_t revision;
+	uint64_t bytes;
+	_Bool encrypted;
+	_Bool plain_key;                /* see selector_is_plain_key() */
+};
+
+struct ls_table {
+	struct keyspace_item *items;
+	size_t count;
+	struct spill_array notes;
+	size_t used;                    /* bytes of `notes` */
+	struct buf record;
+};
+#define LS_TABLE_INIT \
+	{ .notes = SPILL_ARRAY_INIT, .record = BUF_INIT(BUF_MAX_RPC) }
+
+struct entry {
+	struct ls_table_note note;
+	unsigned char record[];         /* only the key, for sorting */
+};
+
+/* `size` is the size of the database. Call ls_table_close() even on failure. */
+static int ls_table_open(struct ls_table *t, size_t size, struct err *e)
+{
+	/* A database row takes at least 16 bytes plus its key, which bounds the
+	 * size of the table. */
+	return spill_array_open(&t->notes,
+	                        size / 16 * (sizeof(struct entry) + 24), e);
+}
+
+/* Add a row. To save memory, the table reuses the start of v->items for its own
+ * array, so call this in the order of `v`, and at most once per item. */
+static int ls_table_add(struct ls_table *t, const struct keyspace *v,
+                        const struct record *r, const struct ls_table_note *n,
+                        struct err *e)
+{
+	struct entry *entry;
+
+	t->items = v->items;
+	buf_clear(&t->record);
+	protobuf_put_bytes(&t->record, 1, r->key, r->key_len);
+	if (buf_check(&t->record, e) < 0)
+		return -1;
+	entry = (struct entry *)((char *)t->notes.at + t->used);
+	t->used += (sizeof(*entry) + t->record.len + 7) / 8 * 8;
+	if (spill_array_grow(&t->notes, t->used, e) < 0)
+		return -1;
+	entry->note = *n;
+	(void)memcpy(entry->record, t->record.data, t->record.len);
+	t->items[t->count++] = (struct keyspace_item){
+		.record = entry->record, .len = (uint32_t)t->record.len,
+	};
+	return 0;
+}
+
+static void ls_table_sort(struct ls_table *t)
+{
+	keyspace_sort(t->items, t->count);
+}
+
+/* Return row `i`. Only the key of `r` is set. */
+static const struct ls_table_note *ls_table_get(const struct ls_table *t,
+                                                size_t i, struct record *r)
+{
+	const struct keyspace_item *it = &t->items[i];
+	const void *entry = it->record - offsetof(struct entry, record);
+
+	keyspace_prefetch(t->items, i, t->count);
+	*r = (struct record){ .key = it->record };
+	(void)record_key(it->record, it->len, &r->key, &r->key_len);
+	return &((const struct entry *)entry)->note;
+}
+
+static void ls_table_close(struct ls_table *t)
+{
+	spill_array_close(&t->notes);
+	buf_close(&t->record);
+	*t = (struct ls_table)LS_TABLE_INIT;
+}
 
 struct listing {
 	struct selector pick;

@@ -34,7 +34,7 @@ struct revert_step {
 	struct err why;                 /* of a state that is not a success */
 	struct strvec conflicts;        /* paths */
 	struct strvec notes;
-	size_t withheld;                /* changes; see kept_fields.h */
+	size_t withheld;                /* changes; see revert_merge.c */
 	_Bool lowers_replicas;          /* a StatefulSet had fewer before */
 	_Bool is_written;               /* by this run */
 	_Bool is_backed_up;             /* `live` is in the change log */

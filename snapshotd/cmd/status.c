@@ -5,15 +5,20 @@
 #include <err.h>
 #include <limits.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "snapshotd/capture/changelog_upload.h"
 #include "snapshotd/cmd/status_daemon.h"
-#include "snapshotd/cmd/status_destination.h"
 #include "snapshotd/cmd/status_ssh.h"
+#include "snapshotd/cmd/status_table.h"
+#include "snapshotd/conf/settings.h"
 #include "snapshotd/monitor/metrics_update.h"
+#include "snapshotd/monitor/offsite.h"
 #include "snapshotd/monitor/status.h"
 #include "snapshotd/monitor/status_json.h"
 #include "snapshotd/repository/repository.h"
+#include "util/base/clock.h"
 #include "util/base/str.h"
 #include "util/cli/cli.h"
 
@@ -84,6 +89,153 @@ static int print_from_directory(const struct settings *s, const struct err *why,
 	if (cli_print(&text, e) < 0)
 		return -1;
 	return rc < 0 ? report_missing(s, e) : report_unreachable(&m, e);
+}
+
+/* `lifeboat status --destination`. */
+
+/* Describe a daemon that has this machine's schedule and no snapshots of its
+ * own, so that the daemon's health rule applies. */
+static int init_metrics(struct metrics *m, const struct settings *s,
+                        struct err *e)
+{
+	struct metrics_destination *d = &m->dests[m->destination_count++];
+	struct schedule schedule;
+	struct destination p;
+
+	m->node = "";
+	m->now = m->started = m->configured = metrics_update_now();
+	m->grace_s = METRICS_GRACE_S;
+	/* The nodes may defer their comparisons, so any intact snapshot
+	 * counts. */
+	m->deferred_at = m->now.wall;
+	m->compare_gap_s = SCHEDULE_INTERVAL_MAX;
+	if (destinations_find(s, s->dest, &p, e) < 0 ||
+	    settings_schedule(s, &schedule, e) < 0)
+		return -1;
+	str_copy_upto(d->name, sizeof(d->name), s->dest, strlen(s->dest));
+	d->changes.every_ms = changelog_upload_every_ms(&p);
+	return schedule_allows_age(&schedule, m->now.wall, &m->max_age_s, e);
+}
+
+static int read_destination(struct metrics *m, const struct settings *s,
+                            struct err *e)
+{
+	struct metrics_destination *d = &m->dests[0];
+	const struct inventory_options o = {
+		.upload_every_ms = d->changes.every_ms,
+		.snapshot_slack_s = m->max_age_s,
+	};
+	const int64_t now_ms = clock_wall_ns() / CLOCK_MS;
+	struct repository repo = REPOSITORY_INIT;
+	int rc = repository_open(&repo, s, e);
+
+	if (rc == 0)
+		rc = inventory_read(&d->inventory, repo.store, &repo.list, &o,
+		                    e);
+	repository_close(&repo);
+	d->checked = m->now.wall;
+	if (now_ms > d->inventory.until_ms)
+		d->lag_ms = now_ms - d->inventory.until_ms;
+	d->changes.on = s->changes_ms != 0 &&
+	                d->inventory.history.spans.count > 0;
+	d->changes.at_risk_ms = d->lag_ms;
+	/* This machine's schedule need not be that of the nodes, so it decides
+	 * only if there is no change log. */
+	if (d->changes.on)
+		m->max_age_s = SCHEDULE_INTERVAL_MAX;
+	return rc;
+}
+
+static const char *state_of(const struct inventory_node *n, _Bool is_late)
+{
+	if (n->snapshot_at == 0 && n->until_ms == 0)
+		return "no backups";
+	return n->is_active && !is_late ? "active" : "behind";
+}
+
+static void print_nodes(const struct metrics *m, struct buf *b)
+{
+	static const char *const titles[STATUS_TABLE_COLUMNS] = {
+		"NODE", "STATE", "SNAPSHOT AGE", "VERDICT", "LOG AGE",
+		"RECIPIENTS",
+	};
+	const struct metrics_destination *d = &m->dests[0];
+	const struct inventory *v = &d->inventory;
+	const _Bool is_late = d->lag_ms > metrics_max_lag_ms(m, d);
+	struct strvec cells = STRVEC_INIT;
+
+	if (v->node_count == 0)
+		return;
+	for (size_t i = 0; i < STATUS_TABLE_COLUMNS; i++)
+		status_table_add(&cells, titles[i]);
+	for (const struct inventory_node *n = v->nodes;
+	     n < v->nodes + v->node_count; n++) {
+		const _Bool has_snapshot = n->snapshot_at != 0;
+
+		status_table_add(&cells, n->name);
+		status_table_add(&cells, state_of(n, is_late));
+		status_table_add_age(&cells, n->snapshot_at, d->checked);
+		status_table_add(&cells,
+		                 has_snapshot ? verdict_word(n->verdict) : "");
+		status_table_add_age(&cells, n->until_ms / 1000, d->checked);
+		status_table_add(&cells, has_snapshot
+		                 ? recipients_describe(&n->recipients) : "");
+	}
+	status_table_print(&cells, b);
+}
+
+static void print_report(const struct metrics *m, const struct health *h,
+                         struct buf *b)
+{
+	const struct metrics_destination *d = &m->dests[0];
+	struct strvec warnings = STRVEC_INIT;
+	char text[OFFSITE_TEXT];
+
+	print_nodes(m, b);
+	status_print_health(b, h);
+	if (d->inventory.is_recoverable)
+		status_print_line(b, "copies",
+		                  offsite_describe(d, d->checked, h->ok, text));
+	offsite_warnings(d, d->checked, &warnings);
+	for (size_t i = 0; i < warnings.count; i++)
+		status_print_line(b, "warning", warnings.list[i]);
+	b->failed |= warnings.failed;
+	strvec_clear(&warnings);
+}
+
+static int report(const struct metrics *m, _Bool is_json)
+{
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	struct jsonout o = JSONOUT_INIT(&text, 1);
+	struct health h;
+
+	health_evaluate_destination(m, &m->dests[0], &h);
+	if (is_json) {
+		jsonout_object(&o, NULL);
+		status_json_destination(m, &m->dests[0], &o);
+		jsonout_end(&o);
+	} else {
+		print_report(m, &h, &text);
+	}
+	return status_table_finish(&text, h.ok);
+}
+
+/* Read and report the backups in s->dest.  Returns the exit code. */
+static int status_destination_run(const struct settings *s)
+{
+	struct metrics *m = calloc(1, sizeof(*m));
+	struct err e = ERR_INIT;
+	int code;
+
+	if (m == NULL)
+		(void)err_nomem(&e);
+	if (m == NULL || init_metrics(m, s, &e) < 0 ||
+	    read_destination(m, s, &e) < 0)
+		code = cli_fail(&e);
+	else
+		code = report(m, s->json);
+	free(m);
+	return code;
 }
 
 int snapshotd_cmd_status(void *config, int argc, char **argv)

@@ -7,7 +7,6 @@
 
 #include "db/etcd/etcd_cluster.h"
 #include "snapshotd/daemon/directory.h"
-#include "snapshotd/daemon/free_space.h"
 #include "snapshotd/monitor/metrics_update.h"
 #include "snapshotd/repository/repository.h"
 #include "util/base/clock.h"
@@ -187,6 +186,73 @@ static int64_t until_due(struct task *t)
 	if (state->failures == 0 && until_needed(d) < ms)
 		ms = until_needed(d);
 	return ms < p.wait_s * 1000 ? ms : p.wait_s * 1000;
+}
+
+/* The daemon's response to a snapshot directory that fills up. */
+
+enum {
+	CHECK_MS = 1000,                /* the shortest time between checks */
+	PRUNE_MS = 60000,
+};
+
+static _Bool is_blocked(const struct daemon *d)
+{
+	struct err refusal = ERR_INIT;  /* the snapshot has reported it */
+
+	return d->space.needed_bytes > 0 &&
+	       disk_space_check(&d->metrics.space_rule, d->settings->dir,
+	                        d->space.needed_bytes, &refusal) < 0;
+}
+
+/* Warn and prune if space is low.  Return 0 if a snapshot that was refused now
+ * fits, or else the time until the next call is due, which may be TASK_NEVER.
+ * Call this only while no snapshot is running. */
+static int64_t free_space_watch(struct daemon *d)
+{
+	const int64_t now = clock_monotonic_ms();
+	const char *warning = d->metrics.space_warning;
+	const _Bool waits = d->space.needed_bytes > 0;
+
+	if (now < d->space.check_ms)
+		return waits ? d->space.check_ms - now : TASK_NEVER;
+	d->space.check_ms = now + CHECK_MS;
+	metrics_update_refresh(&d->metrics);
+	if (warning[0] != '\0' && !d->space.warned)
+		log_say(LOG_WARN_LINE, "warning", LOG_TEXT("text", warning));
+	d->space.warned = warning[0] != '\0';
+	/* Pruning usually follows a new snapshot, which may not fit without
+	 * it.  Lack of space never shortens the retention. */
+	if ((d->space.warned || waits) && now >= d->space.prune_ms) {
+		d->space.prune_ms = now + PRUNE_MS;
+		directory_prune(d);
+	}
+	if (!waits)
+		return TASK_NEVER;
+	return is_blocked(d) ? CHECK_MS : 0;
+}
+
+/* Take note of a finished attempt to take a snapshot. */
+static void free_space_note(struct daemon *d,
+                            const struct task_snapshot_result *r)
+{
+	if (r->db_bytes > 0) {
+		d->metrics.space_rule.db_bytes = r->db_bytes;
+		d->shared->capture.db_bytes = r->db_bytes;
+	}
+	d->space.needed_bytes = 0;
+	if (r->ok || !disk_space_was_short(&r->err))
+		return;
+	d->space.needed_bytes = r->needed_bytes;
+	d->space.prune_ms = 0;
+}
+
+/* Apply new settings, under which more snapshots may have expired. */
+static void free_space_configure(struct daemon *d)
+{
+	struct disk_space_rule *rule = &d->metrics.space_rule;
+
+	*rule = settings_space_rule(d->settings, rule->db_bytes);
+	d->space.check_ms = d->space.prune_ms = 0;
 }
 
 /* A snapshot that was refused for lack of space is taken once it fits. */

@@ -3,7 +3,7 @@
  *
  * All automatic deletion of snapshots goes through this module. It applies the
  * rules (retention.h) to this node's timeline (prune_scope.h), at a time that
- * does not depend on one clock (retention_clock.h). */
+ * does not depend on one clock. */
 #ifndef SNAPSHOTD_PRUNE_PLAN_H
 #define SNAPSHOTD_PRUNE_PLAN_H
 

@@ -8,15 +8,20 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "backup/datadir/data_dir_digest.h"
 #include "backup/datadir/data_dir_layout.h"
-#include "backup/datadir/data_dir_token.h"
 #include "backup/datadir/database_rewrite.h"
 #include "backup/datadir/etcd_compat.h"
+#include "backup/datadir/revision_bump.h"
+#include "db/bolt/tree.h"
+#include "db/mvcc/buckets.h"
+#include "db/mvcc/db_check.h"
+#include "db/mvcc/membership_reset.h"
 #include "db/mvcc/revision.h"
 #include "db/raft/bootstrap.h"
+#include "util/base/bytes.h"
 #include "util/base/clock.h"
 #include "util/base/crc32c.h"
+#include "util/base/digest.h"
 #include "util/base/units.h"
 
 struct builder {
@@ -47,6 +52,71 @@ static void warn(struct builder *j, const char *fmt, ...)
 }
 
 /* ---- the plan ---- */
+
+/* The cluster token of a restore that was given none.
+ *
+ * Members that are restored separately need the same token, and it must differ
+ * from the old cluster's.  It is therefore derived from the snapshot's revision
+ * and member IDs, and from the revision bump.  Only the bump distinguishes two
+ * restores of one snapshot. */
+
+enum { DATA_DIR_TOKEN_TEXT = 32 };
+
+static void format_token(const unsigned char bytes[8],
+                         char out[DATA_DIR_TOKEN_TEXT])
+{
+	(void)snprintf(out, DATA_DIR_TOKEN_TEXT, "lifeboat-%016" PRIx64,
+	               bytes_be64(bytes));
+}
+
+/* Derive the token from the snapshot's database `t`.
+ *
+ * Members may be restored by different releases, so the input of the digest
+ * must never change.  The member IDs distinguish the snapshot of a restored
+ * cluster from the one that it was restored from. */
+static int data_dir_token_derive(struct tree *t,
+                                 const struct revision_bump *bump,
+                                 char out[DATA_DIR_TOKEN_TEXT], struct err *e)
+{
+	struct mem_bucket meta = MEM_BUCKET_INIT, members = MEM_BUCKET_INIT;
+	struct buf text = BUF_INIT(BUF_MAX_TEXT);
+	unsigned char sum[DIGEST_LEN];
+	uint64_t revision;
+	int rc = -1;
+
+	if (buckets_copy(t, "meta", &meta, e) < 0 ||
+	    buckets_copy(t, "members", &members, e) < 0 ||
+	    buckets_revision(t, &meta, &revision, e) < 0)
+		goto out;
+	buf_printf(&text, "%" PRIu64 " %" PRIu64 " %" PRIu64, revision,
+	           bump->fixed, bump->time_s);
+	for (size_t i = 0; i < members.n; i++) {
+		buf_puts(&text, " ");
+		buf_append(&text, members.items[i].key,
+		           members.items[i].key_len);
+	}
+	if (buf_check(&text, e) < 0 ||
+	    digest_of(text.data, text.len, sum, e) < 0)
+		goto out;
+	format_token(sum, out);
+	rc = 0;
+out:
+	buf_close(&text);
+	mem_bucket_close(&members);
+	mem_bucket_close(&meta);
+	return rc;
+}
+
+/* Create a token for a single member, which has no peers to agree with. */
+static int data_dir_token_random(char out[DATA_DIR_TOKEN_TEXT], struct err *e)
+{
+	unsigned char bytes[8];
+
+	if (digest_random(bytes, sizeof(bytes), e) < 0)
+		return -1;
+	format_token(bytes, out);
+	return 0;
+}
 
 /* A random token is replaced later if derives_token() is true. */
 static int choose_token(struct builder *j, struct err *e)
@@ -139,6 +209,85 @@ static int write_database(struct builder *j, struct err *e)
 }
 
 /* ---- the Raft files ---- */
+
+/* A digest of the data that a new member starts with.
+ *
+ * It covers what must be equal on all members: the revision, every live key
+ * with its value, revisions and lease, the users and roles, and the alarms that
+ * are kept.  It leaves out what differs between snapshots of one state: page
+ * layout, Raft index, old revisions, and leases without keys.
+ *
+ * Members may be restored by different releases, so the input of the digest
+ * must never change. */
+
+static void add_number(struct digest *d, uint64_t n)
+{
+	unsigned char bytes[8];
+
+	bytes_put_be64(bytes, n);
+	digest_update(d, bytes, sizeof(bytes));
+}
+
+static int add_keys(struct digest *d, struct db_check *im, struct err *e)
+{
+	const struct db_check_summary *s = &im->sum;
+	uint32_t hash = 0;
+
+	/* Compute HashKV as if etcd had compacted at the newest revision, so
+	 * that it covers only the live keys. Skip it if there are none, because
+	 * it would then cover the whole history. */
+	if (s->rows.served_keys > 0 &&
+	    db_check_hash_kv(im, s->revision, (int64_t)s->revision, &hash, e) <
+	            0)
+		return -1;
+	add_number(d, s->rows.served_keys);
+	add_number(d, hash);
+	return 0;
+}
+
+static int add_bucket(struct digest *d, struct tree *t, const char *name,
+                      struct err *e)
+{
+	struct mem_bucket all = MEM_BUCKET_INIT;
+	int rc = buckets_copy(t, name, &all, e);
+
+	add_number(d, all.n);
+	for (size_t i = 0; i < all.n; i++) {
+		const struct mem_bucket_item *it = &all.items[i];
+
+		add_number(d, it->key_len);
+		digest_update(d, it->key, it->key_len);
+		add_number(d, it->value_len);
+		digest_update(d, it->value, it->value_len);
+	}
+	mem_bucket_close(&all);
+	return rc;
+}
+
+/* `im` is the completed check of the input, `fd` is the new database, and
+ * `refit` is the plan that it was written from. */
+static int data_dir_digest(struct db_check *im, int fd,
+                           const struct membership_reset *refit,
+                           unsigned char out[DIGEST_LEN], struct err *e)
+{
+	struct digest d = DIGEST_INIT;
+	struct tree t = TREE_INIT;
+	int rc = -1;
+
+	if (digest_init(&d, e) < 0 || tree_open(&t, fd, e) < 0)
+		goto out;
+	add_number(&d, refit->revision);
+	if (add_keys(&d, im, e) < 0 || add_bucket(&d, &t, "auth", e) < 0 ||
+	    add_bucket(&d, &t, "authUsers", e) < 0 ||
+	    add_bucket(&d, &t, "authRoles", e) < 0 ||
+	    add_bucket(&d, &t, "alarm", e) < 0)
+		goto out;
+	rc = digest_final(&d, out, e);
+out:
+	tree_close(&t);
+	digest_clear(&d);
+	return rc;
+}
 
 /* With several members, derive the cluster ID from the data too, so that
  * members restored from different data reject each other. A single member gets

@@ -22,7 +22,7 @@ struct data_dir_options {
 	const char *wal_dir;            /* NULL: inside the data directory */
 	const char *name;
 	const char *initial_cluster;
-	const char *token;              /* NULL: see data_dir_token.h */
+	const char *token;              /* NULL: derived from the snapshot */
 	const char *peer_urls;          /* what this member advertises */
 	const char *server_version;     /* NULL: unknown */
 	uint64_t bump_revision;         /* 0: none */

@@ -6,10 +6,11 @@
 #include <string.h>
 
 #include "cluster/plan/desired_kubeadm.h"
-#include "cluster/plan/drift_change.h"
-#include "cluster/plan/drift_normalize.h"
+#include "cluster/plan/redact.h"
 #include "util/base/array.h"
+#include "util/base/buf.h"
 #include "util/base/str.h"
+#include "util/base/strvec.h"
 
 static const char peer_urls[] = "--initial-advertise-peer-urls=";
 
@@ -37,6 +38,114 @@ _Bool drift_is_for_first_start(const char *entry)
 		if (strncmp(entry, names[i], strlen(names[i])) == 0)
 			return 1;
 	return 0;
+}
+
+/* Describe a changed flag or variable; internal to drift.c. */
+
+enum { LIST_MAX = 4096 };               /* longest list that is split up */
+
+static _Bool has_item(const char *list, const char *item, size_t len)
+{
+	for (;; list++) {
+		size_t n = strcspn(list, ",");
+
+		if (n == len && strncmp(list, item, n) == 0)
+			return 1;
+		list += n;
+		if (*list == '\0')
+			return 0;
+	}
+}
+
+/* Append ", ITEM" for each item of `list` that `other` lacks. Return the number
+ * of items that they share. */
+static size_t add_missing(struct buf *b, const char *list, const char *other)
+{
+	size_t shared = 0;
+
+	for (;; list++) {
+		size_t n = strcspn(list, ",");
+
+		if (has_item(other, list, n))
+			shared++;
+		else
+			buf_printf(b, ", %.*s", (int)n, list);
+		list += n;
+		if (*list == '\0')
+			return shared;
+	}
+}
+
+/* Describe the items that differ. Return false unless both values are lists
+ * with an item in common. */
+static _Bool add_list(struct strvec *reasons, const char *kind,
+                      const char *name, int name_len, const char *was,
+                      const char *is)
+{
+	struct buf removed = BUF_INIT(4 * LIST_MAX);
+	struct buf added = BUF_INIT(4 * LIST_MAX);
+	size_t shared = 0;
+
+	if (strchr(was, ',') != NULL && strlen(was) < LIST_MAX &&
+	    strlen(is) < LIST_MAX) {
+		shared = add_missing(&removed, was, is);
+		(void)add_missing(&added, is, was);
+	}
+	reasons->failed |= removed.failed || added.failed;
+	if (shared > 0 && removed.len + added.len == 0)
+		strvec_add(reasons, "%s%.*s: the order becomes %s", kind,
+		           name_len, name, is);
+	else if (shared > 0)
+		strvec_add(reasons, "%s%.*s: %s%s%s%s%s", kind, name_len, name,
+		           removed.len > 0 ? "loses " : "",
+		           removed.len > 0 ? removed.data + 2 : "",
+		           removed.len > 0 && added.len > 0 ? "; " : "",
+		           added.len > 0 ? "gains " : "",
+		           added.len > 0 ? added.data + 2 : "");
+	buf_close(&removed);
+	buf_close(&added);
+	return shared > 0;
+}
+
+static const char *or_empty(const char *value)
+{
+	return value[0] == '\0' ? "''" : value;
+}
+
+static void add_one(struct strvec *reasons, const char *kind, const char *text,
+                    const char *how)
+{
+	strvec_add(reasons, "%s%.*s is %s", kind, (int)redact_shown(text),
+	           text, how);
+}
+
+static void add_both(struct strvec *reasons, const char *kind, const char *was,
+                     const char *is)
+{
+	int n = (int)strcspn(is, "=");
+
+	if (was[redact_shown(was)] != '\0' ||
+	    is[redact_shown(is)] != '\0')
+		strvec_add(reasons, "%s%.*s changes (values that may be secret "
+		           "are not shown)", kind, n, is);
+	else if (!add_list(reasons, kind, is, n, was + n + 1, is + n + 1))
+		strvec_add(reasons, "%s%.*s: %s becomes %s", kind, n, is,
+		           or_empty(was + n + 1), or_empty(is + n + 1));
+}
+
+/* Describe the change from `was` to `is`. Both are "NAME=VALUE" with the same
+ * name, and either may be NULL. `kind` is a prefix such as "variable ", or "".
+ * For a list, only the differing items are shown; for a possible secret, only
+ * the name. */
+static void drift_change_add(struct strvec *reasons, const char *kind,
+                             const char *was, const char *is)
+{
+	if (was == NULL)
+		add_one(reasons, kind, is, "added");
+	else if (is == NULL)
+		add_one(reasons, kind, was, "removed");
+	else
+		add_both(reasons, kind, was, is);
 }
 
 static void compare_flags(const struct strvec *was, const struct strvec *is,
@@ -109,6 +218,106 @@ static void join(const struct strvec *t, char out[200])
 	for (size_t i = 0; i < t->count && n < 200; i++)
 		n += (size_t)snprintf(out + n, 200 - n, "%s%s",
 		                      i > 0 ? " " : "", t->list[i]);
+}
+
+/* A canonical form of a container's arguments and environment; internal to
+ * drift.c. */
+
+struct drift_normalize {
+	struct strvec program;          /* "etcd-backup", "save" */
+	/* "NAME=VALUE", sorted by name. "--x 1" equals "--x=1", and the values
+	 * of a repeated flag are joined with commas. */
+	struct strvec flags;
+	struct strvec env;
+};
+#define DRIFT_NORMALIZE_INIT { .program = STRVEC_INIT }
+
+enum { NAME_SIZE = 256 };               /* of a flag or variable */
+
+/* Copy the name of "NAME=VALUE", truncated to fit. Return the value, or
+ * NULL. */
+static const char *split(const char *text, char name[NAME_SIZE])
+{
+	size_t n = strcspn(text, "=");
+	const char *value = text[n] == '=' ? text + n + 1 : NULL;
+
+	n = n < NAME_SIZE ? n : NAME_SIZE - 1;
+	(void)memcpy(name, text, n);
+	name[n] = '\0';
+	return value;
+}
+
+static void add_flag(struct strvec *flags, const char *name, const char *value)
+{
+	const char *old = strvec_get(flags, name);
+
+	if (old == NULL)
+		strvec_set(flags, name, "%s", value);
+	else
+		strvec_set(flags, name, "%s,%s", old, value);
+}
+
+/* `next` is the following word, or NULL. Return true if it was used as a
+ * value. */
+static _Bool read_word(struct drift_normalize *s, const char *text,
+                       const char *next)
+{
+	char name[NAME_SIZE];
+	const char *value = split(text, name);
+
+	if (text[0] != '-' && value == NULL) {
+		strvec_add(&s->program, "%s", text);
+	} else if (text[0] != '-') {
+		/* nginx-proxy has its variable as an argument, too. */
+		strvec_set(&s->env, name, "%s", value);
+	} else if (value != NULL) {
+		add_flag(&s->flags, name, value);
+	} else if (next == NULL || next[0] == '-') {
+		add_flag(&s->flags, name, "true");
+	} else {
+		add_flag(&s->flags, name, next);
+		return 1;
+	}
+	return 0;
+}
+
+/* Return word `i` of the entrypoint followed by the arguments, or NULL. */
+static const char *word(const struct strvec *entrypoint,
+                        const struct strvec *args, size_t i)
+{
+	if (i < entrypoint->count)
+		return entrypoint->list[i];
+	i -= entrypoint->count;
+	return i < args->count ? args->list[i] : NULL;
+}
+
+static int drift_normalize_read(struct drift_normalize *s,
+                                const struct strvec *entrypoint,
+                                const struct strvec *args,
+                                const struct strvec *env, struct err *e)
+{
+	const char *text;
+	char name[NAME_SIZE];
+
+	for (size_t i = 0; i < env->count; i++) {
+		const char *value = split(env->list[i], name);
+
+		if (value != NULL)
+			strvec_set(&s->env, name, "%s", value);
+	}
+	for (size_t i = 0; (text = word(entrypoint, args, i)) != NULL; i++)
+		if (read_word(s, text, word(entrypoint, args, i + 1)))
+			i++;
+	if (strvec_check(&s->program, e) < 0 || strvec_check(&s->flags, e) < 0)
+		return -1;
+	return strvec_check(&s->env, e);
+}
+
+static void drift_normalize_clear(struct drift_normalize *s)
+{
+	strvec_clear(&s->program);
+	strvec_clear(&s->flags);
+	strvec_clear(&s->env);
 }
 
 static void compare_spec(const struct drift_normalize *was,
